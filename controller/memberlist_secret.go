@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -22,8 +23,8 @@ import (
 // memberlistSecret creates the Secret with the key of the speakers' gossip. The speakers mount it, and cannot start without it. It must
 // not be deleted together with the controller's Deployment.
 //
-// If somebody deletes the Secret or the key, it gets the same key again. A leader that has never seen the key creates a new one. The
-// speakers then change to this one without a restart: see gossipKey in the speaker.
+// If somebody deletes the Secret or the key, it gets the same key again, with growing pauses if a program keeps doing so. A leader that has
+// never seen the key creates a new one. The speakers then change to this one without a restart: see gossipKey in the speaker.
 type memberlistSecret struct {
 	logger  logger
 	client  client.Client // reads Secrets from the API server
@@ -60,17 +61,22 @@ func (s *memberlistSecret) Start(ctx context.Context) error {
 // older roles lack, it stays.
 func (s *memberlistSecret) ensure(ctx context.Context) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.options.Namespace, Name: s.options.memberlistSecret}}
-	hasKey := false
+	hasKey, waiting := false, false
 	result, err := controllerutil.CreateOrPatch(ctx, s.client, secret, func() error {
+		owners := len(secret.OwnerReferences)
 		secret.OwnerReferences = slices.DeleteFunc(secret.OwnerReferences, func(o metav1.OwnerReference) bool {
 			return o.Kind == "Deployment" && (o.Name == s.options.deployment || o.Name == manifestDeployment)
 		})
 		if hasKey = len(secret.Data[secretKey]) > 0; hasKey {
 			s.key = secret.Data[secretKey]
+		} else if s.key == nil {
+			s.key = newGossipKey()
+		}
+		if hasKey && len(secret.OwnerReferences) == owners {
 			return nil
 		}
-		if s.key == nil {
-			s.key = newGossipKey()
+		if waiting = !s.writer.MayRestore(secret, string(s.key)); waiting {
+			return errors.New("another program keeps changing the Secret")
 		}
 		if secret.Data == nil {
 			secret.Data = map[string][]byte{}
@@ -78,12 +84,12 @@ func (s *memberlistSecret) ensure(ctx context.Context) error {
 		secret.Data[secretKey] = s.key
 		return nil
 	})
-	if hasKey && apierrors.IsForbidden(err) {
+	if waiting || hasKey && apierrors.IsForbidden(err) {
 		return nil
 	}
 	if err == nil && result != controllerutil.OperationResultNone {
 		level.Info(s.logger).Log("msg", "memberlist Secret written", "secret", secret.Name, "operation", result)
-		s.writer.Restored(ctx, secret)
+		s.writer.Restored(ctx, secret, string(s.key))
 	}
 	return client.IgnoreAlreadyExists(err)
 }

@@ -11,8 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
-
-	"github.com/herald-lb/herald/internal/kube"
 )
 
 // ensured returns a function that lets the controller check the Secret, and returns it.
@@ -20,7 +18,7 @@ func ensured(t *testing.T, objects ...client.Object) (client.Client, func() *cor
 	t.Helper()
 	c := fake.NewClientBuilder().WithObjects(objects...).Build()
 	name := types.NamespacedName{Namespace: "metallb-system", Name: "memberlist"}
-	s := &memberlistSecret{logger: log.NewNopLogger(), client: c, writer: kube.NewStatusWriter(c, c, nil), options: options{memberlistSecret: name.Name, deployment: "herald-controller"}}
+	s := &memberlistSecret{logger: log.NewNopLogger(), client: c, writer: newCluster(t).writer, options: options{memberlistSecret: name.Name, deployment: "herald-controller"}}
 	s.options.Namespace = name.Namespace
 	return c, func() *corev1.Secret {
 		t.Helper()
@@ -60,18 +58,42 @@ func TestADeletedSecretIsCreatedAgainWithTheSameKey(t *testing.T) {
 }
 
 func TestASecretThatAnotherProgramKeepsDeletingIsReported(t *testing.T) {
-	c := newCluster(t)
+	c, created := newCluster(t), 0
 	s := &memberlistSecret{logger: log.NewNopLogger(), client: c.api, writer: c.writer, options: options{memberlistSecret: "memberlist"}}
 	s.options.Namespace = "metallb-system"
 	for range 10 {
 		if err := s.ensure(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if err := c.api.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "memberlist"}}); err != nil {
+		err := c.api.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "memberlist"}})
+		if client.IgnoreNotFound(err) != nil {
 			t.Fatal(err)
 		}
+		if err == nil {
+			created++
+		}
 	}
-	c.wantEvents("Warning memberlist: statusContested: another program keeps changing this object; Herald restores it")
+	if created != 4 {
+		t.Errorf("the Secret was created %d times without a pause, want 4", created)
+	}
+	c.wantEvents("Warning memberlist: statusContested: another program keeps changing this object; Herald restores it at most once in 30s")
+}
+
+func TestAnOwnerThatAnotherProgramKeepsAddingIsRemovedWithPauses(t *testing.T) {
+	c, ensure := ensured(t)
+	secret, removed := ensure(), 0
+	for range 10 {
+		secret.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: "controller", UID: "2"}}
+		if err := c.Update(t.Context(), secret); err != nil {
+			t.Fatal(err)
+		}
+		if secret = ensure(); len(secret.OwnerReferences) == 0 {
+			removed++
+		}
+	}
+	if removed != 3 {
+		t.Errorf("the owner was removed %d times without a pause, want 3", removed)
+	}
 }
 
 func TestASecretWithoutAKeyGetsTheLastOne(t *testing.T) {

@@ -35,7 +35,7 @@ func addWebhook(ctx context.Context, mgr ctrl.Manager, direct client.Client, wri
 	}
 	if !o.webhook.disableCertRotation {
 		certificates := webhook.NewCertificates(logger, direct, types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.secret},
-			types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.service}, writer.Restored)
+			types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.service}, writer)
 		if err := errors.Join(mgr.AddReadyzCheck("webhook", certificates.Ready), mgr.Add(certificates)); err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,7 +22,7 @@ type Adversary struct {
 	What    string // what it does
 	objects dynamic.ResourceInterface
 	name    string
-	// field is the path of the field; patch is what the adversary writes, and subresource where.
+	// field is the path of the field; patch is what the adversary writes, as a merge patch or a JSON patch, and subresource where.
 	field       []string
 	patch       string
 	subresource []string
@@ -36,6 +37,9 @@ func (e *Environment) Adversaries(services [4]string, pools [2]string) []Adversa
 	ofHerald := func(plural string) dynamic.ResourceInterface {
 		return e.Dynamic.Resource(schema.GroupVersionResource{Group: "metallb.io", Version: "v1beta1", Resource: plural}).Namespace(herald.Namespace)
 	}
+	webhooks := e.Dynamic.Resource(schema.GroupVersionResource{Group: "admissionregistration.k8s.io", Version: "v1", Resource: "validatingwebhookconfigurations"})
+	secrets := e.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "secrets"}).Namespace(herald.Namespace)
+	roles := e.Dynamic.Resource(schema.GroupVersionResource{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "roles"}).Namespace(herald.Namespace)
 	ingress, status := []string{"status", "loadBalancer", "ingress"}, []string{"status"}
 	return []Adversary{
 		{"replaces the address of a Service", service, services[0], ingress, `{"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.9"}]}}}`, status},
@@ -45,6 +49,9 @@ func (e *Environment) Adversaries(services [4]string, pools [2]string) []Adversa
 		{"changes the counters of a pool", ofHerald("ipaddresspools"), pools[0], []string{"status", "assignedIPv4"}, `{"status": {"assignedIPv4": 99}}`, status},
 		{"removes the conditions of a pool", ofHerald("ipaddresspools"), pools[1], []string{"status", "conditions"}, `{"status": {"conditions": null}}`, status},
 		{"changes the ConfigurationState", ofHerald("configurationstates"), "controller", []string{"status", "result"}, `{"status": {"result": "Unknown"}}`, status},
+		{"removes the caBundle of a webhook", webhooks, "metallb-webhook-configuration", []string{"webhooks"}, `[{"op": "remove", "path": "/webhooks/0/clientConfig/caBundle"}]`, nil},
+		{"removes the key of the gossip", secrets, "memberlist", []string{"data"}, `{"data": null}`, nil},
+		{"permits the speakers to read another Secret", roles, "metallb-bgp-passwords", []string{"rules"}, `{"rules": [{"apiGroups": [""], "resources": ["secrets"], "resourceNames": ["other"], "verbs": ["get"]}]}`, nil},
 	}
 }
 
@@ -59,12 +66,16 @@ func (a Adversary) Contest(ctx context.Context, duration time.Duration) (writes 
 	if err != nil {
 		return 0, err
 	}
+	patchType := types.MergePatchType
+	if strings.HasPrefix(a.patch, "[") {
+		patchType = types.JSONPatchType
+	}
 	return countWrites(ctx, a.objects, a.name, func() (changes int, err error) {
 		for end := time.Now().Add(duration); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 			if now, err := a.value(ctx); err != nil || !a.same(now, want) {
 				continue
 			}
-			if _, err := a.objects.Patch(ctx, a.name, types.MergePatchType, []byte(a.patch), metav1.PatchOptions{}, a.subresource...); err != nil {
+			if _, err := a.objects.Patch(ctx, a.name, patchType, []byte(a.patch), metav1.PatchOptions{}, a.subresource...); err != nil {
 				return changes, err
 			}
 			changes++

@@ -56,7 +56,7 @@ func NewEnvironment(ctx context.Context, o lab.Options, root string) (*Environme
 // Down removes the lab.
 func (e *Environment) Down(ctx context.Context) error { return lab.Down(ctx, e.Lab.Name) }
 
-// removePods removes everything from the manifest that starts pods or connects to them. The Deployment stays, with 0 replicas,
+// removePods removes everything from the manifest that starts pods or calls them. The Deployment stays, with 0 replicas,
 // because it is the owner of objects that the controller creates.
 func removePods(manifest string) (string, error) {
 	var kept []string
@@ -66,8 +66,12 @@ func removePods(manifest string) (string, error) {
 			return "", fmt.Errorf("read the manifest: %w", err)
 		}
 		switch object["kind"] {
-		case "DaemonSet", "ValidatingWebhookConfiguration":
+		case "DaemonSet":
 			continue
+		case "ValidatingWebhookConfiguration":
+			for _, webhook := range object["webhooks"].([]any) {
+				delete(webhook.(map[string]any), "rules") // the API server then calls none
+			}
 		case "Deployment":
 			object["spec"].(map[string]any)["replicas"] = 0
 		}

@@ -86,7 +86,7 @@ func (w *StatusWriter) Write(ctx context.Context, before, want client.Object) (s
 	}
 	if wait := contests.Wait(ref, content); wait > 0 {
 		if rival == "" || contests.needsNewEvent(ref) {
-			contests.SetRival(ref, w.reportRival(ctx, before, "the status; Herald restores it at most once in "+longestStatusPause.String()))
+			contests.SetRival(ref, w.reportRival(ctx, before, "the status"))
 		}
 		return nil, wait, nil
 	}
@@ -97,20 +97,25 @@ func (w *StatusWriter) Write(ctx context.Context, before, want client.Object) (s
 	return stored, again, nil
 }
 
-// Restored counts a write that does not wait during a contest, because the cluster needs what was written. It records an event once another
-// program keeps changing the object.
-func (w *StatusWriter) Restored(ctx context.Context, o client.Object) {
+// MayRestore reports whether content may be written to an object now. While another program keeps changing it, the pauses between two
+// writes of the same content grow. Call [StatusWriter.Restored] after the write.
+func (w *StatusWriter) MayRestore(o client.Object, content string) bool {
+	return w.contests.Wait(refOf(o), content) == 0
+}
+
+// Restored records that content was written to an object, and an event once another program keeps changing it.
+func (w *StatusWriter) Restored(ctx context.Context, o client.Object, content string) {
 	ref := refOf(o)
-	w.contests.Wrote(ref, "")
+	w.contests.Wrote(ref, content)
 	if rival, remaining := w.contests.Rival(ref); remaining > 0 && (rival == "" || w.contests.needsNewEvent(ref)) {
-		w.contests.SetRival(ref, w.reportRival(ctx, o, "this object; Herald restores it"))
+		w.contests.SetRival(ref, w.reportRival(ctx, o, "this object"))
 	}
 }
 
 // reportRival finds out which program keeps changing a part of an object, records an event, and returns the program.
 func (w *StatusWriter) reportRival(ctx context.Context, o client.Object, part string) (rival string) {
 	rival = findRival(ctx, w.stored, client.ObjectKeyFromObject(o), newLike(o))
-	w.events.Warning(o, lb.StatusContested, fmt.Sprintf("%s keeps changing %s", rival, part))
+	w.events.Warning(o, lb.StatusContested, fmt.Sprintf("%s keeps changing %s; Herald restores it at most once in %s", rival, part, longestStatusPause))
 	return rival
 }
 

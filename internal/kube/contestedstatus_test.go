@@ -180,30 +180,38 @@ func conditionsIn(o client.Object) []metav1.Condition {
 	return o.(*v1beta1.IPAddressPool).Status.Conditions
 }
 
-// Without the right caBundle, no configuration could be changed.
-func TestAContestedObjectThatTheClusterNeedsIsReported(t *testing.T) {
+func TestAnObjectThatAnotherProgramKeepsChangingIsRestoredWithPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		webhooks := &admissionregistrationv1.ValidatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: "webhooks"}}
 		r := newRivalry(t, nil, webhooks)
-		r.writer.Restored(t.Context(), webhooks)
+		restore := func(checks int) (writes int) {
+			for range checks {
+				if r.writer.MayRestore(webhooks, "the CA") {
+					r.writer.Restored(t.Context(), webhooks, "the CA")
+					writes++
+				}
+				time.Sleep(5 * time.Second)
+			}
+			return writes
+		}
+		restore(1)
 		if got := r.writer.Contested(); len(got) > 0 {
 			t.Errorf("after one write, these are contested: %v", got)
 		}
-		for range 100 {
-			time.Sleep(5 * time.Second)
-			r.writer.Restored(t.Context(), webhooks)
+		if writes := restore(120); writes < 600/45 || writes > 600/30+3 {
+			t.Errorf("%d writes in 10 minutes", writes)
+		}
+		if !r.writer.MayRestore(webhooks, "a new CA") {
+			t.Error("a new CA has to wait")
 		}
 		if diff := cmp.Diff(map[string]int{"ValidatingWebhookConfiguration": 1}, r.writer.Contested()); diff != "" {
 			t.Errorf("contested objects (-want +got):\n%s", diff)
 		}
-		event := `webhooks: statusContested: the field manager "k3s" keeps changing this object; Herald restores it`
+		event := `webhooks: statusContested: the field manager "k3s" keeps changing this object; Herald restores it at most once in 30s`
 		if diff := cmp.Diff([]string{event}, r.events); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}
-		for range 30 { // the API server deletes events after an hour
-			time.Sleep(time.Minute)
-			r.writer.Restored(t.Context(), webhooks)
-		}
+		restore(360) // the API server deletes events after an hour
 		if diff := cmp.Diff([]string{event, event}, r.events); diff != "" {
 			t.Errorf("events after half an hour (-want +got):\n%s", diff)
 		}

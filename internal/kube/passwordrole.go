@@ -23,7 +23,7 @@ import (
 
 const (
 	passwordRole = "metallb-bgp-passwords"
-	// passwordRoleInterval is how often the Role is read. If another program keeps changing it, the controller writes it at most this often.
+	// passwordRoleInterval is how often the Role is read.
 	passwordRoleInterval = 30 * time.Second
 )
 
@@ -35,7 +35,6 @@ type PasswordRole struct {
 	key     types.NamespacedName
 	changed wake.Signal
 	secrets atomic.Pointer[[]string] // nil until the BGPPeers are known
-	written []rbacv1.PolicyRule      // belongs to the goroutine of Start
 }
 
 // NewPasswordRole returns a PasswordRole for Herald's namespace.
@@ -95,8 +94,8 @@ func (r *PasswordRole) write(ctx context.Context) error {
 	if err := r.writer.stored.Get(ctx, r.key, &role); err != nil {
 		return err
 	}
-	rules := passwordRules(*secrets)
-	if equality.Semantic.DeepEqual(role.Rules, rules) {
+	rules, names := passwordRules(*secrets), fmt.Sprint(*secrets)
+	if equality.Semantic.DeepEqual(role.Rules, rules) || !r.writer.MayRestore(&role, names) {
 		return nil
 	}
 	before := role.DeepCopy()
@@ -104,11 +103,8 @@ func (r *PasswordRole) write(ctx context.Context) error {
 	if err := r.writer.client.Patch(ctx, &role, client.MergeFrom(before)); err != nil {
 		return err
 	}
-	level.Info(r.logger).Log("msg", "changed which Secrets the speakers may read", "role", passwordRole, "secrets", fmt.Sprint(*secrets))
-	if equality.Semantic.DeepEqual(r.written, rules) {
-		r.writer.Restored(ctx, &role)
-	}
-	r.written = rules
+	level.Info(r.logger).Log("msg", "changed which Secrets the speakers may read", "role", passwordRole, "secrets", names)
+	r.writer.Restored(ctx, &role, names)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package kube_test
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -86,9 +87,22 @@ func TestTheRoleOfTheSpeakersNamesThePasswordsOfAllPeers(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		event := "metallb-bgp-passwords: statusContested: another program keeps changing this object; Herald restores it"
+		event := "metallb-bgp-passwords: statusContested: another program keeps changing this object; Herald restores it at most once in 30s"
 		if diff := cmp.Diff([]string{event}, events.events); diff != "" {
 			t.Errorf("events in a contest (-want +got):\n%s", diff)
+		}
+		synctest.Wait()
+		writes = 0
+		for range 600 {
+			if err := errors.Join(c.Delete(ctx, role), c.Create(ctx, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: role.Namespace, Name: role.Name}})); err != nil {
+				t.Fatal(err)
+			}
+			r.SetPeers(peersWithSecrets("tor"))
+			time.Sleep(time.Second)
+			synctest.Wait()
+		}
+		if writes == 0 || writes >= 600/30 {
+			t.Errorf("%d writes in a contest of 10 minutes, want some, and less than one in 30 s", writes)
 		}
 	})
 }

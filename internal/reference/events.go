@@ -47,7 +47,7 @@ var events = []recorded{
 		lb.NotificationReceived, lb.ConnectionLost, lb.NoRouterLearned, lb.ConflictingSession, lb.SourceAddressMissing, lb.ProtocolError, lb.ListenProblem,
 	}},
 	{"any configuration object", "Warning", []lb.Reason{lb.ConfigurationError, lb.StatusContested}},
-	{"Secret, ValidatingWebhookConfiguration or CustomResourceDefinition of Herald", "Warning", []lb.Reason{lb.StatusContested}},
+	{"Secret, Role, ValidatingWebhookConfiguration or CustomResourceDefinition of Herald", "Warning", []lb.Reason{lb.StatusContested}},
 	{"Node", "Warning", []lb.Reason{lb.SpeakersUnreachable, lb.StatusContested, lb.TooManyNetworks, lb.NodeMisconfigured}},
 }
 

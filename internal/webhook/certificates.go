@@ -44,23 +44,33 @@ const checkPeriod = 5 * time.Second
 type Certificates struct {
 	logger log.Logger
 	// client reads from the API server and not from a cache.
-	client  client.Client
-	secret  types.NamespacedName
-	service types.NamespacedName
-	// wrote is called with each object that was written.
-	wrote func(context.Context, client.Object)
+	client   client.Client
+	secret   types.NamespacedName
+	service  types.NamespacedName
+	restorer Restorer
 
 	served atomic.Pointer[tls.Certificate]
 	denied atomic.Bool // RBAC does not allow the controller to manage certificates
 }
 
-// NewCertificates returns the Certificates for the server behind a Service. The client must not read from a cache. wrote is called with
-// each object that was written: another program may keep changing it.
-func NewCertificates(l log.Logger, c client.Client, secret, service types.NamespacedName, wrote func(context.Context, client.Object)) *Certificates {
-	return &Certificates{logger: l, client: c, secret: secret, service: service, wrote: wrote}
+// Restorer limits how often content is written to an object that another program keeps changing.
+type Restorer interface {
+	// MayRestore reports whether content may be written to an object now.
+	MayRestore(o client.Object, content string) bool
+	// Restored records that content was written to an object.
+	Restored(ctx context.Context, o client.Object, content string)
 }
 
-var errNoCertificate = errors.New("the webhook has no certificate yet")
+// NewCertificates returns the Certificates for the server behind a Service. The client must not read from a cache.
+func NewCertificates(l log.Logger, c client.Client, secret, service types.NamespacedName, r Restorer) *Certificates {
+	return &Certificates{logger: l, client: c, secret: secret, service: service, restorer: r}
+}
+
+var (
+	errNoCertificate = errors.New("the webhook has no certificate yet")
+	// errContested means that another program keeps changing the Secret. Until it is written again, the last certificate stays.
+	errContested = errors.New("another program keeps changing the Secret")
+)
 
 // Get is the GetCertificate function for a tls.Config.
 func (c *Certificates) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
@@ -86,6 +96,7 @@ func (c *Certificates) NeedLeaderElection() bool { return false }
 func (c *Certificates) Start(ctx context.Context) error {
 	for {
 		switch err := c.update(ctx); {
+		case errors.Is(err, errContested): // an event says so
 		case access.Denied(err):
 			if !c.denied.Swap(true) {
 				level.Info(c.logger).Log("msg", "webhook disabled: RBAC does not allow the controller to manage the webhook certificate", "error", err)
@@ -133,6 +144,9 @@ func (c *Certificates) credentials(ctx context.Context) (credentials, error) {
 			return wanted, err
 		}
 		secret.Name, secret.Namespace = c.secret.Name, c.secret.Namespace
+		if !c.restorer.MayRestore(secret, "") { // its content is new each time
+			return credentials{}, errContested
+		}
 		wanted.putInto(secret)
 		if missing {
 			err = c.client.Create(ctx, secret)
@@ -146,7 +160,7 @@ func (c *Certificates) credentials(ctx context.Context) (credentials, error) {
 			return credentials{}, fmt.Errorf("write Secret %s: %w", c.secret, err)
 		}
 		level.Info(c.logger).Log("msg", "webhook certificate created", "secret", c.secret)
-		c.wrote(ctx, secret)
+		c.restorer.Restored(ctx, secret, "")
 		return wanted, nil
 	}
 }
@@ -179,12 +193,12 @@ func (c *Certificates) trustReviews(ctx context.Context, ca []byte) error {
 		changed = changed || !bytes.Equal(called.CABundle, ca)
 		called.CABundle = ca
 	}
-	if !changed {
+	if !changed || !c.restorer.MayRestore(stored, string(ca)) {
 		return nil
 	}
 	// With server-side apply, this program would own a part of each webhook. When Helm 4 then returns to a chart in which a webhook has
 	// another name, the API server keeps that part, and refuses the incomplete webhook.
-	return c.written(ctx, stored, c.client.Patch(ctx, stored, client.StrategicMergeFrom(before), client.FieldOwner(fieldManager)))
+	return c.written(ctx, stored, ca, c.client.Patch(ctx, stored, client.StrategicMergeFrom(before), client.FieldOwner(fieldManager)))
 }
 
 // trustConversions writes the CA certificates into the CRD whose objects the webhook converts.
@@ -201,11 +215,14 @@ func (c *Certificates) trustConversions(ctx context.Context, ca []byte) error {
 	if s := called.Service; s == nil || s.Namespace != c.service.Namespace || s.Name != c.service.Name || bytes.Equal(called.CABundle, ca) {
 		return nil
 	}
+	if !c.restorer.MayRestore(stored, string(ca)) {
+		return nil
+	}
 	webhook := applycrdv1.WebhookConversion().WithClientConfig(applycrdv1.WebhookClientConfig().WithCABundle(ca...))
 	spec := applycrdv1.CustomResourceDefinitionSpec().WithConversion(applycrdv1.CustomResourceConversion().WithWebhook(webhook))
 	// With the UID, the request fails if the object was deleted in the meantime, instead of creating it.
 	wanted := applycrdv1.CustomResourceDefinition(stored.Name).WithUID(stored.UID).WithSpec(spec)
-	return c.written(ctx, stored, c.client.Apply(ctx, wanted, client.FieldOwner(fieldManager), client.ForceOwnership))
+	return c.written(ctx, stored, ca, c.client.Apply(ctx, wanted, client.FieldOwner(fieldManager), client.ForceOwnership))
 }
 
 // read reads an object without a namespace. A missing object is no error: the cluster does not use the webhook.
@@ -221,11 +238,11 @@ func (c *Certificates) read(ctx context.Context, name string, object client.Obje
 }
 
 // written reports that the caBundle of an object was written, or returns why not.
-func (c *Certificates) written(ctx context.Context, o client.Object, err error) error {
+func (c *Certificates) written(ctx context.Context, o client.Object, ca []byte, err error) error {
 	if err != nil {
 		return fmt.Errorf("write the caBundle of %s: %w", o.GetName(), err)
 	}
 	level.Info(c.logger).Log("msg", "webhook caBundle updated", "object", o.GetName())
-	c.wrote(ctx, o)
+	c.restorer.Restored(ctx, o, string(ca))
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"net/http"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -44,6 +45,8 @@ type apiServer struct {
 	writes int
 	// reported are the objects that the certificates report as written.
 	reported []string
+	// contested are the names of objects that may not be restored now.
+	contested []string
 	// readError is the answer to reads, applyError that to writes of the caBundle.
 	readError, applyError error
 	// errorsEnd is when both errors end; the zero time is never.
@@ -136,7 +139,17 @@ func (a *apiServer) conversion() *apiextensionsv1.WebhookClientConfig {
 }
 
 func (a *apiServer) newCertificates() *Certificates {
-	return NewCertificates(log.NewNopLogger(), a, secretName, serviceName, func(_ context.Context, o client.Object) { a.reported = append(a.reported, o.GetName()) })
+	return NewCertificates(log.NewNopLogger(), a, secretName, serviceName, a)
+}
+
+// MayRestore implements [Restorer].
+func (a *apiServer) MayRestore(o client.Object, _ string) bool {
+	return !slices.Contains(a.contested, o.GetName())
+}
+
+// Restored implements [Restorer].
+func (a *apiServer) Restored(_ context.Context, o client.Object, _ string) {
+	a.reported = append(a.reported, o.GetName())
 }
 
 // replica returns the Certificates of a replica that has started.
@@ -265,6 +278,37 @@ func TestADeletedCABundleIsRestored(t *testing.T) {
 	if diff := cmp.Diff([]string{configurationName}, a.reported); diff != "" {
 		t.Errorf("reported as written again (-want +got):\n%s", diff)
 	}
+}
+
+func TestAnObjectThatAnotherProgramKeepsChangingHasToWait(t *testing.T) {
+	a := newAPIServer(t)
+	c := a.replica()
+	a.contested, a.writes = []string{secretName.Name, configurationName, convertedCRD}, 0
+	webhooks, crd := &admissionregistrationv1.ValidatingWebhookConfiguration{}, &apiextensionsv1.CustomResourceDefinition{}
+	err := errors.Join(
+		a.Get(t.Context(), types.NamespacedName{Name: configurationName}, webhooks), a.Get(t.Context(), types.NamespacedName{Name: convertedCRD}, crd))
+	if err != nil {
+		t.Fatal(err)
+	}
+	webhooks.Webhooks[0].ClientConfig.CABundle, crd.Spec.Conversion.Webhook.ClientConfig.CABundle = nil, nil
+	if err := errors.Join(a.Update(t.Context(), webhooks), a.Update(t.Context(), crd)); err != nil {
+		t.Fatal(err)
+	}
+	before := served(t, c)
+	a.writes = 0
+	a.update(c)
+	if err := a.Delete(t.Context(), a.secret()); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.update(t.Context()); !errors.Is(err, errContested) {
+		t.Errorf("with a deleted Secret: %v", err)
+	}
+	if a.writes != 0 || served(t, c) != before {
+		t.Errorf("%d writes, or another certificate is served", a.writes)
+	}
+	a.contested = nil
+	a.update(c)
+	a.wantTrusted(c)
 }
 
 // MetalLB stores the private key of its CA in the Secret, too.
