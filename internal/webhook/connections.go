@@ -16,7 +16,7 @@ const (
 	// idleTime is how long a connection without requests stays open: as long as Go's HTTP client keeps it.
 	idleTime = 90 * time.Second
 	// acceptRate is how many connections are accepted in a second, and acceptBurst is how many before this limit applies.
-	acceptRate  = 300
+	acceptRate  = 220
 	acceptBurst = 1000
 	// maxWaiting is how many connections may wait to be accepted. Linux allows thousands by default: during a flood, the API server would
 	// have to wait behind them for longer than it does.

@@ -14,8 +14,10 @@ import (
 )
 
 const (
-	// maxRequests is how many requests are reviewed at once, and how many of one client are read or reviewed at once.
+	// maxRequests is how many requests are reviewed at once.
 	maxRequests = 4
+	// clientRequests is how many requests of one client are read or reviewed at once. Those of others wait behind them for CPU time.
+	clientRequests = 2
 	// maxSize is the largest request in bytes, as in controller-runtime.
 	maxSize = 7 << 20
 	// readTime is the longest time for the arrival of a request.
@@ -26,7 +28,7 @@ const (
 	// These are the CPU time in milliseconds that TLS handshakes, reviews and conversions may take in a second on average. With HTTP, they
 	// take less than a tenth of a core.
 	handshakeShare  = 30
-	reviewShare     = 15
+	reviewShare     = 12
 	conversionShare = 20
 	// cpuBurst is the CPU time in milliseconds that each of them may use in a burst.
 	cpuBurst = 1500
@@ -48,7 +50,7 @@ type limits struct {
 func newLimits(cpuShare int) *limits {
 	l := &limits{requests: make(slots, maxRequests), seed: maphash.MakeSeed(), cpu: rate.NewLimiter(rate.Limit(cpuShare), cpuBurst), used: threadTime}
 	for i := range l.clients {
-		l.clients[i] = make(slots, maxRequests)
+		l.clients[i] = make(slots, clientRequests)
 	}
 	return l
 }

@@ -19,46 +19,72 @@ import (
 
 // post sends a request to a handler and returns the status.
 func post(ctx context.Context, handler http.Handler) int {
-	w := httptest.NewRecorder()
-	handler.ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodPost, "/", nil))
+	return postFrom(ctx, handler, "192.0.2.1:1234")
+}
+
+func postFrom(ctx context.Context, handler http.Handler, client string) int {
+	w, request := httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodPost, "/", nil)
+	request.RemoteAddr = client
+	handler.ServeHTTP(w, request)
 	return w.Code
 }
 
+// separateClients returns the addresses of clients that share no limits.
+func separateClients(l *limits, count int) (clients []string) {
+	used := map[int]bool{}
+	for i := 1; len(clients) < count; i++ {
+		if client := fmt.Sprintf("198.51.100.%d:1234", i); !used[l.slotOf(client)] {
+			used[l.slotOf(client)] = true
+			clients = append(clients, client)
+		}
+	}
+	return clients
+}
+
 func TestRequestsWaitForEachOther(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		release, statuses := make(chan struct{}), make(chan int, maxRequests+1)
-		handler := newLimits(reviewShare).handler(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release }))
-		for range maxRequests + 1 {
-			go func() { statuses <- post(t.Context(), handler) }()
-		}
-		time.Sleep(maxTime + time.Second)
-		synctest.Wait()
-		if got := len(statuses); got != 1 {
-			t.Fatalf("%d requests have an answer, want only the one that waited too long", got)
-		}
-		if status := <-statuses; status != http.StatusServiceUnavailable {
-			t.Errorf("status %d", status)
-		}
-		close(release)
-		synctest.Wait()
-		if status := post(t.Context(), handler); status != http.StatusOK {
-			t.Errorf("status %d after the others have finished", status)
-		}
-	})
+	for name, tc := range map[string]struct{ clients, requests int }{
+		"one client":      {1, clientRequests},
+		"several clients": {maxRequests + 1, maxRequests},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				release, statuses, limits := make(chan struct{}), make(chan int, tc.requests+1), newLimits(reviewShare)
+				handler, clients := limits.handler(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release })), separateClients(limits, tc.clients)
+				for i := range tc.requests + 1 {
+					go func() { statuses <- postFrom(t.Context(), handler, clients[i%len(clients)]) }()
+				}
+				time.Sleep(maxTime + time.Second)
+				synctest.Wait()
+				if got := len(statuses); got != 1 {
+					t.Fatalf("%d requests have an answer, want only the one that waited too long", got)
+				}
+				if status := <-statuses; status != http.StatusServiceUnavailable {
+					t.Errorf("status %d", status)
+				}
+				close(release)
+				synctest.Wait()
+				if status := post(t.Context(), handler); status != http.StatusOK {
+					t.Errorf("status %d after the others have finished", status)
+				}
+			})
+		})
+	}
 }
 
 func TestASlowClientDoesNotDelayOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		handler := newLimits(reviewShare).handler(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }))
+		limits := newLimits(reviewShare)
+		handler := limits.handler(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }))
 		body, rest := io.Pipe()
+		clients := separateClients(limits, 2)
 		for range 2 * maxRequests {
 			slow := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", body)
-			slow.RemoteAddr = "198.51.100.1:1234"
+			slow.RemoteAddr = clients[0]
 			go handler.ServeHTTP(httptest.NewRecorder(), slow)
 		}
 		synctest.Wait()
 		start := time.Now()
-		if status := post(t.Context(), handler); status != http.StatusOK || time.Since(start) > 0 {
+		if status := postFrom(t.Context(), handler, clients[1]); status != http.StatusOK || time.Since(start) > 0 {
 			t.Errorf("another client waited for %s, and got status %d", time.Since(start), status)
 		}
 		_ = rest.Close()
