@@ -196,6 +196,11 @@ type BGPPeerAdditions struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule=`self.matches("^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$") && duration(self) >= duration("1s") && duration(self) <= duration("4095s") && duration(self).getMilliseconds() % 1000 == 0`,message="gracefulRestartTime must be 1s to 4095s, in whole seconds"
 	GracefulRestartTime *metav1.Duration `json:"gracefulRestartTime,omitempty"`
+
+	// GracefulRestartNotification: see v1beta2.
+	//
+	// +optional
+	GracefulRestartNotification bool `json:"gracefulRestartNotification,omitempty"`
 }
 
 // BGPPeerStatus is the status of a BGPPeer. Its fields are documented in v1beta2.

@@ -65,12 +65,21 @@ func (c *connection) run(ctx context.Context) *sessionError {
 	}
 	end(err)
 	<-interrupted
-	// With graceful restart, routers keep the routes if the connection ends without a NOTIFICATION (RFC 4724, section 4.2).
-	comesBack := err == errStopped || err == errReconfigured
-	if keepsRoutes := comesBack && c.negotiated.gracefulRestart; err.notify != nil && !keepsRoutes {
-		c.transport.sendAndClose(err.notify)
+	if n := c.negotiated.closingNotification(err); n != nil {
+		c.transport.sendAndClose(n)
 	}
 	return err
+}
+
+// closingNotification returns the NOTIFICATION for a connection that ends with this error, or nil to send none.
+func (n negotiated) closingNotification(err *sessionError) *notification {
+	switch {
+	case n.gracefulRestart && (err == errStopped || err == errReconfigured):
+		return nil // routers keep the routes if the connection ends without a NOTIFICATION (RFC 4724, section 4.2)
+	case n.restartNotification && err.withdraws:
+		return err.notify.asHardReset()
+	}
+	return err.notify
 }
 
 // handshake exchanges OPEN and KEEPALIVE messages in the states OpenSent and OpenConfirm.

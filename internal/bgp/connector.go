@@ -250,7 +250,7 @@ func (c *connector) openParams(p lb.Peer) openParams {
 		asn: p.EffectiveASN(), routerID: routerID(p, c.session.speaker.id), holdTime: p.HoldTime, families: families,
 		extendedNextHop: len(families) > 1 && !p.Address.Unmap().Is4(),
 		gracefulRestart: p.GracefulRestart, restarting: p.GracefulRestart && !c.session.status.wasEstablished(), restartTime: p.RestartTime,
-		routeRefresh: true,
+		restartNotification: p.RestartNotification, routeRefresh: true,
 	}
 	for _, capability := range c.refused {
 		open.omit(capability)

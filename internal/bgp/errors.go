@@ -20,6 +20,8 @@ type sessionError struct {
 	reason lb.Reason
 	text   string
 	notify *notification // for the router; nil sends none
+	// withdraws is true if the router must remove the routes, even if it keeps them after other notifications.
+	withdraws bool
 	// linkDown is true if nothing can reach the router because its link is down or has lost its address.
 	linkDown bool
 	// vague is true if the error can be the consequence of an earlier one, and does not explain it.
@@ -35,11 +37,12 @@ var (
 		notify: cease(bgp.BGP_ERROR_SUB_ADMINISTRATIVE_SHUTDOWN, "the speaker on this node is shutting down"),
 	}
 	errNodeStopped = &sessionError{
-		reason: lb.Connecting, text: "the node is shutting down",
+		reason: lb.Connecting, text: "the node is shutting down", withdraws: true,
 		notify: cease(bgp.BGP_ERROR_SUB_ADMINISTRATIVE_SHUTDOWN, "the node is shutting down"),
 	}
 	errRemoved = &sessionError{
-		reason: lb.Connecting, text: "the peer was removed from the configuration", notify: cease(bgp.BGP_ERROR_SUB_PEER_DECONFIGURED, ""),
+		reason: lb.Connecting, text: "the peer was removed from the configuration", withdraws: true,
+		notify: cease(bgp.BGP_ERROR_SUB_PEER_DECONFIGURED, ""),
 	}
 	errReconfigured = &sessionError{
 		reason: lb.Connecting, text: "the configuration of the peer changed", notify: cease(bgp.BGP_ERROR_SUB_OTHER_CONFIGURATION_CHANGE, ""),
@@ -59,7 +62,7 @@ func initialPathError(p lb.Peer) *sessionError {
 
 func errPathDown(diagnostic string) *sessionError {
 	const bfdDown = 10 // RFC 9384
-	return &sessionError{reason: lb.BFDSessionDown, text: "BFD: " + diagnostic, notify: cease(bfdDown, "")}
+	return &sessionError{reason: lb.BFDSessionDown, text: "BFD: " + diagnostic, withdraws: true, notify: cease(bfdDown, "")}
 }
 
 func errHoldTimer(holdTime time.Duration) *sessionError {

@@ -57,7 +57,22 @@ func TestFRRKeepsRoutesWhenThePeerChanges(t *testing.T) {
 	f.await("show bgp ipv4 unicast", "S>", "198.51.100.1/32")
 }
 
-// A router that supports RFC 8538 would keep the routes of a dead node for the restart time, too.
+// RFC 8538: the routes stay while an operator resets the session, and go after a hard reset.
+func TestFRRKeepsRoutesAfterANotification(t *testing.T) {
+	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n bgp graceful-restart\n bgp graceful-restart notification\n no bgp hard-administrative-reset\n")
+	p := routerPeer("192.0.2.2")
+	p.GracefulRestart, p.RestartTime, p.RestartNotification, p.ConnectTime = true, time.Hour, true, 5*time.Second
+	s, _ := start(t, lb.Session{Peer: p, Routes: []lb.Route{plain4}})
+	awaitState(t, s, "tor", established(1))
+	f.await("show bgp ipv4 unicast", "198.51.100.1/32")
+	f.vtysh("clear bgp 192.0.2.1")
+	f.await("show bgp ipv4 unicast", "S>", "198.51.100.1/32")
+	f.await("show bgp ipv4 unicast", "*> 198.51.100.1/32")
+	s.Set(nil)
+	f.await("show bgp ipv4 unicast", "No BGP prefixes displayed")
+}
+
+// This is why RFC 8538 is off by default: with it, the router keeps the routes of a dead node for the restart time.
 func TestFRRRemovesTheRoutesOfADeadNodeAfterTheHoldTime(t *testing.T) {
 	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n bgp graceful-restart\n bgp graceful-restart notification\n")
 	addSwitch(t)

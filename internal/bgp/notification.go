@@ -27,10 +27,18 @@ func cease(subcode uint8, message string) *notification {
 	return n
 }
 
-// parseNotification decodes the body of a NOTIFICATION.
+// asHardReset returns a notification that contains this one, and ends graceful restart (RFC 8538, section 3).
+func (n *notification) asHardReset() *notification {
+	return &notification{code: bgp.BGP_ERROR_CEASE, subcode: bgp.BGP_ERROR_SUB_HARD_RESET, data: append([]byte{n.code, n.subcode}, n.data...)}
+}
+
+// parseNotification decodes the body of a NOTIFICATION. Of a hard reset, it returns the notification inside, which has the reason.
 func parseNotification(body []byte) (*notification, *sessionError) {
 	if len(body) < 2 {
 		return nil, errProtocol(bgp.BGP_ERROR_MESSAGE_HEADER_ERROR, bgp.BGP_ERROR_SUB_BAD_MESSAGE_LENGTH, nil, "a NOTIFICATION that is too short")
+	}
+	if len(body) >= 4 && body[0] == bgp.BGP_ERROR_CEASE && body[1] == bgp.BGP_ERROR_SUB_HARD_RESET {
+		body = body[2:]
 	}
 	return &notification{code: body[0], subcode: body[1], data: body[2:]}, nil
 }

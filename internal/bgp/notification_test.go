@@ -3,7 +3,10 @@ package bgp
 import (
 	"bytes"
 	"testing"
+	"time"
 	"unicode/utf8"
+
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 func TestNotificationString(t *testing.T) {
@@ -21,6 +24,48 @@ func TestNotificationString(t *testing.T) {
 	} {
 		if got := c.n.String(); got != c.want {
 			t.Errorf("%s, want %s", got, c.want)
+		}
+	}
+}
+
+func TestAHardResetShowsItsReason(t *testing.T) {
+	for body, want := range map[string]string{
+		"\x06\x09\x06\x02\x03bye": `cease: administrative shutdown (code 6, subcode 2): "bye"`,
+		"\x06\x09\x06\x01":        "cease: maximum number of prefixes reached (code 6, subcode 1)",
+		"\x06\x09\x06":            "cease: hard reset (code 6, subcode 9)",
+	} {
+		if n, err := parseNotification([]byte(body)); err != nil || n.String() != want {
+			t.Errorf("%q: %v, %v; want %s", body, n, err, want)
+		}
+	}
+}
+
+func TestOnlyARouterThatKeepsRoutesAfterNotificationsGetsAHardReset(t *testing.T) {
+	for name, c := range map[string]struct {
+		node, router bool // sets the N bit
+		err          *sessionError
+		want         []byte
+	}{
+		"the peer is removed":       {true, true, errRemoved, []byte{6, 9, 6, 3}},
+		"BFD goes down":             {true, true, errPathDown(""), []byte{6, 9, 6, 10}},
+		"the node shuts down":       {true, true, errNodeStopped, []byte("\x06\x09\x06\x02\x19the node is shutting down")},
+		"the hold timer expires":    {true, true, errHoldTimer(time.Second), []byte{4, 0}},
+		"the speaker restarts":      {true, true, errStopped, nil},
+		"only the node has the bit": {true, false, errRemoved, []byte{6, 3}},
+		"only the router has it":    {false, true, errRemoved, []byte{6, 3}},
+	} {
+		node := openParams{asn: 64500, families: routerOpen.families, gracefulRestart: true, restartNotification: c.node}
+		router := routerOpenWith(func(o *openParams) { o.gracefulRestart, o.restartNotification = true, c.router })
+		both, err := node.negotiate(encodeOpen(router)[headerLength:], lb.Peer{ASN: router.asn})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []byte
+		if n := both.closingNotification(c.err); n != nil {
+			got = append([]byte{n.code, n.subcode}, n.data...)
+		}
+		if !bytes.Equal(got, c.want) {
+			t.Errorf("%s: the NOTIFICATION is %v, want %v", name, got, c.want)
 		}
 	}
 }

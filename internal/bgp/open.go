@@ -25,6 +25,7 @@ type openParams struct {
 	// (RFC 4724).
 	gracefulRestart, restarting bool
 	restartTime                 time.Duration // how long the router keeps the routes
+	restartNotification         bool          // the N bit of RFC 8538
 	routeRefresh                bool          // RFC 2918
 }
 
@@ -41,6 +42,8 @@ type negotiated struct {
 	endOfRIB bool
 	// gracefulRestart is true if the router keeps the routes when the connection ends without a NOTIFICATION.
 	gracefulRestart bool
+	// restartNotification is true if the router keeps them after a NOTIFICATION, too, except after a hard reset (RFC 8538).
+	restartNotification bool
 }
 
 // families returns the address families that the session offers.
@@ -80,14 +83,13 @@ func (o openParams) bytes() ([]byte, error) {
 	return m.Serialize()
 }
 
-// restartCapability sets the forwarding state bit, because the kernel forwards packets while the speaker restarts. It does
-// not offer RFC 8538: the router would then keep the routes of a dead node for the restart time after its hold timer expires.
+// restartCapability sets the forwarding state bit, because the kernel forwards packets while the speaker restarts.
 func (o openParams) restartCapability() bgp.ParameterCapabilityInterface {
 	tuples := []*bgp.CapGracefulRestartTuple{}
 	for _, f := range o.families {
 		tuples = append(tuples, bgp.NewCapGracefulRestartTuple(f, true))
 	}
-	return bgp.NewCapGracefulRestart(o.restarting, false, uint16(o.restartTime/time.Second), tuples)
+	return bgp.NewCapGracefulRestart(o.restarting, o.restartNotification, uint16(o.restartTime/time.Second), tuples)
 }
 
 // omit removes an encoded capability (RFC 5492, section 4). It reports whether the OPEN had it and can do without it.
@@ -129,6 +131,7 @@ func (o openParams) negotiate(body []byte, p lb.Peer) (negotiated, *sessionError
 	families := n.readCapabilities(open)
 	n.internal = n.asn == o.asn
 	n.gracefulRestart = n.gracefulRestart && o.gracefulRestart
+	n.restartNotification = n.restartNotification && n.gracefulRestart && o.restartNotification
 	n.extendedNextHop = n.extendedNextHop && o.extendedNextHop
 	for _, f := range o.families {
 		if slices.Contains(families, f) {
@@ -173,7 +176,8 @@ func (n *negotiated) readCapabilities(open *bgp.BGPOpen) []bgp.Family {
 			case *bgp.CapExtendedNexthop:
 				n.extendedNextHop = n.extendedNextHop || slices.ContainsFunc(c.Tuples, isIPv4OverIPv6)
 			case *bgp.CapGracefulRestart:
-				n.endOfRIB, n.gracefulRestart = true, true
+				const nBit = 0x04 // RFC 8538, section 2
+				n.endOfRIB, n.gracefulRestart, n.restartNotification = true, true, c.Flags&nBit != 0
 			}
 		}
 	}

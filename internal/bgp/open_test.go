@@ -96,6 +96,21 @@ func TestRefusedCapabilitiesAreOmitted(t *testing.T) {
 	}
 }
 
+func TestTheOPENHasTheOptionsOfGracefulRestart(t *testing.T) {
+	opens := make(chan []byte, 10)
+	p := peerAt("tor", startFakeRouter(t, "127.0.0.9", func(conn net.Conn) {
+		_, open, _ := readMessage(conn)
+		opens <- open
+	}))
+	p.GracefulRestart, p.RestartNotification, p.RestartTime = true, true, 300*time.Second
+	start(t, lb.Session{Peer: p})
+	const restarting, notification = 0x80, 0x40
+	want := []byte{64, 6, restarting | notification | 300>>8, 300 & 0xff, 0, 1, 1, 0x80} // RFC 4724, section 3
+	if open := <-opens; !bytes.Contains(open, want) {
+		t.Errorf("the OPEN %v lacks the capability %v", open, want)
+	}
+}
+
 func TestUnsupportedCapabilityNotificationListsTheCapability(t *testing.T) {
 	speaker := openParams{asn: 64500, routerID: netip.MustParseAddr("192.0.2.99"), families: []bgp.Family{bgp.RF_IPv6_UC}}
 	_, err := speaker.negotiate(encodeOpen(routerOpen)[headerLength:], lb.Peer{ASN: 64512})

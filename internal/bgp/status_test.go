@@ -17,6 +17,7 @@ func TestTheCauseRemainsUntilTheSessionIsEstablished(t *testing.T) {
 	c := connection{session: &session{status: newStatus(log.NewNopLogger(), wake.New(), lb.Session{})}}
 	const maxPrefixes, rejected = 1, 5
 	cause := c.notificationReceived([]byte{6, maxPrefixes})
+	wrongASN := c.notificationReceived([]byte{2, 2})
 	refused := dialError(syscall.ECONNREFUSED, lb.Peer{}, true)
 	for _, step := range []struct {
 		what   string
@@ -32,6 +33,8 @@ func TestTheCauseRemainsUntilTheSessionIsEstablished(t *testing.T) {
 		{"its port is still closed", refused, lb.NotificationReceived, cause.text + "; now it refuses connections"},
 		{"its port is open again", connectionError("read", syscall.ECONNRESET), lb.NotificationReceived, cause.text},
 		{"the router is gone", dialError(syscall.EHOSTUNREACH, lb.Peer{}, true), lb.NoRoute, "no route to host"},
+		{"it expects another ASN", wrongASN, lb.WrongASN, wrongASN.text},
+		{"it resets the next connection", connectionError("read", syscall.ECONNRESET), lb.WrongASN, wrongASN.text},
 		{"too many prefixes again", cause, lb.NotificationReceived, cause.text},
 		{"established", nil, "", cause.text},
 		{"a new failure", connectionError("read", errors.New("new")), lb.ConnectionLost, "read: new"},

@@ -170,7 +170,7 @@ func parseTimers(r *objectReport, s v1beta2.BGPPeerSpec, p *lb.Peer) {
 	if s.ConnectTime != nil && (p.ConnectTime < time.Second || p.ConnectTime > 65535*time.Second || p.ConnectTime%time.Second != 0) {
 		r.add("spec.connectTime", "invalid connect time %s: it must be 1s to 65535s, in whole seconds", p.ConnectTime)
 	}
-	p.RestartTime = defaultRestartTime
+	p.RestartTime, p.RestartNotification = defaultRestartTime, s.EnableGracefulRestart && s.GracefulRestartNotification
 	if s.GracefulRestartTime != nil {
 		p.RestartTime = s.GracefulRestartTime.Duration
 	}

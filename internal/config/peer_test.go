@@ -45,6 +45,10 @@ func TestPeers(t *testing.T) {
 			},
 			func(p *lb.Peer) { p.BFDStrict, p.RestartTime, p.Passive = true, 5*time.Minute, true },
 		},
+		"graceful restart after a NOTIFICATION": {
+			func(s *v1beta2.BGPPeerSpec) { s.EnableGracefulRestart, s.GracefulRestartNotification = true, true },
+			func(p *lb.Peer) { p.GracefulRestart, p.RestartNotification = true, true },
+		},
 		"a peer that is external by localASN": {
 			func(s *v1beta2.BGPPeerSpec) { s.PeerASN, s.LocalASN, s.EBGPMultiHop = 64512, 64999, true },
 			func(p *lb.Peer) { p.ASN, p.LocalASN, p.MultiHop = 64512, 64999, true },

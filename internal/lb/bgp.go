@@ -56,6 +56,8 @@ type Peer struct {
 	// GracefulRestart makes the router keep the routes during a restart, for RestartTime at most (RFC 4724).
 	GracefulRestart bool
 	RestartTime     time.Duration
+	// RestartNotification extends GracefulRestart to sessions that end with a NOTIFICATION (RFC 8538).
+	RestartNotification bool
 	// MultiHop allows an external router to be more than one hop away.
 	MultiHop bool
 	// TTLSecurity accepts only packets from a router one hop away (RFC 5082).

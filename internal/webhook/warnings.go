@@ -116,6 +116,9 @@ func (r review) ignoredFields() (out []string) {
 	if ok && peer.Spec.BFDStrict && peer.Spec.BFDProfile == "" {
 		out = append(out, "spec.bfdStrict has no effect without spec.bfdProfile")
 	}
+	if ok && peer.Spec.GracefulRestartNotification && !peer.Spec.EnableGracefulRestart {
+		out = append(out, "spec.gracefulRestartNotification has no effect without spec.enableGracefulRestart")
+	}
 	return out
 }
 

@@ -73,3 +73,4 @@ spec:
   bfdStrict: true
   passive: true
   gracefulRestartTime: "5m"
+  gracefulRestartNotification: true

@@ -251,6 +251,7 @@ spec:
   bfdStrict: true
   enableGracefulRestart: true
   gracefulRestartTime: "5m"
+  gracefulRestartNotification: true
   ebgpMultiHop: true
   vrf: "red"
   disableMP: true

@@ -692,6 +692,9 @@ spec:
                 - message: 'enableGracefulRestart is immutable: delete the BGPPeer
                     and create another'
                   rule: self == oldSelf
+              gracefulRestartNotification:
+                description: 'GracefulRestartNotification: see v1beta2.'
+                type: boolean
               gracefulRestartTime:
                 description: 'GracefulRestartTime: see v1beta2.'
                 maxLength: 64
@@ -1069,6 +1072,12 @@ spec:
                 - message: 'enableGracefulRestart is immutable: delete the BGPPeer
                     and create another'
                   rule: self == oldSelf
+              gracefulRestartNotification:
+                description: |-
+                  GracefulRestartNotification makes the router keep the routes also when a session ends with a NOTIFICATION, for example when an
+                  operator resets it (RFC 8538). The router then also keeps the routes of a failed node, for gracefulRestartTime after the hold
+                  time. It has an effect only with enableGracefulRestart. MetalLB does not have this field. Default: false.
+                type: boolean
               gracefulRestartTime:
                 description: |-
                   GracefulRestartTime is how long the router keeps the routes while the speaker restarts, in whole seconds: "1s" to "4095s".
