@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"sigs.k8s.io/yaml"
+
 	"github.com/herald-lb/herald/internal/config"
 )
 
@@ -50,17 +52,30 @@ func TestManifestsOfTheWebsiteAreValid(t *testing.T) {
 	}
 }
 
-// manifestsOf returns the Kubernetes objects of a page, except those of other projects, such as Argo CD.
-func manifestsOf(page string) (documents []string) {
-	for _, block := range codeBlock.FindAllStringSubmatch(page, -1) {
-		text := strings.ReplaceAll("\n"+block[3], "\n"+block[1], "\n")
-		for document := range strings.SplitSeq(text, "\n---\n") {
-			if isObject.MatchString(document) {
-				documents = append(documents, document)
+// No test can apply the files of other projects, such as Talos, Argo CD and Flux. They are at least well-formed.
+func TestYAMLOfTheWebsiteIsWellFormed(t *testing.T) {
+	for name, page := range websitePages(t) {
+		for _, document := range documentsOf(page, "yaml") {
+			if _, err := yaml.YAMLToJSONStrict([]byte(document)); err != nil {
+				t.Errorf("website/content/%s: %v", name, err)
 			}
 		}
 	}
+}
+
+// documentsOf returns the blocks of a page in these languages, split at the separators of YAML.
+func documentsOf(page string, languages ...string) (documents []string) {
+	for _, block := range codeBlock.FindAllStringSubmatch(page, -1) {
+		if slices.Contains(languages, block[2]) {
+			documents = append(documents, strings.Split(strings.ReplaceAll("\n"+block[3], "\n"+block[1], "\n"), "\n---\n")...)
+		}
+	}
 	return documents
+}
+
+// manifestsOf returns the Kubernetes objects of a page, except those of other projects, such as Argo CD.
+func manifestsOf(page string) []string {
+	return slices.DeleteFunc(documentsOf(page, "yaml", "sh"), func(document string) bool { return !isObject.MatchString(document) })
 }
 
 var isObject = regexp.MustCompile(`(?m)^apiVersion: (v1|apps/v1|metallb\.io/.*)$`)

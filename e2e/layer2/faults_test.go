@@ -138,6 +138,13 @@ func TestPartition(t *testing.T) {
 	}
 	awaitMACs(ctx, t, addresses, string(owner), string(next))
 	awaitUnreachable(ctx, t, owner, true)
+	await(ctx, t, "a speaker that reports the contest for the Service", func(ctx context.Context) error {
+		conditions, err := cluster.Kubectl(ctx, "get", "configurationstates", "--namespace", herald.Namespace, "--output", "jsonpath={..conditions}").Output()
+		if err == nil && !strings.Contains(string(conditions), "other nodes announce the same Services as this one") {
+			err = fmt.Errorf("the conditions are %s", conditions)
+		}
+		return err
+	})
 	stop := watchOwners(ctx, t, addresses[0])
 	healed := time.Now()
 	heal(ctx)

@@ -129,6 +129,8 @@ func checkDigests(t *testing.T, dir string) {
 	helm := must(herald.NewHelm(t.Context(), root, t.TempDir()))(t)
 	template := exec.CommandContext(t.Context(), helm.Program, "template", "herald", filepath.Join(dir, "dist", "herald-9.8.7.tgz"))
 	rendered := string(must(template.Output())(t))
+	show := exec.CommandContext(t.Context(), helm.Program, "show", "chart", filepath.Join(dir, "dist", "herald-9.8.7.tgz"))
+	_, artifactHub, _ := strings.Cut(string(must(show.Output())(t)), "artifacthub.io/images:")
 	for _, name := range []string{"controller", "speaker"} {
 		image := "image: ghcr.io/herald-lb/" + name + ":" + version + "@" + imageIndex(t, dir, name).Digest + "\n"
 		if !strings.Contains(released(t, dir, "herald.yaml"), image) {
@@ -136,6 +138,9 @@ func checkDigests(t *testing.T, dir string) {
 		}
 		if !strings.Contains(rendered, image) {
 			t.Errorf("the chart does not contain %s", image)
+		}
+		if !strings.Contains(artifactHub, strings.TrimSpace(image)) {
+			t.Errorf("the annotations for Artifact Hub do not contain %s", image)
 		}
 	}
 }

@@ -31,6 +31,9 @@ func TestTheSameContentIsWrittenWithGrowingPauses(t *testing.T) {
 				t.Errorf("pause %d is %s, want %s and up to a half more", i, pauses[i], least)
 			}
 		}
+		if pauses[7] == pauses[8] {
+			t.Errorf("the pauses have no jitter, so two speakers could write in step: %v", pauses)
+		}
 		if diff := cmp.Diff(map[string]int{"Service": 1}, c.Count()); diff != "" {
 			t.Errorf("contested objects (-want +got):\n%s", diff)
 		}

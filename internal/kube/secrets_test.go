@@ -53,6 +53,28 @@ func (w *watches) end() {
 	w.open = nil
 }
 
+// For MetalLB's users, an empty password means that the router has none. A Secret without the key is a mistake.
+func TestAnEmptyPasswordDiffersFromAMissingOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		missing := basicAuth("missing", "")
+		missing.Data = nil
+		c := fake.NewClientBuilder().WithObjects(basicAuth("empty", ""), basicAuth("set", "one"), missing).Build()
+		s, names := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {}), []string{"empty", "missing", "set"}
+		s.Get(names)
+		go func() { _ = s.Start(t.Context()) }()
+		synctest.Wait()
+		secrets, _ := s.Get(names)
+		if len(secrets) != len(names) {
+			t.Fatalf("%d Secrets were read, want %d", len(secrets), len(names))
+		}
+		for _, secret := range secrets {
+			if secret.Empty != (secret.Name == "empty") {
+				t.Errorf("the password of the Secret %q counts as empty: %t", secret.Name, secret.Empty)
+			}
+		}
+	})
+}
+
 func TestSecretsAreReadOnceAndThenWatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())

@@ -172,6 +172,35 @@ func (c *statusCluster) decided(start func(func(context.Context) error), node lb
 	return s
 }
 
+// After a restore of etcd, the cache never shows the last own write.
+func TestAStatusIsWrittenAfterARestoreOfEtcd(t *testing.T) {
+	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
+		var restored atomic.Pointer[time.Time]
+		m := c.manager("node-a")
+		m.cached = interceptor.NewClient(m.cached.(client.WithWatch), interceptor.Funcs{
+			Get: func(ctx context.Context, api client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+				err := api.Get(ctx, key, o, opts...)
+				if at := restored.Load(); at != nil && time.Since(*at) < kube.MaxLag {
+					o.SetResourceVersion("1")
+				}
+				return err
+			},
+		})
+		s, web := kube.NewServiceL2Statuses(log.NewNopLogger(), m, "metallb-system", "speaker-x", "node-a", splitRing), lb.ServiceKey{Namespace: "shop", Name: "web"}
+		start(s.Start)
+		s.Decided()
+		s.Announced(web, []string{"eth0"})
+		c.l2Statuses(t)
+		s.Announced(web, []string{"eth1"})
+		synctest.Wait()
+		restored.Store(new(time.Now()))
+		s.Announced(web, []string{"eth2"})
+		if diff := cmp.Diff(map[string]string{"shop/web": "node-a eth2"}, c.l2Statuses(t)); diff != "" {
+			t.Errorf("(-want +got):\n%s", diff)
+		}
+	})
+}
+
 func TestTheObjectOfAnotherNodeIsNotChanged(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, web := c.decided(start, "node-a"), lb.ServiceKey{Namespace: "shop", Name: "web"}

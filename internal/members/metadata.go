@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// metadata is what members publish about themselves, as JSON.
+// metadata is what members publish about themselves, as JSON. It lists the networks that a member serves, and not those that it lacks:
+// the list then does not depend on the pools, and is already right when a user adds one.
 type metadata struct {
 	Unusable  bool         `json:"unusable,omitempty"`
 	ProxyDown bool         `json:"proxyDown,omitempty"`
