@@ -94,11 +94,14 @@ test('the start page is small, and nothing moves while it loads', async () => {
     window.shifts = []
     new PerformanceObserver((list) => window.shifts.push(...list.getEntries().map((e) => e.value))).observe({ type: 'layout-shift', buffered: true })
   })
-  page.on('response', (r) => bodies.push(r.body()))
+  const collect = (response) => bodies.push(response.body())
+  page.on('response', collect)
   await page.goto(origin + home, { waitUntil: 'networkidle' })
   // On a busy machine, text can move by a pixel when a script of the theme runs late. Nobody sees that.
   const moved = await page.evaluate(() => window.shifts.reduce((sum, shift) => sum + shift, 0))
   assert.ok(moved < 0.001, `layout shift of ${moved}`)
+  // The body of a later response could not be read once the page is closed, and that would fail all tests.
+  page.off('response', collect)
   // Web servers compress what they send.
   const size = (await Promise.all(bodies)).reduce((sum, body) => sum + gzipSync(body).length, 0)
   assert.ok(size > 10_000 && size <= 300_000, `the start page loads ${size} bytes`)
