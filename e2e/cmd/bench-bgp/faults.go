@@ -18,14 +18,23 @@ import (
 const unpluggedNode lab.Host = "node1"
 
 func (b *bench) unplug(ctx context.Context) error {
+	bfd := func(interval time.Duration) router.Neighbour {
+		return router.Neighbour{BFD: &router.BFD{Interval: interval}}
+	}
 	for _, c := range []struct {
 		name, spec string
 		neighbour  router.Neighbour
+		// queue is how long FRR collects changes before it writes them into the kernel, in milliseconds. The default is 10.
+		queue int
 	}{
-		{"hold time 3 s", "holdTime: 3s", router.Neighbour{}},
-		{"BFD 100 ms × 3", "bfdProfile: every-100-ms", router.Neighbour{BFD: &router.BFD{Interval: 100 * time.Millisecond}}},
-		{"BFD 50 ms × 3", "bfdProfile: every-50-ms", router.Neighbour{BFD: &router.BFD{Interval: 50 * time.Millisecond}}},
+		{"BFD 50 ms × 3, zebra work-queue 0", "bfdProfile: every-50-ms", bfd(50 * time.Millisecond), 0},
+		{"BFD 50 ms × 3", "bfdProfile: every-50-ms", bfd(50 * time.Millisecond), 10},
+		{"BFD 100 ms × 3", "bfdProfile: every-100-ms", bfd(100 * time.Millisecond), 10},
+		{"hold time 3 s", "holdTime: 3s", router.Neighbour{}, 10},
 	} {
+		if err := b.frr.Command(ctx, "configure terminal", fmt.Sprint("zebra work-queue ", c.queue)); err != nil {
+			return err
+		}
 		if err := b.unplugWith(ctx, c.name, c.neighbour, c.spec); err != nil {
 			return fmt.Errorf("%s: %w", c.name, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"time"
 
 	"github.com/herald-lb/herald/e2e/herald"
 	"github.com/herald-lb/herald/e2e/lab"
@@ -80,6 +81,7 @@ func (b *bench) twoNetworks(ctx context.Context) (err error) {
 	if err := b.onNodes(ctx, b.cluster.AddInterface); err != nil {
 		return err
 	}
+	time.Sleep(10 * time.Second) // the nodes join the network at different times, and the owner may be the last
 	if err := b.cluster.Apply(ctx, secondNetwork); err != nil {
 		return err
 	}
