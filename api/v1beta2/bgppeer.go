@@ -187,8 +187,8 @@ type BGPPeerSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`self.matches("^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$") && duration(self) >= duration("1s") && duration(self) <= duration("4095s") && duration(self).getMilliseconds() % 1000 == 0`,message="gracefulRestartTime must be 1s to 4095s, in whole seconds"
 	GracefulRestartTime *metav1.Duration `json:"gracefulRestartTime,omitempty"`
 
-	// GracefulRestartNotification makes the router keep the routes also when a session ends with a NOTIFICATION, for example when an
-	// operator resets it (RFC 8538). The router then also keeps the routes of a failed node, for gracefulRestartTime after the hold
+	// GracefulRestartNotification makes the router keep the routes also when a session ends with a NOTIFICATION, for example because
+	// the speaker hangs (RFC 8538). The router then also keeps the routes of a failed node, for gracefulRestartTime after the hold
 	// time. It has an effect only with enableGracefulRestart. MetalLB does not have this field. Default: false.
 	//
 	// +optional

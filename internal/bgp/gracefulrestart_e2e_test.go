@@ -57,16 +57,18 @@ func TestFRRKeepsRoutesWhenThePeerChanges(t *testing.T) {
 	f.await("show bgp ipv4 unicast", "S>", "198.51.100.1/32")
 }
 
-// RFC 8538: the routes stay while an operator resets the session, and go after a hard reset.
+// RFC 8538: the routes stay when the hold timer expires, and go after a hard reset.
 func TestFRRKeepsRoutesAfterANotification(t *testing.T) {
-	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n bgp graceful-restart\n bgp graceful-restart notification\n no bgp hard-administrative-reset\n")
+	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n bgp graceful-restart\n bgp graceful-restart notification\n")
+	addSwitch(t)
 	p := routerPeer("192.0.2.2")
-	p.GracefulRestart, p.RestartTime, p.RestartNotification, p.ConnectTime = true, time.Hour, true, 5*time.Second
+	p.GracefulRestart, p.RestartTime, p.RestartNotification, p.HoldTime = true, time.Hour, true, 3*time.Second
 	s, _ := start(t, lb.Session{Peer: p, Routes: []lb.Route{plain4}})
 	awaitState(t, s, "tor", established(1))
 	f.await("show bgp ipv4 unicast", "198.51.100.1/32")
-	f.vtysh("clear bgp 192.0.2.1")
+	configureLink(t, "link set lan1 down")
 	f.await("show bgp ipv4 unicast", "S>", "198.51.100.1/32")
+	configureLink(t, "link set lan1 up")
 	f.await("show bgp ipv4 unicast", "*> 198.51.100.1/32")
 	s.Set(nil)
 	f.await("show bgp ipv4 unicast", "No BGP prefixes displayed")

@@ -482,8 +482,8 @@ spec:
                   rule: self == oldSelf
               gracefulRestartNotification:
                 description: |-
-                  GracefulRestartNotification makes the router keep the routes also when a session ends with a NOTIFICATION, for example when an
-                  operator resets it (RFC 8538). The router then also keeps the routes of a failed node, for gracefulRestartTime after the hold
+                  GracefulRestartNotification makes the router keep the routes also when a session ends with a NOTIFICATION, for example because
+                  the speaker hangs (RFC 8538). The router then also keeps the routes of a failed node, for gracefulRestartTime after the hold
                   time. It has an effect only with enableGracefulRestart. MetalLB does not have this field. Default: false.
                 type: boolean
               gracefulRestartTime:
