@@ -50,7 +50,7 @@ func (e *Environment) Adversaries(services [4]string, pools [2]string) []Adversa
 		{"removes the conditions of a pool", ofHerald("ipaddresspools"), pools[1], []string{"status", "conditions"}, `{"status": {"conditions": null}}`, status},
 		{"changes the ConfigurationState", ofHerald("configurationstates"), "controller", []string{"status", "result"}, `{"status": {"result": "Unknown"}}`, status},
 		{"removes the caBundle of a webhook", webhooks, "metallb-webhook-configuration", []string{"webhooks"}, `[{"op": "remove", "path": "/webhooks/0/clientConfig/caBundle"}]`, nil},
-		{"removes the key of the gossip", secrets, "memberlist", []string{"data"}, `{"data": null}`, nil},
+		{"removes the key of the gossip", secrets, "memberlist", []string{"data", "secretkey"}, `{"data": null}`, nil},
 		{"permits the speakers to read another Secret", roles, "metallb-bgp-passwords", []string{"rules"}, `{"rules": [{"apiGroups": [""], "resources": ["secrets"], "resourceNames": ["other"], "verbs": ["get"]}]}`, nil},
 	}
 }
@@ -149,11 +149,14 @@ func (a Adversary) value(ctx context.Context) (any, error) {
 	return value, err
 }
 
-// same compares two values of the field. Conditions only have to exist: their times differ, and the second one follows later.
+// same compares two values of the field. Some fields only have to exist.
 func (a Adversary) same(x, y any) bool {
-	if a.field[len(a.field)-1] != "conditions" {
-		return reflect.DeepEqual(x, y)
+	switch a.field[len(a.field)-1] {
+	case "conditions": // their times differ, and the second one follows later
+		all, _ := x.([]any)
+		return len(all) > 0
+	case "secretkey": // a controller that starts while the key is missing creates another one
+		return x != ""
 	}
-	all, _ := x.([]any)
-	return len(all) > 0
+	return reflect.DeepEqual(x, y)
 }
