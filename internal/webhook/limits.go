@@ -16,7 +16,7 @@ import (
 const (
 	// maxRequests is how many requests are reviewed at once.
 	maxRequests = 4
-	// clientRequests is how many requests of one client are read or reviewed at once. Those of others wait behind them for CPU time.
+	// clientRequests is how many requests of one client are read or reviewed at the same time. Other clients wait behind them for CPU time.
 	clientRequests = 2
 	// maxSize is the largest request in bytes, as in controller-runtime.
 	maxSize = 7 << 20
