@@ -84,14 +84,18 @@ func (g gossip) alive() []members.Member {
 	return g.members.Alive()
 }
 
-// speakers returns the nodes with a speaker that can announce, and what each speaker reports about itself. It leaves out the
-// networks in which a node has failed. Speakers that are missing in gossip count only on their other links. Both results are nil if gossip is off.
-func (g gossip) speakers(missing []members.Member, failed func(netip.Addr) bool) (nodes []lb.NodeName, reports map[lb.NodeName]plan.Report) {
+// speakers returns the nodes with a speaker that can announce, and what each speaker reports about itself. It leaves out the networks in which a
+// node has failed. A speaker that is missing in gossip still counts, except on the link that it uses for gossip. A speaker that gossip has lost
+// while this node was cut off counts on all links as soon as its node answers again. Both results are nil if gossip is off.
+func (g gossip) speakers(missing []members.Member, failed, reconnected func(netip.Addr) bool) (nodes []lb.NodeName, reports map[lb.NodeName]plan.Report) {
 	if g.members == nil {
 		return nil, nil
 	}
 	nodes, reports = []lb.NodeName{}, map[lb.NodeName]plan.Report{}
 	add := func(m members.Member, failed func(netip.Addr) bool) {
+		if _, added := reports[lb.NodeName(m.Name)]; added {
+			return
+		}
 		networks := withoutFailed(m.Networks, failed)
 		if m.Usable && (len(networks) > 0 || m.Networks == nil && !failed(m.Addr.Addr())) {
 			nodes = append(nodes, lb.NodeName(m.Name))
@@ -100,6 +104,11 @@ func (g gossip) speakers(missing []members.Member, failed func(netip.Addr) bool)
 	}
 	for _, m := range g.alive() {
 		add(m, failed)
+	}
+	for _, m := range g.members.Absent() {
+		if slices.ContainsFunc(addressesOfNode(m), reconnected) {
+			add(m, failed)
+		}
 	}
 	for _, m := range missing {
 		add(m, func(a netip.Addr) bool { return a == m.Addr.Addr() || failed(a) })
@@ -129,8 +138,8 @@ type pings interface {
 	Failed(netip.Addr) (last time.Time, failed bool)
 }
 
-// forwards reports whether a node without a speaker still forwards packets, because it answers pings. If the speaker announced that it restarts,
-// the node may also be behind a firewall that drops pings.
+// forwards reports whether a node without a speaker still forwards packets, because it answers pings. If its speaker announced a restart,
+// a node that has never answered counts too: a firewall may drop the pings.
 func forwards(addresses []netip.Addr, restarts bool, p pings) bool {
 	failed := func(a netip.Addr) bool { _, failed := p.Failed(a); return failed }
 	works := slices.ContainsFunc(addresses, p.Answers) || restarts && !slices.ContainsFunc(addresses, p.Stopped)
@@ -191,8 +200,8 @@ func (g gossip) lastHeard() time.Time {
 }
 
 // neighbors returns the other nodes in the networks of this one. In each, the next two by name are watched, so that each node has a second watcher
-// if the speaker of the first one hangs. One network of each link is enough, if it has other nodes. A speaker of MetalLB watches nobody, so it
-// does not count. If a speaker is missing in gossip, its node is always watched.
+// if the speaker of the first one hangs. Of each link, only the first network with other nodes is used. A node with MetalLB does not count as one
+// of the two, because it watches no node. If a speaker is missing in gossip, its node is always watched.
 func (g gossip) neighbors(links []lb.Link, missing []members.Member) []neighbors.Node {
 	if g.members == nil {
 		return nil
@@ -257,20 +266,29 @@ func addressIn(network netip.Prefix, m members.Member) netip.Addr {
 
 // watcherConfig lets a Watcher of the neighbors exchange suspicions with the other speakers.
 func (g gossip) watcherConfig(interval time.Duration) neighbors.Config {
-	c := neighbors.Config{Interval: interval, Heard: g.lastHeard, Suspect: func(netip.Addr) {}, Refute: func(netip.Addr) {}, Returned: func(neighbors.Node, bool) {}}
+	c := neighbors.Config{
+		Interval: interval, Heard: g.lastHeard, Suspect: func(netip.Addr) {}, Refute: func(netip.Addr) {},
+		Returned: g.reportInterruption, Reconnected: g.reportOwnInterruption,
+	}
 	if g.members != nil {
-		c.Suspect, c.Refute, c.Returned = g.members.Suspect, g.members.Refute, g.reportInterruption
+		c.Suspect, c.Refute = g.members.Suspect, g.members.Refute
 	}
 	return c
 }
 
-// reportInterruption tells a node that was cut off for a moment that others have its addresses. If gossip has lost all others, too, that is this node.
-func (g gossip) reportInterruption(n neighbors.Node, alone bool) {
-	alive := g.members.Alive()
-	for _, m := range alive {
-		if alone && len(alive) == 1 || addressIn(n.Network, m) == n.Addr {
+// reportInterruption tells a node that was cut off for a moment that others have its addresses.
+func (g gossip) reportInterruption(n neighbors.Node) {
+	for _, m := range g.alive() {
+		if addressIn(n.Network, m) == n.Addr {
 			g.members.ReportInterruption(m.Name, n.Network)
 		}
+	}
+}
+
+// reportOwnInterruption lets this node join a network anew, in which the other nodes answer again, if gossip has lost all other speakers.
+func (g gossip) reportOwnInterruption(network netip.Prefix) {
+	if alive := g.alive(); len(alive) == 1 {
+		g.members.ReportInterruption(alive[0].Name, network)
 	}
 }
 
@@ -313,7 +331,7 @@ func (g gossip) setInPlace(networks []lb.Network) {
 	}
 }
 
-// completeLoss completes the loss of an address whose owner has no live speaker: how it stopped, and when. failedSince reports whether a
+// completeLoss adds to a loss with the reason MemberDead why and when the owner stopped announcing. failedSince reports whether a
 // node has failed, and since when.
 func (g gossip) completeLoss(node lb.NodeName, l loss, failedSince func(netip.Addr) (since time.Time, failed bool)) loss {
 	if g.members == nil || l.reason != lb.MemberDead {

@@ -27,20 +27,20 @@ type inputs struct {
 	neighbors *neighbors.Watcher
 	connectivity
 	changes *changes
-	// undefined watch the kinds that had no CRD when the speaker started.
+	// undefined has a function for each kind that had no CRD when the speaker started. The function starts the watch of that kind.
 	undefined []func(context.Context) error
 	// durations begins a measurement when a Service is created.
 	durations *durations
 
 	keeper config.Keeper
 	drain  drain
-	// configuration is the one in use. It is nil until the first configuration and its Secrets have been read.
+	// configuration is the configuration in use. It is nil until the first configuration and its Secrets have been read.
 	configuration *configuration
 }
 
-// connectivity is what this speaker remembers about its networks and neighbors.
+// connectivity holds what this speaker remembers about its networks and neighbors.
 type connectivity struct {
-	// hosts are neighbors that are no nodes.
+	// hosts are the neighbors that are not nodes of the cluster.
 	hosts         []netip.Addr
 	gossipNetwork gossipNetwork
 	renewals      renewals
@@ -76,7 +76,7 @@ func (in *inputs) wait(ctx context.Context) bool {
 }
 
 // read returns everything that decisions depend on besides the Services. The result is empty while there is no configuration. recordedPools
-// are the pools that Services record.
+// are the pool names in the annotations of the Services.
 func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, error) {
 	node, links := in.options.node, in.links.Links()
 	objects, err := kube.Configuration(ctx, in.cache, in.options.Namespace, node)
@@ -90,7 +90,7 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	}
 	answered := in.links.announcer.WithoutSilent(links)
 	in.gossip.setNetworks(withPoolsFirst(in.networks(answered), in.configuration.Pools))
-	speakers, reports := in.gossip.speakers(in.gossipNetwork.missing, in.failed)
+	speakers, reports := in.gossip.speakers(in.gossipNetwork.missing, in.failed, in.neighbors.Reconnected)
 	view := plan.View{
 		Node:               node,
 		Config:             in.configuration.Config,
@@ -104,15 +104,15 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 		DrainTime:          in.options.layer2DrainTime,
 	}
 	if !slices.EqualFunc(answered, in.links.announcer.WithoutSilent(links), lb.Link.Equal) {
-		in.changes.addAll() // a socket has failed since
+		in.changes.addAll() // a socket has failed or was opened in the meantime
 	}
 	return view, nil
 }
 
-// ownAddress returns an address of this node of the same family as another one, or an invalid one.
+// ownAddress returns an address of this node in the same IP family as like. The result is invalid if it finds none.
 func (in *inputs) ownAddress(like netip.Addr) netip.Addr {
 	host, _ := netip.ParseAddr(in.options.host)
-	if host.Is4() == like.Is4() {
+	if host.IsValid() && host.Is4() == like.Is4() {
 		return host
 	}
 	for _, l := range in.links.Links() {

@@ -105,7 +105,8 @@ func TestSpeakersThatAreMissingInGossipCountInOtherNetworks(t *testing.T) {
 	missing := func(name string, networks ...lb.Network) members.Member {
 		return members.Member{Name: name, Addr: netip.AddrPortFrom(lan.Addr.Addr(), 7946), Usable: true, Networks: networks}
 	}
-	nodes, reports := gossip{m}.speakers([]members.Member{missing("node-b", lan, wan), missing("node-c", lan)}, func(netip.Addr) bool { return false })
+	never := func(netip.Addr) bool { return false }
+	nodes, reports := gossip{m}.speakers([]members.Member{missing("node-b", lan, wan), missing("node-c", lan)}, never, never)
 	if got := reports["node-b"].Networks; !slices.Equal(nodes, []lb.NodeName{"node-b"}) || !slices.Equal(got, []lb.Network{wan}) {
 		t.Errorf("the nodes %v announce, node-b in %v", nodes, got)
 	}

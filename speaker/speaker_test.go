@@ -217,7 +217,7 @@ func TestOtherSpeakersLeaveAddressesToThisNodeOnceItAnswers(t *testing.T) {
 	s.inputs.gossip = gossip{this}
 	await("the members find each other", func() bool { _, known := usable(); return known && this.Ready() }, nil)
 	s.inputs.gossip.setNetworks([]lb.Network{{Link: "eth0", Addr: netip.MustParsePrefix("192.0.2.7/24")}})
-	_, s.decisions.view.Reports = s.inputs.gossip.speakers(nil, s.inputs.failed)
+	_, s.decisions.view.Reports = s.inputs.gossip.speakers(nil, s.inputs.failed, s.inputs.neighbors.Reconnected)
 	s.announcer.Set(nil, []lb.Announcement{on()})
 	s.checkInPlace()
 	if now, _ := usable(); now {
@@ -481,7 +481,7 @@ func TestWithoutGossipEveryNodeCountsAsHavingASpeaker(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.setNetworks(nil)
-	if speakers, _ := g.speakers(nil, nil); speakers != nil || !g.hasSpeaker("node-b") || !g.ready() || g.changed() != nil {
+	if speakers, _ := g.speakers(nil, nil, nil); speakers != nil || !g.hasSpeaker("node-b") || !g.ready() || g.changed() != nil {
 		t.Errorf("speakers %v, ready %t", speakers, g.ready())
 	}
 	if err := g.Start(t.Context()); err != nil {

@@ -4,8 +4,9 @@ package layer2
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"os"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -54,22 +55,73 @@ func checkOpen(t *testing.T, open *herald.Connections, count int) {
 
 // A node whose port is isolated for some seconds cannot tell that from a failure of all others. When it is back, it must not draw their clients to itself.
 func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
-	if os.Getenv("HERALD_KNOWN_DEFECTS") == "" {
-		t.Skip("known defect of issue 16: the connections break in about half of the runs; HERALD_KNOWN_DEFECTS=1 runs this test")
-	}
 	ctx := begin(t)
 	const count = 20
 	addresses, owner, next := announce(ctx, t, "isolation", dualStack)
 	open, err := herald.OpenConnections(ctx, cluster, lab.Router, addresses, count)
 	must(t, err)
 	defer open.Stop()
-	for _, seconds := range []time.Duration{3, 4, 6} {
+	takeovers := func() string { // the API server is out of reach for the isolated node
+		return onNode(ctx, t, next, "cat /var/log/"+herald.Namespace+`_speaker-*.log | grep 'service announced.*default/isolation' | wc -l`)
+	}
+	// The port works again between two gratuitous frames. The node needs some milliseconds to notice that, so a frame at that moment would get out.
+	for _, afterTakeover := range []time.Duration{300 * time.Millisecond, 1400 * time.Millisecond, 3800 * time.Millisecond} {
+		before := takeovers()
 		must(t, cluster.Isolate(ctx, lab.LAN, next))
-		time.Sleep(seconds * time.Second) // gossip needs two to lose the others
+		await(ctx, t, "the isolated node to take the addresses", func(context.Context) error {
+			if takeovers() == before {
+				return errors.New("its log does not say so")
+			}
+			return nil
+		})
+		time.Sleep(afterTakeover)
 		must(t, cluster.Unisolate(ctx, lab.LAN, next))
 		awaitOwner(ctx, t, addresses, owner)
 	}
+	time.Sleep(time.Second) // until each connection has been used again
 	checkOpen(t, open, 2*count)
+}
+
+// The metrics of a speaker show how it noticed the failures of others.
+func TestMetricsCountFailuresByKind(t *testing.T) {
+	ctx := begin(t)
+	addresses, owner, next := announce(ctx, t, "detection")
+	counts := func(kind string, fault func()) {
+		t.Helper()
+		series := `metallb_speaker_failure_detection_seconds_count{kind="` + kind + `"}`
+		before := metric(ctx, t, next, series)
+		fault()
+		await(ctx, t, series+" to grow", func(ctx context.Context) error {
+			if now := metric(ctx, t, next, series); now == before {
+				return fmt.Errorf("it is still %s", now)
+			}
+			return nil
+		})
+	}
+	t.Cleanup(func() { must(t, cluster.CableIn(context.Background(), owner)) })
+	counts("node", func() {
+		must(t, cluster.CableOut(ctx, owner))
+		awaitOwner(ctx, t, addresses, next)
+	})
+	must(t, cluster.CableIn(ctx, owner))
+	awaitOwner(ctx, t, addresses, owner)
+	time.Sleep(8 * time.Second) // until the other speakers have connected to this one again
+	counts("crash", func() { crashSpeaker(ctx, t, owner, func() {}) })
+}
+
+// metric returns the value of a series of the speaker on a node.
+func metric(ctx context.Context, t *testing.T, node lab.Host, series string) string {
+	t.Helper()
+	address := netip.AddrPortFrom(lab.AddressesOf(node).V4, 9120).String()
+	_, text, err := herald.GetMetrics(ctx, cluster.DialFrom(lab.Control), address, cluster.RESTConfig().BearerToken)
+	must(t, err)
+	for line := range strings.Lines(text) {
+		if value, found := strings.CutPrefix(line, series+" "); found {
+			return strings.TrimSpace(value)
+		}
+	}
+	t.Fatalf("the speaker on %s has no series %s", node, series)
+	return ""
 }
 
 // With spanning tree, the port of a switch drops all packets for some time after a cable is plugged in. Traffic is local, so that no connection

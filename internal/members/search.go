@@ -17,11 +17,11 @@ const (
 	// since the lists of a large cluster are long.
 	firstDiscovery = 4 * time.Second
 	lastDiscovery  = time.Minute
-	// steadyDiscovery replaces lastDiscovery while all speakers in the last list are members that can be reached, and no others are. If
-	// a speaker stays away, the pauses grow from lastDiscovery to steadyDiscovery: with short ones, the load of the API server would grow
-	// with the square of the nodes. A new speaker looks for the others itself.
+	// steadyDiscovery replaces lastDiscovery while the members match the last list of speakers, and all are reachable. If a speaker stays away, the
+	// pauses grow from lastDiscovery to steadyDiscovery. With short pauses, the load of the API server would grow with the square of the number of
+	// nodes. A new speaker looks for the others itself.
 	steadyDiscovery = time.Hour
-	// discoverTimeout bounds how long the API server may take to list them.
+	// discoverTimeout bounds how long the API server may take to list the speakers.
 	discoverTimeout = 2 * time.Second
 	// maxUnlisted is how often a new speaker tries again to list the others before it announces without them.
 	maxUnlisted = 3
@@ -29,8 +29,7 @@ const (
 	// also heals a ring that was split: memberlist itself does not look for members that it considers dead.
 	firstRetry = time.Second
 	lastRetry  = 5 * time.Second
-	// joinAtOnce is how many missing speakers are contacted in parallel. One that answers is enough,
-	// since it knows the others.
+	// joinAtOnce is how many missing speakers are contacted in parallel. One answer is enough, because that speaker knows the others.
 	joinAtOnce = 5
 	// settleTimeout bounds how long a speaker that was contacted may take to appear as alive. Two members that consider each
 	// other dead have to refute that by gossip first.
@@ -42,16 +41,16 @@ type search struct {
 	*Members
 	known  []netip.AddrPort // the addresses of all speakers, as last discovered
 	listed bool             // they were discovered at least once
-	// nextDiscovery is when they may have to be discovered again, and discoveryPause about how long after the last time.
+	// nextDiscovery is the earliest time at which the speakers are listed again. discoveryPause is the approximate pause before that time.
 	nextDiscovery  time.Time
 	discoveryPause time.Duration
 	lastSuccess    time.Time
-	// steadyPause is the pause between two lists while the ring stays as in seen.
+	// steadyPause is the pause between two lists while the state of the ring is equal to seen.
 	steadyPause time.Duration
 	seen        ringState
 }
 
-// ringState is what decides whether the speakers have to be listed again.
+// ringState holds the values that decide whether the speakers have to be listed again.
 type ringState struct {
 	missing, alive int
 	failing        bool
@@ -61,7 +60,7 @@ type ringState struct {
 func (s *search) run(ctx context.Context) {
 	retry := firstRetry
 	for unlisted := 0; ctx.Err() == nil; unlisted++ {
-		// Without a list of the speakers, this one might be the only one.
+		// Without a list of the speakers, this speaker cannot know whether it is alone.
 		if s.join(ctx) && (s.listed || unlisted >= maxUnlisted) {
 			s.endSearch()
 		}
@@ -78,22 +77,13 @@ func (s *search) run(ctx context.Context) {
 // join contacts missing speakers. It returns false if it was interrupted, by ctx or by a request to
 // start again.
 func (s *search) join(ctx context.Context) bool {
-	s.rediscover(ctx)
-	missing := s.missing()
-	rand.Shuffle(len(missing), func(i, j int) { missing[i], missing[j] = missing[j], missing[i] })
-	missing = missing[:min(len(missing), joinAtOnce)]
-	results := make(chan error, len(missing))
-	for _, addr := range missing {
-		s.running.Go(func() {
-			err := s.transport.join(ctx, s.list, addr)
-			if err != nil {
-				level.Debug(s.logger).Log("msg", "cannot join", "addr", addr, "error", err)
-			}
-			results <- err
-		})
+	if s.nextDiscovery.IsZero() { // the node was cut off, and the API server may answer only after some seconds
+		s.contact(ctx)
 	}
+	s.rediscover(ctx)
+	results := s.contact(ctx)
 	reached := false
-	for range missing {
+	for range cap(results) {
 		select {
 		case err := <-results:
 			reached = reached || err == nil
@@ -108,6 +98,24 @@ func (s *search) join(ctx context.Context) bool {
 		s.settle(ctx)
 	}
 	return true
+}
+
+// contact begins to join some of the missing speakers. The channel gets one result for each of them, and has that capacity.
+func (s *search) contact(ctx context.Context) <-chan error {
+	missing := s.missing()
+	rand.Shuffle(len(missing), func(i, j int) { missing[i], missing[j] = missing[j], missing[i] })
+	missing = missing[:min(len(missing), joinAtOnce)]
+	results := make(chan error, len(missing))
+	for _, addr := range missing {
+		s.running.Go(func() {
+			err := s.transport.join(ctx, s.list, addr)
+			if err != nil {
+				level.Debug(s.logger).Log("msg", "cannot join", "addr", addr, "error", err)
+			}
+			results <- err
+		})
+	}
+	return results
 }
 
 // settle waits until no speaker is missing, or for settleTimeout.

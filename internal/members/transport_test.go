@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"runtime"
 	"testing"
 	"time"
 
@@ -116,5 +117,23 @@ func TestWhatIsNotFromAMemberIsRefused(t *testing.T) {
 	case <-tr.StreamCh():
 		t.Error("a connection has reached memberlist")
 	default:
+	}
+}
+
+// The transport of memberlist allocates 64 KiB for each packet. The garbage collector then needs a third of the CPU time of an idle speaker.
+func TestAPacketAllocatesLittleMemory(t *testing.T) {
+	const packets, limit = 1000, 2 << 10
+	tr, _ := opened(t, &lan{net: 33})
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for range packets {
+		if _, err := tr.WriteTo(make([]byte, 100), tr.udp.LocalAddr().String()); err != nil {
+			t.Fatal(err)
+		}
+		<-tr.PacketCh()
+	}
+	runtime.ReadMemStats(&after)
+	if each := (after.TotalAlloc - before.TotalAlloc) / packets; each > limit {
+		t.Errorf("sending and receiving a packet allocates %d bytes, want at most %d", each, limit)
 	}
 }

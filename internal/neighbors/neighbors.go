@@ -2,6 +2,7 @@
 // network although its link has carrier: the switch behind the port has failed, the port is isolated, or a bridge has lost its uplink.
 //
 // It sends ICMP echo requests (RFC 792, RFC 4443) to the other nodes. The kernel of a node answers them, even if its speaker is busy.
+// Unlike ARP and NDP, ICMP is the same for both IP families, and needs neither a socket on each link nor the MAC addresses of the nodes.
 // A node that has never answered does not count: a firewall may drop the requests.
 //
 // Requests go out in rounds. While all nodes answer, there is a pause after each round, and only two other nodes watch each node.
@@ -12,7 +13,7 @@
 // and neither is a broken link of this node. Rounds in which this process was late do not count.
 //
 // If the suspected node answers another speaker, that speaker refutes the suspicion: only some paths to the node are broken. The speakers
-// that get no answer then leave the decision to gossip. A refutation takes less time than ten rounds, so it delays no failover.
+// that get no answer then leave the decision to gossip. A refutation arrives within the ten rounds, so it delays no failover.
 //
 // With only two nodes, no third one can answer. Fifty rounds without an answer then count as a failure. Pings to some other hosts of the
 // network show which of the two nodes is cut off.
@@ -68,8 +69,9 @@ type Config struct {
 	// Refute tells the speakers of all other nodes that a suspected node works. They call [Watcher.Refute].
 	Refute func(netip.Addr)
 	// Returned is called when a failed node answers again. Its speaker may not know that others have taken its addresses.
-	// alone means that all other nodes of the network had failed, so probably this one was cut off.
-	Returned func(n Node, alone bool)
+	Returned func(Node)
+	// Reconnected is called instead if [Watcher.Reconnected] becomes true for the node. Probably this node was cut off from the network.
+	Reconnected func(network netip.Prefix)
 }
 
 // Watcher watches other nodes.
@@ -94,7 +96,7 @@ func New(l log.Logger, c Config) *Watcher {
 	return w
 }
 
-// Changed signals that CutOff, Blocked or Failed may have changed.
+// Changed signals that CutOff, Blocked, Failed or Reconnected may have changed.
 func (w *Watcher) Changed() <-chan struct{} { return w.changed }
 
 // Set replaces the nodes to watch.
@@ -167,8 +169,8 @@ func (w *Watcher) Stopped(a netip.Addr) bool {
 	return answered && !answers
 }
 
-// Check checks a node that another speaker suspects. If the node answers, it calls refute, which must not block or call the Watcher. It also does
-// that if this node had the address until recently: the node works, and gossip soon tells the others about its addresses.
+// Check checks a node that another speaker suspects. If the node answers, it calls refute, which must not block or call the Watcher. It also calls
+// refute if the address was this node's own until recently: this node works, and gossip soon tells the others its present addresses.
 func (w *Watcher) Check(a netip.Addr, refute func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -188,8 +190,8 @@ func (w *Watcher) Check(a netip.Addr, refute func()) {
 	}
 }
 
-// Refute records that a suspected node answers another speaker. Until it answers this one, only gossip decides whether it has failed. If
-// this speaker has asked the others to check the node, it now tells them the result: some of them may get no answer either.
+// Refute records that a suspected node answers another speaker. Until the node answers this speaker too, only gossip decides whether it has
+// failed. If this speaker has asked the others to check the node, it now tells them the result: some of them may get no answer either.
 func (w *Watcher) Refute(a netip.Addr) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -306,7 +308,11 @@ func (w *Watcher) report(network netip.Prefix, e event) {
 		w.changed.Notify()
 	case returned:
 		level.Info(w.logger).Log("msg", "node answers again", "network", network, "addr", e.addr)
-		w.config.Returned(Node{Network: network, Addr: e.addr}, w.networks[network].allFailed())
+		w.config.Returned(Node{Network: network, Addr: e.addr})
+	case reconnected:
+		level.Info(w.logger).Log("msg", "node answers again", "network", network, "addr", e.addr)
+		w.config.Reconnected(network)
+		w.changed.Notify()
 	case restored:
 		w.changed.Notify()
 	}

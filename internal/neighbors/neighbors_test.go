@@ -30,11 +30,11 @@ type world struct {
 	// heard is whether this node hears others on another way.
 	heard bool
 	// loss is the probability that a packet gets lost, and jitter the longest delay of an answer.
-	loss      float64
-	jitter    time.Duration
-	duplicate bool
-	returned  []Node
-	alone     bool
+	loss        float64
+	jitter      time.Duration
+	duplicate   bool
+	returned    []Node
+	reconnected bool
 }
 
 func inWorld(t *testing.T, interval time.Duration, test func(t *testing.T, w *world)) {
@@ -53,10 +53,15 @@ func inWorld(t *testing.T, interval time.Duration, test func(t *testing.T, w *wo
 			},
 			Suspect: func(netip.Addr) {},
 			Refute:  func(netip.Addr) {},
-			Returned: func(n Node, alone bool) {
+			Returned: func(n Node) {
 				w.mu.Lock()
 				defer w.mu.Unlock()
-				w.returned, w.alone = append(w.returned, n), alone
+				w.returned = append(w.returned, n)
+			},
+			Reconnected: func(netip.Prefix) {
+				w.mu.Lock()
+				defer w.mu.Unlock()
+				w.reconnected = true
 			},
 		})
 		timer := time.AfterFunc(time.Hour, w.tick)
@@ -274,30 +279,6 @@ func TestANodeWithoutSpeakerFailsAlsoIfOnlyGossipDetectsFailures(t *testing.T) {
 			t.Errorf("failed: %t without a speaker, %t with one", withoutSpeaker, withSpeaker)
 		}
 	})
-}
-
-// Gossip has lost the others while this node was cut off.
-func TestANodeThatReachesAllOthersAgainWasCutOff(t *testing.T) {
-	gone := []Node{{Network: lan, Addr: b, Watched: true, SpeakerGone: true}, {Network: lan, Addr: c, Watched: true, SpeakerGone: true}}
-	for _, both := range []bool{true, false} {
-		inWorld(t, interval, func(t *testing.T, w *world) {
-			w.Set(watched(b, c))
-			time.Sleep(time.Second)
-			w.set(time.Second, func() { w.down[b], w.down[c] = true, both })
-			if both {
-				w.Set(gone)
-			} else {
-				w.Set(append(gone[:1:1], Node{Network: lan, Addr: c, Watched: true}))
-			}
-			w.set(2*time.Second, func() {})
-			w.set(time.Second, func() { w.down[b], w.down[c] = false, false })
-			w.set(0, func() {
-				if len(w.returned) == 0 || w.alone != both {
-					t.Errorf("both failed: %t; returned: %v, alone: %t", both, w.returned, w.alone)
-				}
-			})
-		})
-	}
 }
 
 // Its speaker has to learn that others have taken its addresses, before it takes them back.

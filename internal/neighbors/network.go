@@ -1,6 +1,7 @@
 package neighbors
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -31,13 +32,13 @@ const (
 	// a failure, even if gossip did not notice it.
 	interruption = time.Second
 	// After a wrong failure, a node may be silent for an interruption before it fails again. Otherwise it would lose its addresses at
-	// each snapshot. This applies for firstDoubt, and each time for twice as long, up to longestDoubt.
+	// each snapshot. This tolerance lasts for firstDoubt. Each further wrong failure doubles that time, up to longestDoubt.
 	firstDoubt   = time.Minute
 	longestDoubt = time.Hour
 	// hostInterval is the time between two requests to a host while the nodes answer.
 	hostInterval = 5 * time.Second
 	// suspectInterval limits how often the other speakers are asked to check a node that leaves only some requests unanswered. After lastCall
-	// of them in a row, they are always asked, because a node must not fail before they can refute it.
+	// unanswered requests in a row, the speakers are asked anyway. They need time to refute the suspicion before the node fails.
 	suspectInterval = time.Second
 	lastCall        = decisive / 2
 )
@@ -90,6 +91,8 @@ type network struct {
 	cutOff bool
 	// interrupted is when this node was last interrupted: no node answered although all got a request, or this process did not run.
 	interrupted time.Time
+	// alone is the end of the last round in which all nodes were silent. See isolation.go.
+	alone time.Time
 }
 
 // node is what this speaker knows about another node or a host.
@@ -101,18 +104,24 @@ type node struct {
 	asked, silent time.Time
 	// unanswered counts the requests since the last answer, and missed those of them that show a failure, because another node answered.
 	unanswered, missed int
+	suspicion
+	isolation
+	// failed means that the node counts as failed. failedAt is when it failed, and returned when it answered again, or zero.
+	failed             bool
+	failedAt, returned time.Time
+	doubt              doubt
+}
+
+// suspicion is what the speakers have told each other about a node that does not answer.
+type suspicion struct {
 	// checks is for how many more rounds the node gets a request in every round, because a speaker suspects it.
 	checks int
-	// alerted is when the speakers were last asked to check the node, by this one or by another one.
+	// alerted is when the speakers were last asked to check the node, by this speaker or by another one.
 	alerted time.Time
 	// reported means that this speaker has asked the others since the last answer. refuted means that the node answers one of them.
 	reported, refuted bool
 	// refute tells the speakers that suspect the node that it answers.
 	refute []func()
-	// failed means that the node counts as failed. failedAt is when it failed, and returned when it answered again, or zero.
-	failed             bool
-	failedAt, returned time.Time
-	doubt              doubt
 }
 
 // doubt is the time after a wrong failure in which a node may be silent for an interruption.
@@ -138,8 +147,10 @@ const (
 	failed
 	// returned: the node answers again, but still counts as failed.
 	returned
-	// restored: the node no longer counts as failed.
+	// restored: the node no longer counts as failed, or as reconnected.
 	restored
+	// reconnected: gossip has lost the node while all nodes were silent, and it answers again. It no longer counts as failed.
+	reconnected
 )
 
 // set replaces the nodes.
@@ -150,6 +161,7 @@ func (n *network) set(nodes []Node) {
 		if n.nodes[o.Addr] = before[o.Addr]; before[o.Addr] == nil {
 			n.nodes[o.Addr] = &node{}
 		}
+		n.nodes[o.Addr].setSpeakerGone(o.SpeakerGone)
 		n.nodes[o.Addr].Node = o
 		if !o.Watched && !o.Host {
 			n.unwatched = append(n.unwatched, o.Addr)
@@ -163,8 +175,8 @@ func (n *network) set(nodes []Node) {
 }
 
 // next begins a round and returns who gets a request: all nodes that are new, watched, suspected or failed. From time to time, one of the
-// other nodes gets a request as well. While a node is suspected, one gets it in every round, because an answer is then needed as proof. If
-// no node answered in the last round, all get a request that have ever answered.
+// other nodes gets a request as well. While a node is suspected, that happens in every round: an answer shows that the link of this node works.
+// If no node answered in the last round, all get a request that have ever answered.
 func (n *network) next(now time.Time) []netip.Addr {
 	var out []netip.Addr
 	var turn netip.Addr
@@ -249,16 +261,18 @@ func (n *network) evaluate(began, now time.Time, late bool, heard func() time.Ti
 			o.count(began, (n.detects || o.SpeakerGone) && !o.refuted && (!n.quiet || o.SpeakerGone || pair))
 		}
 		before := o.doubt
-		if kind := o.update(began, now, pair && !o.SpeakerGone); kind != 0 {
+		kind := o.update(began, now, pair && !o.SpeakerGone)
+		if kind = cmp.Or(o.reconnect(began, n.alone), kind); kind != 0 {
 			events = append(events, event{a, kind, o.doubt != before})
 		}
 		n.suspects = n.suspects || !o.failed && o.checks > 0
 	}
 	n.cutOff = n.isCutOff(now, heard)
-	return events, n.suspects || n.quiet && !wasQuiet
+	announces := n.checkAlone(now)
+	return events, n.suspects || n.quiet && !wasQuiet || announces
 }
 
-// count counts a request of the round if there was no answer. This is conclusive if it shows that the node itself has failed.
+// count counts the request of this round if it got no answer. conclusive means that the missing answer counts towards a failure of the node.
 func (o *node) count(began time.Time, conclusive bool) {
 	if o.checks = max(0, o.checks-1); o.checks == 0 {
 		o.refute = nil
@@ -322,34 +336,8 @@ func (o *node) update(began, now time.Time, pair bool) eventKind {
 	return 0
 }
 
-// allFailed reports whether all nodes count as failed.
-func (n *network) allFailed() bool {
-	for _, o := range n.nodes {
-		if !o.failed && !o.Host {
-			return false
-		}
-	}
-	return true
-}
-
 // start begins a doubt, which lasts longer each time.
 func (d *doubt) start(now time.Time) {
 	d.length = min(max(2*d.length, firstDoubt), longestDoubt)
 	d.until = now.Add(d.length)
-}
-
-// isCutOff reports whether this node is cut off from the network: two nodes or hosts do not answer, no other one does, and this node hears
-// other nodes elsewhere. If only one does not answer, that one may be cut off. A node that is cut off stays so until it gets an answer.
-func (n *network) isCutOff(now time.Time, heard func() time.Time) bool {
-	silent, answering := 0, 0
-	for _, o := range n.nodes {
-		switch {
-		case o.answered.IsZero():
-		case o.unanswered >= cutOffRounds && now.Sub(o.silent) >= cutOffTime && heard().After(o.silent):
-			silent++
-		default:
-			answering++
-		}
-	}
-	return answering == 0 && (silent > 1 || n.cutOff)
 }

@@ -18,7 +18,7 @@ type port struct {
 	addrs []netip.Prefix
 	// answered means that another node or a host has answered pings through the port.
 	answered bool
-	// disconnected means that the link has no carrier. back is when it had carrier again, or zero after the first answer.
+	// disconnected means that the link has no carrier. back is when the carrier returned. It is zero unless the port counts as blocked.
 	disconnected bool
 	back         time.Time
 }

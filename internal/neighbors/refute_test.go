@@ -52,7 +52,7 @@ func (c *cluster) watcher(own netip.Addr) *Watcher {
 	}
 	var w *Watcher
 	w = New(log.NewNopLogger(), Config{
-		Interval: interval, Heard: time.Now, Returned: func(Node, bool) {},
+		Interval: interval, Heard: time.Now, Returned: func(Node) {}, Reconnected: func(netip.Prefix) {},
 		Suspect: func(a netip.Addr) {
 			tell(func(o *Watcher) { o.Check(a, func() { time.AfterFunc(latency, func() { w.Refute(a) }) }) })
 		},

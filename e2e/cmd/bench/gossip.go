@@ -27,7 +27,7 @@ import (
 func (b *bench) ring(ctx context.Context) error      { return b.ringOf(ctx, 50) }
 func (b *bench) largeRing(ctx context.Context) error { return b.ringOf(ctx, 100) }
 
-// ringOf measures outages in a large gossip ring, and what the speakers use there. Most members are simulated, since the machine
+// ringOf measures outages and the speakers' memory and CPU usage in a large gossip ring. Most members are simulated, since the machine
 // cannot run so many nodes.
 func (b *bench) ringOf(ctx context.Context, size int) error {
 	command, err := b.simulate(ctx, size)
@@ -48,11 +48,11 @@ func (b *bench) ringOf(ctx context.Context, size int) error {
 	return errors.Join(err, command.Process.Signal(syscall.SIGTERM), command.Wait())
 }
 
-// simulated is the host of the simulated members. It is not the client: speakers do not answer some solicitations of machines that have
-// the hardware address of a member.
+// simulated is the host of the simulated members. It is not the client: speakers ignore some solicitations that come from the hardware
+// address of a member.
 const simulated = lab.Router2
 
-// simulate returns a command that runs the simulated members. It prints a line when each of them sees all members.
+// simulate returns a command that runs the simulated members. It prints a line when every simulated member sees all members.
 func (b *bench) simulate(ctx context.Context, size int) (*exec.Cmd, error) {
 	s, err := b.simulation(ctx, size)
 	if err != nil {
@@ -136,7 +136,7 @@ func (s simulation) run() error {
 		})
 	}
 	for i, a := range s.Members {
-		// With these names, the last one comes before the first speaker in the ring.
+		// With these names, the last simulated member comes before the first speaker in the ring.
 		m, err := members.New(log.NewNopLogger(), members.Config{NodeName: fmt.Sprintf("simulated-%03d", i), BindAddr: a.String(), SecretKey: s.Key, Watched: true}, speakers)
 		if err != nil {
 			return err
@@ -161,10 +161,12 @@ func networkOf(a netip.Addr) []lb.Network {
 	return []lb.Network{{Link: "eth0", Addr: netip.PrefixFrom(a, 24)}}
 }
 
-// watcher watches the speaker that comes after a simulated member. The other simulated members watch only each other, which is left out.
+// watcher watches the speaker that comes after a simulated member. The other simulated members would watch only each other, so they get no
+// watcher.
 func (s simulation) watcher(m *members.Members) *neighbors.Watcher {
 	w := neighbors.New(log.NewNopLogger(), neighbors.Config{
-		Interval: 50 * time.Millisecond, Heard: m.LastHeard, Suspect: m.Suspect, Refute: m.Refute, Returned: func(neighbors.Node, bool) {},
+		Interval: 50 * time.Millisecond, Heard: m.LastHeard, Suspect: m.Suspect, Refute: m.Refute, Returned: func(neighbors.Node) {},
+		Reconnected: func(netip.Prefix) {},
 	})
 	m.SetPinger(w)
 	var nodes []neighbors.Node

@@ -1,0 +1,118 @@
+package neighbors
+
+import (
+	"net/netip"
+	"time"
+)
+
+// If no node answers, either all of them have failed, or this node is cut off. This node can tell these cases apart only if it hears the others in
+// another network. Otherwise, it takes the addresses of each speaker that gossip loses. It has to give them back as soon as the others answer
+// again: each later gratuitous frame breaks the connections of their clients.
+
+const (
+	// announceTime is how long a speaker may send gratuitous frames for the addresses of a failed node: 5 s, after it has joined the network anew.
+	announceTime = 10 * time.Second
+	// rejoinTime is how long gossip may take to find a speaker again after its node answers.
+	rejoinTime = 10 * time.Second
+)
+
+// isolation is what this speaker knows about a node that may have been silent only because this node was cut off.
+type isolation struct {
+	// together means that the node stopped answering at the same time as all others, and has not answered since.
+	together bool
+	// lost means that gossip lost the speaker while the node did not answer.
+	lost bool
+	// rejoins is until when gossip should have found the speaker again. It is zero unless the node has reconnected.
+	rejoins time.Time
+}
+
+// Reconnected reports whether the speaker of the node with this address probably works, although gossip has lost it: the node stopped answering
+// at the same time as all others, and has answered again within the last seconds.
+func (w *Watcher) Reconnected(a netip.Addr) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, n := range w.networks {
+		if o := n.nodes[a]; o != nil && !o.rejoins.IsZero() {
+			return true
+		}
+	}
+	return false
+}
+
+// isSilent reports whether a node that used to answer has not answered for cutOffTime and cutOffRounds.
+func (o *node) isSilent(now time.Time) bool {
+	return o.unanswered >= cutOffRounds && now.Sub(o.silent) >= cutOffTime
+}
+
+// isCutOff reports whether this node is cut off from the network: at least two nodes or hosts have stopped answering, none still answers, and
+// this node has heard another node since, by gossip or in another network. If only one has stopped, that one may be cut off instead. This node
+// stays cut off until it gets an answer.
+func (n *network) isCutOff(now time.Time, heard func() time.Time) bool {
+	silent, answering := 0, 0
+	for _, o := range n.nodes {
+		switch {
+		case o.answered.IsZero():
+		case o.isSilent(now) && heard().After(o.silent):
+			silent++
+		default:
+			answering++
+		}
+	}
+	return answering == 0 && (silent > 1 || n.cutOff)
+}
+
+// checkAlone records whether all nodes are silent. It returns true if they are, and one of them failed less than announceTime ago. Rounds then
+// follow without a pause, so that the speaker notices the end of an isolation before it sends the next gratuitous frame.
+func (n *network) checkAlone(now time.Time) (announces bool) {
+	var last time.Time // when the last node stopped answering
+	for _, o := range n.nodes {
+		switch {
+		case o.Host || o.answered.IsZero():
+		case !o.isSilent(now):
+			return false
+		case o.silent.After(last):
+			last = o.silent
+		}
+	}
+	for _, o := range n.nodes {
+		if !o.Host && o.isSilent(now) && last.Sub(o.silent) < cutOffTime {
+			n.alone, o.together = now, true
+			announces = announces || o.failed && now.Sub(o.failedAt) < announceTime
+		}
+	}
+	return announces
+}
+
+// setSpeakerGone records whether gossip has lost the speaker of the node.
+func (o *node) setSpeakerGone(gone bool) {
+	switch {
+	case !gone:
+		o.lost, o.rejoins = false, time.Time{}
+	case !o.SpeakerGone:
+		o.lost = o.unanswered > 0
+	}
+}
+
+// reconnect ends the failure of a node that answers again soon after all nodes were silent. The node has probably worked all the time, and still
+// has its addresses. reconnect returns what has changed, or 0.
+func (o *node) reconnect(began, alone time.Time) eventKind {
+	if !o.rejoins.IsZero() && began.After(o.rejoins) {
+		o.rejoins = time.Time{}
+		return restored
+	}
+	if o.answered.Before(began) {
+		return 0
+	}
+	together := o.together && began.Sub(alone) < returnTime
+	o.together = false
+	switch {
+	case together && o.lost: // lost stays true: this node may be cut off again before gossip finds the speaker
+		o.failed, o.rejoins = false, began.Add(rejoinTime)
+		return reconnected
+	case together && o.failed:
+		o.failed = false
+		return restored
+	}
+	o.lost = o.lost && !o.rejoins.IsZero()
+	return 0
+}

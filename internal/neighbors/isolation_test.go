@@ -1,0 +1,126 @@
+package neighbors
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+)
+
+// withoutSpeakers returns the nodes b and c, of which gossip has lost some.
+func withoutSpeakers(gone ...netip.Addr) []Node {
+	nodes := []Node{{Network: lan, Addr: b, Watched: true}, {Network: lan, Addr: c, Watched: true}}
+	for i := range nodes {
+		nodes[i].SpeakerGone = slices.Contains(gone, nodes[i].Addr)
+	}
+	return nodes
+}
+
+// Gossip loses the others one by one, so an isolation can end when it has lost any number of them. The nodes need not answer again at the same time.
+func TestANodeNoticesTheEndOfItsIsolation(t *testing.T) {
+	for name, tc := range map[string]struct {
+		gone []netip.Addr
+		// lasts is how long the isolation lasts after gossip has lost these nodes. b answers later than c.
+		lasts, later time.Duration
+	}{
+		"gossip has lost both":               {gone: []netip.Addr{b, c}, lasts: 2 * time.Second},
+		"gossip has lost one":                {gone: []netip.Addr{b}, lasts: 2 * time.Second},
+		"gossip has just lost one":           {gone: []netip.Addr{b}, lasts: interval + interval/5},
+		"the lost node answers later":        {gone: []netip.Addr{b}, lasts: 2 * time.Second, later: time.Second},
+		"the node with a speaker does later": {gone: []netip.Addr{c}, lasts: 2 * time.Second, later: time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for offset := range 10 {
+				inWorld(t, interval, func(t *testing.T, w *world) {
+					w.Set(withoutSpeakers())
+					time.Sleep(time.Second)
+					w.set(2*time.Second, func() { w.down[b], w.down[c], w.heard = true, true, false })
+					w.Set(withoutSpeakers(tc.gone...))
+					time.Sleep(tc.lasts + time.Duration(offset)*interval/10)
+					w.set(tc.later, func() { w.down[c] = false })
+					noticed := interval / 4 // before the next gratuitous frame
+					if tc.later > 0 {
+						noticed = 2 * interval
+					}
+					w.set(noticed, func() { w.down[b] = false })
+					for _, a := range []netip.Addr{b, c} {
+						if _, failed := w.Failed(a); failed || w.Reconnected(a) != slices.Contains(tc.gone, a) {
+							t.Errorf("%s: failed %t, reconnected %t", a, failed, w.Reconnected(a))
+						}
+					}
+					w.set(0, func() {
+						if !w.reconnected || len(w.returned) > 0 {
+							t.Errorf("reconnected: %t; told %v that others have their addresses", w.reconnected, w.returned)
+						}
+					})
+					if time.Sleep(rejoinTime + 2*interval); w.Reconnected(tc.gone[0]) {
+						t.Error("a speaker that gossip does not find again still counts")
+					}
+				})
+			}
+		})
+	}
+}
+
+func TestANodeNoticesTheEndOfASecondIsolationBeforeGossipHasRecovered(t *testing.T) {
+	inWorld(t, interval, func(t *testing.T, w *world) {
+		w.Set(withoutSpeakers())
+		time.Sleep(time.Second)
+		for i := range 2 {
+			w.set(2*time.Second, func() { w.down[b], w.down[c], w.reconnected = true, true, false })
+			w.Set(withoutSpeakers(b, c))
+			time.Sleep(4 * time.Second)
+			w.set(time.Second, func() { clear(w.down) })
+			if _, failed := w.Failed(b); failed || !w.Reconnected(b) {
+				t.Errorf("isolation %d: failed %t, reconnected %t", i+1, failed, w.Reconnected(b))
+			}
+			w.set(0, func() {
+				if !w.reconnected {
+					t.Errorf("the end of isolation %d is not reported", i+1)
+				}
+			})
+		}
+	})
+}
+
+func TestANodeThatKeptItsAddressesWasNotIsolated(t *testing.T) {
+	for name, happens := range map[string]func(*world){
+		"one node fails and returns": func(w *world) {
+			w.set(2*time.Second, func() { w.down[b] = true })
+			w.Set(withoutSpeakers(b))
+			time.Sleep(time.Second)
+		},
+		"the switch fails for a second": func(w *world) {
+			w.set(time.Second, func() { w.down[b], w.down[c] = true, true })
+		},
+		"the switch fails while a speaker restarts": func(w *world) {
+			w.Set(withoutSpeakers(b))
+			w.set(time.Second, func() { w.down[b], w.down[c] = true, true })
+		},
+		"the switch fails after a node did": func(w *world) {
+			w.set(2*time.Second, func() { w.down[b] = true })
+			w.Set(withoutSpeakers(b))
+			w.set(time.Second, func() { w.down[c] = true })
+		},
+		"a node returns long after the switch": func(w *world) {
+			w.set(time.Second, func() { w.down[b], w.down[c] = true, true })
+			w.set(time.Second, func() { w.down[c] = false })
+			w.Set(withoutSpeakers(b))
+			time.Sleep(returnTime)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, interval, func(t *testing.T, w *world) {
+				w.Set(withoutSpeakers())
+				time.Sleep(time.Second)
+				happens(w)
+				w.set(time.Second, func() { clear(w.down) })
+				w.set(0, func() {
+					if w.reconnected {
+						t.Error("this node counts as reconnected")
+					}
+				})
+			})
+		})
+	}
+}
