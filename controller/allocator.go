@@ -13,22 +13,22 @@ import (
 	"github.com/herald-lb/herald/internal/metrics"
 )
 
-// firstPoolsGrace is the least grace period after the first pool was created. The same "kubectl apply" may create more.
+// firstPoolsGrace is the minimum grace period after the first pool was created. The same "kubectl apply" may create more pools.
 const firstPoolsGrace = 10 * time.Second
 
 // allocator decides which Service has which addresses. It does no I/O: its caller reads and writes the Services.
 type allocator struct {
-	// wake is called for each Service that may need a new status, usageChanged when the number of used addresses may have
-	// changed. They must not block.
+	// wake is called for each Service that may need a new status. usageChanged is called when the number of used addresses may have changed.
+	// Neither may block.
 	wake         func(lb.ServiceKey)
 	usageChanged func()
 	// grace is how long Services keep addresses that were removed from all pools.
 	grace time.Duration
 
 	mu sync.Mutex
-	// ipam knows on a standby only which addresses Services had until recently.
+	// ipam holds the assignments. On a standby, it only remembers which addresses Services had until recently.
 	ipam *ipam.Allocator
-	// loaded are the pools with which all Services were assigned. It is nil until then, because any address may be in use.
+	// loaded holds the pools of the last load. It is nil before the first load, when any address may be in use.
 	loaded    *loadedPools
 	keepUntil time.Time // the end of the grace period
 	// removed are the Services that were removed after prepare.
@@ -65,8 +65,8 @@ func (a *allocator) use(f func(*ipam.Allocator)) {
 	a.usageChanged()
 }
 
-// prepare begins to load a configuration. If outdated is true, list all Services and call load; those that are removed meanwhile get no
-// address. Otherwise all Services were assigned with these pools. grace is the rest of the grace period.
+// prepare begins to load a configuration. If outdated is true, the caller must list all Services and call load, which skips Services that
+// were removed meanwhile. Otherwise these pools are already loaded. grace is the rest of the grace period.
 func (a *allocator) prepare(c lb.Config, leftovers []string) (outdated bool, grace time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -80,8 +80,8 @@ func (a *allocator) prepare(c lb.Config, leftovers []string) (outdated bool, gra
 	return true, grace
 }
 
-// startGrace starts the grace period if the configuration removes addresses from all pools, or has the first ones. After a
-// change of the leader, the former pools are unknown, so the period starts, too.
+// startGrace starts the grace period if the configuration removes addresses from all pools, or adds the first pools. A new leader also
+// starts the period, because it does not know the former pools.
 func (a *allocator) startGrace(c lb.Config) {
 	switch {
 	case a.loaded != nil && len(a.loaded.pools) == 0 && len(c.Pools) > 0:
@@ -133,7 +133,7 @@ func (a *allocator) remove(key lb.ServiceKey) (held []netip.Addr) {
 	return held
 }
 
-// usage returns the usage of all pools, and the reserved addresses. Without other changes, these change at the returned time, or never.
+// usage returns the usage of all pools, and the reserved addresses. The result expires at until, unless until is zero.
 func (a *allocator) usage() (_ map[string]v1beta1.IPAddressPoolStatus, reserved map[lb.PoolName][]lb.Reservation, until time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -60,7 +60,7 @@ func (s *configStatuses) Start(ctx context.Context) error {
 	}
 }
 
-// allocationProblems returns the problems that the controller reports: speakers report those of the other kinds.
+// allocationProblems returns the problems of IPAddressPools and L2Advertisements, which the controller reports. Speakers report the rest.
 func (s *snapshot) allocationProblems() []lb.Problem {
 	return slices.DeleteFunc(slices.Clone(s.problems), func(p lb.Problem) bool {
 		return p.Object.Kind != "IPAddressPool" && p.Object.Kind != "L2Advertisement"

@@ -2,11 +2,12 @@
 //
 // On each replica, snapshots reads the configuration, Nodes and BGP sessions from one cache, parses the configuration, and
 // publishes an immutable snapshot. The webhook, metrics and the parts of the leader read it:
-//   - services is the only writer of the status of Services. The allocator decides on the addresses, without any I/O; the
-//     snapshot explains in conditions which nodes announce them.
+//   - services is the only writer of the status of Services. The allocator decides on the addresses, without any I/O. The conditions show
+//     which nodes announce the addresses.
 //   - configStatuses is the only writer of the status of configuration objects.
 //
-// Both keep only the last snapshot and their own last writes. After a restart, they read all addresses from the statuses of Services and pools.
+// Both writers keep only the last snapshot and their own last writes. After a restart, they read all addresses from the statuses of
+// Services and pools.
 package main
 
 import (

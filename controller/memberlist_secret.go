@@ -20,11 +20,11 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// memberlistSecret creates the Secret with the key of the speakers' gossip. The speakers mount it, and cannot start without it. It must
-// not be deleted together with the controller's Deployment.
+// memberlistSecret creates the Secret with the key of the speakers' gossip. The speakers mount it, and cannot start without it. The
+// Secret must not be deleted together with the controller's Deployment.
 //
-// If somebody deletes the Secret or the key, it gets the same key again, with growing pauses if a program keeps doing so. A leader that has
-// never seen the key creates a new one. The speakers then change to this one without a restart: see gossipKey in the speaker.
+// If somebody deletes the Secret or the key, the leader restores the same key, with backoff if a program keeps deleting it. A leader that has
+// never seen the key creates a new one. The speakers then change to the new key without a restart: see gossipKey in the speaker.
 type memberlistSecret struct {
 	logger  logger
 	client  client.Client // reads Secrets from the API server
@@ -57,8 +57,8 @@ func (s *memberlistSecret) Start(ctx context.Context) error {
 	}
 }
 
-// ensure also removes the owner reference to the controller's Deployment, which MetalLB and Herald 0.1 set. Without the permission, which
-// older roles lack, it stays.
+// ensure also removes the owner reference to the controller's Deployment, which MetalLB and Herald 0.1 set. Older roles do not permit
+// this change, and the reference then stays.
 func (s *memberlistSecret) ensure(ctx context.Context) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.options.Namespace, Name: s.options.memberlistSecret}}
 	hasKey, waiting := false, false

@@ -29,9 +29,9 @@ type options struct {
 
 	// memberlistSecret is the Secret to create if it is missing; empty for none.
 	memberlistSecret string
-	// deployment owns that Secret in MetalLB.
+	// deployment is the name of the controller's Deployment. MetalLB makes it the owner of that Secret.
 	deployment string
-	// grace is how long Services keep addresses that were removed from all pools; reuseDelay, how long released addresses are reserved.
+	// grace is how long Services keep addresses that were removed from all pools. reuseDelay is how long released addresses stay reserved.
 	grace, reuseDelay time.Duration
 	webhookMode       string
 	webhook           webhookOptions

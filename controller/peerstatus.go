@@ -17,7 +17,7 @@ import (
 // conditionEstablished is True while all sessions with a peer are established.
 const conditionEstablished = "Established"
 
-// reportedProblems returns the problems of a peer that speakers report, and their notices. Unlike the controller, speakers read its Secret.
+// reportedProblems returns the problems and notices that speakers report about a peer. Only speakers read the peer's Secret.
 func (s *snapshot) reportedProblems(peer lb.PeerName) (problems, notices []string) {
 	for node, session := range s.sessions[peer] {
 		if s.ready[node] && session.Problem != "" {
@@ -32,8 +32,8 @@ func (s *snapshot) reportedProblems(peer lb.PeerName) (problems, notices []strin
 	return slices.Compact(problems), slices.Compact(notices)
 }
 
-// sessionNodes returns the nodes with a speaker that should have a session with a peer. The version of the
-// peer in use selects them or, if there is none, the current version.
+// sessionNodes returns the nodes with a speaker that should have a session with a peer. It takes the node selection from the version of
+// the peer that is in use. If no version is in use, it takes the current one.
 func (s *snapshot) sessionNodes(peer *v1beta2.BGPPeer) []lb.NodeName {
 	nodes := s.objects.SelectedNodes(lb.ObjectRef{Kind: "BGPPeer", Namespace: peer.Namespace, Name: peer.Name})
 	if i := slices.IndexFunc(s.config.Peers, func(p lb.Peer) bool { return string(p.Name) == peer.Name }); i >= 0 {
@@ -42,7 +42,7 @@ func (s *snapshot) sessionNodes(peer *v1beta2.BGPPeer) []lb.NodeName {
 	return slices.DeleteFunc(nodes, func(n lb.NodeName) bool { return !s.speakers[n] })
 }
 
-// describeSessions makes the status of a peer show the sessions of all nodes, and the problems of the peer.
+// describeSessions sets the status of a peer from the sessions of all nodes and from the peer's problems.
 func (s *snapshot) describeSessions(peer *v1beta2.BGPPeer, problems []string) {
 	nodes := s.sessionNodes(peer)
 	down := s.downSessions(lb.PeerName(peer.Name), nodes)
@@ -112,7 +112,7 @@ func (s *snapshot) staleSessions(peer lb.PeerName) []downSession {
 	return stale
 }
 
-// summarize returns what a user should look at first; nothing if all is well.
+// summarize returns what a user should look at first, or "" if all is well.
 func summarize(problems []string, down []downSession) string {
 	switch {
 	case len(problems) > 0:
@@ -125,7 +125,7 @@ func summarize(problems []string, down []downSession) string {
 	return ""
 }
 
-// listed is the maximum number of sessions in a condition. Those of a large cluster would not fit.
+// listed is the maximum number of sessions in a condition. The full list of a large cluster would not fit.
 const listed = 8
 
 func listSessions(sessions []downSession) (out string) {

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// retirementTimeout is less than the grace period of the pod after its preStop hook.
+	// retirementTimeout is shorter than the part of the pod's grace period that is left after the preStop hook.
 	retirementTimeout = 5 * time.Second
 	// retirementRetry is the pause before another attempt. Services may have changed during the last one.
 	retirementRetry = 50 * time.Millisecond
@@ -41,7 +41,7 @@ func retire(c client.Client, logger logger, o options) {
 	}
 }
 
-// removeConditions removes Herald's conditions from all Services of a class. MetalLB's roles permit to update a status, but not to patch it.
+// removeConditions removes Herald's conditions from all Services of a class. MetalLB's roles permit updates of a status, but not patches.
 func removeConditions(ctx context.Context, c client.Client, class string) error {
 	var list corev1.ServiceList
 	if err := c.List(ctx, &list); err != nil {

@@ -27,8 +27,8 @@ const (
 	// conditionsPause is the delay between a change and the update of conditions. All changes in this time cause one write. It
 	// hides the short gap while an address moves to another node.
 	conditionsPause = time.Second
-	// conditionsPace and conditionsBurst limit the requests for conditions, per second and in a burst: when the last
-	// router fails, thousands of Services change.
+	// conditionsPace and conditionsBurst limit the API requests for conditions, per second and in a burst. When the last router fails,
+	// thousands of Services change.
 	conditionsPace, conditionsBurst = 100, 100
 	// The endpoints of an unannounced Service are read again after firstRecheck, and then with growing pauses up to lastRecheck. The
 	// controller does not watch endpoints.
@@ -36,7 +36,7 @@ const (
 	lastRecheck  = 10 * time.Minute
 )
 
-// announcers knows which nodes announce which Services. Of returns false while it does not know yet.
+// announcers knows which nodes announce which Services. Its method Of returns false until all reports have been read.
 type announcers interface {
 	Start(ctx context.Context, changed func(lb.ServiceKey), synced func())
 	Of(key lb.ServiceKey) ([]kube.Announcer, bool)
@@ -137,7 +137,8 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 	return notAnnounced(why), again, nil
 }
 
-// recheckPause returns for how long the Service has not been announced, within the limits. The time between two checks thus doubles.
+// recheckPause returns how long the Service has been unannounced, but at least firstRecheck and at most lastRecheck. The time between two
+// checks thus doubles.
 func recheckPause(svc *corev1.Service) time.Duration {
 	c := meta.FindStatusCondition(svc.Status.Conditions, kube.Announced)
 	if c == nil || c.Status != metav1.ConditionFalse {
@@ -205,7 +206,7 @@ func notAnnounced(why plan.Unannounced) kube.Condition {
 
 var withoutAddress = plan.Unannounced{Reason: lb.NoAddress, Message: "the Service has no address"}
 
-// announcedBy returns the condition Announced of a Service with these addresses, given the nodes that report to announce it.
+// announcedBy returns the condition Announced of a Service with these addresses, based on the reports of its announcers.
 func (s *snapshot) announcedBy(by []kube.Announcer, addresses []netip.Addr) kube.Condition {
 	ready := slices.DeleteFunc(slices.Clone(by), func(a kube.Announcer) bool { return !s.ready[a.Node] })
 	c := kube.Condition{Type: kube.Announced, Status: metav1.ConditionTrue, Reason: lb.Announced, Message: kube.DescribeAnnouncers(ready)}
@@ -241,8 +242,8 @@ func (s *snapshot) withoutSession(by []kube.Announcer, addresses []netip.Addr) (
 	return texts
 }
 
-// allDown lists the sessions that should advertise an address, if none of them does. If the address is invalid, it lists all sessions, if none
-// of them is established. It is empty if a node announces the address, or any, over layer 2.
+// allDown lists the sessions that should advertise an address, if none of them does. For the zero address, it lists all sessions if none
+// is established. The result is empty if a node announces the address (for the zero address: the Service) over layer 2.
 func (s *snapshot) allDown(by []kube.Announcer, address netip.Addr) string {
 	var down []string
 	for _, a := range by {

@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// warningsPace, per second, and warningsBurst limit the events about unannounced Services. If thousands have the same
-// problem, the others show it only in their conditions.
+// warningsPace (per second) and warningsBurst limit the events about unannounced Services. If thousands of Services have the same
+// problem, most of them show it only in their conditions.
 const warningsPace, warningsBurst = 1, 100
 
 // serviceReports records changes of Services in events and in the log, each change once.
@@ -36,13 +36,14 @@ type serviceReport struct {
 	uid types.UID
 	// The last warnings: why the Service lacks an address, deprecated annotations, an aggregated route, and why no node announces it.
 	failure, deprecated, aggregated, unannounced string
-	// waiting is why the Service has no address at all.
+	// waiting holds the reason while the Service has no address at all.
 	waiting lb.Reason
-	// created is set until the Service has its first address.
+	// created is the creation time of the Service. It is cleared when the Service gets its first address.
 	created time.Time
 }
 
-// predicted stands for a condition Announced that is only a prediction, without an event.
+// predicted is stored in serviceReport.unannounced when the controller sets Announced to False in advance, together with the address. It
+// means that no warning event has been recorded yet.
 const predicted = "predicted"
 
 func newServiceReports(l logger, events *kube.Events, waits prometheus.Observer) *serviceReports {
@@ -83,7 +84,8 @@ func (s *serviceReports) update(svc *corev1.Service, change func(*serviceReport)
 	return before
 }
 
-// reportDecision reports a decision that the status of the Service shows. The Service is as it was before, when it was seen.
+// reportDecision reports a decision after it has been written to the status of the Service. svc is the Service before the write, and seen
+// is the time at which the controller read svc.
 func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d lb.Decision) {
 	key, failure := kube.Key(svc), ""
 	if failed(d) {
@@ -117,7 +119,7 @@ func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d l
 	} else {
 		s.events.Warning(svc, d.Reason, d.Message)
 	}
-	level.Info(s.logger).Log("msg", "no address assigned", "service", key, "reason", d.Reason, "detail", d.Message)
+	level.Info(s.logger).Log("msg", "cannot assign an address", "service", key, "reason", d.Reason, "detail", d.Message)
 }
 
 // reportDeprecated warns about deprecated annotations.
@@ -129,7 +131,7 @@ func (s *serviceReports) reportDeprecated(svc *corev1.Service, annotations []str
 	}
 }
 
-// reportAggregation warns about a route that brings traffic for a Service to the wrong nodes. It is empty if there is none.
+// reportAggregation warns about a route that brings traffic for a Service to the wrong nodes. problem is empty if there is no such route.
 func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) {
 	before := s.update(svc, func(r *serviceReport) { r.aggregated = problem })
 	if problem != "" && problem != before.aggregated && s.warnings.TryAccept() {
@@ -137,8 +139,8 @@ func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) 
 	}
 }
 
-// announced reports the condition Announced, unless it was reported before. If the status has shown it before, and this leader does not know
-// of a report, an earlier leader has reported it.
+// announced reports the condition Announced, unless it was reported before. If the status already showed the condition and this leader
+// has no record of it, an earlier leader has reported it.
 func (s *serviceReports) announced(svc *corev1.Service, c kube.Condition, shown bool) {
 	why := string(c.Reason) + ": " + c.Message
 	if c.Reason == lb.Announced || c.Reason == lb.NoAddress {

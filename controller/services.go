@@ -33,15 +33,15 @@ const (
 	pageSize       = 500
 	// cacheWait is the pause before the next attempt if the cache is not ready for a Service.
 	cacheWait = 10 * time.Millisecond
-	// poolsRecheck is the time until the pools are listed again for a Service. When others are loaded, it is reconciled immediately.
+	// poolsRecheck is how long a new Service waits before the pools are checked again. Loading changed pools ends the wait early.
 	poolsRecheck = time.Second
 )
 
 // allServices is the key for all Services in a queue.
 var allServices = lb.ServiceKey{Namespace: "*", Name: "*"}
 
-// services is the only writer of the status of Services. It writes the addresses that the allocator decides on, and the type conditions
-// writes the rest.
+// services is the only writer of the status of Services. It writes the addresses that the allocator decides on, and uses [conditions] to
+// write the rest.
 type services struct {
 	logger     logger
 	client     client.Client // reads from the cache
@@ -56,7 +56,7 @@ type services struct {
 	// loaded is the snapshot that the allocator's pools are from. It is nil until all Services are known.
 	loaded    atomic.Pointer[snapshot]
 	poolCheck sync.Mutex // guards poolsVersion
-	// poolsVersion is the version of the cluster up to which the allocator has all pools: see awaitOlderPools.
+	// poolsVersion is a resource version. The allocator knows all changes of pools up to this version: see awaitOlderPools.
 	poolsVersion string
 	// queues exist while this replica leads.
 	queues atomic.Pointer[serviceQueues]
@@ -82,7 +82,8 @@ func (s *services) serviceChanged(before, after client.Object) {
 	s.enqueue(kube.Key(cmp.Or(after, before)))
 }
 
-// enqueue queues a Service, or all of them. It does not block. Before the first snapshot, it does nothing: that one queues all Services.
+// enqueue queues a Service, or all of them. It does not block. Before the first snapshot, it does nothing, because that snapshot queues
+// all Services.
 func (s *services) enqueue(key lb.ServiceKey) {
 	if q := s.queues.Load(); q != nil && s.snapshots.latest.Load() != nil {
 		q.addresses.Add(key)
@@ -124,7 +125,7 @@ func (s *services) process(ctx context.Context, key lb.ServiceKey) (time.Duratio
 }
 
 // reconcile writes the addresses that the allocator decides on into the status of a Service. It returns the time after which
-// to reconcile the Service again; 0 is never.
+// to reconcile the Service again, or 0 if that is not needed.
 func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
 	if key == allServices {
 		return s.load(ctx)
@@ -155,7 +156,7 @@ func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Durat
 	return wait, nil
 }
 
-// decide returns a Service as the allocator reads it, the decision about it, and the Service with these addresses.
+// decide returns the Service converted for the allocator, the allocator's decision, and a copy of the Service with the decided addresses.
 func (s *services) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, want *corev1.Service) {
 	read, want = kube.Service(svc), svc.DeepCopy()
 	if d = s.allocator.decide(read); !d.KeepStatus {
@@ -174,7 +175,7 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 		return nil, 0, client.IgnoreNotFound(err)
 	case s.written.Pending(svc):
 		return nil, kube.MaxLag, nil
-	case loaded == nil, loaded.poolChanges != s.snapshots.poolChanges.Load(): // else the Service gets an address of outdated pools, and keeps it
+	case loaded == nil, loaded.poolChanges != s.snapshots.poolChanges.Load(): // or the Service would keep an address from stale pools
 		return nil, cacheWait, nil
 	case !loaded.namespaces[svc.Namespace]:
 		// Pools select the Service by the labels of its Namespace. The pauses grow, because the Namespace may have been deleted by force.
@@ -192,8 +193,8 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 }
 
 // awaitOlderPools returns how long a new Service has to wait for changes of pools that were made before it. Kubernetes reports changes of Services
-// and of pools separately, so the Service can arrive first. One request to the API server covers all Services that exist by then, because the
-// versions of all objects come from one counter.
+// and of pools separately, so the Service can arrive first. One list of the pools is enough for all Services that exist by then, because
+// all resource versions come from one counter.
 func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (time.Duration, error) {
 	s.poolCheck.Lock()
 	defer s.poolCheck.Unlock()
@@ -214,7 +215,7 @@ func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (ti
 	return 0, nil
 }
 
-// awaitLabels returns how long a new Service has to wait until the labels of its Namespace are loaded, if pools select Services by them.
+// awaitLabels returns how long a new Service has to wait until the labels of its Namespace are loaded, if pools use namespace selectors.
 func (s *services) awaitLabels(ctx context.Context, namespace string) (time.Duration, error) {
 	loaded := s.loaded.Load().objects
 	if !slices.ContainsFunc(loaded.Pools, func(p v1beta1.IPAddressPool) bool {
@@ -237,7 +238,7 @@ func isNew(svc *corev1.Service) bool {
 	return len(kube.Held(svc)) == 0 && meta.FindStatusCondition(svc.Status.Conditions, kube.AddressAssigned) == nil
 }
 
-// write stores the status of a Service, and returns the Service as stored; nil if the write failed or has to wait. If again is
+// write stores the status of a Service, and returns the Service as stored, or nil if the write failed or has to wait. If again is
 // not 0, reconcile the Service again after this time.
 func (s *services) write(ctx context.Context, svc, want *corev1.Service) (_ *corev1.Service, again time.Duration, err error) {
 	result, again, err := s.writer.Write(ctx, svc, want)
@@ -259,7 +260,7 @@ func (s *services) remove(key lb.ServiceKey) {
 	s.reports.remove(key)
 }
 
-// abandon removes Herald's addresses and conditions from the status of a Service that it no longer handles. If another load
+// abandon removes Herald's addresses and conditions from the status of a Service that Herald no longer handles. If another load
 // balancer may handle the Service, the addresses stay. The conditions then stay, too, unless Herald had assigned an address.
 func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time.Duration, err error) {
 	want := svc.DeepCopy()
@@ -276,7 +277,7 @@ func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time
 	return 0, nil
 }
 
-// load assigns all Services again if the pools have changed. It queues all conditions if they or the planner have changed.
+// load assigns all Services again if the pools have changed. It queues all conditions if the pools or the planner have changed.
 func (s *services) load(ctx context.Context) (wait time.Duration, err error) {
 	latest, before := s.snapshots.latest.Load(), s.loaded.Load()
 	outdated, grace := s.allocator.prepare(latest.config, latest.leftovers)

@@ -35,10 +35,10 @@ type snapshot struct {
 	problems []lb.Problem
 	// lastValid is the status.lastValid that each object should have.
 	lastValid map[lb.ObjectRef]string
-	// leftovers name the configuration of old versions of MetalLB. They are empty if there is an IPAddressPool.
+	// leftovers lists the configuration objects of old MetalLB versions. It is empty if there is an IPAddressPool.
 	leftovers  []string
 	namespaces map[string]bool
-	// The snapshot covers these values of the counters in snapshots.
+	// poolChanges and otherChanges are the values that the counters in [snapshots] had when this snapshot was read.
 	poolChanges, otherChanges uint64
 	// complete is false with MetalLB's RBAC roles, which do not permit the controller to watch BGPPeers, Nodes and the reports
 	// of speakers. The snapshot then has none of these, and the fields below are empty.
@@ -46,7 +46,7 @@ type snapshot struct {
 	// ready reports for each Node whether it is ready; speakers are the nodes that run a speaker.
 	ready, speakers map[lb.NodeName]bool
 	sessions        map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus
-	// planner explains why no node announces a Service, from the view.
+	// planner explains why no node announces a Service. It is built from view.
 	planner *plan.Planner
 	view    plan.View
 }
@@ -66,8 +66,8 @@ type snapshots struct {
 	subscribers []func()
 	latest      atomic.Pointer[snapshot]
 	changed     wake.Signal
-	// poolChanges counts the changes of IPAddressPools and Namespaces, which decide about addresses. otherChanges counts those of
-	// the other configuration, and not those of the state of nodes and sessions.
+	// poolChanges counts the changes of IPAddressPools and Namespaces, which affect address assignment. otherChanges counts all other
+	// changes of the configuration. Neither counts changes in the state of nodes and sessions.
 	poolChanges, otherChanges atomic.Uint64
 	complete                  bool
 	keeper                    config.Keeper
@@ -111,7 +111,7 @@ func (s *snapshots) Start(ctx context.Context) error {
 	}
 }
 
-// watch waits while a CRD is missing. There is no snapshot then, and Services keep their addresses.
+// watch starts to watch the kinds, and waits while a CRD is missing. There is no snapshot during the wait, and Services keep their addresses.
 func (s *snapshots) watch(ctx context.Context, kinds []client.Object) error {
 	missing := func(err error) {
 		level.Error(s.logger).Log("msg", "no addresses are assigned: a CRD is missing", "error", err)
@@ -210,7 +210,7 @@ func (s *snapshot) addNodes(nodes []corev1.Node, states []v1beta1.ConfigurationS
 	}
 }
 
-// addPlanner sets the planner. It stays the same until something changes that the condition Announced depends on.
+// addPlanner sets the planner. It reuses the previous planner unless an input of the condition Announced has changed.
 func (s *snapshot) addPlanner(before *snapshot) {
 	s.view = plan.View{Config: s.config, Nodes: slices.Clone(s.objects.Nodes), Speakers: []lb.NodeName{}}
 	slices.SortFunc(s.view.Nodes, func(a, b lb.Node) int { return cmp.Compare(a.Name, b.Name) })
@@ -236,7 +236,7 @@ func (s *snapshot) equalView(o *snapshot) bool {
 	return reflect.DeepEqual(s.view, o.view) && maps.Equal(s.ready, o.ready) && maps.EqualFunc(s.sessions, o.sessions, equalPeer)
 }
 
-// permittedReader returns no objects of the kinds that the controller may not watch, or that the cluster does not know: an
+// permittedReader returns an empty list for kinds that the controller may not watch, or that the cluster does not know. For example, an
 // installation of MetalLB lacks BGPSessionStates.
 type permittedReader struct{ client.Reader }
 

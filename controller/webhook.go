@@ -74,7 +74,8 @@ func (w reviewSource) Objects(ctx context.Context, fresh bool) (config.Objects, 
 	return kube.Configuration(ctx, w.cache, w.namespace, "")
 }
 
-// Losing returns the Services that lose an address if the configuration changes, sorted, and how long they keep it.
+// Losing returns the sorted list of Services that would lose an address if the configuration changed from before to after. It also returns
+// the grace period during which they keep the address.
 func (w reviewSource) Losing(ctx context.Context, before, after lb.Config) (losers []lb.ServiceKey, grace time.Duration) {
 	var list corev1.ServiceList
 	if err := w.cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {

@@ -22,7 +22,7 @@ type announcedService struct {
 	protocol string
 }
 
-// set replaces what is announced of a Service by a protocol.
+// set replaces the addresses of a Service that a protocol announces.
 func (a *announcedAddresses) set(service lb.ServiceKey, protocol string, addrs []netip.Addr) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 
 // changes collects what changed since the last round. Several changes of one Service are one entry.
 type changes struct {
-	// pending wakes the speaker when there is something to take.
+	// pending wakes the speaker when there are new changes.
 	pending wake.Signal
 
 	mu    sync.Mutex

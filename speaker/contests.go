@@ -10,11 +10,11 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// contestMonitor reports who keeps changing the status objects of this node.
+// contestMonitor reports which programs keep changing the status objects of this node.
 type contestMonitor struct {
 	*reporter
 	options options
-	// contestedBy return the programs that keep changing status objects, by the kind of the objects. Each returns other kinds.
+	// contestedBy holds functions that return, for each kind of status object, the programs that keep changing it. No two return the same kind.
 	contestedBy []func() map[string][]string
 }
 

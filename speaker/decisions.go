@@ -14,7 +14,7 @@ import (
 )
 
 // decisions keeps this node's verdicts about all Services, and what layer 2 and BGP have to announce. It keeps them for each
-// Service, so that a change of one Service does not cause a decision about all.
+// Service, so that a change of one Service does not require new decisions about all Services.
 type decisions struct {
 	view    plan.View
 	planner *plan.Planner
@@ -29,7 +29,7 @@ type decisions struct {
 	weights     *plan.Weights
 	// decideLater asks for another decision about a Service.
 	decideLater func(lb.ServiceKey, time.Duration)
-	// rulesMissing reports whether kube-proxy does not forward to the new endpoint of a Service on this node yet.
+	// rulesMissing reports whether kube-proxy still lacks the rules for the new endpoint of a Service on this node.
 	rulesMissing func(lb.ServiceKey) bool
 }
 
@@ -41,7 +41,7 @@ type verdicts struct {
 	drops bool
 }
 
-// observed is a Service in the informer cache. It does not exist if it was deleted or is not for Herald.
+// observed is a Service in the informer cache. The field exists is false if the Service was deleted or Herald does not handle it.
 type observed struct {
 	exists bool
 	plan.ServiceEndpoints
@@ -78,9 +78,9 @@ func newDecisions(decideLater func(lb.ServiceKey, time.Duration), rulesMissing f
 // setView replaces the view that all verdicts depend on. Call decide for all Services afterwards.
 func (d *decisions) setView(v plan.View) { d.view, d.planner = v, plan.New(v) }
 
-// learnOwners finds out who owns the addresses while this node owns none. Call it before the first decision: the speaker may
-// have started on a node that is back. Call it also after others have taken the addresses of this node without its knowledge.
-// kept reports which addresses other nodes cannot have taken.
+// learnOwners computes which node would own each address without this node. Call it before the first decision, because this node may be returning
+// from an outage. Also call it after other nodes have taken over the addresses of this node without its knowledge. kept reports which addresses
+// other nodes cannot have taken.
 func (d *decisions) learnOwners(services map[lb.ServiceKey]observed, kept func(netip.Addr) bool) {
 	view, owners := d.view, map[netip.Addr]lb.NodeName{}
 	view.Speakers = slices.DeleteFunc(slices.Clone(view.Speakers), func(n lb.NodeName) bool { return n == view.Node })
@@ -99,7 +99,7 @@ func (d *decisions) learnOwners(services map[lb.ServiceKey]observed, kept func(n
 	d.moves.Restarted(alone.announcements.List(), time.Now())
 }
 
-// decideWith decides about Services as if the view were another one.
+// decideWith decides about Services with the given view instead of the current view. It does not change d.
 func (d *decisions) decideWith(view plan.View, services map[lb.ServiceKey]observed) (*decisions, []*change) {
 	other := newDecisions(d.decideLater, d.rulesMissing)
 	other.setView(view)
@@ -107,7 +107,7 @@ func (d *decisions) decideWith(view plan.View, services map[lb.ServiceKey]observ
 	return other, other.decide(services)
 }
 
-// ownerships returns who owns the addresses of these Services now, and those that they had before the changes.
+// ownerships returns the current owner of each address of these Services. An address that had an owner only before the changes gets an empty entry.
 func (d *decisions) ownerships(services map[lb.ServiceKey]observed, changes []*change) map[netip.Addr]plan.Ownership {
 	out := map[netip.Addr]plan.Ownership{}
 	for _, c := range changes {
@@ -132,8 +132,8 @@ func (d *decisions) addDeleted(services map[lb.ServiceKey]observed) {
 	}
 }
 
-// setAddresses updates the addresses of the Services. It returns the other Services that share one of them, or shared
-// one until now: the decision about those may change as well.
+// setAddresses updates the addresses of the Services. It returns the other Services that share one of these addresses, or did so until now.
+// Their verdicts may change, too.
 func (d *decisions) setAddresses(services map[lb.ServiceKey]observed) map[lb.ServiceKey]struct{} {
 	sharing := map[lb.ServiceKey]struct{}{}
 	addGroups := func() {
@@ -178,7 +178,8 @@ func (d *decisions) decide(services map[lb.ServiceKey]observed) []*change {
 	return changes
 }
 
-// forwarded returns the endpoints of a Service without those on this node to which kube-proxy does not forward yet, if other nodes have some.
+// forwarded returns the endpoints of a Service. It leaves out the endpoints on this node if kube-proxy does not forward to them yet, and
+// another node has a serving endpoint.
 func (d *decisions) forwarded(svc observed) []lb.Endpoint {
 	others := slices.ContainsFunc(svc.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node != d.view.Node })
 	if !others || !d.rulesMissing(svc.Service.Key) {
@@ -187,8 +188,8 @@ func (d *decisions) forwarded(svc observed) []lb.Endpoint {
 	return slices.DeleteFunc(slices.Clone(svc.Endpoints), func(e lb.Endpoint) bool { return e.Node == d.view.Node })
 }
 
-// answered returns the addresses that this node answers for now. holdsBack means that it leaves some to their last owner, because kube-proxy does
-// not forward yet.
+// answered returns the addresses that this node answers for now. holdsBack means that the node leaves some addresses to their last owner, because
+// kube-proxy does not forward yet.
 func (d *decisions) answered(now time.Time) (out []lb.Announcement, holdsBack bool) {
 	all := d.moves.Announcements(d.announcements.List(), now)
 	out = slices.DeleteFunc(slices.Clone(all), func(an lb.Announcement) bool {
@@ -208,7 +209,7 @@ var (
 	deletedFromBGP = lb.BGPVerdict{Reason: lb.NotLoadBalancer, Message: whyDeleted}
 )
 
-// layer2 decides about a Service and those that share its addresses. It keeps the verdicts about several in decided.
+// layer2 decides about a Service and the Services that share its addresses. If there are several, it caches their verdicts in decided.
 func (d *decisions) layer2(key lb.ServiceKey, services map[lb.ServiceKey]observed, decided map[lb.ServiceKey]lb.Layer2Verdict) lb.Layer2Verdict {
 	if v, ok := decided[key]; ok {
 		return v

@@ -10,7 +10,7 @@ import (
 )
 
 // drain measures how long a node still advertises its BGP routes after it got the exclude label. A node
-// that had the label when the speaker started advertises none.
+// that had the label when the speaker started advertises no routes.
 type drain struct {
 	time     time.Duration
 	seen     bool
@@ -18,8 +18,7 @@ type drain struct {
 	until    time.Time
 }
 
-// update records whether the node is excluded now. It reports whether the node drains, and whether that has
-// just begun.
+// update records whether the node is excluded now. It reports whether the node is being drained, and whether the drain has just begun.
 func (d *drain) update(excluded bool, now time.Time) (draining, begun bool) {
 	begun = d.seen && excluded && !d.excluded && d.time > 0
 	if begun {
@@ -29,7 +28,8 @@ func (d *drain) update(excluded bool, now time.Time) (draining, begun bool) {
 	return excluded && now.Before(d.until), begun
 }
 
-// draining reports whether this node drains. When the drain ends, it starts another round.
+// draining reports whether this node is being drained: it has the exclude label, but still advertises its BGP routes. When a drain begins, this
+// method sets a timer, so that the speaker decides again when the drain time is over.
 func (in *inputs) draining(nodes []lb.Node) bool {
 	excluded := slices.ContainsFunc(nodes, func(n lb.Node) bool { return n.Name == in.options.node && n.Excluded })
 	draining, begun := in.drain.update(excluded && !in.options.ignoreExcludeLabel, time.Now())

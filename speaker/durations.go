@@ -40,12 +40,12 @@ type measurement struct {
 	takeover takeover
 }
 
-// takeover is what this node took over from another one.
+// takeover describes addresses that this node took over from another node.
 type takeover struct {
 	service   *corev1.ObjectReference
 	addresses []netip.Addr
 	from      lb.NodeName
-	// reason is why the other node lost the addresses. It is empty if that node could have kept them.
+	// reason is the cause of the takeover. It is empty if the other node could have kept the addresses.
 	reason lb.Reason
 	// after is the time from the loss to the first frame of this node. It is 0 if the other node still serves its clients.
 	after time.Duration
@@ -75,7 +75,7 @@ func (d *durations) serviceAdded(svc *corev1.Service, now time.Time) {
 	d.created[kube.Key(svc)] = kube.Created(svc, now)
 }
 
-// loss is why and when an owner lost an address. The reason is empty if the owner could keep it.
+// loss holds the reason and the time of an owner's loss of an address. The reason is empty if the owner could keep it.
 type loss struct {
 	reason lb.Reason
 	since  time.Time
@@ -147,7 +147,7 @@ func (s *speaker) lossBy(node lb.NodeName, c change, a netip.Addr, since time.Ti
 	return s.inputs.gossip.completeLoss(node, loss{reason, since}, s.inputs.neighbors.Failed)
 }
 
-// reportMove records from which node this one took over addresses of a Service, unless durations measures and reports that.
+// reportMove records from which node this one took over addresses of a Service, unless the type durations measures and reports that takeover.
 func (s *speaker) reportMove(c change, since time.Time) {
 	type loser struct {
 		node   lb.NodeName

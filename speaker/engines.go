@@ -54,9 +54,9 @@ const handoverTime = 500 * time.Millisecond
 
 // runAndHandOver runs until ctx ends, and then stops the engines in this order:
 //   - BGP immediately: routers choose other nodes, and packets that still arrive here are forwarded.
-//   - Layer 2 after the manager, which leaves the gossip ring, and handoverTime.
-//   - BFD at the same time as layer 2. A router that notices the end of BFD before it has read BGP's last message takes
-//     the path for broken, and drops routes that it should keep during a restart.
+//   - Layer 2 when the manager has stopped and handoverTime has passed. While the manager stops, the speaker leaves the gossip ring.
+//   - BFD at the same time as layer 2. A router that notices the end of BFD before it has read BGP's last message assumes
+//     that the path is broken, and drops routes that it should keep during a restart.
 func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e engines, l logger) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

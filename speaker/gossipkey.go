@@ -15,9 +15,9 @@ import (
 	"github.com/herald-lb/herald/internal/members"
 )
 
-// gossipKey keeps the gossip key up to date. The key is in a Secret, which the kubelet writes to a file up to two minutes after a
-// change. A speaker that starts in these minutes has only the new key. The others then read the Secret themselves: otherwise they could
-// not read what the new speaker sends, and it would announce as if it were alone.
+// gossipKey keeps the gossip key up to date. The key is in a Secret, which the kubelet writes to a file up to two minutes after a change. A speaker
+// that starts in these minutes has only the new key. The other speakers then read the Secret from the API server. Otherwise they could not decrypt
+// the messages of the new speaker, which would announce as if it were alone.
 type gossipKey struct {
 	logger  logger
 	options options
@@ -27,8 +27,8 @@ type gossipKey struct {
 	file, key []byte
 }
 
-// keyInterval is how often the key file is read. The Secret is read at most as often: anybody can send messages with another key. A read
-// may also take as long, because a new speaker is alone until it succeeds.
+// keyInterval is how often the key file is read. It also limits how often the Secret is read, because anybody can send messages with another key. The
+// timeout for that read is just as long, because a new speaker is alone until the read succeeds.
 const keyInterval = 10 * time.Second
 
 // Start runs until ctx ends.
@@ -89,7 +89,7 @@ func (k *gossipKey) use() {
 
 // stored returns the key in the Secret that this pod mounts.
 func (k *gossipKey) stored(ctx context.Context) ([]byte, error) {
-	var pods corev1.PodList // older RBAC roles permit only to list them
+	var pods corev1.PodList // older RBAC roles allow only "list" for pods, not "get"
 	err := k.api.List(ctx, &pods, client.InNamespace(k.options.Namespace), client.MatchingFields{"metadata.name": k.options.PodName})
 	if err != nil {
 		return nil, err

@@ -21,13 +21,13 @@ const (
 	incomplete
 )
 
-// gossipEvent is what can change the state.
+// gossipEvent is an event that can change the state.
 type gossipEvent uint8
 
 const (
-	// linkFails: the link has failed, and no speaker has answered since. One did shortly before.
+	// linkFails: the link has failed, and no speaker has answered since. A speaker answered shortly before the failure.
 	linkFails gossipEvent = iota
-	// lastLinkFails: the same, but no speaker answered before, either.
+	// lastLinkFails: the link has failed, and no speaker answered shortly before the failure, either.
 	lastLinkFails
 	// othersLost: the link has no carrier, or gossip has lost all other speakers.
 	othersLost
@@ -35,7 +35,7 @@ const (
 	addressClaimed
 	// linkWorks: the link works again, or another speaker answers.
 	linkWorks
-	// speakerAnswers: another speaker has answered since the link works. Carrier is not enough: the port may still drop all packets.
+	// speakerAnswers: another speaker has answered since the link came back. Carrier is not enough: the port may still drop all packets.
 	speakerAnswers
 	// ringComplete: gossip has found all speakers again, or rejoinTime has passed.
 	ringComplete
@@ -62,16 +62,16 @@ const (
 // gossipNetwork is the network with the address that this speaker uses for gossip.
 type gossipNetwork struct {
 	state gossipState
-	// link is the last one that had the address. noAddress means that none has it now.
+	// link is the last link that had the address. noAddress means that no link has the address now.
 	link      string
 	noAddress bool
 	// failedAt is zero while the link works. silentAt is the time of the last update in which no speaker answered.
 	failedAt, silentAt, worksSince time.Time
-	// known are the speakers that gossip had in the state connected. missing are those that it has lost since, because the link failed.
+	// known are the speakers that gossip had in the state connected. missing are the known speakers that gossip has lost since the link failed.
 	known, missing []members.Member
 }
 
-// gossipView is what the state depends on.
+// gossipView holds the inputs of the state machine.
 type gossipView struct {
 	now    time.Time
 	links  []lb.Link
@@ -100,7 +100,7 @@ func (g *gossipNetwork) update(v gossipView) (begun bool) {
 	return g.worksSince.Equal(v.now)
 }
 
-// events returns what has happened, in the order in which it counts. complete means that no speaker is missing.
+// events returns the events that have happened, in the order in which to apply them. complete means that no speaker is missing.
 func (g *gossipNetwork) events(v gossipView, complete bool) []gossipEvent {
 	failed, noCarrier := g.checkLink(v)
 	switch {
@@ -145,14 +145,15 @@ func (g *gossipNetwork) checkLink(v gossipView) (failed, noCarrier bool) {
 	return noCarrier || v.cutOff[g.link], noCarrier
 }
 
-// kept reports whether this node has kept an address although gossip had lost the other speakers: it is in another network, which worked.
+// kept reports whether this node has kept an address although gossip had lost the other speakers. That is the case if the address is in
+// another network, which still worked.
 func (g *gossipNetwork) kept(a netip.Addr, links []lb.Link, now time.Time) bool {
 	return g.state != withdrawn && !g.silentAt.IsZero() && now.Sub(g.worksSince) < rejoinTime && slices.ContainsFunc(links, func(l lb.Link) bool {
 		return l.Name != g.link && slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return p.Contains(a) })
 	})
 }
 
-// isClaim reports whether another node that claimed an address on a link at that time has taken over, because this node lost the gossip link.
+// isClaim reports whether another node's claim of an address is a takeover: the claim arrived on another link after the gossip link had failed.
 func (g *gossipNetwork) isClaim(link string, at time.Time) bool {
 	return link != g.link && at.After(g.failedAt)
 }

@@ -19,7 +19,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// watch records every change in Kubernetes that can change a decision. Kinds without a CRD are watched later, by awaitCRDs.
+// watch registers handlers for all kinds of objects that affect the decisions of the speaker. If the CRD of a kind is not installed yet,
+// awaitCRDs registers the handler later.
 func (in *inputs) watch(ctx context.Context, c cache.Cache) error {
 	err := c.IndexField(ctx, &discoveryv1.EndpointSlice{}, sliceByService, func(o client.Object) []string {
 		return []string{serviceOf(o).Name}
@@ -77,7 +78,7 @@ func (in *inputs) serviceChanged(before, after client.Object) {
 	})
 }
 
-// endpointsChanged records both Services if an EndpointSlice moves from one to the other.
+// endpointsChanged records both Services if an EndpointSlice moves from one Service to another.
 func (in *inputs) endpointsChanged(before, after client.Object) {
 	in.addServices(before, after, serviceOf)
 }

@@ -37,8 +37,8 @@ func unopened(peer *v1beta2.BGPPeer, problem string) lb.SessionState {
 	}
 }
 
-// withProblems adds the invalid peers to the session states. If a valid version of a peer is in use, its session exists, and only gets the
-// problem or the notice.
+// withProblems adds the invalid peers to the session states. If a valid version of a peer is in use, its session state exists already, and only the
+// problem or the notice is added.
 func withProblems(states, problems []lb.SessionState) []lb.SessionState {
 	out := slices.Clone(states)
 	for _, peer := range problems {

@@ -45,8 +45,8 @@ func runCommand(args []string) error {
 	return run(ctx, args)
 }
 
-// gcPercent is how much the heap may grow between two garbage collections. Go's default is 100. With 10,000 Services, already 50 takes
-// 20 MB more.
+// gcPercent is how much the heap may grow between two garbage collections. Go's default is 100. With 10,000 Services, even a value
+// of 50 needs 20 MB more memory.
 const gcPercent = 25
 
 func run(ctx context.Context, args []string) error {

@@ -63,7 +63,7 @@ func networksByLink(links []lb.Link) map[string][]netip.Prefix {
 	return out
 }
 
-// withoutBlocked marks links as without carrier if the switch does not forward their packets yet.
+// withoutBlocked marks a link as having no carrier if the switch does not forward its packets yet.
 func withoutBlocked(links []lb.Link, blocked func(link string) bool) []lb.Link {
 	out := slices.Clone(links)
 	for i, l := range out {
@@ -97,14 +97,14 @@ func withPoolsFirst(networks []lb.Network, pools []lb.Pool) []lb.Network {
 	return append(with, slices.DeleteFunc(networks, hasPool)...)
 }
 
-// renewalTime is how long a link without an address still counts as connected to its last network. It ends before other nodes notice that the
+// renewalTime is how long a link without an address still counts as connected to its last network. This time ends before other nodes notice that the
 // address does not answer.
 const renewalTime = 50 * time.Millisecond
 
-// renewals remembers the addresses of links that have lost theirs. Some DHCP clients remove the address for a moment when they renew the lease. The
-// node is still connected to the network then.
+// renewals remembers the last address of each link that has lost its address. Some DHCP clients remove the address for a moment when they renew the
+// lease. The node is still connected to the network then.
 type renewals struct {
-	// last are the networks that withLast returned last.
+	// last is the previous result of withLast.
 	last []lb.Network
 	// since has the time when a link lost its address. The keys are networks without an address.
 	since map[lb.Network]time.Time
@@ -207,7 +207,7 @@ func hostsNear(nodes []neighbors.Node, hosts []netip.Addr) []neighbors.Node {
 	return out
 }
 
-// nodeAddresses returns the addresses of each other node in all networks, also of those whose speakers are gone for a moment.
+// nodeAddresses returns the addresses of each other node in all networks, including nodes whose speakers are gone for a moment.
 func (g gossip) nodeAddresses() map[lb.NodeName][]netip.Addr {
 	if g.members == nil {
 		return nil

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// newAddress returns the address that this node has instead of the one that gossip uses, for example because a DHCP server has assigned
-// another one. It is invalid if nothing has changed.
+// newAddress returns the new address of this node if the node has lost the address that gossip uses. For example, a DHCP server may have assigned
+// another address. The result is invalid if nothing has changed.
 func (r *ringMonitor) newAddress(ctx context.Context) netip.Addr {
 	var node corev1.Node
 	err := r.nodes.Get(ctx, client.ObjectKey{Name: string(r.options.node)}, &node)
@@ -25,8 +25,8 @@ func (r *ringMonitor) newAddress(ctx context.Context) netip.Addr {
 	return replacement(r.members.Addr(), node.Status.Addresses, present)
 }
 
-// replacement returns the address of the same family that Kubernetes reports for a node in place of an old one. There is none while an
-// interface of the node still has the old address, or none has the new one yet.
+// replacement returns the address of the same family that Kubernetes reports for a node in place of an old one. The result is invalid while an
+// interface still has the old address, or no interface has the new address yet.
 func replacement(old netip.Addr, reported []corev1.NodeAddress, present []net.Addr) netip.Addr {
 	has := func(a netip.Addr) bool {
 		return slices.ContainsFunc(present, func(p net.Addr) bool {

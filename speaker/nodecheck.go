@@ -14,8 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nodeCheckInterval is how often the kernel settings of the node are checked. The kernel reports no
-// change of them.
+// nodeCheckInterval is how often the kernel settings of the node are checked. The kernel does not report when they change.
 const nodeCheckInterval = 15 * time.Second
 
 // ipvsLink is the link to which kube-proxy in IPVS mode adds the addresses of Services.
@@ -23,7 +22,7 @@ const ipvsLink = "kube-ipvs0"
 
 // nodeProblem is a setting of this node that keeps addresses from working.
 type nodeProblem struct {
-	// setting identifies the problem: the setting and, if it belongs to one, the link.
+	// setting identifies the problem: the name of the setting and, for a setting of a link, the name of the link.
 	setting string
 	// service is the first affected Service.
 	service lb.ServiceKey
@@ -35,9 +34,9 @@ type nodeProblem struct {
 type serviceAddress struct {
 	service lb.ServiceKey
 	addr    netip.Addr
-	// links are those on which this node announces the address.
+	// links are the links on which this node announces the address.
 	links []string
-	// dropped means that another node announces the address, and kube-proxy on this one drops packets for it.
+	// dropped means that another node announces the address, and kube-proxy on this node drops packets for it.
 	dropped bool
 }
 
@@ -98,8 +97,8 @@ func (s nodeSettings) answeredByKernel(h serviceAddress, links []lb.Link, owners
 	}}
 }
 
-// nonStrictARP returns the setting that lets the kernel answer for an address of another link, or use it as
-// the source of ARP requests, which neighbors learn from as well. It is empty if there is none.
+// nonStrictARP returns the setting that lets the kernel answer for an address of another link, or use that address as the source of ARP requests.
+// Neighbors learn from requests, too. The result is empty if there is no such setting.
 func (s nodeSettings) nonStrictARP(addr netip.Addr, links []lb.Link) string {
 	for _, l := range links {
 		link, ok := s.links[l.Name]
@@ -143,8 +142,8 @@ func (s nodeSettings) notDelivered(h serviceAddress, links []lb.Link) []nodeProb
 	return out
 }
 
-// notBridged returns the problem of an address whose packets this node drops while it only forwards them as a bridge, for
-// example from virtual machines on the node to the owner of the address.
+// notBridged returns a problem if this node drops packets for an address although it should only bridge them. An example is traffic from virtual
+// machines on this node to the owner of the address.
 func (s nodeSettings) notBridged(h serviceAddress, links []lb.Link) []nodeProblem {
 	program := "iptables"
 	if h.addr.Is6() {
@@ -188,9 +187,9 @@ func answeredTwice(h serviceAddress, links []lb.Link) []nodeProblem {
 	}}
 }
 
-// dropsRouted reports whether strict reverse path filtering drops packets for the address that a router forwards to the
-// link, because the way back to their source is over another link (RFC 3704, section 2.2). It is known only for addresses
-// in the link's own network: others may arrive on any link.
+// dropsRouted reports whether strict reverse path filtering drops packets for the address that a router forwards to the link. That happens if the
+// route back to their source uses another link (RFC 3704, section 2.2). Only addresses in the link's own network are checked: packets for other
+// addresses may arrive on any link.
 func (s nodeSettings) dropsRouted(addr netip.Addr, l lb.Link) bool {
 	inNetwork := func(p netip.Prefix) bool { return p.Masked().Contains(addr) }
 	return addr.Is4() && s.links[l.Name].rpFilter == 1 && slices.ContainsFunc(l.Addrs, inNetwork) &&
@@ -203,7 +202,7 @@ func notAnswering(errors []string) []nodeProblem {
 	for _, err := range errors {
 		out = append(out, nodeProblem{
 			setting: err,
-			message: err + ": this node announces no address there. Check that the speaker has the capability NET_RAW",
+			message: err + ": this node announces no address there. If a permission is missing, give the speaker the capability NET_RAW",
 		})
 	}
 	return out
@@ -228,8 +227,8 @@ func (c *nodeCheck) check(links []lb.Link, addresses []serviceAddress, errors []
 	return all, added
 }
 
-// checkNode reports the problems of this node: in the ConfigurationState while they last, and each new one as an event on the first
-// Service that it affects, or on the Node.
+// checkNode lists the problems of this node in the ConfigurationState while they last. For each new problem, it records an event on the first
+// affected Service, or on the Node.
 func (s *speaker) checkNode(ctx context.Context) {
 	links := s.inputs.links.Links()
 	before := s.nodeCheck.present

@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/link"
 )
 
-// nodeLinks are the links of this node. Layer 2 may be unable to answer on one, for example because the speaker lacks the capability
-// NET_RAW. The node is then no candidate for addresses on that link, but still tries to open it.
+// nodeLinks are the links of this node. Layer 2 may be unable to answer on a link, for example because the speaker lacks the capability
+// NET_RAW. The node is then not a candidate for addresses on that link, but keeps trying to open the socket.
 type nodeLinks struct {
 	*link.Watcher
 	announcer *layer2.Announcer
@@ -17,13 +17,13 @@ type nodeLinks struct {
 	opened []lb.Link
 }
 
-// open sets the links on which layer 2 shall answer, and returns those on which it can.
+// open sets the links on which layer 2 should answer, and returns the links on which it can answer.
 func (n *nodeLinks) open(links []lb.Link) []lb.Link {
 	n.opened = links
 	return n.announcer.WithoutSilent(links)
 }
 
-// current reports whether layer 2 can still answer on the same links as when open returned usable.
+// current reports whether usable, an earlier result of open, still matches the links on which layer 2 can answer.
 func (n *nodeLinks) current(usable []lb.Link) bool {
 	return slices.EqualFunc(n.announcer.WithoutSilent(n.opened), usable, lb.Link.Equal)
 }

@@ -50,7 +50,7 @@ func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 		}
 		s.checkNode(ctx)
 	})
-	want := `node-a nodeMisconfigured not permitted: this node announces no address there. Check that the speaker has the capability NET_RAW`
+	want := `node-a nodeMisconfigured not permitted: this node announces no address there. If a permission is missing, give the speaker the capability NET_RAW`
 	if len(events) != 1 || events[0] != want {
 		t.Errorf("events %q, want %q", events, want)
 	}

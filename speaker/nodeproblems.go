@@ -33,8 +33,8 @@ func (p *reportedProblems) replace(reason lb.Reason, problems []string) (added [
 	return added
 }
 
-// reportNodeProblems reports all problems of this node with one reason: each new one in the log and as an event on the Node, and all in the
-// ConfigurationState until they are solved.
+// reportNodeProblems reports all problems of this node that have the given reason. It logs each new problem and records an event on the Node. The
+// ConfigurationState lists the problems until they are solved.
 func (r *reporter) reportNodeProblems(reason lb.Reason, problems []string) {
 	for _, p := range r.reported.replace(reason, problems) {
 		level.Error(r.logger).Log("msg", "problem of this node", "reason", reason, "detail", p)

@@ -32,8 +32,8 @@ type linkSettings struct {
 	bridge                           bridgeSettings
 }
 
-// bridgeSettings say whether a link is a bridge that forwards between other hosts, and whether the packet filter of this node then sees
-// their IPv4 and IPv6 packets (module br_netfilter).
+// bridgeSettings say whether the packet filter of this node sees the IPv4 and IPv6 packets that a bridge forwards between other hosts (module
+// br_netfilter). Both fields are false if the link is not such a bridge.
 type bridgeSettings struct{ filters4, filters6 bool }
 
 // readNodeSettings reads the settings below root, which is "/" except in tests.
@@ -80,7 +80,7 @@ func readBridgeSettings(root, link string) bridgeSettings {
 	return bridgeSettings{filters("iptables"), filters("ip6tables")}
 }
 
-// wireless looks for the entries that wireless drivers create: phy80211 with cfg80211, wireless with older ones.
+// wireless looks for the entries that wireless drivers create: "phy80211" for drivers that use cfg80211, "wireless" for older drivers.
 func wireless(root, link string) bool {
 	return slices.ContainsFunc([]string{"phy80211", "wireless"}, func(name string) bool {
 		_, err := os.Stat(filepath.Join(root, "sys/class/net", link, name))
@@ -89,7 +89,7 @@ func wireless(root, link string) bool {
 }
 
 // readDefaultRoutes reads /proc/net/route: a header, and a line for each route of the main table with link,
-// destination, gateway, flags, four counters and the mask, in hexadecimal.
+// destination, gateway, flags, two counters, the metric and the mask, in hexadecimal.
 func readDefaultRoutes(root string) []string {
 	const link, destination, mask = 0, 1, 7
 	text, _ := os.ReadFile(filepath.Join(root, "proc/net/route"))

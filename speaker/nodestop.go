@@ -33,9 +33,8 @@ func (n *nodeStop) nodeChanged(_, after client.Object) {
 	}
 }
 
-// hasBegun reports whether the node shuts down. Call it when the speaker has to end. If somebody reboots a node without any
-// preparation, the Node still looks healthy, but the system has already stopped the kubelet. Otherwise it is the kubelet that ends
-// the speaker.
+// hasBegun reports whether the node shuts down. Call it when the speaker has to end. If somebody reboots a node without any preparation, the Node
+// still looks healthy, but the system has already stopped the kubelet. If only the speaker stops, the kubelet still runs.
 func (n *nodeStop) hasBegun() bool { return n.leaves.Load() || n.kubeletHasEnded() }
 
 // kubeletTimeout is enough for a connection on the same node.

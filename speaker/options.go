@@ -18,7 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/process"
 )
 
-// logger is go-kit's, everywhere.
+// logger is the go-kit logger, which the whole speaker uses.
 type logger = log.Logger
 
 // Optional files that the DaemonSet mounts.
@@ -37,9 +37,9 @@ type options struct {
 	ignoreExcludeLabel bool
 	// refresh is how often each address is announced again; 0 is never.
 	refresh time.Duration
-	// watchInterval is the pause between requests to other nodes, to notice that one has failed; 0 leaves that to gossip.
+	// watchInterval is the pause between the pings that detect failed nodes. With 0, only gossip detects them.
 	watchInterval time.Duration
-	// layer2DrainTime is how long the last owner of an address still serves the clients that know it.
+	// layer2DrainTime is how long the last owner of an address still serves its existing clients.
 	layer2DrainTime time.Duration
 	// restartTime is how long other nodes answer for a speaker that is gone, while its node still forwards packets.
 	restartTime time.Duration
@@ -51,7 +51,7 @@ type options struct {
 	frr frrOptions
 }
 
-// gossipOptions are the settings of gossip. It is off without labels or an address.
+// gossipOptions are the settings of gossip. Gossip is off if labels or bindAddr is empty.
 type gossipOptions struct {
 	labels        string
 	bindAddr      string
@@ -107,7 +107,7 @@ func parseOptions(args []string) (options, error) {
 	return o, errors.Join(o.check(), o.Complete())
 }
 
-// setRefreshSeconds accepts what MetalLB's flag accepts. 0 turns the repetition off there, where it is the default.
+// setRefreshSeconds accepts what MetalLB's flag accepts. In MetalLB, 0 is the default and turns the repetition off. Here, 0 changes nothing.
 func (o *options) setRefreshSeconds(text string) error {
 	seconds, err := strconv.ParseUint(text, 10, 31)
 	if err != nil {

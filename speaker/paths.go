@@ -22,7 +22,7 @@ type paths struct {
 	bgp pathListener
 
 	mu sync.Mutex
-	// peers are the BGP peers behind each BFD session.
+	// peers lists the BGP peers that depend on each BFD session.
 	peers map[lb.BFDKey][]lb.PeerName
 	// down are the peers that wait for a BFD session, because it has failed or because they have bfdStrict.
 	down map[lb.PeerName]lb.BFDKey
@@ -41,7 +41,7 @@ func (p *paths) changed(key lb.BFDKey, state lb.BFDState) {
 		switch {
 		case state.Status == lb.BFDUp:
 			delete(p.down, peer)
-			p.bgp.PathUp(peer) // also if the session is down for another reason: the router is there
+			p.bgp.PathUp(peer) // even if BGP is down for another reason: the router is reachable, so retry now
 		case state.RemoteStatus != lb.BFDAdminDown:
 			p.down[peer] = key
 			p.bgp.PathDown(peer, state.Diagnostic)
@@ -57,8 +57,7 @@ func (p *paths) release(peer lb.PeerName) {
 	}
 }
 
-// set returns the BFD sessions that the BGP sessions need. A path that is no longer monitored, or has changed,
-// keeps no BGP session down.
+// set returns the BFD sessions that the BGP sessions need. If a path has changed or is no longer monitored, its BGP sessions may connect again.
 func (p *paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.Link) []lb.BFDSession {
 	var wanted []lb.BFDSession
 	peers := map[lb.BFDKey][]lb.PeerName{}
@@ -87,8 +86,8 @@ func (p *paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.
 	return wanted
 }
 
-// addBFD adds the states of the BFD sessions to those of the BGP sessions. It reads them with the lock held, so that they are
-// not older than the last call of changed.
+// addBFD adds the states of the BFD sessions to the states of the BGP sessions. It reads the BFD states with the lock held, so that they are not
+// older than the last call of paths.changed.
 func (p *paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.BFDState) []lb.SessionState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -101,7 +100,7 @@ func (p *paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.
 		for i := range out {
 			if slices.Contains(peers, out[i].Peer) {
 				out[i].BFD = &state
-				if out[i].DownReason == lb.BFDSessionDown { // also if BGP has begun to wait by itself
+				if out[i].DownReason == lb.BFDSessionDown { // BGP may be waiting for BFD without a call of PathDown
 					p.down[out[i].Peer] = key
 				}
 			}

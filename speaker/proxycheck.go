@@ -19,13 +19,13 @@ const (
 	proxyCheckInterval = 10 * time.Second
 	// proxyFailures is how many checks in a row fail before other nodes take over.
 	proxyFailures = 3
-	// proxyRefusals is how many checks in a row find a closed port until kube-proxy counts as removed: 10 minutes.
+	// proxyRefusals is how many checks in a row must find a closed port before kube-proxy counts as removed: 10 minutes.
 	proxyRefusals = 60
 	// refused is the status if nobody listens on the port.
 	refused = -1
 )
 
-// proxyCheck notices that kube-proxy has failed on this node. The node then leaves its addresses to others, if there are any.
+// proxyCheck notices that kube-proxy has failed on this node. The node then leaves its addresses to other candidates, if there are any.
 type proxyCheck struct {
 	logger logger
 	gossip gossip
@@ -53,7 +53,7 @@ func (p *proxyCheck) Start(ctx context.Context) error {
 	return nil
 }
 
-// record records the status of an answer, refused, or 0 for none.
+// record records the result of a check: an HTTP status, the constant refused, or 0 for no answer.
 func (p *proxyCheck) record(status int) {
 	if p.refusals++; status != refused {
 		p.refusals = 0
@@ -64,11 +64,12 @@ func (p *proxyCheck) record(status int) {
 	}
 }
 
-// down reports whether kube-proxy has failed. If it never answered, it may use another port. If it was removed, its replacement may do so: a
-// speaker that has just started could otherwise get the addresses of all others.
+// down reports whether kube-proxy has failed. A kube-proxy that never answered does not count as failed, because it may use another port.
+// Neither does a kube-proxy that was removed, because its replacement may use another port. Otherwise a speaker that has just started could get
+// the addresses of all other nodes.
 func (p *proxyCheck) down() bool { return p.answered && p.failures >= proxyFailures }
 
-// askHealth returns the HTTP status of a health endpoint, refused, or 0 for no answer.
+// askHealth returns the HTTP status of a health endpoint, the constant refused, or 0 for no answer.
 func askHealth(ctx context.Context, url string) (status int) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

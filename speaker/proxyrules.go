@@ -15,16 +15,16 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// rulesInterval is the pause between two questions to kube-proxy.
+// rulesInterval is the pause between two requests to kube-proxy.
 const rulesInterval = 50 * time.Millisecond
 
-// proxyRules knows for which Services with externalTrafficPolicy Local this node has a new endpoint, to which kube-proxy does not forward yet. That
-// can take a second. Meanwhile, the node drops the packets, so others serve the clients.
+// proxyRules tracks the Services with externalTrafficPolicy Local that have a new endpoint on this node, until kube-proxy forwards to it. That can
+// take a second. Meanwhile, this node would drop the packets, so other nodes serve the clients.
 //
 // kube-proxy answers at the healthCheckNodePort of such a Service, with status 503 while it forwards to no endpoint on its node.
 // https://kubernetes.io/docs/tutorials/services/source-ip/#source-ip-for-services-with-type-loadbalancer
 type proxyRules struct {
-	// address returns an address of this node of the same family.
+	// address returns an address of this node in the same IP family as its argument.
 	address func(netip.Addr) netip.Addr
 	// changed is called when isMissing has changed for a Service.
 	changed func(lb.ServiceKey)
@@ -34,7 +34,7 @@ type proxyRules struct {
 	checks map[lb.ServiceKey]rulesCheck
 }
 
-// rulesCheck is a question that kube-proxy has to answer.
+// rulesCheck is a pending check of the kube-proxy rules for one Service.
 type rulesCheck struct {
 	url     string
 	until   time.Time
@@ -57,7 +57,7 @@ func (r *proxyRules) add(s lb.Service, isNew bool) {
 	r.added.Notify()
 }
 
-// isMissing reports whether kube-proxy does not forward to the new endpoint of a Service yet.
+// isMissing reports whether kube-proxy still lacks the rules for the new endpoint of a Service.
 func (r *proxyRules) isMissing(key lb.ServiceKey) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -87,7 +87,7 @@ func (r *proxyRules) askAll(ctx context.Context) bool {
 		missing := time.Now().Before(c.until) && askHealth(ctx, c.url) == http.StatusServiceUnavailable
 		r.mu.Lock()
 		switch added := r.checks[key] != c; {
-		case added: // there is a new endpoint since
+		case added: // an endpoint was added during the request
 			missing = c.missing
 			left = true
 		case missing:
@@ -104,8 +104,8 @@ func (r *proxyRules) askAll(ctx context.Context) bool {
 	return left
 }
 
-// markNew marks the endpoints on nodes that did not serve a Service with local traffic until now, if others still do. Each family counts for
-// itself, because it has its own EndpointSlice. markNew returns whether this node has such an endpoint.
+// markNew marks an endpoint of a Service with local traffic as new if its node did not serve the Service before, and another node still serves it.
+// Each IP family is checked separately, because it has its own EndpointSlice. markNew returns whether this node has a new endpoint.
 func markNew(before, now plan.ServiceEndpoints, node lb.NodeName) (here bool) {
 	if !now.Service.LocalTraffic || before.Service.UID != now.Service.UID {
 		return false
@@ -120,7 +120,7 @@ func markNew(before, now plan.ServiceEndpoints, node lb.NodeName) (here bool) {
 	return here
 }
 
-// serves reports whether a Service has a ready endpoint on the same node and of the same family as another one.
+// serves reports whether a Service has a serving endpoint with the same node and IP family as like.
 func serves(s plan.ServiceEndpoints, like lb.Endpoint) bool {
 	return slices.ContainsFunc(s.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node == like.Node && e.IPv6 == like.IPv6 })
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/metrics"
 )
 
-// How metrics, events and logs name the ways to announce an address.
+// The names of the protocols in metrics, events and logs.
 const (
 	layer2Protocol = "layer2"
 	bgpProtocol    = "bgp"
@@ -48,7 +48,7 @@ func newReporter(l logger, c cluster.Cluster, o options, events kube.Recorder, m
 	}
 }
 
-// statusWriter writes status objects of one kind, and restores them after foreign changes.
+// statusWriter writes status objects of one kind, and restores them if another program changes them.
 type statusWriter interface {
 	manager.Runnable
 	Watch(context.Context, cluster.Cluster) error
@@ -68,7 +68,7 @@ func (r *reporter) addTo(ctx context.Context, mgr manager.Manager) error {
 }
 
 // reportProblems reports the problems of the configuration. All speakers see the problems of the BGP objects, and the first
-// live speaker on the selected nodes records the events. The controller records those of pools and L2Advertisements.
+// live speaker on the selected nodes records the events. The controller records the events for pools and L2Advertisements.
 func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem, hasSpeaker func(lb.NodeName) bool) {
 	r.metrics.Loaded(len(problems) > 0)
 	r.problems.Report(o, problems, func(ref lb.ObjectRef) bool {

@@ -30,7 +30,7 @@ type ringMonitor struct {
 	unreachable atomic.Pointer[map[members.Obstacle][]string]
 }
 
-// obstacles are all reasons, in the order of reports.
+// obstacles lists all reasons why a speaker can be unreachable, in the order in which they are reported.
 var obstacles = []members.Obstacle{members.TCP, members.UDP, members.OtherKey}
 
 func newRingMonitor(o options, g gossip, nodes client.Reader, r *reporter) *ringMonitor {
@@ -135,7 +135,7 @@ func reachProblems(unreachable map[members.Obstacle][]string, port int) []string
 	return out
 }
 
-// nodeOf returns the name of the node with an address, and whether it is Ready. A node that was deleted is not.
+// nodeOf returns the name of the node with an address, and whether it is Ready. A deleted node counts as not Ready.
 func nodeOf(addr netip.Addr, nodes []corev1.Node) (name string, ready bool) {
 	for i := range nodes {
 		if slices.ContainsFunc(nodes[i].Status.Addresses, func(a corev1.NodeAddress) bool { return a.Address == addr.String() }) {

@@ -27,12 +27,12 @@ type services struct {
 	class string
 	node  lb.NodeName
 	rules *proxyRules
-	// known are all Services as they were last read. To list them takes most of the time of a round, and a failover should not wait for that.
-	// It is nil before the first round, and after an error.
+	// known holds all Services as they were last read. Listing them would take most of the time of a round, and would delay a failover. The map is
+	// nil before the first round, and after an error.
 	known map[lb.ServiceKey]observed
 }
 
-// read returns the Services of a batch: those that changed, or all.
+// read returns the Services of a batch: the changed Services, or all Services if b.all is set.
 func (s *services) read(ctx context.Context, b batch) (out map[lb.ServiceKey]observed, err error) {
 	if s.known == nil {
 		if s.known, err = s.all(ctx); err != nil {
@@ -49,12 +49,12 @@ func (s *services) read(ctx context.Context, b batch) (out map[lb.ServiceKey]obs
 		return nil, err
 	}
 	if b.all {
-		maps.Copy(out, s.known) // out also has the deleted ones
+		maps.Copy(out, s.known) // out keeps the deleted Services, too
 	}
 	return out, nil
 }
 
-// pools returns the names of the pools that Services record, each once. They may be gone.
+// pools returns the pool names in the annotations of the Services, without duplicates. The pools may no longer exist.
 func (s *services) pools() []string {
 	pools := map[string]bool{}
 	for _, svc := range s.known {
@@ -102,8 +102,8 @@ func (s *services) one(ctx context.Context, key lb.ServiceKey) (observed, error)
 	return observed{true, plan.ServiceEndpoints{Service: s.withLostAddresses(svc), Endpoints: kube.Endpoints(list.Items)}}, nil
 }
 
-// withLostAddresses converts a Service. If another program has replaced its whole status, the Service keeps the last known addresses: the
-// controller restores them, but only with pauses while that program goes on.
+// withLostAddresses converts a Service. If another program has replaced its whole status, the Service keeps the last known addresses: the controller
+// restores them, but backs off while that program keeps overwriting the status.
 func (s *services) withLostAddresses(svc *corev1.Service) lb.Service {
 	now, before := kube.Service(svc), s.known[kube.Key(svc)].Service
 	if now.StatusReplaced && len(before.Addresses) > 0 && before.UID == now.UID && !before.Foreign {

@@ -24,7 +24,7 @@ type sessionReporter struct {
 	cache     client.Reader
 	events    kube.Recorder
 	objects   *sessionStates
-	// reported is what was reported about each session.
+	// reported holds the last report about each session.
 	reported map[lb.PeerName]*reportedSession
 }
 
@@ -69,7 +69,7 @@ func (r *sessionReporter) recordEvents(ctx context.Context, state lb.SessionStat
 		r.events.Warning(&peer, lb.BFDProblem, fmt.Sprintf("BFD of node %q with %s has a problem: %s", r.node, routerOf(state), bfdProblem))
 	}
 	if listenProblem != "" {
-		r.events.Warning(&peer, lb.ListenProblem, fmt.Sprintf("node %q accepts no connections of %s: %s", r.node, routerOf(state), listenProblem))
+		r.events.Warning(&peer, lb.ListenProblem, fmt.Sprintf("node %q cannot accept connections from %s: %s", r.node, routerOf(state), listenProblem))
 	}
 	// "kubectl herald failovers" reads these messages.
 	session := fmt.Sprintf("session of node %q with %s", r.node, routerOf(state))
@@ -93,14 +93,14 @@ func routerOf(state lb.SessionState) string {
 	return state.Address.String()
 }
 
-// reportedSession is what was reported about one session, so that it is not repeated.
+// reportedSession holds what was reported about one session, so that it is not repeated.
 type reportedSession struct {
 	state       lb.SessionState
 	established bool
-	// lost is when the session went down, and outage how long it was down the last time, with the reason.
+	// lost is the time when the session went down. outage has the duration and the reason of the last outage.
 	lost   time.Time
 	outage string
-	// failures are those since the session was last established.
+	// failures lists the failures since the session was last established.
 	failures                  []failure
 	bfdProblem, listenProblem string
 }
@@ -114,8 +114,8 @@ type failure struct {
 // reason each time.
 const maxFailures = 8
 
-// withoutRepeats returns the state to report. It stays the same while attempts to connect fail in the same way, so
-// that not each of them is written to Kubernetes.
+// withoutRepeats returns the state to report. It stays the same while attempts to connect fail in the same way, so that these attempts
+// cause no writes to Kubernetes.
 func (r *reportedSession) withoutRepeats(now lb.SessionState) lb.SessionState {
 	if failed(now) && failed(r.state) && now.DownReason == r.state.DownReason && now.LastError == r.state.LastError {
 		now.Status, now.Since = r.state.Status, r.state.Since
@@ -124,7 +124,7 @@ func (r *reportedSession) withoutRepeats(now lb.SessionState) lb.SessionState {
 	return now
 }
 
-// failed reports whether it is known why the session is down.
+// failed reports whether the session is down for a known reason.
 func failed(state lb.SessionState) bool {
 	return state.Status != lb.Established && state.DownReason != "" && state.DownReason != lb.Connecting
 }

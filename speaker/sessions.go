@@ -63,15 +63,15 @@ func (s *sessions) set(wanted []lb.Session, links []lb.Link) {
 	s.changed.Notify()
 }
 
-// opening reports whether the first attempt to open a session has not ended yet.
+// opening reports whether any session is still in its first connection attempt.
 func (s *sessions) opening() bool {
 	return slices.ContainsFunc(s.bgp.States(), func(state lb.SessionState) bool {
 		return state.Status != lb.Established && state.DownReason == lb.Connecting
 	})
 }
 
-// reportBurst changes are reported immediately: a session that ends and returns changes its state several times. Later ones are
-// reported together at this interval, because thousands of nodes may have a session with the same router.
+// reportBurst is the number of changes that are reported immediately: a session that goes down and up again changes its state several times. Later
+// changes are reported together every reportInterval, because thousands of nodes may have a session with the same router.
 const (
 	reportBurst    = 10
 	reportInterval = 500 * time.Millisecond

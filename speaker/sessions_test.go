@@ -187,7 +187,7 @@ func TestEventsAboutSessions(t *testing.T) {
 		},
 		{
 			lb.SessionState{Interface: "eth1", Status: lb.Idle, DownReason: lb.NoRouterLearned, LastError: "no router", ListenProblem: "port 179 is taken"},
-			`Warning listenProblem node "node-a" accepts no connections of eth1: port 179 is taken`,
+			`Warning listenProblem node "node-a" cannot accept connections from eth1: port 179 is taken`,
 		},
 	} {
 		step.state.Peer = "tor"

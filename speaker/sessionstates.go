@@ -18,14 +18,14 @@ import (
 )
 
 // sessionStates writes the BGPSessionStates of this node. The CRD and the permission to use it may be
-// missing when the speaker starts: older manifests lack both. They are written as soon as the cluster allows.
+// missing when the speaker starts: older manifests lack both. The objects are written as soon as both exist.
 type sessionStates struct {
 	logger  logger
 	manager ctrl.Manager
 	options options
 	changed wake.Signal
 	latest  atomic.Pointer[[]lb.SessionState]
-	// writer writes the objects. It is nil while the cluster does not allow it.
+	// writer writes the objects. It is nil while the CRD or the permission is missing.
 	writer atomic.Pointer[kube.BGPSessionStates]
 }
 
@@ -47,7 +47,7 @@ func (s *sessionStates) contested() map[string]int {
 	return nil
 }
 
-// contestedBy returns the programs that keep changing BGPSessionStates, by this kind.
+// contestedBy returns the programs that keep changing BGPSessionStates. The key of the map is the kind.
 func (s *sessionStates) contestedBy() map[string][]string {
 	if w := s.writer.Load(); w != nil {
 		return w.ContestedBy()
@@ -73,7 +73,7 @@ func (s *sessionStates) logMissing() {
 	level.Info(s.logger).Log("msg", "BGPSessionStates are not written: the CRD or the permission to read it is missing")
 }
 
-// run writes the objects until ctx ends or the cache of them fails.
+// run writes the objects until ctx ends or their cache fails.
 func (s *sessionStates) run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

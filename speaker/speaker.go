@@ -33,7 +33,7 @@ type speaker struct {
 	// holdsBack means that this node does not answer for all of its addresses yet: see decisions.answered.
 	holdsBack bool
 	started   time.Time
-	// opening is since when the BGP sessions can be opened: the first plan is in place, and RBAC permits to read the passwords.
+	// opening is the time since which the BGP sessions can be opened: the first plan is in place, and RBAC allows reading the passwords.
 	opening atomic.Pointer[time.Time]
 	// nextRole is the time for which scheduleRound last planned a round.
 	nextRole time.Time
@@ -49,8 +49,8 @@ func newSpeaker(l logger, in *inputs, a *layer2.Announcer, s *sessions, r *repor
 	}
 }
 
-// ready reports whether the first plan is in place. An update of the speakers goes on with the next node only then, so a new
-// speaker also opens its BGP sessions first: routers never lose the routes of several nodes.
+// ready reports whether the first plan is in place. A rolling update continues with the next node only when this speaker is ready. The speaker
+// therefore also waits for its BGP sessions, so that routers never lose the routes of several nodes at the same time.
 func (s *speaker) ready(*http.Request) error {
 	if !s.announcer.Ready() {
 		return errors.New("the sockets for announcements are not open yet")
@@ -61,8 +61,8 @@ func (s *speaker) ready(*http.Request) error {
 const (
 	// sessionsWait bounds how long the first attempt to open the BGP sessions delays an update. A router may be down.
 	sessionsWait = 10 * time.Second
-	// permissionWait bounds how long an update waits for the permission to read BGP passwords. After an upgrade, only the new controller
-	// gives it, and its image may still have to be pulled.
+	// permissionWait bounds how long an update waits for the permission to read BGP passwords. After an upgrade, only the new controller grants this
+	// permission, and its image may still have to be pulled.
 	permissionWait = 5 * time.Minute
 )
 
@@ -148,7 +148,7 @@ func (s *speaker) round(ctx context.Context) error {
 	for _, c := range verdicts {
 		s.reporter.report(*c)
 	}
-	// Last, because client-go drops events when there are too many at once. The others matter more.
+	// Moves are reported last, because client-go drops events when there are too many at once. The other events matter more.
 	for _, c := range verdicts {
 		s.reportMove(*c, changed.since)
 	}
@@ -160,7 +160,7 @@ func (s *speaker) round(ctx context.Context) error {
 	return nil
 }
 
-// wasReplaced reports whether others have taken the addresses of this node since the last call, because this speaker did not answer.
+// wasReplaced reports whether other nodes have taken over the addresses of this node since the last call, because this speaker did not answer.
 func (s *speaker) wasReplaced() bool {
 	m := s.inputs.gossip.members
 	return m != nil && m.Replaced()
@@ -225,9 +225,9 @@ func (s *speaker) scheduleRound(at time.Time) {
 }
 
 // checkInPlace tells the other speakers when this node answers for all addresses that it owns. They then withdraw these
-// addresses. If it cannot answer on a link, it first leaves the addresses there to others.
+// addresses. If this node cannot answer on a link, it first leaves the addresses of that link to other nodes.
 func (s *speaker) checkInPlace() {
-	inPlace := s.announcer.InPlace() // before current, which then knows all links that failed
+	inPlace := s.announcer.InPlace() // read this first, so that links.current then sees all links that failed
 	own := s.decisions.view.Reports[s.inputs.options.node].Networks
 	switch {
 	case !s.inputs.links.current(s.decisions.view.Links), slices.ContainsFunc(own, s.inputs.isTaken):

@@ -19,16 +19,16 @@ type speakerPods struct {
 	selector  labels.Selector
 }
 
-// installers are the labels of speaker pods that the manifest and the chart create.
+// installers holds the labels that the manifest and the Helm chart give to speaker pods.
 var installers = []labels.Set{
 	{"app": "metallb", "component": "speaker"},
 	{"app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": "speaker"},
 }
 
 // addresses returns the addresses of the speakers, sorted. While the chart replaces the manifest, or the other way round, the pods
-// have different labels, and still have to be one ring.
+// have different labels, but must still form one ring.
 func (s speakerPods) addresses(ctx context.Context) ([]string, error) {
-	selectors := map[string]labels.Selector{s.selector.String(): s.selector} // usually that of one of the installers
+	selectors := map[string]labels.Selector{s.selector.String(): s.selector} // usually the same as one of the installers
 	for _, installer := range installers {
 		selector := labels.SelectorFromSet(installer)
 		selectors[selector.String()] = selector
@@ -45,7 +45,7 @@ func (s speakerPods) addresses(ctx context.Context) ([]string, error) {
 	return slices.Compact(out), nil
 }
 
-// list reads from the cache of the API server, and not from etcd: when a speaker is missing, all others list them.
+// list reads from the cache of the API server, and not from etcd: when a speaker is missing, all other speakers list the pods.
 func (s speakerPods) list(ctx context.Context, selector labels.Selector) ([]string, error) {
 	var list corev1.PodList
 	err := s.api.List(ctx, &list, client.InNamespace(s.namespace), client.MatchingLabelsSelector{Selector: selector},

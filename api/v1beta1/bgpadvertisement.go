@@ -35,7 +35,8 @@ type BGPAdvertisementSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`self <= 32`,message="invalid aggregation length for IPv4: aggregationLength must be 1 to 32"
 	AggregationLength *int32 `json:"aggregationLength,omitempty"`
 
-	// AggregationLengthV6 is the prefix length of IPv6 routes: 0 to 128. The same rules apply. Default: 128.
+	// AggregationLengthV6 is the prefix length of IPv6 routes: 0 to 128. The same rules apply as for aggregationLength. Default:
+	// 128.
 	//
 	// +optional
 	// +kubebuilder:default=128
@@ -44,7 +45,8 @@ type BGPAdvertisementSpec struct {
 	AggregationLengthV6 *int32 `json:"aggregationLengthV6,omitempty"`
 
 	// LocalPref is the LOCAL_PREF of routes to internal peers: 0 to 4294967295 (RFC 4271, section 5.1.5). Routers prefer
-	// the highest value. External peers do not get it. Default: 0, which sends 100, the usual default of routers.
+	// the highest value. External peers do not get it. Default: 0. With 0, the node sends 100, which is the usual default of
+	// routers.
 	//
 	// +optional
 	// +kubebuilder:validation:Format=int64
@@ -61,20 +63,21 @@ type BGPAdvertisementSpec struct {
 	// +kubebuilder:validation:Maximum=4294967295
 	MED *uint32 `json:"med,omitempty"`
 
-	// ASPathPrepend adds the AS number to the path more often, which makes the routes less preferred: 0 to 10 additional
-	// times. It applies to external peers only, since internal peers would detect a loop. Default: 0.
+	// ASPathPrepend repeats the node's AS number in the AS path: 0 to 10 additional times. Routers prefer routes with a shorter
+	// path. This field applies to external peers only, since internal peers would detect a loop. Default: 0.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=10
 	ASPathPrepend int32 `json:"asPathPrepend,omitempty"`
 
-	// Weighted makes routers send each node a share of the connections. With the value endpoints, the share of a Service with
-	// externalTrafficPolicy Local is proportional to the number of its ready endpoints on the node, so that each endpoint gets
-	// equally many connections. Other Services have equal shares. The weight is a link bandwidth community (RFC 10005) of 1
-	// Mbit/s for each endpoint. Routers need support for weighted multipath; others ignore it. Each change moves connections to
-	// other nodes, so a change of less than a quarter is not sent, and no change within 10 seconds after the last one. MetalLB
-	// does not have this field. Default: no weights.
+	// Weighted adds a weight to the routes, which tells routers what share of the connections each node should get. With the value
+	// "endpoints", the weight of a node is the number of ready endpoints that the Service has on the node. Each endpoint then gets
+	// equally many connections. This applies to Services with externalTrafficPolicy Local; for other Services, all nodes get equal
+	// shares. The weight is sent as a link bandwidth community (RFC 10005) of 1 Mbit/s for each endpoint. Routers without support
+	// for weighted multipath ignore the weight. Each change of a weight moves connections to other nodes. Herald therefore ignores
+	// changes of less than 25%, and waits at least 10 seconds between two changes. MetalLB does not have this field. Default: no
+	// weights.
 	//
 	// +optional
 	// +kubebuilder:validation:Enum=endpoints
@@ -116,26 +119,25 @@ type BGPAdvertisementSpec struct {
 	// +optional
 	Peers []string `json:"peers,omitempty"`
 
-	// ServiceSelectors select Services by their labels. A Service must match one of them. This needs one route for each
-	// address, so aggregationLength must be 32 and aggregationLengthV6 must be 128. Default: all Services.
+	// ServiceSelectors select Services by their labels. A Service must match one of them. Selecting Services requires one route for
+	// each address, so aggregationLength must be 32 and aggregationLengthV6 must be 128. Default: all Services.
 	//
 	// +optional
 	ServiceSelectors []LabelSelector `json:"serviceSelectors,omitempty"`
 }
 
-// BGPAdvertisementStatus is the status of a BGPAdvertisement. The nodes and peers for each Service are in ServiceBGPStatus
-// objects.
+// BGPAdvertisementStatus is the status of a BGPAdvertisement. ServiceBGPStatus objects show the nodes and peers for each Service.
 type BGPAdvertisementStatus struct {
-	// Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-	// when the object is applied, but some appear later, for example when another object is deleted.
+	// Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+	// mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-	// invalid. Do not edit it.
+	// LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+	// invalid. Do not edit this field.
 	//
 	// +optional
 	LastValid string `json:"lastValid,omitempty"`

@@ -56,13 +56,13 @@ type BGPPeerSpec struct {
 	// +kubebuilder:validation:XValidation:rule=`isIP(self) || self.matches("^[fF][eE][89aAbB]")`,message="invalid BGPPeer address: peerAddress must be an IP address such as 192.0.2.1"
 	PeerAddress string `json:"peerAddress"`
 
-	// SourceAddress is the address of the node in this session. Default: chosen by the routes of the node.
+	// SourceAddress is the address of the node in this session. Default: the address that the routing table of the node selects.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`self == "" || isIP(self)`,message="sourceAddress must be an IP address such as 192.0.2.10"
 	SourceAddress string `json:"sourceAddress,omitempty"`
 
-	// PeerPort is the TCP port of the router: 1 to 16384. Default: 179, also for 0.
+	// PeerPort is the TCP port of the router: 1 to 16384. Default: 179. The value 0 also means 179.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=0
@@ -114,8 +114,8 @@ type BGPPeerSpec struct {
 	// +optional
 	EBGPMultiHop bool `json:"ebgpMultiHop,omitempty"`
 
-	// The API server drops fields that a version lacks. These are here so that a client that reads a v1beta1 object and
-	// writes it back does not remove them.
+	// The API server drops fields that a version lacks. These fields exist in v1beta1 so that a client that reads a v1beta1 object
+	// and writes it back does not remove them.
 	BGPPeerAdditions `json:",inline"`
 }
 

@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // BGPSessionState shows the state of the BGP session between one node and one router and, if it is down, the reason.
 // Herald creates one for each BGPPeer and node. It has the labels metallb.io/node, metallb.io/peer (status.peer, with
-// dashes instead of colons) and metallb.io/vrf. The kind of the same name in the group frrk8s.metallb.io has some of the
+// dashes instead of colons) and metallb.io/vrf. The API group frrk8s.metallb.io has a kind with the same name and some of the
 // same fields.
 //
 // +kubebuilder:object:root=true
@@ -56,13 +56,13 @@ type BGPSessionStateStatus struct {
 	// +optional
 	BGPStatus string `json:"bgpStatus,omitempty"`
 
-	// Since is the time at which the session entered that state.
+	// Since is the time at which the session entered the state in bgpStatus.
 	//
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
 
-	// Reason is why the session is not established, in one word such as connectionRefused, wrongASN or holdTimerExpired. It
-	// is empty if the session is established.
+	// Reason explains in one word why the session is not established, such as connectionRefused, wrongASN or holdTimerExpired. It is
+	// empty if the session is established.
 	//
 	// +optional
 	Reason string `json:"reason,omitempty"`
@@ -72,13 +72,13 @@ type BGPSessionStateStatus struct {
 	// +optional
 	Message string `json:"message,omitempty"`
 
-	// Problem is what is wrong with the BGPPeer object, or empty. While there is a problem, the session uses the last valid
-	// version of the object. If the object was never valid, there is no session.
+	// Problem describes what is wrong with the BGPPeer object. It is empty if the object is valid. While there is a problem, the
+	// session uses the last valid version of the object. If the object was never valid, there is no session.
 	//
 	// +optional
 	Problem string `json:"problem,omitempty"`
 
-	// Notice is a remark on the BGPPeer object, which is valid, or empty.
+	// Notice is a warning that does not make the BGPPeer object invalid, for example about a trailing newline in the password.
 	//
 	// +optional
 	Notice string `json:"notice,omitempty"`
@@ -88,8 +88,8 @@ type BGPSessionStateStatus struct {
 	// +optional
 	PrefixesAdvertised int32 `json:"prefixesAdvertised"`
 
-	// OmittedFamily is IPv4 or IPv6 if the router gets none of the node's routes of that family, because it does not accept them, or
-	// because the node has no address of that family on the link to the router.
+	// OmittedFamily is IPv4 or IPv6 if the router gets none of the node's routes of that family. Either the router does not accept
+	// that family, or the node has no address of that family on the link to the router.
 	//
 	// +optional
 	OmittedFamily string `json:"omittedFamily,omitempty"`
@@ -100,12 +100,12 @@ type BGPSessionStateStatus struct {
 	// +optional
 	BFDStatus string `json:"bfdStatus,omitempty"`
 
-	// BFDDiagnostic is why the BFD session last went down, as reported by the node (RFC 5880, section 4.1).
+	// BFDDiagnostic is the reason why the BFD session last went down, as reported by the node (RFC 5880, section 4.1).
 	//
 	// +optional
 	BFDDiagnostic string `json:"bfdDiagnostic,omitempty"`
 
-	// BFDRemoteDiagnostic is why the BFD session last went down, as reported by the router.
+	// BFDRemoteDiagnostic is the reason why the BFD session last went down, as reported by the router.
 	//
 	// +optional
 	BFDRemoteDiagnostic string `json:"bfdRemoteDiagnostic,omitempty"`

@@ -35,16 +35,16 @@ type CommunityAlias struct {
 
 // CommunityStatus is the status of a Community.
 type CommunityStatus struct {
-	// Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-	// when the object is applied, but some appear later, for example when another object is deleted.
+	// Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+	// mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-	// invalid. Do not edit it.
+	// LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+	// invalid. Do not edit this field.
 	//
 	// +optional
 	LastValid string `json:"lastValid,omitempty"`

@@ -46,9 +46,10 @@ type ConfigurationStateStatus struct {
 	ErrorSummary string `json:"errorSummary,omitempty"`
 
 	// Conditions contain configReconcilerValid from a speaker, or poolReconcilerValid from the controller. The reason is
-	// Reconciled, ConfigurationError or UnknownError. A speaker adds connected, with the networks in which its node can announce
-	// addresses. While there are problems, it also adds speakersUnreachable if it cannot reach others, kubeProxyFailed,
-	// nodeMisconfigured if a setting of its node prevents traffic to an address, and tooManyNetworks.
+	// Reconciled, ConfigurationError or UnknownError. A speaker also sets the condition connected, which lists the networks in which
+	// its node can announce addresses. A speaker adds these conditions only while the problem exists: speakersUnreachable (it cannot
+	// reach other speakers), kubeProxyFailed, nodeMisconfigured (a setting of its node prevents traffic to an address) and
+	// tooManyNetworks.
 	//
 	// +optional
 	// +listType=map

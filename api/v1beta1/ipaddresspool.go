@@ -27,12 +27,11 @@ type IPAddressPool struct {
 type IPAddressPoolSpec struct {
 	// Addresses are the ranges of the pool, IPv4 or IPv6, in the order in which they are used. Each is a CIDR such as
 	// "198.51.100.0/24", or a first and a last address such as "198.51.100.10-198.51.100.20". A CIDR means its whole
-	// network, so "198.51.100.10/24" equals "198.51.100.0/24". Ranges must not overlap, neither in one pool nor between
-	// pools.
+	// network, so "198.51.100.10/24" equals "198.51.100.0/24". Ranges must not overlap, within a pool or between pools.
 	//
 	// ---
-	// The limits are above what an object can hold. The API server needs them to estimate the cost of the rule. The webhook checks
-	// the rest, such as the ends of a range.
+	// The length limits are so high that no real object reaches them. The API server needs them to estimate the cost of the rule.
+	// The webhook checks the rest, such as the ends of a range.
 	//
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=100000
@@ -47,8 +46,8 @@ type IPAddressPoolSpec struct {
 	// +kubebuilder:default=true
 	AutoAssign *bool `json:"autoAssign,omitempty"`
 
-	// AvoidBuggyIPs excludes IPv4 addresses that end in .0 or .255. Some old routers and clients take them for network or
-	// broadcast addresses. Default: false.
+	// AvoidBuggyIPs excludes IPv4 addresses that end in .0 or .255. Some old routers and clients treat them as network or broadcast
+	// addresses. Default: false.
 	//
 	// +optional
 	// +kubebuilder:default=false
@@ -64,7 +63,7 @@ type IPAddressPoolSpec struct {
 // ServiceAllocation selects the Services for which a pool is reserved. A Service must be in a selected namespace and match
 // one of serviceSelectors. An empty object selects all Services.
 type ServiceAllocation struct {
-	// Priority is the order in which the reserved pools for a Service are tried: 1 before 2, and 0 last. Pools with the same
+	// Priority sets the order in which Herald tries the reserved pools for a Service: 1 before 2, and 0 last. Pools with the same
 	// priority are tried in the order of their names. Default: 0.
 	//
 	// +optional
@@ -102,33 +101,34 @@ type IPAddressPoolStatus struct {
 	// /66 or a larger network.
 	AvailableIPv6 int64 `json:"availableIPv6"`
 
-	// ReservedIPv4 is the number of free IPv4 addresses that a deleted Service had until recently. For some minutes, it gets them
-	// back if it is created again, and other Services get them last.
+	// ReservedIPv4 is the number of free IPv4 addresses that a deleted Service had until recently. If the Service is created again
+	// within a few minutes, it gets its addresses back. Until then, other Services get them only if no other address is free.
 	//
 	// +optional
 	ReservedIPv4 int64 `json:"reservedIPv4,omitempty"`
 
-	// ReservedIPv6 is the same for IPv6.
+	// ReservedIPv6 is like reservedIPv4, but counts IPv6 addresses.
 	//
 	// +optional
 	ReservedIPv6 int64 `json:"reservedIPv6,omitempty"`
 
-	// Reserved are these addresses, or the last 256 of them. A restarted controller continues with them.
+	// Reserved lists the addresses that reservedIPv4 and reservedIPv6 count, at most the newest 256. After a restart, the controller
+	// restores the reservations from this list.
 	//
 	// +optional
 	// +listType=atomic
 	Reserved []ReservedAddress `json:"reserved,omitempty"`
 
-	// Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-	// when the object is applied, but some appear later, for example when another object is deleted.
+	// Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+	// mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-	// invalid. Do not edit it.
+	// LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+	// invalid. Do not edit this field.
 	//
 	// +optional
 	LastValid string `json:"lastValid,omitempty"`
@@ -139,13 +139,13 @@ type ReservedAddress struct {
 	// Address is the IP address.
 	Address string `json:"address"`
 
-	// Services are the namespaces and names of these Services, such as "default/web".
+	// Services are the namespaces and names of the deleted Services, such as "default/web".
 	//
 	// +optional
 	// +listType=atomic
 	Services []string `json:"services,omitempty"`
 
-	// Until is when the address is available to all Services again.
+	// Until is the time at which the address becomes available to all Services again.
 	Until metav1.Time `json:"until"`
 }
 

@@ -39,30 +39,30 @@ type L2AdvertisementSpec struct {
 	// +optional
 	NodeSelectors []LabelSelector `json:"nodeSelectors,omitempty"`
 
-	// Interfaces are the names of the network interfaces on which nodes answer, such as "eth0". Herald chooses a node on which
-	// one of them is usable, if there is such a node. Default: all interfaces.
+	// Interfaces are the names of the network interfaces on which nodes answer, such as "eth0". Herald prefers nodes on which one of
+	// these interfaces is usable. Default: all interfaces.
 	//
 	// +optional
 	Interfaces []string `json:"interfaces,omitempty"`
 
 	// ServiceSelectors select Services by their labels. A Service must match one of them. A Service with the annotation
-	// metallb.io/allow-shared-ip is not announced if an L2Advertisement with serviceSelectors selects it: other Services at
-	// the same address might need another node. Default: all Services.
+	// metallb.io/allow-shared-ip is not announced if an L2Advertisement with serviceSelectors selects it, because other Services
+	// with the same address might need another node. Default: all Services.
 	//
 	// +optional
 	ServiceSelectors []LabelSelector `json:"serviceSelectors,omitempty"`
 
-	// PreferredNodeSelectors select the nodes that should announce the addresses if they can. The score of a node is the
-	// sum of the weights that match its labels, over all L2Advertisements for the address. The node with the highest score
-	// announces the address. Nodes with equal scores share the addresses, as they do without preferences.
+	// PreferredNodeSelectors select the nodes that should announce the addresses if they can. The score of a node is the sum of the
+	// weights of all preferences that match its labels, in all L2Advertisements for the address. The node with the highest score
+	// announces the address. If scores are equal, Herald spreads the addresses over these nodes, as it does without preferences.
 	//
 	// +optional
 	PreferredNodeSelectors []PreferredNodeSelector `json:"preferredNodeSelectors,omitempty"`
 
-	// DrainTime is how long a node still serves its clients after their address has moved to another node, for example "1h".
-	// Connections that are open stay open during this time. New clients use the new node. With "0s", all clients change to the
-	// new node immediately, and their connections break. If several L2Advertisements select a Service, the shortest time
-	// applies. Default: the flag --l2-drain-time of the speakers, which is 10 minutes.
+	// DrainTime sets how long a node still serves its existing clients after an address has moved to another node, for example "1h".
+	// Connections that are open stay open during this time. New clients use the new node. With "0s", all clients change to the new
+	// node immediately, and their connections break. If several L2Advertisements select a Service, the shortest time applies.
+	// Default: the flag --l2-drain-time of the speakers, which is 10 minutes.
 	//
 	// +optional
 	DrainTime *metav1.Duration `json:"drainTime,omitempty"`
@@ -80,18 +80,18 @@ type PreferredNodeSelector struct {
 	Preference LabelSelector `json:"preference"`
 }
 
-// L2AdvertisementStatus is the status of an L2Advertisement. The node for each Service is in a ServiceL2Status object.
+// L2AdvertisementStatus is the status of an L2Advertisement. A ServiceL2Status object shows the node for each Service.
 type L2AdvertisementStatus struct {
-	// Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-	// when the object is applied, but some appear later, for example when another object is deleted.
+	// Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+	// mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-	// invalid. Do not edit it.
+	// LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+	// invalid. Do not edit this field.
 	//
 	// +optional
 	LastValid string `json:"lastValid,omitempty"`

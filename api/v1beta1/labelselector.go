@@ -40,7 +40,7 @@ type LabelSelectorRequirement struct {
 	Values []string `json:"values,omitempty"`
 }
 
-// Selector returns the selector in the form of Kubernetes' libraries.
+// Selector converts the selector to the type that the Kubernetes libraries use.
 func (s LabelSelector) Selector() *metav1.LabelSelector {
 	out := &metav1.LabelSelector{MatchLabels: s.MatchLabels}
 	for _, r := range s.MatchExpressions {

@@ -60,10 +60,10 @@ type UnannouncedAddress struct {
 	// Address is the IPv4 or IPv6 address.
 	Address string `json:"address"`
 
-	// Reason is why it is not announced, as one word.
+	// Reason explains in one word why the address is not announced.
 	Reason string `json:"reason"`
 
-	// Message is why it is not announced, as a sentence.
+	// Message explains in a sentence why the address is not announced.
 	//
 	// +optional
 	Message string `json:"message,omitempty"`

@@ -8,7 +8,7 @@ import (
 )
 
 // BGPPeer is a router with which each selected node has a BGP session (RFC 4271). BGPAdvertisements define the routes that
-// the nodes advertise in it.
+// the nodes advertise in these sessions.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:storageversion
@@ -60,7 +60,7 @@ type BGPPeerSpec struct {
 	// +optional
 	DynamicASN DynamicASN `json:"dynamicASN,omitempty"`
 
-	// LocalASN replaces myASN for this router, also in the path of the routes: 1 to 4294967295. It is useful for external
+	// LocalASN replaces myASN for this router, also in the AS path of the routes: 1 to 4294967295. It is useful for external
 	// sessions during a migration to another AS number. Default: myASN.
 	//
 	// +optional
@@ -77,13 +77,13 @@ type BGPPeerSpec struct {
 	PeerAddress string `json:"peerAddress,omitempty"`
 
 	// Interface is the network interface of the node, such as "eth1", for an unnumbered session: the node learns the IPv6
-	// link-local address of the router on it. Set either peerAddress or interface.
+	// link-local address of the router on this interface. Set either peerAddress or interface.
 	//
 	// +optional
 	Interface string `json:"interface,omitempty"`
 
-	// SourceAddress is the address of the node in this session. Each selected node must have it. Default: chosen by the
-	// routes of the node.
+	// SourceAddress is the address of the node in this session. Each selected node must have this address. Default: the address that
+	// the routing table of the node selects.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`self == "" || isIP(self)`,message="sourceAddress must be an IP address such as 192.0.2.10"
@@ -97,16 +97,17 @@ type BGPPeerSpec struct {
 	// +kubebuilder:validation:Maximum=16384
 	PeerPort uint16 `json:"peerPort,omitempty"`
 
-	// Passive lets the router open the connection: the node accepts it on TCP port 179. If the router does not
-	// connect, the node does, after connectTime or a second. The speakers need a permission for the port: set the chart value
-	// speaker.allowPassivePeers. MetalLB does not have this field. Default: false, which means that the node connects.
+	// Passive lets the router open the connection: the node accepts it on TCP port 179. The node waits for connectTime, or about a
+	// second if connectTime is not set. If the router has not connected by then, the node opens the connection itself. The speakers
+	// need permission to listen on the port: set the chart value speaker.allowPassivePeers. MetalLB does not have this field.
+	// Default: false, which means that the node connects.
 	//
 	// +optional
 	Passive bool `json:"passive,omitempty"`
 
 	// HoldTime is the proposed time without messages after which the session ends, such as "90s". The node and the router
-	// use the lower of their values. It is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default:
-	// three times keepaliveTime if that is set, else 90s.
+	// use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: three
+	// times keepaliveTime if that is set, else 90s.
 	//
 	// +optional
 	// +kubebuilder:validation:Type=string
@@ -164,9 +165,9 @@ type BGPPeerSpec struct {
 	// +optional
 	BFDProfile string `json:"bfdProfile,omitempty"`
 
-	// BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD also
-	// while BGP is down. MetalLB does not have this field. Default: false. BGP then connects without BFD. Only after a BFD
-	// failure does BGP wait for BFD, for at most 10 seconds.
+	// BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD even while
+	// BGP is down. Without bfdStrict, BGP does not wait for BFD before it connects, except after a BFD failure: then it waits for at
+	// most 10 seconds. MetalLB does not have this field. Default: false.
 	//
 	// +optional
 	BFDStrict bool `json:"bfdStrict,omitempty"`
@@ -178,7 +179,7 @@ type BGPPeerSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="enableGracefulRestart is immutable: delete the BGPPeer and create another"
 	EnableGracefulRestart bool `json:"enableGracefulRestart,omitempty"`
 
-	// GracefulRestartTime is how long the router keeps the routes while the speaker restarts, in whole seconds: "1s" to "4095s".
+	// GracefulRestartTime sets how long the router keeps the routes while the speaker restarts, in whole seconds: "1s" to "4095s".
 	// It has an effect only with enableGracefulRestart. MetalLB does not have this field. Default: 120s.
 	//
 	// +optional
@@ -188,8 +189,9 @@ type BGPPeerSpec struct {
 	GracefulRestartTime *metav1.Duration `json:"gracefulRestartTime,omitempty"`
 
 	// GracefulRestartNotification makes the router keep the routes also when a session ends with a NOTIFICATION, for example because
-	// the speaker hangs (RFC 8538). The router then also keeps the routes of a failed node, for gracefulRestartTime after the hold
-	// time. It has an effect only with enableGracefulRestart. MetalLB does not have this field. Default: false.
+	// the speaker hangs (RFC 8538). The disadvantage is that the router also keeps the routes of a failed node, for the hold time
+	// plus gracefulRestartTime. This field has an effect only with enableGracefulRestart. MetalLB does not have this field. Default:
+	// false.
 	//
 	// +optional
 	GracefulRestartNotification bool `json:"gracefulRestartNotification,omitempty"`
@@ -221,15 +223,15 @@ type BGPPeerSpec struct {
 	// +kubebuilder:default=false
 	DisableMP bool `json:"disableMP,omitempty"`
 
-	// DualStackAddressFamily advertises both IPv4 and IPv6 routes in the session. Default: false, which advertises only routes
-	// of the family of peerAddress, or of both families in an unnumbered session.
+	// DualStackAddressFamily advertises both IPv4 and IPv6 routes in the session. Without it, the session carries only routes of the
+	// IP family of peerAddress. An unnumbered session always carries both families. Default: false.
 	//
 	// +optional
 	// +kubebuilder:default=false
 	DualStackAddressFamily bool `json:"dualStackAddressFamily,omitempty"`
 }
 
-// DynamicASN is the kind of an AS number.
+// DynamicASN selects which AS numbers the node accepts from a router.
 //
 // +kubebuilder:validation:Enum=internal;external
 type DynamicASN string
@@ -248,7 +250,7 @@ type BGPPeerStatus struct {
 	// +optional
 	Established string `json:"established,omitempty"`
 
-	// Problem is what is wrong with this object or with one of its sessions, or empty.
+	// Problem describes what is wrong with this object or with one of its sessions. It is empty if nothing is wrong.
 	//
 	// +optional
 	Problem string `json:"problem,omitempty"`
@@ -262,8 +264,8 @@ type BGPPeerStatus struct {
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// LastValid is Herald's record of the last valid version of this object, without its password. It stays in use while the
-	// current version is invalid. Do not edit it.
+	// LastValid is Herald's record of the last valid version of this object, without its password. Herald uses that version while
+	// the current version is invalid. Do not edit this field.
 	//
 	// +optional
 	LastValid string `json:"lastValid,omitempty"`

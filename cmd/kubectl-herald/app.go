@@ -21,7 +21,7 @@ import (
 	"github.com/herald-lb/herald/internal/version"
 )
 
-// app is what all commands have in common.
+// app holds the state that all commands share.
 type app struct {
 	genericiooptions.IOStreams
 	flags *genericclioptions.ConfigFlags
@@ -46,7 +46,7 @@ func newApp(streams genericiooptions.IOStreams) *app {
 	}
 }
 
-// newClient does not limit the number of requests: a command sends few of them, but all at once.
+// newClient returns a client without a rate limit: a command sends only a few requests, but all at once.
 func newClient(flags *genericclioptions.ConfigFlags) (client.WithWatch, error) {
 	cfg, err := flags.ToRESTConfig()
 	if err != nil {
@@ -68,8 +68,8 @@ func rootCommand(a *app) *cobra.Command {
 		Use:   "kubectl-herald",
 		Short: "See whether Herald works, and why a Service cannot be reached",
 		Long: "See whether Herald works, and why a Service cannot be reached.\n\n" +
-			"The commands only read Kubernetes objects, with your permissions. The exit status is 0 if all is well, 1 if the command failed,\n" +
-			"and 2 if it found a problem. The flags of kubectl for the connection to the cluster work here, too.",
+			"The commands use your permissions. Only drain changes an object: a label of the Node. The exit status is 0 if all is well,\n" +
+			"1 if the command failed, and 2 if it found a problem. The flags of kubectl for the connection to the cluster work here, too.",
 		Annotations:  map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl herald"},
 		SilenceUsage: true, SilenceErrors: true,
 		PersistentPreRunE: func(*cobra.Command, []string) error {
@@ -117,7 +117,7 @@ func printAnswer[T any](a *app, answer T, text func(printer, T), problem bool) e
 	return nil
 }
 
-// read reads the configuration, the Services and the state of Herald. Commands add what else they need.
+// read reads the configuration, the Services and the state of Herald. Each command then reads the other objects that it needs.
 func (a *app) read(ctx context.Context) (*clusterreader.Reader, error) {
 	r, err := a.newReader()
 	if err != nil {

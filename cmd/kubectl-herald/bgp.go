@@ -49,7 +49,7 @@ func printSessions(p printer, s diagnosis.Sessions) {
 		if session.Since != nil {
 			since = p.age(session.Since.Time)
 		}
-		if session.Problem != nil { // its message has the error
+		if session.Problem != nil { // the message of the problem already contains the error
 			lastError, session.Problem.Command = "", ""
 			problems = append(problems, *session.Problem)
 		}

@@ -165,7 +165,8 @@ func (c *change) complete(s *diagnosis.Service, spec corev1.ServiceSpec) {
 	}
 }
 
-// clusterIPs returns cluster IPs of the families that a new Service gets. Those of the other Services show what the cluster supports.
+// clusterIPs returns cluster IPs of the families that a new Service gets. The cluster IPs of the other Services show which
+// families the cluster supports.
 func clusterIPs(policy lb.FamilyPolicy, requested []corev1.IPFamily, others []diagnosis.Service) []netip.Addr {
 	ipv4, ipv6 := netip.AddrFrom4([4]byte{10}), netip.IPv6Unspecified()
 	isDual := slices.ContainsFunc(others, func(o diagnosis.Service) bool { return len(o.ClusterIPs) == 2 })

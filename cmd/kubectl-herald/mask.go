@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// mask replaces addresses by numbers: the same address always by the same number.
+// mask replaces addresses with numbers. The same address always gets the same number.
 type mask struct{ numbers map[netip.Addr]int }
 
 func newMask() mask { return mask{numbers: map[netip.Addr]int{}} }

@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// metricsTimeout is how long the metrics of one pod may take.
+	// metricsTimeout limits the time to read the metrics of one pod.
 	metricsTimeout = 15 * time.Second
-	// tokenLifetime is the shortest that the API server permits, in seconds.
+	// tokenLifetime is the shortest token lifetime that the API server permits, in seconds.
 	tokenLifetime = 600
 )
 
@@ -86,7 +86,7 @@ func metricsPort(pod *corev1.Pod) (int32, error) {
 	return 0, errors.New("the pod has no port with the name metricshttps")
 }
 
-// forward forwards a free port of this machine to a port of a pod until ctx ends, and returns it.
+// forward forwards a free port of this machine to a port of a pod until ctx ends. It returns the local port.
 func forward(ctx context.Context, cfg *rest.Config, clients kubernetes.Interface, pod *corev1.Pod, port int32) (uint16, error) {
 	transport, upgrader, err := spdy.RoundTripperFor(cfg)
 	if err != nil {
@@ -114,7 +114,8 @@ func forward(ctx context.Context, cfg *rest.Config, clients kubernetes.Interface
 	return ports[0].Local, nil
 }
 
-// getMetrics does not check the certificate, which is self-signed: the API server and the kubelet have already checked who they talk to.
+// getMetrics does not verify the self-signed certificate of the pod. The API server and the kubelet have already authenticated
+// the forwarded connection.
 func getMetrics(ctx context.Context, port uint16, token string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("https://127.0.0.1:%d/metrics", port), http.NoBody)
 	if err != nil {

@@ -44,7 +44,7 @@ func (p printer) verdict(text string) {
 	fmt.Fprintln(p.out, text)
 }
 
-// maxProblems is how many problems are printed. -o json has all.
+// maxProblems limits the number of printed problems. -o json prints all of them.
 const maxProblems = 20
 
 func (p printer) problems(problems []diagnosis.Problem) {

@@ -59,7 +59,7 @@ type reportFile struct{ name, content string }
 
 // reportFiles returns the answers of other commands, the objects that they are based on, the logs and the metrics.
 func reportFiles(ctx context.Context, a *app) ([]reportFile, error) {
-	r, err := a.read(ctx)
+	r, err := readForOverview(ctx, a)
 	if err != nil {
 		return nil, err
 	}
@@ -175,11 +175,11 @@ func encodeWithoutSecrets(list client.ObjectList) (string, error) {
 	return string(text), err
 }
 
-// maxLog is how many lines of each log the report has: some megabytes.
+// maxLog limits the number of lines of each log in the report. This is a few megabytes.
 const maxLog = 20_000
 
-// podLogs returns the end of the current logs of a pod, and those from before its last restart. Instead of a log that it cannot read, it
-// returns the reason.
+// podLogs returns the end of a pod's current logs, and of its logs from before the last restart. If a log cannot be read, its
+// file contains the reason.
 func podLogs(ctx context.Context, a *app, pod *corev1.Pod) []reportFile {
 	var files []reportFile
 	for _, status := range pod.Status.ContainerStatuses {

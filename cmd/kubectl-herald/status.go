@@ -1,12 +1,14 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/herald-lb/herald/internal/clusterreader"
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/version"
 )
@@ -15,22 +17,26 @@ func statusCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Whether Herald works, and what to do about each problem", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			r, err := a.read(cmd.Context())
+			r, err := readForOverview(cmd.Context(), a)
 			if err != nil {
 				return err
-			}
-			if r.Cluster.NeedsReports() {
-				if err := r.AddAnnouncements(cmd.Context()); err != nil {
-					return err
-				}
-				if err := r.AddEndpoints(cmd.Context()); err != nil {
-					return err
-				}
 			}
 			overview := diagnosis.New(r.Cluster).Overview()
 			return printAnswer(a, overview, printOverview, len(overview.Problems) > 0)
 		},
 	}
+}
+
+// readForOverview reads the cluster. It reads the reports of the speakers only if the conditions of the Services are missing or outdated.
+func readForOverview(ctx context.Context, a *app) (*clusterreader.Reader, error) {
+	r, err := a.read(ctx)
+	if err != nil || !r.Cluster.NeedsReports() {
+		return r, err
+	}
+	if err := r.AddAnnouncements(ctx); err != nil {
+		return nil, err
+	}
+	return r, r.AddEndpoints(ctx)
 }
 
 func printOverview(p printer, o diagnosis.Overview) {
@@ -86,7 +92,7 @@ func pods(of diagnosis.Pods) string {
 	return fmt.Sprintf("%d/%d Ready, %s", of.Ready, of.Total, strings.Join(of.Versions, ", "))
 }
 
-// versions are those of the plugin and of what runs in the cluster.
+// versions holds the versions of the plugin, the controllers and the speakers.
 type versions struct {
 	Client      string                 `json:"client"`
 	Controllers diagnosis.Pods         `json:"controllers"`

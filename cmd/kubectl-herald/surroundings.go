@@ -29,7 +29,7 @@ const (
 	webhookService       = "metallb-webhook-service"
 )
 
-// readSurroundings reads what the user may read. The rest is nil.
+// readSurroundings reads the objects that "doctor" checks. A field stays nil if the user may not read its objects.
 func readSurroundings(ctx context.Context, r *clusterreader.Reader) (diagnosis.Surroundings, error) {
 	var (
 		out       diagnosis.Surroundings
@@ -82,7 +82,7 @@ func readSurroundings(ctx context.Context, r *clusterreader.Reader) (diagnosis.S
 	return out, err
 }
 
-// tryInvalidPool asks the API server what it says to an invalid pool, without storing it. It returns nil if the user may not create pools.
+// tryInvalidPool creates an invalid pool as a dry run, and returns the API server's error, or "". It returns nil if the user may not create pools.
 func tryInvalidPool(ctx context.Context, r *clusterreader.Reader) *string {
 	pool := &v1beta1.IPAddressPool{ObjectMeta: metav1.ObjectMeta{Namespace: r.Cluster.Namespace, Name: "test-of-kubectl-herald"}}
 	pool.Spec.Addresses = []string{"this is no address"}
@@ -96,7 +96,7 @@ func tryInvalidPool(ctx context.Context, r *clusterreader.Reader) *string {
 	return &refusal
 }
 
-// permission is one that a component of Herald needs. The roles of MetalLB, and those of older versions, lack some of them.
+// permission is an RBAC permission that a component of Herald needs. The roles of MetalLB and of older Herald versions lack some permissions.
 type permission struct{ component, verb, group, resource, subresource, name string }
 
 var permissions = []permission{
@@ -122,7 +122,8 @@ func permissionsFor(c diagnosis.Cluster) []permission {
 	return out
 }
 
-// deniedPermissions returns the permissions that the service accounts of Herald's pods lack. It returns nil if the user may not ask.
+// deniedPermissions returns the permissions that the service accounts of Herald's pods lack. It returns nil if the user may not
+// create SubjectAccessReviews.
 func deniedPermissions(ctx context.Context, r *clusterreader.Reader) ([]string, error) {
 	denied := []string{}
 	for _, p := range permissionsFor(r.Cluster) {

@@ -77,7 +77,7 @@ func openBrowser(url string) {
 // ui serves the status pages to the user. Other users of this machine can connect, too, so the path contains a secret.
 type ui struct {
 	host, path string
-	// link leads to the path. Other users can read it in the command line of the browser, so its second use ends the access of everybody.
+	// link redirects to path, once. Other users can see the link in the browser's command line, so a second use blocks all further requests.
 	link  string
 	used  atomic.Int32
 	pages *statuspage.Server

@@ -39,7 +39,7 @@ func whyCommand(a *app) *cobra.Command {
 	}
 }
 
-// explain explains the state of the Service with a name or an address.
+// explain explains the state of the Service that has the given name or address.
 func explain(ctx context.Context, r *clusterreader.Reader, name string) (diagnosis.Explanation, error) {
 	key, err := keyOf(r, name)
 	if err != nil {

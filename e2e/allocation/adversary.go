@@ -22,7 +22,7 @@ type Adversary struct {
 	What    string // what it does
 	objects dynamic.ResourceInterface
 	name    string
-	// field is the path of the field; patch is what the adversary writes, as a merge patch or a JSON patch, and subresource where.
+	// field is the path of the field. patch is a merge patch or a JSON patch, which the adversary sends to subresource.
 	field       []string
 	patch       string
 	subresource []string
@@ -31,7 +31,7 @@ type Adversary struct {
 // allocatedFrom is the annotation with the pool of a Service.
 const allocatedFrom = "metallb.io/ip-allocated-from-pool"
 
-// Adversaries returns one for each field that the controller writes. They need four Services in the namespace default, and two pools.
+// Adversaries returns an adversary for each field that the controller writes. They need four Services in the namespace default, and two pools.
 func (e *Environment) Adversaries(services [4]string, pools [2]string) []Adversary {
 	service := e.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default")
 	ofHerald := func(plural string) dynamic.ResourceInterface {
@@ -55,8 +55,8 @@ func (e *Environment) Adversaries(services [4]string, pools [2]string) []Adversa
 	}
 }
 
-// Contest changes the field for some time whenever the controller has restored it. It returns how often the controller wrote the object until
-// the field has its value at the end.
+// Contest changes the field again whenever the controller has restored it, for the given duration. Then it waits until the field is
+// restored, and returns how often the controller wrote the object.
 func (a Adversary) Contest(ctx context.Context, duration time.Duration) (writes int, err error) {
 	var want any
 	err = herald.Await(ctx, "a value", func(ctx context.Context) (err error) {
@@ -90,8 +90,8 @@ func (a Adversary) Contest(ctx context.Context, duration time.Duration) (writes 
 	})
 }
 
-// OtherLoadBalancer changes the address of a Service that it serves itself, ten times a second. It returns how often the controller wrote the
-// Service.
+// OtherLoadBalancer acts as another load balancer that changes the address of its own Service ten times a second. It returns how often
+// the controller wrote the Service.
 func (e *Environment) OtherLoadBalancer(ctx context.Context, service string, duration time.Duration) (writes int, err error) {
 	objects := e.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default")
 	return countWrites(ctx, objects, service, func() (changes int, err error) {
@@ -152,7 +152,7 @@ func (a Adversary) value(ctx context.Context) (any, error) {
 // same compares two values of the field. Some fields only have to exist.
 func (a Adversary) same(x, y any) bool {
 	switch a.field[len(a.field)-1] {
-	case "conditions": // their times differ, and the second one follows later
+	case "conditions": // their times differ, and the controller writes the second condition later
 		all, _ := x.([]any)
 		return len(all) > 0
 	case "secretkey": // a controller that starts while the key is missing creates another one

@@ -70,7 +70,7 @@ func removePods(manifest string) (string, error) {
 			continue
 		case "ValidatingWebhookConfiguration":
 			for _, webhook := range object["webhooks"].([]any) {
-				delete(webhook.(map[string]any), "rules") // the API server then calls none
+				delete(webhook.(map[string]any), "rules") // the API server then calls no webhook
 			}
 		case "Deployment":
 			object["spec"].(map[string]any)["replicas"] = 0

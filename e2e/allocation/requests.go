@@ -40,8 +40,8 @@ const leaseRenewals = "renewals"
 // The pattern excludes requests without an answer, which have the code <error>. Most of them were never sent.
 var requestMetric = regexp.MustCompile(`^rest_client_requests_total\{code="\d+",.*method="([A-Z]+)".*\} (.+)$`)
 
-// Requests reads client-go's counters from the metrics of the controller, without renewals of the Lease. A renewal may happen
-// between the reading of two counters, so it repeats the request until two results are equal.
+// Requests reads client-go's counters from the metrics of the controller, without renewals of the Lease. The Lease may be renewed while
+// the counters are read, so Requests reads them again until two results are equal.
 func (c *Controller) Requests(ctx context.Context) (Requests, error) {
 	before, err := c.requests(ctx)
 	for err == nil {

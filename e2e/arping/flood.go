@@ -10,7 +10,7 @@ import (
 type Flood struct {
 	Link      string
 	Sender    netip.Addr
-	Network   netip.Prefix // of the targets, which are used in turn
+	Network   netip.Prefix // contains the target addresses, which are used in turn
 	PerSecond int
 }
 

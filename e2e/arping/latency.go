@@ -53,8 +53,8 @@ func MeasureLatencies(r Requests) ([]Latencies, error) {
 // replyTimeout is how long to wait for the last replies.
 const replyTimeout = 200 * time.Millisecond
 
-// measurement matches replies to requests. pending has the time at which a request was sent, by target and
-// sender; 0 means that there is none.
+// measurement matches replies to requests. pending has the time at which a request was sent, by target and sender. The value 0 means that
+// no request is pending.
 type measurement struct {
 	Requests
 	start   time.Time
@@ -78,7 +78,7 @@ func (m *measurement) sending(target, sender int) {
 	}
 }
 
-// receive records replies until none arrives after the last request. It runs on a separate thread.
+// receive records replies until a read times out after the last request. It runs on a separate thread.
 func (m *measurement) receive(s *socket) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

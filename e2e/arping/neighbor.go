@@ -60,7 +60,7 @@ func (s *ndpSocket) send(_, target netip.Addr) error {
 	return nil
 }
 
-// read waits for a packet. It returns false after the timeout, or if the packet is no answer.
+// read waits for a packet. It returns false after the timeout, or if the packet is not an answer.
 func (s *ndpSocket) read() (packet, bool, error) {
 	message := make([]byte, 256)
 	n, err := unix.Read(s.fd, message)
@@ -87,8 +87,8 @@ func solicitation(target netip.Addr, mac net.HardwareAddr) []byte {
 	return append(append(message, sourceLinkAddress, 1), mac...)
 }
 
-// parseAdvertisement returns false if the message is no answer to a solicitation. The answer to a multicast one has the MAC address as its first
-// option.
+// parseAdvertisement returns false if the message is not an answer to a solicitation. The answer to a multicast solicitation has the MAC
+// address as its first option.
 func parseAdvertisement(message []byte) (p packet, ok bool) {
 	if len(message) < 32 || message[0] != neighborAdvertisement || message[4]&solicited == 0 || binary.BigEndian.Uint16(message[24:]) != targetLinkAddress<<8|1 {
 		return p, false

@@ -62,7 +62,7 @@ func openFor(w OwnerWatch) (asker, error) {
 	return open(w.Link, opReply, w.Interval)
 }
 
-// maxGap is how many requests in a row may lack the second reply within a series. A host may answer one too late.
+// maxGap is how many requests in a row may lack the second reply within a series, because a host may reply too late.
 const maxGap = 2
 
 // Overlap returns the duration of the longest series of requests to which several hosts replied.
@@ -81,7 +81,8 @@ func OverlapRequests(replies []Reply) int {
 	return last.Request - first.Request + 1
 }
 
-// longestOverlap returns the second replies to the first and to the last request of the longest series.
+// longestOverlap finds the longest series of requests to which several hosts replied. It returns the second reply to the first request of
+// the series, and the second reply to the last request.
 func longestOverlap(replies []Reply) (first, last Reply) {
 	var from, to Reply
 	for i, r := range replies {

@@ -17,7 +17,7 @@ import (
 // Host returns a command that runs on a host, such as lab.Lab's Command for one of its hosts.
 type Host func(ctx context.Context, args ...string) (*exec.Cmd, error)
 
-// job is what the program has to do when it runs on a host.
+// job describes the work that the program does on a host.
 type job struct {
 	Requests *Requests   `json:",omitempty"`
 	Owners   *OwnerWatch `json:",omitempty"`
@@ -81,10 +81,10 @@ func SendFloodFrom(ctx context.Context, host Host, f Flood) (sent int, err error
 	return sent, runOn(ctx, host, job{Flood: &f}, &sent, nil)
 }
 
-// messages are the messages of a program.
+// messages collects the messages that a program prints.
 type messages struct {
 	text  bytes.Buffer // not embedded: io.Copy would call its ReadFrom instead of Write
-	first func()       // is called before the first one; may be nil
+	first func()       // is called before the first message; may be nil
 }
 
 func (m *messages) Write(text []byte) (int, error) {
@@ -94,8 +94,8 @@ func (m *messages) Write(text []byte) (int, error) {
 	return m.text.Write(text)
 }
 
-// runOn starts this program on a host with a job, and calls written when it writes its first message. When the context ends, the program
-// stops and still returns its result.
+// runOn starts this program on a host with a job, and calls written when the program prints its first message. When the context ends, the
+// program stops and still returns its result.
 func runOn(ctx context.Context, host Host, j job, result any, written func()) error {
 	text, err := json.Marshal(j)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"runtime"
 )
 
-// Images of the lab. Nodes load them from archives, no registry has them.
+// Images of the lab. Nodes load them from archives, because no registry has them.
 const (
 	PauseImage = "lab.herald/pause:1" // holds the namespaces of a pod
 	WebImage   = "lab.herald/web:1"   // web server that returns its pod's name; see e2e/images/web

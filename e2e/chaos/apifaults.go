@@ -118,8 +118,8 @@ func stopAPIAndKillSpeaker(ctx context.Context, c *cluster, f fault) error {
 	})
 }
 
-// withoutAPI kills the API server and calls a function. It starts the API server again after the duration of the fault, when
-// each address has exactly one responder.
+// withoutAPI kills the API server and calls a function. It starts the API server again when the duration of the fault has passed and each
+// address has exactly one responder.
 func (c *cluster) withoutAPI(ctx context.Context, f fault, during func() error) error {
 	end := time.Now().Add(f.duration)
 	if err := c.lab.KillComponent(lab.APIServer); err != nil {
@@ -130,8 +130,8 @@ func (c *cluster) withoutAPI(ctx context.Context, f fault, during func() error) 
 	return errors.Join(err, c.awaitSingleResponders(ctx), c.startAPI(ctx))
 }
 
-// awaitSingleResponders waits until each address of a static Service has had exactly one responder for a while. On the LAN it must not
-// be a node that is cut off.
+// awaitSingleResponders waits until each address of a static Service has had exactly one responder for a while. On the first LAN, the
+// responder must not be one of the nodes in cutOff.
 func (c *cluster) awaitSingleResponders(ctx context.Context, cutOff ...lab.Host) error {
 	ctx, cancel := context.WithTimeout(ctx, stableTimeout/2)
 	defer cancel()
@@ -149,8 +149,8 @@ func (c *cluster) awaitSingleResponders(ctx context.Context, cutOff ...lab.Host)
 	})
 }
 
-// startAPI starts etcd and the API server and waits until a Service can be created, which works some time after /readyz. It
-// retries the start, because the port may still be in use.
+// startAPI starts etcd and the API server. It waits until a Service can be created, which is possible only some time after /readyz
+// succeeds. It retries the start, because the port may still be in use.
 func (c *cluster) startAPI(ctx context.Context) error {
 	return herald.Await(ctx, "the API server to accept Services", func(ctx context.Context) error {
 		if err := errors.Join(c.lab.StartComponent(ctx, lab.Etcd), c.lab.StartComponent(ctx, lab.APIServer)); err != nil {

@@ -248,7 +248,7 @@ func (c *cluster) objects(resource string) dynamic.ResourceInterface {
 	return c.dynamic.Resource(schema.GroupVersionResource{Group: "metallb.io", Version: "v1beta1", Resource: resource}).Namespace(herald.Namespace)
 }
 
-// eventDelay is much longer than an event takes. After an outage of the API server, client-go retries only after ten seconds.
+// eventDelay is much longer than an event needs to arrive. After an outage of the API server, client-go retries only after ten seconds.
 const eventDelay = 2 * time.Minute
 
 // unexplainedLosses reports losses without an event that explains them. Losses in the pool "changing" need no explanation.

@@ -39,7 +39,7 @@ type cluster struct {
 
 	// protectedController is the pod that no fault restarts; nil before the leak check.
 	protectedController *corev1.Pod
-	// gossipKeys are all keys that were in the Secret. None may appear in a log.
+	// gossipKeys lists all keys that were in the Secret. No key may appear in a log.
 	gossipKeys []string
 }
 
@@ -114,7 +114,8 @@ func (c *cluster) routerConfig() router.Config {
 	})}
 }
 
-// staticServices are never changed, except for the addresses that "renumbered" requests. They must keep their addresses, and the outages of these addresses measure each fault.
+// staticServices are never changed, except for the addresses that "renumbered" requests. They must keep their addresses. The outages of
+// these addresses show the effect of each fault.
 var staticServices = []struct {
 	name      string
 	count     int

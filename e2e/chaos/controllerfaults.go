@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// Faults of the controllers. If the planned controller is protected, the other one is restarted.
+// Faults of the controllers. If a fault would restart the protected controller, it restarts the other controller instead.
 
 func killLeader(ctx context.Context, c *cluster, _ fault) error {
 	return c.restartController(ctx, true, func(p *corev1.Pod) error { return herald.Kill(ctx, c.lab, p) })
@@ -23,7 +23,7 @@ func shutDownController(ctx context.Context, c *cluster, f fault) error {
 	return c.restartController(ctx, f.random%2 == 0, func(p *corev1.Pod) error { return c.deletePod(ctx, p) })
 }
 
-// freezeLeader stops the leader for a time shorter or longer than its lease. Another controller may lead when it continues.
+// freezeLeader suspends the leader for a time shorter or longer than its lease. Another controller may take over meanwhile.
 func freezeLeader(ctx context.Context, c *cluster, f fault) error {
 	pod, err := c.controller(ctx, true)
 	if err != nil {
@@ -51,7 +51,7 @@ func (c *cluster) restartController(ctx context.Context, leading bool, restart f
 	return restart(pod)
 }
 
-// controller waits for a ready controller that leads, or for one that does not.
+// controller waits for a ready controller: the leader if leading is true, otherwise a standby.
 func (c *cluster) controller(ctx context.Context, leading bool) (found *corev1.Pod, err error) {
 	err = herald.Await(ctx, "a ready controller", func(ctx context.Context) error {
 		leader, err := herald.LeadingController(ctx, c.lab)

@@ -70,7 +70,7 @@ func (h *endpointHistory) update(s discoveryv1.EndpointSlice, exists bool, now t
 	h.checkService(s.Labels[discoveryv1.LabelServiceName], now)
 }
 
-// checkService starts or ends an interval if the Service has lost its last endpoint or has one again.
+// checkService starts an interval when the Service loses its last endpoint, and ends it when the Service has an endpoint again.
 func (h *endpointHistory) checkService(service string, now time.Time) {
 	var all []discoveryv1.EndpointSlice
 	for _, s := range h.slices {
@@ -105,7 +105,7 @@ func (h *endpointHistory) discard(before time.Time) {
 	}
 }
 
-// subtract returns the parts of an interval that are in none of the others, which must be in order.
+// subtract returns the parts of an interval that no other interval covers. The other intervals must be in order.
 func (i interval) subtract(others []interval) (remaining []interval) {
 	for _, o := range others {
 		if !o.end.IsZero() && !o.end.After(i.start) {

@@ -120,7 +120,7 @@ func (c *cluster) readGossipKey(ctx context.Context) (key string, err error) {
 	return key, err
 }
 
-// distributeGossipKey writes the key to the nodes, to each at another time, as kubelets do. Light nodes do not update volumes.
+// distributeGossipKey writes the key to each node at a different time, as kubelets do. Light nodes do not update volumes themselves.
 func (c *cluster) distributeGossipKey(ctx context.Context, f fault) error {
 	key, err := c.readGossipKey(ctx)
 	if err != nil {

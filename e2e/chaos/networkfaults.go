@@ -18,8 +18,8 @@ type networkLoss struct {
 	cut, restore func(*lab.Lab, context.Context, lab.Host) error
 }
 
-// networkLosses are the ways in which a node can lose one of its networks. A node without the first network also loses the other
-// speakers, so these take all of its addresses.
+// networkLosses are the ways in which a node can lose one of its networks. A node without the first network cannot reach the other
+// speakers, so they take over all of its addresses.
 var networkLosses = []networkLoss{
 	{"the first cable is out", []lab.Network{lab.LAN, lab.LAN2}, (*lab.Lab).CableOut, (*lab.Lab).CableIn},
 	{
@@ -43,8 +43,8 @@ var networkLosses = []networkLoss{
 	{"the second link does not exist", []lab.Network{lab.LAN2}, (*lab.Lab).DeleteInterface, (*lab.Lab).AddInterface},
 }
 
-// loseNetwork takes a network from a node until the checks pass without it: for each address, exactly one of the nodes that are
-// connected to its network answers. It is the node that wins the election among them.
+// loseNetwork disconnects a node from a network until the checks pass. For each address, exactly one node must answer: the winner of the
+// election among the nodes that are connected to the network of the address.
 func loseNetwork(ctx context.Context, c *cluster, f fault) error {
 	loss := choose(f.rand(), networkLosses...)
 	c.log.debugf("%s: %s", f.node, loss.name)
@@ -79,15 +79,15 @@ func (c *cluster) awaitRespondersWithout(ctx context.Context, node lab.Host, los
 
 // Ways in which a link disturbs packets.
 
-// slow delays answers by more time than a node has to answer the pings of other nodes.
+// slow delays packets so much that the node answers the pings of other nodes too late.
 func slow() []time.Duration { return []time.Duration{35 * time.Millisecond} }
 
 func duplicating() []time.Duration { return []time.Duration{0, rand.N(10 * time.Millisecond)} }
 
 func reordering() []time.Duration { return []time.Duration{rand.N(10 * time.Millisecond)} }
 
-// disturbLink disturbs the link of a node to a random network. Others may take the addresses of the node, but each must have one
-// responder while the link stays as it is.
+// disturbLink disturbs the link of a node to a random network. Other nodes may take over its addresses, but each address must have
+// exactly one responder while the link is disturbed.
 func disturbLink(deliver lab.Delivery) func(context.Context, *cluster, fault) error {
 	return func(ctx context.Context, c *cluster, f fault) error {
 		network := choose(f.rand(), lab.LAN, lab.LAN2)

@@ -30,7 +30,7 @@ func disconnectCable(ctx context.Context, c *cluster, f fault) error {
 	return c.lab.CableIn(ctx, f.node)
 }
 
-// disconnectSecondCable leaves the node in the gossip ring.
+// disconnectSecondCable disconnects a node from the second network. The node stays in the gossip ring.
 func disconnectSecondCable(ctx context.Context, c *cluster, f fault) error {
 	if err := c.lab.Unplug(ctx, lab.LAN2, f.node); err != nil {
 		return err
@@ -98,7 +98,7 @@ func freezeNode(ctx context.Context, c *cluster, f fault) error {
 	return c.shell(ctx, f.node, "kill -CONT -1")
 }
 
-// cutPower uses another node if the planned one runs the protected controller.
+// cutPower cuts the power of a node. It chooses another node if the planned node runs the protected controller or speaker.
 func cutPower(ctx context.Context, c *cluster, f fault) error {
 	nodes := c.lab.NodeNames()
 	for i := 0; c.protectedController != nil && (c.protectedController.Spec.NodeName == string(f.node) || f.node == protectedNode); i++ {
@@ -128,7 +128,7 @@ func (c *cluster) setExcludeLabel(ctx context.Context, node lab.Host, value stri
 	})
 }
 
-// drainNode uses another node if the planned one has no web pod.
+// drainNode drains a node. It chooses another node if the planned node has no web pod.
 func drainNode(ctx context.Context, c *cluster, f fault) error {
 	pods, err := c.client.CoreV1().Pods("default").List(ctx, metav1.ListOptions{LabelSelector: "app=web"})
 	if err != nil {
@@ -214,7 +214,7 @@ func (c *cluster) deletePod(ctx context.Context, pod *corev1.Pod) error {
 // in configuration.yaml has a BFD profile.
 const bfdProcess = "^/proc/self/exe bfd$"
 
-// bfdTimeout is how long killBFD waits for a process, which is missing while the speaker starts or after another kill.
+// bfdTimeout is how long killBFD waits for a BFD process. The process does not exist while the speaker starts, or just after another kill.
 const bfdTimeout = 10 * time.Second
 
 func killBFD(ctx context.Context, c *cluster, f fault) error {
@@ -253,7 +253,7 @@ func starveProcess(ctx context.Context, p *os.Process) (err error) {
 
 func killProcess(_ context.Context, p *os.Process) error { return p.Kill() }
 
-// starveSpeaker does not move the addresses of the node for good: each must have one responder while the speaker is starved.
+// starveSpeaker gives a speaker little CPU time. Addresses may move, but each must have exactly one responder while the speaker is starved.
 func starveSpeaker(ctx context.Context, c *cluster, f fault) error {
 	return c.disturbSpeakers(ctx, starveProcess, []lab.Host{f.node}, func() error {
 		sleep(ctx, f.duration)
@@ -261,8 +261,8 @@ func starveSpeaker(ctx context.Context, c *cluster, f fault) error {
 	})
 }
 
-// cutOffWithWatchers disconnects a node, and disturbs the speakers that watch it at the same moment. The remaining nodes must notice
-// the failure and take over.
+// cutOffWithWatchers disconnects a node and, at the same moment, disturbs the speakers that watch it. The remaining nodes must notice the
+// failure and take over.
 func cutOffWithWatchers(disturb disturbance) func(context.Context, *cluster, fault) error {
 	return func(ctx context.Context, c *cluster, f fault) error {
 		return c.disturbSpeakers(ctx, disturb, watchers(c.lab.NodeNames(), f.node), func() error {
@@ -281,7 +281,7 @@ func watchers(nodes []lab.Host, node lab.Host) []lab.Host {
 	return []lab.Host{nodes[(i+n-1)%n], nodes[(i+n-2)%n]}
 }
 
-// disturbSpeakers calls a function, and disturbs the speakers of some nodes until it returns.
+// disturbSpeakers disturbs the speakers of the given nodes while a function runs.
 func (c *cluster) disturbSpeakers(ctx context.Context, disturb disturbance, nodes []lab.Host, during func() error) error {
 	var speakers []*os.Process
 	for _, node := range nodes {

@@ -69,8 +69,7 @@ func (l poolLayout) changeTo(ctx context.Context, c *cluster, next poolLayout) e
 	})
 }
 
-// each calls a function for each pool, with the addresses that it has now, those of them that remain, and those that it has in the
-// next layout.
+// each calls edit for each pool with three lists: its current addresses, the addresses that stay in it, and its addresses in the next layout.
 func (l poolLayout) each(next poolLayout, edit func(pool int, now, remaining, after []int) error) error {
 	for pool := range editedPools {
 		var now, remaining, after []int
@@ -94,7 +93,7 @@ func (l poolLayout) each(next poolLayout, edit func(pool int, now, remaining, af
 
 func poolName(pool int) string { return fmt.Sprintf("edited-%d", pool) }
 
-// poolManifest returns a pool with some of the addresses, reserved for the static Services with the label.
+// poolManifest returns a pool with the given addresses, reserved for the static Services with the label pool=edited.
 func poolManifest(pool int, numbers []int) string {
 	var ranges []string
 	for _, n := range numbers {
@@ -113,8 +112,8 @@ var renumbering = []struct{ ranges, request string }{
 
 const renumberedService = staticPrefix + "renumbered-0"
 
-// renumber replaces the IPv6 range of a pool, and the IPv6 address that a Service requests, in a random order, and reverts both. The
-// Service must keep its IPv4 address.
+// renumber replaces the IPv6 range of a pool and the IPv6 address that a Service requests, in a random order. Then it reverts both
+// changes. The Service must keep its IPv4 address.
 func renumber(ctx context.Context, c *cluster, f fault) error {
 	random := f.rand()
 	for _, n := range []int{1, 0} {

@@ -26,8 +26,8 @@ type roundResult struct {
 	violations []string
 }
 
-// measurements of a round: the longest time without an answer for an address of a static Service, the longest time with several
-// responders for one, and the time from the repair of the last fault until the cluster was stable.
+// measurements are the results of a round: the longest time without an answer for an address of a static Service, the longest time with
+// several responders for such an address, and the time from the last repair until the cluster was stable.
 type measurements struct{ unanswered, duplicate, stableAfter time.Duration }
 
 func (r *Report) add(injected round, m measurements, violations []string) {

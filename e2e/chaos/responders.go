@@ -106,8 +106,8 @@ func (m *responderMonitor) setHeld(address netip.Addr, held bool) {
 	}
 }
 
-// read calls a function with the timeline, which is valid only during the call. The function must not read the Services: their watch
-// calls setHeld with its own lock held.
+// read calls a function with the timeline, which is valid only during the call. The function must not read the Services, or it could
+// deadlock: the watch of the Services holds its own lock while it calls setHeld.
 func (m *responderMonitor) read(view func(*timeline)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

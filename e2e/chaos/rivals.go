@@ -20,8 +20,9 @@ import (
 const (
 	// rivalInterval is how often a rival checks whether Herald has restored an object.
 	rivalInterval = 50 * time.Millisecond
-	// maxRestored is how often Herald may restore an object during a fault. A leading controller restores it a few times immediately,
-	// and then with growing pauses, and a new leader starts again. Without pauses, Herald would restore it more than ten times a second.
+	// maxRestored is how often Herald may restore an object during a fault. The leader restores it a few times immediately, and then with
+	// growing pauses. A new leader starts without pauses again. If Herald never paused, it would restore the object more than ten times a
+	// second.
 	maxRestored = 20
 )
 
@@ -95,7 +96,7 @@ const (
 	addressCondition = heraldPrefix + "AddressAssigned"
 )
 
-// removeConditions removes what Herald writes to a Service besides the addresses.
+// removeConditions removes Herald's conditions and the pool annotation from a Service.
 func removeConditions(ctx context.Context, c *cluster, f fault) error {
 	name := c.chooseStatic(f)
 	return compete(ctx, c, f, func(ctx context.Context) (bool, error) {

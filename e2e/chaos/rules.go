@@ -66,7 +66,7 @@ const (
 	// eventTolerance is how much older an event may appear than the change that it explains. Event times have whole seconds,
 	// and a watch shows changes with a delay.
 	eventTolerance = 5 * time.Second
-	// maxEvents is the burst of events that client-go allows per program and object. It drops most of the events after that:
+	// maxEvents is the number of events that a program can record for one object in a burst. client-go drops most further events:
 	// https://pkg.go.dev/k8s.io/client-go/tools/record, defaultSpamBurst.
 	maxEvents = 25
 )
@@ -162,9 +162,9 @@ func (s snapshot) holders() map[netip.Addr][]*corev1.Service {
 	return all
 }
 
-// expectedResponders returns for each address on the LAN the nodes of which exactly one must answer. The list is empty if no
-// node may answer. It has one node, the winner of the election, unless the Service shares an address: then the election also
-// depends on other Services.
+// expectedResponders returns a list of nodes for each address on the LAN. Exactly one of these nodes must answer, or no node if the list
+// is empty. Usually the list contains only the winner of the election. If the Service shares an address, the list contains all
+// candidates, because the election also depends on other Services.
 func (s snapshot) expectedResponders() map[netip.Addr][]lab.Host {
 	all := map[netip.Addr][]lab.Host{}
 	for address, holders := range s.holders() {
@@ -235,7 +235,7 @@ func (s snapshot) wrongAddressCount() (violations []string) {
 	return violations
 }
 
-// missingConditions reports Services with addresses that lack the condition or the annotation that belong to them.
+// missingConditions reports Services that have addresses but lack the matching condition or annotation.
 func (s snapshot) missingConditions() (violations []string) {
 	for i := range s.services {
 		svc := &s.services[i]

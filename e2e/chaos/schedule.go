@@ -112,8 +112,8 @@ func (r round) row() string {
 // schedule contains all rounds of a run.
 type schedule struct {
 	rounds []round
-	// leakCheckFrom is the index of the first round in which the speaker on protectedNode and one controller are not restarted
-	// any more, so that leaks have time to show.
+	// leakCheckFrom is the index of the first round of the leak check. From this round on, no fault restarts the speaker on protectedNode or
+	// the protected controller, so that leaks have time to show.
 	leakCheckFrom int
 }
 

@@ -43,7 +43,7 @@ type version struct {
 	svc *corev1.Service
 }
 
-// addressLoss is an address that a Service lost although its user did not request another one.
+// addressLoss is an address that a Service lost although its user did not request another address.
 type addressLoss struct {
 	svc      *corev1.Service
 	address  netip.Addr
@@ -122,7 +122,8 @@ func (h *serviceHistory) existing() map[types.UID]*corev1.Service {
 	return all
 }
 
-// update records versions of the same moment. It compares the holders of addresses only after it has recorded all of them.
+// update records versions of Services that existed at the same moment. It compares the holders of addresses only after it has recorded
+// all versions.
 func (h *serviceHistory) update(services ...*corev1.Service) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -133,7 +134,7 @@ func (h *serviceHistory) update(services ...*corev1.Service) {
 			r = &serviceRecord{}
 			h.services[svc.UID] = r
 		}
-		if len(r.versions) > 0 && isOverwritten(svc) { // Herald has still assigned the addresses that the status had before
+		if len(r.versions) > 0 && isOverwritten(svc) { // the addresses that Herald assigned are still the previous ones
 			svc = svc.DeepCopy()
 			svc.Status.LoadBalancer = r.latest().Status.LoadBalancer
 		}
@@ -227,9 +228,9 @@ func mayHaveShared(as, bs []version) bool {
 	})
 }
 
-// checkLoss records the loss of an address. It is a violation for a static Service, unless it requests another address. For other Services it is a loss
-// that an event must explain, unless the user requested other addresses since the Service received this one. A request is too
-// old to be the reason if the cluster was stable after it.
+// checkLoss records the loss of an address. For a static Service, the loss is a violation unless the Service requests another address.
+// For other Services, an event must explain the loss, unless the user requested other addresses after the Service received this address.
+// A request cannot explain the loss if the cluster was stable after the request.
 func (h *serviceHistory) checkLoss(r *serviceRecord, address netip.Addr) {
 	svc, lastWithAddress := r.latest(), len(r.versions)-2
 	applied := h.collected.Add(-controllerDelay) // requests before this time were applied when the cluster was stable

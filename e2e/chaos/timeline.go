@@ -64,7 +64,7 @@ func (t *timeline) currentOfAny(addresses []netip.Addr) (all []lab.Host) {
 	return slices.Compact(all)
 }
 
-// tolerance is the longest gap that does not count as an outage: the answer came late and was seen by the next probe.
+// tolerance is the longest gap that does not count as an outage. Such a gap is a late answer, which the next probe receives.
 const tolerance = arpprobe.Interval + arpprobe.Interval/2
 
 // longestUnanswered returns the longest period after since in which no host answered for an address. Excluded intervals do not

@@ -43,10 +43,10 @@ type Assignment struct {
 // Took returns the time that the Service waited for its addresses.
 func (a Assignment) Took() time.Duration { return a.Assigned.Sub(a.Exists) }
 
-// WatchAssignments watches the Services of a namespace; Stop must follow.
+// WatchAssignments watches the Services of a namespace. The caller must call Stop.
 func WatchAssignments(ctx context.Context, l *lab.Lab, namespace string) (*AssignmentWatch, error) {
-	// The watch uses a separate connection, so that events do not wait for create requests, and protobuf, because slow decoding
-	// of JSON would distort the measurement.
+	// The watch uses a separate connection, so that events do not wait for create requests. It uses protobuf, because slow decoding of JSON
+	// would distort the measurement.
 	config := l.RESTConfig()
 	config.ContentType = runtime.ContentTypeProtobuf
 	client, err := kubernetes.NewForConfig(config)

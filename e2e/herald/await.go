@@ -13,8 +13,8 @@ import (
 // defaultTimeout limits Await if the context has no deadline. It only ends tests that hang.
 const defaultTimeout = 10 * time.Minute
 
-// Await calls check until it succeeds. On timeout it returns the last error of check. The error starts with "wait for",
-// followed by what.
+// Await calls check until it succeeds. On timeout it returns the last error of check. The error starts with "wait for", followed by the
+// argument what.
 func Await(ctx context.Context, what string, check func(context.Context) error) error {
 	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
@@ -41,8 +41,8 @@ func Await(ctx context.Context, what string, check func(context.Context) error) 
 // repetitions is how often Repeat tries.
 const repetitions = 5
 
-// Repeat repeats an attempt that fails if a process stands still for a moment, until it succeeds. A busy machine disturbs some attempts,
-// but a fault of Herald all of them. log receives the errors.
+// Repeat calls attempt until it succeeds, at most five times. Use it for checks that fail if a process stalls for a moment. A busy
+// machine makes only some attempts fail, but a bug in Herald makes all attempts fail. log receives the errors.
 func Repeat(log func(format string, args ...any), attempt func() error) (err error) {
 	for n := range repetitions {
 		if err = attempt(); err == nil {

@@ -13,7 +13,7 @@ import (
 // Clients open a new connection to port 80 every 10 ms, one client per address, from one host.
 type Clients []*probe.Probe
 
-// StartClients starts clients and returns when each address has answered. Stop must follow.
+// StartClients starts clients and returns when each address has answered. The caller must call Stop.
 func StartClients(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr) (Clients, error) {
 	return startClients(ctx, l, from, addresses, false)
 }

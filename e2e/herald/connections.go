@@ -23,7 +23,7 @@ type Connections struct {
 	broken []error
 }
 
-// OpenConnections opens some connections to port 80 of each address. Stop must follow.
+// OpenConnections opens the given number of connections to port 80 of each address. The caller must call Stop.
 func OpenConnections(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr, count int) (*Connections, error) {
 	if err := awaitAnswers(ctx, l, from, addresses); err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (c *Connections) use(ctx context.Context, conn net.Conn) {
 	}
 }
 
-// request allows for a busy machine: only a broken connection takes longer.
+// request sends one HTTP request. Its timeout is long enough for a busy machine, so that only a broken connection fails.
 func request(conn net.Conn, answers *bufio.Reader) error {
 	if err := conn.SetDeadline(time.Now().Add(30 * time.Second)); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (c *Connections) Broken() []error {
 	return append([]error(nil), c.broken...)
 }
 
-// Stop closes the connections, and returns the errors of those that broke before.
+// Stop closes the connections, and returns an error for each connection that broke earlier.
 func (c *Connections) Stop() []error {
 	c.stop()
 	c.running.Wait()

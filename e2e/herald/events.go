@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// FindEvent returns an error that lists all events if none has this type, this reason, and a message with this text.
+// FindEvent looks for an event with this type and reason whose message contains the text. If none matches, the error lists all events.
 func FindEvent(events []corev1.Event, eventType, reason, message string) error {
 	var seen []string
 	for _, e := range events {

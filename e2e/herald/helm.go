@@ -12,11 +12,11 @@ import (
 
 // Helm calls helm in Herald's namespace.
 type Helm struct {
-	Program string // the file
-	files   string // directory for what it writes
+	Program string // path of the helm binary
+	files   string // directory for the files that helm writes
 }
 
-// NewHelm builds the current version of helm in build/bin. It keeps its files in the given directory.
+// NewHelm builds the current version of helm in build/bin. helm keeps its files in the given directory.
 func NewHelm(ctx context.Context, root, files string) (Helm, error) {
 	return NewHelmVersion(ctx, root, files, 4)
 }

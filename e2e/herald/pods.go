@@ -135,9 +135,9 @@ func ReadProcFile(ctx context.Context, l *lab.Lab, p *corev1.Pod, name string) (
 	return l.Exec(ctx, lab.Host(p.Spec.NodeName), "cat", "/proc/"+pid+"/"+name)
 }
 
-// Drain evicts the pods with a label from a node and cordons it. Tests drain a node before they cut it off: Kubernetes needs
-// about 50 seconds to notice dead pods, and connections to them would fail for that time without a fault of Herald. Herald
-// ignores the cordon.
+// Drain evicts the pods with a label from a node and cordons the node. Tests drain a node before they cut it off, because Kubernetes
+// needs about 50 seconds to notice dead pods. Connections to these pods would fail for that time, whatever Herald does. A cordon alone
+// moves no address.
 func Drain(ctx context.Context, l *lab.Lab, node lab.Host, label string) error {
 	drain := l.Kubectl(ctx, "drain", string(node), "--pod-selector", label)
 	if output, err := drain.CombinedOutput(); err != nil {

@@ -82,7 +82,7 @@ func hostWithMAC(address string, all []lab.Host) lab.Host {
 func AwaitOwner(ctx context.Context, l *lab.Lab, address netip.Addr, wanted func(lab.Host) bool) (lab.Host, error) {
 	var hosts []lab.Host
 	err := Await(ctx, fmt.Sprintf("one owner of %s", address), func(ctx context.Context) (err error) {
-		// The first answer shows it if the last owner still answers. Responders always takes a second.
+		// Responders always takes a second, so try firstResponder first: it fails quickly if the previous owner still answers.
 		for _, find := range []func(context.Context, *lab.Lab, netip.Addr) ([]lab.Host, error){firstResponder, Responders} {
 			hosts, err = find(ctx, l, address)
 			if err == nil && (len(hosts) != 1 || !wanted(hosts[0])) {

@@ -112,7 +112,8 @@ func (l *Lab) componentArgs(component string) []string {
 	return nil
 }
 
-// startControlPlane starts the clients of the API server when it is ready, because they exit if they wait too long.
+// startControlPlane starts etcd and the API server. It starts the controller manager and the scheduler only when the API server is ready,
+// because they exit if they have to wait too long.
 func (l *Lab) startControlPlane(ctx context.Context) error {
 	for _, component := range []string{Etcd, APIServer} {
 		if err := l.StartComponent(ctx, component); err != nil {

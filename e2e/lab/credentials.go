@@ -70,7 +70,7 @@ func (ca *authority) issue(name, commonName string, organizations, dnsNames []st
 	return err
 }
 
-// write creates a key, signs the certificate with the key of the authority, and writes both. The authority signs itself.
+// write creates a key, signs the certificate with the key of the authority, and writes both. The authority's own certificate is self-signed.
 func (ca *authority) write(name string, template *x509.Certificate) (crypto.Signer, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

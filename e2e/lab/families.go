@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Families are the IP families of a cluster: of its hosts, pods and Services. The primary family is the first one.
+// Families are the IP families of a cluster's hosts, pods and Services. The primary family comes first.
 type Families string
 
 // The values of Families.
@@ -32,7 +32,7 @@ func (f Families) choose(v4, v6 string) (chosen []string) {
 	return chosen
 }
 
-// list returns the same as choose, separated by commas.
+// list returns the values that choose returns, separated by commas.
 func (f Families) list(v4, v6 string) string { return strings.Join(f.choose(v4, v6), ",") }
 
 // addresses returns the addresses of the families, the primary one first.

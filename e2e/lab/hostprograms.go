@@ -48,8 +48,8 @@ func (l *Lab) AddCommand(host Host, name string, line ...string) error {
 	return os.WriteFile(filepath.Join(l.hostBin(host), name), []byte(script+" \"$@\"\n"), 0o755)
 }
 
-// Stop sends a signal to a program started by Start. It waits until the program and the other processes of its process group have
-// exited, since these may hold its ports. It succeeds if the program is not running.
+// Stop sends a signal to a program started by Start. It waits until all processes of the program's process group have exited, because any
+// of them may hold its ports. It succeeds if the program is not running.
 func (l *Lab) Stop(host Host, name string, signal syscall.Signal) error {
 	process, err := l.program(host, name)
 	if err != nil || !process.Alive() {

@@ -167,7 +167,7 @@ func poll(ctx context.Context, condition func(context.Context) (bool, error)) er
 	}
 }
 
-// isTemporary reports whether an error can be from an API server that is not ready, or has no connection to etcd.
+// isTemporary reports whether an error may mean that the API server is not ready, or has no connection to etcd.
 func isTemporary(err error) bool {
 	var network net.Error
 	return errors.As(err, &network) || apierrors.IsServiceUnavailable(err) || apierrors.IsTimeout(err) || apierrors.IsServerTimeout(err) ||

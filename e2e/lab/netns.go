@@ -57,7 +57,7 @@ func (l *Lab) Inside(host Host, run func() error) error {
 func (l *Lab) Dial(ctx context.Context, host Host, network, address string) (conn net.Conn, err error) {
 	err = inNamespace(namespace(l.Name, host), func() error {
 		d := net.Dialer{Control: reuseAddress}
-		for range 3 { // a program may listen on the first port
+		for range 3 { // the source port may be in use by a listening program
 			if network == "tcp" {
 				d.LocalAddr = &net.TCPAddr{Port: nextSourcePort()}
 			}
@@ -70,14 +70,14 @@ func (l *Lab) Dial(ctx context.Context, host Host, network, address string) (con
 	return conn, err
 }
 
-// sourcePorts counts the connections, of earlier processes too.
+// sourcePorts counts the connections. Its start value comes from the clock, so that it continues after the ports of earlier processes.
 var sourcePorts atomic.Int64
 
 func init() { sourcePorts.Store(time.Now().UnixMilli() * 2 / 5) }
 
-// nextSourcePort returns the ports above 1023 in turn. With up to 400 connections per second, each is used again after two minutes
-// and more. The kernel would reuse some after 20 seconds, and then a connection can fail: if an earlier one from the same port
-// arrived at a node before kube-proxy knew the address, conntrack forwards both to nowhere for two minutes.
+// nextSourcePort returns the ports above 1023 in turn. With up to 400 connections per second, no port is reused within two minutes. The
+// kernel would reuse some ports after 20 seconds, which can make a connection fail. If an earlier connection from the same port reached a
+// node before kube-proxy knew the address, conntrack misroutes both connections for two minutes.
 func nextSourcePort() int { return 1024 + int(sourcePorts.Add(1)%(65536-1024)) }
 
 // reuseAddress allows connections from one port to several addresses.

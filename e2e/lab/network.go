@@ -109,8 +109,8 @@ func routesTo(v4, v6 netip.Prefix, via Addresses) []string {
 	}
 }
 
-// podRoutes returns the ip commands for routes to the pods of other nodes in the same network. The control plane needs them too,
-// because the API server connects to webhooks by pod IP. If there are nodes behind router, it forwards between both networks.
+// podRoutes returns the ip commands for routes to the pods of other nodes in the same network. The control plane needs them too, because
+// the API server connects to webhooks by pod IP. If there are nodes behind router, router gets routes to all pods.
 func (l *Lab) podRoutes(host Host) (commands []string) {
 	forwards := host == Router && slices.ContainsFunc(l.nodes, FarLAN.Has)
 	for _, node := range l.nodes {
@@ -152,11 +152,11 @@ func writeSysctls(ns string, settings []string) error {
 	})
 }
 
-// DisableIPv6 turns IPv6 off on the node's links to the networks of the lab. The kernel then removes their IPv6 addresses and
-// routes. Pods keep theirs.
+// DisableIPv6 turns IPv6 off on the node's links to the networks of the lab. The kernel then removes the IPv6 addresses and routes of
+// these links. Pods keep their IPv6 addresses.
 func (l *Lab) DisableIPv6(ctx context.Context, node Host) error { return l.setIPv6(ctx, node, false) }
 
-// EnableIPv6 ends DisableIPv6.
+// EnableIPv6 reverts DisableIPv6.
 func (l *Lab) EnableIPv6(ctx context.Context, node Host) error { return l.setIPv6(ctx, node, true) }
 
 func (l *Lab) setIPv6(ctx context.Context, node Host, on bool) error {

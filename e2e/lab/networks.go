@@ -16,7 +16,7 @@ const (
 	LAN Network = iota
 	// LAN2 connects eth1 of client and of the nodes on LAN. Only labs with the option Networks: 2 have it.
 	LAN2
-	// FarLAN connects eth0 of far and of the nodes of the option FarNodes. Router connects it to LAN.
+	// FarLAN connects eth0 of the host far and of the nodes that the option FarNodes adds. Router connects it to LAN.
 	FarLAN
 	// Far2LAN connects eth0 of far2. Router2 connects it to LAN.
 	Far2LAN
@@ -39,7 +39,7 @@ var segments = [...]struct {
 	Far2LAN: {bridge: "far2lan", link: "eth0", number: 30, client: Far2, router: Router2},
 }
 
-// networks lists the networks of a lab with this option Networks.
+// networks lists the networks of a lab for the given value of the option Networks.
 func networks(option int) []Network {
 	all := []Network{LAN, FarLAN, Far2LAN}
 	if option > 1 {
@@ -85,7 +85,7 @@ func (n Network) Has(host Host) bool {
 	return n == Home(host)
 }
 
-// AddressesOf returns the addresses that a host of the network has in it.
+// AddressesOf returns the addresses of a host in this network.
 func (n Network) AddressesOf(host Host) Addresses { return n.address(numberOf(host)) }
 
 // gateway returns the addresses of the router that connects the network to LAN.
@@ -182,7 +182,7 @@ func (l *Lab) Isolate(ctx context.Context, network Network, host Host) error {
 	return l.setPort(ctx, network, host, "link set "+network.port(host)+" nomaster")
 }
 
-// Unisolate ends Isolate.
+// Unisolate reverts Isolate.
 func (l *Lab) Unisolate(ctx context.Context, network Network, host Host) error {
 	return l.setPort(ctx, network, host, fmt.Sprintf("link set %s master %s", network.port(host), segments[network].bridge))
 }
@@ -195,7 +195,7 @@ func (l *Lab) setPort(ctx context.Context, network Network, host Host, commands 
 	return ip(ctx, lanNamespace(l.Name), commands)
 }
 
-// networksOf lists the networks of a host, that of eth0 first.
+// networksOf lists the networks of a host, starting with the network of eth0.
 func (l *Lab) networksOf(host Host) []Network {
 	return slices.DeleteFunc(networks(l.networks), func(n Network) bool { return !n.Has(host) })
 }

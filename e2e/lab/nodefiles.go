@@ -5,7 +5,7 @@ var nodeFiles = map[string]string{
 	"hostname":   "{{.Node}}\n",
 	"machine-id": "{{.MachineID}}\n",
 
-	// Light nodes notice changes.
+	// Light nodes notice when this file changes.
 	"kubernetes/node-ip": "{{.NodeIPs}}\n",
 
 	// No resolver runs on the router, so lookups of names outside the cluster fail immediately.

@@ -12,12 +12,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Delivery decides what happens to one packet. It returns after which time each copy of the packet arrives. Without any copy, the packet is
-// lost. Packets with different delays can change their order.
+// Delivery decides what happens to one packet. It returns a delay for each copy of the packet to deliver. An empty list drops the packet.
+// Packets with different delays can change their order.
 type Delivery func() []time.Duration
 
-// DisturbPackets calls a function, and delivers all packets from and to a host in a network as deliver decides until it returns.
-// Not all kernels have tc-netem(8), so this process forwards the packets between the port of the host and the switch.
+// DisturbPackets calls during. While during runs, deliver decides what happens to each packet from and to a host in a network. Not all
+// kernels have tc-netem(8), so this process forwards the packets between the port of the host and the switch.
 func (l *Lab) DisturbPackets(ctx context.Context, network Network, host Host, deliver Delivery, during func() error) (err error) {
 	port, bridge := network.port(host), segments[network].bridge
 	own, other := port+"-a", port+"-b" // a link with one end for this process, and the other one for the switch
@@ -79,7 +79,7 @@ func forward(from, to *os.File, deliver Delivery) {
 		}
 		packet := slices.Clone(buffer[:n])
 		for _, delay := range deliver() {
-			time.AfterFunc(delay, func() { _, _ = to.Write(packet) }) // a link that is down loses it
+			time.AfterFunc(delay, func() { _, _ = to.Write(packet) }) // the packet is lost if the link is down
 		}
 	}
 }

@@ -59,7 +59,7 @@ func parseStatus(stat string) (status, error) {
 	return status{state: fields[0], group: group, start: start}, err
 }
 
-// Alive reports whether the process is running. A zombie is not.
+// Alive reports whether the process is running. It returns false for a zombie.
 func (p Process) Alive() bool {
 	s, err := readStatus(p.PID)
 	return err == nil && s.start == p.Start && s.state != "Z" && s.state != "X"
@@ -141,7 +141,7 @@ func start(command *exec.Cmd, logFile string) (Process, error) {
 	return process, err
 }
 
-// members lists the processes in a network namespace, except this one, which may have threads there.
+// members lists the processes in a network namespace. It leaves out this process, which may have threads there.
 func members(namespaceFile string) ([]Process, error) {
 	wanted, err := os.Stat(namespaceFile)
 	if err != nil {

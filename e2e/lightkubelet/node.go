@@ -31,7 +31,7 @@ import (
 // Node is a light node. Set the exported fields before Start.
 type Node struct {
 	Name       string
-	Addresses  func() []string   // may change, like those of a kubelet without the flag --node-ip
+	Addresses  func() []string   // the result may change, as with a kubelet without the flag --node-ip
 	APIService string            // cluster IP of the Service "kubernetes"
 	CNI        string            // directory with CNI plugins
 	Dir        string            // directory for files of pods

@@ -73,7 +73,7 @@ func (r *podWorker) fillProjected(ctx context.Context, dir string, sources []cor
 	return nil
 }
 
-// fillToken requests a token for a day, because light nodes do not renew it.
+// fillToken requests a token that is valid for a day, because light nodes do not renew it.
 func (r *podWorker) fillToken(ctx context.Context, dir string, source *corev1.ServiceAccountTokenProjection) error {
 	day := int64(24 * 60 * 60)
 	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{
@@ -135,7 +135,7 @@ func (r *podWorker) fillFields(dir string, items []corev1.DownwardAPIVolumeFile)
 	return nil
 }
 
-// writeFiles writes each key as a file. If there are items, it writes only these, to their paths.
+// writeFiles writes each key as a file. If items are given, it writes only their keys, to the paths that they name.
 func writeFiles(dir string, files map[string][]byte, items []corev1.KeyToPath) error {
 	chosen := files
 	if len(items) > 0 {

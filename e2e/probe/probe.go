@@ -30,7 +30,7 @@ type Options struct {
 	Every   time.Duration // time between attempts; default: 10 ms
 	Timeout time.Duration // of one attempt; default: 250 ms, well below TCP's retransmission after 1 s
 	// AllowSlow is for tests in which no connection may fail, even on a busy machine. Connections may then take five seconds, but fail if
-	// the kernel had to repeat a packet.
+	// the kernel had to retransmit a packet.
 	AllowSlow bool
 }
 
@@ -109,7 +109,7 @@ func (o Options) try() (string, error) {
 	return get(conn, o.Path, o.Address.String())
 }
 
-// checkNoneLost returns an error if the kernel has repeated a packet, which it does after a second without an answer (RFC 6298, section 2).
+// checkNoneLost returns an error if the kernel has retransmitted a packet, as it does after a second without an answer (RFC 6298, section 2).
 func checkNoneLost(conn net.Conn) error {
 	socket, err := conn.(syscall.Conn).SyscallConn()
 	if err != nil {
@@ -127,7 +127,7 @@ func checkNoneLost(conn net.Conn) error {
 	return nil
 }
 
-// get sends an HTTP/1.0 request on this connection. An http.Client could reuse another one.
+// get sends an HTTP/1.0 request on this connection. An http.Client could reuse another connection.
 func get(conn io.ReadWriter, path, host string) (string, error) {
 	if _, err := fmt.Fprintf(conn, "GET %s HTTP/1.0\r\nHost: %s\r\n\r\n", path, host); err != nil {
 		return "", err

@@ -27,8 +27,8 @@ type Report struct {
 	FirstErr error
 }
 
-// Summarize returns the report of attempts in the order of their start. Successes between failures do not end an outage,
-// since the service was not usable.
+// Summarize returns the report of the attempts, which must be in the order of their start. Successes between failures do not end an
+// outage, since the service was not usable.
 func Summarize(attempts []Attempt) Report {
 	r := Report{Attempts: len(attempts), Over: true}
 	for _, a := range attempts {

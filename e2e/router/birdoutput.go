@@ -48,7 +48,7 @@ func parseBIRDSessions(output string) (all []Session, err error) {
 // imported matches the number of imported routes of a channel.
 var imported = regexp.MustCompile(`^(\d+) imported`)
 
-// readBIRD reads one line of a session. The capabilities of the neighbour follow those of the router.
+// readBIRD parses one line of BIRD's output for a session. BIRD prints its own capabilities first; the neighbour's capabilities replace them.
 func (s *Session) readBIRD(line string) (err error) {
 	key, value, _ := strings.Cut(line, ":")
 	value = strings.TrimSpace(value)
@@ -82,7 +82,7 @@ func (s *Session) readBIRD(line string) (err error) {
 	return err
 }
 
-// negotiated returns the full time of a timer with its remaining and its full seconds, for example 8.193/9.
+// negotiated returns the negotiated duration of a timer. BIRD prints a timer as remaining/negotiated seconds, for example 8.193/9.
 func negotiated(timer string) (time.Duration, error) {
 	_, seconds, _ := strings.Cut(timer, "/")
 	return time.ParseDuration(strings.TrimSpace(seconds) + "s")

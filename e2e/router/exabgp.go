@@ -57,7 +57,7 @@ func (e *ExaBGP) Start(ctx context.Context, c Config) error {
 	})
 }
 
-// prepare writes the files. The pipe is new, because the script of a killed instance may still read from the old one.
+// prepare writes the files. It creates a new pipe, because the script of a killed instance may still read from the old pipe.
 func (e *ExaBGP) prepare(text string) error {
 	if err := os.MkdirAll(e.dir(""), 0o755); err != nil {
 		return err

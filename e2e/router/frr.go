@@ -139,8 +139,8 @@ func (f *FRR) load(ctx context.Context, c Config) error {
 	return f.awaitAccepting(ctx)
 }
 
-// awaitAccepting waits until FRR accepts connections. For about a second, it refuses those from a new neighbour. It never
-// accepts connections from a neighbour without a route, so the wait is limited.
+// awaitAccepting waits until FRR accepts connections. FRR refuses connections from a new neighbour for about a second. It never accepts
+// connections from a neighbour without a route, so the wait is limited.
 func (f *FRR) awaitAccepting(ctx context.Context) error {
 	for end := time.Now().Add(3 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		sessions, err := f.Sessions(ctx)

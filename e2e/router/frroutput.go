@@ -75,7 +75,7 @@ func (s frrSession) session(neighbour string) Session {
 	if id, err := netip.ParseAddr(s.RemoteRouterID); err == nil && !id.IsUnspecified() {
 		out.RouterID = id
 	}
-	// A neighbour that only supports the restart of others sends the capability without address families.
+	// A neighbour that is only a graceful restart helper sends the capability without address families.
 	if received(s.Capabilities.GracefulRestart) && string(s.Capabilities.RestartFamilies) != `"none"` {
 		out.Capabilities = append(out.Capabilities, GracefulRestart)
 	}

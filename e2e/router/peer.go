@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Script handles a connection to a Peer. The connection is closed when it returns.
+// Script handles a connection to a Peer. The connection is closed when the script returns.
 type Script func(*Connection)
 
 // Peer is a BGP router that follows a script, and records all messages that it receives.

@@ -40,7 +40,7 @@ type Neighbour struct {
 	DualStack       bool // both address families over one session
 	ExtendedNextHop bool // IPv4 routes with IPv6 next hops (RFC 8950)
 	BFD             *BFD
-	MaxPrefixes     int // of each address family; more end the session
+	MaxPrefixes     int // for each address family; the session ends if there are more
 }
 
 // BFD is the configuration of BFD for a session. The defaults are those of FRR: 300 ms and 3 packets.
@@ -49,7 +49,7 @@ type BFD struct {
 	Multiplier int
 	Passive    bool
 	Echo       bool // only FRR
-	KeepRoutes bool // BIRD then keeps the routes during a graceful restart, which ends BFD, too. Others always do
+	KeepRoutes bool // makes BIRD keep the routes when a graceful restart ends BFD, too; other routers always keep them
 }
 
 // NodeNeighbours returns a neighbour for each node of the lab, with its IPv4 address and the common configuration.
@@ -103,7 +103,7 @@ type Route struct {
 // transitiveLinkBandwidth is the type and subtype of the extended community with a link bandwidth (RFC 10005).
 const transitiveLinkBandwidth = 0x0004
 
-// linkBandwidth returns the bandwidth in an extended community with this type and value, or 0 if it has none.
+// linkBandwidth returns the bandwidth in an extended community with this type and value, or 0 for other kinds of community.
 func linkBandwidth(kind, value uint32) float64 {
 	if kind != transitiveLinkBandwidth {
 		return 0
@@ -128,7 +128,7 @@ func RoutesTo(routes []Route, prefix netip.Prefix) (found []Route) {
 	return found
 }
 
-// SessionWith returns the session with the neighbour. It is zero if there is none.
+// SessionWith returns the session with the neighbour, or the zero Session if there is none.
 func SessionWith(sessions []Session, neighbour netip.Addr) Session {
 	for _, s := range sessions {
 		if s.Neighbour == neighbour.String() {

@@ -75,8 +75,8 @@ func RandomDataWhenEstablished(o Open, seed uint64) Script {
 	}
 }
 
-// InvalidMessages establishes the session, sends 100 messages with a valid header and a random body, and closes the
-// connection. Each connection has another type of message.
+// InvalidMessages establishes the session, sends 100 messages with a valid header and a random body, and closes the connection. Each
+// connection uses a different message type.
 func InvalidMessages(o Open, seed uint64) Script {
 	var connections atomic.Uint64
 	return func(c *Connection) {
@@ -118,7 +118,7 @@ func SendingRoutes(o Open, routes int) Script {
 	}
 }
 
-// prefixesPerUpdate prefixes of four bytes fit into a message of 4096 bytes (RFC 4271, section 4.1).
+// prefixesPerUpdate is a number of four-byte prefixes that fits into a message of 4096 bytes (RFC 4271, section 4.1).
 const prefixesPerUpdate = 1000
 
 // encodeUpdate announces /24 prefixes, starting at 1.0.0.0/24. The next hop is the router ID.

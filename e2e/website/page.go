@@ -25,7 +25,7 @@ type step struct {
 	text     string
 }
 
-// Pages that must run at the beginning and at the end: Herald is installed and removed there.
+// The pages that must run first and last, because they install and remove Herald.
 const first, last = "start/_index.md", "upgrade.md"
 
 // readPages returns the pages below a directory that this package tests.
@@ -64,7 +64,7 @@ var block = regexp.MustCompile("(?ms)^( *)```(yaml|sh)\n(.*?)^ *```$")
 // testedBy matches the parameter "tested" in the front matter of a page.
 var testedBy = regexp.MustCompile(`(?m)^tested: (\S+)$`)
 
-// parse returns the steps of a page. There are none if another test runs them, or no test.
+// parse returns the steps of a page. It returns no steps if the front matter says that another test, or no test, runs them.
 func parse(text string) (steps []step) {
 	if by := testedBy.FindStringSubmatch(text); by != nil && by[1] != "e2e/website" {
 		return nil

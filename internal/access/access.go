@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// minDenials: access counts as denied after this many consecutive denials. One is not enough: the role may be applied just
+	// minDenials is the number of consecutive denials after which access counts as denied. One is not enough: the role may be applied just
 	// after the pod, and an API server that has just started denies everything until it has read the roles.
 	minDenials = 3
-	// retry is the pause between two requests until there is an answer.
+	// retry is the pause between two requests until access counts as granted or denied.
 	retry = time.Second
 	// recheck is the pause between two requests after access was denied.
 	recheck = time.Minute
@@ -28,8 +28,8 @@ func Denied(err error) bool {
 }
 
 // Await repeats request until it succeeds, and then returns true. It returns false if ctx ends first. It calls denied once
-// if access is denied, and then checks once a minute whether access has been granted since. A request that lists objects may
-// return NotFound: the cluster does not serve the kind.
+// if access is denied, and then checks once a minute whether access has been granted since. NotFound also counts as a denial, because a
+// list returns it if the cluster does not serve the kind.
 func Await(ctx context.Context, request func(context.Context) error, denied func()) bool {
 	for count := 0; ctx.Err() == nil; {
 		err := request(ctx)

@@ -24,9 +24,9 @@ func Permits(ctx context.Context, c authorization.SubjectAccessReviewInterface, 
 }
 
 const (
-	// reviewPace, per second, and reviewBurst limit the requests to the API server: every pod can call the webhook.
+	// reviewPace (per second) and reviewBurst limit the requests to the API server, because any pod can call the webhook.
 	reviewPace, reviewBurst = 10, 50
-	// answerTTL is how long an answer is used again, and maxAnswers how many are remembered.
+	// answerTTL is how long an answer is cached. maxAnswers is the size of the cache.
 	answerTTL  = 30 * time.Second
 	maxAnswers = 1000
 )
@@ -43,8 +43,8 @@ func NewReviews(c authorization.SubjectAccessReviewsGetter) Reviews {
 	return Reviews{c.SubjectAccessReviews(), rate.NewLimiter(reviewPace, reviewBurst), cache.NewLRUExpireCache(maxAnswers)}
 }
 
-// MayRead reports whether a user may get all objects of a resource, in one namespace or, if that is empty, in all of them. Without an
-// answer it returns false.
+// MayRead reports whether a user may get all objects of a resource, in one namespace or, if that is empty, in all of them. It returns
+// false if the review fails or exceeds the rate limit.
 func (r Reviews) MayRead(ctx context.Context, user authenticationv1.UserInfo, group, resource, namespace string) bool {
 	what := authorizationv1.ResourceAttributes{Verb: "get", Group: group, Resource: resource, Namespace: namespace}
 	key := fmt.Sprintf("%q", []any{user, what})
@@ -56,7 +56,7 @@ func (r Reviews) MayRead(ctx context.Context, user authenticationv1.UserInfo, gr
 	}
 	allowed, err := Permits(ctx, r.client, user, authorizationv1.SubjectAccessReviewSpec{ResourceAttributes: &what})
 	if Denied(err) {
-		allowed = true // MetalLB's roles do not permit the question, and its webhook tells everybody
+		allowed = true // MetalLB's roles do not permit access reviews, and MetalLB's webhook hides nothing from any user
 	} else if err != nil {
 		return false
 	}

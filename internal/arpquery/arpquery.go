@@ -1,5 +1,5 @@
-// Package arpquery asks in a network which machines answer ARP requests and neighbor solicitations for some addresses. If there are
-// several for one address, clients reach sometimes one of them and sometimes the other.
+// Package arpquery finds out which machines in a network answer ARP requests and neighbor solicitations for given addresses. If several machines
+// answer for one address, clients switch between them.
 package arpquery
 
 import (
@@ -74,7 +74,7 @@ func Ask(link string, addrs []netip.Addr) (map[netip.Addr][]string, error) {
 type protocol interface {
 	// request asks for an address.
 	request(netip.Addr) error
-	// answer reads a packet. The result is empty if the packet is no answer.
+	// answer reads a packet. The result is empty if the packet is not an answer.
 	answer() (netip.Addr, net.HardwareAddr, error)
 	SetReadDeadline(time.Time) error
 	Close() error
@@ -116,7 +116,7 @@ func collect(p protocol, answers map[netip.Addr][]string) error {
 			return nil
 		}
 		if err != nil || mac == nil {
-			continue // everybody in the network can send invalid packets
+			continue // any host in the network can send invalid packets
 		}
 		known, asked := answers[addr]
 		if asked && !slices.Contains(known, mac.String()) {

@@ -1,22 +1,22 @@
 // Package bfd detects broken paths to routers with Bidirectional Forwarding Detection: RFC 5880,
-// single-hop sessions after RFC 5881, multihop sessions after RFC 5883, in Asynchronous mode with the
+// single-hop sessions (RFC 5881) and multihop sessions (RFC 5883), in Asynchronous mode with the
 // Echo function, over IPv4 and IPv6. It does not support authentication, and does not use Demand mode
 // itself.
 //
-// From the inside out:
+// The files, from the protocol core to the process:
 //
 //   - packet.go encodes and parses packets.
-//   - state.go is the state machine as a table, and timers.go the arithmetic of the timers.
-//   - fsm.go combines both: packets and the time go in, the packets to send come out.
+//   - state.go has the state machine as a table, and timers.go computes the timers.
+//   - fsm.go combines both: it takes packets and the current time, and returns what to send.
 //   - session.go adds the sockets and counters of one session.
 //   - speaker.go runs all sessions in one goroutine, and receive.go assigns packets to them.
-//   - kernel.go, socket.go and echo.go are the network.
+//   - kernel.go, socket.go and echo.go send and receive packets.
 //   - process.go runs all of this in a child process. That process executes serve.go.
 //
 // # Why a child process
 //
 // A session with 50 ms × 3 goes down if the speaker cannot send for 150 ms. While all CPUs of a node are
-// busy, ordinary threads of a pod with a small CPU request wait longer than that, so that BFD needs
+// busy, ordinary threads of a pod with a small CPU request wait longer than that. BFD therefore needs
 // real-time priority (SCHED_RR). One real-time thread in the speaker is not enough: it still waits for
 // ordinary threads when Go collects garbage, and when they hold the runtime's processors. In a separate
 // process, all threads can have real-time priority without taking CPU time from other workloads.

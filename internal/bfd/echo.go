@@ -18,11 +18,11 @@ import (
 )
 
 // The peer's kernel has to forward our echo packets back to us (RFC 5881 section 4). So they are
-// addressed to ourselves and sent to the peer's MAC address. Our kernel would deliver the packet
+// addressed to ourselves and sent to the peer's MAC address. With a UDP socket, our kernel would deliver the packet
 // locally. It would also drop the returned packet, because its source is our own address. A packet socket
-// avoids both.
-// The source address is ours, too. RFC 5881 prefers a foreign one, which avoids ICMP redirects, but
-// routers with reverse path filtering drop those.
+// avoids both problems.
+// The source address is ours, too. RFC 5881 prefers an address from another subnet, which avoids ICMP redirects, but
+// routers with reverse path filtering drop such packets.
 //
 // FRR sends its own echo packets to the peer's address, and expects the peer's daemon to return them with a
 // TTL of 254: over IPv4 before version 9, and over IPv6 always. They arrive on a UDP socket.
@@ -31,12 +31,12 @@ const reflectedTTL = 254
 // echoSender is the echo socket of one session.
 type echoSender struct {
 	kernel   *kernel
-	own      *listener // of our echo packets; nil without echoMode
-	peer     *listener // of the peer's echo packets
+	own      *listener // receives our echo packets; nil without echoMode
+	peer     *listener // receives the peer's echo packets
 	address  netip.Addr
 	local    netip.Addr
 	to       unix.SockaddrLinklayer // the peer's MAC address
-	resolved time.Time              // when it was looked up
+	resolved time.Time              // when the MAC address was looked up
 	packet   [64]byte
 }
 
@@ -162,11 +162,11 @@ func appendEchoPacket(b []byte, own netip.Addr, payload []byte) []byte {
 		b = binary.BigEndian.AppendUint16(b, field)
 	}
 	b = append(b, payload...)
-	binary.BigEndian.PutUint16(b[udp+6:], cmp.Or(checksum(unix.IPPROTO_UDP+uint32(length), b[addresses:]), 0xffff)) // 0 is no checksum
+	binary.BigEndian.PutUint16(b[udp+6:], cmp.Or(checksum(unix.IPPROTO_UDP+uint32(length), b[addresses:]), 0xffff)) // 0 would mean "no checksum"
 	return b
 }
 
-// checksum returns the checksum of a header (RFC 1071). That of UDP includes the addresses and a sum of other fields.
+// checksum returns the Internet checksum of b (RFC 1071). For UDP, sum is the protocol number plus the length from the pseudo-header.
 func checksum(sum uint32, b []byte) uint16 {
 	for i := 0; i < len(b); i += 2 {
 		sum += uint32(binary.BigEndian.Uint16(b[i:]))

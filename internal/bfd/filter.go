@@ -15,7 +15,7 @@ const maxFiltered = 255
 //
 //   - Single-hop packets with a TTL (IPv6: hop limit) below 255 can come from behind a router (RFC 5881 section 5). IP_MINTTL and
 //     IPV6_MINHOPCOUNT have no effect on UDP.
-//   - Packets from other addresses than those of the routers. For IPv6, the filter compares only the last four bytes. With more than
+//   - Packets whose source is not one of the routers. For IPv6, the filter compares only the last four bytes. With more than
 //     maxFiltered routers, it accepts all addresses; the sessions check them again.
 func receiveFilter(key listenerKey, routers []netip.Addr) []bpf.Instruction {
 	const ipHeader = 0xfff00000 // SKF_NET_OFF in linux/filter.h
@@ -36,7 +36,7 @@ func receiveFilter(key listenerKey, routers []netip.Addr) []bpf.Instruction {
 	for i, r := range routers {
 		address := r.AsSlice()
 		lastBytes := binary.BigEndian.Uint32(address[len(address)-4:])
-		filter = append(filter, bpf.JumpIf{Cond: bpf.JumpEqual, Val: lastBytes, SkipTrue: uint8(len(routers) - i)}) // to accept
+		filter = append(filter, bpf.JumpIf{Cond: bpf.JumpEqual, Val: lastBytes, SkipTrue: uint8(len(routers) - i)}) // jumps to accept
 	}
 	return append(filter, drop, accept)
 }

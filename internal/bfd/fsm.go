@@ -75,8 +75,8 @@ func newFSM(profile lb.BFDProfile, discriminator uint32, random func() float64, 
 }
 
 // configure changes the profile of a running session. While it is up, a Poll Sequence announces the
-// new intervals. Those that could make one side miss the other take effect only when the peer has
-// confirmed them: a longer transmit and a shorter receive interval (RFC 5880 section 6.8.3).
+// new intervals. A longer transmit interval or a shorter receive interval could cause a false timeout.
+// These two changes take effect only when the peer has confirmed them (RFC 5880 section 6.8.3).
 func (f *fsm) configure(profile lb.BFDProfile, now time.Time) {
 	f.profile = profile
 	if f.state == stateUp {
@@ -143,7 +143,7 @@ func (f *fsm) tick(now time.Time) action {
 	return do
 }
 
-// due returns when to call tick next; zero is never.
+// due returns when to call tick next; zero means never.
 func (f *fsm) due() time.Time {
 	first := earliest(f.detectionExpires(), f.echoExpires())
 	if f.periodic() {

@@ -22,14 +22,14 @@ const (
 	multiHopPort  = 4784
 )
 
-// kernel is the transport of production. One thread polls all sockets, so that the arrival of a packet
+// kernel is the transport used in production. One thread polls all sockets, so that the arrival of a packet
 // wakes it directly.
 type kernel struct {
 	wakeup    int // an eventfd, open until the process ends
 	listeners map[listenerKey]*listener
 	polled    []unix.PollFd // wakeup, then the listeners
 
-	closedDrops uint64 // of listeners that are closed
+	closedDrops uint64 // packets that the kernel dropped for listeners that are now closed
 }
 
 func newKernel() (*kernel, error) {
@@ -89,15 +89,15 @@ func (k listenerKey) port() uint16 {
 type listener struct {
 	listenerKey
 	fd int
-	// routers are those of the sessions, one for each session.
+	// routers holds the router address of each session that uses the listener.
 	routers []netip.Addr
 	payload [128]byte
 	control [256]byte
 	arrival arrival
 }
 
-// listen returns the listener for the packets of a router, and opens it for the first session. If the device of an open one was
-// replaced, it gets a new socket, which all its sessions use from then on.
+// listen returns the listener for the packets of a router, and opens it for the first session. If the device of an open listener was
+// replaced, the listener gets a new socket, which all its sessions use from then on.
 func (k *kernel) listen(key listenerKey, router netip.Addr) (*listener, error) {
 	l := k.listeners[key]
 	if l == nil {
@@ -122,12 +122,12 @@ func (k *kernel) listen(key listenerKey, router netip.Addr) (*listener, error) {
 	return l, nil
 }
 
-// release ends the use of a listener by a session, and closes it after the last one.
+// release removes a session from a listener. It closes the listener when no session is left.
 func (k *kernel) release(l *listener, router netip.Addr) {
 	i := slices.Index(l.routers, router)
 	l.routers = slices.Delete(l.routers, i, i+1)
 	if len(l.routers) > 0 {
-		_ = l.updateFilter() // the old filter accepts all that is needed
+		_ = l.updateFilter() // if this fails, the old filter still accepts all remaining routers
 		return
 	}
 	k.close(l)
@@ -204,8 +204,8 @@ func (l *listener) open(samePort []int) (err error) {
 }
 
 // bindShared binds a socket to a port that our own sockets use for other devices. Linux allows this
-// only if all of them have SO_REUSEADDR. They have it only during the bind, so that another daemon
-// cannot share the port later, and silently take our packets.
+// only if all these sockets have SO_REUSEADDR. The option is set only during the bind, so that another daemon
+// cannot share the port later and silently take our packets.
 func bindShared(fd int, samePort []int, address netip.AddrPort) error {
 	share := func(value int) (err error) {
 		if len(samePort) == 0 {
@@ -219,8 +219,8 @@ func bindShared(fd int, samePort []int, address netip.AddrPort) error {
 	return errors.Join(share(1), unix.Bind(fd, sockaddr(address, 0)), share(0))
 }
 
-// maxQueued is how many packets fit into the receive buffer, which the kernel doubles: a short packet takes 768 bytes. We
-// read at most this number at a time, so that we keep sending during a flood.
+// maxQueued is the number of packets that fit into the receive buffer. The kernel doubles the buffer size, and a short packet takes 768
+// bytes. We read at most this number at a time, so that we keep sending during a flood.
 const maxQueued = 2 * receiveBuffer / 768
 
 func (l *listener) receive(handle func(*arrival)) {
@@ -242,7 +242,7 @@ func (l *listener) receive(handle func(*arrival)) {
 // updateFilter lets the socket receive the packets of the routers.
 func (l *listener) updateFilter() error {
 	if l.kind == returnedEcho {
-		return nil // its packets have our own address
+		return nil // returned echo packets have our own source address
 	}
 	return attachFilter(l.fd, receiveFilter(l.listenerKey, l.routers))
 }
@@ -290,7 +290,7 @@ func (a *arrival) readControls(b []byte) {
 	}
 }
 
-// openControl opens the socket that sends, and joins the listener of its kind.
+// openControl opens the socket that sends the session's control packets, and adds the session to the matching listener.
 func (k *kernel) openControl(s lb.BFDSession) (controlSocket, error) {
 	key := listenerKey{kind: singleHop, ipv6: s.Peer.Is6(), device: s.VRF}
 	if s.MultiHop {
@@ -314,7 +314,7 @@ type sender struct {
 	listener *listener
 	peer     netip.Addr
 	fd       int
-	device   int // the index of the link; 0 is any
+	device   int // the index of the link; 0 means any link
 	to       unix.Sockaddr
 }
 

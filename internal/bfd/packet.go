@@ -9,7 +9,7 @@ import (
 type packet struct {
 	diagnostic diagnostic
 	state      state
-	// poll requests an answer, final marks it.
+	// poll requests an answer, and final marks that answer.
 	poll, final bool
 	// demand: the sender runs in Demand mode, and wants no periodic packets.
 	demand            bool
@@ -43,7 +43,7 @@ const (
 )
 
 // parse reads a packet and makes the checks of RFC 5880 section 6.8.6 that do not depend on a session.
-// Authentication is not supported, so that packets with the A bit are dropped.
+// Authentication is not supported, so packets with the A bit are dropped.
 func (p *packet) parse(b []byte) drop {
 	switch {
 	case len(b) < packetLength || b[0]>>5 != version:

@@ -38,7 +38,7 @@ type Process struct {
 }
 
 // NewProcess returns a Process. The command has to call [Serve]. onChange is called when a session
-// comes up or goes down; States already shows the change. The next change waits until it returns.
+// comes up or goes down; States already shows the change. The next change waits until onChange returns.
 func NewProcess(logger log.Logger, command []string, onChange func(lb.BFDKey, lb.BFDState)) *Process {
 	return &Process{
 		logger:        logger,
@@ -86,7 +86,7 @@ func (p *Process) Stats() Stats {
 // restartAfter is the pause before a child process that has ended is started again.
 const restartAfter = time.Second
 
-// Start runs the child process until ctx ends. It starts it when the first session is wanted.
+// Start runs the child process until ctx ends. The child process starts only when the first session is wanted.
 func (p *Process) Start(ctx context.Context) error {
 	for {
 		select {
@@ -105,11 +105,22 @@ func (p *Process) Start(ctx context.Context) error {
 				return nil
 			}
 		}
+		p.forget()
 	}
 }
 
-// run starts the child process and exchanges sessions and reports with it until it ends. The end of
-// its standard input asks it to shut down; if it does not, it is killed.
+// forget removes the sessions of a child process that has ended. If none is wanted any more, no new child process reports their removal.
+func (p *Process) forget() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.sessions) > 0 {
+		clear(p.sessions)
+		p.statesChanged.Notify()
+	}
+}
+
+// run starts the child process and exchanges sessions and reports with it until it ends. Closing the child's
+// standard input asks it to shut down. If it does not exit in time, it is killed.
 func (p *Process) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -138,8 +149,8 @@ func (p *Process) run(ctx context.Context) error {
 
 // startRealtime starts a process with real-time priority (SCHED_RR, see sched(7)), which needs
 // CAP_SYS_NICE. All threads of the process inherit the priority from the thread that starts it. A
-// nice value would not help: it counts only within the container's own control group. SCHED_FIFO has
-// no time slices: one thread of Go's garbage collector could then wait forever for another one.
+// nice value would not help: it applies only within the container's own control group. SCHED_FIFO is unsuitable because it has
+// no time slices: one thread of Go's garbage collector could wait forever for another thread.
 func (p *Process) startRealtime(cmd *exec.Cmd) error {
 	started := make(chan error)
 	go func() {

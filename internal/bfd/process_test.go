@@ -114,3 +114,18 @@ func TestEndOfChildIsAProblemAndNoChange(t *testing.T) {
 		t.Error("onChange was called, although the path may work")
 	}
 }
+
+func TestSessionsOfAnEndedChildAreRemovedIfNoneIsWanted(t *testing.T) {
+	p := NewProcess(log.NewNopLogger(), nil, func(lb.BFDKey, lb.BFDState) {})
+	p.apply(report{Sessions: []sessionReport{{Key: lb.BFDKey{VRF: "red"}, State: lb.BFDState{Status: lb.BFDUp}}}})
+	p.lost(io.EOF)
+	p.Set(nil)
+	go func() { _ = p.Start(t.Context()) }()
+	for len(p.States()) > 0 {
+		select {
+		case <-p.statesChanged:
+		case <-time.After(time.Minute):
+			t.Fatalf("the states are still %+v", p.States())
+		}
+	}
+}

@@ -41,7 +41,7 @@ func (s *speaker) handleControl(a *arrival) drop {
 	return accepted
 }
 
-// find returns the session of a packet: by our discriminator or, until the peer knows that, by addresses
+// find returns the session of a packet. It looks up our discriminator, or the addresses if the peer does not know the discriminator yet
 // (RFC 5880 section 6.8.6, RFC 5881 section 3, RFC 5883 section 4). The addresses have to match in both
 // cases. The RFCs do not require this, but it stops an attacker outside the path, even with the right
 // discriminator.

@@ -8,7 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// report is what the child process writes: the state of all sessions.
+// report holds the state of all sessions. The child process writes it to the parent.
 type report struct {
 	Sessions []sessionReport
 	Drops    map[string]uint64

@@ -16,7 +16,7 @@ type session struct {
 	fsm    fsm
 
 	control    controlSocket // nil while it cannot be opened
-	controlErr error         // of the last attempt to open it or to send
+	controlErr error         // the error of the last attempt to open control or to send on it
 	echo       echoSocket    // nil if the session cannot return the peer's echo packets
 	echoErr    error
 	cookie     uint64    // identifies our own echo packets
@@ -29,7 +29,7 @@ type session struct {
 	// this time.
 	removeAt time.Time
 
-	due   time.Time // when to call serve next; zero is never
+	due   time.Time // when to call serve next; zero means never
 	state lb.BFDState
 	stats SessionStats
 
@@ -37,14 +37,14 @@ type session struct {
 }
 
 const (
-	// reopenAfter is the shortest time between two attempts to open sockets. It delays the return of a session after its link.
+	// reopenAfter is the shortest time between two attempts to open sockets. When a link returns, its session may wait this long.
 	reopenAfter = 250 * time.Millisecond
 	// renewAfter is the age at which the sockets of a session that is not up are replaced.
 	renewAfter = 10 * time.Second
 )
 
-// openTime returns when to open or replace sockets. A session that is not up gets new ones at intervals, because not every
-// useless socket returns an error: for example one that only receives, after its VRF was deleted and created again.
+// openTime returns when to open or replace sockets. A session that is not up gets new sockets at intervals, because a broken socket does
+// not always return an error. For example, a receiving socket stays silent after its VRF was deleted and created again.
 func (s *session) openTime() time.Time {
 	if s.fsm.state == stateUp || s.removed() {
 		return s.openAt
@@ -52,15 +52,15 @@ func (s *session) openTime() time.Time {
 	return earliest(s.openAt, s.opened.Add(renewAfter))
 }
 
-// openSockets replaces the sockets that have failed, and opens those that are missing. Which error a socket
-// returns after its link was deleted depends on the family and the routes, and a new link with the same
-// name needs a new socket. So every error leads to a new socket.
+// openSockets replaces the sockets that have failed, and opens the missing sockets. Every error leads to a new socket,
+// because a recreated link needs a new socket. The error after the deletion of a link cannot be
+// recognized: it depends on the family and the routes.
 func (s *session) openSockets(t transport, now time.Time) {
 	controlFailed, echoFailed := s.controlErr != nil, s.echoErr != nil
 	if controlFailed || s.fsm.state != stateUp {
 		s.closeControl()
 	}
-	s.closeEcho() // the profile may have another echoMode
+	s.closeEcho() // echoMode may have changed in the profile
 	s.controlErr, s.echoErr, s.opened, s.openAt = nil, nil, now, time.Time{}
 	if s.control == nil {
 		s.control, s.controlErr = t.openControl(s.config)
@@ -71,7 +71,7 @@ func (s *session) openSockets(t transport, now time.Time) {
 	s.fsm.echo.returning = s.echo != nil
 	s.fsm.echo.available = s.echo != nil && s.config.Profile.EchoMode
 	s.reopenAfterError(now)
-	// Only a packet shows whether the new socket works. Without it, the problem would disappear and return all the time.
+	// Only sending a packet shows whether the new socket works. Otherwise, the reported problem would keep disappearing and returning.
 	if controlFailed && s.controlErr == nil && s.fsm.periodic() {
 		s.sendControl(false, now)
 	}
@@ -80,7 +80,7 @@ func (s *session) openSockets(t transport, now time.Time) {
 	}
 }
 
-// openEcho opens the sockets for echo packets. Without echoMode, a session can do without them: it then does not offer to return
+// openEcho opens the sockets for echo packets. Without echoMode, a failure is not an error: the session then does not offer to return
 // the peer's echo packets.
 func (s *session) openEcho(t transport) {
 	echo, err := t.openEcho(s.config, s.control)
@@ -120,7 +120,7 @@ func (s *session) closeEcho() {
 // do sends the packets that the state machine asked for.
 func (s *session) do(a action, now time.Time) {
 	switch {
-	case a&answer != 0: // it reports a change of state as well
+	case a&answer != 0: // the answer also reports a change of state
 		s.sendControl(true, now)
 	case a&transmit != 0:
 		s.sendControl(false, now)
@@ -146,7 +146,7 @@ func (s *session) sendControl(final bool, now time.Time) {
 	s.reopenAfterError(now)
 }
 
-// sendEcho sends an echo packet. One that cannot be sent counts as lost.
+// sendEcho sends an echo packet. A packet that cannot be sent counts as lost.
 func (s *session) sendEcho(now time.Time) {
 	s.fsm.echoSent(now)
 	if s.echo == nil {
@@ -159,7 +159,7 @@ func (s *session) sendEcho(now time.Time) {
 	s.reopenAfterError(now)
 }
 
-// accepts reports whether a control packet arrived the way that the session's packets take.
+// accepts reports whether a control packet matches the session: single-hop or multihop, VRF, link and addresses.
 func (s *session) accepts(a *arrival) bool {
 	return s.config.MultiHop == (a.kind == multiHop) && s.control != nil && s.matches(a)
 }
@@ -173,8 +173,8 @@ func (s *session) matches(a *arrival) bool {
 		(!s.config.Local.IsValid() || s.config.Local.WithZone("") == a.destination)
 }
 
-// checkTTL checks the TTL of a packet of a multihop session. While all packets of the peer fail, the
-// session shows why it stays down. While others are accepted, these may be forged.
+// checkTTL checks the TTL of a packet of a multihop session. If all packets of the peer fail the check, the
+// session reports this as its problem. If other packets pass, it reports nothing, because the failing packets may be forged.
 func (s *session) checkTTL(ttl int) bool {
 	if ttl >= s.config.Profile.MinimumTTL {
 		s.ttlProblem = ""

@@ -67,7 +67,7 @@ type option struct{ level, name, value int }
 // internetworkControl is the traffic class of routing protocols (RFC 4594 section 3.1).
 const internetworkControl = 6 << 5
 
-// preferPublic is IPV6_PREFER_SRC_PUBLIC (linux/in6.h). BGP uses it, too: the router expects the packets of both from one address.
+// preferPublic is IPV6_PREFER_SRC_PUBLIC (linux/in6.h). BGP uses it, too: the router expects BFD and BGP packets from the same address.
 const preferPublic = 2
 
 // senderOptions: packets are sent with a TTL of 255 (RFC 5881 section 5). These sockets only send, so their
@@ -104,8 +104,8 @@ func receiverOptions(ipv6 bool) []option {
 	}
 }
 
-// openReceiver opens the socket of a listener for the packets of these routers. It is not bound yet, so that no packet bypasses the
-// filter.
+// openReceiver opens the socket of a listener for the packets of these routers. It does not bind the socket, so that no packet arrives
+// before the filter is attached.
 func openReceiver(key listenerKey, routers []netip.Addr) (int, error) {
 	fd, err := openUDP(key.ipv6)
 	if err != nil {

@@ -22,7 +22,7 @@ type speaker struct {
 
 	wanted atomic.Pointer[[]lb.BFDSession]
 
-	// Only the goroutine of run uses what follows.
+	// Only the goroutine of run uses the following fields.
 	applied         *[]lb.BFDSession
 	sessions        map[lb.BFDKey]*session
 	byDiscriminator map[uint32]*session
@@ -96,7 +96,7 @@ func (s *speaker) round(wanted *[]lb.BFDSession) (next time.Time) {
 	return next
 }
 
-// apply makes the sessions match the wanted ones. Of two sessions with the same key, the first counts.
+// apply makes the sessions match wanted. If two entries have the same key, it uses the first.
 func (s *speaker) apply(wanted []lb.BFDSession) {
 	keys := make(map[lb.BFDKey]bool, len(wanted))
 	for _, config := range wanted {
@@ -148,7 +148,7 @@ func (s *speaker) create(key lb.BFDKey, config lb.BFDSession) *session {
 	return session
 }
 
-// remove takes a session down administratively. It keeps telling the peer until the peer confirms, or
+// remove takes a session down administratively. The session sends AdminDown until the peer confirms, or
 // until the peer's Detection Time has passed (RFC 5880 section 6.8.16).
 func (s *speaker) remove(session *session) {
 	f := &session.fsm

@@ -20,7 +20,7 @@ func (s state) status() lb.BFDStatus { return statuses[s] }
 type event uint8
 
 const (
-	// The first four are valid packets, numbered by the state that the peer reports in them.
+	// The first four events are received valid packets. Each has the number of the state that the peer reports.
 	receivedAdminDown event = iota
 	receivedDown
 	receivedInit

@@ -2,8 +2,8 @@ package bfd
 
 import "time"
 
-// slowInterval is the shortest Desired Min TX Interval of a session that is not up. It keeps
-// sessions cheap that never come up (RFC 5880 section 6.8.3).
+// slowInterval is the shortest Desired Min TX Interval of a session that is not up. It limits
+// the cost of sessions that never come up (RFC 5880 section 6.8.3).
 const slowInterval = time.Second
 
 // desiredMinTx returns the Desired Min TX Interval for a state (RFC 5880 section 6.8.3).
@@ -20,8 +20,8 @@ func detectionTime(remoteMultiplier uint8, requiredMinRx, remoteDesiredMinTx tim
 	return time.Duration(remoteMultiplier) * max(requiredMinRx, remoteDesiredMinTx)
 }
 
-// jitter shortens an interval to 75–100 % of it, or to 75–90 % with a multiplier of 1. Random is in
-// [0, 1) (RFC 5880 section 6.8.7).
+// jitter shortens an interval to 75–100 % of its length, or to 75–90 % with a multiplier of 1 (RFC 5880
+// section 6.8.7). random is in [0, 1).
 func jitter(interval time.Duration, multiplier int, random float64) time.Duration {
 	longest := 1.0
 	if multiplier == 1 {
@@ -62,7 +62,7 @@ func (n *negotiated) confirm() { n.current = n.advertised }
 type poll struct {
 	active bool
 	// repeat: an interval changed during the sequence. The next Final may answer a packet from
-	// before the change, so that a second sequence is needed.
+	// before the change, so a second sequence is needed.
 	repeat bool
 }
 
@@ -81,7 +81,7 @@ func (p *poll) receivedFinal() bool {
 // reached reports whether a timer has expired; a zero timer never does.
 func reached(t, now time.Time) bool { return !t.IsZero() && !now.Before(t) }
 
-// earliest returns the earliest of some timers; a zero timer never expires.
+// earliest returns the earliest of the timers. It ignores zero timers, which never expire.
 func earliest(timers ...time.Time) time.Time {
 	var first time.Time
 	for _, t := range timers {

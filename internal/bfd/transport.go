@@ -20,8 +20,8 @@ type transport interface {
 	receive(handle func(*arrival))
 	// filtered returns how many packets the kernel has dropped.
 	filtered() uint64
-	// wait returns when a packet arrives, at a given time (zero is never), or after a call of wake,
-	// even if that came first.
+	// wait returns when a packet arrives, when the time until is reached (zero means never), or when wake is called.
+	// A call of wake before wait also counts.
 	wait(until time.Time)
 	wake()
 }
@@ -30,7 +30,7 @@ type transport interface {
 type controlSocket interface {
 	// send sends a packet with a TTL of 255. It does not block or keep the packet.
 	send([]byte) error
-	// link returns the index of the link that the session's packets arrive on; 0 is any.
+	// link returns the index of the link that the session's packets arrive on; 0 means any link.
 	link() int
 	close()
 }

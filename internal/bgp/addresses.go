@@ -33,8 +33,8 @@ func (i interfaceAddresses) equal(other interfaceAddresses) bool {
 	return i.index == other.index && i.running == other.running && slices.Equal(i.prefixes, other.prefixes) && slices.Equal(i.unstable, other.unstable)
 }
 
-// kernelAddresses makes two requests to the kernel. Package net would make one for each interface. If interfaces change
-// meanwhile, the kernel may leave out others, so that the lists are read again.
+// kernelAddresses lists interfaces and addresses with two requests to the kernel; package net would need one for each interface. If an
+// interface changes during a request, the kernel's list may be incomplete. The lists are then read again.
 func kernelAddresses() (interfaces []interfaceAddresses, err error) {
 	for range 5 {
 		links, linkErr := netlink.LinkList()

@@ -23,8 +23,8 @@ type adjRIBOut struct {
 // updates are encoded UPDATE messages.
 type updates = iter.Seq2[[]byte, error]
 
-// set replaces the routes. Routes that cannot be sent are left out. Of these, pending counts the ones in a negotiated address
-// family: there is no next hop yet, or there are too many communities.
+// set replaces the routes, and leaves out routes that cannot be sent. pending counts the omitted routes whose address family was
+// negotiated: they have no next hop yet, or too many communities.
 func (a *adjRIBOut) set(routes []lb.Route) (changes updates, pending int) {
 	unsupported := func(r lb.Route) bool { return !a.encoder.supports(r) }
 	if slices.ContainsFunc(routes, unsupported) {
@@ -40,7 +40,7 @@ func (a *adjRIBOut) set(routes []lb.Route) (changes updates, pending int) {
 	return a.encoder.updates(withdrawn, changed), pending
 }
 
-// omittedFamily returns the IP family of which none of the wanted routes can be sent, or "".
+// omittedFamily returns an IP family that has wanted routes but no advertised route, or "".
 func (a *adjRIBOut) omittedFamily(wanted []lb.Route) string {
 	for _, r := range wanted {
 		f := lb.FamilyOf(r.Prefix.Addr())
@@ -71,7 +71,7 @@ func diff(before, after []lb.Route) (withdrawn []netip.Prefix, changed []lb.Rout
 	return withdrawn, changed
 }
 
-// replaceNextHops replaces each next hop that is not a stable address of this node anymore. It reports whether there was one. The
+// replaceNextHops replaces each next hop that is not a stable address of this node anymore, and reports whether it replaced any. The
 // next call of set then advertises the routes again, or withdraws them if there is no other next hop.
 func (a *adjRIBOut) replaceNextHops(current nextHops, isStable func(netip.Addr) bool) (replaced bool) {
 	for _, f := range a.encoder.negotiated.families {
@@ -101,8 +101,8 @@ func (a *adjRIBOut) refresh(families map[bgp.Family]bool) updates {
 	return a.encoder.updates(nil, slices.DeleteFunc(slices.Clone(a.routes), func(r lb.Route) bool { return !families[family(r.Prefix)] }))
 }
 
-// endOfRIB marks the end of the first routes. A router that kept routes during a restart then removes the routes that were
-// not advertised again (RFC 4724, section 2).
+// endOfRIB marks the end of the initial routes. A router that kept routes during a restart then removes the routes that were not
+// advertised again (RFC 4724, section 2).
 func (a *adjRIBOut) endOfRIB() updates {
 	return func(yield func([]byte, error) bool) {
 		if !a.encoder.negotiated.endOfRIB {
@@ -119,7 +119,7 @@ func (a *adjRIBOut) endOfRIB() updates {
 // refreshRequests collects the router's requests to send routes again. It limits their rate, because a small request can
 // cause a lot of traffic.
 type refreshRequests struct {
-	ready wake.Signal // take returns requests
+	ready wake.Signal // signals that take has requests to return
 
 	mu       sync.Mutex
 	families map[bgp.Family]bool

@@ -15,13 +15,13 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// conflictInterval is the interval between checks whether the other program has left. Until this node has connected, the
-// router has no route through it.
+// conflictInterval is the interval between checks whether the other program's session has ended. It is short, because the router has no
+// route through this node until the speaker has connected.
 const conflictInterval = 500 * time.Millisecond
 
 // awaitConflictingSession waits while another program on this node has a session with the router, for example an frr-k8s
-// that remained after a migration from MetalLB. A router accepts one session from each address: it would refuse this one, or
-// replace the other one, which would then replace this one (RFC 4724, section 5).
+// that remained after a migration from MetalLB. A router accepts only one session from each address. It would refuse our session, or the
+// two sessions would keep replacing each other (RFC 4724, section 5).
 func (c *connector) awaitConflictingSession(ctx context.Context, p lb.Peer, router netip.AddrPort) *sessionError {
 	s := c.session
 	switch s.status.snapshot().DownReason {
@@ -46,8 +46,8 @@ func (c *connector) awaitConflictingSession(ctx context.Context, p lb.Peer, rout
 	return nil
 }
 
-// findConflict returns this node's address of a BGP session that another program has with the router. It is invalid if there
-// is none. Call it only while this process has no connection to the router.
+// findConflict returns the local address of a BGP session that another program has with the router. The address is invalid if there is
+// no such session. Call findConflict only while this process has no connection to the router.
 func findConflict(p lb.Peer, router netip.AddrPort) (netip.Addr, error) {
 	local, err := localAddressTo(p, router.Addr())
 	if err != nil {
@@ -76,8 +76,8 @@ func findConflict(p lb.Peer, router netip.AddrPort) (netip.Addr, error) {
 }
 
 // isSession reports whether a socket of another program is an established BGP connection between the local address and the
-// router. A connection that the router has opened does not count: it may come from another BGP program on the router, which uses
-// another port and accepts other sessions.
+// router. A connection that the router has opened does not count. It may come from a second BGP daemon on the router, which uses another
+// port and does not conflict with our session.
 func isSession(s *netlink.Socket, local netip.Addr, router netip.AddrPort) bool {
 	return s.State == netlink.TCP_ESTABLISHED && s.ID.Source.Equal(local.AsSlice()) &&
 		s.ID.Destination.Equal(router.Addr().AsSlice()) && s.ID.DestinationPort == router.Port()

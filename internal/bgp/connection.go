@@ -18,8 +18,8 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// connection is the state machine of RFC 4271, section 8, for one TCP connection. A function for each step returns why the
-// connection has to end, or nil if it enters the next state.
+// connection is the state machine of RFC 4271, section 8, for one TCP connection. Each step is a function. It returns why the connection
+// has to end, or nil if the connection enters the next state.
 type connection struct {
 	session   *session
 	peer      lb.Peer
@@ -31,7 +31,7 @@ type connection struct {
 	adjRIBOut  adjRIBOut
 	refresh    refreshRequests
 	refused    [][]byte // capabilities that the router refused
-	// loggedTooMany is true after the log of a route with too many communities.
+	// loggedTooMany is true once a route with too many communities has been logged.
 	loggedTooMany bool
 }
 
@@ -42,7 +42,7 @@ func newConnection(s *session, p lb.Peer, conn net.Conn, open openParams) *conne
 	}
 }
 
-// localAddress returns this node's address of a connection.
+// localAddress returns the local address of a connection.
 func localAddress(p lb.Peer, conn net.Conn) netip.Addr {
 	tcp, ok := conn.LocalAddr().(*net.TCPAddr)
 	if !ok {
@@ -171,12 +171,12 @@ func (c *connection) notificationReceived(body []byte) *sessionError {
 	return &sessionError{reason: reason, text: "the router closed the session: " + n.String(), vague: n.isVague()}
 }
 
-// established sends and receives until one of both fails.
+// established sends and receives messages until either direction fails.
 func (c *connection) established(ctx context.Context, end context.CancelCauseFunc) *sessionError {
 	c.session.status.enter(lb.Established)
 	c.session.refuseIncoming() // the router has chosen this connection
 	select {
-	case <-c.session.retryNow: // a path that came up meanwhile must not skip the pause after a later failure
+	case <-c.session.retryNow: // discard an old signal, so that it does not skip the pause after a later failure
 	default:
 	}
 	received := make(chan struct{})
@@ -220,7 +220,7 @@ func (c *connection) receive(ctx context.Context) (err *sessionError) {
 	}
 }
 
-// nextHopInterval is the interval between checks for changed next hops that are not the connection's own address. They may appear
+// nextHopInterval is the interval between checks of the next hops other than the connection's local address. These addresses may appear
 // after the session is established, for example while a node starts.
 const nextHopInterval = 10 * time.Second
 
@@ -228,14 +228,14 @@ const nextHopInterval = 10 * time.Second
 // opens a new connection before the hold timer of the old one expires.
 const probeTime = time.Second
 
-// errRouterReconnected ends a connection that the router no longer has. Normally, a reset of the router does that. With a TCP MD5 password, this node
-// drops the reset if the router has not signed it (RFC 2385, section 4.1).
+// errRouterReconnected ends a connection that the router no longer has. Normally, a TCP reset from the router ends such a connection.
+// With a TCP MD5 password, this node drops the reset if the router has not signed it (RFC 2385, section 4.1).
 var errRouterReconnected = &sessionError{reason: lb.NoAnswer, text: "the router has opened a new connection, and does not answer on the old one"}
 
 // send advertises the routes and their changes, and sends keepalives.
 func (c *connection) send(ctx context.Context) (err *sessionError) {
 	defer c.recoverPanic(&err)
-	interfaces, _ := c.session.speaker.kernel.interfaces() // without them, the local address is the only next hop
+	interfaces, _ := c.session.speaker.kernel.interfaces() // if this fails, the local address is the only next hop
 	c.adjRIBOut.encoder = encoder{asn: c.open.asn, negotiated: c.negotiated, nextHops: c.nextHops(interfaces)}
 	if err := c.advertise(ctx); err != nil {
 		return err
@@ -302,13 +302,13 @@ func (c *connection) nextHops(interfaces []interfaceAddresses) nextHops {
 	return findNextHops(interfaces, c.peer, c.local, c.negotiated.extendedNextHop)
 }
 
-// replaceNextHops replaces next hops that are not stable addresses of this node anymore. It reports whether there was one.
+// replaceNextHops replaces next hops that are not stable addresses of this node anymore. It reports whether it replaced any.
 func (c *connection) replaceNextHops() bool {
 	interfaces, err := c.session.speaker.kernel.interfaces()
 	return err == nil && c.adjRIBOut.replaceNextHops(c.nextHops(interfaces), func(a netip.Addr) bool { return isStable(interfaces, a) })
 }
 
-// advertise sends the difference between the desired routes and those that the router has.
+// advertise sends the difference between the desired routes and the routes that the router has.
 func (c *connection) advertise(ctx context.Context) *sessionError {
 	routes := c.session.routes()
 	updates, pending := c.adjRIBOut.set(routes)
@@ -355,7 +355,7 @@ func (c *connection) sendUpdates(ctx context.Context, updates updates) *sessionE
 	return c.transport.send(ctx, bgp.BGP_MSG_UPDATE, buffer, count)
 }
 
-// recoverPanic turns a panic into the end of this connection, so that it does not end the process and with it all sessions.
+// recoverPanic turns a panic into the end of this connection. Otherwise, the panic would end the process and all its sessions.
 func (c *connection) recoverPanic(err **sessionError) {
 	if r := recover(); r != nil {
 		level.Error(c.session.status.logger).Log("msg", "panic in a BGP session", "panic", r, "stack", string(debug.Stack()))

@@ -13,8 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// connector connects a session, and connects it again after a failure. It has the states Idle, Connect and Active of RFC 4271,
-// section 8. A connection has the others. Only one goroutine uses a connector.
+// connector connects a session, and connects it again after a failure. It implements the states Idle, Connect and Active of RFC 4271,
+// section 8. The type connection implements the other states. Only one goroutine uses a connector.
 type connector struct {
 	session *session
 	cut     net.Conn // the last connection, if its link went down; else nil
@@ -52,13 +52,13 @@ func (c *connector) run() {
 			continue
 		}
 		if !c.pause(retryInterval(failures, s.peer().ConnectTime, rand.Float64()), s.retryNow) {
-			failures = -1 - quickRetries // something has changed, so that the next attempt has better prospects
+			failures = -1 - quickRetries // something has changed, so start the quick retries
 		}
 	}
 }
 
-// recordFailure records why a session ended or an attempt failed. An attempt that failed does not matter if the next one begins
-// immediately because of another link, router or connection.
+// recordFailure records why a session ended or an attempt failed. It ignores a failed attempt if the next attempt begins immediately:
+// after a change of the link or the router, or because the router has opened a connection.
 func (c *connector) recordFailure(err *sessionError) {
 	changed := err == errLinkChanged || err == errRouterReplaced || len(c.session.incoming) > 0
 	if !changed || c.session.status.snapshot().Status == lb.Established {
@@ -66,16 +66,16 @@ func (c *connector) recordFailure(err *sessionError) {
 	}
 }
 
-// flapTime is the time within which BFD must not end a session again. Otherwise the next attempt waits although BFD is up: BFD
-// may come up each time and then find that its echo packets are lost.
+// flapTime detects flapping. If BFD ends a connection within this time, the next attempt waits even if BFD is up again. BFD can flap
+// when it comes up each time and then finds that its echo packets are lost.
 const flapTime = 3 * time.Second
 
-// maxPathWait limits how long BFD keeps the session down. The router may have stopped to run BFD, and BFD cannot come up before
-// BGP with routers that start it only then (RFC 5882, section 4.1). FRR does not wait at all.
+// maxPathWait limits how long BFD keeps the session down. The router may no longer run BFD. Also, some routers start BFD only after BGP
+// is established (RFC 5882, section 4.1). FRR does not wait at all.
 const maxPathWait = 10 * time.Second
 
-// routerTrialTime is how long BFD tries to reach a router before the session continues with another one that has advertised itself. BFD
-// needs 1 to 3 s.
+// routerTrialTime is how long BFD tries to reach a router before the session switches to another router that has advertised itself. BFD
+// needs 1 to 3 s to come up.
 const routerTrialTime = 5 * time.Second
 
 // awaitPath waits while BFD reports that the path is down, but no longer than maxPathWait unless the peer has bfdStrict.
@@ -104,8 +104,8 @@ func (c *connector) awaitPath() {
 	}
 }
 
-// changeRouter is for unnumbered sessions that are down. If another router has advertised itself since, the session continues with
-// that one. BFD has reported nothing about the path to it yet.
+// changeRouter switches an unnumbered session that is down to the next router that has advertised itself, if there is any. It resets the
+// path state, because BFD has not checked the path to the new router yet.
 func (c *connector) changeRouter() {
 	s := c.session
 	if s.routers == nil {
@@ -123,13 +123,13 @@ func (c *connector) connect() *sessionError {
 	ctx, disconnect := context.WithCancelCause(s.ctx)
 	defer disconnect(nil)
 	p := s.peer()
-	interfaces, interfacesErr := s.speaker.kernel.interfaces() // without them, only timers notice a link that is down
+	interfaces, interfacesErr := s.speaker.kernel.interfaces() // if this fails, only timers notice a link that is down
 	links := s.speaker.kernel.linksTo(p, interfaces)
 	s.mu.Lock()
 	s.attempt = attempt{disconnect: disconnect, links: links}
 	s.mu.Unlock()
 	if down := s.status.pathError(); down != nil {
-		return down // BFD may have reported it before disconnect was set
+		return down // BFD may have reported the failure before disconnect was set
 	}
 
 	if slices.ContainsFunc(links, isRunning) {
@@ -143,7 +143,7 @@ func (c *connector) connect() *sessionError {
 	conn, dialErr := c.open(ctx, p, router)
 	switch {
 	case dialErr == nil:
-		c.closeCut() // still open if the links are unknown
+		c.closeCut() // the old connection is still open if the links are unknown
 		return c.runConnection(ctx, p, conn)
 	case ctx.Err() != nil:
 		return cause(ctx)
@@ -171,8 +171,9 @@ func (c *connector) awaitRouter(ctx context.Context, p lb.Peer) (netip.AddrPort,
 	return router, c.awaitConflictingSession(ctx, p, router)
 }
 
-// open returns the connection that the router has opened, or opens one. It gives up when another router has advertised itself on the
-// link of an unnumbered session: the old one may have been replaced. With bfdStrict, BFD has just reached it, and would notice that.
+// open returns the connection that the router has opened, or else dials the router. It gives up when another router advertises itself on
+// the link of an unnumbered session, because the old router may have been replaced. With bfdStrict it keeps dialing: BFD has just
+// reached the old router, and would notice a replacement.
 func (c *connector) open(ctx context.Context, p lb.Peer, router netip.AddrPort) (net.Conn, error) {
 	s := c.session
 	select {
@@ -213,8 +214,9 @@ func (c *connector) open(ctx context.Context, p lb.Peer, router netip.AddrPort) 
 	}
 }
 
-// runConnection uses a connection until it ends, and closes it. If its link is down or deleted, this has to wait until a link is back. Otherwise
-// the router learns it only when the kernel sends the packet again, which may take a minute, and refuses new connections until then.
+// runConnection uses a connection until it ends, and closes it. If the link is down or deleted, the connection is closed only when a
+// link is back. Otherwise, the router would learn of the close only from a retransmission, which may take a minute. Until then, the
+// router would refuse new connections.
 func (c *connector) runConnection(ctx context.Context, p lb.Peer, conn net.Conn) *sessionError {
 	s, connection := c.session, newConnection(c.session, p, conn, c.openParams(p))
 	s.mu.Lock()
@@ -227,7 +229,7 @@ func (c *connector) runConnection(ctx context.Context, p lb.Peer, conn net.Conn)
 		_ = conn.Close()
 	}
 	if c.refused = append(c.refused, connection.refused...); connection.refused == nil {
-		c.refused = nil // the router may support them now
+		c.refused = nil // the router may support these capabilities now
 	}
 	return err
 }
@@ -237,13 +239,13 @@ func (c *connector) closeCut() {
 		return
 	}
 	if tcp, ok := c.cut.(*net.TCPConn); ok {
-		_ = tcp.SetLinger(0) // a reset leaves immediately; a FIN would wait until the router has acknowledged the data before it
+		_ = tcp.SetLinger(0) // a reset is sent immediately; a FIN would wait until the router has acknowledged all earlier data
 	}
 	_ = c.cut.Close()
 	c.cut = nil
 }
 
-// openParams returns what the OPEN of a connection says.
+// openParams returns the parameters for the OPEN of a new connection.
 func (c *connector) openParams(p lb.Peer) openParams {
 	families := families(p)
 	open := openParams{
@@ -258,7 +260,7 @@ func (c *connector) openParams(p lb.Peer) openParams {
 	return open
 }
 
-// pause waits before the next attempt. It returns false if it ended early, because of another router or of the signal retryNow.
+// pause waits before the next attempt. It returns false if it ended early, for example because of a new router or the signal retryNow.
 func (c *connector) pause(d time.Duration, retryNow <-chan struct{}) (expired bool) {
 	if retryNow != nil && len(c.session.incoming) > 0 {
 		return false
@@ -276,15 +278,15 @@ func (c *connector) pause(d time.Duration, retryNow <-chan struct{}) (expired bo
 const (
 	minRetryInterval = time.Second
 	maxRetryInterval = 16 * time.Second
-	// When its link is back, a router needs a moment until it accepts sessions: the duplicate detection of IPv6 addresses alone takes
-	// up to 2 s (RFC 4862, section 5.4).
+	// After a link is back, a router needs a moment until it accepts sessions. IPv6 duplicate address detection alone takes up to 2 s (RFC
+	// 4862, section 5.4).
 	quickRetries       = 12
 	quickRetryInterval = 250 * time.Millisecond
 )
 
-// retryInterval returns the pause after a number of failures in a row: the configured one, or else one that doubles each
-// time. The number is negative during the quick retries. The random number, from 0 to 1, shortens the pause by up to a quarter, so
-// that nodes do not connect in step (RFC 4271, section 10).
+// retryInterval returns the pause after consecutive failures: the configured pause, or else an exponential backoff. failures is negative
+// during the quick retries. random, from 0 to 1, shortens the pause by up to a quarter, so that nodes do not all connect at the same
+// time (RFC 4271, section 10).
 func retryInterval(failures int, configured time.Duration, random float64) time.Duration {
 	d := min(minRetryInterval<<min(max(failures, 0), 16), maxRetryInterval)
 	if configured > 0 {

@@ -17,8 +17,8 @@ import (
 // dialTimeout is enough for three SYNs, which the kernel sends after 0, 1 and 3 s.
 const dialTimeout = 5 * time.Second
 
-// dial opens a connection with the peer's options. They are set before the first packet, because the router would refuse a
-// SYN without MD5 signature or from the wrong device.
+// dial opens a connection with the peer's socket options. It sets them before the first packet, because the router would refuse a SYN
+// without MD5 signature or from the wrong device.
 func dial(ctx context.Context, p lb.Peer, router netip.AddrPort) (net.Conn, error) {
 	d := net.Dialer{
 		Timeout:   dialTimeout,
@@ -67,8 +67,8 @@ func device(p lb.Peer) string {
 // internetworkControl is the traffic class of routing protocols (RFC 4594, section 3.2).
 const internetworkControl = 0xc0
 
-// setHopOptions sets the traffic class, the TTL of sent packets, and the lowest TTL of received ones: 0 accepts all. Over IPv6, the
-// kernel must not choose a temporary source address (RFC 8981), which is removed after some hours: it is also the next hop.
+// setHopOptions sets the traffic class, the TTL of sent packets, and the minimum TTL of received packets (0 accepts all). Over IPv6, it
+// also avoids temporary source addresses (RFC 8981): they expire after some hours, and the source address is also the next hop.
 func setHopOptions(fd int, ipv4 bool, ttl, minTTL int) error {
 	options := []socketOption{
 		{"traffic class", unix.IPPROTO_IP, unix.IP_TOS, internetworkControl},
@@ -97,7 +97,7 @@ type socketOption struct {
 
 const maxTTL = 255
 
-// ttl returns the TTL of the packets to the router. RFC 5082, section 3, needs the maximum.
+// ttl returns the TTL of the packets to the router. TTL security needs the maximum (RFC 5082, section 3).
 func ttl(p lb.Peer) int {
 	if singleHop(p) {
 		return 1

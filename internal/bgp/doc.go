@@ -2,7 +2,7 @@
 // session.
 //
 //   - speaker.go: [Speaker] compares the desired sessions with the current ones.
-//   - session.go: what a session should do, and what others report to it. status.go has its observed state.
+//   - session.go: the desired state of a session, and the events that it receives. status.go has its observed state.
 //   - connector.go: connects a session, and connects it again after a failure.
 //   - connection.go: the state machine for one TCP connection, from the OPEN to the NOTIFICATION.
 //   - open.go: the content of the OPEN, and what both sides negotiate. identifier.go has the BGP identifier.
@@ -10,22 +10,22 @@
 //     next hops.
 //   - transport.go: messages, timeouts and the end of a TCP connection. dial.go sets the options of its socket.
 //   - listener.go: accepts connections that routers open, and passes them to their sessions.
-//   - routerdiscovery.go: the router of an unnumbered session.
-//   - links.go: sessions end and connect again together with their link. addresses.go reads the links and their addresses.
-//   - conflict.go: another program on this node that has a session with the same router.
+//   - routerdiscovery.go: finds the router of an unnumbered session.
+//   - links.go: ends sessions when their link fails, and reconnects them when it is back. addresses.go reads links and addresses.
+//   - conflict.go: detects another program on this node that has a session with the same router.
 //
 // # Why GoBGP's codec, but not its server
 //
-// GoBGP's package github.com/osrg/gobgp/v4/pkg/packet/bgp encodes and decodes the messages. Its server would also keep the
-// sessions. This package does that itself, for these reasons:
+// GoBGP's package github.com/osrg/gobgp/v4/pkg/packet/bgp encodes and decodes the messages. GoBGP's server could also run the
+// sessions, but this package runs them itself, for these reasons:
 //
 //   - Diagnosis: the server logs why a connection fails, but does not report it. It drops a NOTIFICATION that arrives before
-//     the session is established, so that a BGPPeer could not show that the router expects another ASN.
+//     the session is established, so a BGPPeer could not show that the router expects another ASN.
 //   - Blast radius: a panic in one of the server's goroutines ends the process, and with it all sessions. Here it ends one
 //     session.
 //   - Cost of received routes: the server keeps each route that a router sends, even if a policy rejects it. Only a prefix
 //     limit helps, and it ends the session. Here, an UPDATE is not even decoded.
-//   - Identity: a server has one router ID for all peers, but each BGPPeer can have its own. (The local ASN can differ.)
+//   - Identity: a server has one router ID for all peers, but each BGPPeer can have its own. (A server does allow a local ASN for each peer.)
 //
 // Figures, for GoBGP v4.8.0 in November 2026, on two cores with other load (the benchmarks are in e2e/gobgp):
 //

@@ -22,9 +22,9 @@ type sessionError struct {
 	notify *notification // for the router; nil sends none
 	// withdraws is true if the router must remove the routes, even if it keeps them after other notifications.
 	withdraws bool
-	// linkDown is true if nothing can reach the router because its link is down or has lost its address.
+	// linkDown is true if no packet can reach the router, because the link to it is down or has lost the local address.
 	linkDown bool
-	// vague is true if the error can be the consequence of an earlier one, and does not explain it.
+	// vague is true if the error may only be the consequence of an earlier error, and does not show the cause.
 	vague bool
 }
 
@@ -52,7 +52,7 @@ var (
 // errAwaitingBFD is the state of a session with bfdStrict until BFD has reported that the path is up.
 var errAwaitingBFD = &sessionError{reason: lb.BFDSessionDown, text: "BFD is not up yet, and the BGPPeer has bfdStrict"}
 
-// initialPathError returns why a session has to wait before BFD has reported anything, or nil.
+// initialPathError returns why a session has to wait for the first report of BFD, or nil if it need not wait.
 func initialPathError(p lb.Peer) *sessionError {
 	if p.BFD != nil && p.BFDStrict {
 		return errAwaitingBFD
@@ -80,8 +80,8 @@ func errProtocol(code, subcode uint8, data []byte, format string, a ...any) *ses
 	}
 }
 
-// errASNRefused is for a router that refuses this node's ASN. The router does not say which one it expects. Its own ASN is 0
-// if it is not known.
+// errASNRefused returns the error for a router that refuses this node's ASN. The router does not say which ASN it expects. The parameter
+// router is the router's own ASN, or 0 if it is not known.
 func errASNRefused(own, router uint32, n *notification) *sessionError {
 	text := fmt.Sprintf("the router does not accept this node's ASN %d", own)
 	if router != 0 {

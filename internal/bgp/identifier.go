@@ -7,8 +7,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// identifier returns the BGP identifier of the speaker: the IPv4 address of the node. On a node without one, it is a hash of the
-// node's name, because it only has to be unique in the autonomous system (RFC 6286).
+// identifier returns the BGP identifier of the speaker: the IPv4 address of the node, or else a hash of the node's name. A hash is
+// enough, because the identifier only has to be unique in the autonomous system (RFC 6286).
 func identifier(c Config) netip.Addr {
 	if isRouterID(c.Address) {
 		return c.Address
@@ -17,15 +17,15 @@ func identifier(c Config) netip.Addr {
 	for {
 		_, _ = h.Write([]byte(c.Node)) // never fails
 		sum := [4]byte(h.Sum(nil))
-		sum[3] |= 1 // 0 looks like a network
+		sum[3] |= 1 // a last byte of 0 would look like a network address
 		if id := netip.AddrFrom4(sum); isRouterID(id) {
 			return id
 		}
 	}
 }
 
-// routerID returns the BGP identifier for a peer: the configured one, or else that of the speaker, which is the same for all peers
-// (RFC 4271, section 4.2).
+// routerID returns the BGP identifier for a peer: the configured identifier, or else the speaker's, which is the same for all peers (RFC
+// 4271, section 4.2).
 func routerID(p lb.Peer, speaker netip.Addr) netip.Addr {
 	if isRouterID(p.RouterID) {
 		return p.RouterID

@@ -51,8 +51,8 @@ const (
 	linkCheckInterval = 10 * time.Millisecond
 	// linkRetryInterval is the pause after an error of the kernel.
 	linkRetryInterval = 100 * time.Millisecond
-	// routeCheckInterval is the interval between checks of the routes to routers. Nodes may have thousands of routes that change
-	// often, so notifications of the kernel would cost more.
+	// routeCheckInterval is the interval between checks of the routes to routers. Nodes may have thousands of routes that change often, so
+	// polling costs less than kernel notifications.
 	routeCheckInterval = time.Second
 )
 
@@ -87,7 +87,7 @@ func (s *Speaker) checkLinks() error {
 	return nil
 }
 
-// path is how packets reach a router. It is the zero value if there is no route.
+// path describes how packets reach a router. It is the zero value if there is no route.
 type path struct {
 	link           int
 	gateway, local netip.Addr
@@ -95,8 +95,11 @@ type path struct {
 
 func pathTo(p lb.Peer, router netip.Addr) (path, error) {
 	routes, err := netlink.RouteGetWithOptions(router.AsSlice(), &netlink.RouteGetOptions{Oif: device(p)})
-	if err != nil || len(routes) == 0 {
+	if err != nil {
 		return path{}, fmt.Errorf("find the route to %s: %w", router, err)
+	}
+	if len(routes) == 0 {
+		return path{}, fmt.Errorf("no route to %s", router)
 	}
 	gateway, _ := netip.AddrFromSlice(routes[0].Gw)
 	if via, ok := routes[0].Via.(*netlink.Via); ok { // an IPv4 route with an IPv6 gateway
@@ -106,8 +109,8 @@ func pathTo(p lb.Peer, router netip.Addr) (path, error) {
 	return path{link: routes[0].LinkIndex, gateway: gateway.Unmap(), local: local.Unmap()}, nil
 }
 
-// checkPaths reports changed paths to sessions with routers that may be several hops away or whose link is unknown, and returns the current
-// paths. For the other sessions, checkLinks is enough.
+// checkPaths notifies sessions whose path has changed, and returns the current paths. It checks only sessions whose router may be
+// several hops away or whose link is unknown. For the other sessions, checkLinks is enough.
 func (s *Speaker) checkPaths(before map[*session]path) map[*session]path {
 	now := map[*session]path{}
 	for _, session := range s.allSessions() {
@@ -123,8 +126,8 @@ func (s *Speaker) checkPaths(before map[*session]path) map[*session]path {
 	return now
 }
 
-// pathChanged connects immediately over the new path to the router. If the session is established, a message shows whether the
-// router is still the same.
+// pathChanged connects immediately over the new path to the router. An established session sends a KEEPALIVE instead, to check that it
+// still reaches the same router.
 func (s *session) pathChanged(now path) {
 	if s.status.snapshot().Status == lb.Established {
 		s.probe.Notify()
@@ -133,19 +136,19 @@ func (s *session) pathChanged(now path) {
 	}
 }
 
-// attempt is what the last attempt of a session to connect depended on.
+// attempt holds the state of a session's last connection attempt.
 type attempt struct {
 	// disconnect ends the attempt, or the connection that it has opened.
 	disconnect context.CancelCauseFunc
-	// links are those to the router's network, as they were then.
+	// links are the links to the router's network, as they were at the last attempt or link change.
 	links []interfaceAddresses
-	// local is this node's address of the connection; invalid until the router has answered.
+	// local is the local address of the connection; invalid until the router has answered.
 	local netip.Addr
 	// removal ends the connection unless this node gets its address back in time; nil while it has the address.
 	removal *time.Timer
 }
 
-// linksTo returns the links to the peer's network, running or not. There are none if the router is more than one hop away.
+// linksTo returns the links to the peer's network, running or not. The result is empty if the router is more than one hop away.
 func (k kernel) linksTo(p lb.Peer, interfaces []interfaceAddresses) []interfaceAddresses {
 	links := slices.DeleteFunc(slices.Clone(interfaces), func(i interfaceAddresses) bool {
 		return i.name != p.Interface && !i.isOnLink(p.Address)
@@ -169,7 +172,7 @@ func (s *session) knowsLink() bool {
 
 func isRunning(i interfaceAddresses) bool { return i.running }
 
-// downLink returns the name of a link to the router if none of them is running.
+// downLink returns the name of the first link if none of the links is running, and "" otherwise.
 func downLink(links []interfaceAddresses) string {
 	if len(links) == 0 || slices.ContainsFunc(links, isRunning) {
 		return ""
@@ -191,7 +194,7 @@ func (a attempt) lost(p lb.Peer, interfaces []interfaceAddresses) *sessionError 
 // oneHop reports whether the router has to be in the same network.
 func oneHop(p lb.Peer) bool { return singleHop(p) || p.TTLSecurity || p.Interface != "" }
 
-// used returns the links that the connection may use: the one with its local address, or else all that were running.
+// used returns the links that the connection may use: the running link with its local address, or else all links that were running.
 func (a attempt) used() []interfaceAddresses {
 	running := slices.DeleteFunc(slices.Clone(a.links), func(i interfaceAddresses) bool { return !i.running })
 	if i := slices.IndexFunc(running, func(i interfaceAddresses) bool { return i.has(a.local) }); i >= 0 {
@@ -200,11 +203,11 @@ func (a attempt) used() []interfaceAddresses {
 	return running
 }
 
-// addressMoveTime is how long the address of a connection may be missing. An address that moves to another link, such as a new bridge, is
-// first removed from the old one.
+// addressMoveTime is how long the local address of a connection may be missing. An address that moves to another link, such as a new
+// bridge, is first removed from the old link.
 const addressMoveTime = time.Second
 
-// checkAddress ends the connection when this node has lost its address, at which the router sends packets for the Services.
+// checkAddress ends the connection when this node has lost its local address, because the router uses that address as the next hop.
 func (a *attempt) checkAddress(p lb.Peer, interfaces []interfaceAddresses) {
 	removed := a.local.IsValid() && !slices.ContainsFunc(interfaces, func(i interfaceAddresses) bool { return i.has(a.local) })
 	switch {
@@ -225,7 +228,7 @@ func errLinkDown(link string) *sessionError {
 	return &sessionError{reason: lb.NoRoute, text: "the link is down: " + link, linkDown: true}
 }
 
-// errLinkChanged ends an attempt to connect that began before a link to the router has changed.
+// errLinkChanged ends a connection attempt that began before a link to the router changed.
 var errLinkChanged = &sessionError{reason: lb.Connecting, text: "a link to the router has changed"}
 
 // errRouterReplaced ends an attempt to connect to the old router of an unnumbered session.
@@ -256,7 +259,7 @@ func (s *session) checkLinks(interfaces []interfaceAddresses) {
 		return
 	}
 	if initialPathError(p) == nil {
-		s.status.setPathDown(nil) // BFD has reported what happened before the change
+		s.status.setPathDown(nil) // the last report of BFD is older than the link change
 	}
 	s.retryNow.Notify()
 	if status == lb.Connect {

@@ -19,7 +19,7 @@ import (
 // bgpPort is the TCP port on which BGP speakers listen (RFC 4271, section 8.2.1).
 const bgpPort = 179
 
-// listenerKey identifies a listener: one for each address family and VRF. A VRF that was created again has another index.
+// listenerKey identifies a listener: one for each address family and VRF. A recreated VRF has a new index.
 type listenerKey struct {
 	ipv6  bool
 	vrf   string
@@ -42,7 +42,7 @@ type listener struct {
 // listenRetryInterval is the pause after a listener could not be opened, for example because another program uses the port.
 const listenRetryInterval = 10 * time.Second
 
-// listeners accept the connections that the routers of passive peers open. Without such peers, no port is open.
+// listeners accept connections from the routers of passive peers. Without passive peers, no port is open.
 type listeners struct {
 	speaker *Speaker
 	open    map[listenerKey]listener
@@ -68,7 +68,7 @@ func (l *listeners) run(ctx context.Context) {
 	l.update(nil)
 }
 
-// update opens and closes listeners as the sessions need them. It returns false if one of them could not be opened.
+// update opens and closes listeners as the sessions need them. It returns false if a listener could not be opened.
 func (l *listeners) update(sessions map[listenerKey][]*session) (ok bool) {
 	for key, open := range l.open {
 		if !slices.Equal(open.callers, callers(sessions[key])) {
@@ -87,7 +87,7 @@ func (l *listeners) update(sessions map[listenerKey][]*session) (ok bool) {
 	return ok
 }
 
-// listen opens a listener unless it is open. It returns why this fails.
+// listen opens a listener unless it is already open. It returns the error text, or "" on success.
 func (l *listeners) listen(key listenerKey, callers []caller) (problem string) {
 	if _, isOpen := l.open[key]; isOpen {
 		return ""
@@ -144,7 +144,7 @@ func listen(key listenerKey, callers []caller) (net.Listener, error) {
 			return errors.Join(err, optionErr)
 		},
 	}
-	config.SetMultipathTCP(false) // it does not support TCP MD5 signatures
+	config.SetMultipathTCP(false) // Multipath TCP does not support TCP MD5 signatures
 	network := "tcp4"
 	if key.ipv6 {
 		network = "tcp6"
@@ -178,7 +178,7 @@ func setListenerOptions(fd int, key listenerKey, callers []caller) error {
 	return setHopOptions(fd, !key.ipv6, maxTTL, lowestTTL(callers))
 }
 
-// lowestTTL returns the lowest TTL that a packet of a caller may have. Accepted connections have their own limit.
+// lowestTTL returns the lowest minimum TTL of all callers. Each accepted connection then gets the minimum TTL of its own peer.
 func lowestTTL(callers []caller) int {
 	lowest := maxTTL
 	for _, c := range callers {
@@ -191,7 +191,7 @@ func lowestTTL(callers []caller) int {
 // pause after an error, such as too many open files.
 const acceptPause = 10 * time.Millisecond
 
-// accept passes connections to the sessions with their routers, until the listener is closed.
+// accept passes each connection to the session of its router, until the listener is closed.
 func (l *listeners) accept(from net.Listener, vrf string) {
 	for {
 		conn, err := from.Accept()
@@ -204,7 +204,7 @@ func (l *listeners) accept(from net.Listener, vrf string) {
 	}
 }
 
-// pass passes a connection to the session with its router. It resets connections from other hosts, and returns false.
+// pass passes a connection to the session of its router. If the connection is from another host, pass resets it and returns false.
 func (l *listeners) pass(conn *net.TCPConn, vrf string) bool {
 	session := sessionFor(l.speaker.allSessions(), address(conn.RemoteAddr()), address(conn.LocalAddr()), vrf)
 	if session == nil || setAcceptedOptions(conn, session.peer()) != nil {

@@ -9,9 +9,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nextHops are this node's addresses for the routes of each address family; invalid if there is none. The IPv4 next hop is
-// an IPv6 address with extended next hop encoding (RFC 8950). A router in the same IPv6 network also receives the link-local
-// address (RFC 2545, section 3).
+// nextHops are this node's addresses for the routes of each address family; invalid if there is none. With extended next hop encoding
+// (RFC 8950), the IPv4 next hop may be an IPv6 address. A router in the same IPv6 network also receives the link-local address (RFC
+// 2545, section 3).
 type nextHops struct{ ipv4, ipv6, linkLocal netip.Addr }
 
 func (n *nextHops) of(f bgp.Family) *netip.Addr {
@@ -22,8 +22,8 @@ func (n *nextHops) of(f bgp.Family) *netip.Addr {
 }
 
 // findNextHops returns the next hops for a connection with this local address. Routes of the connection's own family use the local
-// address. Routes of the other family use an address of the same interface. IPv4 routes use the IPv6 address if the session is
-// unnumbered or the interface has no IPv4 address, and the router supports that (RFC 8950).
+// address. Routes of the other family use an address of the same interface. If the router supports RFC 8950, IPv4 routes use the IPv6
+// address when the session is unnumbered or the interface has no IPv4 address.
 func findNextHops(interfaces []interfaceAddresses, p lb.Peer, local netip.Addr, extendedNextHop bool) nextHops {
 	if local.Is4() {
 		return nextHops{ipv4: local, ipv6: addressBeside(interfaces, local, isGlobalIPv6)}
@@ -45,8 +45,8 @@ func isGlobalIPv4(a netip.Addr) bool    { return a.Is4() && a.IsGlobalUnicast() 
 func isGlobalIPv6(a netip.Addr) bool    { return a.Is6() && a.IsGlobalUnicast() }
 func isLinkLocalIPv6(a netip.Addr) bool { return a.Is6() && a.IsLinkLocalUnicast() }
 
-// addressBeside returns an address of the wanted kind on the interface with the local address. It is invalid if there is none that a
-// router can use.
+// addressBeside returns an address of the wanted kind on the interface with the local address. The result is invalid if the interface
+// has no stable address of that kind.
 func addressBeside(interfaces []interfaceAddresses, local netip.Addr, wanted func(netip.Addr) bool) netip.Addr {
 	for _, i := range interfaces {
 		if !i.has(local) {

@@ -18,7 +18,7 @@ type notification struct {
 }
 
 // cease returns a notification for a session that ends without an error. The message, of up to 255 bytes, is for the
-// operators of the router. Only administrative shutdowns and resets have one (RFC 9003).
+// operators of the router. Only administrative shutdowns and resets carry a message (RFC 9003).
 func cease(subcode uint8, message string) *notification {
 	n := &notification{code: bgp.BGP_ERROR_CEASE, subcode: subcode}
 	if n.hasMessage() {
@@ -27,12 +27,12 @@ func cease(subcode uint8, message string) *notification {
 	return n
 }
 
-// asHardReset returns a notification that contains this one, and ends graceful restart (RFC 8538, section 3).
+// asHardReset wraps n in a hard reset, which ends graceful restart (RFC 8538, section 3).
 func (n *notification) asHardReset() *notification {
 	return &notification{code: bgp.BGP_ERROR_CEASE, subcode: bgp.BGP_ERROR_SUB_HARD_RESET, data: append([]byte{n.code, n.subcode}, n.data...)}
 }
 
-// parseNotification decodes the body of a NOTIFICATION. Of a hard reset, it returns the notification inside, which has the reason.
+// parseNotification decodes the body of a NOTIFICATION. For a hard reset, it returns the wrapped notification, which has the reason.
 func parseNotification(body []byte) (*notification, *sessionError) {
 	if len(body) < 2 {
 		return nil, errProtocol(bgp.BGP_ERROR_MESSAGE_HEADER_ERROR, bgp.BGP_ERROR_SUB_BAD_MESSAGE_LENGTH, nil, "a NOTIFICATION that is too short")
@@ -57,7 +57,7 @@ func (n *notification) capabilities() (all [][]byte) {
 	return all
 }
 
-// isVague reports whether the router only says that it does not want the connection now, and not why.
+// isVague reports whether the router rejects the connection without giving a reason.
 func (n *notification) isVague() bool {
 	return n.code == bgp.BGP_ERROR_CEASE && (n.subcode == 0 || n.subcode == bgp.BGP_ERROR_SUB_CONNECTION_REJECTED)
 }

@@ -21,8 +21,8 @@ type openParams struct {
 	families []bgp.Family
 	// extendedNextHop offers IPv4 routes with an IPv6 next hop (RFC 8950).
 	extendedNextHop bool
-	// gracefulRestart asks the router to keep the routes during a restart. restarting is true in the first OPEN after it
-	// (RFC 4724).
+	// gracefulRestart asks the router to keep the routes during a restart. restarting is true until the first session after a restart is
+	// established (RFC 4724).
 	gracefulRestart, restarting bool
 	restartTime                 time.Duration // how long the router keeps the routes
 	restartNotification         bool          // the N bit of RFC 8538
@@ -31,8 +31,8 @@ type openParams struct {
 
 // negotiated is the result of both OPENs.
 type negotiated struct {
-	asn      uint32 // the router's
-	internal bool   // both have the same AS number
+	asn      uint32 // the router's AS number
+	internal bool   // both sides have the same AS number
 	holdTime time.Duration
 	families []bgp.Family
 	// fourOctetASN is true if the router supports 4-octet AS numbers (RFC 6793).
@@ -42,7 +42,7 @@ type negotiated struct {
 	endOfRIB bool
 	// gracefulRestart is true if the router keeps the routes when the connection ends without a NOTIFICATION.
 	gracefulRestart bool
-	// restartNotification is true if the router keeps them after a NOTIFICATION, too, except after a hard reset (RFC 8538).
+	// restartNotification is true if the router also keeps the routes after a NOTIFICATION, except after a hard reset (RFC 8538).
 	restartNotification bool
 }
 
@@ -92,7 +92,7 @@ func (o openParams) restartCapability() bgp.ParameterCapabilityInterface {
 	return bgp.NewCapGracefulRestart(o.restarting, o.restartNotification, uint16(o.restartTime/time.Second), tuples)
 }
 
-// omit removes an encoded capability (RFC 5492, section 4). It reports whether the OPEN had it and can do without it.
+// omit removes an encoded capability (RFC 5492, section 4). It returns false if the OPEN does not have the capability, or needs it.
 func (o *openParams) omit(capability []byte) bool {
 	before := *o
 	switch bgp.BGPCapabilityCode(capability[0]) {
@@ -158,8 +158,8 @@ func parseOpen(body []byte) (open *bgp.BGPOpen, err *sessionError) {
 	return open, nil
 }
 
-// readCapabilities reads the router's capabilities, and returns its address families. Without any, this is IPv4 (RFC 4760,
-// section 8).
+// readCapabilities reads the router's capabilities, and returns its address families. If the router lists no family, the result is IPv4
+// (RFC 4760, section 8).
 func (n *negotiated) readCapabilities(open *bgp.BGPOpen) []bgp.Family {
 	var families []bgp.Family
 	for _, parameter := range open.OptParams {

@@ -21,16 +21,16 @@ import (
 )
 
 // routerDiscovery finds the router of an unnumbered session by its router advertisements (RFC 4861, section 6) and in the
-// kernel's neighbor table. It also sends advertisements, so that the router finds this node. Their router lifetime is 0: this
-// node is not a default router.
+// kernel's neighbor table. It also sends advertisements, so that the router finds this node. These advertisements have a router lifetime
+// of 0, because this node is not a default router.
 type routerDiscovery struct {
 	link string
 	// searching reports whether the session is down. A router that is in use is not replaced.
 	searching func() bool
-	updated   wake.Signal // routers or problem have changed
+	updated   wake.Signal // signals that the field routers or problem has changed
 
 	mu sync.Mutex
-	// routers are the known ones, with zones. The session uses the first; the others have advertised themselves since.
+	// routers holds the addresses of the known routers, with zones. The session uses the first; the others were discovered later.
 	routers []netip.Addr
 	problem string // why discovery does not work; empty if it does
 }
@@ -38,7 +38,7 @@ type routerDiscovery struct {
 const (
 	// advertiseInterval is also FRR's default for unnumbered sessions.
 	advertiseInterval = 10 * time.Second
-	// solicitInterval is the interval while the session is down. RFC 4861, section 10, allows no shorter one.
+	// solicitInterval is the interval between router solicitations while the session is down. RFC 4861, section 10, allows no shorter interval.
 	solicitInterval = 3 * time.Second
 	// minAdvertiseInterval is the shortest interval between advertisements (MIN_DELAY_BETWEEN_RAS of RFC 4861, section 10).
 	minAdvertiseInterval = 3 * time.Second
@@ -60,7 +60,7 @@ func (d *routerDiscovery) updates() <-chan struct{} {
 	return d.updated
 }
 
-// await returns the router's address. While there is none, it reports why.
+// await waits for the router's address and returns it. While no router is known, it calls report with the reason.
 func (d *routerDiscovery) await(ctx context.Context, report func(why string)) (netip.Addr, *sessionError) {
 	for {
 		router, problem := d.current()
@@ -76,7 +76,7 @@ func (d *routerDiscovery) await(ctx context.Context, report func(why string)) (n
 	}
 }
 
-// current returns the router's address, or why there is none.
+// current returns the router's address, or the reason why no router is known.
 func (d *routerDiscovery) current() (netip.Addr, string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -89,7 +89,7 @@ func (d *routerDiscovery) current() (netip.Addr, string) {
 	return netip.Addr{}, "no router has advertised itself on interface " + d.link
 }
 
-// maxRouters limits the routers that are remembered, since any host on the link can pretend to be one.
+// maxRouters limits the number of remembered routers, since any host on the link can pretend to be a router.
 const maxRouters = 16
 
 // add records a router that has advertised itself. It reports whether the router is new.
@@ -104,8 +104,8 @@ func (d *routerDiscovery) add(router netip.Addr) bool {
 	return true
 }
 
-// acknowledge withdraws the signal for the router in use. That for another router remains: the one in use may have been replaced, and
-// an attempt to connect to it would take seconds.
+// acknowledge clears the signal updated if only the router in use is known. If another router is known, the signal stays set: the router
+// in use may have been replaced, and an attempt to connect to it would waste seconds.
 func (d *routerDiscovery) acknowledge() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -118,8 +118,8 @@ func (d *routerDiscovery) acknowledge() {
 	}
 }
 
-// next forgets the router in use if another one has advertised itself since, and returns the one to use now. Call it while the
-// session is down. A forgotten router returns with its next advertisement.
+// next forgets the router in use if another router is known, and returns the router to use now. Call it while the session is down. A
+// forgotten router is added again with its next advertisement.
 func (d *routerDiscovery) next() netip.Addr {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -172,8 +172,8 @@ func (d *routerDiscovery) open(ctx context.Context) error {
 	return d.exchange(ctx, conn, link, own)
 }
 
-// withIndexAsName works around the cache of package net, which knows the old index of an interface for up to a minute after
-// the interface was replaced by one with the same name.
+// withIndexAsName works around the interface cache of package net. After an interface is recreated with the same name, the cache keeps
+// the old index for up to a minute.
 func withIndexAsName(link *net.Interface) *net.Interface {
 	renamed := *link
 	renamed.Name = strconv.Itoa(link.Index)
@@ -185,7 +185,7 @@ var (
 	allRouters = netip.MustParseAddr("ff02::2")
 )
 
-// filterRouterMessages lets the kernel drop all other messages.
+// filterRouterMessages makes the kernel drop all messages except router advertisements and router solicitations.
 func filterRouterMessages(conn *ndp.Conn) error {
 	var filter ipv6.ICMPFilter
 	filter.SetAll(true)
@@ -229,7 +229,7 @@ func (d *routerDiscovery) exchange(ctx context.Context, conn *ndp.Conn, link *ne
 		if err := conn.SetReadDeadline(earlier(next, now.Add(solicitInterval))); err != nil {
 			return err
 		}
-		if ctx.Err() != nil { // the new deadline may have replaced the one that ends the read
+		if ctx.Err() != nil { // the new deadline may have replaced the deadline that ctx set to end the read
 			return context.Cause(ctx)
 		}
 		unaware, err := d.receive(conn, own)
@@ -270,7 +270,7 @@ func (d *routerDiscovery) advertise(conn *ndp.Conn, link *net.Interface) error {
 	return nil
 }
 
-// receive reads one message. It reports whether the sender does not know this node yet: it solicits routers, or is a new one.
+// receive reads one message. It reports whether the sender may not know this node yet: it sent a solicitation, or it is a new router.
 func (d *routerDiscovery) receive(conn *ndp.Conn, own netip.Addr) (unaware bool, err error) {
 	packet := make([]byte, 64)
 	n, control, from, err := conn.ReadRaw(packet)

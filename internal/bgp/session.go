@@ -12,8 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// session is the desired state of one peer, and what has happened since its connector looked last. All methods may be called from
-// any goroutine.
+// session holds the desired state of one peer, and the events that its connector has not handled yet. All methods may be called from any
+// goroutine.
 type session struct {
 	speaker *Speaker
 	status  *status
@@ -52,7 +52,7 @@ func newSession(sp *Speaker, desired lb.Session) *session {
 	return s
 }
 
-// inherit copies the status of a session with the same peer that this one replaces.
+// inherit copies the status from the previous session of the same peer, which s replaces.
 func (s *session) inherit(previous *session) {
 	before, now := previous.peer(), s.peer()
 	s.status.inherit(previous.status, sameRouter(before, now), initialPathError(before) == initialPathError(now))
@@ -90,7 +90,7 @@ func (s *session) setRouter(address netip.Addr) {
 	s.speaker.callersChanged.Notify()
 }
 
-// setPathDown disconnects. The session does not connect again before setPathUp.
+// setPathDown ends the connection. The session then waits for the path in awaitPath before it connects again.
 func (s *session) setPathDown(err *sessionError) {
 	s.status.setPathDown(err)
 	s.mu.Lock()
@@ -106,13 +106,13 @@ func (s *session) setPathUp() {
 	}
 }
 
-// offer passes a connection that the router has opened to the session. The session speaks on one connection at a time: on an
-// earlier one until it fails, then on this one. So there are never two connections for which this node has to resolve a collision
-// (RFC 4271, section 6.8). If the router prefers this connection, it closes the other one.
+// offer passes a connection that the router has opened to the session. The session uses only one connection at a time, and switches to
+// conn only when the current connection fails. So this node never has to resolve a collision (RFC 4271, section 6.8). If the router
+// prefers conn, it closes the other connection.
 func (s *session) offer(conn net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.closeIncoming() // the router must have given it up
+	s.closeIncoming() // the router must have given up its previous connection
 	if s.ctx.Err() != nil {
 		_ = conn.Close()
 		return
@@ -125,8 +125,8 @@ func (s *session) offer(conn net.Conn) {
 	}
 }
 
-// endIncoming closes the connection that the router has opened after the session has ended. The lock makes sure that offer does not
-// add another one.
+// endIncoming closes a waiting connection from the router. It is called after the session has ended. The lock makes sure that offer does
+// not add another connection.
 func (s *session) endIncoming() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -141,7 +141,7 @@ func (s *session) closeIncoming() {
 	}
 }
 
-// refuseIncoming closes the connection that the router has opened, because the session is established over another one.
+// refuseIncoming closes the connection that the router has opened, because the session is established over another connection.
 func (s *session) refuseIncoming() {
 	select {
 	case conn := <-s.incoming:

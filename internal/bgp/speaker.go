@@ -33,7 +33,7 @@ type Speaker struct {
 	id        netip.Addr // the BGP identifier
 	nodeStops func() bool
 	changed   wake.Signal
-	// callersChanged signals that other routers may open a connection than before.
+	// callersChanged signals that the set of routers that may connect to this node has changed.
 	callersChanged   wake.Signal
 	kernel           kernel
 	handshakeTimeout time.Duration
@@ -44,7 +44,7 @@ type Speaker struct {
 	running  sync.WaitGroup
 }
 
-// kernel is what a Speaker needs from the kernel of the node. Tests replace it.
+// kernel holds the functions through which a Speaker uses the kernel of the node. Tests replace them.
 type kernel struct {
 	interfaces         func() ([]interfaceAddresses, error)
 	receiveLinkChanges func(ctx context.Context, changed wake.Signal)
@@ -75,8 +75,8 @@ func New(logger log.Logger, c Config) *Speaker {
 	}
 }
 
-// Start runs the sessions until ctx ends, closes them, and returns. Routers receive a shutdown message (RFC 9003). Routers
-// with graceful restart receive it only if the node shuts down. Without it, they keep the routes during the restart (RFC 4724).
+// Start runs the sessions until ctx ends, closes them, and returns. Routers receive a shutdown message (RFC 9003). Routers with graceful
+// restart receive it only if the node shuts down; otherwise, they keep the routes while the speaker restarts (RFC 4724).
 func (s *Speaker) Start(ctx context.Context) error {
 	s.mu.Lock()
 	s.started = true
@@ -171,8 +171,8 @@ func sessionWithRouter(p lb.Peer, sessions map[lb.PeerName]*session) *session {
 	return nil
 }
 
-// sameRouter reports whether a router sees the same neighbor after a change of the peer. It knows its neighbors by their addresses, and on
-// another port is another BGP program.
+// sameRouter reports whether the same router still sees the same neighbor after a change of the peer. A router identifies its neighbors
+// by their addresses. A different port means a different BGP daemon.
 func sameRouter(a, b lb.Peer) bool {
 	return a.Address == b.Address && a.Port == b.Port && a.Interface == b.Interface && a.VRF == b.VRF && a.SourceAddress == b.SourceAddress
 }
@@ -214,8 +214,8 @@ func (s *Speaker) States() []lb.SessionState {
 // Changed signals that States has changed. Message counters do not count as a change.
 func (s *Speaker) Changed() <-chan struct{} { return s.changed }
 
-// PathDown closes the session with a peer immediately, because BFD reports that the path is down. The session stays down
-// until PathUp. The diagnostic is BFD's. Peers without a session are ignored.
+// PathDown closes the session with a peer immediately, because BFD reports that the path is down. The session stays down until PathUp,
+// or without bfdStrict for at most maxPathWait. The diagnostic comes from BFD. Peers without a session are ignored.
 func (s *Speaker) PathDown(p lb.PeerName, diagnostic string) {
 	if session := s.session(p); session != nil {
 		session.setPathDown(errPathDown(diagnostic))

@@ -43,8 +43,8 @@ func newStatus(logger log.Logger, changed wake.Signal, desired lb.Session) *stat
 	return s
 }
 
-// inherit copies what remains true when a session replaces another one with the same peer, and perhaps the same router and the same
-// bfdStrict.
+// inherit copies state from the previous session of the same peer. It copies the address only if the router is the same, and the path
+// state only if bfdStrict is also the same.
 func (s *status) inherit(previous *status, sameRouter, sameStrict bool) {
 	previous.mu.Lock()
 	defer previous.mu.Unlock()
@@ -122,8 +122,8 @@ func (s *status) wait(reason lb.Reason, text string) {
 	s.update(func(state *lb.SessionState) { state.Status, state.DownReason, state.LastError = lb.Idle, reason, text })
 }
 
-// fail notes why a connection ended, or could not be opened. A router often says only once why it does not want a session, for
-// example after too many prefixes, and then refuses or closes each connection. Its reason remains until the session is established.
+// fail records why a connection ended, or could not be opened. A router often gives its reason only once, for example after too many
+// prefixes, and then refuses or closes each connection. Such vague errors therefore do not replace the router's reason.
 func (s *status) fail(err *sessionError) {
 	s.update(func(state *lb.SessionState) {
 		state.Status = lb.Active
@@ -141,7 +141,7 @@ func (s *status) fail(err *sessionError) {
 // refusesNow is added to the router's reason while its port is closed.
 const refusesNow = "; now it refuses connections"
 
-// isExplained reports whether the reason is a decision of the router or about its answer.
+// isExplained reports whether the reason comes from a message of the router: a NOTIFICATION, a wrong ASN or a protocol error.
 func isExplained(r lb.Reason) bool {
 	return r == lb.NotificationReceived || r == lb.WrongASN || r == lb.ProtocolError
 }
@@ -155,7 +155,7 @@ func (s *status) setRoutes(routes int) {
 	s.update(func(*lb.SessionState) { s.routes = routes })
 }
 
-// setAdvertised records how many routes the router has, how many are still pending, and an IP family of which it gets none.
+// setAdvertised records how many routes the router has, how many are still pending, and an IP family whose routes are all omitted.
 func (s *status) setAdvertised(advertised, pending int, omittedFamily string) {
 	s.update(func(state *lb.SessionState) {
 		state.Advertised, state.Pending, state.OmittedFamily = advertised, pending, omittedFamily
@@ -167,10 +167,10 @@ func (s *status) setPathDown(err *sessionError) {
 	s.update(func(*lb.SessionState) { s.pathDown = err })
 }
 
-// setListenProblem records why this node cannot accept connections of the router; empty if it can, or does not have to.
+// setListenProblem records why this node cannot accept connections from the router. An empty problem means that it can, or need not.
 func (s *status) setListenProblem(problem string) {
 	if problem != "" && problem != s.snapshot().ListenProblem {
-		level.Error(s.logger).Log("msg", "cannot accept connections of the router", "error", problem)
+		level.Error(s.logger).Log("msg", "cannot accept connections from the router", "error", problem)
 	}
 	s.update(func(state *lb.SessionState) { state.ListenProblem = problem })
 }
@@ -188,7 +188,7 @@ func (s *status) wasEstablished() bool {
 	return s.everEstablished
 }
 
-// messageCounters count messages by type. The registered types are 1 to 5, and others share the last counter.
+// messageCounters count messages by type. The registered types are 1 to 5. Higher types share the counter of type 5.
 type messageCounters [6]atomic.Uint64
 
 func (c *messageCounters) add(kind uint8, n int) { c[min(int(kind), len(c)-1)].Add(uint64(n)) }

@@ -64,7 +64,7 @@ func (t *transport) enableTCPKeepalive() error {
 	if err != nil {
 		return err
 	}
-	// The kernel sends no keepalives while it waits for the acknowledgment of data. This timeout is for that time.
+	// The kernel sends no keepalives while it waits for the acknowledgment of data. TCP_USER_TIMEOUT covers that case.
 	var optionErr error
 	err = socket.Control(func(fd uintptr) {
 		optionErr = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int((idle + count*interval).Milliseconds()))
@@ -100,7 +100,7 @@ func (t *transport) receive(ctx context.Context, timeout time.Duration) (message
 		deadline = time.Now().Add(timeout)
 	}
 	err := t.conn.SetReadDeadline(deadline)
-	if ctx.Err() != nil { // the new deadline may have replaced the one from interruptAfter
+	if ctx.Err() != nil { // the new deadline may have replaced the deadline from interruptAfter
 		return message{}, cause(ctx)
 	}
 	var m message
@@ -185,7 +185,7 @@ func messageName(kind uint8) string {
 // send writes one or more messages of the same type.
 func (t *transport) send(ctx context.Context, kind uint8, messages []byte, count int) *sessionError {
 	err := t.conn.SetWriteDeadline(time.Now().Add(t.sendHoldTime))
-	if ctx.Err() != nil { // the new deadline may have replaced the one from interruptAfter
+	if ctx.Err() != nil { // the new deadline may have replaced the deadline from interruptAfter
 		return cause(ctx)
 	}
 	written := 0

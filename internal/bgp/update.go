@@ -15,13 +15,13 @@ import (
 
 // encoder encodes routes as UPDATE messages for one connection.
 type encoder struct {
-	asn        uint32 // this speaker's, as the router sees it
+	asn        uint32 // this speaker's AS number, as the router sees it
 	negotiated negotiated
 	nextHops   nextHops
 }
 
-// defaultLocalPref is the LOCAL_PREF without a configured value. All UPDATEs to internal peers must have one (RFC 4271,
-// section 5.1.5), and FRR treats routes without it as withdrawn.
+// defaultLocalPref is the LOCAL_PREF if no value is configured. All UPDATEs to internal peers must have a LOCAL_PREF (RFC 4271, section
+// 5.1.5), and FRR treats routes without it as withdrawn.
 const defaultLocalPref = 100
 
 var bothFamilies = []bgp.Family{bgp.RF_IPv4_UC, bgp.RF_IPv6_UC}
@@ -148,16 +148,16 @@ func (e *encoder) attributes(a lb.Attributes) []bgp.PathAttributeInterface {
 	return out
 }
 
-// linkBandwidth returns the community from which routers derive weights (RFC 10005). It is transitive, because routers ignore the
-// other kind from external peers.
+// linkBandwidth returns the community from which routers derive weights (RFC 10005). It is transitive, because routers ignore
+// non-transitive communities from external peers.
 func (e *encoder) linkBandwidth(weight int) bgp.ExtendedCommunityInterface {
 	const unit = 125_000 // bytes per second. FRR counts a path as 1 Mbit/s, too
 	bandwidth := math.Float32bits(float32(weight) * unit)
 	return bgp.NewTwoOctetAsSpecificExtended(bgp.EC_SUBTYPE_LINK_BANDWIDTH, twoOctetASN(e.asn), bandwidth, true)
 }
 
-// localPref returns the LOCAL_PREF for internal peers. It is 0 for routes that will disappear soon, because routers lower the
-// preference of the community GRACEFUL_SHUTDOWN only when it comes from an external peer (RFC 8326, section 4).
+// localPref returns the LOCAL_PREF for internal peers. It is 0 for routes with the community GRACEFUL_SHUTDOWN, because routers lower
+// the preference of such routes only if they come from an external peer (RFC 8326, section 4).
 func localPref(a lb.Attributes) uint32 {
 	const gracefulShutdown = 65535 << 16
 	if slices.Contains(a.Communities, gracefulShutdown) {
@@ -167,7 +167,7 @@ func localPref(a lb.Attributes) uint32 {
 }
 
 // asPath returns AS_PATH, and AS4_PATH for a router without 4-octet AS numbers (RFC 6793, section 4.2.2). The path is empty
-// for internal peers: a router would take its own AS number for a loop.
+// for internal peers, because a router would treat its own AS number in the path as a loop.
 func (e *encoder) asPath(prepend int) []bgp.PathAttributeInterface {
 	if e.negotiated.internal {
 		return []bgp.PathAttributeInterface{bgp.NewPathAttributeAsPath(nil)}
@@ -199,8 +199,8 @@ func twoOctetASN(asn uint32) uint16 {
 	return uint16(asn)
 }
 
-// announcement returns one UPDATE. IPv4 prefixes with an IPv4 next hop use the fields of RFC 4271, and all others
-// MP_REACH_NLRI (RFC 4760, RFC 8950).
+// announcement returns one UPDATE. IPv4 prefixes with an IPv4 next hop use the fields of RFC 4271. All other prefixes use MP_REACH_NLRI
+// (RFC 4760, RFC 8950).
 func (e *encoder) announcement(f bgp.Family, attributes []bgp.PathAttributeInterface, prefixes []netip.Prefix) (*bgp.BGPMessage, error) {
 	routes, err := nlri(prefixes)
 	if err != nil {

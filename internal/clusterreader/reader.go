@@ -25,13 +25,13 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Reader reads a cluster as far as the user may. It lists no objects of the other kinds, and records these kinds.
+// Reader reads the objects that the user may read. For any other kind, it returns an empty list and records the kind in Cluster.Unreadable.
 type Reader struct {
 	client.WithWatch
-	// User is the namespace of the user. Its Services are read if the user cannot read those of all namespaces.
+	// User is the namespace of the user. If the user may not list all Services, the Reader lists only the Services in this namespace.
 	User string
 
-	// Cluster is what the Reader has read so far.
+	// Cluster holds the objects that the Reader has read so far.
 	Cluster diagnosis.Cluster
 	// mu guards watchables and Cluster.Unreadable.
 	mu         sync.Mutex
@@ -146,7 +146,7 @@ func (r *Reader) listServices(ctx context.Context, services *corev1.ServiceList)
 	return nil
 }
 
-// Service returns what package diagnosis needs of a Service.
+// Service converts a Service to the type that package diagnosis uses.
 func Service(svc *corev1.Service) diagnosis.Service {
 	return diagnosis.Service{
 		Service:   kube.Service(svc),
@@ -155,7 +155,8 @@ func Service(svc *corev1.Service) diagnosis.Service {
 	}
 }
 
-// WhyIgnored returns why Herald does not handle a Service, or "". The class is that of the Services that it handles, if that is known.
+// WhyIgnored returns why Herald does not handle a Service, or "". class is the loadBalancerClass that Herald handles. It is
+// ignored if known is false.
 func WhyIgnored(svc *corev1.Service, class string, known bool) string {
 	switch {
 	case svc.Spec.Type != corev1.ServiceTypeLoadBalancer:
@@ -170,7 +171,7 @@ func WhyIgnored(svc *corev1.Service, class string, known bool) string {
 	return fmt.Sprintf("its loadBalancerClass is %s, but Herald handles only the class %s", *svc.Spec.LoadBalancerClass, class)
 }
 
-// AddAnnouncements reads which nodes announce the Services: all, or only one.
+// AddAnnouncements reads which nodes announce each Service. With a key, it reads this only for that Service.
 func (r *Reader) AddAnnouncements(ctx context.Context, only ...lb.ServiceKey) error {
 	options := []client.ListOption{client.InNamespace(r.Cluster.Namespace)}
 	for _, key := range only {
@@ -198,7 +199,7 @@ func (r *Reader) AddAnnouncements(ctx context.Context, only ...lb.ServiceKey) er
 	return nil
 }
 
-// AddEndpoints reads the endpoints of the Services: of all, or of only one.
+// AddEndpoints reads the endpoints of all Services. With a key, it reads only the endpoints of that Service.
 func (r *Reader) AddEndpoints(ctx context.Context, only ...lb.ServiceKey) error {
 	var options []client.ListOption
 	for _, key := range only {

@@ -11,14 +11,14 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// watchable is a list that the Reader has read, with the version from which changes follow.
+// watchable is a list that the Reader has read, with the resource version at which a watch starts.
 type watchable struct {
 	kind    client.ObjectList // without objects
 	options []client.ListOption
 	version string
 }
 
-// unwatchedPause is how often a list counts as changed if the user may read it, but not watch it.
+// unwatchedPause is the polling interval for a list that the user may read, but not watch.
 const unwatchedPause = 10 * time.Second
 
 // AwaitChange returns true when something that the Reader has read may have changed, or false when ctx ends.

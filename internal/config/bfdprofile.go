@@ -9,7 +9,7 @@ import (
 
 const bfdProfileKind = "BFDProfile"
 
-// checkBFDProfiles returns the specs by name, nil for invalid ones.
+// checkBFDProfiles returns the specs by name. The spec of an invalid profile is nil.
 func checkBFDProfiles(all *report, o Objects) map[string]*v1beta1.BFDProfileSpec {
 	out := map[string]*v1beta1.BFDProfileSpec{}
 	for _, raw := range o.BFDProfiles {

@@ -15,7 +15,7 @@ const (
 	// maxCommunities is the limit of MetalLB. Several advertisements can add communities to one route, and they all
 	// have to fit into an UPDATE.
 	maxCommunities = 63
-	// maxPrepend is a limit that routers have, too: some reject longer paths.
+	// maxPrepend limits the length of the AS path, because some routers reject long paths.
 	maxPrepend = 10
 )
 
@@ -67,7 +67,7 @@ func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, o Obje
 	return ad
 }
 
-// aggregationLength checks a prefix length. The default is the longest.
+// aggregationLength checks a prefix length. If the length is not set, it returns longest.
 func (r *objectReport) aggregationLength(field string, length *int32, shortest, longest int, family string) int {
 	if length == nil {
 		return longest

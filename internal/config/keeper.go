@@ -11,39 +11,39 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Keeper compiles the objects after each change. While an object is invalid, its last valid version stays in use,
-// together with the objects that it referred to if those are gone.
+// Keeper compiles the objects after each change. While an object is invalid, its last valid version stays in use. If that
+// version refers to objects that were deleted since, they stay in use for it, too.
 //
 // The controller stores the last valid version in the object itself: see [Keeper.LastValid]. Every process uses the
-// stored version, so a restarted process decides like the others. The memory of the Keeper is used only until the
-// controller has stored a version for the current generation of the object, and where the installed CRDs lack the
-// field. Passwords are never stored: a restarted process takes them from the current BGPPeer and Secret.
+// stored version, so a restarted process decides like the others. The Keeper uses the version in its memory only until the
+// controller has stored a version for the current generation of the object, or if the installed CRDs lack the field.
+// Passwords are never stored: a restarted process takes them from the current BGPPeer and Secret.
 //
 // A Keeper is not safe for concurrent use.
 type Keeper struct {
 	lastValid map[lb.ObjectRef]version
-	// poolLabels are the labels of all pools by name, also of deleted ones.
+	// poolLabels holds the labels of all pools by name, including deleted pools.
 	poolLabels map[string]map[string]string
 }
 
 // maxDeletedPools limits how many deleted pools a Keeper remembers.
 const maxDeletedPools = 1000
 
-// history is what a Keeper knows about the objects from before.
+// history holds what a Keeper knows about earlier versions of the objects.
 type history struct {
-	// inUse are the objects with the spec that was in use before. They win conflicts, whatever their age.
+	// inUse marks the objects whose spec was already in use. They win conflicts, whatever their age.
 	inUse map[lb.ObjectRef]bool
-	// replaced are the objects with their last valid spec in place of the current one.
+	// replaced marks the objects whose current spec was replaced by their last valid spec.
 	replaced map[lb.ObjectRef]bool
-	// references are those of the last valid versions in use.
+	// references holds the references of each last valid version that is in use.
 	references map[lb.ObjectRef]references
-	// deletedPools have only a name and labels. Advertisements still select them, so that Services that have their addresses
-	// stay announced until a new pool contains these.
+	// deletedPools have only a name and labels. Advertisements still select them, so that Services with addresses from these
+	// pools stay announced until a new pool contains the addresses.
 	deletedPools []v1beta1.IPAddressPool
 }
 
-// Parse is like the function Parse, but keeps last valid versions in use. It returns the problems of the current
-// objects, including those that conflict with a last valid version.
+// Parse is like the function Parse, but keeps last valid versions in use. It returns the problems of the current objects,
+// including conflicts with a last valid version.
 func (k *Keeper) Parse(o Objects) (lb.Config, []lb.Problem) {
 	k.load(o)
 	k.rememberPools(o.Pools)
@@ -91,8 +91,8 @@ func (k *Keeper) deletedPools(o Objects) (deleted []v1beta1.IPAddressPool) {
 	return deleted
 }
 
-// causes returns the new problems, without those that may be a consequence of others. For example, the problem of a peer may
-// disappear when the last valid version of its BFDProfile is used.
+// causes returns the new problems, except problems that may be a consequence of other problems. For example, the problem
+// of a peer may disappear when the last valid version of its BFDProfile is used.
 func causes(found, known []lb.Problem, h history) []lb.Problem {
 	before := setOf(known)
 	fresh := slices.DeleteFunc(slices.Clone(found), func(p lb.Problem) bool { return h.replaced[p.Object] || before[p] })
@@ -120,7 +120,7 @@ func union(problems, more []lb.Problem) []lb.Problem {
 	return slices.Compact(all)
 }
 
-// replaceInvalid returns the objects with the last valid spec, if there is one, in each object that has a problem.
+// replaceInvalid returns a copy of the objects in which each object with a problem has its last valid spec, if there is one.
 func (k *Keeper) replaceInvalid(o Objects, problems []lb.Problem) Objects {
 	o = o.clone()
 	o.history = history{
@@ -145,7 +145,7 @@ func (k *Keeper) replaceInvalid(o Objects, problems []lb.Problem) Objects {
 	return o
 }
 
-// update remembers the objects that are valid now, and forgets those that are deleted.
+// update remembers the objects that are valid now, and forgets deleted objects.
 func (k *Keeper) update(o Objects, problems []lb.Problem, refs references) {
 	next, invalid := map[lb.ObjectRef]version{}, objectsOf(problems)
 	for ref, object := range o.All() {
@@ -159,7 +159,7 @@ func (k *Keeper) update(o Objects, problems []lb.Problem, refs references) {
 	k.lastValid = next
 }
 
-// objectsOf returns the objects that have problems. An object can have thousands.
+// objectsOf returns the set of objects that have problems. One object can have a very large number of problems.
 func objectsOf(problems []lb.Problem) map[lb.ObjectRef]bool {
 	out := map[lb.ObjectRef]bool{}
 	for _, p := range problems {

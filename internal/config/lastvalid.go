@@ -24,14 +24,14 @@ type version struct {
 type storedVersion struct {
 	// Generation is the generation of the object for which the controller found this version.
 	Generation int64 `json:"generation"`
-	// Spec is absent where the object was never valid.
+	// Spec is absent if the object was never valid.
 	Spec json.RawMessage `json:"spec,omitempty"`
 	references
 }
 
 // LastValid returns the text to store in status.lastValid of each object, after Parse with the same objects. The
 // controller stores it with [SetLastValid], in the same write as the condition Valid. The API server drops the field
-// silently where the installed CRDs lack it.
+// silently if the installed CRDs lack it.
 func (k *Keeper) LastValid(o Objects) map[lb.ObjectRef]string {
 	out := map[lb.ObjectRef]string{}
 	for ref, object := range o.All() {
@@ -40,12 +40,11 @@ func (k *Keeper) LastValid(o Objects) map[lb.ObjectRef]string {
 	return out
 }
 
-// SetLastValid sets status.lastValid of an IPAddressPool, L2Advertisement, BGPPeer, BGPAdvertisement, BFDProfile or
-// Community, given by its pointer.
+// SetLastValid sets status.lastValid. o must be a pointer to an IPAddressPool, L2Advertisement, BGPPeer, BGPAdvertisement, BFDProfile or Community.
 func SetLastValid(o metav1.Object, text string) { lastValidOf(o).SetString(text) }
 
-// Changed reports whether each process must call Parse after a change of an object: if it was created (before is nil) or deleted
-// (after is nil), or if its spec, labels or status.lastValid differ.
+// Changed reports whether a change of an object requires a new call of Parse. This is the case if the object was created
+// (before is nil) or deleted (after is nil), or if its spec, labels or status.lastValid differ.
 func Changed(before, after metav1.Object) bool {
 	if before == nil || after == nil || before.GetGeneration() != after.GetGeneration() || !maps.Equal(before.GetLabels(), after.GetLabels()) {
 		return true
@@ -70,8 +69,8 @@ func newVersion(o metav1.Object, refs references) version {
 	return version{uid: o.GetUID(), spec: spec, references: refs.usedBy(spec)}
 }
 
-// maxStored is the longest status.lastValid in bytes. etcd refuses objects of more than 1.5 MiB, which contain it besides the
-// spec. A longer version is only in the memory of each process.
+// maxStored is the maximum size of status.lastValid in bytes. etcd refuses objects of more than 1.5 MiB, and an object
+// contains both this field and the spec. A larger version is kept only in the memory of each process.
 const maxStored = 512 << 10
 
 func (v version) text(generation int64) string {
@@ -95,8 +94,8 @@ func withoutPassword(spec any) any {
 	return spec
 }
 
-// load replaces remembered versions by stored ones. A remembered version is newer than the stored one where the
-// controller has not seen the current generation of the object yet.
+// load replaces the versions in memory by the stored versions. It keeps a version in memory if the controller has not seen
+// the current generation of the object yet, because that version is newer.
 func (k *Keeper) load(o Objects) {
 	next := map[lb.ObjectRef]version{}
 	for ref, object := range o.All() {
@@ -141,7 +140,7 @@ func readVersion(o metav1.Object) (v version, generation int64, valid bool) {
 	return v, stored.Generation, true
 }
 
-// withPasswords adds the passwords, which are not stored: those remembered or, after a restart, the current one.
+// withPasswords adds the passwords, which are not stored. It uses the passwords in memory or, after a restart, the current password.
 func (v version) withPasswords(remembered version, current any) version {
 	v.Secrets = remembered.Secrets
 	peer, ok := v.spec.(v1beta2.BGPPeerSpec)

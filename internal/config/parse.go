@@ -1,11 +1,11 @@
 // Package config compiles the objects that users write into an [lb.Config], and reports what is wrong with them.
 //
-// An invalid object contributes nothing and does not affect other objects. Where two objects conflict, the older one
-// is used and the newer one is invalid. Where a valid advertisement or peer conflicts with one pool, only that
-// combination is left out: a new pool never withdraws routes and never resets a session.
+// An invalid object contributes nothing and does not affect other objects. If two objects conflict, the older one is used
+// and the newer one is invalid. If a valid advertisement conflicts with one pool, only that combination is left out: a new
+// pool never withdraws routes and never resets a session.
 //
-// A [Keeper] also keeps the last valid version of an object in use until the object is corrected or deleted. Where
-// two objects conflict, it prefers the one that was in use before.
+// A [Keeper] also keeps the last valid version of an object in use until the object is corrected or deleted. If two
+// objects conflict, the Keeper prefers the object that was in use before.
 package config
 
 import (
@@ -30,7 +30,7 @@ type Objects struct {
 	BGPAdvertisements []v1beta1.BGPAdvertisement
 	BFDProfiles       []v1beta1.BFDProfile
 	Communities       []v1beta1.Community
-	// Secrets are the existing ones that a BGPPeer names in passwordSecret.
+	// Secrets holds the existing Secrets that BGPPeers name in passwordSecret.
 	Secrets []Secret
 	// Namespaces are matched by namespaceSelectors.
 	Namespaces []Namespace
@@ -39,7 +39,7 @@ type Objects struct {
 	// Node limits the configuration to one node: BGPPeers and BGPAdvertisements that do not select it are ignored, with
 	// their problems. Empty means all nodes.
 	Node lb.NodeName
-	// RecordedPools are the names of the pools that Services record. They may be gone: see [Keeper].
+	// RecordedPools are the names of the pools that Services record. These pools may have been deleted: see [Keeper].
 	RecordedPools []string
 
 	// history is set by a Keeper.
@@ -66,7 +66,7 @@ type Secret struct {
 	Password lb.Secret
 	// Empty means that the Secret has the key "password" with an empty value: the session has no signatures.
 	Empty bool
-	// Error is why the Secret could never be read. It has no type then.
+	// Error is set if the Secret could never be read, and says why. Type is then empty.
 	Error string
 }
 
@@ -99,7 +99,7 @@ func parse(o Objects) (lb.Config, []lb.Problem, references) {
 }
 
 // SelectedNodes returns the nodes that the nodeSelectors of a BGPPeer or BGPAdvertisement select, sorted. It returns
-// all nodes for other objects and where the selectors are invalid.
+// all nodes for objects of other kinds, and if the selectors are invalid.
 func (o Objects) SelectedNodes(ref lb.ObjectRef) []lb.NodeName {
 	r := (&report{}).forObject(ref)
 	selectors := r.selectors("", o.nodeSelectors(ref))
@@ -123,7 +123,7 @@ func (o Objects) nodeSelectors(ref lb.ObjectRef) []v1beta1.LabelSelector {
 	return nil
 }
 
-// Object is an object of the configuration, by its pointer.
+// Object is a pointer to a configuration object.
 type Object interface {
 	metav1.Object
 	runtime.Object
@@ -145,7 +145,7 @@ func (o Objects) clone() Objects {
 	return o
 }
 
-// object is a kind of object by its pointer.
+// object is the type constraint for a pointer to a configuration object of type T.
 type object[T any] interface {
 	*T
 	Object

@@ -13,8 +13,7 @@ func withoutNewline(password lb.Secret) lb.Secret {
 	return lb.Secret(strings.TrimRight(string(password), "\r\n"))
 }
 
-// Notices returns notices about valid objects: Herald ignores the trailing newline of a password. An object
-// with a notice is in use.
+// Notices returns a notice for each password with a trailing newline, which Herald ignores. A notice does not make an object invalid.
 func Notices(o Objects) []lb.Problem {
 	secrets := secretsByName(o.Secrets)
 	var out []lb.Problem

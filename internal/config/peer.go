@@ -49,8 +49,7 @@ func parsePeers(all *report, o Objects, refs references) []lb.Peer {
 // checkUnique reports another peer with the same router on the same node: a router keeps only one of two sessions with
 // the same node.
 //
-// Unlike MetalLB with FRR, two peers on one node may have different values of myASN and routerID. The message is
-// MetalLB's.
+// Unlike MetalLB with FRR, Herald allows different values of myASN and routerID for two peers on one node. The message is the same as in MetalLB.
 func (o Objects) checkUnique(r *objectReport, peer lb.Peer, others []lb.Peer) {
 	for _, other := range others {
 		if routerOf(peer) == routerOf(other) && peer.VRF == other.VRF && o.shareNode(peer.Nodes, other.Nodes) {
@@ -216,12 +215,12 @@ func parsePassword(r *objectReport, raw v1beta2.BGPPeer, refs references, p *lb.
 	}
 }
 
-// isForOtherNodes reports whether an object with these nodes does not matter to the node of this configuration.
+// isForOtherNodes reports whether the configuration is limited to one node, and that node is not in the list.
 func (o Objects) isForOtherNodes(nodes []lb.NodeName) bool {
 	return o.Node != "" && !slices.Contains(nodes, o.Node)
 }
 
-// shareNode reports whether both lists have a node in common. Without any known nodes, it assumes that they have.
+// shareNode reports whether both lists have a node in common. If no nodes are known, it returns true.
 func (o Objects) shareNode(a, b []lb.NodeName) bool {
 	return len(o.Nodes) == 0 || slices.ContainsFunc(a, func(n lb.NodeName) bool { return slices.Contains(b, n) })
 }

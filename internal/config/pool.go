@@ -25,8 +25,8 @@ type usedRange struct {
 	pool string
 }
 
-// usedRanges are ranges by their last address. No two of them overlap. A tree, because a pool can have 100,000 ranges, and its
-// copies are cheap.
+// usedRanges holds ranges sorted by their last address. No two of them overlap. It is a B-tree, because a pool can have
+// 100,000 ranges, and a B-tree is cheap to clone.
 type usedRanges = *btree.BTreeG[usedRange]
 
 func newUsedRanges() usedRanges {
@@ -101,7 +101,7 @@ func parseServiceAllocation(r *objectReport, raw v1beta1.ServiceAllocation, name
 	return a
 }
 
-// parseRanges sets the ranges of the pool, and adds them to the used ones.
+// parseRanges sets the ranges of the pool, and adds them to used.
 func parseRanges(r *objectReport, pool *lb.Pool, raw v1beta1.IPAddressPool, used usedRanges) {
 	if len(raw.Spec.Addresses) == 0 {
 		r.add("spec.addresses", "pool %q has no prefixes defined", raw.Name)
@@ -122,7 +122,7 @@ func parseRanges(r *objectReport, pool *lb.Pool, raw v1beta1.IPAddressPool, used
 	}
 }
 
-// howToMove returns what to do if the overlap is a step of moving addresses to another pool.
+// howToMove returns a hint for users who cause an overlap while they move addresses to another pool.
 func howToMove(to, from string) string {
 	if to == from {
 		return ""

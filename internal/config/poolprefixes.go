@@ -10,14 +10,14 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// poolPrefixes are the ranges of a valid pool, as far as they limit BGPAdvertisements. An invalid pool has none, and
-// so fits every advertisement.
+// poolPrefixes holds the prefixes of a valid pool, which limit the aggregation length of BGPAdvertisements. An invalid
+// pool has no prefixes, and so fits every advertisement.
 type poolPrefixes []rangePrefix
 
 type rangePrefix struct {
 	// text is the range as the user wrote it.
 	text string
-	// shortest is the largest network that the range consists of.
+	// shortest is the largest CIDR block within the range.
 	shortest netip.Prefix
 }
 
@@ -45,7 +45,7 @@ func (p poolPrefixes) hasIPv6() bool {
 	return slices.ContainsFunc(p, func(r rangePrefix) bool { return r.shortest.Addr().Is6() })
 }
 
-// checkPool reports whether an advertisement can be used for a pool, given the advertisements with precedence.
+// checkPool reports whether an advertisement can be used for a pool. before holds the advertisements that take precedence.
 func (o Objects) checkPool(r *objectReport, ad lb.BGPAdvertisement, pool lb.PoolName, prefixes poolPrefixes, before []lb.BGPAdvertisement) bool {
 	for _, p := range prefixes {
 		length, field := ad.Prefix(p.shortest.Addr()).Bits(), "spec.aggregationLength"

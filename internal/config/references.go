@@ -13,12 +13,12 @@ import (
 
 // references are the objects that BGPPeers and advertisements refer to. Its JSON form is part of status.lastValid.
 type references struct {
-	// BFDProfiles are by name; an invalid one is nil.
+	// BFDProfiles holds the specs by name. The spec of an invalid profile is nil.
 	BFDProfiles map[string]*v1beta1.BFDProfileSpec `json:"bfdProfiles,omitempty"`
 	// Communities are the values of the aliases, such as "64512:100".
 	Communities map[string]string `json:"communities,omitempty"`
 	Secrets     map[string]Secret `json:"-"`
-	// Pools are the labels of the pools that ipAddressPoolSelectors match. A deleted pool is one of them while Services record it.
+	// Pools holds the labels of the pools that ipAddressPoolSelectors match. A deleted pool stays in the map while Services record it.
 	Pools map[string]map[string]string `json:"pools,omitempty"`
 }
 
@@ -65,7 +65,7 @@ func only[V any](all map[string]V, names ...string) map[string]V {
 	return out
 }
 
-// withFallback returns the references. Earlier ones replace those that are missing or invalid now.
+// withFallback returns a copy of the references, and takes missing or invalid entries from earlier.
 func (r references) withFallback(earlier references) references {
 	out := references{BFDProfiles: maps.Clone(r.BFDProfiles), Communities: maps.Clone(r.Communities), Secrets: maps.Clone(r.Secrets)}
 	for name, profile := range earlier.BFDProfiles {
@@ -116,8 +116,8 @@ func (r references) bfdProfile(peer, name string) (*lb.BFDProfile, error) {
 	return nil, fmt.Errorf("peer %s referencing invalid bfd profile %s", peer, name)
 }
 
-// password resolves the passwordSecret of a BGPPeer. Users' tests compare the first two errors as a whole, with the
-// space at the end of a line.
+// password resolves the passwordSecret of a BGPPeer. Users' tests compare the errors for a missing Secret and for a wrong
+// type verbatim, including the space at the end of a line.
 func (r references) password(peer v1beta2.BGPPeer) (lb.Secret, error) {
 	name := peer.Spec.PasswordSecret.Name
 	s, exists := r.Secrets[name]
@@ -145,8 +145,8 @@ func secretsByName(secrets []Secret) map[string]Secret {
 	return out
 }
 
-// WithPlaceholderSecrets returns the objects with a valid Secret for each BGPPeer that names one, for processes that may not read
-// Secrets. Speakers report their problems.
+// WithPlaceholderSecrets returns the objects with a valid placeholder for each Secret that a BGPPeer names. It is for
+// processes that have no permission to read Secrets. The speakers report problems with the real Secrets.
 func (o Objects) WithPlaceholderSecrets() Objects {
 	o.Secrets = nil
 	for i := range o.Peers {

@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// maxReserved is how many reserved addresses a pool lists. All of them could be more than an object can hold.
+// maxReserved limits how many reserved addresses the status of a pool lists. A complete list could exceed the size limit of an object.
 const maxReserved = 256
 
 // SetReservations sets the reserved addresses in the status of an IPAddressPool, the oldest first. It ignores other objects.
@@ -38,7 +38,7 @@ func SetReservations(o metav1.Object, reserved []lb.Reservation) {
 	}
 }
 
-// Reservations returns the reserved addresses in the status of some pools. It skips what Herald has not written.
+// Reservations returns the reserved addresses in the status of the given pools. It skips entries that it cannot parse.
 func Reservations(pools []v1beta1.IPAddressPool) (out []lb.Reservation) {
 	for _, pool := range pools {
 		for _, listed := range pool.Status.Reserved {

@@ -41,8 +41,8 @@ func New(c syscall.Conn) (Socket, error) {
 	return Socket{conn, uint16(family)}, nil
 }
 
-// Send sends a datagram. If too many are waiting to be sent, it returns an error. Raw sockets have port 0. The error has the type that package
-// net returns: memberlist suspects a member only after such an error.
+// Send sends a datagram. For raw sockets, use port 0. Send returns an error if the send buffer is full. The error is a [net.OpError], as in package
+// net, because memberlist suspects a member only after an error of this type.
 func (s Socket) Send(datagram []byte, to netip.AddrPort) error {
 	addr, failure := s.encode(to), syscall.Errno(0)
 	err := s.conn.Control(func(fd uintptr) {

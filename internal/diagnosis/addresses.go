@@ -13,28 +13,29 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Address is an address of a Service with the nodes that report to announce it.
+// Address is an address of a Service, with the nodes that announce it according to their reports.
 type Address struct {
 	Address netip.Addr `json:"address"`
 	Service string     `json:"service"`
-	// Pool is the one that the Service records.
+	// Pool is the pool that is recorded on the Service.
 	Pool lb.PoolName `json:"pool,omitempty"`
 	// Layer2 is the node that answers ARP or NDP for the address.
 	Layer2 lb.NodeName `json:"layer2,omitempty"`
 	// BGP are the nodes that advertise the address, and Peers the routers that get the routes.
 	BGP   []lb.NodeName `json:"bgp,omitempty"`
 	Peers []lb.PeerName `json:"peers,omitempty"`
-	// Unannounced is why no node announces the address, although some report to announce the Service.
+	// Unannounced explains why no node announces the address, although nodes report that they announce the Service.
 	Unannounced string `json:"unannounced,omitempty"`
 	reason      lb.Reason
-	// Unknown means that the user may not read which nodes announce the address, or that the last one is NotReady. Its speaker may still work.
+	// Unknown means that the user may not read which nodes announce the address, or that the last announcing node is NotReady. The
+	// speaker of a NotReady node may still work.
 	Unknown bool `json:"unknown,omitempty"`
 }
 
 // Announced reports whether a node announces the address.
 func (a Address) Announced() bool { return a.Layer2 != "" || len(a.BGP) > 0 }
 
-// Failed reports whether no node announces the address, or the last one is NotReady.
+// Failed reports whether no node announces the address, or the last announcing node is NotReady.
 func (a Address) Failed() bool { return !a.Announced() && (!a.Unknown || a.Unannounced != "") }
 
 // Announcers describes the nodes that announce the address, such as "node1 (layer 2)", or why there are none.
@@ -59,7 +60,7 @@ func (a Address) Announcers() string {
 	return text
 }
 
-// addressesOf returns the addresses of a Service with the nodes that report to announce them. It leaves out the old reports of nodes that are
+// addressesOf returns the addresses of a Service with the nodes that announce them. It leaves out the stale reports of nodes that are
 // NotReady, and peers without a session.
 func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	out, service, layer2 := make([]Address, len(s.Addresses)), s.Key.String(), c.Layer2[s.Key]
@@ -87,7 +88,7 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	return out
 }
 
-// skippedBy reports whether a node does not announce the address, although it reports to announce the Service. It records why.
+// skippedBy reports whether a node does not announce the address, although the node has a report for the Service. It stores the reason in a.
 func (a *Address) skippedBy(node lb.NodeName, unannounced []v1beta1.UnannouncedAddress, ready map[lb.NodeName]bool) bool {
 	for _, r := range unannounced {
 		if r.Address == a.Address.String() {
@@ -108,7 +109,7 @@ func (a *Address) addBGP(r v1beta1.ServiceBGPStatusStatus, down downSessions, c 
 	peers := slices.DeleteFunc(slices.Clone(r.Peers), func(name string) bool {
 		session := nodePeer{node: lb.NodeName(r.Node), peer: lb.PeerName(name)}
 		omitted := nodePeer{session.node, session.peer, lb.FamilyOf(a.Address)}
-		return down[session] != "" || down[omitted] != "" || !c.carries(name, a.Address)
+		return down[session] != "" || down[omitted] != "" || !carries(c.Objects.Peers, name, a.Address)
 	})
 	if len(peers) == 0 {
 		a.reason, a.Unannounced = lb.SessionsDown, "no established BGP session carries its route"
@@ -120,13 +121,13 @@ func (a *Address) addBGP(r v1beta1.ServiceBGPStatusStatus, down downSessions, c 
 	}
 }
 
-// carries reports whether the session with a peer carries routes of the address's family. It does so if the peer is unknown.
-func (c Cluster) carries(peer string, a netip.Addr) bool {
-	i := slices.IndexFunc(c.Objects.Peers, func(p v1beta2.BGPPeer) bool { return p.Name == peer })
+// carries reports whether the session with a peer carries routes of the address's family. It returns true if the peer is unknown.
+func carries(peers []v1beta2.BGPPeer, peer string, a netip.Addr) bool {
+	i := slices.IndexFunc(peers, func(p v1beta2.BGPPeer) bool { return p.Name == peer })
 	if i < 0 {
 		return true
 	}
-	spec := c.Objects.Peers[i].Spec
+	spec := peers[i].Spec
 	router, err := netip.ParseAddr(spec.PeerAddress)
 	return err != nil || lb.Peer{Address: router, Interface: spec.Interface, DualStack: spec.DualStackAddressFamily}.CarriesFamily(a)
 }
@@ -134,7 +135,7 @@ func (c Cluster) carries(peer string, a netip.Addr) bool {
 // downSessions are the BGP sessions that speakers report as not established, with the reason.
 type downSessions map[nodePeer]string
 
-// nodePeer is a session or, with a family, the part of an established one that the router does not accept.
+// nodePeer identifies a session. If family is set, it identifies an IP family that the router does not accept in an established session.
 type nodePeer struct {
 	node   lb.NodeName
 	peer   lb.PeerName
@@ -155,7 +156,7 @@ func (c Cluster) downSessions() downSessions {
 	return out
 }
 
-// isAbout reports whether one of the reports about a Service is about its first or its second address. A single report can be about both.
+// isAbout reports whether r applies to the address with index i. If the Service has only one report, it can apply to both addresses.
 func (r Layer2Report) isAbout(i, reports int) bool {
 	if r.Second {
 		return i == 1
@@ -163,7 +164,7 @@ func (r Layer2Report) isAbout(i, reports int) bool {
 	return i == 0 || reports == 1
 }
 
-// addressesByService returns the addresses of all Services. Several Services can have the same one.
+// addressesByService returns the addresses of all Services. An address appears once for each Service that has it.
 func (c Cluster) addressesByService() []Address {
 	out, down := make([]Address, 0, len(c.Services)), c.downSessions()
 	for _, s := range c.Services {
@@ -189,7 +190,7 @@ func mergeShared(all []Address) []Address {
 	return out
 }
 
-// merge returns an address that two Services share. If no node announces it for one of them, the other one counts.
+// merge combines the entries of two Services that share an address. If only one entry is announced, merge returns that entry.
 func (a Address) merge(b Address) Address {
 	if !a.Announced() && (b.Announced() || b.Unknown) {
 		return b
@@ -221,7 +222,7 @@ type NodeLoad struct {
 	BGP    int         `json:"bgp"`
 }
 
-// announcements returns the addresses of all Services for which the function returns true, sorted.
+// announcements returns the addresses for which selects returns true, sorted.
 func (c Cluster) announcements(selects func(Address) bool) Announcements {
 	all := slices.DeleteFunc(c.addressesByService(), func(a Address) bool { return !selects(a) })
 	slices.SortFunc(all, func(a, b Address) int { return cmp.Or(a.Address.Compare(b.Address), cmp.Compare(a.Service, b.Service)) })
@@ -256,7 +257,7 @@ func (c Cluster) Who() Announcements {
 	return out
 }
 
-// nodeLoads counts the addresses of all nodes, also of those that the user cannot read.
+// nodeLoads counts the addresses that each node announces, even if the user cannot read the Node.
 func nodeLoads(nodes []lb.Node, addresses []Address) []NodeLoad {
 	loads := map[lb.NodeName]NodeLoad{}
 	add := func(node lb.NodeName, layer2, bgp int) {
@@ -276,7 +277,7 @@ func nodeLoads(nodes []lb.Node, addresses []Address) []NodeLoad {
 	return slices.SortedFunc(maps.Values(loads), func(a, b NodeLoad) int { return cmp.Compare(a.Node, b.Node) })
 }
 
-// WhoHas returns the Services at an address.
+// WhoHas returns the Services that have an address, and the nodes that announce it.
 func (c Cluster) WhoHas(addr netip.Addr) Announcements {
 	out := c.announcements(func(a Address) bool { return a.Address == addr })
 	found := mergeShared(out.Addresses)

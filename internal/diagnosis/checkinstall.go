@@ -46,13 +46,13 @@ func checkCRDs(c Cluster, pools *apiextensionsv1.CustomResourceDefinition) Check
 	return out
 }
 
-// runsMetalLB reports whether the speakers are those of MetalLB.
+// runsMetalLB reports whether the speaker pods run MetalLB.
 func runsMetalLB(c Cluster) bool {
 	_, speakers := c.Components()
 	return slices.ContainsFunc(speakers.Versions, func(v string) bool { return strings.HasPrefix(v, "MetalLB ") })
 }
 
-// lacksStatusField reports whether the CRD of IPAddressPools does not know all fields of their status.
+// lacksStatusField reports whether the IPAddressPool CRD lacks a field of IPAddressPoolStatus.
 func lacksStatusField(pools *apiextensionsv1.CustomResourceDefinition) bool {
 	known := map[string]bool{}
 	for _, v := range pools.Spec.Versions {
@@ -90,7 +90,7 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 		return out
 	}
 	if len(s.Webhook.Webhooks) == 0 {
-		if mode, _ := flagOf(c.podsOf(controller), "webhook-mode"); mode == "disabled" {
+		if flagOf(c.podsOf(controller), "webhook-mode") == "disabled" {
 			out.Skipped = "the controllers run with --webhook-mode=disabled"
 			return out
 		}
@@ -133,7 +133,7 @@ func mixedVersions(c Cluster) []Problem {
 		return nil
 	}
 	return []Problem{{
-		Message: "several versions run: " + strings.Join(all, ", "),
+		Message: "the Herald pods run different versions: " + strings.Join(all, ", "),
 		Remedy:  "Finish the update.",
 		Command: fmt.Sprintf("kubectl -n %s get pods -o wide", c.Namespace),
 	}}

@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// checkLAN compares who answers ARP requests for the addresses of Services with the nodes that announce them.
+// checkLAN checks that only the announcing node answers ARP and NDP requests for each address of a Service.
 func checkLAN(c Cluster, s Surroundings) Check {
 	out := Check{Name: "Only the announcing node answers for an address"}
 	if s.LAN == nil {

@@ -36,7 +36,7 @@ func checkExcludedNodes(view plan.View) Check {
 	return out
 }
 
-// checkProxy checks that kube-proxy does not answer ARP for all addresses. In IPVS mode, it adds them to a link of each node.
+// checkProxy checks that kube-proxy does not answer ARP for all addresses. In IPVS mode, kube-proxy adds the addresses to a link of each node.
 func checkProxy(c lb.Config, proxy *corev1.ConfigMap) Check {
 	out := Check{Name: "kube-proxy leaves ARP to Herald"}
 	if proxy == nil {
@@ -62,10 +62,10 @@ func checkProxy(c lb.Config, proxy *corev1.ConfigMap) Check {
 	return out
 }
 
-// maxSkew is how much the clocks of nodes may differ. The time that the API server records has only seconds.
+// maxSkew is the largest accepted difference between the clocks of a node and the API server. The API server records only whole seconds.
 const maxSkew = 5 * time.Second
 
-// checkClocks compares the clock of each kubelet with the clock of the API server: a heartbeat has the time of both.
+// checkClocks compares the clock of each kubelet with the clock of the API server: a heartbeat has a timestamp from each.
 func checkClocks(heartbeats []coordinationv1.Lease) Check {
 	out := Check{Name: "The clocks of the nodes agree"}
 	out.Skipped = "could not read the heartbeats of the nodes"
@@ -86,7 +86,7 @@ func checkClocks(heartbeats []coordinationv1.Lease) Check {
 	return out
 }
 
-// lastChange returns when the API server last stored a change of a Lease. It is almost always a heartbeat.
+// lastChange returns when the API server last stored a change of a Lease. That change is almost always a heartbeat.
 func lastChange(l coordinationv1.Lease) time.Time {
 	var last time.Time
 	for _, f := range l.ManagedFields {

@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// otherPrograms assign or announce addresses of Services, too. They are known by the names of their images.
+// otherPrograms assign or announce addresses of Services, too. The check recognizes them by their image names.
 var otherPrograms = []struct{ image, name, remedy string }{
 	{"klipper-lb", "ServiceLB of k3s", "Start k3s with --disable=servicelb."},
 	{"kube-vip", "kube-vip", "Let kube-vip serve only the control plane (svc_enable=false), or give one of them a loadBalancerClass."},

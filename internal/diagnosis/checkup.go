@@ -15,26 +15,26 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Surroundings are objects of other programs that Herald depends on, or that can disturb it. A nil value could not be read.
+// Surroundings are objects of other programs that Herald depends on, or that can disturb it. A field is nil if it could not be read.
 type Surroundings struct {
 	// ProxyConfiguration is the ConfigMap kube-system/kube-proxy.
 	ProxyConfiguration *corev1.ConfigMap
 	// CiliumConfiguration is the ConfigMap kube-system/cilium-config.
 	CiliumConfiguration *corev1.ConfigMap
-	// Pods are those of all namespaces.
+	// Pods holds the pods of all namespaces.
 	Pods []corev1.Pod
 	// PoolCRD is the CRD of IPAddressPools.
 	PoolCRD *apiextensionsv1.CustomResourceDefinition
-	// Denied are the permissions that Herald's service accounts need and do not have, such as "controller: patch services/status".
+	// Denied are the permissions that Herald's service accounts need and do not have, such as "controller to patch services/status".
 	Denied []string
-	// Webhook checks changes of the configuration, and WebhookEndpoints are the pods behind it. It is empty if the cluster has none.
+	// Webhook checks changes of the configuration, and WebhookEndpoints are the pods behind it. Webhook is empty if the cluster has no such webhook.
 	Webhook          *admissionv1.ValidatingWebhookConfiguration
 	WebhookEndpoints *discoveryv1.EndpointSliceList
-	// Refusal is why the API server refused an invalid object, and "" if it accepted it.
+	// Refusal is the error with which the API server refused an invalid object. It is "" if the object was accepted.
 	Refusal *string
 	// Heartbeats are the Leases of the kubelets.
 	Heartbeats []coordinationv1.Lease
-	// LAN are the hardware addresses that answer ARP requests in the network of this machine, for each address that was asked for.
+	// LAN maps each queried address to the hardware addresses that answered for it in the network of this machine.
 	LAN map[netip.Addr][]string
 	// ThisNode is the node on which the plugin runs, or "".
 	ThisNode lb.NodeName
@@ -47,7 +47,7 @@ type Checkup struct {
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
 
-// Check is one check. It has found nothing if it has neither problems nor a reason why it was skipped.
+// Check is one check. It has passed if Problems and Skipped are both empty.
 type Check struct {
 	Name     string    `json:"name"`
 	Problems []Problem `json:"problems,omitempty"`
@@ -101,7 +101,7 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 	return out
 }
 
-// needs returns the check as skipped if it has found nothing, but the user may not read some of these kinds.
+// needs marks a check as skipped if it found no problem and the user may not read one of these kinds.
 func (c Cluster) needs(check Check, kinds ...string) Check {
 	missing := slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return !c.lacks(kind) })
 	if len(missing) > 0 && len(check.Problems) == 0 && check.Skipped == "" {

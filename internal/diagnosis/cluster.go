@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Cluster is what the user may read of a cluster.
+// Cluster holds the objects of a cluster that the user may read.
 type Cluster struct {
 	// Namespace is the namespace of Herald.
 	Namespace string
@@ -27,12 +27,12 @@ type Cluster struct {
 	States   map[lb.NodeName]v1beta1.ConfigurationStateStatus
 	Sessions []v1beta1.BGPSessionState
 	Services []Service
-	// The following may be limited to one Service.
+	// The next four fields may hold the data of only one Service.
 	Layer2    map[lb.ServiceKey][]Layer2Report
 	BGP       map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus
 	Endpoints map[lb.ServiceKey][]lb.Endpoint
 	Events    []corev1.Event
-	// Ignored is why Herald no longer handles some Services after a change. Package clusterreader does not set it.
+	// Ignored holds the reason for each Service that Herald no longer handles after a change. Package clusterreader does not set it.
 	Ignored map[lb.ServiceKey]string
 
 	Unreadable []Unreadable
@@ -58,7 +58,7 @@ type Unreadable struct {
 	Reason string `json:"reason"`
 }
 
-// MissingCRD is why a kind is unreadable if the cluster does not know it.
+// MissingCRD is the Unreadable.Reason for a kind that the cluster does not know.
 const MissingCRD = "the cluster lacks the CRD"
 
 // lacks reports whether the user cannot read one of these kinds.

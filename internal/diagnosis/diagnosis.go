@@ -1,9 +1,9 @@
 // Package diagnosis answers the questions of an operator: whether Herald works, why clients cannot reach a Service, and which node
 // announces an address.
 //
-// A [Cluster] is what the user may read. [New] adds what the controller and the speakers decide from it, with their own code. If the
-// controller has already written a reason into a condition, that one counts. Each question is a method; its answer is a type in the
-// same file.
+// A [Cluster] holds the objects that the user may read. [New] runs the decision code of the controller and the speakers on
+// these objects. If the controller has already written a reason into a condition, that reason takes precedence. Each question
+// is a method; its answer is a type in the same file.
 package diagnosis
 
 import (
@@ -19,11 +19,11 @@ import (
 // Diagnosis is a cluster with the decisions of Herald about it. It is not safe for concurrent use.
 type Diagnosis struct {
 	Cluster
-	// complete means that the user may read the whole configuration. Otherwise, Herald may decide differently.
+	// complete means that the user may read the whole configuration. If it is false, Herald's real decisions may differ from the computed ones.
 	complete bool
-	// problems are what is wrong with the configuration, sorted by object.
+	// problems lists the errors in the configuration, sorted by object.
 	problems []lb.Problem
-	// view is what the speakers decide from. planner explains decisions about all nodes; plannerOf returns one that decides for a node.
+	// view is the input of the speakers' decisions. planner explains decisions about all nodes. For the decisions of one node, use plannerOf.
 	view    plan.View
 	planner *plan.Planner
 	// allocator decides like the controller.

@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// DrainTime returns how long a node can still serve open connections after other nodes have taken over its addresses. If it was drained
-// before, or the events cannot be read, it may have served all Services until now.
+// DrainTime returns how long a node can still serve open connections after other nodes have taken over its addresses. If the node was drained before,
+// or the events cannot be read, DrainTime assumes that the node served all Services until now.
 func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 	uncertain := d.lacks("Event") || slices.ContainsFunc(d.view.Nodes, func(n lb.Node) bool { return n.Name == node && n.Excluded })
 	lost := map[string]time.Time{} // when the node lost each Service
@@ -29,7 +29,7 @@ func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 	return longest
 }
 
-// drainTime returns the time for L2Advertisements without drainTime. MetalLB moves all clients at once.
+// drainTime returns the default for L2Advertisements that set no drainTime. MetalLB moves all clients at once.
 func drainTime(c Cluster) time.Duration {
 	if runsMetalLB(c) {
 		return 0

@@ -12,17 +12,17 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// fault is what is wrong with a Service.
+// fault describes a problem of a Service.
 type fault struct {
 	service lb.ServiceKey
 	effect  effect
 	reason  string
 	message string
-	// remedy replaces that of the reason.
+	// remedy, if set, replaces the default remedy for the reason.
 	remedy string
 }
 
-// effect is what users notice, the worst first.
+// effect is the impact of a fault on users. The constants are sorted from worst to mildest.
 type effect int
 
 const (
@@ -33,7 +33,7 @@ const (
 	otherAddress
 )
 
-// effectTexts are for one Service, and for several.
+// effectTexts holds the singular and the plural text of each effect.
 var effectTexts = map[effect][2]string{
 	withoutAddress:     {"has no address", "have no address"},
 	unannounced:        {"is not announced", "are not announced"},
@@ -103,20 +103,20 @@ func withoutPrefix(s Service, message string) string {
 	return strings.TrimPrefix(message, fmt.Sprintf("Failed to allocate IP for %q: ", s.Key))
 }
 
-// NeedsReports reports whether the conditions of the Services do not show which ones are announced: MetalLB writes none, and they are old
-// if no controller works.
+// NeedsReports reports whether only the speakers' reports can show which Services are announced. MetalLB writes no conditions, and conditions are
+// stale if no controller is Ready.
 func (c Cluster) NeedsReports() bool {
 	old := c.hasOldConditions()
 	return slices.ContainsFunc(c.Services, func(s Service) bool { return len(s.Addresses) > 0 && (old || s.Announced == nil) })
 }
 
-// hasOldConditions reports whether no controller works, which would update the conditions of the Services.
+// hasOldConditions reports whether the conditions of the Services may be stale, because no controller pod is Ready.
 func (c Cluster) hasOldConditions() bool {
 	controllers, _ := c.Components()
 	return controllers.Ready == 0 && !c.lacks("Pod")
 }
 
-// whyUnannounced returns why no node announces a Service with an address, or some of its addresses.
+// whyUnannounced returns why some or all addresses of a Service are not announced.
 func (d *Diagnosis) whyUnannounced(s Service) *fault {
 	reported := d.Layer2 != nil && !d.lacks("ServiceL2Status", "ServiceBGPStatus")
 	if c := s.Announced; c != nil && (!reported || !d.oldConditions) {
@@ -150,7 +150,7 @@ func (d *Diagnosis) whyUnannounced(s Service) *fault {
 			why = d.planner.ExplainUnannounced(s.Service, d.Endpoints[s.Key])
 		}
 	}
-	return &fault{effect: unannounced, reason: string(why.Reason), message: cmp.Or(why.Message, "no node reports to announce it")}
+	return &fault{effect: unannounced, reason: string(why.Reason), message: cmp.Or(why.Message, "no node reports that it announces the Service")}
 }
 
 // whyOtherAddress returns why a Service has an address, but not the one that it requests.
@@ -179,11 +179,11 @@ func countServices(total int, faults []fault) ServiceCounts {
 	return counts
 }
 
-// maxCauses is how many causes of one reason are separate Problems.
+// maxCauses limits the number of Problems with the same effect and reason.
 const maxCauses = 8
 
-// serviceProblems returns one Problem for all Services with the same effect and cause. Rare causes of the same reason are one Problem if there
-// are many: each Service can have its own.
+// serviceProblems returns one Problem for all Services with the same effect and cause. Each Service can have its own cause, so if a reason has too
+// many causes, the rarest ones are merged into one Problem.
 func serviceProblems(faults []fault) []Problem {
 	slices.SortStableFunc(faults, func(a, b fault) int {
 		return cmp.Or(cmp.Compare(a.effect, b.effect), cmp.Compare(a.reason, b.reason), a.service.Compare(b.service))

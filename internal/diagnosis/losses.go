@@ -18,7 +18,7 @@ type SessionLoss struct {
 	Node   lb.NodeName `json:"node"`
 	Peer   lb.PeerName `json:"peer"`
 	Reason string      `json:"reason"`
-	// Outage is how long the session was down. It is nil if it still is.
+	// Outage is the time for which the session was down. It is nil if the session is still down.
 	Outage *metav1.Duration `json:"outage,omitempty"`
 }
 
@@ -28,7 +28,7 @@ var (
 	established = regexp.MustCompile(`^session of node "([^"]+)" with \S+ is established(?: again after (\S+): (\S+))?$`)
 )
 
-// sessionLosses returns the sessions that went down, as far as Kubernetes still has the events, the newest first.
+// sessionLosses returns the sessions that went down, the newest first. It finds only losses whose events still exist.
 func (d *Diagnosis) sessionLosses() []SessionLoss {
 	out, down := []SessionLoss{}, map[nodePeer]SessionLoss{}
 	for i := range d.Events {
@@ -49,25 +49,25 @@ func (d *Diagnosis) sessionLosses() []SessionLoss {
 		}
 	}
 	out = slices.AppendSeq(out, maps.Values(down))
-	out = append(out, d.lostWithNodes(out)...)
+	out = append(out, lostWithNodes(d.Cluster, out)...)
 	slices.SortFunc(out, func(a, b SessionLoss) int {
 		return cmp.Or(b.Time.Compare(a.Time.Time), cmp.Compare(a.Peer, b.Peer), cmp.Compare(a.Node, b.Node))
 	})
 	return out
 }
 
-// lostWithNodes returns the sessions of nodes that Kubernetes found NotReady, except for those that are already recorded. The speaker of a node
-// that lost its power cannot record them.
-func (d *Diagnosis) lostWithNodes(recorded []SessionLoss) (out []SessionLoss) {
-	for i := range d.Events {
-		node := lb.NodeName(d.Events[i].InvolvedObject.Name)
-		ready, known := d.Ready[node]
-		if d.Events[i].InvolvedObject.Kind != "Node" || !known {
+// lostWithNodes returns the sessions of nodes that Kubernetes found NotReady, unless their loss is already recorded. If a node loses power, its
+// speaker cannot record the loss.
+func lostWithNodes(c Cluster, recorded []SessionLoss) (out []SessionLoss) {
+	for i := range c.Events {
+		node := lb.NodeName(c.Events[i].InvolvedObject.Name)
+		ready, known := c.Ready[node]
+		if c.Events[i].InvolvedObject.Kind != "Node" || !known {
 			continue
 		}
-		for j := range d.Sessions {
-			s := &d.Sessions[j].Status
-			loss := SessionLoss{Time: lastSeen(&d.Events[i]), Node: node, Peer: lb.PeerName(s.BGPPeer), Reason: string(lb.NodeNotReady)}
+		for j := range c.Sessions {
+			s := &c.Sessions[j].Status
+			loss := SessionLoss{Time: lastSeen(&c.Events[i]), Node: node, Peer: lb.PeerName(s.BGPPeer), Reason: string(lb.NodeNotReady)}
 			if lb.NodeName(s.Node) != node || slices.ContainsFunc(recorded, loss.isPartOf) {
 				continue
 			}

@@ -13,8 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Moves are the moves of addresses between nodes, and the BGP sessions that went down, as far as Kubernetes still has the events: usually
-// for one hour.
+// Moves lists the moves of addresses between nodes, and the BGP sessions that went down. It is based on events, which
+// Kubernetes usually keeps for one hour.
 type Moves struct {
 	Verdict    string        `json:"verdict"`
 	Moves      []Move        `json:"moves"`
@@ -22,21 +22,21 @@ type Moves struct {
 	Unreadable []Unreadable  `json:"unreadable,omitempty"`
 }
 
-// Move is a Service that another node announces over layer 2.
+// Move records that another node took over the layer 2 announcement of a Service.
 type Move struct {
 	Time    metav1.Time `json:"time"`
 	Service string      `json:"service"`
 	From    lb.NodeName `json:"from"`
 	To      lb.NodeName `json:"to"`
-	// Reason is why the former node lost the Service. It is empty if the node could have kept it, and with MetalLB.
+	// Reason says why the former node lost the Service. It is empty if the node could have kept the Service, and always empty with MetalLB.
 	Reason string `json:"reason,omitempty"`
-	// Outage is how long nobody answered, if the speaker has measured it.
+	// Outage is the time in which no node answered. It is nil if the speaker did not measure it.
 	Outage *metav1.Duration `json:"outage,omitempty"`
-	// Why is why the former node cannot announce the Service now. It is empty if it could.
+	// Why explains why the former node cannot announce the Service now. It is empty if the node can.
 	Why string `json:"why,omitempty"`
 }
 
-// MoveEvents are the reasons of the events that Moves needs, besides all events about BGPPeers, and NodeNotReady about Nodes.
+// MoveEvents returns the reasons of the Service events that Moves needs. Moves also needs all BGPPeer events, and the NodeNotReady events of Nodes.
 func MoveEvents() []string { return []string{string(lb.NodeAssigned), string(lb.TookOver)} }
 
 // The messages of these events.
@@ -73,8 +73,8 @@ func (d *Diagnosis) Moves() Moves {
 	return out
 }
 
-// movesIn returns the moves that speakers have recorded, and the others, which show in the events about announcements: MetalLB records
-// only these.
+// movesIn returns the moves that speakers recorded in takeover events. It derives further moves from announcement events,
+// because MetalLB records no takeovers.
 func movesIn(events []corev1.Event) []Move {
 	announced, recorded := map[string][]Move{}, map[string][]Move{}
 	for i := range events {
@@ -106,7 +106,7 @@ func movesIn(events []corev1.Event) []Move {
 	return out
 }
 
-// timesOf returns when an event happened first and last. Equal events are one object, which has no other times.
+// timesOf returns when an event happened first and last. Kubernetes merges equal events into one object, and keeps only these two times.
 func timesOf(e *corev1.Event) []metav1.Time {
 	if e.Count > 1 && !e.FirstTimestamp.IsZero() {
 		return []metav1.Time{e.FirstTimestamp, lastSeen(e)}
@@ -135,7 +135,7 @@ func addRecorded(moves []Move, m Move) []Move {
 	return moves
 }
 
-// sameMove is how far apart the two events of one move can be. Their times have only seconds.
+// sameMove is the longest time between the two events of one move. Event timestamps have only whole seconds.
 const sameMove = 2 * time.Second
 
 func (m Move) isSame(o Move) bool {

@@ -10,9 +10,9 @@ import (
 
 // NodeMap shows what each node does in each network and for each BGPPeer.
 type NodeMap struct {
-	// Networks are those in which speakers can announce addresses. An invalid prefix stands for addresses in none of them.
+	// Networks lists the networks in which speakers can announce addresses. An invalid prefix stands for all addresses outside these networks.
 	Networks []netip.Prefix
-	// Totals are the numbers of addresses in them that a node answers for.
+	// Totals counts the addresses that any node answers for, in the order of Networks.
 	Totals []int
 	Peers  []lb.PeerName
 	// Nodes are empty if the user may not read them.
@@ -21,7 +21,7 @@ type NodeMap struct {
 	Layer2Unknown, BGPUnknown, SessionsUnknown bool
 }
 
-// NodeState is what a node does for Herald.
+// NodeState describes the announcements and BGP sessions of a node.
 type NodeState struct {
 	NodeSummary
 	// Layer2 counts the addresses that the node answers for, in the order of NodeMap.Networks.
@@ -81,7 +81,8 @@ func (d *Diagnosis) NodeMap() NodeMap {
 	return out
 }
 
-// networksIn returns the networks that speakers report. It adds an invalid one if there are none, or if a node answers for an address outside.
+// networksIn returns the networks that speakers report. It adds an invalid prefix if there is no network, or if a node answers
+// for an address outside all networks.
 func networksIn(reports map[lb.NodeName]plan.Report, addresses []Address) []netip.Prefix {
 	var out []netip.Prefix
 	for _, report := range reports {
@@ -99,7 +100,7 @@ func networksIn(reports map[lb.NodeName]plan.Report, addresses []Address) []neti
 	return out
 }
 
-// networkOf returns the index of the smallest network with an address, or else of the invalid one, or -1.
+// networkOf returns the index of the smallest network that contains a. If there is none, it returns the index of the invalid prefix, or -1.
 func networkOf(networks []netip.Prefix, a netip.Addr) int {
 	found := -1
 	for i, n := range networks {

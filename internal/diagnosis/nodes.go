@@ -16,10 +16,10 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Health says how a state should look: good, bad or unknown.
+// Health rates a state for display: good, bad or unknown.
 type Health string
 
-// What cannot be read is Unknown, and never Good.
+// A state that cannot be read is Unknown, never Good.
 const (
 	Good    Health = "good"
 	Bad     Health = "bad"
@@ -31,11 +31,11 @@ type NodeSummary struct {
 	Node   lb.NodeName `json:"node"`
 	State  string      `json:"state"`
 	Health Health      `json:"-"`
-	// Version is that of the speaker.
+	// Version is the version of the speaker.
 	Version string `json:"version,omitempty"`
 	// OtherSpeakers says whether the speaker reaches all others.
 	OtherSpeakers string `json:"otherSpeakers"`
-	// Networks are those in which the node can announce addresses. They are nil if the speaker does not report them.
+	// Networks lists the networks in which the node can announce addresses. It is nil if the speaker does not report them.
 	Networks []lb.Network `json:"networks"`
 }
 
@@ -50,7 +50,7 @@ func (d *Diagnosis) nodeSummaries() []NodeSummary {
 		out[i] = NodeSummary{Node: n.Name, Version: versions[n.Name], OtherSpeakers: "unknown"}
 		out[i].State, out[i].Health = nodeState(n, d.Ready[n.Name], d.view)
 		if out[i].Health == Bad {
-			continue // the last report of the speaker is old
+			continue // the last report of the speaker is stale
 		}
 		report, reported := d.view.Reports[n.Name]
 		out[i].Networks = report.Networks
@@ -130,11 +130,11 @@ func findReport(state v1beta1.ConfigurationStateStatus, reason lb.Reason) *metav
 	return &state.Conditions[i]
 }
 
-// notForwarded matches what a speaker reports if its node does not forward packets for announced addresses of one IP family. It contains the
-// first of them.
+// notForwarded matches what a speaker reports if its node does not forward packets for announced addresses of one IP family. The submatch is the
+// first of these addresses.
 var notForwarded = regexp.MustCompile(`packets for (\S+) are not forwarded`)
 
-// forwardingFailure returns why a node may not forward packets for an address that it announces. The reason is empty if it does.
+// forwardingFailure returns why a node may not forward packets for an address that it announces. The reason is empty if no failure is reported.
 func forwardingFailure(state v1beta1.ConfigurationStateStatus, a netip.Addr) (lb.Reason, string) {
 	if c := findReport(state, lb.ProxyFailed); c != nil {
 		return lb.ProxyFailed, c.Message
@@ -153,7 +153,7 @@ func forwardingFailure(state v1beta1.ConfigurationStateStatus, a netip.Addr) (lb
 	return "", ""
 }
 
-// nodeProblems returns one Problem for each of these reasons that speakers report. The report of a node that is NotReady is old.
+// nodeProblems returns one Problem for each of these reasons that speakers report. It ignores NotReady nodes, because their reports are stale.
 func nodeProblems(c Cluster, reasons ...lb.Reason) []Problem {
 	var out []Problem
 	for _, reason := range reasons {
@@ -167,7 +167,7 @@ func nodeProblems(c Cluster, reasons ...lb.Reason) []Problem {
 			}
 		}
 		if len(found) > 0 {
-			out = append(out, newProblem(string(reason), summary(found[0], len(found)), c.getCommand("configurationstates")))
+			out = append(out, newProblem(string(reason), summary(found[0], len(found)), getCommand(c.Namespace, "configurationstates")))
 		}
 	}
 	return out

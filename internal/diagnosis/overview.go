@@ -8,7 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Overview is whether Herald works.
+// Overview summarizes the state of Herald and lists its problems.
 type Overview struct {
 	Verdict  string    `json:"verdict"`
 	Problems []Problem `json:"problems"`
@@ -63,7 +63,7 @@ func (o Overview) verdict() string {
 	case len(o.Problems) > 1:
 		return fmt.Sprintf("Herald has %d problems.", len(o.Problems))
 	case len(o.Unreadable) > 0:
-		return "No problem found, but you may not read everything."
+		return "No problem found, but some objects could not be read."
 	case o.Services.Total == 0:
 		return "Herald works. There is no Service of type LoadBalancer yet."
 	}
@@ -79,7 +79,7 @@ func (d *Diagnosis) configProblems() []Problem {
 	for _, problems := range groupBy(d.problems, func(p lb.Problem) lb.ObjectRef { return p.Object }) {
 		object := problems[0].Object
 		message := fmt.Sprintf("%s %s is invalid: %s", object.Kind, object.Name, summary(problems[0].Detail(), len(problems)))
-		out = append(out, newProblem(string(lb.ConfigurationError), message, d.getCommand(strings.ToLower(object.Kind)+" "+object.Name+" -o yaml")))
+		out = append(out, newProblem(string(lb.ConfigurationError), message, getCommand(d.Namespace, strings.ToLower(object.Kind)+" "+object.Name+" -o yaml")))
 	}
 	if len(d.Objects.Pools) == 0 {
 		out = append(out, Problem{
@@ -90,7 +90,7 @@ func (d *Diagnosis) configProblems() []Problem {
 	for _, p := range d.view.Config.Pools {
 		if layer2, bgp := advertisementsOf(p.Name, d.view.Config); len(layer2)+len(bgp) == 0 {
 			message := fmt.Sprintf("no advertisement selects IPAddressPool %s, so no node announces its addresses", p.Name)
-			out = append(out, newProblem(string(lb.NoMatchingAdvertisement), message, d.getCommand("l2advertisements,bgpadvertisements")))
+			out = append(out, newProblem(string(lb.NoMatchingAdvertisement), message, getCommand(d.Namespace, "l2advertisements,bgpadvertisements")))
 		}
 	}
 	return out

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -64,38 +65,56 @@ func (c Cluster) ServiceAccount(component string) string {
 	return ""
 }
 
-// LoadBalancerClass returns the class of the Services that the controller handles, or "" for those without a class. Without its pods, the
-// class is not known.
+// LoadBalancerClass returns the class of the Services that the controller handles, or "" if it handles Services without a class. known is false if no
+// controller pod was found.
 func (c Cluster) LoadBalancerClass() (class string, known bool) {
 	pods := c.podsOf(controller)
-	class, _ = flagOf(pods, "lb-class")
-	return class, len(pods) > 0
+	return flagOf(pods, "lb-class"), len(pods) > 0
 }
 
 // IgnoresExcludeLabel reports whether speakers also announce from nodes with the exclude label.
 func (c Cluster) IgnoresExcludeLabel() bool {
-	_, ignores := flagOf(c.podsOf(speaker), "ignore-exclude-lb")
-	return ignores
-}
-
-// flagOf returns the value of a flag of these Pods, and whether it is set.
-func flagOf(pods []*corev1.Pod, name string) (value string, isSet bool) {
-	for _, pod := range pods {
-		for _, container := range pod.Spec.Containers {
-			for _, arg := range container.Args {
-				if flag, value, _ := strings.Cut(strings.TrimLeft(arg, "-"), "="); flag == name {
-					return value, true
-				}
+	for _, args := range argsOf(c.podsOf(speaker)) {
+		for _, arg := range args {
+			if flag, value, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "="); flag == "ignore-exclude-lb" {
+				ignores, _ := strconv.ParseBool(value)
+				return ignores || !hasValue
 			}
 		}
 	}
-	return "", false
+	return false
+}
+
+// flagOf returns the value of a flag of these Pods, or "". The value may follow the name after "=", or as the next argument.
+func flagOf(pods []*corev1.Pod, name string) string {
+	for _, args := range argsOf(pods) {
+		for i, arg := range args {
+			flag, value, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "=")
+			switch {
+			case flag != name:
+			case !hasValue && i+1 < len(args):
+				return args[i+1]
+			default:
+				return value
+			}
+		}
+	}
+	return ""
+}
+
+// argsOf returns the arguments of each container of these Pods.
+func argsOf(pods []*corev1.Pod) (out [][]string) {
+	for _, pod := range pods {
+		for _, container := range pod.Spec.Containers {
+			out = append(out, container.Args)
+		}
+	}
+	return out
 }
 
 // durationFlag returns the value of a flag of these Pods, or its default.
 func durationFlag(pods []*corev1.Pod, name string, byDefault time.Duration) time.Duration {
-	value, _ := flagOf(pods, name)
-	if d, err := time.ParseDuration(value); err == nil {
+	if d, err := time.ParseDuration(flagOf(pods, name)); err == nil {
 		return d
 	}
 	return byDefault
@@ -124,7 +143,7 @@ func versionOf(pod *corev1.Pod, component string) string {
 	return "unknown version"
 }
 
-// podProblems reports missing Pods and those that are not Ready.
+// podProblems reports Pods that are missing or not Ready.
 func podProblems(c Cluster) []Problem {
 	if c.lacks("Pod") {
 		return nil
@@ -152,7 +171,7 @@ func podProblems(c Cluster) []Problem {
 	return out
 }
 
-// missingPods returns the Problem that a component has no Pod.
+// missingPods returns the Problem for a component that has no Pod.
 func missingPods(c Cluster, component string) Problem {
 	p := Problem{Message: fmt.Sprintf("there is no %s pod in namespace %s", component, c.Namespace)}
 	switch {
@@ -161,10 +180,10 @@ func missingPods(c Cluster, component string) Problem {
 		p.Command = "kubectl get pods --all-namespaces --selector app=metallb"
 	case component == controller:
 		p.Remedy = "Check that the Deployment of the controller exists, and has at least one replica."
-		p.Command = c.getCommand("deployments")
+		p.Command = getCommand(c.Namespace, "deployments")
 	default:
 		p.Remedy = "Check that the DaemonSet of the speakers exists, and that its nodeSelector selects nodes."
-		p.Command = c.getCommand("daemonsets")
+		p.Command = getCommand(c.Namespace, "daemonsets")
 	}
 	return p
 }

@@ -21,7 +21,7 @@ type Pools struct {
 type Pool struct {
 	Name      lb.PoolName `json:"name"`
 	Addresses []string    `json:"addresses"`
-	// The numbers of addresses in use and of free ones. They are 0 for an invalid pool.
+	// The numbers of assigned and of free addresses. They are 0 for an invalid pool.
 	AssignedIPv4  int64 `json:"assignedIPv4"`
 	AvailableIPv4 int64 `json:"availableIPv4"`
 	AssignedIPv6  int64 `json:"assignedIPv6"`
@@ -29,12 +29,12 @@ type Pool struct {
 	// The numbers of free addresses that deleted Services had until recently.
 	ReservedIPv4 int64 `json:"reservedIPv4,omitempty"`
 	ReservedIPv6 int64 `json:"reservedIPv6,omitempty"`
-	// For is which Services may use the pool.
+	// For describes which Services may use the pool.
 	For string `json:"for,omitempty"`
-	// Advertisements are those that select the pool. AdvertisementsUnknown means that the user may not read all of them.
+	// Advertisements lists the advertisements that select the pool. AdvertisementsUnknown means that some advertisements could not be read.
 	Advertisements        []string `json:"advertisements,omitempty"`
 	AdvertisementsUnknown bool     `json:"advertisementsUnknown,omitempty"`
-	// Invalid is why the pool is not used, or why its last valid version is used instead of the current one.
+	// Invalid explains why the pool is not used, or why its last valid version is used instead of the current one.
 	Invalid string `json:"invalid,omitempty"`
 }
 
@@ -120,7 +120,7 @@ func usersOf(p lb.Pool) string {
 	return "Services " + strings.Join(conditions, ", ")
 }
 
-// Found is what is known about an address.
+// Found holds the pool of an address, and the Services that have the address.
 type Found struct {
 	Verdict    string       `json:"verdict"`
 	Address    netip.Addr   `json:"address"`

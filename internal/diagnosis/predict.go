@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Prediction is what a change does to Services.
+// Prediction describes the effects of a change on Services.
 type Prediction struct {
 	Verdict string `json:"verdict"`
 	// Lost means that a Service loses an address or its announcement, or that the change is denied.
@@ -30,7 +30,7 @@ type Prediction struct {
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
 
-// ServiceChange is a Service that gets, loses or changes addresses, or that clients reach worse than before.
+// ServiceChange is a Service that gets, loses or changes addresses, or that becomes less reachable for clients.
 type ServiceChange struct {
 	Service string       `json:"service"`
 	Before  []netip.Addr `json:"before,omitempty"`
@@ -39,7 +39,7 @@ type ServiceChange struct {
 	Why string `json:"why,omitempty"`
 }
 
-// OwnerChange is an address that another node announces over layer 2. A node is empty if no node announces the address.
+// OwnerChange is an address that gets another layer 2 owner. Before or After is empty if no node announces the address.
 type OwnerChange struct {
 	Address netip.Addr  `json:"address"`
 	Service string      `json:"service"`
@@ -47,13 +47,13 @@ type OwnerChange struct {
 	After   lb.NodeName `json:"after"`
 }
 
-// RouteChange is a route that is new or withdrawn. A route with other attributes or nodes is both.
+// RouteChange is a route that is new or withdrawn. A route whose attributes or nodes change appears twice: as withdrawn and as new.
 type RouteChange struct {
 	Route
 	Withdrawn bool `json:"withdrawn"`
 }
 
-// CheckPredictable returns an error if the user may not read everything that a prediction depends on.
+// CheckPredictable returns an error if the user cannot read some of the objects that a prediction needs.
 func (c Cluster) CheckPredictable() error {
 	var missing []string
 	for _, u := range c.Unreadable {
@@ -67,8 +67,8 @@ func (c Cluster) CheckPredictable() error {
 	return nil
 }
 
-// Predict returns what changes from one state of a cluster to another. It decides about both with the code of the controller and the
-// speakers, so that only the effects of the change remain.
+// Predict returns what changes from one state of a cluster to another. It runs the code of the controller and the speakers on both states, so that
+// the results differ only by the effects of the change.
 func Predict(before, after Cluster) Prediction {
 	allocator := ipam.NewAllocator()
 	allocator.SetReuseDelay(reuseDelay(before))
@@ -119,7 +119,8 @@ func serviceChanges(now, then settled) []ServiceChange {
 	return out
 }
 
-// announcementLoss returns how clients reach a Service worse after a change, or "". Of a new Service, all addresses should be announced.
+// announcementLoss describes how a change makes a Service less reachable, or returns "". For a new Service, each unannounced
+// address counts as a loss.
 func announcementLoss(now, then settled, s Service, existed bool) string {
 	var unannounced []netip.Addr
 	var losses []string
@@ -145,8 +146,8 @@ func announcementLoss(now, then settled, s Service, existed bool) string {
 	return strings.Join(losses, "; ")
 }
 
-// ownerChanges compares the owners over layer 2. It also counts the addresses that it cannot compare, because another node than the
-// elected one reports to announce them.
+// ownerChanges compares the owners over layer 2. It also counts the addresses that it cannot compare, because the reported
+// owner differs from the elected owner.
 func ownerChanges(now, then settled) (out []OwnerChange, uncertain int) {
 	reported := map[serviceAddress]lb.NodeName{}
 	for _, s := range now.Services {

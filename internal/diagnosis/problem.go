@@ -58,6 +58,6 @@ func count(n int, one, many string) string {
 }
 
 // getCommand returns the command that shows objects of Herald.
-func (c Cluster) getCommand(objects string) string {
-	return "kubectl -n " + c.Namespace + " get " + objects
+func getCommand(namespace, objects string) string {
+	return "kubectl -n " + namespace + " get " + objects
 }

@@ -22,7 +22,7 @@ var allocationRemedies = []struct{ cause, remedy string }{
 	{"no available IPs", "Add free addresses of the named IP families to the pool."},
 }
 
-// remedyFor returns a remedy that fits the message better than the one for all messages with this reason. It returns "" if there is none.
+// remedyFor returns a remedy that fits the message better than the default remedy for the reason. It returns "" if there is none.
 func remedyFor(reason, message string) string {
 	if lb.Explain(reason).Reason != lb.AllocationFailed {
 		return ""

@@ -16,14 +16,14 @@ import (
 type Route struct {
 	Peer   lb.PeerName `json:"peer"`
 	Prefix string      `json:"prefix"`
-	// Attributes are those that differ from the defaults, such as "localPref 200, community 64512:1".
+	// Attributes lists the attributes that differ from the defaults, such as "localPref 200, community 64512:1".
 	Attributes string        `json:"attributes,omitempty"`
 	Nodes      []lb.NodeName `json:"nodes"`
 	// NotSentBy are the nodes that would advertise it, too, if they had a session with the router that carries its IP family.
 	NotSentBy []lb.NodeName `json:"notSentBy,omitempty"`
 }
 
-// Routes are those of all nodes.
+// Routes lists the routes of all nodes.
 type Routes struct {
 	Verdict    string       `json:"verdict"`
 	Routes     []Route      `json:"routes"`
@@ -57,7 +57,7 @@ func (d *Diagnosis) Routes() Routes {
 	return out
 }
 
-// removeUnsent moves nodes whose session is down from Nodes to NotSentBy. It returns how many routes the other nodes send.
+// removeUnsent moves nodes whose session is down from Nodes to NotSentBy. It returns the number of routes that at least one node sends.
 func removeUnsent(routes []Route, down downSessions) (sent int) {
 	for i, r := range routes {
 		family := "IPv4"

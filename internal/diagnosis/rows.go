@@ -8,7 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// NodeRows returns the name and the verdicts of each node, in one row for all nodes with the same verdicts.
+// NodeRows returns the name and the verdicts of each node. Nodes with the same verdicts share one row.
 func NodeRows(nodes []NodeVerdict) [][]string {
 	var rows [][]string
 	for _, n := range nodes {
@@ -17,8 +17,7 @@ func NodeRows(nodes []NodeVerdict) [][]string {
 	return MergeRows(rows)
 }
 
-// MergeRows returns one row instead of several that differ only in the name of the node, which is the first cell: a large cluster has
-// hundreds of nodes.
+// MergeRows merges rows that differ only in their first cell, the name of the node. A large cluster has hundreds of nodes.
 func MergeRows(rows [][]string) [][]string {
 	var out [][]string
 	nodes := map[string][]string{}

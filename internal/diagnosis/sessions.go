@@ -31,7 +31,7 @@ type SessionCount struct {
 // Session is the BGP session of a node with a router.
 type Session struct {
 	Node lb.NodeName `json:"node"`
-	// Peer is the name of the BGPPeer, Router the address of the router or the interface to it.
+	// Peer is the name of the BGPPeer. Router is the address of the router, or the interface that leads to it.
 	Peer   lb.PeerName `json:"peer"`
 	Router string      `json:"router,omitempty"`
 	// Families are the IP families of its routes, such as "IPv4, IPv6".
@@ -48,7 +48,7 @@ type Session struct {
 
 func (s Session) established() bool { return s.State == string(lb.Established) }
 
-// BGPSessions returns the sessions that speakers report, and those that they should report.
+// BGPSessions returns the sessions that speakers report, and the expected sessions that have no report.
 func (d *Diagnosis) BGPSessions() Sessions {
 	out := Sessions{Sessions: []Session{}, Unreadable: d.Unreadable}
 	for i := range d.Sessions {

@@ -10,19 +10,19 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// settled is a cluster after the controller has assigned all addresses and the speakers have announced them, if all nodes work and are
+// settled is a cluster after the controller has assigned all addresses and the speakers have announced them. It assumes that all nodes work and are
 // connected to the networks of the addresses.
 type settled struct {
 	*Diagnosis
-	// refusals are why Services lost addresses or got none.
+	// refusals holds the reason for each Service that lost an address or got none.
 	refusals map[lb.ServiceKey]string
-	// owners are the nodes that announce the addresses over layer 2, and advertised those with routes.
+	// owners are the nodes that announce the addresses over layer 2. advertised marks the addresses that have a BGP route.
 	owners     map[serviceAddress]owner
 	advertised map[serviceAddress]bool
 	routes     []Route
 }
 
-// serviceAddress is an address of one of the Services that share it.
+// serviceAddress identifies one address of one Service. Several Services can share an address.
 type serviceAddress struct {
 	service lb.ServiceKey
 	address netip.Addr
@@ -55,7 +55,7 @@ func (s settled) announces(key lb.ServiceKey, a netip.Addr) bool {
 func (s settled) whyUnannounced(service Service, addresses []netip.Addr) string {
 	service.Addresses = addresses
 	why := s.planner.ExplainUnannounced(service.Service, s.Endpoints[service.Key])
-	if why.Reason == lb.AnnounceFailed { // all speakers work here, so that only interfaces can be missing
+	if why.Reason == lb.AnnounceFailed { // settled assumes that all speakers work, so the cause is a missing interface
 		return "no selected node has a usable interface"
 	}
 	return why.Message
@@ -87,7 +87,7 @@ func assign(a *ipam.Allocator, c lb.Config, services []Service) ([]Service, map[
 	return out, why
 }
 
-// keepAddresses returns the Services after a change with the addresses that they had before it. It releases those of deleted ones.
+// keepAddresses returns the Services in after, each with the addresses that it has in before. It releases the addresses of deleted Services.
 func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 	had := map[lb.ServiceKey]Service{}
 	for _, s := range before {
@@ -104,7 +104,7 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 	return out
 }
 
-// electOwners returns the node that wins the election for each address, unless it has no interface for it.
+// electOwners returns the node that wins the election for each address. It omits an address if the winner has no interface for it.
 func electOwners(view plan.View, services []plan.ServiceEndpoints) map[serviceAddress]owner {
 	index, byKey := plan.NewAddressIndex(), map[lb.ServiceKey]plan.ServiceEndpoints{}
 	for _, s := range services {

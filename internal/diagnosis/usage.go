@@ -10,18 +10,18 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// UsageMap shows which part of a pool is in use. It divides the addresses of one family, in their order, into equal parts: one for each
-// address if there are not too many.
+// UsageMap shows which part of a pool is in use. It divides the addresses of one family, in their order, into equal parts. With up to maxParts
+// addresses, each part is one address.
 type UsageMap struct {
 	// Used is the share of each part that is in use, from 0 to 1.
 	Used []float64
-	// Excluded are the parts that are an address which the pool never assigns.
+	// Excluded marks each part that is a single address that the pool never assigns.
 	Excluded []bool
-	// Reserved are the parts with addresses that deleted Services had until recently, and none in use.
+	// Reserved marks each unused part that contains an address of a recently deleted Service.
 	Reserved []bool
 }
 
-// maxParts is how many parts a UsageMap has at most.
+// maxParts limits the number of parts in a UsageMap.
 const maxParts = 256
 
 // UsageMap returns the map of a pool. It is empty if the pool has no address of that family, if it is invalid, or if the user may not read
@@ -72,7 +72,7 @@ func (d *Diagnosis) UsageMap(name lb.PoolName, ipv4 bool) UsageMap {
 	return out
 }
 
-// distance returns how many addresses b is after a.
+// distance returns b minus a, as a number of addresses.
 func distance(a, b netip.Addr) float64 {
 	x, y := a.As16(), b.As16()
 	low, borrow := bits.Sub64(binary.BigEndian.Uint64(y[8:]), binary.BigEndian.Uint64(x[8:]), 0)

@@ -13,11 +13,11 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Explanation is why clients can reach a Service, or why they cannot.
+// Explanation says why clients can reach a Service, or why they cannot.
 type Explanation struct {
 	Service string `json:"service"`
 	Verdict string `json:"verdict"`
-	// Problem is nil if nothing is wrong. Unknown means that it is unknown whether a node announces the Service.
+	// Problem is nil if nothing is wrong. Unknown is true if the readable objects do not show whether a node announces the Service.
 	Problem   *Problem  `json:"problem,omitempty"`
 	Unknown   bool      `json:"unknown,omitempty"`
 	Addresses []Address `json:"addresses,omitempty"`
@@ -25,18 +25,18 @@ type Explanation struct {
 	Pools     []PoolVerdict `json:"pools,omitempty"`
 	Nodes     []NodeVerdict `json:"nodes,omitempty"`
 	Endpoints *Endpoints    `json:"endpoints,omitempty"`
-	// Events are the last ones, the newest first.
+	// Events holds the latest events about the Service, the newest first.
 	Events     []Event      `json:"events,omitempty"`
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
 
-// PoolVerdict is why a Service gets no address from a pool. WhyNot is empty if it could get one.
+// PoolVerdict explains why a Service gets no address from a pool. WhyNot is empty if the pool could assign an address.
 type PoolVerdict struct {
 	Pool   lb.PoolName `json:"pool"`
 	WhyNot string      `json:"whyNot,omitempty"`
 }
 
-// NodeVerdict is what a node does for a Service over each protocol that is configured for its pool.
+// NodeVerdict describes what a node does for a Service, for each protocol that is configured for the Service's pool.
 type NodeVerdict struct {
 	Node   lb.NodeName `json:"node"`
 	Layer2 string      `json:"layer2,omitempty"`
@@ -93,7 +93,7 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	return e
 }
 
-// describeAnnounced describes a Service without a fault. It also returns whether it is unknown that a node announces it.
+// describeAnnounced describes a Service without a fault. unknown is true if nothing shows whether a node announces the Service.
 func describeAnnounced(s Service, addresses []Address) (text string, unknown bool) {
 	var by []string
 	for _, a := range addresses {
@@ -199,10 +199,10 @@ func readyEndpoints(all []lb.Endpoint, onlyLocal bool) *Endpoints {
 	return out
 }
 
-// maxEvents is how many events an Explanation has.
+// maxEvents limits the number of events in an Explanation.
 const maxEvents = 5
 
-// newestEvents returns the newest events about the Service with a UID. Those about an earlier Service with its name would mislead.
+// newestEvents returns the newest events about the Service with a UID. Events about an earlier Service of the same name would mislead.
 func newestEvents(all []corev1.Event, uid string) []Event {
 	var out []Event
 	for i := range all {
@@ -210,7 +210,7 @@ func newestEvents(all []corev1.Event, uid string) []Event {
 			out = append(out, Event{Time: lastSeen(e), Type: e.Type, Reason: e.Reason, Message: e.Message})
 		}
 	}
-	// The API server sorts events by name, which contains the exact time. Their other times have only seconds.
+	// The API server sorts events by name, which contains the exact time. Their timestamps have only whole seconds.
 	slices.Reverse(out)
 	slices.SortStableFunc(out, func(a, b Event) int { return b.Time.Compare(a.Time.Time) })
 	return out[:min(maxEvents, len(out))]

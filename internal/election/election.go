@@ -18,8 +18,8 @@ type Candidate struct {
 	Score int
 }
 
-// Owner returns the candidate with the highest score. Among equal scores, it is the one with the lowest SHA-256 of
-// "node#address", as with MetalLB. It returns "" without candidates.
+// Owner returns the candidate with the highest score. If scores are equal, the lowest SHA-256 of "node#address" wins, as with MetalLB.
+// Owner returns "" if there are no candidates.
 func Owner(addr netip.Addr, candidates []Candidate) lb.NodeName {
 	var owner Candidate
 	var lowest [sha256.Size]byte

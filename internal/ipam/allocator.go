@@ -1,8 +1,8 @@
 // Package ipam assigns addresses to Services, and explains why a Service gets none.
 //
 // An [Allocator] keeps nothing that a restart could lose: after a restart, RestoreReservations, SetPools and Restore rebuild it
-// from the statuses of pools and Services. Then the caller assigns each Service, first those with addresses, then the oldest. The
-// Allocator has no clock, goroutine or I/O: the same calls give the same decisions.
+// from the statuses of pools and Services. Then the caller assigns each Service: Services with addresses first, and older
+// Services before newer ones. The Allocator has no clock, goroutine or I/O: the same calls give the same decisions.
 package ipam
 
 import (
@@ -15,8 +15,8 @@ import (
 
 // Allocator records which Service has which addresses. It is not safe for concurrent use.
 //
-// It consists of layers, and each one uses only those below it: the Allocator decides, the finder looks for addresses, the
-// ledger records who has which, and the poolSet knows what is configured.
+// It consists of layers, and each layer uses only the layers below it. The Allocator decides, the finder looks for
+// addresses, the ledger records the assignments, and the poolSet holds the configured pools.
 type Allocator struct {
 	finder
 	handovers
@@ -28,15 +28,15 @@ func NewAllocator() *Allocator {
 	return &Allocator{finder: finder{newLedger()}, waiting: newWaitingServices(), handovers: newHandovers()}
 }
 
-// Reset removes pools and assignments. It keeps which addresses Services had until recently.
+// Reset removes pools and assignments. It keeps the record of recently released addresses.
 func (a *Allocator) Reset() {
 	reuse := a.reuse
 	*a = *NewAllocator()
 	a.reuse = reuse
 }
 
-// Load replaces the pools, and assigns all Services: first those with addresses, then the oldest. So no Service gets an address that
-// another one has. It sorts the Services in this order, and returns their decisions.
+// Load replaces the pools, and assigns all Services: Services with addresses first, and older Services before newer ones. So no
+// Service gets an address that another Service has. Load sorts the slice in this order, and returns the decisions in the same order.
 func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service) []lb.Decision {
 	slices.SortFunc(services, func(x, y lb.Service) int {
 		return cmp.Or(cmp.Compare(min(1, len(y.Addresses)), min(1, len(x.Addresses))), compareAge(&x, &y))
@@ -52,8 +52,8 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 	return decisions
 }
 
-// Losers returns the Services, sorted, that lose an address with these pools. Without pools, they keep their addresses until there is one,
-// but count. Addresses of another load balancer do not.
+// Losers returns the Services that lose an address with these pools, sorted. If there is no pool, Services count as
+// losers, although they keep their addresses until a pool is created. Addresses of another load balancer do not count.
 func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb.ServiceKey) {
 	for i, d := range NewAllocator().Load(pools, incomplete, holders) {
 		if !d.KeepStatus && (len(without(holders[i].Addresses, d.Addresses)) > 0 || len(pools) == 0 && !incomplete) {
@@ -64,12 +64,12 @@ func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb
 	return losers
 }
 
-// SetPools replaces the pools. Their order is the order in which they are tried, and their ranges must not overlap. Set
-// incomplete while a pool is invalid: Services then keep addresses that are in no pool. They also do so without any pool,
-// because the pools may not have been created yet.
+// SetPools replaces the pools. They are tried in the given order, and their ranges must not overlap. Set incomplete while
+// a pool is invalid: Services then keep addresses that are in no pool. Services also keep their addresses if there is no
+// pool at all, because the pools may not have been created yet.
 //
-// Existing assignments stay until the caller assigns each Service again, first those with addresses, then the oldest.
-// Services that wait are forgotten until then, so that Services that must change their address are served first.
+// Existing assignments stay until the caller assigns each Service again, in the order of [Allocator.Load]. Waiting
+// Services are forgotten until then, so that Services that must change their address are served first.
 func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.incomplete = incomplete || len(pools) == 0
 	a.pools, a.ranges = newPools(pools)
@@ -97,12 +97,11 @@ func (a *Allocator) Restore(services []lb.Service) {
 	}
 }
 
-// Assign decides which addresses the Service has from now on, and records them. A second call with the same Service
-// changes nothing. No other Service loses or changes its addresses, but a waiting one may get those that it waits for: see
-// [Allocator.NewlyAssigned].
+// Assign decides which addresses the Service has from now on, and records them. A second call with the same Service changes nothing. No other
+// Service loses or changes its addresses, but a waiting Service may get the addresses that it waits for: see [Allocator.NewlyAssigned].
 func (a *Allocator) Assign(svc lb.Service) lb.Decision { return a.assignShown(svc, svc.Addresses) }
 
-// assignShown is like Assign for a Service whose status may show these addresses.
+// assignShown is like Assign. shown lists the addresses that the status of the Service may show.
 func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision {
 	if a.isRecreated(svc) {
 		a.remove(svc.Key)
@@ -117,8 +116,8 @@ func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision 
 	return d
 }
 
-// isRecreated reports whether the Service has the name of a deleted one. It gets the addresses of that one or, without a reuse delay,
-// Services that have waited longer do.
+// isRecreated reports whether the Service has the name of a deleted Service. It then gets the addresses of the deleted
+// Service. Without a reuse delay, waiting Services get these addresses first.
 func (a *Allocator) isRecreated(svc lb.Service) bool {
 	former, ok := a.assignments[svc.Key]
 	return ok && former.uid != svc.UID && len(svc.Addresses) == 0
@@ -156,8 +155,8 @@ func (a *Allocator) remove(key lb.ServiceKey) {
 	a.free(key)
 }
 
-// NewlyAssigned returns the waiting Services that got addresses since the last call, or that may show them now, in this order. The
-// caller must assign each of them again to get the decision.
+// NewlyAssigned returns the waiting Services that got addresses, or became free to show them, since the last call. They
+// are in the order in which that happened. The caller must assign each of them again to get the decision.
 func (a *Allocator) NewlyAssigned() []lb.ServiceKey {
 	keys := a.newlyAssigned
 	a.newlyAssigned = nil

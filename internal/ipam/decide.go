@@ -24,8 +24,7 @@ func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 	return describeNew(d, inStatus), missing
 }
 
-// decideForeign decides about a Service that another load balancer serves. Its status stays as it is if Herald has no address
-// to replace it.
+// decideForeign decides about a Service that another load balancer serves. The status stays unchanged if Herald has no address for the Service.
 func (a *Allocator) decideForeign(svc lb.Service) (lb.Decision, need) {
 	svc.Addresses = nil
 	var d lb.Decision
@@ -74,8 +73,8 @@ func describeNew(d lb.Decision, inStatus []netip.Addr) lb.Decision {
 	return d
 }
 
-// choose returns the addresses for a Service that may keep some. Others replace them only if they are what the Service
-// requests, or if they are more. Then it also returns why.
+// choose returns the addresses for a Service that may keep the addresses in kept. It replaces them only to satisfy the
+// request of the Service, or to give the Service more addresses. In that case, it also returns the reason.
 func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
 	held := lb.Decision{Addresses: kept, Pool: a.poolName(svc, kept), Reason: lb.IPKept}
 	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
@@ -91,7 +90,7 @@ func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (
 		}
 	}
 
-	a.free(svc.Key) // its own addresses may be a part of the new ones
+	a.free(svc.Key) // the new addresses may include the current ones
 	other, n := a.allocate(svc, wanted)
 	switch {
 	case len(kept) == 0, requested != "" && len(other.Addresses) > 0, len(other.Addresses) > len(kept):
@@ -122,8 +121,8 @@ func checkRequest(svc lb.Service, wanted families) lb.Decision {
 	return lb.Decision{}
 }
 
-// allocate finds addresses for a Service without any: the requested ones, else from the requested pool, else from the
-// first pool that has some. It also returns what the Service still needs.
+// allocate finds addresses for a Service that has none: the requested addresses, else addresses from the requested pool,
+// else from the first pool with free addresses. It also returns what the Service still needs.
 // If the status does not show the addresses yet, describeNew replaces the reason IPKept.
 func (a *Allocator) allocate(svc lb.Service, wanted families) (lb.Decision, need) {
 	n, why := a.needOf(svc, wanted)

@@ -9,10 +9,10 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// PoolVerdict is whether a Service without an address could get one from a pool now.
+// PoolVerdict says whether a Service without an address could get an address from a pool now.
 type PoolVerdict struct {
 	Pool lb.PoolName
-	// WhyNot is empty if it could.
+	// WhyNot is empty if the Service could get an address.
 	WhyNot string
 }
 

@@ -6,12 +6,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// families is what a Service needs: one address of IPv4, of IPv6, or of each.
+// families holds the IP families that a Service needs an address of: IPv4, IPv6, or both.
 type families struct {
 	v4, v6 bool
 	// oneIsEnough allows one address if no pool has both.
 	oneIsEnough bool
-	// preferV6 applies when one address must be enough.
+	// preferV6 selects IPv6 if the Service can get only one address.
 	preferV6 bool
 }
 
@@ -32,7 +32,7 @@ func (f families) match(addrs []netip.Addr) bool {
 	return v4 <= 1 && v6 <= 1 && f.v4 == (v4 == 1) && f.v6 == (v6 == 1)
 }
 
-// alternatives returns the acceptable needs, best first.
+// alternatives returns the acceptable combinations of families, best first.
 func (f families) alternatives() []families {
 	if !f.dual() || !f.oneIsEnough {
 		return []families{f}
@@ -51,9 +51,8 @@ func (f families) String() string {
 	return "IPv6"
 }
 
-// neededFamilies derives the families from the cluster IPs, of which a Service has at most one of each family
-// (https://kubernetes.io/docs/concepts/services-networking/dual-stack/#services). The Decision has a Reason if the
-// Service cannot get any address.
+// neededFamilies derives the families from the cluster IPs. A Service has at most one cluster IP of each family
+// (https://kubernetes.io/docs/concepts/services-networking/dual-stack/#services). The Decision has a Reason if the Service cannot get any address.
 func neededFamilies(svc lb.Service) (families, lb.Decision) {
 	v4, v6 := countFamilies(svc.ClusterIPs)
 	if v4 > 1 || v6 > 1 || v4+v6 == 0 {

@@ -19,7 +19,7 @@ func (f *finder) find(n need) []netip.Addr {
 		}
 		return n.addresses
 	}
-	var formerPool [][]*pool // comes before all others, although they may have free addresses by now
+	var formerPool [][]*pool // is tried first, even if other pools have free addresses by now
 	if former := f.formerAddresses(n); len(former) > 0 {
 		if n.families.oneIsEnough && n.families.match(former) { // they may be in two pools by now
 			return former
@@ -57,8 +57,8 @@ func (f *finder) whyNotFound(n need) string {
 	return fmt.Sprintf("no available IPs in %s %s for %s", word, strings.Join(names, ", "), n.families)
 }
 
-// findInFirst returns the addresses from the first pool that has some. Of the pools with the same priority, those come first that need no
-// resting address.
+// findInFirst returns addresses from the first pool that can provide them. Among pools with the same priority, it uses a
+// resting address only if no pool has another address.
 func (f *finder) findInFirst(pools []*pool, wanted families, n need) []netip.Addr {
 	for len(pools) > 0 {
 		next := slices.IndexFunc(pools, func(p *pool) bool { return p.priority() != pools[0].priority() })
@@ -77,7 +77,7 @@ func (f *finder) findInFirst(pools []*pool, wanted families, n need) []netip.Add
 	return nil
 }
 
-// findIn returns one address of each wanted family from the pool, IPv4 first, or nil. If resting is true, they may be resting.
+// findIn returns one address of each wanted family from the pool, IPv4 first, or nil. If resting is true, it may return resting addresses.
 func (f *finder) findIn(p *pool, wanted families, n need, resting bool) []netip.Addr {
 	var addrs []netip.Addr
 	for _, v4 := range []bool{true, false} {
@@ -96,7 +96,7 @@ func (f *finder) findIn(p *pool, wanted families, n need, resting bool) []netip.
 	return addrs
 }
 
-// findAddress returns the address that the Service had until recently or, if it cannot have that, another one that does not rest.
+// findAddress returns the address that the Service had until recently, if it is available. Otherwise, it returns an address that is not resting.
 func (f *finder) findAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	if addr, ok := f.formerAddress(p, v4, n); ok {
 		return addr, true

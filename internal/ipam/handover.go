@@ -8,19 +8,19 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// handovers records the addresses that Services have lost, and that their status may still show. The next Service shows such an address
-// only after the previous one has removed it from its status. So two Services never show an address that they may not share, whatever the
-// order of the writes.
+// handovers records the addresses that Services have lost, and that their status may still show. The next Service shows
+// such an address only after the previous Service has removed it from its status. So two Services never show an address
+// that they may not share, whatever the order of the writes.
 type handovers struct {
 	lost map[lb.ServiceKey]loss
-	// shownBy are the Services that may still show an address, awaitedBy those that have it now and do not show it yet.
+	// shownBy lists the Services that have lost an address and may still show it. awaitedBy lists the Services that wait to show it.
 	shownBy, awaitedBy map[netip.Addr][]lb.ServiceKey
 	newlyAssigned      []lb.ServiceKey
 }
 
 type loss struct {
 	addresses []netip.Addr
-	// why is the first reason since the status was up to date.
+	// why is the reason for the first loss since the status was last up to date.
 	why string
 }
 

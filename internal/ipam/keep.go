@@ -44,7 +44,7 @@ func (f *finder) whyLost(svc lb.Service, addr netip.Addr) string {
 	return f.whyNotAllowed(svc, addr)
 }
 
-// addSecondFamily gives a dual-stack Service with one address a second one from the same pool, if there is one.
+// addSecondFamily gives a dual-stack Service with one address a second address from the same pool, if the pool has one available.
 func (f *finder) addSecondFamily(svc lb.Service, wanted families, kept []netip.Addr) (lb.Decision, need) {
 	d := lb.Decision{Addresses: kept, Pool: f.poolName(svc, kept), Reason: lb.IPKept}
 	if len(f.pools) == 0 {

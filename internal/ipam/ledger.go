@@ -16,8 +16,7 @@ type ledger struct {
 	// shared has the addresses in use under each sharing key.
 	shared map[string]*sharedAddresses
 	reuse  reuse
-	// freed has the addresses that were released, or are shared under other conditions, since waiting Services were last
-	// served.
+	// freed has the addresses that were released, or whose sharing conditions have changed, since waiting Services were last served.
 	freed []netip.Addr
 }
 
@@ -40,7 +39,7 @@ func (l *ledger) countAgain() {
 
 type assignment struct {
 	uid string
-	// pool is the one that the Service records.
+	// pool is the pool that the Service records.
 	pool      lb.PoolName
 	addresses []netip.Addr
 	sharing   sharing
@@ -116,7 +115,7 @@ func (l *ledger) removeUser(addr netip.Addr, key lb.ServiceKey, s sharing) {
 	}
 }
 
-// isTaken reports whether an address is in use or was released lately.
+// isTaken reports whether an address is in use or was released recently.
 func (l *ledger) isTaken(addr netip.Addr) bool {
 	_, resting := l.reuse.resting[addr]
 	return resting || len(l.users[addr]) > 0

@@ -9,11 +9,11 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// need is what a Service needs and where it may come from. Equal needs get equal addresses.
+// need describes which addresses a Service needs, and which pools may provide them. Equal needs get equal addresses.
 type need struct {
-	// service gets its former addresses back, if possible. It does not matter for what is available.
+	// service is the Service whose former addresses are preferred. It does not affect which addresses are available.
 	service lb.ServiceKey
-	// addresses are the requested ones. If there are any, pools is empty.
+	// addresses are the requested addresses. If there are any, pools is empty.
 	addresses []netip.Addr
 	// pools are tried list by list: a pool with both families is preferred only within a list.
 	pools    [][]*pool
@@ -29,7 +29,7 @@ func (n need) allows(p *pool) bool {
 	return slices.ContainsFunc(n.pools, func(list []*pool) bool { return slices.Contains(list, p) })
 }
 
-// String returns the same text for equal needs only.
+// String returns a text that is the same for two needs only if they are equal.
 func (n need) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %t %t %q %q %v", n.families, n.families.oneIsEnough, n.families.preferV6, n.sharing.key, n.sharing.podSelector, n.sharing.ports)
@@ -107,8 +107,8 @@ func (ps *poolSet) requestedPool(svc lb.Service) ([][]*pool, string) {
 	return [][]*pool{{p}}, ""
 }
 
-// automaticPools returns first the pools reserved for such Services, then those for all. A reserved pool with one family
-// is preferred to a general pool with both.
+// automaticPools returns two lists: the pools that are reserved for the Service by serviceAllocation, and then the general
+// pools. A reserved pool with one family is preferred to a general pool with both.
 func (ps *poolSet) automaticPools(svc lb.Service) ([][]*pool, string) {
 	var reserved, general []*pool
 	for _, p := range ps.pools {

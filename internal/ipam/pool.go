@@ -12,10 +12,9 @@ import (
 type pool struct {
 	lb.Pool
 	ranges []*addressRange
-	// capacity counts the addresses that the pool can assign, assigned those in use.
+	// capacity counts the addresses that the pool can assign. assigned counts the addresses in use.
 	capacity, assigned familyCount
-	// resting are the addresses that were released lately, the oldest release first, by whether they are IPv4 addresses. Some may be
-	// in use again.
+	// resting lists the recently released addresses, the oldest release first. The key is true for IPv4. Some of the addresses may be in use again.
 	resting map[bool][]release
 }
 
@@ -30,7 +29,7 @@ func newPool(p lb.Pool) *pool {
 // excludes reports whether the pool never assigns the address, although it is in a range.
 func (p *pool) excludes(a netip.Addr) bool { return p.AvoidBuggyIPs && lb.IsBuggyIP(a) }
 
-// priority is that of a reserved pool, and 0 for all others.
+// priority returns the priority from serviceAllocation, or 0 if the pool has none.
 func (p *pool) priority() int {
 	if p.ServiceAllocation == nil {
 		return 0
@@ -42,8 +41,8 @@ func (p *pool) notForService() string {
 	return fmt.Sprintf("pool %s not compatible for ip assignment: its serviceAllocation does not select the service", p.Name)
 }
 
-// addressRange finds the lowest free address of one range in O(log n), however full the range is. Addresses from next on
-// were never assigned; free addresses before next are in freed.
+// addressRange finds the lowest free address of one range in O(log n), however full the range is. The search has not
+// passed the address next yet. Free addresses below next are in freed.
 type addressRange struct {
 	lb.Range
 	pool *pool

@@ -8,7 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// poolSet contains the configured pools, and tells what they allow, whoever has the addresses now.
+// poolSet holds the configured pools, and checks what they allow. It does not know which Services have the addresses.
 type poolSet struct {
 	pools []*pool
 	// ranges are the ranges of all pools, sorted by their first address.
@@ -30,7 +30,7 @@ func newPools(configured []lb.Pool) (pools []*pool, ranges []*addressRange) {
 	return pools, ranges
 }
 
-// Removes reports whether an address of the old pools is in none of the new ones.
+// Removes reports whether any address of the old pools is missing from the new pools.
 func Removes(before, now []lb.Pool) bool {
 	var after poolSet
 	after.pools, after.ranges = newPools(now)
@@ -52,8 +52,7 @@ func Removes(before, now []lb.Pool) bool {
 // split and merged in several steps. Assign all Services again afterwards.
 func (ps *poolSet) SetGrace(active bool) { ps.inGrace = active }
 
-// SetLeftovers sets the names of objects that configured addresses for another load balancer. While there is no pool, messages contain
-// them.
+// SetLeftovers sets the names of objects that configured addresses for another load balancer. While there is no pool, messages name these objects.
 func (ps *poolSet) SetLeftovers(names []string) { ps.leftovers = names }
 
 // rangeOf returns the range that contains the address, or nil.
@@ -104,7 +103,7 @@ func (ps *poolSet) whyNotAllowed(svc lb.Service, addr netip.Addr) string {
 }
 
 // whyNotRequested returns how the current addresses differ from the request, or "". While a pool is invalid or not read yet,
-// the request may refer to it, so the Service keeps its addresses.
+// the request may refer to that pool, so the Service keeps its addresses.
 func (ps *poolSet) whyNotRequested(svc lb.Service, current []netip.Addr) string {
 	if ps.incomplete && ps.requestsUnknown(svc.Request) {
 		return ""
@@ -125,8 +124,8 @@ func (ps *poolSet) whyNotRequested(svc lb.Service, current []netip.Addr) string 
 	return ""
 }
 
-// hadRequestedPool reports whether a Service got its addresses from the pool that it requests. If they are in another pool by now, the
-// pools have changed, and not the request. The Service then keeps them, and stays recorded under the requested pool.
+// hadRequestedPool reports whether a Service got its addresses from the pool that it requests. If the addresses are in another pool by
+// now, the pools have changed, and not the request. The Service then keeps the addresses, and stays recorded under the requested pool.
 func hadRequestedPool(svc lb.Service) bool {
 	return svc.Request.Pool != "" && svc.Request.Pool == svc.Pool
 }
@@ -137,8 +136,8 @@ func (ps *poolSet) requestsUnknown(r lb.Request) bool {
 		slices.ContainsFunc(r.Addresses, func(addr netip.Addr) bool { return ps.rangeOf(addr) == nil })
 }
 
-// secondFamily returns what a dual-stack Service with one address still needs. The second address must be from the same pool, so
-// it needs nothing while that pool is unknown.
+// secondFamily returns what a dual-stack Service with one address still needs. The second address must be from the same
+// pool, so the need is empty while that pool is unknown.
 func (ps *poolSet) secondFamily(svc lb.Service, wanted families, current []netip.Addr) need {
 	p := ps.poolOf(current[0])
 	if !wanted.dual() || len(current) == 2 || p == nil {
@@ -147,11 +146,11 @@ func (ps *poolSet) secondFamily(svc lb.Service, wanted families, current []netip
 	return need{service: svc.Key, pools: [][]*pool{{p}}, families: onlyFamily(current[0].Is6()), sharing: sharingOf(svc)}
 }
 
-// whyLostLater returns which address the Service loses at the end of the grace period if the pools stay as they are, or "".
+// whyLostLater returns why the Service will lose an address at the end of the grace period if the pools do not change, or "".
 func (ps *poolSet) whyLostLater(svc lb.Service, kept []netip.Addr) string {
 	for _, addr := range kept {
 		if why := ps.whyNotAllowed(svc, addr); why != "" {
-			return why + "; the Service loses it after the grace period for changes of pools"
+			return why + "; the Service loses the address after the grace period for changes of pools"
 		}
 	}
 	return ""

@@ -10,15 +10,15 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// reuse remembers which addresses Services had until recently. A Service that is created again gets them back. Others get them last,
-// because clients and DNS may still use them for the former Service.
+// reuse remembers which addresses Services had until recently. A Service that is created again gets them back. Other
+// Services get them only if nothing else is free, because clients and DNS may still use them for the former Service.
 type reuse struct {
 	// delay is how long addresses are remembered; 0 turns this off.
 	delay time.Duration
 	now   time.Time
-	// released are all releases of that time, the oldest first.
+	// released lists all releases within the last delay, the oldest first.
 	released []release
-	// resting are the addresses without users, with their last release.
+	// resting holds the recently released addresses that no Service uses, each with its last release.
 	resting map[netip.Addr]release
 	// former are the last releases of each Service.
 	former map[lb.ServiceKey][]release
@@ -39,7 +39,7 @@ func (l *ledger) SetReuseDelay(d time.Duration) {
 	l.reuse = reuse{delay: d, resting: map[netip.Addr]release{}, former: map[lb.ServiceKey][]release{}}
 }
 
-// SetTime sets the current time. Addresses that were released long ago are available to all Services again.
+// SetTime sets the current time. Addresses whose reuse delay has passed become available to all Services again.
 func (l *ledger) SetTime(now time.Time) {
 	l.reuse.now = now
 	for len(l.reuse.released) > 0 && now.Sub(l.reuse.released[0].at) >= l.reuse.delay {
@@ -61,14 +61,14 @@ func (l *ledger) endRest(old release) {
 	}
 }
 
-// dropUsed removes the oldest releases from the list of a pool if their addresses no longer rest.
+// dropUsed removes releases from the front of a pool's list until it finds an address that is still resting.
 func (u *reuse) dropUsed(p *pool, v4 bool) {
 	for len(p.resting[v4]) > 0 && !u.isResting(p.resting[v4][0]) {
 		p.resting[v4] = p.resting[v4][1:]
 	}
 }
 
-// makeAvailable adds a free address to those that its range gives out first.
+// makeAvailable returns a free address to its range, so that the range can assign it again.
 func (l *ledger) makeAvailable(addr netip.Addr) {
 	if r := l.rangeOf(addr); r != nil {
 		r.release(addr)
@@ -81,10 +81,10 @@ func (u *reuse) isResting(r release) bool {
 	return ok && last.at.Equal(r.at)
 }
 
-// Remember records addresses that a Service had until now. [Allocator.Release] does the same; this is for Services that the
-// Allocator does not know: they were deleted, or another program has replaced their status.
+// Remember records addresses that a Service had until now. [Allocator.Release] does the same. Remember is for Services
+// that the Allocator does not know, because they were deleted, or another program has replaced their status.
 func (l *ledger) Remember(service lb.ServiceKey, addrs []netip.Addr) {
-	if l.reuse.delay == 0 || len(addrs) == 0 { // without an address, the Service still gets back what it had before
+	if l.reuse.delay == 0 || len(addrs) == 0 { // an empty list does not erase the former addresses of the Service
 		return
 	}
 	delete(l.reuse.former, service)
@@ -151,7 +151,7 @@ func (f *finder) longestResting(p *pool, v4 bool) (netip.Addr, bool) {
 	return p.resting[v4][0].address, true
 }
 
-// Reservations returns the reserved addresses of each pool that has any, the oldest first, and when the first of all ends.
+// Reservations returns the reserved addresses by pool, the oldest first. It also returns the time when the earliest reservation ends.
 func (l *ledger) Reservations() (_ map[lb.PoolName][]lb.Reservation, until time.Time) {
 	services := map[netip.Addr][]lb.ServiceKey{}
 	for service, former := range l.reuse.former {
@@ -180,7 +180,8 @@ func (l *ledger) Reservations() (_ map[lb.PoolName][]lb.Reservation, until time.
 	return out, until
 }
 
-// RestoreReservations restores what a process has recorded. What this Allocator knows itself counts more. Call it before the pools are set.
+// RestoreReservations restores reservations from the statuses of the pools. The Allocator's own records take precedence.
+// Call it before the pools are set.
 func (l *ledger) RestoreReservations(recorded []lb.Reservation) {
 	known := maps.Clone(l.reuse.former)
 	for _, reserved := range recorded {

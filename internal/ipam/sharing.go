@@ -73,7 +73,7 @@ func (u users) conflict(key lb.ServiceKey, s sharing) (other lb.ServiceKey, why 
 	return other, why
 }
 
-// accept reports whether a Service without an address can use this one.
+// accept reports whether a Service without an address can share the address of these users.
 func (u users) accept(s sharing) bool {
 	_, why := u.conflict(noService, s)
 	return why == ""

@@ -28,7 +28,7 @@ func (ps *poolSet) Usage() []Usage {
 	return usage
 }
 
-// ServiceCounts returns the number of Services with addresses of each pool, without pools that have none.
+// ServiceCounts returns for each pool the number of Services whose first address is in it. Pools without Services are left out.
 func (l *ledger) ServiceCounts() map[lb.PoolName]int {
 	counts := map[lb.PoolName]int{}
 	for _, assigned := range l.assignments {
@@ -53,7 +53,7 @@ func (ps *poolSet) count(addr netip.Addr, n int64) {
 	}
 }
 
-// available returns the number of free addresses. MaxInt64 stays MaxInt64: there are too many to count.
+// available returns the number of free addresses. A capacity of MaxInt64 means too many to count, and is returned unchanged.
 func available(capacity, assigned int64) int64 {
 	if capacity == math.MaxInt64 {
 		return capacity
@@ -102,7 +102,7 @@ func buggyIPs(r lb.Range) int64 {
 	return n
 }
 
-// buggyIPsUpTo counts them from 0.0.0.0 to a, including a.
+// buggyIPsUpTo counts the addresses that end in .0 or .255, from 0.0.0.0 up to and including a.
 func buggyIPsUpTo(a netip.Addr) int64 {
 	b := a.As4()
 	n := 2*(int64(b[0])<<16|int64(b[1])<<8|int64(b[2])) + 1

@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// waitingServices are the Services that need addresses. They are grouped by equal needs: if the first of a group cannot
-// be served, none of the group can, so only the first is tried.
+// waitingServices are the Services that need addresses, grouped by equal needs. If the oldest Service of a group cannot be
+// served, no Service of the group can, so only the oldest is tried.
 type waitingServices struct {
 	groups   map[string]*waitingGroup
 	services map[lb.ServiceKey]*waitingService
@@ -33,7 +33,7 @@ func newWaitingServices() waitingServices {
 }
 
 func (w *waitingServices) add(svc lb.Service, n need) {
-	svc.Addresses = nil // the recorded addresses count when the Service is served; those in its status may be outdated
+	svc.Addresses = nil // the status may be outdated, so the recorded addresses are used when the Service is served
 	s := &waitingService{svc: svc, group: n.String()}
 	if w.groups[s.group] == nil {
 		w.groups[s.group] = &waitingGroup{need: n}

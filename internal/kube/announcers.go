@@ -24,9 +24,9 @@ import (
 // Announcer is a node that reports that it announces a Service.
 type Announcer struct {
 	Node lb.NodeName
-	// Peers are those to which it advertises the Service over BGP, sorted; none over layer 2.
+	// Peers lists the BGP peers to which the node advertises the Service, sorted. It is empty for layer 2.
 	Peers []lb.PeerName
-	// Unannounced are the addresses that it reports as not announced.
+	// Unannounced are the addresses that the node reports as not announced.
 	Unannounced []lb.SkippedAddress
 }
 
@@ -35,8 +35,8 @@ func (a Announcer) Skips(address netip.Addr) bool {
 	return slices.ContainsFunc(a.Unannounced, func(s lb.SkippedAddress) bool { return s.Address == address })
 }
 
-// Announcers knows which nodes announce which Services, from ServiceL2Statuses and ServiceBGPStatuses. Each node can have
-// one for every Service, so it keeps only a few fields of each.
+// Announcers knows which nodes announce which Services, from ServiceL2Statuses and ServiceBGPStatuses. Each node can have such an object
+// for every Service, so Announcers keeps only a few fields of each object.
 type Announcers struct {
 	logger    log.Logger
 	client    client.WithWatch
@@ -50,7 +50,7 @@ func NewAnnouncers(l log.Logger, c client.WithWatch, namespace string) *Announce
 	return &Announcers{logger: l, client: c, namespace: namespace}
 }
 
-// Of returns the nodes that announce the Service: first those over layer 2, then by name. It returns false until all
+// Of returns the nodes that announce the Service: layer 2 before BGP, each sorted by name. It returns false until all
 // objects have been read.
 func (a *Announcers) Of(key lb.ServiceKey) ([]Announcer, bool) {
 	claims := a.claims.Load()
@@ -71,8 +71,8 @@ func (a *Announcers) Of(key lb.ServiceKey) ([]Announcer, bool) {
 }
 
 // Start reads the objects until ctx ends. It calls changed when the announcers of a Service may have changed, and synced
-// when all objects have been read; they must not block. MetalLB's roles do not permit this; Start then waits for the
-// permission.
+// when all objects have been read. Neither may block. If RBAC does not permit reading the objects, as with MetalLB's roles, Start waits
+// for the permission.
 func (a *Announcers) Start(ctx context.Context, changed func(lb.ServiceKey), synced func()) {
 	readable := AwaitReadable(ctx, a.client, a.namespace, func() {
 		level.Info(a.logger).Log("msg", "Services do not show who announces them: ServiceL2Statuses and ServiceBGPStatuses cannot be read (missing CRD or RBAC permission)")
@@ -135,7 +135,7 @@ func (a *Announcers) informer(kind client.ObjectList, changed func(lb.ServiceKey
 	return store.(toolscache.Indexer), informer
 }
 
-// claim is what one object reports: that a node announces a Service. It has no node while the object has no status yet.
+// claim is the report in one object that a node announces a Service. Its node is empty while the object has no status yet.
 type claim struct {
 	object  string // its name
 	service lb.ServiceKey
@@ -175,7 +175,7 @@ func serviceKey(namespace, name string) lb.ServiceKey {
 	return lb.ServiceKey{Namespace: intern(namespace), Name: name}
 }
 
-// DescribeAnnouncers returns "layer 2: node-a; BGP: node-a, node-b to tor".
+// DescribeAnnouncers returns a text such as "layer 2: node-a; BGP: node-a, node-b to tor".
 func DescribeAnnouncers(by []Announcer) string {
 	var layer2, bgp []lb.NodeName
 	var peers []lb.PeerName

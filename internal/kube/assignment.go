@@ -16,7 +16,7 @@ import (
 const fromPool = " from pool "
 
 // AssignmentMessage returns the message of the condition AddressAssigned of a Service with addresses. The message is also the
-// record of these addresses, because other programs may overwrite status.loadBalancer. To change it, users need the
+// record of these addresses, because other programs may overwrite status.loadBalancer. To change the message, users need the
 // permission for services/status.
 func AssignmentMessage(addrs []netip.Addr, pool lb.PoolName, note string) string {
 	message := lb.JoinAddresses(addrs) + fromPool + strconv.Quote(string(pool))
@@ -40,14 +40,14 @@ func assignment(svc *corev1.Service) []netip.Addr {
 	return nil // an older version of Herald wrote the message
 }
 
-// AssignmentLost reports whether another program has replaced the whole status of a Service to which Herald had assigned addresses. With
-// its next decision, the controller writes the condition again.
+// AssignmentLost reports whether another program has replaced the whole status of a Service to which Herald had assigned addresses. The
+// controller writes the condition AddressAssigned again with its next decision.
 func AssignmentLost(svc *corev1.Service) bool {
 	return svc.Annotations[annotationAllocatedFrom] != "" && meta.FindStatusCondition(svc.Status.Conditions, AddressAssigned) == nil && overwritten(svc)
 }
 
-// overwritten reports whether another load balancer wrote or cleared the status last. MetalLB does not count as another one,
-// since Herald takes over from it and gives back to it.
+// overwritten reports whether another load balancer wrote or cleared the status last. MetalLB does not count as another load balancer,
+// because users migrate from MetalLB to Herald and back.
 func overwritten(svc *corev1.Service) bool {
 	return len(svc.Status.LoadBalancer.Ingress) == 0 || len(foreignIngress(svc.ManagedFields)) > 0
 }

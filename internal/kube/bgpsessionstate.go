@@ -19,7 +19,7 @@ import (
 // BGPSessionStates writes one BGPSessionState for each peer of this node.
 type BGPSessionStates struct {
 	*statusObjects[v1beta1.BGPSessionStateStatus]
-	// reported are the names of the objects of the last Report.
+	// reported holds the names of the objects that the last Report set.
 	reported map[string]bool
 }
 

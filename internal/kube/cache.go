@@ -25,8 +25,8 @@ import (
 // would copy all objects twice.
 var everywhere = map[string]cache.Config{}
 
-// ControllerCache is what the controller caches: Services, Nodes and Namespaces, and of all other kinds the objects in
-// the namespace of Herald.
+// ControllerCache returns the cache options of the controller. It caches all Services, Nodes and Namespaces. It caches other kinds only
+// in Herald's namespace.
 func ControllerCache(namespace string) cache.Options {
 	return cache.Options{
 		DefaultTransform:            strip,
@@ -39,7 +39,7 @@ func ControllerCache(namespace string) cache.Options {
 	}
 }
 
-// CacheOptions is what the speaker of a node caches. It caches only the status objects that it writes itself.
+// CacheOptions returns the cache options of a speaker. A speaker caches only its own status objects, not those of other nodes.
 func CacheOptions(namespace string, r Reporter) cache.Options {
 	ours := map[string]cache.Config{namespace: {}}
 	own := cache.ByObject{Namespaces: ours, Field: fields.OneTermEqualSelector("metadata.name", r.Name)}
@@ -68,7 +68,7 @@ func NewCache(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
 	return cache.New(cfg, o)
 }
 
-// SessionCacheOptions is for a cache of the BGPSessionStates of one node. They have a separate cache, because their CRD may
+// SessionCacheOptions returns the options for a cache of the BGPSessionStates of one node. They have a separate cache, because their CRD may
 // be installed after the speaker has started.
 func SessionCacheOptions(namespace string, node lb.NodeName) cache.Options {
 	return cache.Options{
@@ -122,9 +122,9 @@ func stripNode(obj any) (any, error) {
 	return strip(obj)
 }
 
-// stripService keeps only what decides which node announces a Service. It keeps only Herald's annotations: the annotation of kubectl is
-// as large as the object. Of the conditions, it keeps only the record of the addresses, and only while another program has overwritten
-// them.
+// stripService keeps only the fields that decide which node announces a Service. It drops all annotations except Herald's, because
+// kubectl's annotation is as large as the object. It drops all conditions, but keeps AddressAssigned while another program has
+// overwritten the addresses in the status.
 func stripService(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Service); ok {
 		maps.DeleteFunc(o.Annotations, func(name, _ string) bool {
@@ -144,11 +144,11 @@ func stripService(obj any) (any, error) {
 	return strip(obj)
 }
 
-// lastAnnotations are those of the last Service that had some.
+// lastAnnotations holds the most recent non-empty annotation map of a Service, for reuse by sharedAnnotations.
 var lastAnnotations atomic.Pointer[map[string]string]
 
-// sharedAnnotations returns the map of the last Service if it is equal. Most Services have only the annotation with their pool, and
-// each map takes 400 bytes.
+// sharedAnnotations returns the annotation map of the previous Service if it equals own, to save memory. Most Services have only the
+// annotation with their pool, and each map takes 400 bytes.
 func sharedAnnotations(own map[string]string) map[string]string {
 	if len(own) == 0 {
 		return nil

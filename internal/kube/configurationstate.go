@@ -38,9 +38,9 @@ type Reporter struct {
 	Name string
 	// Component is "controller" or "speaker".
 	Component string
-	// Node is the speaker's; empty for the controller.
+	// Node is the node of the speaker; empty for the controller.
 	Node string
-	// Condition is the type of the condition; FieldManager applies it.
+	// Condition is the type of the condition. FieldManager is the field manager for server-side apply.
 	Condition    string
 	FieldManager string
 	// Pod owns the object; empty for no owner.
@@ -49,7 +49,7 @@ type Reporter struct {
 	Events Recorder
 }
 
-// ControllerReporter is the controller.
+// ControllerReporter returns the Reporter of the controller.
 func ControllerReporter(pod string, events Recorder) Reporter {
 	return Reporter{
 		Name: "controller", Component: "controller", Pod: pod, Events: events,
@@ -57,7 +57,7 @@ func ControllerReporter(pod string, events Recorder) Reporter {
 	}
 }
 
-// SpeakerReporter is the speaker of a node.
+// SpeakerReporter returns the Reporter of the speaker on a node.
 func SpeakerReporter(pod string, node lb.NodeName) Reporter {
 	return Reporter{
 		Name: shortened("speaker-"+string(node), longestName), Component: "speaker", Node: string(node), Pod: pod,
@@ -76,7 +76,7 @@ type ConfigurationState struct {
 	reader    client.Reader
 	namespace string
 	changed   wake.Signal
-	// unsupported: the cluster lacks the CRD. MetalLB has it since 0.15.3.
+	// unsupported is true if the cluster lacks the CRD. MetalLB has the CRD since 0.15.3.
 	unsupported bool
 	contests    *Contests
 
@@ -84,7 +84,7 @@ type ConfigurationState struct {
 	reported     bool
 	problems     []lb.Problem
 	nodeProblems nodeProblems
-	// connected is the condition with the networks of this node. It has no type until they are set.
+	// connected is the condition with the networks of this node. Its Type is empty until SetNetworks is called.
 	connected metav1.Condition
 }
 
@@ -183,7 +183,7 @@ func (s *ConfigurationState) reportRival(ctx context.Context, ref lb.ObjectRef) 
 // Contested returns 1 for the kind ConfigurationState while another program keeps changing the object.
 func (s *ConfigurationState) Contested() map[string]int { return s.contests.Count() }
 
-// ContestedBy returns the program that keeps changing the object, by its kind.
+// ContestedBy returns the program that keeps changing the object, under the key ConfigurationState.
 func (s *ConfigurationState) ContestedBy() map[string][]string { return s.contests.Rivals() }
 
 // owns reports whether this pod is the owner. Kubernetes deletes the object together with its owner.
@@ -222,7 +222,7 @@ func (s *ConfigurationState) apply(part map[string]any, send func(client.Object,
 	return nil
 }
 
-// status returns the desired status, as far as it is about the configuration.
+// status returns the part of the desired status that describes the configuration.
 func (s *ConfigurationState) status(problems []lb.Problem, stored v1beta1.ConfigurationStateStatus) v1beta1.ConfigurationStateStatus {
 	want := v1beta1.ConfigurationStateStatus{Result: v1beta1.ConfigurationValid}
 	c := metav1.Condition{Type: s.Condition, Status: metav1.ConditionTrue, Reason: string(lb.Reconciled)}
@@ -251,10 +251,10 @@ func Summary(problems []lb.Problem) string {
 	return Lines("configuration error: ", lines)
 }
 
-// longestMessage is the limit of the message of a metav1.Condition, in characters. Each takes at least one byte.
+// longestMessage is the limit of the message of a metav1.Condition, in characters. A text of at most this many bytes always fits.
 const longestMessage = 32768
 
-// Lines joins lines to a text that fits into the message of a condition. It ends with the number of lines left out.
+// Lines joins lines to a text that fits into the message of a condition. If lines do not fit, the text ends with their number.
 func Lines(beginning string, lines []string) string {
 	if text := beginning + strings.Join(lines, "\n"); len(text) <= longestMessage {
 		return text

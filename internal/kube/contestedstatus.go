@@ -23,22 +23,22 @@ import (
 // longestStatusPause is the longest pause between two writes of a contested status.
 const longestStatusPause = 30 * time.Second
 
-// fieldManager is the name under which the API server records Herald's writes. It derives the name from the User-Agent. The webhook's
-// certificates have a longer name.
+// fieldManager is the name under which the API server records Herald's writes. The API server derives it from the User-Agent. Writes of
+// the webhook's certificates use a longer name with this prefix.
 const fieldManager = "herald"
 
-// ConditionValid is the type of the condition of configuration objects that is False while the object has a problem.
+// ConditionValid is a condition type of configuration objects. The condition is False while the object has a problem.
 const ConditionValid = "Valid"
 
-// StatusWriter writes statuses that other programs may write, too. While another program keeps changing an object, it
-// restores the object with growing pauses, and names the program in an event and in a condition.
+// StatusWriter writes statuses that other programs may write, too. While another program keeps changing an object, the writer restores it
+// with backoff, and names the program in an event and in a condition.
 type StatusWriter struct {
 	client   client.Client
 	stored   client.Reader // reads from the API server
 	events   Recorder
 	contests *Contests
-	// addresses are the contests about the addresses of Services. The controller writes addresses and conditions in turn, so these
-	// would never count as the same content.
+	// addresses tracks writes of Service addresses separately. The controller writes addresses and conditions in turn, so a single Contests
+	// would never see the same content twice in a row.
 	addresses *Contests
 }
 
@@ -66,8 +66,8 @@ func (w *StatusWriter) rival(ref lb.ObjectRef) (name string, remaining time.Dura
 	return w.contests.Rival(ref)
 }
 
-// Write writes status and annotations like [WriteStatus], and returns the stored object. This is before if nothing differs,
-// and nil if the write has to wait. If again is not 0, call Write again after this time. Write may add a message to want.
+// Write writes status and annotations like [WriteStatus], and returns the stored object. It returns the argument before if nothing
+// differs, and nil if the write has to wait. If again is not 0, call Write again after this time. Write may add a message to want.
 func (w *StatusWriter) Write(ctx context.Context, before, want client.Object) (stored client.Object, again time.Duration, err error) {
 	ref := refOf(before)
 	rival, again := w.rival(ref)
@@ -103,7 +103,7 @@ func (w *StatusWriter) MayRestore(o client.Object, content string) bool {
 	return w.contests.Wait(refOf(o), content) == 0
 }
 
-// Restored records that content was written to an object, and an event once another program keeps changing it.
+// Restored records that content was written to an object. If another program keeps changing the object, Restored also records an event.
 func (w *StatusWriter) Restored(ctx context.Context, o client.Object, content string) {
 	ref := refOf(o)
 	w.contests.Wrote(ref, content)
@@ -131,8 +131,8 @@ func findRival(ctx context.Context, stored client.Reader, key client.ObjectKey, 
 
 func contestMessage(rival string) string { return rival + " keeps changing the status" }
 
-// lastManager returns the other program that has changed an object last, or "" if none did so recently. A program that only
-// removes fields manages none.
+// lastManager returns the other program that has changed an object last, or "" if none did so recently. A program that only removes
+// fields does not appear in the managed fields.
 func lastManager(fields []metav1.ManagedFieldsEntry) string {
 	others := slices.DeleteFunc(slices.Clone(fields), func(e metav1.ManagedFieldsEntry) bool {
 		own := strings.HasPrefix(e.Manager, fieldManager) || e.Manager == controllerManager || e.Manager == speakerManager
@@ -157,8 +157,8 @@ func addMessage(o client.Object, text string) {
 	}
 }
 
-// contentOf returns the text of the fields that Herald writes, without times. In a Service, other programs may write the rest. It
-// contains the UID, because an object that was created again needs a new status.
+// contentOf returns the text of the fields that Herald writes, without times. Other programs may write the other fields of a Service. The
+// text contains the UID, because a recreated object needs a new status.
 func contentOf(o client.Object) string {
 	part := writable(o).DeepCopyObject().(client.Object)
 	part.SetResourceVersion("")

@@ -16,7 +16,7 @@ import (
 const (
 	// freeRewrites is how often Herald restores an object without a pause. Somebody may delete or edit it by mistake.
 	freeRewrites = 3
-	// firstPause is the pause after that. It doubles with each rewrite.
+	// firstPause is the first pause after the free rewrites. It doubles with each rewrite.
 	firstPause = 10 * time.Second
 	// contestEnd is the time without a rewrite after which an object is no longer contested.
 	contestEnd = 5 * time.Minute
@@ -24,8 +24,8 @@ const (
 	eventTime = 30 * time.Minute
 )
 
-// Contests limits how often Herald writes the same content to an object that another program keeps changing. Content that
-// differs from the last one is never delayed, so changes by users take effect immediately.
+// Contests limits how often Herald writes the same content to an object that another program keeps changing. A write with new content is
+// never delayed, so changes by users take effect immediately.
 type Contests struct {
 	longestPause time.Duration
 	seed         maphash.Seed
@@ -44,11 +44,11 @@ type contest struct {
 	// until is when the contest ends if there is no other rewrite.
 	until time.Time
 	rival string
-	// named is when an event has named the rival.
+	// named is the time of the last event that named the rival.
 	named time.Time
 }
 
-// NewContests returns Contests without objects. Two writers with the same longestPause write at most twice in that time.
+// NewContests returns empty Contests. The pause between two rewrites of an object grows up to longestPause, plus jitter.
 func NewContests(longestPause time.Duration) *Contests {
 	return &Contests{longestPause: longestPause, seed: maphash.MakeSeed(), objects: map[lb.ObjectRef]contest{}}
 }
@@ -135,7 +135,7 @@ func (c *Contests) Rival(o lb.ObjectRef) (name string, remaining time.Duration) 
 	return "", 0
 }
 
-// nameRival finds out which program keeps changing an object, and returns it if an event has to name it now. It reads the object again.
+// nameRival finds out which program keeps changing an object, and returns its name if a new event is due. It reads the object again.
 func (c *Contests) nameRival(ctx context.Context, stored client.Reader, ref lb.ObjectRef, o client.Object) string {
 	if rival, remaining := c.Rival(ref); remaining == 0 || rival != "" && !c.needsNewEvent(ref) {
 		return ""
@@ -145,7 +145,7 @@ func (c *Contests) nameRival(ctx context.Context, stored client.Reader, ref lb.O
 	return rival
 }
 
-// Rivals returns the programs that keep changing objects, by the kind of these.
+// Rivals returns the programs that keep changing objects, by the kind of the objects.
 func (c *Contests) Rivals() map[string][]string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -161,7 +161,7 @@ func (c *Contests) Rivals() map[string][]string {
 	return out
 }
 
-// needsNewEvent reports whether it is long ago that an event has named the rival of an object.
+// needsNewEvent reports whether the last event that named the rival of an object is older than eventTime.
 func (c *Contests) needsNewEvent(o lb.ObjectRef) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

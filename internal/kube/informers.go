@@ -33,7 +33,7 @@ func OnChange(ctx context.Context, informers cache.Informers, kind client.Object
 	return err
 }
 
-// crdRetry is how often to look for a missing CRD. An API server that has just started does not serve them yet.
+// crdRetry is the pause between two checks for a missing CRD. An API server that has just started does not serve CRDs yet.
 const crdRetry = 5 * time.Second
 
 // OnChangeOnceDefined is like OnChange, but waits while the CRD of the kind is missing, and calls missing with the error of each

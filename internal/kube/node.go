@@ -30,7 +30,8 @@ func Ready(n *corev1.Node) bool {
 	})
 }
 
-// SpeakerStates returns the status of the ConfigurationStates that speakers write, by node. Their labels shorten long names of nodes.
+// SpeakerStates returns the status of the ConfigurationStates that speakers write, by node. It needs the Nodes because the label of a
+// ConfigurationState may hold a shortened node name.
 func SpeakerStates(states []v1beta1.ConfigurationState, nodes []corev1.Node) map[lb.NodeName]v1beta1.ConfigurationStateStatus {
 	names := map[string]lb.NodeName{}
 	for i := range nodes {
@@ -46,8 +47,8 @@ func SpeakerStates(states []v1beta1.ConfigurationState, nodes []corev1.Node) map
 	return out
 }
 
-// Leaves reports whether a Node is about to shut down: it is cordoned, as by kubectl drain, or not Ready, as when its kubelet
-// shuts it down.
+// Leaves reports whether a Node is about to shut down: it is cordoned (for example by kubectl drain) or not Ready (for example during a
+// shutdown by its kubelet).
 func Leaves(n *corev1.Node) bool {
 	return n.Spec.Unschedulable || slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
 		return c.Type == corev1.NodeReady && c.Status != corev1.ConditionTrue

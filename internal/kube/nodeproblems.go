@@ -14,7 +14,7 @@ import (
 // nodeProblems are the problems of this node that the configuration did not cause, by reason.
 type nodeProblems map[lb.Reason]string
 
-// SetNodeProblems sets what is wrong with this node for one reason, one problem per line, or nothing. While there are problems,
+// SetNodeProblems sets this node's problems for one reason. An empty list clears them. While there are problems,
 // the ConfigurationState has a condition whose type is the reason. It does not block.
 func (s *ConfigurationState) SetNodeProblems(reason lb.Reason, problems []string) {
 	text := Lines("", problems)
@@ -23,7 +23,7 @@ func (s *ConfigurationState) SetNodeProblems(reason lb.Reason, problems []string
 	if s.nodeProblems[reason] == text {
 		return
 	}
-	s.nodeProblems = maps.Clone(s.nodeProblems) // write may still read the last one
+	s.nodeProblems = maps.Clone(s.nodeProblems) // write may still be reading the old map
 	if s.nodeProblems == nil {
 		s.nodeProblems = nodeProblems{}
 	}
@@ -45,8 +45,8 @@ func (s *ConfigurationState) SetNetworks(networks []lb.Network) {
 	}
 }
 
-// addTo adds the conditions to the desired status, and their messages to the error summary, which kubectl get shows. The result
-// stays the same: it is about the configuration.
+// addTo adds the conditions to the desired status, and their messages to the error summary, which kubectl get shows. It does not change
+// Result, which describes only the configuration.
 func (p nodeProblems) addTo(want *v1beta1.ConfigurationStateStatus, stored []metav1.Condition) {
 	for _, reason := range slices.Sorted(maps.Keys(p)) {
 		message := p[reason]

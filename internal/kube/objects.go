@@ -73,7 +73,7 @@ func Configuration(ctx context.Context, r client.Reader, namespace string, node 
 	return o, nil
 }
 
-// AwaitReadable waits until this process may list some kinds. It calls denied once if RBAC forbids it or a CRD is missing,
+// AwaitReadable waits until this process may list the given kinds. It calls denied once if RBAC forbids it or a CRD is missing,
 // and returns false if ctx ends first.
 func AwaitReadable(ctx context.Context, r client.Reader, namespace string, denied func(), lists ...client.ObjectList) bool {
 	return access.Await(ctx, func(ctx context.Context) error {
@@ -86,7 +86,7 @@ func AwaitReadable(ctx context.Context, r client.Reader, namespace string, denie
 	}, denied)
 }
 
-// List fills lists: of Nodes and Namespaces with all of the cluster, of other kinds with those in a namespace.
+// List fills the lists. It lists Nodes and Namespaces in the whole cluster, and other kinds in one namespace.
 func List(ctx context.Context, r client.Reader, namespace string, lists ...client.ObjectList) error {
 	for _, list := range lists {
 		var in client.InNamespace
@@ -102,8 +102,8 @@ func List(ctx context.Context, r client.Reader, namespace string, lists ...clien
 	return nil
 }
 
-// Leftovers returns the names of the configuration of old versions of MetalLB: of the ConfigMap that 0.12 and older use, and of
-// AddressPools, which 0.13 still accepts. Herald does not read it. Errors do not matter: usually the CRD is missing.
+// Leftovers returns the names of configuration objects of old MetalLB versions: the ConfigMap that 0.12 and older use, and AddressPools,
+// which 0.13 still accepts. Herald does not use these objects. Leftovers ignores errors: usually the CRD is missing.
 func Leftovers(ctx context.Context, r client.Reader, namespace string) (names []string) {
 	var old corev1.ConfigMap
 	err := r.Get(ctx, types.NamespacedName{Namespace: namespace, Name: "config"}, &old)

@@ -72,7 +72,7 @@ func (r *PasswordRole) Start(ctx context.Context) error {
 	return nil
 }
 
-// writeOncePermitted waits while the Role or the permission to write it is missing.
+// writeOncePermitted writes the rules. It waits while the Role or the permission to write it is missing.
 func (r *PasswordRole) writeOncePermitted(ctx context.Context) (err error) {
 	access.Await(ctx, func(ctx context.Context) error {
 		if err = r.write(ctx); access.Denied(err) || apierrors.IsNotFound(err) {
@@ -108,7 +108,7 @@ func (r *PasswordRole) write(ctx context.Context) error {
 	return nil
 }
 
-// passwordRules returns no rule if there are no Secrets, because a rule without names would permit all.
+// passwordRules returns no rule if there are no Secrets, because a rule without names would permit access to all Secrets.
 func passwordRules(secrets []string) []rbacv1.PolicyRule {
 	if len(secrets) == 0 {
 		return nil

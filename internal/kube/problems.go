@@ -22,7 +22,7 @@ type ProblemReporter struct {
 	logger log.Logger
 	events Recorder
 	state  *ConfigurationState
-	// reported are the problems of the last report.
+	// reported holds the problems of the last Report.
 	reported map[lb.Problem]bool
 }
 
@@ -31,9 +31,8 @@ func NewProblemReporter(l log.Logger, events Recorder, state *ConfigurationState
 	return &ProblemReporter{logger: l, events: events, state: state}
 }
 
-// Report takes all current problems and the objects that they are about. Several processes see the same
-// problem: recordsEvent returns whether this process records the event on the object. Call Report from one
-// goroutine.
+// Report takes all current problems and the objects that they are about. Several processes see the same problem, so recordsEvent decides
+// whether this process records the event on the object. Call Report from one goroutine.
 func (r *ProblemReporter) Report(o config.Objects, problems []lb.Problem, recordsEvent func(lb.ObjectRef) bool) {
 	reported := map[lb.Problem]bool{}
 	for _, p := range problems {

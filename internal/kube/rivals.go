@@ -22,26 +22,26 @@ import (
 const (
 	// replaceTime is how long another node may take between deleting an object and creating its own.
 	replaceTime = 200 * time.Millisecond
-	// recent is the age up to which an object may be from a node that works, although its speaker is not in the ring. Another node waits
-	// as long before it replaces the object.
+	// recent is the age below which an object suggests that its node works, even if that node's speaker is not in the ring. This node waits
+	// for the same time before it replaces such an object.
 	recent = 5 * time.Second
-	// rivalCheck is the pause between two lists of the objects of rivals. It grows by rivalCheckEach for each of them, because all nodes
-	// may have rivals at the same time.
+	// rivalCheck is the pause between two checks of the objects that rivals hold. It grows by rivalCheckEach for each such object, because
+	// all nodes may have rivals at the same time.
 	rivalCheck, rivalCheckEach = 2 * time.Second, 20 * time.Millisecond
-	// contestedAfter is how long a rival keeps an object until it counts as contested. Until then, the address may just be moving: while the
-	// speakers start, two of them may own a Service for some seconds.
+	// contestedAfter is how long a rival must keep an object before the object counts as contested. Until then, the address may just be
+	// moving: while the speakers start, two of them may own a Service for some seconds.
 	contestedAfter = 5 * time.Second
 )
 
-// rival is another node that reports the same Service as this one. Both believe that they own it, because their speakers do not see each
-// other. If each of them restored its own object, they would do so without end, and with each node and Service there would be more
-// writes. So the object stays with the rival until the rival withdraws the Service, or its node fails.
+// rival is another node that reports the same Service as this node. Both believe that they own the Service, because their speakers do not see each
+// other. If each of them restored its own object, they would never stop, and the writes would grow with the number of nodes and Services.
+// So the object stays with the rival until the rival withdraws the Service, or its node fails.
 type rival struct {
 	node  string // as in the label of the object; empty if there is no rival
 	since time.Time
 }
 
-// yield returns the object of another node that this one has to replace, if there is one, or how long to wait before the next attempt.
+// yield returns the object of another node that this node has to replace, if there is one, or how long to wait before the next attempt.
 func (s *statusObjects[S]) yield(ctx context.Context, name string, want desired[S]) (existing client.Object, pause time.Duration, err error) {
 	if !s.kind.shared {
 		return nil, 0, nil
@@ -60,7 +60,7 @@ func (s *statusObjects[S]) yield(ctx context.Context, name string, want desired[
 	if other == "" || other == NodeLabel(s.node) || !want.created && s.isMember(lb.NodeName(other)) {
 		return existing, 0, nil
 	}
-	// A node that has just replaced an object works.
+	// The other node has just replaced the object, so it is alive.
 	if want.created || want.unseen != "" && want.unseen != other {
 		s.update(name, func(d *desired[S]) { d.rival = rival{other, time.Now()} })
 		return nil, rivalCheck, nil
@@ -72,7 +72,7 @@ func (s *statusObjects[S]) yield(ctx context.Context, name string, want desired[
 	return existing, s.untilRestore(name, want, recent), nil
 }
 
-// untilRestore returns the rest of a pause that begins with the first call.
+// untilRestore returns the time left until the object may be restored. The first call starts the pause.
 func (s *statusObjects[S]) untilRestore(name string, want desired[S], pause time.Duration) time.Duration {
 	if want.restore.IsZero() {
 		want.restore = time.Now().Add(pause)
@@ -81,7 +81,7 @@ func (s *statusObjects[S]) untilRestore(name string, want desired[S], pause time
 	return time.Until(want.restore)
 }
 
-// Rivals returns the nodes that have reported the same objects as this one for some time, sorted.
+// Rivals returns the nodes that have reported the same objects as this node for some time, sorted.
 func (s *statusObjects[S]) Rivals() []string {
 	nodes := map[string]bool{}
 	for _, r := range s.rivals() {
@@ -146,7 +146,7 @@ func (s *statusObjects[S]) checkRivals(ctx context.Context, rivals map[string]ri
 	return nil
 }
 
-// reportingNodes returns the nodes that have written the objects of this kind, by name. It leaves out nodes that are not Ready. The
+// reportingNodes maps the name of each object of this kind to the node that wrote it. It leaves out nodes that are not Ready. The
 // list is from the cache of the API server, and not from etcd.
 func (s *statusObjects[S]) reportingNodes(ctx context.Context) (map[string]string, error) {
 	var (

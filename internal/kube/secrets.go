@@ -24,14 +24,14 @@ import (
 const (
 	// firstSecretRetry is the pause after the first attempt to read a Secret. Each further pause is longer by a quarter, up to secretRetry.
 	firstSecretRetry = 100 * time.Millisecond
-	// secretRetry is the pause before a Secret is read again after its watch has ended. secretJitter is by how much it may be longer: the
-	// speakers of a large cluster must not all ask at the same time.
+	// secretRetry is the pause before a Secret is read again after its watch has ended. secretJitter adds a random fraction to each pause,
+	// so that the speakers of a large cluster do not all read at the same time.
 	secretRetry  = 8 * time.Second
 	secretJitter = 0.5
 	// secretTimeout limits one read.
 	secretTimeout = time.Second
 	// grantTime is how long the controller may take to permit the speakers to read the Secret of a new BGPPeer: see [PasswordRole]. Until
-	// then, a denial is no error.
+	// then, a denial does not count as an error.
 	grantTime = 2 * time.Second
 )
 
@@ -45,7 +45,7 @@ type Secrets struct {
 	requested wake.Signal
 
 	mu sync.Mutex
-	// secrets are the requested ones by name: nil until the first read, without a type if it does not exist.
+	// secrets holds the requested Secrets by name. An entry is nil until the first read, and has no Type if the Secret does not exist.
 	secrets map[string]*config.Secret
 	// failing has the error of each Secret that could not be read the last time.
 	failing map[string]error
@@ -57,8 +57,9 @@ func NewSecrets(l log.Logger, c client.WithWatch, namespace string, changed func
 	return &Secrets{logger: l, client: c, namespace: namespace, changed: changed, requested: wake.New(), failing: map[string]error{}}
 }
 
-// Get requests the Secrets of these names, and no others from now on. It returns those that exist, as they were last
-// read, and those that cannot be read. complete is false while some have never been read. Get does not wait for the API server.
+// Get requests the Secrets of these names, and no others from now on. It returns the last read version of each existing Secret, and an
+// entry with the error for each unreadable Secret. complete is false until each Secret has a first result. Get does not wait for the API
+// server.
 func (s *Secrets) Get(names []string) (secrets []config.Secret, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,7 +95,7 @@ func (s *Secrets) Missing() bool {
 	return false
 }
 
-// Denied reports whether RBAC forbids to read a requested Secret that has never been read.
+// Denied reports whether RBAC forbids reading a requested Secret that has never been read.
 func (s *Secrets) Denied() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -167,8 +168,8 @@ func password(name string, s *corev1.Secret) config.Secret {
 	return config.Secret{Name: name, Type: string(s.Type), Password: lb.Secret(text), Empty: found && len(text) == 0}
 }
 
-// watch stores each new version of a Secret, and the present one first. It returns when the watch ends: the API server ends each after some
-// time.
+// watch stores the current version of a Secret, and then each new version. It returns when the watch ends. The API server ends every
+// watch after some time.
 func (s *Secrets) watch(ctx context.Context, name string) {
 	w, err := s.client.Watch(ctx, &corev1.SecretList{}, client.InNamespace(s.namespace), client.MatchingFields{metav1.ObjectNameField: name})
 	if err != nil {
@@ -193,8 +194,8 @@ func (s *Secrets) watch(ctx context.Context, name string) {
 	}
 }
 
-// store keeps a new or changed Secret. If it could not be read, the last version stays in use; if there is none, the error does until the
-// next read.
+// store keeps a new or changed Secret. If the read failed, the last version stays in use. If there is no last version, store keeps the
+// error until a read succeeds.
 func (s *Secrets) store(secret config.Secret, err error) {
 	if s.replace(secret, err) {
 		s.changed()

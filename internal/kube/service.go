@@ -46,7 +46,7 @@ func Handled(svc *corev1.Service, class string) bool {
 	return class != "" && *svc.Spec.LoadBalancerClass == class
 }
 
-// Created returns when a Service was created that was first seen at a given time. Kubernetes stores only the second: the
+// Created estimates the creation time of a Service, given the time when it was first seen. Kubernetes stores only whole seconds. The
 // result is never too early, and less than a second too late.
 func Created(svc *corev1.Service, seen time.Time) time.Time {
 	if latest := svc.CreationTimestamp.Add(time.Second); latest.Before(seen) {
@@ -151,7 +151,7 @@ func request(svc *corev1.Service) lb.Request {
 	return r
 }
 
-// annotation reads an annotation with either prefix, and adds the legacy one to r.Deprecated.
+// annotation reads an annotation with either prefix, and adds its name to r.Deprecated if the legacy prefix is used.
 func annotation(svc *corev1.Service, name string, r *lb.Request) (string, bool) {
 	legacy, hasLegacy := svc.Annotations[legacyPrefix+name]
 	if hasLegacy {
@@ -180,7 +180,7 @@ func ParseAddresses(text string) ([]netip.Addr, error) {
 	return out, nil
 }
 
-// RecordedPools returns the names of the pools that Services record, each once. They may be gone.
+// RecordedPools returns the names of the pools that the annotations of Services name, without duplicates. These pools may no longer exist.
 func RecordedPools(ctx context.Context, cache client.Reader) ([]string, error) {
 	var list corev1.ServiceList
 	if err := cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {

@@ -18,7 +18,7 @@ const (
 	Announced = prefix + "Announced"
 )
 
-// SetAddresses makes a Service record the addresses that it has and the pool that they are from.
+// SetAddresses sets the addresses in the status of a Service, and the name of their pool in an annotation.
 func SetAddresses(svc *corev1.Service, addrs []netip.Addr, pool lb.PoolName) {
 	if !slices.EqualFunc(svc.Status.LoadBalancer.Ingress, addrs, records) {
 		svc.Status.LoadBalancer.Ingress = nil
@@ -33,7 +33,7 @@ func SetAddresses(svc *corev1.Service, addrs []netip.Addr, pool lb.PoolName) {
 	metav1.SetMetaDataAnnotation(&svc.ObjectMeta, annotationAllocatedFrom, string(pool))
 }
 
-// records reports whether the entry is what SetAddresses writes. Without an ipMode it means VIP.
+// records reports whether the entry is what SetAddresses writes. A missing ipMode means VIP.
 func records(in corev1.LoadBalancerIngress, a netip.Addr) bool {
 	return in.IP == a.String() && in.Hostname == "" && (in.IPMode == nil || *in.IPMode == corev1.LoadBalancerIPModeVIP)
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ServiceL2Statuses writes a ServiceL2Status for each Service that this node announces over layer 2. Its name is computed
-// from the Service alone, so that a new owner replaces the object of the previous one. If the two addresses of a Service have
-// different owners, there are two objects.
+// ServiceL2Statuses writes a ServiceL2Status for each Service that this node announces over layer 2. The object's name depends only on
+// the Service, so that a new owner replaces the object of the previous one. If the two addresses of a Service have different owners,
+// there are two objects.
 type ServiceL2Statuses struct {
 	*statusObjects[v1beta1.ServiceL2StatusStatus]
 }
@@ -59,7 +59,7 @@ func (s *ServiceL2Statuses) Withdrawn(key lb.ServiceKey) {
 
 func l2StatusName(key lb.ServiceKey) string { return nameOf("l2-", key.String()) }
 
-// secondL2StatusName is for the owner of the second address, if it does not own the first one.
+// secondL2StatusName is the object name for a node that owns the second address of a Service, but not the first.
 func secondL2StatusName(key lb.ServiceKey) string { return nameOf("l2-", key.String()+" 2") }
 
 // AnnouncesSecond reports whether the node of a ServiceL2Status announces only the second address of the Service: another node owns
@@ -100,7 +100,7 @@ func NewServiceBGPStatuses(l log.Logger, c cluster.Cluster, namespace, pod strin
 	})}
 }
 
-// Advertised reports that this node advertises the Service to the peers, which are sorted, except for the skipped addresses. It
+// Advertised reports that this node advertises the Service, except for the skipped addresses, to the peers. The peers must be sorted. It
 // does not block.
 func (s *ServiceBGPStatuses) Advertised(key lb.ServiceKey, peers []lb.PeerName, skipped ...lb.SkippedAddress) {
 	status := v1beta1.ServiceBGPStatusStatus{

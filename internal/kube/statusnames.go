@@ -17,20 +17,20 @@ const (
 	labelVRF              = "metallb.io/vrf"
 )
 
-// nameOf computes a name from the subject of an object, which may be longer than a name and contain other characters.
+// nameOf computes an object name from a hash of the subject. The subject itself may be too long for a name, or contain invalid characters.
 func nameOf(prefix, subject string) string {
 	sum := sha256.Sum256([]byte(subject))
 	return prefix + hex.EncodeToString(sum[:8])
 }
 
-// longestLabel and longestName are the limits of Kubernetes for the value of a label and for the name of an object. Nodes may have
-// the longest name.
+// longestLabel and longestName are the limits of Kubernetes for the value of a label and for the name of an object. The name of a Node
+// alone can reach longestName.
 const (
 	longestLabel = 63
 	longestName  = 253
 )
 
-// shortened returns a text that fits into a label or name: the end of a longer one is replaced by a hash.
+// shortened returns a text that fits into a label or name. If the text is too long, a hash replaces its end.
 func shortened(text string, limit int) string {
 	if len(text) <= limit {
 		return text

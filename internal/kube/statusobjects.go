@@ -35,12 +35,12 @@ type statusObjects[S any] struct {
 	// complete is closed when the node has reported everything once.
 	complete     chan struct{}
 	completeOnce sync.Once
-	// unsupported: the cluster lacks the CRD.
+	// unsupported is true if the cluster lacks the CRD.
 	unsupported bool
 
 	mu sync.Mutex
-	// desired are the objects that should exist, by name. The name is computed from the subject of the object, so that there is never
-	// more than one.
+	// desired are the objects that should exist, by name. The name is computed from the subject of the object, so that a subject never has
+	// more than one object.
 	desired map[string]desired[S]
 }
 
@@ -52,7 +52,7 @@ type desired[S any] struct {
 	created bool
 	// restore is the earliest time to create a deleted object again, or to replace the object of the unseen node.
 	restore time.Time
-	// unseen is a node, as in the label, that has just written the object, although its speaker is not in the ring.
+	// unseen is the label value of a node that has just written the object, although its speaker is not in the ring.
 	unseen string
 	rival  rival
 }
@@ -113,7 +113,7 @@ func (s *statusObjects[S]) Decided() { s.completeOnce.Do(func() { close(s.comple
 // Contested returns the number of objects that another program keeps changing, by kind.
 func (s *statusObjects[S]) Contested() map[string]int { return s.contests.Count() }
 
-// ContestedBy returns these programs, by the kind of the objects.
+// ContestedBy returns the programs that keep changing objects, by the kind of the objects.
 func (s *statusObjects[S]) ContestedBy() map[string][]string { return s.contests.Rivals() }
 
 // Start writes objects until ctx ends. It begins when the node has reported everything once.

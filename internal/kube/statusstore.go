@@ -48,8 +48,8 @@ func (s *statusStore[S]) read(ctx context.Context, name string) (client.Object, 
 	return stored, s.reader.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, stored)
 }
 
-// create replaces the existing object, if there is one. Another node may replace the new object before the cache shows it. No
-// event reports this, so only the recheck notices it.
+// create creates an object. If another node's object has the same name, create replaces it. Another node may replace the new object
+// before the cache shows it. No event reports this, so only the recheck notices it.
 func (s *statusStore[S]) create(ctx context.Context, name string, labels map[string]string, owner []metav1.OwnerReference, existing client.Object) (client.Object, error) {
 	obj := s.kind.object()
 	obj.SetNamespace(s.namespace)
@@ -93,8 +93,8 @@ func (s *statusStore[S]) adopt(ctx context.Context, stored client.Object, owner 
 	return adopted, nil
 }
 
-// writeStatus updates the status. The CRD does not allow another node in it: then writeStatus deletes the object, and the
-// retry creates a new one.
+// writeStatus updates the status. The CRD rejects a change of the node in the status. In that case writeStatus deletes the object, and
+// the retry creates a new one.
 func (s *statusStore[S]) writeStatus(ctx context.Context, stored client.Object, status S) error {
 	changed := stored.DeepCopyObject().(client.Object)
 	*s.kind.status(changed) = status
@@ -113,7 +113,7 @@ func (s *statusStore[S]) shows(o client.Object, status S) bool {
 	return equality.Semantic.DeepEqual(*s.kind.status(o), status)
 }
 
-// remove deletes this very object, and not a later one of the same name.
+// remove deletes the object with this UID, and never a later object of the same name.
 func (s *statusStore[S]) remove(ctx context.Context, obj client.Object) error {
 	s.written.Forget(client.ObjectKeyFromObject(obj))
 	err := s.client.Delete(ctx, obj, client.Preconditions{UID: new(obj.GetUID())})
@@ -132,7 +132,7 @@ func (s *statusStore[S]) ownerReference(ctx context.Context) (_ []metav1.OwnerRe
 	return s.owner, err
 }
 
-// podOwner returns an owner reference to a pod. Without a name it returns none.
+// podOwner returns an owner reference to a pod. It returns nil if name is empty.
 func podOwner(ctx context.Context, r client.Reader, namespace, name string) ([]metav1.OwnerReference, error) {
 	if name == "" {
 		return nil, nil

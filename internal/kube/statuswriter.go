@@ -22,8 +22,8 @@ import (
 )
 
 // WriteStatus replaces the status and the annotations of an object by those of want, in one request, and returns the object
-// as stored. It fails with a conflict if the object has changed since before was read. MetalLB's roles do not permit patches
-// of a status, so it then sends an update.
+// as stored. It fails with a conflict if the stored object is newer than the argument before. If RBAC denies the patch, as MetalLB's
+// roles do, WriteStatus sends an update instead.
 func WriteStatus[O client.Object](ctx context.Context, c client.Client, before, want O) (O, error) {
 	patch, err := client.MergeFromWithOptions(writable(before), client.MergeFromWithOptimisticLock{}).Data(writable(want))
 	if err != nil {
@@ -46,8 +46,8 @@ func WriteStatus[O client.Object](ctx context.Context, c client.Client, before, 
 	return stored, err
 }
 
-// withWholeStatus adds the unchanged fields of the status to a merge patch. A counter that is 0 is one of them even if the
-// object has no status yet, and then the CRD requires it.
+// withWholeStatus adds the unchanged fields of the status to a merge patch. If the object has no status yet, the patch would otherwise
+// omit counters that are 0, but the CRD requires them.
 func withWholeStatus[O client.Object](patch []byte, want O) ([]byte, error) {
 	whole, err := json.Marshal(writable(want))
 	if err != nil {
@@ -68,7 +68,7 @@ func withWholeStatus[O client.Object](patch []byte, want O) ([]byte, error) {
 	return json.Marshal(changes)
 }
 
-// writable is the part of an object that WriteStatus changes. To compare whole Services would take several times as long.
+// writable returns the part of an object that WriteStatus changes. Comparing whole Services would take several times as long.
 func writable[O client.Object](o O) O {
 	part := newLike(o)
 	part.SetResourceVersion(o.GetResourceVersion())
@@ -81,7 +81,7 @@ func newLike[O client.Object](o O) O {
 	return reflect.New(reflect.TypeOf(o).Elem()).Interface().(O)
 }
 
-// Queue holds the keys of objects to reconcile. It contains each key once, and one worker at a time handles it.
+// Queue holds the keys of objects to reconcile. It contains each key once, and only one worker at a time handles a key.
 type Queue[K comparable] struct {
 	workqueue.TypedRateLimitingInterface[K]
 }
@@ -130,11 +130,11 @@ func IsOutdated(err error) bool {
 	return apierrors.IsConflict(err) || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err)
 }
 
-// MaxLag is how long a cache may take to show an own write. After that, an older object counts as the current one: if etcd
+// MaxLag is how long a cache may take to show a write of this process. After that, an older object counts as the current one: if etcd
 // was restored from a backup, versions are lower than before.
 const MaxLag = 30 * time.Second
 
-// OwnWrites are the objects that this process wrote and the cache does not show yet. The zero value is empty.
+// OwnWrites tracks the writes of this process that the cache does not show yet. The zero value is empty.
 type OwnWrites struct {
 	mu      sync.Mutex
 	written map[types.NamespacedName]ownWrite
@@ -163,8 +163,8 @@ func (w *OwnWrites) Forget(key types.NamespacedName) {
 	delete(w.written, key)
 }
 
-// Pending reports whether the cache shows an object from before the last own write. The informer will report the newer one;
-// after a restore of etcd, it never does, so the caller has to check again after [MaxLag].
+// Pending reports whether the cache shows a version that is older than this process's last write. The informer normally reports the newer
+// version. After a restore of etcd it never does, so the caller has to check again after [MaxLag].
 func (w *OwnWrites) Pending(cached client.Object) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

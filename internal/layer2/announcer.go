@@ -20,7 +20,7 @@ import (
 // Config configures an Announcer.
 type Config struct {
 	// Refresh is how often each address is announced again while nothing changes, give or take a
-	// quarter. Switches forget on which port a MAC is after 5 minutes (IEEE 802.1D-2004 section
+	// quarter. Switches forget the port of a MAC address after 5 minutes (IEEE 802.1D-2004 section
 	// 7.9.2). Zero turns the refresh off.
 	Refresh time.Duration
 	// Segment opens the connections to links. The default is the kernel.
@@ -114,11 +114,11 @@ func (a *Announcer) InPlace() bool {
 // Changed signals that Ready, InPlace or Claimed may have changed.
 func (a *Announcer) Changed() <-chan struct{} { return a.changed }
 
-// Quiet stops all gratuitous frames for good, while requests are still answered. A speaker that stops
+// Quiet stops all gratuitous frames permanently, while requests are still answered. A speaker that stops
 // must not draw clients back from the new owner.
 func (a *Announcer) Quiet() { a.quiet.Store(true) }
 
-// Claimed returns when another host last claimed an address on a link that this node announces there, or the zero time. [Announcer.Changed]
+// Claimed returns the last time that another host claimed an address that this node announces on the link, or the zero time. [Announcer.Changed]
 // signals a claim.
 func (a *Announcer) Claimed(link string) time.Time {
 	at, _ := a.claims.Load(link)

@@ -48,7 +48,7 @@ func replyARP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *en
 	return putARP(buf, arpPacket{to: sender, op: arpReply, sender: p.mac, senderIP: target, target: sender, targetIP: senderIP}), e, answered
 }
 
-// checkAddresses checks that a frame is for this node, and from another host that a reply can reach.
+// checkAddresses checks that a frame is for this node, and comes from another host that a reply can reach.
 func checkAddresses(frame []byte, sender mac, p *endpoint) drop {
 	to, from := mac(frame[0:6]), mac(frame[6:12])
 	switch {
@@ -84,7 +84,7 @@ func gratuitousRequest(buf *frameBuffer, p *endpoint, addr netip.Addr) []byte {
 	return putARP(buf, arpPacket{to: broadcast, op: arpRequest, sender: p.mac, senderIP: addr, targetIP: addr})
 }
 
-// gratuitousReply is the same as a broadcast reply. Linux updates an entry that is less than a second old
+// gratuitousReply is the same announcement in the form of a broadcast reply. Linux updates an entry that is less than a second old
 // only if sender and target hardware address of the reply are equal.
 func gratuitousReply(buf *frameBuffer, p *endpoint, addr netip.Addr) []byte {
 	return putARP(buf, arpPacket{to: broadcast, op: arpReply, sender: p.mac, senderIP: addr, target: p.mac, targetIP: addr})

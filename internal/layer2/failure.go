@@ -23,7 +23,7 @@ const (
 	lastRetry  = 30 * time.Second
 )
 
-// again returns the failure after one more. The pause doubles with each, unless the last one is long ago.
+// again returns f updated with another failure. The pause doubles with each failure, unless the previous failure was long ago.
 func (f failure) again(err error, now time.Time) failure {
 	if now.Sub(f.retry) > 2*lastRetry {
 		f.count = 0
@@ -45,8 +45,7 @@ func (a *Announcer) nextRetry(now time.Time) <-chan time.Time {
 	return time.After(first.Sub(now))
 }
 
-// silent returns the endpoints that cannot be opened. One that has failed only now is not among them: it is often back at
-// the first attempt.
+// silent returns the endpoints that cannot be opened. It leaves out an endpoint that has just failed, because the first retry often succeeds.
 func (a *Announcer) silent() map[endpoint]string {
 	out := map[endpoint]string{}
 	for p, f := range a.failures {
@@ -66,8 +65,8 @@ func (a *Announcer) Silent() []string {
 	return slices.Sorted(maps.Values(applied.silent))
 }
 
-// WithoutSilent returns the links without ARP or NDP where the Announcer cannot open a socket for it: there, other nodes must
-// announce. Set still needs all links, so that the Announcer tries again. [Announcer.Changed] signals a new result.
+// WithoutSilent returns the links, with ARP or NDP turned off where the Announcer cannot open the socket for that protocol. Other nodes must announce
+// there. Set still needs all links, so that the Announcer tries again. [Announcer.Changed] signals a new result.
 func (a *Announcer) WithoutSilent(links []lb.Link) []lb.Link {
 	applied := a.applied.Load()
 	if applied == nil || len(applied.silent) == 0 {

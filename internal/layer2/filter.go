@@ -22,8 +22,8 @@ func key(addr netip.Addr) uint32 {
 	return binary.BigEndian.Uint32(raw[12:])
 }
 
-// spansOf returns at most maxSpans spans that cover the keys, which it sorts. If necessary, they cover
-// other keys, too: the filter may pass more than it has to.
+// spansOf returns at most maxSpans spans that cover the keys. It sorts the keys in place. If necessary, the spans cover other keys, too: the
+// filter may pass more than it has to.
 func spansOf(keys []uint32) []span {
 	slices.Sort(keys)
 	for gap := uint32(1); ; gap *= 2 {
@@ -33,8 +33,7 @@ func spansOf(keys []uint32) []span {
 	}
 }
 
-// join returns spans of sorted keys with larger gaps between them than the given one. It stops when there
-// are too many.
+// join merges sorted keys into spans. Keys that are at most gap apart share a span. It stops when there are more than maxSpans spans.
 func join(keys []uint32, gap uint32) []span {
 	var spans []span
 	for _, key := range keys {
@@ -84,8 +83,8 @@ type check struct {
 	value uint32
 }
 
-// filter returns a program that makes the checks and searches sorted spans for the target. A load behind
-// the end of a frame drops it.
+// filter returns a program that makes the checks and searches sorted spans for the target. If a load reads past the end of a
+// frame, the kernel drops the frame.
 func filter(link int, checks []check, target bpf.Instruction, targets []span) []bpf.Instruction {
 	pass, drop := bpf.RetConstant{Val: 1 << 16}, bpf.RetConstant{Val: 0}
 	program := []bpf.Instruction{

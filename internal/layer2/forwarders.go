@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nodeMemory is how long the hardware address of another node counts after the last SetNodes that contained it. The kernel forgets its
+// nodeMemory is how long the hardware address of another node is remembered after the last call of SetNodes that contained it. The kernel forgets its
 // neighbors while a link is down.
 const nodeMemory = time.Hour
 
@@ -21,10 +21,10 @@ type neighbor struct {
 }
 
 // SetNodes sets the hardware addresses of the other nodes. An Announcer does not answer their kernels when they solicit an IPv6
-// address in order to forward a packet of somebody else. Such a packet belongs to a connection that kube-proxy does not know there.
+// address in order to forward a packet of another host. Such a packet belongs to a connection that kube-proxy on that node does not know.
 //
-// With the answer, the kernel would send the client an ICMPv6 Redirect (RFC 4861 section 8), also later, when this node has failed and the
-// other one owns the address. The client would then go on using this node.
+// With an answer, that kernel would send the client an ICMPv6 Redirect to this node (RFC 4861 section 8). It would still do so later, when this node
+// has failed and the other node owns the address. The client would then go on using this node.
 //
 // SetNodes must be called from one goroutine.
 func (a *Announcer) SetNodes(neighbors []lb.Neighbor) {
@@ -42,9 +42,9 @@ func (a *Announcer) SetNodes(neighbors []lb.Neighbor) {
 	a.nodes.Store(&nodes)
 }
 
-// forwards reports whether the kernel of another node may have sent the solicitation in order to forward a packet: it then uses its
-// link-local address. For packets of its own processes, it uses their source address. It also uses the link-local address to check a
-// known neighbor. If it gets no answer to that, it asks again as for a new one.
+// forwards reports whether the kernel of another node may have sent the solicitation in order to forward a packet. In that case, the source is the
+// link-local address of that node. For packets of its own processes, the kernel uses their source address. The kernel also uses the link-local
+// address to check a known neighbor. If that check gets no answer, the kernel resolves the neighbor again from the start.
 func (a *Announcer) forwards(frame []byte) bool {
 	nodes := a.nodes.Load()
 	if nodes == nil || len(frame) < ethernetLength+ipv6Length || !netip.AddrFrom16([16]byte(frame[22:38])).IsLinkLocalUnicast() {
@@ -58,7 +58,7 @@ func (a *Announcer) forwards(frame []byte) bool {
 	return false
 }
 
-// macOf returns the hardware address that a node had last on a link of this one. It is unknown if the node has several.
+// macOf returns the last known hardware address of another node on a link of this node. known is false if the node has several addresses there.
 func (a *Announcer) macOf(node lb.NodeName, link int) (last mac, known bool) {
 	nodes := a.nodes.Load()
 	if nodes == nil {
@@ -74,8 +74,8 @@ func (a *Announcer) macOf(node lb.NodeName, link int) (last mac, known bool) {
 }
 
 // replaceMAC puts the hardware address of an absent owner into a reply. The clients then go on using its node, and no connection breaks. The
-// frame itself still comes from this node, so that switches do not look for the other one here. The other node itself needs the address of this
-// one.
+// frame itself still comes from this node, so that switches do not learn the owner's address on the wrong port. A reply to the absent owner
+// itself keeps the address of this node.
 func (r *responder) replaceMAC(reply []byte, owner lb.NodeName) {
 	m, known := r.announcer.macOf(owner, r.index)
 	if !known || m == mac(reply[0:6]) {

@@ -67,7 +67,7 @@ func unsolicitedAdvertisement(buf *frameBuffer, p *endpoint, addr netip.Addr) []
 type solicitation struct {
 	source, target netip.Addr
 	from           mac // the source link-layer option, or else the frame's source
-	// claims means that it is an advertisement: another host has the target address.
+	// claims means that the packet is an advertisement: another host has the target address.
 	claims bool
 }
 

@@ -19,7 +19,7 @@ import (
 
 // responder answers and announces on one link in one protocol. One goroutine answers requests, another
 // sends gratuitous frames and maintains the filter and the multicast groups. A new responder starts with
-// an empty table: on a link that is new or back, every address is gained.
+// an empty table: on a link that is new or has come back, every address counts as newly gained.
 type responder struct {
 	endpoint
 	announcer *Announcer
@@ -31,8 +31,8 @@ type responder struct {
 
 	failed      atomic.Pointer[error]
 	sendFailing atomic.Bool // the last frame was not sent, and that was logged
-	// inPlace is the desired state that this responder answers for: its requests pass the filter, and
-	// its groups are joined.
+	// inPlace is the desired state that this responder has applied: the filter passes requests for its addresses, and
+	// their multicast groups are joined.
 	inPlace atomic.Pointer[desired]
 
 	// The rest belongs to the goroutine of maintain.
@@ -150,8 +150,8 @@ func (r *responder) maintain() {
 	}
 }
 
-// setFilter lets requests for the addresses of this protocol pass the kernel's filter. Those for
-// addresses that are announced on other links pass, too, so that they are counted.
+// setFilter lets requests for the addresses of this protocol pass the kernel's filter. Requests for addresses that are announced on other links pass,
+// too, so that they are counted.
 func (r *responder) setFilter(t table) {
 	keys := make([]uint32, 0, len(t))
 	for _, e := range t {
@@ -188,7 +188,7 @@ func (r *responder) sendBurst(entries []*entry) {
 	}
 }
 
-// sendRefresh sends one frame for each of the entries that this link draws clients to.
+// sendRefresh sends one frame for each of these entries that this node announces as the owner on this link.
 func (r *responder) sendRefresh(entries []*entry) {
 	var buf frameBuffer
 	for _, e := range entries {

@@ -8,7 +8,7 @@ import (
 )
 
 // rounds are the pauses before each frame of a burst, which goes out at 0, 0.1, 1.1, 2.2, 3.5 and 5
-// seconds. The first frame ends an outage. The second replaces it if the switch lost it during the same
+// seconds. The first frame ends an outage. The second frame helps if the switch lost the first during the same
 // failover. The others are for hosts that keep an entry for a second (Linux's locktime), and for an old
 // owner that stopped late. RFC 5227 section 2.3 and RFC 4861 section 7.2.6 ask for two or three frames, a
 // second apart.
@@ -50,7 +50,7 @@ func (s *schedule) add(entries []*entry, now time.Time) {
 	}
 }
 
-// due returns the entries with a frame that is due, the latest gains first. The next round is timed from
+// due returns the entries with a frame that is due, the most recently gained entries first. The next round is timed from
 // now: a process that was stopped for a while does not send all rounds that it missed.
 func (s *schedule) due(now time.Time) []*entry {
 	var out []*entry
@@ -105,7 +105,7 @@ func (s *schedule) refresh(t table, now time.Time) []*entry {
 	return out
 }
 
-// planRefresh sets the time of the next part, give or take a quarter: nodes must not send in step.
+// planRefresh sets the time of the next part, give or take a quarter: nodes must not all send at the same time.
 func (s *schedule) planRefresh(now time.Time) {
 	s.nextRefresh = now.Add(s.refreshPart - s.refreshPart/4 + rand.N(s.refreshPart/2+1))
 }

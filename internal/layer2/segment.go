@@ -22,8 +22,8 @@ type Segment interface {
 // Read or Write that blocks. A Write that blocks for a second fails with [os.ErrDeadlineExceeded].
 type Conn interface {
 	io.ReadWriteCloser
-	// SetFilter limits what is received to requests for these targets, and possibly some others. At
-	// first, requests for all targets are received. It is called from one goroutine.
+	// SetFilter limits what is received to requests for these targets, and possibly some others. Before the first call, requests for all targets are
+	// received. SetFilter is called from one goroutine.
 	SetFilter(targets []span) error
 	// Join and Leave change the multicast groups. They are called from one goroutine, and once for
 	// each group. Only connections for NDP have groups.
@@ -58,7 +58,7 @@ func (p protocol) String() string {
 	return "NDP"
 }
 
-// endpoint identifies this node on one link in one protocol. If any of it changes, the link needs a new
+// endpoint identifies this node on one link in one protocol. If any field changes, the link needs a new
 // socket and a new burst.
 type endpoint struct {
 	protocol protocol
@@ -101,8 +101,8 @@ func (p *endpoint) open(s Segment, link lb.Link) (Conn, error) {
 	return s.OpenNDP(link)
 }
 
-// reply returns the reply to a received frame, written into buf, and the entry of the requested
-// address; or why there is none. It allocates nothing.
+// reply returns the reply to a received frame, written into buf, and the entry of the requested address. If there is no reply, it returns
+// the reason. It allocates nothing.
 func (p *endpoint) reply(frame []byte, t table, buf *frameBuffer) ([]byte, *entry, drop) {
 	if p.protocol == protocolARP {
 		return replyARP(frame, t, p, buf)

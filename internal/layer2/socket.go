@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not serve for NDP: the
+// kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not work for NDP: the
 // kernel does not deliver packets to addresses that it does not hold, such as the unicast probes of
 // neighbor unreachability detection (RFC 4861 section 7.3).
 type kernel struct{}
@@ -47,7 +47,7 @@ type packetConn struct {
 }
 
 func openPacket(link lb.Link, etherType uint16, filter func(int, []span) []bpf.Instruction) (*packetConn, error) {
-	// Without a protocol the socket receives nothing until it is bound, when it has its filter.
+	// Without a protocol, the socket receives nothing until it is bound. By then, its filter is set.
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, os.NewSyscallError("socket", err)
@@ -106,9 +106,8 @@ func (c *packetConn) Leave(group netip.Addr) error { return c.groups.leave(c.ind
 // Close closes the socket and leaves all groups.
 func (c *packetConn) Close() error { return errors.Join(c.File.Close(), c.groups.close()) }
 
-// memberships are multicast groups on one link. They belong to IPv6 sockets: for those, the kernel also
-// sends the reports that switches with MLD snooping need (RFC 3810). One socket holds a limited number
-// of groups (net.core.optmem_max), so there may be several.
+// memberships are multicast groups on one link. They are joined on IPv6 sockets, because the kernel then also sends the reports that switches with
+// MLD snooping need (RFC 3810). One socket holds a limited number of groups (net.core.optmem_max), so there may be several sockets.
 type memberships struct {
 	mu      sync.Mutex // close may be called while join or leave runs
 	closed  bool

@@ -9,10 +9,10 @@ import (
 
 // Stats are the counters of an Announcer.
 type Stats struct {
-	// Addresses has the addresses that this node answers for, sorted. They include those of which it is the last
-	// owner, if clients may know it.
+	// Addresses has the addresses that this node answers for, sorted. It includes addresses that have moved to another node, if clients
+	// may still use this node for them.
 	Addresses []AddressStats
-	// Drops has the frames without a reply for each reason, sorted.
+	// Drops counts the frames without a reply for each reason, sorted.
 	Drops []DropStats
 }
 
@@ -84,7 +84,7 @@ func (d drop) String() string {
 		dropOtherOwner:       "otherOwner",       // another node owns the address now, and answers
 		dropOwnFrame:         "ownFrame",         // sent by this node and looped back
 		dropSendError:        "sendError",        // the reply could not be sent
-		dropUnknownAddress:   "unknownAddress",   // not announced; the kernel drops most such frames before
+		dropUnknownAddress:   "unknownAddress",   // not announced; the kernel filters out most such frames
 	}[d]
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// table is what this node answers for, sorted by address. A table is never changed, so that readers
-// need no lock. Set makes a new one. Its cost grows with the number of addresses: see BenchmarkSetChangingOne.
+// table lists the addresses that this node answers for, sorted by address. A table is never changed, so that readers
+// need no lock. Set makes a new table. The cost of that grows with the number of addresses: see BenchmarkSetChangingOne.
 type table []*entry
 
 // entry is one announced address. If its links or its role change, it gets a new entry with the same counters. If

@@ -9,15 +9,15 @@ import (
 // Announcement means that this node answers ARP and NDP for an address now.
 type Announcement struct {
 	Address netip.Addr
-	// Links are the names of the links on which it may answer, sorted. Nil means all usable links.
+	// Links are the names of the links on which the node may answer, sorted. Nil means all usable links.
 	Links []string
 	Role  Role
-	// Absent is the last owner if its speaker is gone for a moment, while its node still forwards packets. Replies then contain the
-	// hardware address of that node.
+	// Absent names the last owner if its speaker is temporarily gone but its node still forwards packets. Replies then contain the MAC
+	// address of that node.
 	Absent NodeName
 }
 
-// Role is how a node answers for an address.
+// Role defines how a node answers for an address.
 type Role uint8
 
 const (
@@ -37,12 +37,12 @@ func (a Announcement) AllowsLink(link string) bool {
 	return a.Links == nil || slices.Contains(a.Links, link)
 }
 
-// Equal reports whether both are the same address on the same links, in the same role.
+// Equal reports whether all fields are equal.
 func (a Announcement) Equal(o Announcement) bool {
 	return a.Address == o.Address && a.Role == o.Role && a.Absent == o.Absent && (a.Links == nil) == (o.Links == nil) && slices.Equal(a.Links, o.Links)
 }
 
-// String returns "192.0.2.1 on eth0,eth1" or "192.0.2.1 on all links", the role unless it is Owner, and the absent node.
+// String returns "192.0.2.1 on eth0,eth1" or "192.0.2.1 on all links". It appends the role unless it is Owner, and the absent node.
 func (a Announcement) String() string {
 	links := "all links"
 	if a.Links != nil {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// BFDProfile is the parameters of a BFD session (RFC 5880). All fields are set: config applies the defaults.
+// BFDProfile holds the parameters of a BFD session (RFC 5880). All fields are set: package config applies the defaults.
 type BFDProfile struct {
 	Name string
 	// ReceiveInterval is the shortest interval at which this node can receive packets: 10 ms to 60 s.
@@ -29,7 +29,7 @@ type BFDSession struct {
 	Peer netip.Addr
 	// Local is the source address. If it is invalid, the kernel chooses one.
 	Local netip.Addr
-	// Interface binds a single-hop session to a link, VRF to a VRF device. Both may be empty.
+	// Interface binds a single-hop session to a link. VRF binds a session to a VRF device. Both may be empty.
 	Interface, VRF string
 	// MultiHop selects RFC 5883 (port 4784, minimum TTL) instead of RFC 5881 (port 3784, TTL 255).
 	MultiHop bool
@@ -67,11 +67,11 @@ type BFDState struct {
 	RemoteStatus BFDStatus
 	// Since is the time at which the session entered Status.
 	Since time.Time
-	// Diagnostic is why the session last went down, in the words of RFC 5880, section 4.1. It stays after the session is
-	// up again. RemoteDiagnostic is the same, as reported by the peer. Both may be empty.
+	// Diagnostic says why the session last went down, in the words of RFC 5880, section 4.1. It stays after the session is up again.
+	// RemoteDiagnostic is the diagnostic that the peer reports. Both may be empty.
 	Diagnostic, RemoteDiagnostic string
 	// TransmitInterval and DetectionTime are the negotiated values.
 	TransmitInterval, DetectionTime time.Duration
-	// Problem is why the session or its echo function cannot run, such as a port in use; or empty.
+	// Problem says why the session or its echo function cannot run, for example because a port is in use. It is empty otherwise.
 	Problem string
 }

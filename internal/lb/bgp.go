@@ -14,16 +14,16 @@ type PeerName string
 // Peer is a router with which some nodes have a BGP session.
 type Peer struct {
 	Name PeerName
-	// Nodes are those with a session, sorted.
+	// Nodes lists the nodes that have a session with the router, sorted.
 	Nodes []NodeName
 
 	// MyASN is the AS number of the nodes.
 	MyASN uint32
-	// LocalASN, unless 0, replaces MyASN for this router, also in paths.
+	// LocalASN, unless 0, replaces MyASN for this router, also in AS paths.
 	LocalASN uint32
 	// ASN is the AS number of the router. If it is 0, DynamicASN applies.
 	ASN uint32
-	// DynamicASN accepts any AS number of a kind: internal is the number of the nodes, external is any other.
+	// DynamicASN accepts the router's AS number by kind: "internal" accepts the AS number of the nodes, "external" accepts any other.
 	DynamicASN DynamicASN
 
 	// Address is the address of the router. It is invalid for an unnumbered session.
@@ -85,7 +85,7 @@ func (p Peer) CarriesFamily(a netip.Addr) bool {
 	return p.DualStack || p.Interface != "" || p.Address.Is4() == a.Is4()
 }
 
-// Carries reports whether the session with a peer carries routes of the address's family. It does so if the peer is unknown.
+// Carries reports whether the session with a peer carries routes of the address's family. It returns true if the peer is unknown.
 func (c Config) Carries(peer PeerName, a netip.Addr) bool {
 	i := slices.IndexFunc(c.Peers, func(p Peer) bool { return p.Name == peer })
 	return i < 0 || c.Peers[i].CarriesFamily(a)
@@ -125,16 +125,16 @@ func (s Secret) GoString() string { return s.String() }
 // MarshalText returns the placeholder for encoders.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// BGPAdvertisement is a rule: some nodes advertise the addresses of some pools to some peers, with these attributes.
+// BGPAdvertisement is a rule: the selected nodes advertise the addresses of the selected pools to the selected peers, with these attributes.
 type BGPAdvertisement struct {
 	Name string
-	// Pools are the selected ones, sorted: valid or not, and also deleted ones, whose addresses Services may still have.
+	// Pools lists the selected pools, sorted. It includes invalid and deleted pools, because Services may still have their addresses.
 	Pools []PoolName
-	// Nodes are the selected ones, sorted.
+	// Nodes lists the selected nodes, sorted.
 	Nodes []NodeName
-	// Peers are the selected ones, sorted. Nil means all.
+	// Peers lists the selected peers, sorted. Nil means all peers.
 	Peers []PeerName
-	// ServiceSelectors match the labels of Services. Without any, all Services match.
+	// ServiceSelectors match the labels of Services. If the list is empty, all Services match.
 	ServiceSelectors Selectors
 	// AggregationLength and AggregationLengthV6 are the prefix lengths of the routes: 1 to 32 and 0 to 128.
 	AggregationLength   int
@@ -170,7 +170,7 @@ type Attributes struct {
 	Communities []Community
 	// LargeCommunities are sorted and distinct (RFC 8092).
 	LargeCommunities []LargeCommunity
-	// Weight is the share of the traffic that this node should get, relative to the weights of other nodes. 0 sends none.
+	// Weight is the share of the traffic that this node should get, relative to the weights of other nodes. 0 sends no weight.
 	Weight int
 }
 
@@ -180,8 +180,8 @@ func (a Attributes) Equal(o Attributes) bool {
 		slices.Equal(a.Communities, o.Communities) && slices.Equal(a.LargeCommunities, o.LargeCommunities) && a.Weight == o.Weight
 }
 
-// Conflict returns a field of BGPAdvertisements of which a route can have only one value, if the values differ, and both values. Without
-// a conflict, the field is "".
+// Conflict checks the BGPAdvertisement fields for which a route can have only one value. It returns the name of the first field that
+// differs, and both values. Without a conflict, field is "".
 func (a Attributes) Conflict(o Attributes) (field string, value, other uint32) {
 	switch {
 	case a.LocalPref != o.LocalPref:
@@ -203,7 +203,7 @@ func (c LargeCommunity) Compare(o LargeCommunity) int {
 	return cmp.Or(cmp.Compare(c.Global, o.Global), cmp.Compare(c.Local1, o.Local1), cmp.Compare(c.Local2, o.Local2))
 }
 
-// Route is a prefix with its attributes. The next hop is the local address of the session.
+// Route is a prefix with its attributes. The session chooses the next hop, usually its local address.
 type Route struct {
 	Prefix netip.Prefix
 	Attributes
@@ -236,22 +236,22 @@ type SessionState struct {
 	Status    SessionStatus
 	// Since is the time at which the session entered Status.
 	Since time.Time
-	// DownReason is why the session is not established, or empty.
+	// DownReason says why the session is not established. It is empty otherwise.
 	DownReason Reason
 	// LastError describes the last failure. It stays after the session is up again.
 	LastError string
-	// Problem is what is wrong with the current BGPPeer, or empty. The session then uses its last valid version. Notice is a remark on a valid
-	// BGPPeer, or empty.
+	// Problem says why the current BGPPeer is invalid; the session then uses the last valid version. Notice is a remark on a valid BGPPeer.
+	// Both may be empty.
 	Problem, Notice string
 	// Advertised is the number of prefixes that the router has from this node. Pending is the number that this node still has
 	// to send.
 	Advertised, Pending int
-	// OmittedFamily is "IPv4" or "IPv6" if the router gets none of the routes of that family: it does not accept them, or the node has no
-	// next hop for them.
+	// OmittedFamily is "IPv4" or "IPv6" if the router gets no route of that family. Either the router does not accept the family, or the
+	// node has no next hop for it.
 	OmittedFamily string
 	// BFD is the state of the BFD session with the router; nil if there is none.
 	BFD *BFDState
-	// ListenProblem is why the node cannot accept a connection of the router, which a passive peer needs; else empty.
+	// ListenProblem says why the node cannot accept connections from the router of a passive peer. It is empty otherwise.
 	ListenProblem string
 	Messages      SessionMessages
 }

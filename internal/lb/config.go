@@ -40,9 +40,9 @@ type ServiceAllocation struct {
 	Priority int
 	// AnyNamespace is true if the user gave neither names nor selectors of namespaces.
 	AnyNamespace bool
-	// Namespaces are the selected ones, sorted.
+	// Namespaces lists the selected namespaces, sorted.
 	Namespaces []string
-	// ServiceSelectors match the labels of Services. Without any, all Services match.
+	// ServiceSelectors match the labels of Services. If the list is empty, all Services match.
 	ServiceSelectors Selectors
 }
 
@@ -92,20 +92,20 @@ func (r Range) Overlaps(o Range) bool {
 // String returns "first-last".
 func (r Range) String() string { return r.First.String() + "-" + r.Last.String() }
 
-// L2Advertisement is a rule: some nodes announce the addresses of some pools with ARP and NDP, on some links.
+// L2Advertisement is a rule: the selected nodes announce the addresses of the selected pools with ARP and NDP, on the permitted links.
 type L2Advertisement struct {
 	Name string
-	// Pools are the selected ones, sorted: valid or not, and also deleted ones, whose addresses Services may still have.
+	// Pools lists the selected pools, sorted. It includes invalid and deleted pools, because Services may still have their addresses.
 	Pools []PoolName
-	// Nodes are the selected ones, sorted.
+	// Nodes lists the selected nodes, sorted.
 	Nodes []NodeName
 	// Links are the names of the permitted links, sorted. Nil permits all.
 	Links []string
-	// ServiceSelectors match the labels of Services. Without any, all Services match.
+	// ServiceSelectors match the labels of Services. If the list is empty, all Services match.
 	ServiceSelectors Selectors
 	// Preferences add to the score of nodes in the election.
 	Preferences []Preference
-	// DrainTime is how long the last owner of an address serves the clients that know it. Nil means the time of the speakers.
+	// DrainTime is how long the last owner of an address still serves the clients that use its MAC address. Nil means the speakers' default.
 	DrainTime *time.Duration
 }
 
@@ -113,7 +113,7 @@ type L2Advertisement struct {
 type Preference struct {
 	// Weight is 1 to 100.
 	Weight int
-	// Nodes are the selected ones, sorted.
+	// Nodes lists the selected nodes, sorted.
 	Nodes []NodeName
 }
 

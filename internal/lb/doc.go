@@ -1,7 +1,7 @@
 // Package lb defines the value types that all parts of Herald exchange. They have no behaviour beyond methods such as
 // String, Equal and Contains.
 //
-// In the order from the configuration of a Service to its traffic:
+// The main types, in order from the configuration to the traffic of a Service:
 //
 //   - [Config] is what users configured: each [Pool] has address ranges, each [L2Advertisement] and [BGPAdvertisement]
 //     says how some nodes announce them, and each [Peer] is a router. A [Problem] is an error in the configuration.

@@ -28,13 +28,13 @@ type NodeName string
 // PoolName is the name of an IPAddressPool.
 type PoolName string
 
-// maxNames is how many names a message lists if there are more.
+// maxNames is the number of names that a message shows from a long list.
 const maxNames = 5
 
-// JoinNames lists names for a message: "node-a, node-b", or the first five "and 7 more".
+// JoinNames lists names for a message: "node-a, node-b". For a long list, it returns the first five names and a count: "and 7 more".
 func JoinNames[N any](names []N) string {
 	more := len(names) - maxNames
-	if more > 1 { // to count a single one would not be shorter
+	if more > 1 { // "and 1 more" would not be shorter than the name itself
 		names = names[:maxNames]
 	}
 	texts := make([]string, len(names))

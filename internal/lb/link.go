@@ -14,15 +14,15 @@ type Link struct {
 	Index int
 	// MAC is the hardware address in the node's answers.
 	MAC net.HardwareAddr
-	// Addrs are the addresses with their prefix lengths, sorted. Those that the kernel removes soon are at the end.
+	// Addrs are the addresses with their prefix lengths, sorted. Addresses that the kernel will remove soon are at the end.
 	Addrs []netip.Prefix
 	// ARP means that IPv4 addresses can be announced here: the link is up, has carrier, supports broadcast and ARP, and
 	// is not a port of another link.
 	ARP bool
-	// NDP means that IPv6 addresses can be announced here: the same as ARP, and the link has a link-local address.
-	// Without one, the kernel does not use IPv6 on it.
+	// NDP means that IPv6 addresses can be announced here: the link meets the conditions for ARP, and has a link-local address.
+	// Without a link-local address, the kernel does not use IPv6 on the link.
 	NDP bool
-	// UnusableReason is why neither ARP nor NDP is possible, such as "down", "no carrier", "port of bridge br0" or
+	// UnusableReason says why neither ARP nor NDP is possible, such as "down", "no carrier", "port of bridge br0" or
 	// "excluded by ^veth.*"; else empty.
 	UnusableReason string
 }
@@ -70,7 +70,7 @@ func (l Link) String() string {
 	return fmt.Sprintf("%s(%d)", l.Name, l.Index)
 }
 
-// Neighbor is the hardware address of another node on a link of this one.
+// Neighbor is the hardware address of another node on a link of this node.
 type Neighbor struct {
 	Node NodeName
 	// Link is the index of the link.

@@ -1,14 +1,14 @@
 package lb
 
-// Problem is an error in the configuration, at one object and field. An object with a problem is not used. The exception
-// is a valid object that conflicts with another one: then only the conflicting part is left out, if there is such a part.
+// Problem is an error in the configuration, at one object and field. An object with a problem is not used. The exception is a valid
+// object that conflicts with another object: if only a part of it conflicts, only that part is left out.
 type Problem struct {
 	Object ObjectRef
 	// Field is a path such as "spec.addresses[1]".
 	Field string
 	// Message describes the error. Users' tests match on it.
 	Message string
-	// Verbatim means that users' tests compare the whole message, which names the object itself.
+	// Verbatim means that users' tests compare the whole message, so it gets no prefix. The message already names the object.
 	Verbatim bool
 }
 

@@ -43,17 +43,17 @@ const (
 	NodeMisconfigured           Reason = "nodeMisconfigured"
 )
 
-// Connected is the reason of a speaker that can announce addresses in some networks.
+// Connected means that a speaker can announce addresses in at least one network.
 const Connected Reason = "connected"
 
-// TooManyNetworks is the reason of a speaker whose node has more networks than the others can learn of.
+// TooManyNetworks means that a speaker's node has more networks than fit into its gossip metadata.
 const TooManyNetworks Reason = "tooManyNetworks"
 
-// SpeakersUnreachable is the reason of a speaker that cannot reach others.
+// SpeakersUnreachable means that a speaker cannot reach other speakers.
 const SpeakersUnreachable Reason = "speakersUnreachable"
 
 // Reasons for a takeover: why the previous owner of an address lost it. NodeLabeledExcludeBalancers,
-// NodeNetworkUnavailable and NoLocalEndpoints are the others.
+// NodeNetworkUnavailable and NoLocalEndpoints can also be reasons for a takeover.
 const (
 	TookOver     Reason = "tookOver"
 	MemberDead   Reason = "memberDead"
@@ -62,7 +62,7 @@ const (
 	ProxyFailed  Reason = "kubeProxyFailed"
 )
 
-// Reasons for the state of a BGP session. NodeNotReady and NoSpeaker are the others.
+// Reasons for the state of a BGP session. NodeNotReady and NoSpeaker also apply to sessions.
 const (
 	SessionEstablished   Reason = "sessionEstablished"
 	Connecting           Reason = "connecting"

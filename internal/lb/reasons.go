@@ -2,7 +2,7 @@ package lb
 
 import "strings"
 
-// ReasonGroup is the reasons that answer one question of an operator.
+// ReasonGroup holds the reasons that answer one question of an operator.
 type ReasonGroup struct {
 	Title string
 	// Where lists the events, conditions, status fields and metrics that show these reasons.
@@ -24,7 +24,7 @@ func Reasons() []ReasonGroup {
 	return []ReasonGroup{addressReasons, announcementReasons, takeoverReasons, sessionReasons, configurationReasons}
 }
 
-// Explain returns the explanation of a reason, as events, logs or conditions spell it. It is empty for the reasons of other programs.
+// Explain returns the explanation of a reason, in any spelling that events, logs or conditions use. It is empty for unknown reasons.
 func Explain(reason string) ReasonInfo { return explanations[normalized(reason)] }
 
 var explanations = func() map[string]ReasonInfo {
@@ -108,16 +108,16 @@ var sessionReasons = ReasonGroup{
 		{NoAnswer, "The router does not answer.", "Check peerAddress, firewalls, and whether the router expects a TCP MD5 password."},
 		{PasswordSuspected, "The router does not answer, probably because it expects another TCP MD5 password.", "Set the same password on the BGPPeer and on the router."},
 		{WrongASN, "The node and the router expect different AS numbers from each other.", "Correct myASN and peerASN, or the configuration of the router."},
-		{HoldTimerExpired, "The router sent nothing for the hold time.", "Check the router and the path to it."},
-		{BFDSessionDown, "The BFD session with the router went down.", "Check the path to the router, and that the router runs BFD for this node."},
+		{HoldTimerExpired, "The router sent or read nothing for the hold time.", "Check the router and the path to it."},
+		{BFDSessionDown, "The BFD session with the router went down, or is not up yet.", "Check the path to the router, and that the router runs BFD for this node."},
 		{BFDProblem, "The node cannot run the BFD session.", "Read the message: usually another program uses the BFD port."},
-		{ListenProblem, "The node cannot accept connections of the router on TCP port 179, which a BGPPeer with passive asks for.", "Read the message: another program uses the port, or the speaker lacks the permission (chart value speaker.allowPassivePeers)."},
+		{ListenProblem, "The node cannot accept connections from the router on TCP port 179, which a BGPPeer with passive asks for.", "Read the message: another program uses the port, or the speaker lacks the permission (chart value speaker.allowPassivePeers)."},
 		{NotificationReceived, "The router ended the session with a NOTIFICATION.", "Look up the code in the message, and read the log of the router."},
 		{ConnectionLost, "The router closed the TCP connection without a NOTIFICATION.", "Read the log of the router; often it does not have this node as a neighbor."},
 		{NoRouterLearned, "No router has sent a router advertisement on the interface of this unnumbered session.", "Enable IPv6 router advertisements on the router's interface."},
 		{ConflictingSession, "Another program on the node has a BGP session with the same router.", "Remove that program, for example a leftover frr-k8s."},
 		{SourceAddressMissing, "The node does not have the address in sourceAddress.", "Correct sourceAddress, or select only the nodes that have it."},
-		{ProtocolError, "The router sent a message that violates the BGP specification.", "Read the message, and check the software version of the router."},
+		{ProtocolError, "The router sent a message that violates the BGP specification, or the speaker could not build its own.", "Read the message, and check the software version of the router; report an internal error as a bug."},
 		{SessionNotReported, "The speaker of the node has not reported this session yet.", "Wait a few seconds; then check the speaker Pod on that node."},
 	},
 }

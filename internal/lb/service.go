@@ -11,7 +11,7 @@ import (
 // Service is the part of a Kubernetes Service of type LoadBalancer that Herald uses.
 type Service struct {
 	Key ServiceKey
-	// UID differs between a Service and an earlier one with the same name.
+	// UID distinguishes a Service from an earlier Service with the same name.
 	UID string
 	// Created decides which Service gets an address first: the oldest.
 	Created time.Time
@@ -30,29 +30,29 @@ type Service struct {
 
 	Request Request
 
-	// Addresses are those in the status, in its order. If another program has overwritten them, they are those that Herald
-	// assigned.
+	// Addresses lists the addresses in the status, in the same order. If another program has overwritten them, it lists the addresses that
+	// Herald assigned.
 	Addresses []netip.Addr
-	// Pool is the one in the annotation ip-allocated-from-pool. It is empty if Foreign is true.
+	// Pool is the pool named in the annotation ip-allocated-from-pool. It is empty if Foreign is true.
 	Pool PoolName
 	// Foreign is true if the status shows an address or a host name that Herald did not assign.
 	Foreign bool
-	// StatusReplaced is true if another program has replaced the whole status, and with it the record of the addresses that Herald assigned.
+	// StatusReplaced is true if another program has replaced the whole status, including Herald's record of the assigned addresses.
 	StatusReplaced bool
 }
 
-// Request is what a Service requests by annotations and spec.loadBalancerIP.
+// Request holds what a Service requests by annotations and spec.loadBalancerIP.
 type Request struct {
-	// Addresses are one, or one of each family. Without any, Herald chooses.
+	// Addresses holds at most one address of each family. If it is empty, Herald chooses the addresses.
 	Addresses []netip.Addr
 	Pool      PoolName
 	// SharingKey allows Services with the same key to use one address on different ports. Empty means no sharing.
 	SharingKey string
 	// HasSharingKey is true if the Service has the annotation, even if it is empty.
 	HasSharingKey bool
-	// InvalidReason is what is wrong with the request, or empty.
+	// InvalidReason says what is wrong with the request. It is empty for a valid request.
 	InvalidReason string
-	// Deprecated are the annotations with the old prefix, sorted.
+	// Deprecated lists the annotations with the old prefix, sorted.
 	Deprecated []string
 }
 
@@ -78,27 +78,27 @@ func (p Port) String() string { return p.Protocol + "/" + strconv.Itoa(int(p.Num
 // Endpoint is an endpoint of a Service.
 type Endpoint struct {
 	Node NodeName
-	// IPv6 tells the family of its address. Traffic to a Service reaches only endpoints of the same family.
+	// IPv6 is true if the endpoint has an IPv6 address. Traffic to a Service reaches only endpoints of the same family.
 	IPv6 bool
 	// Serving is true if the endpoint is ready, or terminating but still serving (KEP-1672).
 	Serving bool
 	// Terminating endpoints that still serve get new connections only if no endpoint is ready.
 	Terminating bool
-	// New marks the first endpoint of a Service with local traffic on its node, while other nodes already serve it. kube-proxy there may not
-	// forward to it yet.
+	// New marks the first endpoint on a node, if the Service has local traffic and other nodes already serve it. kube-proxy on that node may
+	// not forward to the endpoint yet.
 	New bool
 }
 
 // Decision is the result of address assignment for one Service.
 type Decision struct {
-	// Addresses are those that the Service has from now on, in the order of its status.
+	// Addresses lists the addresses that the Service has from now on, in the order of its status.
 	Addresses []netip.Addr
 	Pool      PoolName
 	Reason    Reason
 	Message   string
-	// ClearMessage is why the Service lost addresses, or empty.
+	// ClearMessage says why the Service lost addresses. It is empty otherwise.
 	ClearMessage string
-	// KeepStatus means that the Service has no address of Herald, and that the one of another load balancer must stay.
+	// KeepStatus means that Herald assigns no address to the Service, and that the address from another load balancer must stay in the status.
 	KeepStatus bool
 }
 
@@ -117,10 +117,10 @@ func JoinAddresses(addrs []netip.Addr) string {
 	return strings.Join(texts, ",")
 }
 
-// Reservation is a free address that Services had until recently. If one of them is created again, it gets the address back.
+// Reservation is a free address that Services had until recently. If such a Service is created again, it gets the address back.
 type Reservation struct {
 	Address netip.Addr
-	// Services are sorted. They are empty if each of them had other addresses later.
+	// Services lists the Services that had the address, sorted. It is empty if all of them had other addresses later.
 	Services []ServiceKey
 	Until    time.Time
 }

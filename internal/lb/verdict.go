@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Layer2Verdict is what one node decides for a Service over layer 2.
+// Layer2Verdict is the decision of one node about announcing a Service over layer 2.
 type Layer2Verdict struct {
 	// Announcements are the addresses that this node announces.
 	Announcements []Announcement
@@ -51,11 +51,11 @@ func (v Layer2Verdict) Equal(o Layer2Verdict) bool {
 		slices.Equal(v.Skipped, o.Skipped) && slices.EqualFunc(v.Announcements, o.Announcements, Announcement.Equal)
 }
 
-// BGPVerdict is what one node decides for a Service over BGP.
+// BGPVerdict is the decision of one node about advertising a Service over BGP.
 type BGPVerdict struct {
-	// Routes are those that this node advertises, sorted by prefix. A draining node has a Reason and still some routes.
+	// Routes lists the routes that this node advertises, sorted by prefix. A draining node still has routes, but its Reason is not Announced.
 	Routes []AdvertisedRoute
-	// Skipped are the addresses that it cannot advertise, if it advertises another one.
+	// Skipped lists the addresses that this node cannot advertise. Set only if this node advertises the other address.
 	Skipped []SkippedAddress
 	Reason  Reason
 	Message string

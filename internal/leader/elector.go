@@ -50,7 +50,7 @@ type Part interface {
 // Options are the settings of an Elector.
 type Options struct {
 	Namespace string
-	// Identity is the name of this replica in the Lease: that of its pod, so that a restarted container keeps the Lease. The
+	// Identity is the name of this replica in the Lease. Use the pod name, so that a restarted container keeps the Lease. The
 	// default is the host name.
 	Identity string
 	Terms    Terms
@@ -69,7 +69,7 @@ type Elector struct {
 	hasLeader atomic.Bool
 }
 
-// New returns an Elector that does nothing before Register. It increments writes with each write of the Lease.
+// New returns an Elector that does nothing before Register. It increments the counter writes for each write of the Lease.
 func New(l log.Logger, o Options, writes prometheus.Counter) *Elector {
 	if o.Identity == "" {
 		o.Identity, _ = os.Hostname() // client-go refuses an empty identity
@@ -77,12 +77,12 @@ func New(l log.Logger, o Options, writes prometheus.Counter) *Elector {
 	return &Elector{logger: l, options: o, writes: writes}
 }
 
-// NewClient makes the manager's client. It fails to write with [ErrNotLeading] while this replica does not lead.
+// NewClient creates the manager's client. The client's writes return [ErrNotLeading] while this replica does not lead.
 func (e *Elector) NewClient(cfg *rest.Config, o client.Options) (client.Client, error) {
 	return e.fence.newClient(cfg, o)
 }
 
-// Register has the manager take part in the election and run the parts while this replica leads.
+// Register adds the Elector to the manager. The Elector then joins the election, and runs the parts while this replica leads.
 func (e *Elector) Register(mgr ctrl.Manager, parts ...Part) error {
 	leases, err := coordinationv1client.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
@@ -92,7 +92,7 @@ func (e *Elector) Register(mgr ctrl.Manager, parts ...Part) error {
 	return mgr.Add(e)
 }
 
-// Ready returns an error until this replica or another one holds the Lease. Then a rolling update can continue.
+// Ready is a readiness check. It passes once any replica holds the Lease, so that a standby does not block a rolling update.
 func (e *Elector) Ready(*http.Request) error {
 	if !e.hasLeader.Load() {
 		return errors.New("there is no leader yet")
@@ -113,8 +113,8 @@ func (e *Elector) Start(ctx context.Context) error {
 	return nil
 }
 
-// awaitPermission waits until RBAC permits the Lease, and returns false if ctx ends first. MetalLB's roles do not permit it.
-// There is only one replica then, and it leads in the meantime.
+// awaitPermission waits until RBAC permits the Lease, and returns false if ctx ends first. MetalLB's roles do not permit Leases. With
+// these roles, the replica assumes that it is alone, and leads while it waits.
 func (e *Elector) awaitPermission(ctx context.Context) bool {
 	alone, stop := context.WithCancel(ctx)
 	var leading sync.WaitGroup
@@ -133,7 +133,7 @@ func (e *Elector) awaitPermission(ctx context.Context) bool {
 	})
 }
 
-// campaign waits for the lease, leads until it is lost or ctx ends, and releases it when all parts have stopped.
+// campaign waits for the lease, leads until it is lost or ctx ends, and releases the lease when all parts have stopped.
 func (e *Elector) campaign(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -152,7 +152,7 @@ func (e *Elector) campaign(ctx context.Context) error {
 		return err
 	}
 	go func() {
-		// A new attempt takes the lease immediately. This attempt would wait until its next check.
+		// When the leader releases the lease, restart the campaign: a new one tries immediately, without waiting for the next check.
 		if e.awaitRelease(ctx) && !elector.IsLeader() {
 			cancel()
 		}
@@ -225,7 +225,7 @@ func (e *Elector) lead(ctx context.Context) {
 	}
 }
 
-// run runs the parts until ctx ends. It starts a part that fails again.
+// run runs the parts until ctx ends. If a part fails, run restarts it after partRetry.
 func (e *Elector) run(ctx context.Context) {
 	var running sync.WaitGroup
 	for _, p := range e.parts {

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// ErrNotLeading is the error of a write by a replica that does not hold the lease, or has not renewed it in time. If it
-// still leads, the write succeeds when the lease is renewed. It is a conflict, because another replica may have written since.
+// ErrNotLeading is the error of a write by a replica that does not hold the lease, or has not renewed it in time. If the replica still
+// leads, a retry succeeds after the next renewal. The error is a conflict, because another replica may have written meanwhile.
 var ErrNotLeading error = apierrors.NewConflict(coordinationv1.Resource("leases"), LeaseName, errors.New("not written: this replica does not hold the leader's Lease"))
 
 // fence lets writes to the API server pass only while this replica holds the lease. The check is in the HTTP transport,
@@ -31,7 +31,7 @@ func (f *fence) closeBy(end time.Time) {
 	}
 }
 
-// isOpen compares the monotonic clock, which no one can set, and the wall clock, which goes on while a machine is suspended.
+// isOpen checks the deadline against two clocks. Nobody can set the monotonic clock, and the wall clock keeps running while a machine is suspended.
 func (f *fence) isOpen() bool {
 	until, now := f.until.Load(), time.Now()
 	return until != nil && now.Before(*until) && now.Round(0).Before(until.Round(0))
@@ -50,7 +50,7 @@ type fencedTransport struct {
 	next http.RoundTripper
 }
 
-// RoundTrip sends a request that only reads, or that comes while the lease is held.
+// RoundTrip always sends reads. It sends writes only while this replica holds the lease.
 func (t fencedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Method != http.MethodGet && !t.isOpen() {
 		return nil, ErrNotLeading

@@ -20,15 +20,15 @@ const labelElection = "herald-lb.io/leader-election"
 
 const (
 	legacyRecheck = 500 * time.Millisecond
-	// legacyInterval is the pause between two checks while none runs.
+	// legacyInterval is the pause between two checks while no MetalLB controller runs.
 	legacyInterval = 10 * time.Second
-	// legacyTimeout limits the wait for a pod that is not ready. If its node has died, it stays in the API until the node is deleted.
+	// legacyTimeout limits the wait for a pod that is not ready. If its node has died, the pod stays in the API until the node is deleted.
 	legacyTimeout = time.Minute
 )
 
 // awaitLegacyControllers returns when no pod of MetalLB's own controller runs in the namespace. Such a controller assigns
-// addresses without a lease. During a migration, the Deployment deletes its pod when this replica is ready. So this replica
-// is ready while it waits here. If it belongs to another Deployment, somebody has to delete that one.
+// addresses without a lease. During a migration, the Deployment deletes MetalLB's pod once this replica is ready, so this replica must be
+// ready while it waits here. If MetalLB's pod belongs to another Deployment, somebody has to delete that Deployment.
 func (e *Elector) awaitLegacyControllers(ctx context.Context, reader client.Reader) {
 	reported, lastReady := false, time.Now()
 	for {
@@ -49,11 +49,11 @@ func (e *Elector) awaitLegacyControllers(ctx context.Context, reader client.Read
 	}
 }
 
-// awaitLegacyStart returns when a pod of MetalLB's own controller is ready, for example because somebody has applied MetalLB's manifest beside
-// Herald's chart, or when ctx ends.
+// awaitLegacyStart returns when a pod of MetalLB's own controller is ready, or when ctx ends. Such a pod appears, for example, if
+// somebody applies MetalLB's manifest in addition to Herald's chart.
 func (e *Elector) awaitLegacyStart(ctx context.Context, reader client.Reader) {
 	for wake.Pause(ctx, legacyInterval) {
-		// MetalLB's roles do not permit the list. It then stays unknown whether one runs.
+		// MetalLB's roles do not permit listing pods. With these roles, a MetalLB controller goes unnoticed.
 		if legacy, err := findLegacyController(ctx, reader, e.options.Namespace, e.options.Identity); err == nil && legacy != nil && isReady(legacy) {
 			return
 		}
@@ -86,7 +86,7 @@ func findLegacyController(ctx context.Context, reader client.Reader, namespace, 
 }
 
 // legacyController returns a running pod of MetalLB's controller, or nil. Such a pod has MetalLB's environment variables but not
-// the label. If the pod of this replica lacks the label, too, the label cannot distinguish them, and the result is nil.
+// labelElection. If this replica's pod also lacks the label, Herald's pods look like MetalLB's, and the result is nil.
 func legacyController(pods []corev1.Pod, self string) *corev1.Pod {
 	var found *corev1.Pod
 	labelled := false

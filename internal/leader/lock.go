@@ -14,7 +14,7 @@ import (
 // errNewTerm is the error of a renewal after another replica has led in between.
 var errNewTerm = errors.New("another replica has held the Lease since the last renewal")
 
-// lock is the Lease as client-go's elector takes and renews it. Each successful write opens the fence. A lock is used for
+// lock wraps the Lease that client-go's elector takes and renews. Each successful write opens the fence. A lock is used for
 // one attempt to lead.
 type lock struct {
 	*resourcelock.LeaseLock
@@ -23,7 +23,7 @@ type lock struct {
 	writes   prometheus.Counter
 	// latency is how long the last write took. It outlives the lock.
 	latency *time.Duration
-	// held is set once the lease was taken; transitions is the number of changes of its holder up to then.
+	// held is set once the lease was taken. transitions counts how often the holder had changed by then.
 	held        bool
 	transitions int
 }
@@ -48,7 +48,7 @@ func (l *lock) Update(ctx context.Context, r resourcelock.LeaderElectionRecord) 
 	return l.store(ctx, r, l.update)
 }
 
-// update counts the requests that reach the API server.
+// update writes the Lease, and counts the requests that reach the API server.
 func (l *lock) update(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
 	err := l.LeaseLock.Update(ctx, r)
 	if err == nil || apierrors.IsConflict(err) {
@@ -78,8 +78,8 @@ func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, w
 	return err
 }
 
-// release releases the lease, so that another replica can take it immediately. The API server may store a cancelled renewal
-// a moment later, hence the retry. client-go's own release would also end a lease that another replica holds by now.
+// release releases the lease, so that another replica can take it immediately. The API server may still store a cancelled renewal a
+// moment later, so release retries after a conflict. client-go's own release would also end a lease that another replica holds by now.
 func (l *lock) release(ctx context.Context) error {
 	l.fence.close()
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {

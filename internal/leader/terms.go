@@ -9,7 +9,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 )
 
-// Terms are the times of the lease, with the meaning that they have in client-go's leaderelection.
+// Terms are the timing settings of the lease. They mean the same as in client-go's leaderelection.
 type Terms struct {
 	// Duration is how long the other replicas wait after the last renewal before one of them takes over.
 	Duration time.Duration
@@ -19,9 +19,9 @@ type Terms struct {
 	RetryPeriod time.Duration
 }
 
-// Register adds the flags to the set. Another replica replaces a killed leader after Duration and up to 4.4 RetryPeriods. It
-// checks the lease every 1 to 2.2 RetryPeriods: one check sees the last renewal, and one finds that none followed. With the
-// defaults, this takes 3.5 s on average and at most 5 s. One renewal may take as long as RenewDeadline, here 2.5 s.
+// Register adds the flags to the set. Another replica replaces a killed leader after Duration and up to 4.4 RetryPeriods. A standby
+// checks the lease every 1 to 2.2 RetryPeriods: one check sees the last renewal, and a later check finds the lease expired. With the
+// defaults, a takeover takes 3.5 s on average and at most 5 s. One renewal may take as long as RenewDeadline, here 2.5 s.
 func (t *Terms) Register(fs *flag.FlagSet) {
 	fs.DurationVar(&t.Duration, "lease-duration", 3*time.Second, "time without a renewal of the leader's Lease after which another replica takes over; whole seconds")
 	fs.DurationVar(&t.RenewDeadline, "lease-renew-deadline", 2500*time.Millisecond, "time after which a leader that cannot renew its Lease stops; longer than one write to the API server takes")

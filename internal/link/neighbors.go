@@ -12,9 +12,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Neighbors returns the MAC addresses of the given nodes, and the IP addresses of other hosts, as far as the
-// kernel knows them. Old entries of its neighbor table count, too. A hardware address that several nodes share, or that a default gateway has, belongs
-// to a router that answers for the nodes, and not to them. Default gateways are the first hosts.
+// Neighbors returns the MAC addresses of the given nodes, and the IP addresses of other hosts, as far as the kernel knows them. Old entries of its
+// neighbor table count, too. If several nodes share a MAC address, or a default gateway has it, Neighbors assumes that it belongs to a router that
+// answers for the nodes. Default gateways come first in hosts.
 func Neighbors(nodes map[lb.NodeName][]netip.Addr) (found []lb.Neighbor, hosts []netip.Addr, err error) {
 	entries, err := netlink.NeighList(0, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
@@ -45,7 +45,7 @@ func Neighbors(nodes map[lb.NodeName][]netip.Addr) (found []lb.Neighbor, hosts [
 	return found, hostsIn(entries, owners, users), nil
 }
 
-// router owns the addresses of default gateways, and those that several nodes share. No node has this name.
+// router stands for the owner of the default gateways' addresses, and of MAC addresses that several nodes share. No node has this name.
 const router lb.NodeName = "/"
 
 // usersOf returns which node uses a hardware address.

@@ -73,7 +73,7 @@ func hasNoNetwork(a netlink.Addr) bool {
 	return ones == 128 && bits == 128 && a.IP.IsGlobalUnicast()
 }
 
-// withNetworks returns the addresses with the prefix lengths of their networks. An address without one is left as it is if the link has another
+// withNetworks returns the addresses with the prefix lengths of their networks. A /128 address stays unchanged if the link has another
 // address in that network: it may be a virtual address that moves between nodes.
 func withNetworks(addrs []netlink.Addr, routes []netlink.Route) []netlink.Addr {
 	out := slices.Clone(addrs)
@@ -89,7 +89,7 @@ func withNetworks(addrs []netlink.Addr, routes []netlink.Route) []netlink.Addr {
 	return out
 }
 
-// networkOf returns the network of an address by the routes without a gateway. The kernel learns them from router advertisements.
+// networkOf returns the network of an address, based on the routes without a gateway. The kernel learns these routes from router advertisements.
 func networkOf(a netlink.Addr, routes []netlink.Route) *net.IPNet {
 	for _, r := range routes {
 		if r.LinkIndex != a.LinkIndex || len(r.Gw) > 0 || isDefault(r) || !r.Dst.Contains(a.IP) {
@@ -102,8 +102,8 @@ func networkOf(a netlink.Addr, routes []netlink.Route) *net.IPNet {
 	return nil
 }
 
-// portOf returns the link that this one is a port of, such as "bridge br0", or "". A link in a VRF is no
-// port: it has its own MAC address and receives its own packets.
+// portOf returns the link that this one is a port of, such as "bridge br0", or "". A link in a VRF does not count as a port: it has its own MAC
+// address and receives its own packets.
 func portOf(masterIndex int, links map[int]netlink.Link) string {
 	if masterIndex == 0 {
 		return ""
@@ -129,8 +129,7 @@ type facts struct {
 	linkLocal bool // there is a usable IPv6 link-local address
 }
 
-// usability tells with which protocols addresses can be announced on a link. The problem is set if it
-// is neither.
+// usability tells with which protocols addresses can be announced on a link. problem is set if neither protocol works.
 type usability struct {
 	arp, ndp bool
 	problem  string
@@ -159,7 +158,7 @@ func usabilityOf(f facts, exclude []*regexp.Regexp) usability {
 }
 
 // carrier reports whether the link can transmit frames: the lower layer and the operational state are up
-// (RFC 2863 section 3.1.12). Some drivers do not report the operational state, which counts as up.
+// (RFC 2863 section 3.1.12). If the driver does not report the operational state, the state counts as up.
 func carrier(f facts) bool {
 	return f.flags&unix.IFF_LOWER_UP != 0 && (f.operState == netlink.OperUp || f.operState == netlink.OperUnknown)
 }

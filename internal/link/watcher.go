@@ -51,11 +51,11 @@ func (w *Watcher) Changed() <-chan struct{} { return w.changed }
 func (w *Watcher) Ready() bool { return w.links.Load() != nil }
 
 const (
-	// resyncEvery is the interval of reading the links without a reported change, as a safety net.
+	// resyncEvery is how often the links are read even if the kernel reports no change, as a safety net.
 	resyncEvery = time.Minute
 	// retryAfter is the pause after a netlink error.
 	retryAfter = time.Second
-	// maxAttempts limits how often an interrupted list is read again, listPause is the pause between.
+	// maxAttempts limits how often an interrupted list is read again. listPause is the pause between two attempts.
 	maxAttempts = 5
 	listPause   = 20 * time.Millisecond
 )
@@ -133,8 +133,8 @@ func (w *Watcher) update(ctx context.Context) error {
 	return nil
 }
 
-// completeList reads the lists again if links changed meanwhile, because the kernel may then have left out
-// others. If links change all the time, it returns the incomplete lists, and schedules another update.
+// completeList reads the lists again if links changed meanwhile, because the kernel may then have left out other links. If links change all the time,
+// it returns the incomplete lists, and schedules another update.
 func (w *Watcher) completeList(ctx context.Context) (links []netlink.Link, addrs []netlink.Addr, err error) {
 	for range maxAttempts {
 		links, addrs, err = w.list()

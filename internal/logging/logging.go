@@ -32,8 +32,8 @@ func New(w io.Writer, lvl string) (log.Logger, error) {
 	return log.With(l, "ts", log.TimestampFormat(time.Now, time.RFC3339Nano), "caller", log.DefaultCaller), nil
 }
 
-// Logr returns a logr.Logger for libraries that writes to l. The level of l is lvl, one of [Levels]. It logs their info
-// messages at level debug, because they are meant for developers.
+// Logr returns a logr.Logger for libraries that writes to l. The level of l is lvl, one of [Levels]. Info messages of libraries are
+// logged at level debug, because they are meant for developers.
 func Logr(l log.Logger, lvl string) logr.Logger {
 	return logr.New(&sink{logger: l, verbosity: verbosity(lvl)})
 }
@@ -83,7 +83,7 @@ func (s *sink) write(l log.Logger, msg string, keysAndValues []any) {
 	_ = l.Log(append(kv, printable(keysAndValues)...)...) // an error of the log cannot be logged
 }
 
-// printable converts values to types that can be encoded as JSON. Libraries also log others, such as structs with channels.
+// printable converts values to types that can be encoded as JSON. Libraries also log other types, such as structs with channels.
 func printable(keysAndValues []any) []any {
 	out := make([]any, len(keysAndValues))
 	for i, v := range keysAndValues {

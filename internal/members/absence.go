@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// absence is a member without a speaker that announces, although the speaker may soon be back.
+// absence is a member whose speaker does not announce at the moment, but may soon be back.
 type absence struct {
 	Member
 	since time.Time
-	// unconfirmed means that gossip does not know of it yet.
+	// unconfirmed means that gossip has not noticed the absence yet.
 	unconfirmed bool
 	// hangs means that the speaker has not ended, but does not answer pings.
 	hangs bool
 }
 
-// Absent returns the members that stopped or failed less than [Config.RestartTime] ago, as they were before, sorted by name. A member that is back
-// counts until it announces again, and one that left for good does not count.
+// Absent returns the members that stopped or failed less than [Config.RestartTime] ago, with their last known state, sorted by name. A member that is
+// back stays in the list until it announces again. A member that left permanently is not in the list.
 func (r *ring) Absent() []Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()

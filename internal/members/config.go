@@ -18,8 +18,8 @@ const DefaultPort = 7946
 type Config struct {
 	// NodeName is the name of the Kubernetes node, and of the member.
 	NodeName string
-	// BindAddr is the address to listen on. The others get it, too, unless it is 0.0.0.0 or ::; then they
-	// get the address of the node.
+	// BindAddr is the address to listen on. It is also advertised to the other members. If it is 0.0.0.0 or ::, the address of
+	// the node is advertised instead.
 	BindAddr string
 	// BindPort is the port of all members. The default is [DefaultPort].
 	BindPort int
@@ -32,7 +32,8 @@ type Config struct {
 	// Overrides is the content of the memberlist configuration file, if there is one. It replaces all
 	// timing; see [ParseOverrides].
 	Overrides []byte
-	// Returns reports, when this member leaves, whether another one will soon replace it on its node. It may take a moment. Nil means no.
+	// Returns is called when this member leaves, and reports whether a new speaker will soon replace it on its node. The call may block for a moment.
+	// A nil function counts as false.
 	Returns func() bool
 	// RestartTime is how long a speaker may need to start again, for example with a new version. See [Members.Absent].
 	RestartTime time.Duration
@@ -101,8 +102,8 @@ func (c Config) profile() (*memberlist.Config, error) {
 // it then has twice the probe interval to refute that. An overloaded member waits longer before it suspects others
 // (AwarenessMaxMultiplier).
 //
-// If nodes are watched, all of this takes five times as long. Most of the cost of gossip is that each interval wakes the process. A
-// suspect member, also one of MetalLB, then has a second to refute that, which is enough if a tenth of all packets gets lost.
+// If nodes are watched, all of this takes five times as long. This saves CPU time, most of which is spent on waking the process in each interval. A
+// suspect member, including a speaker of MetalLB, then has a second to refute the suspicion. That is enough even with 10% packet loss.
 func lanProfile(watched bool) *memberlist.Config {
 	mc := memberlist.DefaultLANConfig()
 	mc.ProbeInterval = 100 * time.Millisecond

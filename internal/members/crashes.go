@@ -19,32 +19,34 @@ import (
 )
 
 const (
-	// guards is how many other members keep a connection to each one.
+	// guards is the number of other members that keep a connection to each member.
 	guards = 2
-	// guardPause is the pause before a new connection, and between two looks at who is next in the ring.
+	// guardPause is the pause before a new connection, and between two checks of which member is next in the ring.
 	guardPause = time.Second
-	// refusedPause is the pause after a connection that has ended. The other speaker may be an older one, which ends it.
+	// refusedPause is the pause after a connection that has ended. Older speakers close such connections.
 	refusedPause = 5 * time.Second
 	// pingPause is the pause between two pings to the next speaker. With 150 ms, idle speakers would need twice as much CPU time.
 	pingPause = 500 * time.Millisecond
-	// decisive is how many pings in a row a speaker that hangs leaves unanswered, decisivePause apart. With a tenth of all packets lost, a
-	// speaker that works does that once in ten million times.
+	// decisive is the number of unanswered pings in a row, decisivePause apart, after which a speaker counts as hanging. With 10% packet loss, a
+	// healthy speaker misses that many pings once in ten million checks.
 	decisive      = 10
 	decisivePause = 30 * time.Millisecond
-	// busyTime is how long only gossip decides about a speaker that seemed to hang, but works. Its node may be too busy to answer in time.
+	// busyTime is how long the check for hangs skips a speaker after a false alarm. Meanwhile, only gossip detects that the speaker hangs. Its node
+	// may be too busy to answer in time.
 	busyTime = 10 * time.Minute
-	// confirmTime is how long gossip may take to confirm that a speaker has crashed. If it does not, the speaker works.
+	// confirmTime is how long gossip may take to confirm that a speaker has crashed. Without a confirmation, endDoubt checks the speaker.
 	confirmTime = 3 * time.Second
-	// doubtTime is how long it is checked whether gossip has to confirm a crash. After that, only this node does not reach the speaker.
+	// doubtTime is the longest wait for gossip to confirm a crash. After that, this node assumes that all other nodes still reach the speaker.
 	doubtTime = 30 * time.Second
-	// hangCheck is the pause between two checks whether a speaker that hangs answers again. Until then, two nodes may answer for its addresses.
+	// hangCheck is the pause between two checks whether a speaker that hangs answers again. Until the next check, two
+	// nodes may answer for its addresses.
 	hangCheck = 500 * time.Millisecond
 )
 
 // Crashes counts speakers that crashed or hung on nodes that worked.
 type Crashes struct {
 	Crashed, Hung uint64
-	// Silent is the total time that the hanging speakers had not answered when that was noticed.
+	// Silent is the sum of the times for which the hanging speakers had not answered when their hangs were detected.
 	Silent time.Duration
 }
 
@@ -59,7 +61,7 @@ func (r *ring) Crashes() Crashes {
 // immediately, while gossip needs several probes. One guard of each member also pings its speaker, to notice when it hangs.
 type guard struct {
 	*Members
-	// place is how many places the other member is after this one in the ring of names. 0 is the next one.
+	// place is the position of the guarded member after this member, in the ring sorted by name. 0 is the next member.
 	place int
 }
 
@@ -84,9 +86,9 @@ func (g guard) next() Member {
 	return all[(own+g.place+1)%len(all)]
 }
 
-// hold keeps a connection to another member while it has this place in the ring. It returns true if the connection has ended, or was
-// refused. If it ends after some time, the other speaker has crashed, and all members are told: one that stops leaves the ring first. They are
-// also told if the speaker hangs.
+// hold keeps a connection to another member while it has this place in the ring. It returns true if the connection has ended, or was refused. If the
+// connection ends after guardPause or later, the other speaker has crashed: a speaker that stops normally leaves the ring first. hold reports a
+// crash or a hang to all members.
 func (g guard) hold(ctx context.Context, other Member) (ended bool) {
 	conn, err := g.transport.hold(other.Addr)
 	if err != nil {
@@ -130,7 +132,7 @@ func (m *Members) ping(other Member) bool {
 }
 
 // hangs returns for how long the speaker of a member has not answered pings, if it hangs. Its node has to answer at the same time: otherwise, the
-// node has failed, or the network was interrupted. The result does not count if this process itself was late.
+// node has failed, or the network was interrupted. The result is 0 if this process itself was delayed.
 func (g guard) hangs(other Member) (silent time.Duration) {
 	began, answered := time.Now(), wake.New()
 	var pings sync.WaitGroup
@@ -182,8 +184,8 @@ func (m *Members) reportCrash(other Member, silent time.Duration) {
 	m.recordCrash(other.Name, silent)
 }
 
-// recordCrash records that the speaker of a member has crashed or hangs, before gossip knows it. If it is this one, it did not answer for
-// a moment, and others have taken its addresses.
+// recordCrash records that the speaker of a member has crashed or hangs, before gossip knows it. If name is this member, its speaker did not answer
+// for a moment, and other nodes have taken over its addresses.
 func (m *Members) recordCrash(name string, silent time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -220,8 +222,8 @@ func (m *Members) doubt(a absence) {
 	time.AfterFunc(pause, func() { m.endDoubt(a) })
 }
 
-// endDoubt lets a member count again if gossip has not confirmed that its speaker has crashed. It first makes sure that the speaker runs:
-// gossip may be slow. If gossip still has the speaker after a long time, only this node does not reach it.
+// endDoubt lets a member count as alive again if gossip has not confirmed that its speaker has crashed. It first makes sure that the speaker runs:
+// gossip may be slow. If gossip still lists the speaker after doubtTime, this node assumes that all other nodes reach it.
 func (m *Members) endDoubt(a absence) {
 	doubted := func() bool {
 		now := m.absent[a.Name]

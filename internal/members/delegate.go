@@ -15,7 +15,7 @@ type delegate struct {
 	ring  *ring
 	self  *self
 	paths *paths
-	// crashed is called when another member reports that a speaker has crashed or hangs, and for how long it has not answered.
+	// crashed is called when another member reports that a speaker has crashed or hangs. silent is the time without an answer.
 	crashed func(member string, silent time.Duration)
 	// send sends a message soon.
 	send func(outgoing)
@@ -40,8 +40,8 @@ func (d *delegate) NotifyUpdate(n *memberlist.Node) {
 	level.Info(d.ring.logger).Log("msg", "member changed", "member", m.Name, "addr", m.Addr, "usable", m.Usable)
 }
 
-// NotifyLeave is called when a member has left or failed. For this member that happens only when it
-// leaves: it stays in the list, since it keeps its addresses until the others have taken over.
+// NotifyLeave is called when a member has left or failed. Memberlist calls it for this member only when the speaker stops. This member then stays in
+// the list, because it keeps its addresses until other nodes have taken over.
 func (d *delegate) NotifyLeave(n *memberlist.Node) {
 	if n.Name == d.ring.config.Name {
 		return
@@ -72,8 +72,8 @@ func (d *delegate) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []b
 // silentAfter is the number of unanswered probes over UDP after which answers over TCP no longer count.
 const silentAfter = 3
 
-// isSilent is called when a member did not answer a probe over UDP. It returns whether an answer over TCP does not count either: a
-// member that receives no UDP does not learn that the others take it for dead, and cannot object.
+// isSilent is called when a member did not answer a probe over UDP. If it returns true, memberlist does not probe the member over TCP. A member that
+// receives no UDP does not learn that the others consider it dead, and cannot refute that.
 func (d *delegate) isSilent(member string) bool {
 	d.ring.mu.Lock()
 	addr := d.ring.members[member].Addr
@@ -114,7 +114,7 @@ func (d *delegate) NodeMeta(limit int) []byte {
 	return text
 }
 
-// GetBroadcasts returns no data, as does LocalState: members exchange only their metadata.
+// GetBroadcasts returns no data, and neither does LocalState: members gossip only their metadata.
 func (d *delegate) GetBroadcasts(int, int) [][]byte { return nil }
 
 // LocalState returns nothing.

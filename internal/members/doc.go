@@ -1,8 +1,9 @@
 // Package members is this speaker's membership in the memberlist ring: which other speakers are
 // alive, and on which networks each of them can announce addresses.
 //
-// Membership is gossip (SWIM): each member probes others and passes on what it learns, so that
-// all members know of a dead node within about 2 s, or within 0.5 s with --l2-watch-interval=0. See https://github.com/hashicorp/memberlist.
+// Membership is gossip (SWIM): each member probes others and passes on what it learns. All members know of a dead node within about 2 s.
+// With --l2-watch-interval=0, pings are off, so gossip probes more often and needs at most 0.5 s. See
+// https://github.com/hashicorp/memberlist.
 //
 // # Parts
 //
@@ -11,7 +12,7 @@
 //	delegate   receives what memberlist reports, and updates ring and self
 //	search     looks for speakers that are missing in the ring
 //	guard      keeps a connection to another member, to notice when its speaker crashes or hangs
-//	transport  sends and receives for memberlist; keyring has the keys, and paths the speakers that are out of reach
+//	transport  sends and receives for memberlist; keyring holds the keys, and paths tracks the unreachable speakers
 //
 // # States of a member
 //

@@ -25,13 +25,13 @@ const (
 
 // keyring has the keys of gossip. The speakers of MetalLB derive the key from the secret in one of two ways, and each version knows
 // only its own. Herald accepts both, and encrypts for each member with the key that this member uses itself. All members can then
-// read what Herald sends, and Herald passes probes on between those that cannot read each other.
+// read what Herald sends, and Herald relays probes between members that cannot decrypt each other's messages.
 //
 // A changed secret spreads in the same way: members use the new key with each other as soon as both have it.
 type keyring struct {
 	mu     sync.Mutex
 	secret []byte
-	keys   []*key // those of the present secret first; none if gossip is not encrypted
+	keys   []*key // the keys of the current secret come first; empty if gossip is not encrypted
 	peers  map[netip.Addr]*peerKey
 	// unknown signals a message with an unknown key.
 	unknown wake.Signal
@@ -47,7 +47,7 @@ type key struct {
 // peerKey is the key that a member uses.
 type peerKey struct {
 	*key
-	offered time.Time // when a packet was last repeated with the present key
+	offered time.Time // when a packet was last repeated with the current key
 }
 
 func newKeyring(secret []byte) *keyring {
@@ -56,12 +56,12 @@ func newKeyring(secret []byte) *keyring {
 	return k
 }
 
-// SetSecretKey sets the present content of the key file. The old key stays in use until all members have the new one. Call it
+// SetSecretKey sets the current content of the key file. The old key stays in use until all members have the new one. Call it
 // regularly, also without a change: it removes old keys that no member has used for some time.
 func (m *Members) SetSecretKey(secret []byte) (changed bool) { return m.transport.set(secret) }
 
-// UnknownKey signals that somebody uses a key that this member does not have. A speaker that has just started may have a newer one, and
-// joins the ring only if it is set within a second.
+// UnknownKey signals that somebody uses a key that this member does not have. A speaker that has just started may have a newer key. It joins the ring
+// only if this member gets that key within a second.
 func (m *Members) UnknownKey() <-chan struct{} { return m.transport.unknown }
 
 func (k *keyring) set(secret []byte) (changed bool) {
@@ -107,8 +107,8 @@ func (k *keyring) encrypted() bool {
 	return len(k.keys) > 0
 }
 
-// packetKeys returns the keys to encrypt a packet with: one copy for each. It is more than one until the member has sent something,
-// and from time to time while it uses an old secret.
+// packetKeys returns the keys for a packet. The caller sends one copy for each key. There are several keys until the member has sent something, and
+// from time to time while the member uses an old secret.
 func (k *keyring) packetKeys(to netip.Addr) []*key {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -143,7 +143,7 @@ func (k *keyring) isMember(addr netip.Addr) bool {
 	return k.peers[addr] != nil
 }
 
-// forget makes the next packets for a member readable with any key. It may have started again with another one.
+// forget makes the next packets for a member readable with any key. The member may have restarted with another key.
 func (k *keyring) forget(member netip.Addr) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -191,8 +191,8 @@ func (k *keyring) candidates(from netip.Addr) []*key {
 	return slices.Clone(k.keys)
 }
 
-// heard remembers which key a member uses. A member that has used the key of a newer secret has both, so a packet with the older
-// key, which was still on its way, changes nothing.
+// heard remembers which key a member uses. A member that has used the key of a newer secret has both keys. A delayed packet with the older
+// key therefore changes nothing.
 func (k *keyring) heard(from netip.Addr, used *key) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

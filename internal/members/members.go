@@ -57,8 +57,8 @@ func New(logger log.Logger, cfg Config, discover func(context.Context) ([]string
 	return m, nil
 }
 
-// Alive returns the members that are alive, sorted by name. It includes this member from when Start
-// has opened its sockets. Of this member it returns the present state, which gossip publishes later.
+// Alive returns the members that are alive, sorted by name. The list includes this member once Start has opened its sockets. The entry of this member
+// has the current state, even if gossip has not published it yet.
 func (m *Members) Alive() []Member {
 	m.mu.Lock()
 	defer m.mu.Unlock()

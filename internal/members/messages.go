@@ -11,13 +11,13 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// message is what a member sends to others directly, without an answer. Each is about one thing. Speakers of MetalLB ignore it.
+// message is sent directly to other members, and gets no answer. Each message is about one thing. Speakers of MetalLB ignore these messages.
 type message struct {
-	// Leaving is the name of a member that is about to leave. Memberlist itself reports a member that left like one that failed.
+	// Leaving is the name of a member that is about to leave. Memberlist itself does not report whether a member left or failed.
 	Leaving string `json:"leaving,omitempty"`
-	// Returns is whether a member that leaves expects to be replaced on its node.
+	// Returns is true if a member that leaves expects to be replaced on its node.
 	Returns bool `json:"returns,omitempty"`
-	// Crashed is the name of a member whose speaker has ended or hangs, while its node works. Silent is for how long it has not answered.
+	// Crashed is the name of a member whose speaker has ended or hangs, while its node works. Silent is the time without an answer.
 	Crashed string        `json:"crashed,omitempty"`
 	Silent  time.Duration `json:"silent,omitempty"`
 	// Check is an address of a node that may have failed. From is the name of the member that suspects it.
@@ -25,11 +25,12 @@ type message struct {
 	From  string     `json:"from,omitempty"`
 	// Works is an address of a suspected node that answers another member.
 	Works netip.Addr `json:"works,omitzero"`
-	// Interrupted is a network in which the receiver did not answer for a moment. Others have taken its addresses there.
+	// Interrupted is a network in which the receiver did not answer for a moment. Other nodes have taken over the receiver's addresses in that
+	// network.
 	Interrupted netip.Prefix `json:"interrupted,omitzero"`
 }
 
-// outgoing is a message for one member, or for all others if it has no name.
+// outgoing is a message for one member, or for all other members if the field to is empty.
 type outgoing struct {
 	message
 	to string
@@ -41,13 +42,14 @@ type Pinger interface {
 	Check(node netip.Addr, refute func())
 	// Refute is called when a suspected node answers another member.
 	Refute(node netip.Addr)
-	// Interrupted reports whether this node was interrupted in a network. If not, this member ignores that another one did not hear it.
+	// Interrupted reports whether this node recently lost contact with the other nodes of a network. If it did not, this member ignores a
+	// message that reports an interruption in that network.
 	Interrupted(network netip.Prefix) bool
 	// Answers reports whether a node answers pings. If not, this member does not check whether the speaker of the node hangs.
 	Answers(node netip.Addr) bool
 }
 
-// SetPinger sets who pings the other nodes.
+// SetPinger sets the Pinger for the other nodes.
 func (m *Members) SetPinger(p Pinger) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -98,14 +100,14 @@ func (m *Members) send(o outgoing) {
 	if o.to == m.config.Name {
 		m.delegate.NotifyMsg(text)
 	}
-	for _, other := range m.others() { // memberlist changes the nodes that it returns while they are read
+	for _, other := range m.others() { // not m.list.Members(): memberlist modifies the returned nodes concurrently
 		if o.to == "" || o.to == other.Name {
 			_ = m.list.SendToAddress(memberlist.Address{Addr: other.Addr.String(), Name: other.Name}, text)
 		}
 	}
 }
 
-// others returns all members that gossip knows but this one.
+// others returns all members that gossip knows, except this member.
 func (m *Members) others() []Member {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -11,15 +11,15 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// metadata is what members publish about themselves, as JSON. It lists the networks that a member serves, and not those that it lacks:
-// the list then does not depend on the pools, and is already right when a user adds one.
+// metadata is what members publish about themselves, as JSON. It lists the networks that a member serves, not the networks that it lacks. The list
+// therefore does not depend on the pools, and is already correct when a user adds a pool.
 type metadata struct {
 	Unusable  bool         `json:"unusable,omitempty"`
 	ProxyDown bool         `json:"proxyDown,omitempty"`
 	Networks  []lb.Network `json:"networks,omitempty"`
 }
 
-// parseMetadata reads what a member publishes. Metadata in another format counts as none.
+// parseMetadata reads what a member publishes. It treats metadata in another format as empty.
 func parseMetadata(text []byte) metadata {
 	var m metadata
 	if err := json.Unmarshal(text, &m); err != nil {
@@ -32,8 +32,8 @@ func (m *Member) set(d metadata) {
 	m.Usable, m.Networks, m.ProxyDown = !d.Unusable, d.Networks, d.ProxyDown
 }
 
-// fitting returns the first networks, as many as fit into gossip metadata in any state. Links without an address are the last, since there may be
-// many of them. This member counts no other networks either, so that all members elect the same owner.
+// fitting returns the first networks, as many as fit into gossip metadata in any state. Links without an address come last, because there may be many
+// of them. This member also ignores the remaining networks itself, so that all members elect the same owner.
 func fitting(networks []lb.Network) []lb.Network {
 	networks = slices.SortedStableFunc(slices.Values(networks), addressesFirst)
 	exceeds := func(count int) bool {

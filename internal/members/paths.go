@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Obstacle is what keeps this speaker from reaching another one. Membership needs UDP, to see whether the other one is alive, and
-// TCP, to join it.
+// Obstacle is a reason why this speaker cannot reach another speaker. Membership needs UDP to check that the other
+// speaker is alive, and TCP to join it.
 type Obstacle string
 
 // The obstacles.
@@ -20,18 +20,18 @@ const (
 	OtherKey Obstacle = "key"
 )
 
-// Reach is which speakers this one can reach.
+// Reach describes which speakers this speaker can reach.
 type Reach struct {
-	// Speakers is how many exist, as last discovered, this one included.
+	// Speakers is the number of speakers in the last discovery, including this speaker.
 	Speakers int
-	// Unreachable are those that this one could not reach for a minute, sorted by address.
+	// Unreachable lists the speakers that have been unreachable for at least a minute, sorted by address.
 	Unreachable []Unreachable
 }
 
 // Unreachable is a speaker that this one cannot reach.
 type Unreachable struct {
 	Addr netip.AddrPort
-	// Obstacles are sorted. A speaker with another key answers nothing, so OtherKey is then the only one.
+	// Obstacles are sorted. A speaker with another key answers nothing, so OtherKey is then the only obstacle.
 	Obstacles []Obstacle
 }
 
@@ -41,11 +41,11 @@ func (m *Members) Reach() Reach { return m.transport.paths.reach() }
 // unreachableAfter is how long a speaker must be out of reach, and still exist, to be reported.
 const unreachableAfter = time.Minute
 
-// paths has what failed last on the way to other speakers.
+// paths records the current failures to reach other speakers.
 type paths struct {
 	mu       sync.Mutex
 	failures map[path]failure
-	speakers int       // that exist
+	speakers int       // how many exist
 	listed   time.Time // when they were discovered
 }
 
@@ -62,7 +62,7 @@ type failure struct {
 
 func newPaths() *paths { return &paths{failures: map[path]failure{}} }
 
-// record notes an attempt to reach a speaker. It returns how many have failed since the last success.
+// record notes an attempt to reach a speaker. It returns how many attempts have failed since the last success.
 func (p *paths) record(to netip.AddrPort, o Obstacle, reached bool) (failed int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -79,8 +79,7 @@ func (p *paths) record(to netip.AddrPort, o Obstacle, reached bool) (failed int)
 	return f.attempts
 }
 
-// recordKey notes whether a message could be decrypted. Anybody can send messages, so only those of speakers that do not answer
-// count.
+// recordKey notes whether a message could be decrypted. Anybody can send messages, so it records only messages from speakers that do not answer.
 func (p *paths) recordKey(from netip.AddrPort, decrypted bool) {
 	if p.failing(from) {
 		p.record(from, OtherKey, decrypted)

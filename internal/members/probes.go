@@ -12,12 +12,12 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// testPause is the pause between tests of members that cannot be reached in every way.
+// testPause is the pause between tests of members that cannot be reached over TCP or over UDP.
 const testPause = 10 * time.Second
 
 var errUnreachable = errors.New("no answer over TCP or UDP")
 
-// join joins the ring of a speaker that can be reached over both protocols. With only one of them, the speaker would join, fail the
+// join joins the ring of a speaker that can be reached over both protocols. If only one protocol worked, the speaker would join, fail the
 // next probes, and join again, without end.
 func (t *transport) join(ctx context.Context, list *memberlist.Memberlist, speaker netip.AddrPort) error {
 	if !t.reaches(ctx, list, speaker) {
@@ -46,7 +46,7 @@ func (t *transport) reaches(ctx context.Context, list *memberlist.Memberlist, sp
 	return <-connected && answered
 }
 
-// ping sends pings over UDP until the speaker answers or ctx ends, but at least one.
+// ping sends pings over UDP until the speaker answers or ctx ends. It sends at least one ping.
 func (t *transport) ping(ctx context.Context, list *memberlist.Memberlist, speaker netip.AddrPort) (answered bool) {
 	for {
 		_, err := list.Ping("", net.UDPAddrFromAddrPort(speaker))
@@ -57,8 +57,7 @@ func (t *transport) ping(ctx context.Context, list *memberlist.Memberlist, speak
 	}
 }
 
-// testPaths tests again how to reach the members for which that failed, until ctx ends. Memberlist may use the same path only
-// after a long time.
+// testPaths regularly tests the members with a failed path, until ctx ends. Memberlist itself may not use that path again for a long time.
 func (t *transport) testPaths(ctx context.Context, list *memberlist.Memberlist, alive func() []Member) {
 	for wake.Pause(ctx, testPause) {
 		for _, member := range alive() {

@@ -22,23 +22,23 @@ type Member struct {
 	Addr netip.AddrPort
 	// Usable reports whether it can announce addresses.
 	Usable bool
-	// Networks are those in which it announces. Nil means that they are unknown, as with MetalLB.
+	// Networks lists the networks in which it announces. Nil means that they are unknown, as with MetalLB.
 	Networks []lb.Network
 	// ProxyDown means that kube-proxy has failed on its node.
 	ProxyDown bool
 }
 
-// LastSeen is when and how a member was seen last.
+// LastSeen records when and how a member was last seen.
 type LastSeen struct {
 	// Time is when the member last answered a probe of this member, or joined. It is zero for a
 	// member that was never seen.
 	Time time.Time
-	// Failed is when the member failed, as far as is known. It may be much later than Time: in a large ring, a member probes each other one
-	// only from time to time. It is zero while the member is alive.
+	// Failed is when the member failed, as far as is known. It may be much later than Time: in a large ring, a member probes each of the other
+	// members only rarely. It is zero while the member is alive.
 	Failed time.Time
-	// Left reports whether the member announced that it leaves. If it is gone without that, it failed.
+	// Left reports whether the member announced that it leaves. A member that is gone without this message has failed.
 	Left bool
-	// Returns is whether a member that left expects to be replaced on its node.
+	// Returns is true if a member that left expects to be replaced on its node.
 	Returns bool
 	// Hangs means that its process did not answer pings, while its node did. Other processes of the node may hang, too.
 	Hangs bool
@@ -54,14 +54,14 @@ type ring struct {
 	// restartTime is Config.RestartTime.
 	restartTime time.Duration
 
-	// mu guards all below, and the state of this member in self. Do not call memberlist with it: memberlist calls the delegate with its own
-	// locks held, and the delegate takes this one.
+	// mu guards all below, and the state of this member in self. Do not call memberlist while holding it: memberlist calls the delegate with its own
+	// locks held, and the delegate takes mu.
 	mu sync.Mutex
-	// members are those that gossip takes for alive, this one included.
+	// members holds the members that gossip considers alive, including this member.
 	members  map[string]Member
 	lastSeen map[string]LastSeen
 	absent   map[string]absence
-	// busy are the members whose speakers seemed to have crashed or to hang, but work, with the time.
+	// busy has the time of the last false alarm for each member whose speaker seemed to have crashed or to hang.
 	busy map[string]time.Time
 	// replaced is the result of Replaced.
 	replaced bool
@@ -82,7 +82,7 @@ func newRing(logger log.Logger, config *memberlist.Config) *ring {
 	}
 }
 
-// Changed signals that Alive or Ready may have changed.
+// Changed signals that Alive, Absent or Ready may have changed.
 func (r *ring) Changed() <-chan struct{} { return r.changed }
 
 // LastSeen returns when and how a member was seen last.
@@ -105,8 +105,8 @@ func (r *ring) LastHeard() time.Time {
 	return last
 }
 
-// Replaced reports whether others have taken the addresses of this node since the last call: its speaker did not answer, or it had lost
-// sight of all others.
+// Replaced reports whether other nodes have taken over the addresses of this node since the last call. That happens if this speaker did not answer,
+// or had lost contact with all other speakers.
 func (r *ring) Replaced() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -115,17 +115,17 @@ func (r *ring) Replaced() bool {
 	return replaced
 }
 
-// update records a member that gossip takes for alive.
+// update records a member that gossip considers alive.
 func (r *ring) update(m Member) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if _, known := r.members[m.Name]; !known {
 		seen, returns := r.lastSeen[m.Name]
 		alone := len(r.members) < 2
-		r.replaced = r.replaced || alone && returns && !seen.Left && m.Usable // both have announced all addresses meanwhile
+		r.replaced = r.replaced || alone && returns && !seen.Left && m.Usable // meanwhile, both sides have announced all addresses
 		r.lastSeen[m.Name] = LastSeen{Time: time.Now(), Left: seen.Left}
 	}
-	if seen := r.lastSeen[m.Name]; m.Usable { // until then, the former speaker of this node counts
+	if seen := r.lastSeen[m.Name]; m.Usable { // until the member is usable, Left describes the previous speaker of its node
 		seen.Left = false
 		r.lastSeen[m.Name] = seen
 	}

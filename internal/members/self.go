@@ -23,7 +23,7 @@ type self struct {
 
 	// searched is true when the first search for the other speakers has ended.
 	searched bool
-	// networks are those of this node, without host bits in the key. They are nil until they are set.
+	// networks holds the networks of this node. The keys have no host bits. The map is nil until SetNetworks is called.
 	networks map[lb.Network]network
 	// omitted is the result of Omitted.
 	omitted   []lb.Network
@@ -34,11 +34,11 @@ type self struct {
 type network struct {
 	lb.Network
 	state State
-	// recovers is when the state Recovering ends.
+	// recovers is the time when the state Recovering ends.
 	recovers time.Time
 }
 
-// recovery is the time in which the kernel can reach its neighbors again. While a node was cut off, its kernel may have tried to
+// recovery is the time that the kernel needs to reach its neighbors again. While a node was cut off, its kernel may have tried to
 // resolve them, and it tries again only once a second (RFC 4861 section 10, RETRANS_TIMER).
 const recovery = 1500 * time.Millisecond
 
@@ -53,10 +53,10 @@ func (s *self) Ready() bool {
 	return s.searched
 }
 
-// SetNetworks sets the networks in which this node can announce addresses. It does not announce in others from now on. When a
+// SetNetworks sets the networks in which this node can announce addresses. The node stops announcing in all other networks. When a
 // network is back, the node first recovers.
 //
-// Gossip metadata has room for about 15 networks. The first ones count, and the others do not, on any node: see [Members.Omitted].
+// Gossip metadata has room for about 15 networks. All nodes, including this node, ignore the networks that do not fit: see [Members.Omitted].
 func (s *self) SetNetworks(networks []lb.Network) {
 	fits := fitting(networks)
 	s.ring.mu.Lock()
@@ -125,7 +125,7 @@ func (s *self) endSearch() {
 		}
 		pause := s.recovery
 		if !s.ring.othersServe(key) {
-			pause = 0 // it would only prolong the outage
+			pause = 0 // no other node announces there, so a pause would only prolong the outage
 		}
 		n.recovers = time.Now().Add(pause)
 		s.networks[key] = n
@@ -139,8 +139,9 @@ func (s *self) endRecovery() {
 	}
 }
 
-// interrupted is called when this member did not answer in a network for a moment, and others have taken its addresses there. The member
-// leaves the network, and the others on the same link. When the speaker sets the networks again, it joins them as after a broken cable.
+// interrupted is called when this member did not answer in a network for a moment, and other nodes have taken over its addresses there.
+// The member leaves this network and all other networks on the same link. When the speaker sets the networks again, the member rejoins
+// them as it does after a link failure.
 func (s *self) interrupted(in netip.Prefix) {
 	s.ring.mu.Lock()
 	defer s.ring.mu.Unlock()
@@ -188,7 +189,7 @@ func (s *self) metadata() metadata {
 	return s.describe(State.serves)
 }
 
-// isPublished reports whether gossip has the present metadata of this member.
+// isPublished reports whether gossip has the current metadata of this member.
 func (s *self) isPublished() bool {
 	s.ring.mu.Lock()
 	defer s.ring.mu.Unlock()
@@ -198,7 +199,7 @@ func (s *self) isPublished() bool {
 	return !entered || gossiped.Usable == now.Usable && gossiped.ProxyDown == now.ProxyDown && slices.Equal(gossiped.Networks, now.Networks)
 }
 
-// describe returns this member with the networks in some states. The caller holds the lock.
+// describe returns the metadata of this member, with only the networks whose state included accepts. The caller holds the lock.
 func (s *self) describe(included func(State) bool) metadata {
 	out := metadata{ProxyDown: s.proxyDown}
 	for _, n := range s.networks {

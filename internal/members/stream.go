@@ -19,12 +19,12 @@ const (
 	holdMessage = 200
 	// maxMessage bounds what is buffered before the sender is known. The states of 5,000 members take about 1 MiB.
 	maxMessage = 4 << 20
-	// maxIncoming bounds the connections that strangers have opened, and maxFromOne those of one address. Each lasts milliseconds, and
-	// a member that is refused tries again.
+	// maxIncoming bounds the connections that strangers have opened, and maxFromOne the connections from one address. A connection lasts
+	// milliseconds, and a member that is refused tries again.
 	maxIncoming, maxFromOne = 16, 4
-	// maxFromMembers and maxFromMember are the same for the addresses of members. Pods may have the address of their node, too.
+	// maxFromMembers and maxFromMember are the same limits for the addresses of members. Pods may have the address of their node, too.
 	maxFromMembers, maxFromMember = 64, 8
-	// maxHeld bounds the connections that stay open. Each member needs those of its guards, and some more while members change.
+	// maxHeld bounds the connections that stay open. Each member needs one for each of its guards, and a few more while members change.
 	maxHeld = 16
 )
 
@@ -33,9 +33,9 @@ type stream struct {
 	net.Conn
 	transport *transport
 	peer      netip.Addr
-	key       *key      // that the other side reads; nil for plain text
+	key       *key      // the key that the other side can decrypt with; nil for plain text
 	message   io.Reader // what the other side sent; nil until it has arrived
-	kind      byte      // of that message
+	kind      byte      // the type of that message
 	release   func()
 }
 
@@ -69,7 +69,7 @@ func (s *stream) Read(b []byte) (int, error) {
 	return s.message.Read(b)
 }
 
-// receive reads the message of the other side. The answer has the same key.
+// receive reads the message of the other side. The answer is encrypted with the same key as that message.
 func (s *stream) receive() error {
 	var header [5]byte
 	if _, err := io.ReadFull(s.Conn, header[:1]); err != nil {
@@ -120,7 +120,7 @@ func (s *stream) Close() error {
 	return s.Conn.Close()
 }
 
-// connLimit bounds the connections that other hosts have opened: all, and those of one address.
+// connLimit bounds the connections that other hosts have opened, in total and per address.
 type connLimit struct {
 	maxAll, maxOne int
 
@@ -133,7 +133,7 @@ func newConnLimit(all, one int) *connLimit {
 	return &connLimit{maxAll: all, maxOne: one, open: map[netip.Addr]int{}}
 }
 
-// acquire returns a function that releases the connection, unless too many are open.
+// acquire counts a connection and returns a function that releases it. ok is false if too many connections are open.
 func (l *connLimit) acquire(from netip.Addr) (release func(), ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -27,8 +27,8 @@ const (
 	acceptRetry = 100 * time.Millisecond
 )
 
-// transport sends and receives for memberlist. It encrypts instead of memberlist, which uses one key for all members. What is not
-// from a member never reaches memberlist.
+// transport sends and receives for memberlist. It encrypts the messages itself, because memberlist uses one key for all members. Messages that are
+// not from a member never reach memberlist.
 type transport struct {
 	*keyring
 	logger log.Logger
@@ -140,7 +140,7 @@ func (t *transport) openPacket(from netip.AddrPort, packet []byte) ([]byte, erro
 	return message, err
 }
 
-// unmapped returns an IPv4 address as such, also if it comes from a socket for both families.
+// unmapped converts an IPv4-mapped address, as a dual-stack socket reports it, to a plain IPv4 address.
 func unmapped(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(a.Addr().Unmap(), a.Port()) }
 
 // WriteTo sends a packet.
@@ -232,7 +232,7 @@ func (t *transport) acceptStreams() {
 	}
 }
 
-// receiveStream passes a connection on when its first message has arrived and can be read.
+// receiveStream passes a connection to memberlist when its first message has arrived and can be read.
 func (t *transport) receiveStream(s *stream) {
 	defer context.AfterFunc(t.closed, func() { _ = s.Conn.Close() })()
 	err := s.SetDeadline(time.Now().Add(t.config.TCPTimeout))

@@ -1,4 +1,4 @@
-// Package metrics defines the Prometheus metrics. Those that MetalLB has as well have the same names, so that its dashboards
+// Package metrics defines the Prometheus metrics. Metrics that also exist in MetalLB have the same names, so that MetalLB's dashboards
 // and alerts work.
 package metrics
 

@@ -8,15 +8,15 @@ import (
 
 // Ring is the gossip ring, as this speaker sees it.
 type Ring struct {
-	// Members are the speakers that are alive, and Speakers those that exist. Both include this one.
+	// Members is the number of live speakers, and Speakers is the number of speaker pods. Both include this speaker.
 	Members, Speakers int
-	// Unreachable has the nodes of the speakers that this one cannot reach, by reason. It is nil if gossip is off.
+	// Unreachable lists the nodes whose speakers this speaker cannot reach, by reason. It is nil if gossip is off.
 	Unreachable map[string][]string
 	// Port is the port for gossip.
 	Port int
 }
 
-// maxUnreachable bounds the time series of each reason. In a large cluster, a firewall may separate all nodes.
+// maxUnreachable limits the number of time series for each reason. In a large cluster, a firewall may separate all nodes.
 const maxUnreachable = 10
 
 // RegisterRing registers the metrics of the gossip ring. It calls the function for each scrape.

@@ -9,7 +9,7 @@ type Announced struct{ Service, Protocol, Node, IP string }
 type Layer2 struct {
 	IP                              string
 	Requests, Responses, Gratuitous uint64
-	// Draining means that another node owns the address now, and that this one still serves the clients that know it.
+	// Draining means that another node owns the address now, but this node still serves the clients that use its MAC address.
 	Draining bool
 }
 

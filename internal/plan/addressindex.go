@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// AddressIndex records the addresses of all Services, to find those that share addresses.
+// AddressIndex records the addresses of all Services, to find the Services that share an address.
 type AddressIndex struct {
 	addresses map[lb.ServiceKey][]netip.Addr
 	services  map[netip.Addr][]lb.ServiceKey
@@ -20,7 +20,7 @@ func NewAddressIndex() *AddressIndex {
 	return &AddressIndex{addresses: map[lb.ServiceKey][]netip.Addr{}, services: map[netip.Addr][]lb.ServiceKey{}}
 }
 
-// Set replaces the addresses of a Service. A deleted one has none.
+// Set replaces the addresses of a Service. For a deleted Service, pass no addresses.
 func (x *AddressIndex) Set(key lb.ServiceKey, addrs []netip.Addr) {
 	if slices.Equal(x.addresses[key], addrs) {
 		return
@@ -41,11 +41,11 @@ func (x *AddressIndex) Set(key lb.ServiceKey, addrs []netip.Addr) {
 // All yields the Services with addresses, in no order.
 func (x *AddressIndex) All() iter.Seq2[lb.ServiceKey, []netip.Addr] { return maps.All(x.addresses) }
 
-// At returns the Services with an address.
+// At returns the Services that have the given address.
 func (x *AddressIndex) At(a netip.Addr) []lb.ServiceKey { return x.services[a] }
 
-// Group returns the Services that need one owner, sorted: the given Service, and all that share an address with it, directly
-// or through other Services.
+// Group returns the given Service and all Services that share an address with it, directly or through other Services,
+// sorted. Their owners must be elected together.
 func (x *AddressIndex) Group(key lb.ServiceKey) []lb.ServiceKey {
 	group := []lb.ServiceKey{key}
 	if !x.shares(key) {

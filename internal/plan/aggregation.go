@@ -8,9 +8,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ExplainAggregation describes a route that brings traffic for the Service to nodes that must not forward it, because they have none of
-// its endpoints. It is empty if there is none. Such a route is for many addresses, and each node with an endpoint for any of them
-// advertises it. A host route from the right nodes takes precedence.
+// ExplainAggregation describes an aggregated route that brings traffic for the Service to nodes without an endpoint of it, which
+// drop the traffic. It returns "" if there is no such route. An aggregated route covers many addresses, and each node with an
+// endpoint for any of them advertises it. Host routes from the nodes with endpoints avoid the problem, because they take precedence.
 func (p *Planner) ExplainAggregation(svc lb.Service) string {
 	if !svc.LocalTraffic {
 		return ""
@@ -29,8 +29,8 @@ func (p *Planner) ExplainAggregation(svc lb.Service) string {
 	return ""
 }
 
-// hasHostRoutes reports whether each router that receives the aggregated route from a node receives the host route from it, too, when the
-// node has an endpoint.
+// hasHostRoutes reports whether each node that sends the aggregated route to a router also sends it the host route,
+// provided that the node has an endpoint.
 func (p *Planner) hasHostRoutes(a netip.Addr, aggregated lb.BGPAdvertisement, ads []lb.BGPAdvertisement) bool {
 	for _, peer := range p.view.Config.Peers {
 		if !aggregated.SelectsPeer(peer.Name) || !peer.CarriesFamily(a) {

@@ -7,7 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Announcements are the addresses that this node answers for, for all Services. It is not safe for concurrent use.
+// Announcements holds the addresses that this node answers for, for all Services. It is not safe for concurrent use.
 type Announcements struct {
 	byService map[lb.ServiceKey][]lb.Announcement
 	byAddress *mergedList[netip.Addr, lb.Announcement]
@@ -36,10 +36,10 @@ func (a *Announcements) Set(service lb.ServiceKey, announcements []lb.Announceme
 	}
 }
 
-// List returns one announcement for each address, sorted. Later calls do not change it.
+// List returns one announcement for each address, sorted. Later calls do not change the returned slice.
 func (a *Announcements) List() []lb.Announcement { return a.byAddress.sorted() }
 
-// mergeAnnouncements returns the announcement of an address that two Services share: on the links of both.
+// mergeAnnouncements returns the announcement of an address that two Services share. It uses the links of both Services.
 func mergeAnnouncements(a, b lb.Announcement) lb.Announcement {
 	if a.Links == nil || b.Links == nil {
 		return lb.Announcement{Address: a.Address}

@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// GracefulShutdown is the community of routes that will be withdrawn soon. Routers move traffic to other routes while
-// these still work (RFC 8326, section 4).
+// GracefulShutdown is the community of routes that will be withdrawn soon. Routers move traffic to other routes while the
+// marked routes still work (RFC 8326, section 4).
 const GracefulShutdown lb.Community = 65535 << 16
 
 // bgpPlanner decides about BGP on one node.
@@ -18,7 +18,7 @@ type bgpPlanner struct {
 	view *View
 	// byPool are the advertisements of each pool that select this node.
 	byPool map[lb.PoolName][]bgpAdvertisement
-	// blocked is the verdict for every Service while the node itself must not advertise; else it has no Reason.
+	// blocked is the verdict for every Service while the node itself must not advertise. Otherwise, its Reason is empty.
 	blocked lb.BGPVerdict
 	// draining means that a blocked node still advertises its routes, with GRACEFUL_SHUTDOWN.
 	draining bool
@@ -64,7 +64,7 @@ func blocked(v *View) lb.BGPVerdict {
 	return lb.BGPVerdict{}
 }
 
-// selectedPeers returns the selected peers with a session on this node for routes of the address's family, sorted.
+// selectedPeers returns the peers that the advertisement selects, that have a session on this node, and that carry the IP family, sorted.
 func selectedPeers(ad lb.BGPAdvertisement, v *View, family netip.Addr) []lb.PeerName {
 	var out []lb.PeerName
 	for _, p := range v.Config.Peers {
@@ -137,7 +137,7 @@ func (p *bgpPlanner) matching(svc lb.Service, a netip.Addr) []bgpAdvertisement {
 	return slices.DeleteFunc(slices.Clone(p.byPool[p.view.PoolOf(svc, a)]), func(ad bgpAdvertisement) bool { return !ad.ServiceSelectors.EmptyOrMatch(svc.Labels) })
 }
 
-// served splits the addresses of a Service into those that have an endpoint for traffic arriving at this node, and the others.
+// served splits the addresses of a Service. It returns the addresses whose traffic this node can forward to an endpoint, and skips the others.
 func (p *bgpPlanner) served(svc lb.Service, endpoints []lb.Endpoint) (addrs []netip.Addr, skipped []lb.SkippedAddress) {
 	for _, a := range svc.Addresses {
 		family, kind := endpointsFor(a, endpoints), "ready"
@@ -160,8 +160,8 @@ func notAdvertised(reason lb.Reason, message string) lb.BGPVerdict {
 	return lb.BGPVerdict{Reason: reason, Message: message}
 }
 
-// conflict describes two advertisements that give the same route to the same peer different values, such as of localPref. The
-// configuration rejects advertisements that always conflict. Others conflict only for Services that both of them select.
+// conflict describes two advertisements that send the same route to the same peer with different attributes, such as localPref. Package
+// config rejects advertisements that always conflict. The remaining advertisements conflict only for Services that both select.
 func (p *bgpPlanner) conflict(svc lb.Service) string {
 	for _, addr := range svc.Addresses {
 		ads := p.matching(svc, addr)
@@ -180,7 +180,7 @@ func sharePeer(a, b bgpAdvertisement) bool {
 	return a.Peers == nil || slices.ContainsFunc(a.Peers, b.SelectsPeer)
 }
 
-// weigh replaces equal weights by the number of endpoints on this node.
+// weigh sets the weight of each weighted route to the number of endpoints on this node.
 func (p *bgpPlanner) weigh(routes []lb.AdvertisedRoute, endpoints []lb.Endpoint) {
 	for i, r := range routes {
 		if r.Weight > 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ExplainNode returns why a node cannot announce a Service with an address over layer 2, as far as this is visible from outside of the
-// node. The Reason is empty if it can. The Node and the Links of the View do not matter.
+// ExplainNode returns why a node cannot announce a Service over layer 2, as far as this is visible from outside the node.
+// The Service must have an address. The Reason is empty if the node can announce. View.Node and View.Links do not matter.
 func (p *Planner) ExplainNode(node lb.NodeName, s ServiceEndpoints) Unannounced {
 	if !p.view.inPool(s.Service) {
 		return noPool
@@ -62,8 +62,8 @@ func (p *layer2Planner) explainReach(node lb.NodeName, s ServiceEndpoints) Unann
 	return out
 }
 
-// ExplainOwner compares owners of an address over layer 2: clients reach it better on a node with a higher quality. With quality 0, they do
-// not reach it at all. The problem says what is wrong with the node; it is empty if all is well. Unknown networks count as connected.
+// ExplainOwner rates a node as the layer 2 owner of an address. The higher the quality, the better clients reach the address on that node.
+// Quality 0 means unreachable. The problem says what is wrong with the node, or is empty. A node with unknown networks counts as connected.
 func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (quality int, problem string) {
 	report, r := p.view.Reports[node], onLink
 	if report.Networks != nil {

@@ -43,8 +43,8 @@ func newLayer2Planner(v *View) layer2Planner {
 // Layer2 decides whether this node answers ARP and NDP for the addresses of some Services. The group must contain all
 // Services that share addresses with each other: see [AddressIndex.Group]. The verdicts have the order of the group.
 //
-// Each address has one owner. The election for it uses the first address of the oldest Service that has it. So one node
-// normally announces all addresses of a Service, and a Service that joins the group moves no address.
+// Each address has one owner. The election key is the first address of the oldest Service that has the address. So one
+// node normally announces all addresses of a Service, and a newer Service that joins the group does not change the key.
 func (p *layer2Planner) Layer2(group []ServiceEndpoints) []lb.Layer2Verdict {
 	services := make([]eligibility, len(group))
 	for i, s := range group {
@@ -65,12 +65,12 @@ func (p *layer2Planner) Layer2(group []ServiceEndpoints) []lb.Layer2Verdict {
 	return verdicts
 }
 
-// eligibility is which nodes can announce a Service, or why none can.
+// eligibility holds the nodes that can announce a Service, or the reason why no node can.
 type eligibility struct {
 	ServiceEndpoints
 	// ads are the L2Advertisements for any of the addresses.
 	ads []lb.L2Advertisement
-	// candidates are those for each address, in the order of the Service.
+	// candidates holds the candidates for each address, in the order of Service.Addresses.
 	candidates []candidates
 	// refusal has no Reason if nodes can announce.
 	refusal lb.Layer2Verdict
@@ -135,14 +135,14 @@ func sharesAmbiguously(svc lb.Service, ads []lb.L2Advertisement) bool {
 	return svc.Request.HasSharingKey && slices.ContainsFunc(ads, func(ad lb.L2Advertisement) bool { return len(ad.ServiceSelectors) > 0 })
 }
 
-// candidates are the nodes that can announce an address best.
+// candidates are the nodes with the best reach for an address.
 type candidates struct {
 	nodes []election.Candidate
 	reach reach
 }
 
-// candidates returns the eligible nodes that an advertisement selects and, if traffic must stay local, that have a
-// ready endpoint of the family. Of these, only the nodes with the best reach are candidates.
+// candidates returns the eligible nodes that an advertisement selects. If traffic must stay local, a node also needs a
+// serving endpoint of the address's family. Only the nodes with the best reach remain.
 func (p *layer2Planner) candidates(s ServiceEndpoints, ads []lb.L2Advertisement, a netip.Addr) candidates {
 	var best candidates
 	endpoints := endpointsFor(a, s.Endpoints)
@@ -172,8 +172,8 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []lb.L2Advertisement,
 	return best
 }
 
-// withoutMetalLB returns the nodes among which reach decides. MetalLB's speakers ignore networks. One of them announces a Service only if it wins
-// the election among all permitted nodes.
+// withoutMetalLB returns the nodes to compare by reach. MetalLB's speakers ignore networks, and hold the election among all permitted
+// nodes. If a MetalLB speaker wins that election, only its node is returned. Otherwise, the nodes with MetalLB are left out.
 func (p *layer2Planner) withoutMetalLB(permitted []election.Candidate, svc lb.Service) []election.Candidate {
 	isMetalLB := func(c election.Candidate) bool { return p.view.Reports[c.Node].Networks == nil }
 	others := slices.DeleteFunc(slices.Clone(permitted), isMetalLB)
@@ -207,9 +207,9 @@ type ballot struct {
 	owner lb.NodeName
 }
 
-// elect returns the owner of an address. Its candidates are the nodes that can serve the most Services with that address: if
-// traffic must stay local, there may be no node that can serve all of them. It reuses the result of the last election if that
-// had the same candidates, as for the other address of the same Service.
+// elect returns the owner of an address. The candidates are the nodes that can serve the most Services with that address:
+// if traffic must stay local, there may be no node that can serve all of them. elect reuses the result of the last
+// election if the key and the candidates are the same, which is usual for the second address of a Service.
 func (b *ballot) elect(a netip.Addr, group []eligibility) owner {
 	var holders []candidates
 	var first lb.Service
@@ -309,7 +309,7 @@ func (p *layer2Planner) announce(v *lb.Layer2Verdict, svc lb.Service, a netip.Ad
 	}
 }
 
-// skip explains why no node announces the address with this index, although one announces the other address.
+// skip explains why no node announces the Service's address with index i.
 func (p *layer2Planner) skip(s eligibility, i int) lb.SkippedAddress {
 	a := s.Service.Addresses[i]
 	if len(p.selecting(s.Service, a)) == 0 {
@@ -325,7 +325,7 @@ func (p *layer2Planner) skip(s eligibility, i int) lb.SkippedAddress {
 	return out
 }
 
-// summary sets reason and message of a verdict. Only a node that announces an address reports those that are skipped.
+// summary sets the reason and the message of a verdict. Only a node that announces an address reports the skipped addresses.
 func (p *layer2Planner) summary(v lb.Layer2Verdict, busy lb.NodeName) lb.Layer2Verdict {
 	if len(v.Announcements) > 0 {
 		v.Reason = lb.Announced

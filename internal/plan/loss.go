@@ -7,8 +7,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// LossReason returns why a node lost an address of a Service to another node. It is empty if the node could keep the address,
-// and the election prefers the other one. MemberDead stands for every node without a speaker that can announce.
+// LossReason returns why a node lost an address of a Service to another node. It returns "" if the node could keep the address,
+// but the election prefers the other node. It returns MemberDead for every node that is missing from View.Speakers or View.Nodes.
 func (p *Planner) LossReason(node, to lb.NodeName, s ServiceEndpoints, a netip.Addr) lb.Reason {
 	if p.view.Speakers != nil && !slices.Contains(p.view.Speakers, node) {
 		return lb.MemberDead
@@ -16,7 +16,7 @@ func (p *Planner) LossReason(node, to lb.NodeName, s ServiceEndpoints, a netip.A
 	return p.forwardingFailure(node, to, s, a)
 }
 
-// forwardingFailure is like LossReason, but a node needs no speaker.
+// forwardingFailure is like LossReason, but does not check whether the node has a speaker.
 func (p *Planner) forwardingFailure(node, to lb.NodeName, s ServiceEndpoints, a netip.Addr) lb.Reason {
 	i := slices.IndexFunc(p.view.Nodes, func(n lb.Node) bool { return n.Name == node })
 	serves := func(e lb.Endpoint) bool { return e.Serving && e.Node == node }
@@ -37,8 +37,8 @@ func (p *Planner) forwardingFailure(node, to lb.NodeName, s ServiceEndpoints, a 
 	return ""
 }
 
-// reachesLess reports whether clients reach an address of a Service on the other node, but no longer on this one. A node that no L2Advertisement
-// selects any more still serves the clients that know it.
+// reachesLess reports whether node has a worse reach than other for an address of a Service. A node that no
+// L2Advertisement selects any more counts as selected, because it still serves the clients that know its MAC address.
 func (p *Planner) reachesLess(node, other lb.NodeName, svc lb.Service, a netip.Addr) bool {
 	ads := p.selecting(svc, a)
 	here := onNode(ads, node)

@@ -9,18 +9,18 @@ import (
 )
 
 // Moves decides in which role this node answers for addresses that move from one working node to another, for example because
-// the first-ranked node is back. Only the last owner knows the open connections. It therefore goes on serving the clients that
-// know its MAC address, and the new owner sends no gratuitous frames, which would draw them away. This ends after the drain
-// time, or as soon as the last owner can no longer serve the address.
+// the first-ranked node is back. Only the last owner knows the open connections. It therefore goes on serving the clients
+// that know its MAC address. The new owner sends no gratuitous frames, because they would redirect these clients. This
+// ends after the drain time, or as soon as the last owner can no longer serve the address.
 //
 // Moves is not safe for concurrent use.
 type Moves struct {
 	node lb.NodeName
 	// owners has the present owner of each address.
 	owners map[netip.Addr]lb.NodeName
-	// moves are those from and to this node.
+	// moves holds the current moves from and to this node.
 	moves map[netip.Addr]move
-	// gains are the addresses that this node owns because their last owner could not serve its clients any more.
+	// gains are the addresses whose clients this node has redirected to itself, because the last owner failed or its drain time ended.
 	gains map[netip.Addr]gain
 	// taken has the addresses that this node took over in the last Update, with their last owners.
 	taken map[netip.Addr]lb.NodeName
@@ -35,29 +35,29 @@ type move struct {
 	from  lb.NodeName
 	began time.Time
 	ends  time.Time
-	// recalls is until when the last owner draws all clients to itself. It does that if some of them may still be with the
-	// owner before it, of which the new owner may not know.
+	// recalls is the time until which the last owner redirects all clients to itself. It does so if some clients may still use
+	// an even earlier owner, which the new owner may not know about.
 	recalls time.Time
-	// answers is until when the last owner answers all requests, because the new one may not forward packets yet.
+	// answers is the time until which the last owner answers all requests, because the new owner may not forward packets yet.
 	answers time.Time
-	// absent means that the last owner has no speaker at the moment. The new owner then answers for it: otherwise, a client whose checks of
-	// the last owner's MAC address get no answer would ask again, and change to the new owner.
+	// absent means that the last owner has no speaker at the moment. The new owner then answers with the last owner's MAC
+	// address. Otherwise, clients would get no reply when they check that MAC address, and would switch to the new owner.
 	absent bool
 }
 
-// gain is when this node began to draw the clients of another one to itself.
+// gain records when this node began to redirect the clients of another node to itself.
 type gain struct {
 	from  lb.NodeName
 	began time.Time
 }
 
-// gainTime is how long a node sends gratuitous frames for an address that it gained. Some clients ignore the first ones.
+// gainTime is how long a node sends gratuitous frames for an address that it gained. Some clients ignore the first frames.
 const gainTime = 5 * time.Second
 
 // ProxyTime is how long kube-proxy may take until it forwards to a new endpoint.
 const ProxyTime = 15 * time.Second
 
-// recallTime has room for the first two gratuitous frames.
+// recallTime is long enough for the first two gratuitous frames.
 const recallTime = 300 * time.Millisecond
 
 // NewMoves returns the Moves of a node that knows the present owners.
@@ -65,8 +65,9 @@ func NewMoves(node lb.NodeName, owners map[netip.Addr]lb.NodeName) *Moves {
 	return &Moves{node: node, owners: owners, moves: map[netip.Addr]move{}, gains: map[netip.Addr]gain{}, taken: map[netip.Addr]lb.NodeName{}}
 }
 
-// Restarted is for a speaker that has just started, and may have been the last owner of addresses before. It returns to this role for those that
-// it can announce, which must be sorted, and that others own. Only clients that know the MAC address of this node notice that.
+// Restarted must be called when a speaker has just started, because it may have been the last owner of addresses before.
+// The node becomes the last owner of each announceable address that another node owns. Only clients that know the MAC
+// address of this node are affected. announceable must be sorted.
 func (m *Moves) Restarted(announceable []lb.Announcement, now time.Time) {
 	m.announced = announceable
 	for _, an := range announceable {
@@ -76,11 +77,11 @@ func (m *Moves) Restarted(announceable []lb.Announcement, now time.Time) {
 	}
 }
 
-// Replaced sets who else has owned the addresses of this node for a moment, because the speakers did not see each other. If the next Update
-// leaves such an address to this node, the other one counts as its last owner.
+// Replaced records which other nodes have briefly owned the addresses of this node, because the speakers did not see each
+// other. If this node still owns such an address in the next Update, the other node counts as its last owner.
 func (m *Moves) Replaced(by map[netip.Addr]lb.NodeName) { m.replaced = by }
 
-// Ownership is the node that owns an address, or "", with the Services that it announces there.
+// Ownership holds the owner of an address, or "", and the Services that the owner announces at that address.
 type Ownership struct {
 	Node     lb.NodeName
 	Services []ServiceEndpoints
@@ -93,7 +94,7 @@ type EndedMove struct {
 	Reason    lb.Reason
 }
 
-// Update sets who owns some addresses. When the view has changed or a move ends, it needs all addresses.
+// Update sets the owners of the given addresses. When the view has changed or a move ends, the caller must pass all addresses.
 func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.Time) []EndedMove {
 	var ended []EndedMove
 	clear(m.taken)
@@ -145,7 +146,7 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 	return ended
 }
 
-// answersUntil returns until when the last owner answers all requests.
+// answersUntil returns the time until which the last owner answers all requests.
 func (o Ownership) answersUntil(now time.Time) time.Time {
 	for _, s := range o.Services {
 		if slices.ContainsFunc(s.Endpoints, func(e lb.Endpoint) bool { return e.New && e.Node == o.Node }) {
@@ -155,14 +156,14 @@ func (o Ownership) answersUntil(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// gain records that an owner begins to draw the clients of another node to itself, if this node is the owner.
+// gain records that this node begins to redirect the clients of another node to itself. It does nothing if this node is not the owner.
 func (m *Moves) gain(a netip.Addr, owner, from lb.NodeName, now time.Time) {
 	if owner == m.node && from != "" {
 		m.gains[a] = gain{from, now}
 	}
 }
 
-// recalls returns until when the last owner of an address still draws all clients to itself. before is the move to this owner.
+// recalls returns the time until which the last owner of an address redirects all clients to itself. before is the previous move of the address.
 func (m *Moves) recalls(a netip.Addr, owner lb.NodeName, before move, now time.Time) time.Time {
 	var until time.Time
 	if before.from != "" && before.from != owner {
@@ -177,8 +178,8 @@ func (m *Moves) recalls(a netip.Addr, owner lb.NodeName, before move, now time.T
 // DefaultDrainTime is the default of View.DrainTime.
 const DefaultDrainTime = 10 * time.Minute
 
-// drainTime returns how long the last owner of an address serves its clients. It is 0 if the last owner has failed, or if nobody would
-// notice that, because gossip is off.
+// drainTime returns how long the last owner of an address serves its clients. It returns 0 if the last owner has failed.
+// It also returns 0 if gossip is off, because no speaker would notice a failure.
 func (p *Planner) drainTime(a netip.Addr, last lb.NodeName, o Ownership) time.Duration {
 	if last == "" || p.view.Speakers == nil || p.failure(a, last, o) != "" {
 		return 0
@@ -258,8 +259,7 @@ func (m *Moves) Next(now time.Time) time.Time {
 	return next
 }
 
-// Announcements returns what this node answers for: the addresses that it owns, which must be sorted, and those of which it is
-// the last owner. The result is sorted.
+// Announcements returns the addresses that this node answers for as the owner or as the last owner, sorted. owned must be sorted.
 func (m *Moves) Announcements(owned []lb.Announcement, now time.Time) []lb.Announcement {
 	before := m.announced
 	if m.announced = owned; len(m.moves) == 0 {

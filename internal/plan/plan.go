@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// View is everything but the Services that one node decides from.
+// View holds all inputs for the decisions of one node, except the Services.
 type View struct {
 	// Node is the node that decides.
 	Node   lb.NodeName
@@ -19,23 +19,23 @@ type View struct {
 	// Speakers are the nodes with a live speaker that has a plan and a usable link. Nil means that gossip is off; then
 	// every Node counts.
 	Speakers []lb.NodeName
-	// Forwarding has the nodes that had a speaker until a moment ago, and still forward packets. The value is false if the speaker
-	// hangs: the pods of the node may hang as well. Gossip may also have lost a speaker that works, when a node is back that had taken it for dead.
+	// Forwarding has the nodes that had a speaker until a moment ago, and still forward packets. The value is false if the speaker hangs: the
+	// pods of the node may hang as well. A listed speaker may still be working: gossip can lose it when a node rejoins that had declared it dead.
 	Forwarding map[lb.NodeName]bool
-	// Reports are those of the speakers.
+	// Reports holds what each speaker reports about its node.
 	Reports map[lb.NodeName]Report
 	// Links are the links of this node.
 	Links []lb.Link
 	// IgnoreExcludeLabel allows nodes with the label node.kubernetes.io/exclude-from-external-load-balancers to announce.
 	IgnoreExcludeLabel bool
-	// Draining means that this node got the exclude label only now. It keeps advertising its routes for a short time,
-	// with the community GRACEFUL_SHUTDOWN.
+	// Draining means that this node has just received the exclude label. The node keeps advertising its routes for a short
+	// time, with the community GRACEFUL_SHUTDOWN.
 	Draining bool
-	// DrainTime is how long the last owner of an address serves the clients that know it, if the L2Advertisement does not say.
+	// DrainTime is the default for L2Advertisements without drainTime: how long the last owner of an address keeps serving its clients.
 	DrainTime time.Duration
 }
 
-// Planner decides for each Service within one View. It is immutable and safe for concurrent use.
+// Planner makes the decisions for each Service from one View. It is immutable and safe for concurrent use.
 type Planner struct {
 	view *View
 	layer2Planner
@@ -51,7 +51,7 @@ type ServiceEndpoints struct {
 // New returns a Planner. The caller must not change the view afterwards.
 func New(v View) *Planner { return &Planner{&v, newLayer2Planner(&v), newBGPPlanner(&v)} }
 
-// blocker returns what prevents a node from announcing. It is empty if nothing does.
+// blocker returns the reason why a node cannot announce, or "" if it can.
 func (v *View) blocker(n lb.Node) lb.Reason {
 	switch {
 	case n.Excluded && !v.IgnoreExcludeLabel:
@@ -64,9 +64,9 @@ func (v *View) blocker(n lb.Node) lb.Reason {
 	return ""
 }
 
-// PoolOf returns the pool that contains an address of a Service, or "". The two addresses of a Service are in different pools after a pool
-// was split. If no pool contains the address, it stays announced as one of the pool that the Service records: its range may be moving to
-// another pool. The controller decides when the Service loses it.
+// PoolOf returns the pool that contains an address of a Service. After a pool was split, the two addresses of a Service may
+// be in different pools. If no pool contains the address, PoolOf returns svc.Pool, which may be empty. The address then stays
+// announced, because its range may be moving to another pool. The controller decides when the Service loses the address.
 func (v *View) PoolOf(svc lb.Service, a netip.Addr) lb.PoolName {
 	for _, pool := range v.Config.Pools {
 		if slices.ContainsFunc(pool.Ranges, func(r lb.Range) bool { return r.Contains(a) }) {
@@ -76,12 +76,12 @@ func (v *View) PoolOf(svc lb.Service, a netip.Addr) lb.PoolName {
 	return svc.Pool
 }
 
-// inPool reports whether a pool contains an address of the Service.
+// inPool reports whether [View.PoolOf] finds a pool for any address of the Service. If svc.Pool is set, it always finds one.
 func (v *View) inPool(svc lb.Service) bool {
 	return slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return v.PoolOf(svc, a) != "" })
 }
 
-// endpointsFor returns the endpoints that get traffic to an address: those of its family.
+// endpointsFor returns the endpoints that have the IP family of an address. Only these endpoints get its traffic.
 func endpointsFor(a netip.Addr, endpoints []lb.Endpoint) []lb.Endpoint {
 	other := func(e lb.Endpoint) bool { return e.IPv6 == a.Is4() }
 	if !slices.ContainsFunc(endpoints, other) {
@@ -94,7 +94,7 @@ func anyServing(endpoints []lb.Endpoint) bool {
 	return slices.ContainsFunc(endpoints, func(e lb.Endpoint) bool { return e.Serving })
 }
 
-// servingNodes returns the nodes with a ready endpoint, sorted.
+// servingNodes returns the nodes with a serving endpoint, sorted.
 func servingNodes(endpoints []lb.Endpoint) []lb.NodeName {
 	var out []lb.NodeName
 	for _, e := range endpoints {

@@ -11,15 +11,14 @@ import (
 
 // Report is what a speaker reports about its node.
 type Report struct {
-	// Networks are those in which the node can announce: see [Networks]. Nil means that they are unknown, as with speakers of
-	// MetalLB.
+	// Networks lists the networks in which the node can announce: see [Networks]. Nil means that they are unknown, as with speakers of MetalLB.
 	Networks []lb.Network
 	// ProxyDown means that kube-proxy on the node has failed. Traffic to the node may then not reach the pods.
 	ProxyDown bool
 }
 
-// reach is how well a node can announce an address. Clients find an address only in the network that contains it. If no node
-// is in that network, routers may have a route to the address: then every node with a link can announce it.
+// reach rates how well a node can announce an address. Clients find an address only in the network that contains it. If no
+// node is in that network, routers may have a route to the address: then every node with a link can announce it.
 type reach int
 
 const (
@@ -61,7 +60,7 @@ func (p *layer2Planner) connection(ads []lb.L2Advertisement, node lb.NodeName, a
 	return r
 }
 
-// unknownReach is for nodes with unknown networks. They count as connected to those of all other nodes.
+// unknownReach returns the reach of a node with unknown networks. Such a node counts as connected to the networks of all eligible nodes.
 func (p *layer2Planner) unknownReach(a netip.Addr) reach {
 	if slices.ContainsFunc(p.prefixes, func(n netip.Prefix) bool { return n.Contains(a) }) {
 		return onLink
@@ -89,7 +88,7 @@ func permits(ads []lb.L2Advertisement, node lb.NodeName, link string) bool {
 	})
 }
 
-// Networks returns the networks in which a node can announce. Link-local networks do not count: each link has the same.
+// Networks returns the networks in which a node can announce. Link-local networks do not count, because they are the same on every link.
 func Networks(links []lb.Link) []lb.Network {
 	var out []lb.Network
 	for _, l := range links {
@@ -120,7 +119,7 @@ func networksOf(l lb.Link, family netip.Addr) []lb.Network {
 	return out
 }
 
-// permittedLinks returns the union of the advertisements' links. It returns nil, for all links, if one has no list.
+// permittedLinks returns the union of the advertisements' links. If an advertisement lists no links, it returns nil, which means all links.
 func permittedLinks(ads []lb.L2Advertisement) []string {
 	var out []string
 	for _, ad := range ads {
@@ -133,9 +132,9 @@ func permittedLinks(ads []lb.L2Advertisement) []string {
 	return slices.Compact(out)
 }
 
-// answeringLinks returns the links on which this node answers for an address, or nil for all. If no advertisement names links, and one is in
-// the network of the address, those without a network do not count. A macvlan, for example, often leads to the same network, where clients
-// would get two MAC addresses.
+// answeringLinks returns the links on which this node answers for an address, or nil for all links. If the advertisements
+// permit all links, and a link is in the network of the address, links without a network are left out. Such a link, for
+// example a macvlan, often leads to the same network, and clients would get two MAC addresses.
 func (p *layer2Planner) answeringLinks(a netip.Addr, permitted []string) (out []string) {
 	hasNetwork := func(n lb.Network) bool { return n.HasFamily(a) && n.Addr.Bits() > 0 }
 	if permitted != nil || !slices.ContainsFunc(p.own, func(n lb.Network) bool { return hasNetwork(n) && n.Addr.Contains(a) }) ||

@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Routes are what this node advertises to each peer, for all Services. It is not safe for concurrent use.
+// Routes holds the routes that this node advertises to each peer, for all Services. It is not safe for concurrent use.
 type Routes struct {
 	byService map[lb.ServiceKey][]lb.AdvertisedRoute
 	byPeer    map[lb.PeerName]*mergedList[netip.Prefix, lb.Route]
@@ -46,7 +46,7 @@ func (r *Routes) of(peer lb.PeerName) *mergedList[netip.Prefix, lb.Route] {
 	return r.byPeer[peer]
 }
 
-// Sessions returns a session for each peer, sorted by name, also for peers without routes. Later calls do not change it.
+// Sessions returns a session for each peer, sorted by name, also for peers without routes. Later calls do not change the result.
 func (r *Routes) Sessions(peers []lb.Peer) []lb.Session {
 	out := make([]lb.Session, 0, len(peers))
 	for _, p := range peers {
@@ -59,9 +59,9 @@ func (r *Routes) Sessions(peers []lb.Peer) []lb.Session {
 	return out
 }
 
-// mergeRoutes returns the route to a prefix that several Services or advertisements need. It has the communities of
-// all. The other attributes are those that a router would prefer if there were several routes (RFC 4271, section
-// 9.1.2): the highest LOCAL_PREF, the shortest path, the lowest MED. No MED counts as the lowest. The highest weight applies.
+// mergeRoutes merges two routes to the same prefix, which come from different Services or advertisements. The result has
+// the communities of both, and the higher weight. For the other attributes, it takes the values that a router would prefer
+// (RFC 4271, section 9.1.2): the highest LOCAL_PREF, the shortest path, the lowest MED. A missing MED counts as the lowest.
 func mergeRoutes(a, b lb.Route) lb.Route {
 	return lb.Route{Prefix: a.Prefix, Attributes: lb.Attributes{
 		LocalPref:        max(a.LocalPref, b.LocalPref),

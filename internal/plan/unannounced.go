@@ -11,15 +11,15 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Unannounced is why no node announces a Service.
+// Unannounced holds the reason why no node announces a Service.
 type Unannounced struct {
 	// Reason is empty if nothing prevents an announcement.
 	Reason  lb.Reason
 	Message string
 }
 
-// ExplainUnannounceable returns why no node can announce a Service with an address, whatever its endpoints are. Like
-// [Planner.ExplainUnannounced], it considers all nodes; the Node and the Links of the View do not matter.
+// ExplainUnannounceable returns why no node can announce a Service, whatever its endpoints are. The Service must have an
+// address. Like [Planner.ExplainUnannounced], it considers all nodes; View.Node and View.Links do not matter.
 func (p *Planner) ExplainUnannounceable(svc lb.Service) Unannounced {
 	if !p.view.inPool(svc) {
 		return noPool
@@ -32,7 +32,7 @@ func (p *Planner) ExplainUnannounceable(svc lb.Service) Unannounced {
 	return combine(layer2, bgp)
 }
 
-// ExplainUnannounced returns why no node announces a Service with an address, given that none does.
+// ExplainUnannounced returns why no node announces a Service. Call it only for a Service that has an address and is not announced.
 func (p *Planner) ExplainUnannounced(svc lb.Service, endpoints []lb.Endpoint) Unannounced {
 	if !p.view.inPool(svc) {
 		return noPool
@@ -59,17 +59,17 @@ func (p *Planner) explainedPool(svc lb.Service) lb.PoolName {
 	return p.view.PoolOf(svc, svc.Addresses[0])
 }
 
-// noPool does not contain the address: another load balancer may change it again and again, and each new message would be written.
+// noPool does not name the address: another load balancer may keep changing the address, and each new message would cause a write.
 var noPool = Unannounced{lb.NoPool, "the address of the Service is in no pool"}
 
-// explanation is why no node announces a Service over one protocol.
+// explanation holds the reason why no node announces a Service over one protocol.
 type explanation struct {
 	Unannounced
 	// configured is true if an advertisement of this protocol selects the pool.
 	configured bool
 	// nodes can announce the Service if they have endpoints. They are sorted. The list is empty if Reason is set.
 	nodes []lb.NodeName
-	// failure describes the remaining explanation, that some of these nodes fail to announce.
+	// failure returns the message for the case that the given nodes could announce the Service, but do not.
 	failure func([]lb.NodeName) string
 }
 
@@ -146,7 +146,7 @@ func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
 	}}
 }
 
-// anyLink reports whether one of these nodes has a link for one of the addresses. Nodes with unknown links count as if they had one.
+// anyLink reports whether any of these nodes has a link for any address of the Service. A node with unknown links counts as having a link.
 func (p *Planner) anyLink(svc lb.Service, ads []lb.L2Advertisement, nodes []lb.NodeName) bool {
 	return slices.ContainsFunc(nodes, func(n lb.NodeName) bool {
 		return slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return p.reach(ads, n, a).hasLink() })
@@ -235,7 +235,7 @@ func (p *Planner) ableNodes(nodes []lb.NodeName) ([]lb.NodeName, explanation) {
 	return nil, because(first, "%s", strings.Join(messages, ", "))
 }
 
-// nodeBlockers are what prevents a node from announcing, in the order of the message.
+// nodeBlockers lists the reasons why a node cannot announce, in the order in which the message names them.
 var nodeBlockers = []struct {
 	reason  lb.Reason
 	message string

@@ -7,9 +7,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Weights remembers the weights that routers have. Routers move connections to other nodes after each change, which breaks those
-// with externalTrafficPolicy Local. So it holds back small changes, and all changes for a while after the last one. It is not
-// safe for concurrent use.
+// Weights remembers the weights that this node has advertised. After each change, routers move connections to other nodes,
+// which breaks connections to Services with externalTrafficPolicy Local. Weights therefore ignores small changes, and
+// keeps at least WeightInterval between two changes. It is not safe for concurrent use.
 type Weights struct {
 	byService map[lb.ServiceKey]map[netip.Prefix]advertisedWeight
 }
@@ -29,8 +29,8 @@ func NewWeights() *Weights {
 	return &Weights{byService: map[lb.ServiceKey]map[netip.Prefix]advertisedWeight{}}
 }
 
-// Damp replaces the weights in the current routes of a Service by those that routers should have now. If it postpones a change for
-// the first time, it returns how long: then decide about the Service again.
+// Damp replaces the weights in the current routes of a Service by the weights to advertise now. When it first postpones a
+// change, it returns the delay. The caller must decide about the Service again after that delay.
 func (w *Weights) Damp(service lb.ServiceKey, routes []lb.AdvertisedRoute, now time.Time) (postponed time.Duration) {
 	before := w.byService[service]
 	delete(w.byService, service)

@@ -1,4 +1,4 @@
-// Package process has what both programs share: common flags, and the controller-runtime manager with its endpoints for
+// Package process contains what the controller and the speaker share: common flags, and the controller-runtime manager with its endpoints for
 // metrics, health and profiling.
 package process
 
@@ -76,7 +76,7 @@ func withoutEmpty(fs *flag.FlagSet, args []string) (out []string) {
 	return out
 }
 
-// isBool reports whether the value of a flag is never the next argument.
+// isBool reports whether a flag is boolean. Such a flag never takes the next argument as its value.
 func isBool(f *flag.Flag) bool {
 	b, ok := f.Value.(interface{ IsBoolFlag() bool })
 	return ok && b.IsBoolFlag()

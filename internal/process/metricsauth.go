@@ -28,10 +28,10 @@ const (
 	// grantedTTL and deniedTTL are how long an answer is cached.
 	grantedTTL = time.Minute
 	deniedTTL  = 10 * time.Second
-	// trustedTTL is how long after an answer a permitted token is exempt from the limit of reviews.
+	// trustedTTL is how long a permitted token stays exempt from the rate limit for reviews.
 	trustedTTL = time.Hour
-	// reviewsPerSecond limits the reviews of other tokens, so that nobody can flood the API server with invented ones.
-	// reviewBurst is how many may come at once.
+	// reviewsPerSecond limits the reviews of other tokens, so that nobody can flood the API server with invented tokens. reviewBurst is the
+	// burst size of this limit.
 	reviewsPerSecond = 5
 	reviewBurst      = 50
 )
@@ -43,7 +43,7 @@ type metricsAuth struct {
 	tokens  authentication.TokenReviewInterface
 	access  authorization.SubjectAccessReviewInterface
 	answers *cache.LRUExpireCache // by the hash of token and path
-	trusted *cache.LRUExpireCache // the hashes with which a request was permitted
+	trusted *cache.LRUExpireCache // the hashes of token and path of permitted requests
 	reviews *rate.Limiter
 }
 

@@ -69,8 +69,8 @@ func (f *TLSFlags) Apply(c *tls.Config) {
 	c.NextProtos = []string{"http/1.1"}
 }
 
-// limitHandshakes refuses connections of a client that opens too many. Every pod can open some, and each TLS handshake takes about 3 ms of
-// CPU time. Clients share limits by a hash of their address.
+// limitHandshakes refuses connections of a client that opens too many. Any pod in the cluster can connect, and each TLS handshake takes
+// about 3 ms of CPU time. Clients whose addresses have the same hash share one limit.
 func limitHandshakes(c *tls.Config) {
 	seed, limits := maphash.MakeSeed(), [256]*rate.Limiter{}
 	for i := range limits {

@@ -24,7 +24,7 @@ var conditions = table{
 	{"ConfigurationState `speaker-NODE`", code(string(lb.StatusContested)), "Another node announces the same Services, or another program keeps changing what the speaker reports. The condition exists only in this case."},
 }
 
-// recorded are the reasons of events on one kind of object.
+// recorded lists the event reasons for one kind of object.
 type recorded struct {
 	object, kind string
 	reasons      []lb.Reason

@@ -1,5 +1,5 @@
-// Reference writes the generated pages of the website: what users look up, made from the sources that the programs and the
-// cluster use. It runs in the repository's root: reference CONTROLLER SPEAKER DIRECTORY, with the paths of both programs.
+// Reference generates the reference pages of the website from Herald's code and manifests. Run it in the repository root as "reference CONTROLLER
+// SPEAKER DIRECTORY". CONTROLLER and SPEAKER are the paths of the two binaries.
 package main
 
 import (
@@ -78,7 +78,7 @@ func (t table) String() string {
 	return out.String()
 }
 
-// code is text in Markdown's code style, or nothing.
+// code formats text as Markdown code. Empty text stays empty.
 func code(text string) string {
 	if text == "" {
 		return ""

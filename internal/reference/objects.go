@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -13,11 +14,14 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// objects describes every field of every definition.
+// objects describes every field of every CRD.
 func objects() (string, error) {
 	files, err := filepath.Glob("config/crd/bases/*.yaml")
-	if err != nil || len(files) == 0 {
+	if err != nil {
 		return "", fmt.Errorf("no definitions in config/crd/bases: %w", err)
+	}
+	if len(files) == 0 {
+		return "", errors.New("no CRDs in config/crd/bases: run this from the repository root")
 	}
 	var out strings.Builder
 	out.WriteString("`kubectl explain ipaddresspool.spec` shows the same text for the version that your cluster runs.\n\n")

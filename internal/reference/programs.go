@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/metrics"
 )
 
-// flagLine matches the two lines that package flag prints of each flag.
+// flagLine matches the two lines that package flag prints for each flag.
 var flagLine = regexp.MustCompile(`(?m)^  -(\S+)(?: (\S+))?\n\s+\t(.*)$`)
 
 // flags lists what the programs print with --help.
@@ -51,7 +51,7 @@ var variables = table{
 	{"`METALLB_BGP_TYPE`, `METALLB_BGP_DEBOUNCE_TIMEOUT`, `FRRK8S_NAMESPACE`, `FRR_LOGGING_LEVEL`, `FRR_CONFIG_FILE`, `FRR_RELOADER_PID_FILE`", "settings of MetalLB's FRR modes, which have no effect"},
 }
 
-// chartValues is the chart's own file: its comments are the explanation.
+// chartValues returns the chart's values.yaml, whose comments explain the values.
 func chartValues() (string, error) {
 	values, err := os.ReadFile("config/charts/herald/values.yaml")
 	return "This is the file `values.yaml` of the chart. It contains the default of each value:\n\n```yaml\n" + strings.TrimSpace(string(values)) + "\n```\n", err
@@ -107,7 +107,7 @@ func metricsTable() (string, error) {
 	return rows.String(), nil
 }
 
-// remedies are what to do about each alert.
+// remedies says what to do about each alert.
 var remedies = map[string]string{
 	"MetalLBStaleConfig":               "Correct the field that `kubectl -n metallb-system get configurationstates` names. Until then, everything else goes on working.",
 	"MetalLBConfigNotLoaded":           "Read the log of this pod. Often, it cannot reach the API server.",

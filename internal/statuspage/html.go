@@ -8,11 +8,11 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// document collects HTML. With package html/template, the linker keeps the methods of all types, because a template could call them:
-// the controller would be 10 MB larger.
+// document collects HTML. Package html/template would make the controller 10 MB larger: the linker would keep the methods of all types, because a
+// template could call them.
 type document struct{ strings.Builder }
 
-// add adds HTML with values in the place of the verbs %v. It escapes the values for texts and for attributes in double quotes.
+// add appends HTML, and replaces each %v with a value. It escapes the values for use in text and in double-quoted attributes.
 func (d *document) add(format string, values ...any) {
 	for i, v := range values {
 		values[i] = html.EscapeString(fmt.Sprint(v))
@@ -44,7 +44,7 @@ func (d *document) begin(title, verdict string, health diagnosis.Health, s *stat
 `, title, s.number(), health, verdict, s.read.Format("15:04:05 MST"))
 }
 
-// end adds what is missing on the page, and everything after the last section.
+// end adds the list of kinds that could not be read, and everything after the last section.
 func (d *document) end(unreadable []diagnosis.Unreadable) {
 	if len(unreadable) > 0 {
 		d.add("<section><h2>Not read</h2><ul>")

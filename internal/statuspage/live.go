@@ -45,7 +45,7 @@ func (s *Server) next(ctx context.Context, last *state) (*state, error) {
 	case s.following <- struct{}{}:
 		defer func() { <-s.following }()
 	}
-	if newest, err := s.current(ctx); err != nil || newest != last { // another page has waited for it
+	if newest, err := s.current(ctx); err != nil || newest != last { // another page has already read a newer state
 		return newest, err
 	}
 	if !last.reader.AwaitChange(ctx) || !wake.Pause(ctx, last.pause()) {

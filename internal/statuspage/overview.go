@@ -11,10 +11,10 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// maxRows is how many rows of a table a page shows, if there may be thousands.
+// maxRows limits the rows of the tables that can have thousands of entries.
 const maxRows = 100
 
-// overviewPage shows the whole cluster, and the Services with a text in their name, address or node.
+// overviewPage shows the whole cluster, and the Services whose name, address or node matches search.
 func overviewPage(s *state, search string) string {
 	var d document
 	o := s.diagnosis.Overview()
@@ -141,7 +141,7 @@ func (d *document) pools(all *diagnosis.Diagnosis) {
 	})
 }
 
-// sessions shows those with a problem first.
+// sessions adds the table of BGP sessions. Sessions with a problem come first.
 func (d *document) sessions(all diagnosis.Sessions) {
 	d.add(`<h2 id="sessions">BGP sessions</h2>`+"\n<p>%v</p>\n", all.Verdict)
 	if len(all.Sessions) == 0 {

@@ -1,4 +1,4 @@
-// Package statuspage serves web pages with the state of Herald. It reads the cluster only while somebody looks at them.
+// Package statuspage serves web pages with the state of Herald. It reads the cluster only while somebody views the pages.
 package statuspage
 
 import (
@@ -25,9 +25,9 @@ type Server struct {
 	// mu is also held while a page is made: a Diagnosis is not safe for concurrent use, and takes much memory for a large cluster.
 	mu    sync.Mutex
 	state *state
-	// listeners is how many open pages wait for changes. While there are any, the state is up to date.
+	// listeners counts the open pages that wait for changes. While it is above 0, the state is kept up to date.
 	listeners int
-	// following is full while one of them waits for the next change, and reads the cluster for all.
+	// following is a semaphore. The listener that holds it waits for the next change, and reads the cluster for all listeners.
 	following chan struct{}
 }
 
@@ -35,19 +35,19 @@ type Server struct {
 type state struct {
 	reader    *clusterreader.Reader
 	diagnosis *diagnosis.Diagnosis
-	// read is when the reader began, and took how long it needed.
+	// read is the time at which the reader started. took is the time that it needed.
 	read time.Time
 	took time.Duration
 }
 
-// number is higher for a later state.
+// number identifies a state. A later state has a higher number.
 func (s *state) number() int64 { return s.read.UnixMilli() }
 
 //go:embed static
 var static embed.FS
 
-// New returns a server with the permissions of a client. Herald is in the namespace herald. A user who may not list all Services
-// sees only those in the namespace user.
+// New returns a server that reads the cluster through c. herald is the namespace of Herald. If c may not list all Services, the pages show only the
+// Services in the namespace given by user.
 func New(c client.WithWatch, herald, user string) *Server {
 	s := &Server{mux: http.NewServeMux(), following: make(chan struct{}, 1)}
 	s.newReader = func() *clusterreader.Reader { return clusterreader.New(c, herald, user) }
@@ -70,7 +70,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mux.ServeHTTP(w, r)
 }
 
-// maxAge is how long a state is used while no open page waits for changes. Reading a large cluster takes some seconds.
+// maxAge limits how long a state is reused while no open page waits for changes. Reading a large cluster takes some seconds.
 const maxAge = 5 * time.Second
 
 // Refresh reads the cluster if its state may be too old.

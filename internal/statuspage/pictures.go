@@ -11,21 +11,21 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// bar is a part of the picture of a pool. It is as high as the share of its addresses in use.
+// bar is a part of the picture of a pool. Its height shows the share of its addresses that are in use.
 type bar struct {
 	x, width int
 	height   float64
-	// class is "" for addresses in use, "never" for those that the pool never assigns, and "reserved".
+	// class is "" for addresses in use, "never" for addresses that the pool never assigns, and "reserved" for reserved addresses.
 	class string
 }
 
 const (
 	stripHeight = 10
-	// leastHeight is the height of a bar for one address of many.
+	// leastHeight is the minimum height of a bar, so that a single address in a large part is visible.
 	leastHeight = 2
 )
 
-// strip adds how many addresses of one family a pool has, and a picture of them, from the first to the last.
+// strip adds the number of addresses in use for one family of a pool, and a picture of all addresses from the first to the last.
 func (d *document) strip(pool lb.PoolName, family string, assigned, available, reserved int64, m diagnosis.UsageMap) {
 	inUse := diagnosis.InUse(assigned, available)
 	if inUse == "" {
@@ -47,7 +47,7 @@ func (d *document) strip(pool lb.PoolName, family string, assigned, available, r
 	d.add("</svg>")
 }
 
-// bars returns one bar for equal parts side by side, and none for free addresses.
+// bars returns the bars of a pool's picture. Adjacent parts that look the same share one bar. Free addresses get no bar.
 func bars(m diagnosis.UsageMap) (out []bar) {
 	for i, used := range m.Used {
 		b := bar{x: i, width: 1}
@@ -92,8 +92,8 @@ type event struct {
 	isSession bool
 }
 
-// timeline adds a picture of the last hour, or of a longer time if there are older events: the time from left to right, and the outage from
-// bottom to top.
+// timeline adds a picture of the last hour, or of a longer time if there are older events. The x axis shows the time, and the y
+// axis the length of the outage.
 func (d *document) timeline(all diagnosis.Moves, now time.Time) {
 	var events []event
 	for _, m := range all.Moves {
@@ -138,7 +138,7 @@ func (d *document) timeline(all diagnosis.Moves, now time.Time) {
 	d.add("</svg></div>\n")
 }
 
-// up returns the height of an outage in the plot.
+// up returns the y coordinate of an outage in the plot.
 func up(outage time.Duration) int {
 	share := math.Log(float64(min(longest, max(shortest, outage)))/float64(shortest)) / math.Log(float64(longest)/float64(shortest))
 	return plotBottom - int(share*(plotBottom-plotTop))

@@ -24,8 +24,8 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// Names of the objects that tell the API server to call the webhook: the ValidatingWebhookConfiguration, which is the same as in
-// MetalLB, and the CRD of the kind that has two versions.
+// Names of the objects that tell the API server to call the webhook: the ValidatingWebhookConfiguration, which has the
+// same name as in MetalLB, and the CRD of BGPPeer, which has two versions.
 const (
 	configurationName = "metallb-webhook-configuration"
 	convertedCRD      = "bgppeers.metallb.io"
@@ -68,7 +68,7 @@ func NewCertificates(l log.Logger, c client.Client, secret, service types.Namesp
 
 var (
 	errNoCertificate = errors.New("the webhook has no certificate yet")
-	// errContested means that another program keeps changing the Secret. Until it is written again, the last certificate stays.
+	// errContested means that another program keeps changing the Secret. The server keeps its certificate until the Secret is written again.
 	errContested = errors.New("another program keeps changing the Secret")
 )
 
@@ -80,8 +80,8 @@ func (c *Certificates) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return nil, errNoCertificate
 }
 
-// Ready is a readiness check: the API server must not call a replica before it has a certificate. Without the permission to
-// manage certificates, there is never one, and the replica is ready anyway.
+// Ready is a readiness check: the API server must not call a replica before it has a certificate. A replica without the
+// permission to manage certificates never gets a certificate, and counts as ready anyway.
 func (c *Certificates) Ready(*http.Request) error {
 	if c.served.Load() == nil && !c.denied.Load() {
 		return errNoCertificate
@@ -96,7 +96,7 @@ func (c *Certificates) NeedLeaderElection() bool { return false }
 func (c *Certificates) Start(ctx context.Context) error {
 	for {
 		switch err := c.update(ctx); {
-		case errors.Is(err, errContested): // an event says so
+		case errors.Is(err, errContested): // an event already reports this
 		case access.Denied(err):
 			if !c.denied.Swap(true) {
 				level.Info(c.logger).Log("msg", "webhook disabled: RBAC does not allow the controller to manage the webhook certificate", "error", err)
@@ -110,8 +110,8 @@ func (c *Certificates) Start(ctx context.Context) error {
 	}
 }
 
-// update reads or renews the certificate, adds its CA to the webhook configuration, and then serves it. Until the API server
-// trusts the new CA, the server keeps the previous certificate, if there is one.
+// update reads or renews the certificate, adds its CA to the webhook configuration, and then serves the certificate. Until
+// the API server trusts the new CA, the server keeps the previous certificate, if there is one.
 func (c *Certificates) update(ctx context.Context) error {
 	stored, err := c.credentials(ctx)
 	if err != nil {
@@ -144,7 +144,7 @@ func (c *Certificates) credentials(ctx context.Context) (credentials, error) {
 			return wanted, err
 		}
 		secret.Name, secret.Namespace = c.secret.Name, c.secret.Namespace
-		if !c.restorer.MayRestore(secret, "") { // its content is new each time
+		if !c.restorer.MayRestore(secret, "") { // no content to compare: each write has a newly generated certificate
 			return credentials{}, errContested
 		}
 		wanted.putInto(secret)
@@ -196,8 +196,8 @@ func (c *Certificates) trustReviews(ctx context.Context, ca []byte) error {
 	if !changed || !c.restorer.MayRestore(stored, string(ca)) {
 		return nil
 	}
-	// With server-side apply, this program would own a part of each webhook. When Helm 4 then returns to a chart in which a webhook has
-	// another name, the API server keeps that part, and refuses the incomplete webhook.
+	// With server-side apply, this program would own a part of each webhook. If Helm 4 then rolled back to a chart in which a
+	// webhook has another name, the API server would keep that part, and refuse the incomplete webhook.
 	return c.written(ctx, stored, ca, c.client.Patch(ctx, stored, client.StrategicMergeFrom(before), client.FieldOwner(fieldManager)))
 }
 
@@ -225,7 +225,7 @@ func (c *Certificates) trustConversions(ctx context.Context, ca []byte) error {
 	return c.written(ctx, stored, ca, c.client.Apply(ctx, wanted, client.FieldOwner(fieldManager), client.ForceOwnership))
 }
 
-// read reads an object without a namespace. A missing object is no error: the cluster does not use the webhook.
+// read reads a cluster-scoped object. A missing object is not an error: the cluster does not use the webhook.
 func (c *Certificates) read(ctx context.Context, name string, object client.Object) (found bool, err error) {
 	err = c.client.Get(ctx, types.NamespacedName{Name: name}, object)
 	if apierrors.IsNotFound(err) {
@@ -237,7 +237,7 @@ func (c *Certificates) read(ctx context.Context, name string, object client.Obje
 	return true, nil
 }
 
-// written reports that the caBundle of an object was written, or returns why not.
+// written handles the result of writing the caBundle of an object. It logs and records a success, and wraps an error.
 func (c *Certificates) written(ctx context.Context, o client.Object, ca []byte, err error) error {
 	if err != nil {
 		return fmt.Errorf("write the caBundle of %s: %w", o.GetName(), err)

@@ -13,13 +13,13 @@ import (
 const (
 	// maxConnections is how many connections of one client may be open.
 	maxConnections = 250
-	// idleTime is how long a connection without requests stays open: as long as Go's HTTP client keeps it.
+	// idleTime is how long a connection without requests stays open. Go's HTTP client uses the same timeout.
 	idleTime = 90 * time.Second
-	// acceptRate is how many connections are accepted in a second, and acceptBurst is how many before this limit applies.
+	// acceptRate is how many connections are accepted per second. acceptBurst is how many are accepted before this limit applies.
 	acceptRate  = 220
 	acceptBurst = 1000
-	// maxWaiting is how many connections may wait to be accepted. Linux allows thousands by default: during a flood, the API server would
-	// have to wait behind them for longer than it does.
+	// maxWaiting is how many connections may wait to be accepted. Linux allows thousands by default: during a flood, a request
+	// of the API server would time out while it waits behind them.
 	maxWaiting = 256
 	// handshakeCost is the CPU time of a TLS handshake in milliseconds.
 	handshakeCost = 3
@@ -30,7 +30,7 @@ type connections struct {
 	net.Listener
 	accepts *rate.Limiter
 	limits  *limits
-	// open are shared by clients like limits.clients.
+	// open counts the open connections. Clients share these slots by a hash of their address, as in limits.clients.
 	open [clientSlots]slots
 }
 
@@ -49,7 +49,7 @@ func listen(ctx context.Context, address string) (*connections, error) {
 	return c, nil
 }
 
-// Accept returns the next connection. It closes those of clients that have too many.
+// Accept returns the next connection. It closes new connections of clients that already have maxConnections open.
 func (c *connections) Accept() (net.Conn, error) {
 	for {
 		_ = c.accepts.Wait(context.Background())

@@ -25,7 +25,7 @@ func serveConversion(w http.ResponseWriter, r *http.Request) {
 	review.Response, review.Request = convert(review.Request), nil
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Connection", "close") // as for reviews, see Register
-	_ = json.NewEncoder(w).Encode(review) // the client has closed the connection
+	_ = json.NewEncoder(w).Encode(review) // fails only if the client has closed the connection
 }
 
 func convert(request *apiextensionsv1.ConversionRequest) *apiextensionsv1.ConversionResponse {

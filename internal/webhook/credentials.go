@@ -14,7 +14,7 @@ import (
 const (
 	// validity is how long a certificate is valid.
 	validity = 365 * 24 * time.Hour
-	// renewal is how long before its end a certificate is replaced.
+	// renewal is how long before it expires a certificate is replaced.
 	renewal = 120 * 24 * time.Hour
 )
 
@@ -33,8 +33,8 @@ type credentials struct {
 	certificate, key []byte
 }
 
-// renewed returns the credentials if they are valid for name, now and until they are due for renewal, or else new ones. Each
-// CA signs only one certificate, so that its private key need not be stored.
+// renewed returns c if its certificate is valid for name and not due for renewal. Otherwise, it returns new credentials.
+// Each CA signs only one certificate, so that its private key need not be stored.
 func (c credentials) renewed(name string) (credentials, error) {
 	// A certificate is not valid yet if it was created while the clock was ahead.
 	if c.verify(name, time.Now()) == nil && c.verify(name, time.Now().Add(renewal)) == nil {

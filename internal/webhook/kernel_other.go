@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// These functions are not needed: only kubectl herald runs on other systems, and it serves no requests.
+// These functions are stubs: only kubectl herald runs on other systems, and it serves no webhook requests.
 
 func threadTime() time.Duration { return 0 }
 

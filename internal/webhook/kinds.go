@@ -12,17 +12,17 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 )
 
-// kind is a kind of the configuration.
+// kind describes one kind of configuration object.
 type kind struct {
 	name    string
 	version string
 	// decode parses the JSON that the API server sends.
 	decode func(raw []byte) (client.Object, error)
-	// replace returns the objects with a new version of the one with that name, or without it if the new version is nil.
+	// replace returns the objects with the named object replaced by a new version. If the new version is nil, it removes the object.
 	replace func(o config.Objects, name string, with client.Object) config.Objects
 }
 
-// kinds are all kinds of the configuration. The API server converts a BGPPeer of v1beta1 to v1beta2 before it calls the webhook
+// kinds lists all kinds of configuration objects. The API server converts a BGPPeer of v1beta1 to v1beta2 before it calls the webhook
 // (https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-matchpolicy).
 var kinds = []kind{
 	kindOf("IPAddressPool", "v1beta1", func(o *config.Objects) *[]v1beta1.IPAddressPool { return &o.Pools }),

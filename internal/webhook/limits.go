@@ -20,23 +20,23 @@ const (
 	clientRequests = 2
 	// maxSize is the largest request in bytes, as in controller-runtime.
 	maxSize = 7 << 20
-	// readTime is the longest time for the arrival of a request.
+	// readTime is the timeout for reading the body of a request.
 	readTime = 2 * time.Second
-	// maxTime is the longest time for a request, including the wait for others. API servers wait for 5 s (timeoutSeconds in
-	// config/webhook/webhook.yaml), and for 10 s by default.
+	// maxTime is the timeout for a request, including the time that it waits for other requests. The API server waits for 5 s
+	// (timeoutSeconds in config/webhook/webhook.yaml), or for 10 s if that field is not set.
 	maxTime = 10 * time.Second
-	// These are the CPU time in milliseconds that TLS handshakes, reviews and conversions may take in a second on average. With HTTP, they
-	// take less than a tenth of a core.
+	// These shares are the milliseconds of CPU time per second that TLS handshakes, reviews and conversions may use on
+	// average. Including the HTTP overhead, they use less than a tenth of a core.
 	handshakeShare  = 30
 	reviewShare     = 12
 	conversionShare = 20
-	// cpuBurst is the CPU time in milliseconds that each of them may use in a burst.
+	// cpuBurst is the CPU time in milliseconds that handshakes, reviews and conversions may each use in a burst.
 	cpuBurst = 1500
 	// clientSlots is how many groups of clients have their own limits.
 	clientSlots = 256
 )
 
-// limits protect the controller from requests of others than the API server: every pod can reach the webhook.
+// limits protect the controller from clients other than the API server: every pod can reach the webhook.
 type limits struct {
 	requests slots
 	// clients share these slots by a hash of their address, so that one client cannot keep the API server waiting.
@@ -70,8 +70,8 @@ func (s slots) take(ctx context.Context) bool {
 
 func (s slots) release() { <-s }
 
-// handler lets requests wait for each other and for CPU time, and ends their context after maxTime. A request that arrives slowly
-// delays only others of the same client.
+// handler makes each request wait for a free slot and for CPU time, and cancels its context after maxTime. A request that
+// arrives slowly delays only other requests of the same client.
 func (l *limits) handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), maxTime)
@@ -101,11 +101,11 @@ func (l *limits) handler(next http.Handler) http.Handler {
 			refuse(w)
 			return
 		}
-		_, _ = w.Write(answer.body.Bytes()) // delays no others, because the client may never read it
+		_, _ = w.Write(answer.body.Bytes()) // outside of serve, so that a client that never reads it does not delay other clients
 	})
 }
 
-// serve calls a function while few others run. It returns false if ctx ends before.
+// serve waits for one of the maxRequests slots, and calls f. It returns false if ctx ends first.
 func (l *limits) serve(ctx context.Context, f func()) bool {
 	if !l.requests.take(ctx) {
 		return false
@@ -114,7 +114,7 @@ func (l *limits) serve(ctx context.Context, f func()) bool {
 	return l.compute(ctx, f)
 }
 
-// answer keeps the body of a response.
+// answer buffers the body of a response.
 type answer struct {
 	http.ResponseWriter
 	body bytes.Buffer
@@ -153,9 +153,9 @@ func read(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	return body, err
 }
 
-// compute calls a function, and counts the CPU time of its thread, but at least a millisecond: the connection costs some, too. If
-// earlier ones have used too much, it waits first, and returns false if ctx would end before. It does not count the time on the
-// clock: on a busy node, that would delay reviews of the API server.
+// compute calls f, and counts the CPU time of its thread, plus a millisecond for the cost of the connection. If earlier
+// calls have used too much CPU time, compute waits first. It returns false if ctx would end during that wait. It does not
+// count wall-clock time: on a busy node, that would delay the API server's reviews.
 func (l *limits) compute(ctx context.Context, f func()) bool {
 	if l.cpu.Wait(ctx) != nil {
 		return false

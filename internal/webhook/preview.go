@@ -11,19 +11,19 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Preview is what the webhook says about a change.
+// Preview holds the response that the webhook would give to a change.
 type Preview struct {
 	// After is the configuration after the change. It is the same as before if there are denials.
 	After             config.Objects
 	Denials, Warnings []string
 }
 
-// NewPreview reviews a new version of an object of the configuration, or its deletion if there is none. Warnings about Services that
-// lose their addresses are missing.
+// NewPreview reviews a new version of a configuration object, or its deletion if version is nil. The result has no
+// warnings about Services that lose their addresses.
 func NewPreview(objects config.Objects, ref lb.ObjectRef, namespace string, version json.RawMessage) (Preview, error) {
 	i := slices.IndexFunc(kinds, func(k kind) bool { return k.name == ref.Kind })
 	if i < 0 {
-		return Preview{}, fmt.Errorf("%s is no kind of the configuration", ref.Kind)
+		return Preview{}, fmt.Errorf("%s is not a configuration kind", ref.Kind)
 	}
 	if ref.Namespace != namespace {
 		return Preview{After: objects, Denials: []string{wrongNamespace(namespace)}}, nil

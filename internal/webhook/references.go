@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 )
 
-// withReferences adds a placeholder for each BFDProfile, Secret and community alias that the objects refer to and that does
-// not exist: it may be created later. Secrets are always placeholders, because the controller may not read them.
+// withReferences adds a placeholder for each missing BFDProfile, Secret and community alias that the objects refer to, because
+// users may create it later. Secrets are always placeholders, because the controller may lack the permission to read them.
 func withReferences(o config.Objects) config.Objects {
 	o = o.WithPlaceholderSecrets()
 	o.BFDProfiles = slices.Clone(o.BFDProfiles)

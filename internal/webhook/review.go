@@ -24,7 +24,7 @@ type review struct {
 	objects config.Objects
 	// before and after are the parsed configuration without and with the change.
 	before, after lb.Config
-	// problems are those that the change causes.
+	// problems lists the problems that the change causes.
 	problems []lb.Problem
 }
 
@@ -48,14 +48,14 @@ func newReview(objects config.Objects, c change) review {
 	return r
 }
 
-// withoutField makes problems equal that only moved to another item of a list.
+// withoutField clears the field of a problem, so that a problem that only moved to another item of a list does not count as new.
 func withoutField(p lb.Problem) lb.Problem {
 	p.Field = ""
 	return p
 }
 
-// denials returns the reasons to deny the change; it is accepted if there are none. A deletion is never denied because of
-// problems: they belong to other objects, which had a problem before.
+// denials returns the reasons to deny the change. Without any reason, the change is accepted. Problems never prevent a
+// deletion: they belong to other objects, which had a problem before.
 func (r review) denials() []string {
 	if r.object == nil {
 		return r.profileInUse()

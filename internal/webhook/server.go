@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-// server is the server of controller-runtime, but limits the connections. Every pod can open some.
+// server is the server of controller-runtime with a limit on connections. Any pod in the cluster can connect to the webhook and could flood it.
 type server struct{ *webhook.DefaultServer }
 
 // NewServer returns a server for the webhook.

@@ -42,8 +42,8 @@ func advertisedPools(c lb.Config, kind, name string) ([]lb.PoolName, bool) {
 	return nil, false
 }
 
-// poolsWithoutAdvertisement warns if the change removes the last advertisement of a pool. A new pool has none yet: most users create
-// its advertisement right after it, from the same file.
+// poolsWithoutAdvertisement warns if the change removes the last advertisement of a pool. A new pool causes no warning:
+// most users create its advertisement right after the pool, from the same file.
 func (r review) poolsWithoutAdvertisement() []string {
 	before := advertised(r.before)
 	after := advertised(r.after)
@@ -71,7 +71,7 @@ func advertised(c lb.Config) map[lb.PoolName]bool {
 	return out
 }
 
-// aggregatedRoutes warns because a node advertises a network when it has a ready pod for any address in it.
+// aggregatedRoutes warns about aggregation, because a node advertises the whole prefix when it has a ready pod for any address in it.
 func (r review) aggregatedRoutes() []string {
 	for _, ad := range r.after.BGPAdvertisements {
 		if r.kind.name == "BGPAdvertisement" && ad.Name == r.name && (ad.AggregationLength < 32 || ad.AggregationLengthV6 < 128) {
@@ -122,7 +122,7 @@ func (r review) ignoredFields() (out []string) {
 	return out
 }
 
-// lostAddresses are the Services that a change takes an address from, and how long they keep it.
+// lostAddresses holds the Services that lose an address through a change, and the grace period in which they still keep it.
 type lostAddresses struct {
 	services []lb.ServiceKey
 	grace    time.Duration

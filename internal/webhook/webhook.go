@@ -12,7 +12,7 @@
 //   - open-policy-agent/cert-controller v0.16.0 reads the certificate from a mounted Secret, which the kubelet updates up to a
 //     minute late, while the API server already trusts only the new CA. It also watches all Secrets of the namespace, and does
 //     not create a missing one.
-//   - The CA of cert-manager v1.21.2 is replaced without an overlap as well, another program has to write the caBundle, and it
+//   - cert-manager v1.21.2 also replaces its CA without an overlap. It needs another program to write the caBundle, and
 //     adds a dozen modules.
 package webhook
 
@@ -35,18 +35,18 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Cluster is what a change is checked against. Its methods are called concurrently.
+// Cluster provides the state that a change is checked against. Its methods are called concurrently.
 type Cluster interface {
-	// Objects returns the configuration. Unless fresh is set, changes of the last moments may be missing.
+	// Objects returns the configuration. Unless fresh is set, the latest changes may be missing.
 	Objects(ctx context.Context, fresh bool) (config.Objects, error)
 	// Losing returns the Services that lose an address if the configuration changes, sorted, and how long they keep it.
 	Losing(ctx context.Context, before, after lb.Config) (losers []lb.ServiceKey, grace time.Duration)
-	// MayRead reports whether a user may get all objects of a resource, in one namespace or, if that is empty, in all of them.
+	// MayRead reports whether a user may get all objects of a resource in a namespace. An empty namespace means all namespaces.
 	MayRead(ctx context.Context, user authenticationv1.UserInfo, group, resource, namespace string) bool
 }
 
-// Register adds handlers to the server: one for the changes of each kind, and the converter. With onlyVerified, changes are reviewed
-// only for clients with a verified certificate. The API server presents none for conversions, which disclose nothing.
+// Register adds handlers to the server: one for the changes of each kind, and the converter. With onlyVerified, changes are reviewed only
+// for clients with a verified certificate. Conversions need no certificate: the API server presents none, and they disclose nothing.
 func Register(server webhook.Server, l log.Logger, namespace string, cluster Cluster, onlyVerified bool) {
 	// Many reviews must not delay conversions, because each request for an old version needs one.
 	server.Register(conversionPath, newLimits(conversionShare).handler(http.HandlerFunc(serveConversion)))
@@ -119,9 +119,13 @@ func (r reviewer) Handle(ctx context.Context, req admission.Request) admission.R
 	return admission.Allowed("").WithWarnings(warnings...)
 }
 
-// mayReadConfiguration reports whether the user may read the objects that denials and warnings name: those of the same kind, and pools.
+// referringResources are the resources whose objects refer to a kind by name.
+var referringResources = map[string][]string{"BFDProfile": {"bgppeers"}, "Community": {"bgpadvertisements"}}
+
+// mayReadConfiguration reports whether the user may read the objects that denials and warnings name: objects of the same kind, pools, and
+// objects that refer to the one under review.
 func (r reviewer) mayReadConfiguration(ctx context.Context, req admission.Request) bool {
-	for _, resource := range []string{req.Resource.Resource, "ipaddresspools"} {
+	for _, resource := range append([]string{req.Resource.Resource, "ipaddresspools"}, referringResources[r.kind.name]...) {
 		if !r.cluster.MayRead(ctx, req.UserInfo, "metallb.io", resource, r.namespace) {
 			return false
 		}
@@ -129,7 +133,7 @@ func (r reviewer) mayReadConfiguration(ctx context.Context, req admission.Reques
 	return true
 }
 
-// maxDenials is how many reasons a denial lists. An object can have thousands, and nobody reads them all.
+// maxDenials is how many reasons a denial lists. An object can have a very large number of problems, and nobody reads them all.
 const maxDenials = 20
 
 func summary(denials []string) string {
@@ -149,7 +153,7 @@ func (r reviewer) review(ctx context.Context, req admission.Request) (review, er
 		c.name, c.object = obj.GetName(), obj // with generateName, the request has no name
 	}
 	var out review
-	for _, fresh := range []bool{false, true} { // an objection has to hold against the latest configuration
+	for _, fresh := range []bool{false, true} { // confirm denials and warnings with the latest configuration
 		objects, err := r.cluster.Objects(ctx, fresh)
 		if err != nil {
 			return review{}, err

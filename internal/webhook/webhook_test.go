@@ -281,11 +281,13 @@ func TestAnswersDoNotNameObjectsThatTheUserMayNotRead(t *testing.T) {
 	}{
 		"a denial":                       {"ipaddresspools", overlapping, "IPAddressPool green conflicts with other objects, which you are not permitted to read", nil},
 		"a denial for the object itself": {"ipaddresspools", "create IPAddressPool green: {addresses: [nonsense]}", `IPAddressPool metallb-system/green: spec.addresses[0]: invalid CIDR "nonsense"`, nil},
+		"a denial that names a peer":     {"bgppeers", "delete BFDProfile fast: {}", "BFDProfile fast conflicts with other objects, which you are not permitted to read", nil},
 		"a warning":                      {"l2advertisements", "delete " + allL2, "", nil},
 		"a warning about Services":       {"services", "delete " + blue, "", []string{"Services that will lose addresses (1)"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := cluster{hidden: []string{tc.hidden}, losing: []lb.ServiceKey{{Namespace: "a", Name: "secret"}}}.with(t, blue, allL2)
+			c := cluster{hidden: []string{tc.hidden}, losing: []lb.ServiceKey{{Namespace: "a", Name: "secret"}}}.with(t, blue, allL2,
+				"BFDProfile fast: {}", "BGPPeer tor: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1, bfdProfile: fast}")
 			r := c.review(t, "metallb-system", tc.change)
 			if r.Allowed != (tc.denied == "") || r.Result.Message != tc.denied {
 				t.Errorf("allowed: %t, message %q, want %q", r.Allowed, r.Result.Message, tc.denied)

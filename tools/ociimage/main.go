@@ -1,7 +1,7 @@
-// Command ociimage creates a container image with one static binary, and writes it as an OCI archive. With the binaries of
-// several platforms, it creates an image for all of them. It does not need a container engine. The same binaries and arguments
-// give the same bytes. It also creates an SBOM in CycloneDX format, which it adds to the image and writes next to the archive. If the
-// output file ends in .cdx.json, it writes only the SBOM.
+// Command ociimage creates a container image with one static binary, and writes it as an OCI archive. Given binaries for several
+// platforms, it creates a multi-platform image. It does not need a container engine. The same binaries and arguments give the same bytes.
+// It also creates an SBOM in CycloneDX format, which it adds to the image and writes next to the archive. If the output file ends in
+// .cdx.json, it writes only the SBOM.
 //
 //	ociimage FLAGS BINARY...
 package main

@@ -1,10 +1,10 @@
-# The values have the same names as in MetalLB's chart, so you can use your values.yaml of MetalLB. Values for its FRR modes
-# (frrk8s, frr-k8s, speaker.frr, speaker.reloader, speaker.frrMetrics, speaker.initContainers) are accepted and have no
-# effect, because the speaker itself implements BGP and BFD. After the installation, Helm lists those that you have set.
-# Helm refuses values with an unknown name.
+# The values have the same names as in MetalLB's chart, so you can use your values.yaml from MetalLB. Values for its FRR modes
+# (frrk8s, frr-k8s, speaker.frr, speaker.reloader, speaker.frrMetrics, speaker.initContainers) are accepted and have no effect,
+# because the speaker itself implements BGP and BFD. After the installation, Helm lists the FRR values that you have set. Helm
+# refuses values with an unknown name.
 #
-# An empty value means the default. Only for resources, securityContext, rollingUpdate, tlsConfig and the labels of alerts, null
-# means none.
+# An empty value means the default. The exceptions are resources, securityContext, rollingUpdate, tlsConfig and the labels of
+# alerts: for these values, null removes the default.
 
 imagePullSecrets: []
 # Value of the label app.kubernetes.io/name; the default is "metallb". The selectors of workloads contain it and cannot be
@@ -13,7 +13,7 @@ nameOverride: ""
 # Prefix of object names. The default is the release name, plus "-metallb" if it contains neither "metallb" nor "herald".
 fullnameOverride: ""
 
-# Handle only Services with this spec.loadBalancerClass. By default, only Services without a class.
+# Handle only Services with this spec.loadBalancerClass. By default, Herald handles only Services without a class.
 loadBalancerClass: ""
 
 rbac:
@@ -22,7 +22,7 @@ rbac:
 
 # TLS settings of the HTTPS servers for metrics.
 tls:
-  # Comma-separated names from Go's crypto/tls package. Only with TLS 1.2; in TLS 1.3 they are fixed.
+  # Comma-separated names from Go's crypto/tls package. They apply only to TLS 1.2; TLS 1.3 has fixed cipher suites.
   cipherSuites: ""
   # Comma-separated numbers from the IANA registry "TLS Supported Groups".
   curvePreferences: ""
@@ -133,7 +133,8 @@ controller:
   # Leader election. Another replica takes over when the leader has not renewed its Lease for the lease duration. Increase
   # the times if a write to the API server takes longer than renewDeadline.
   leaderElection:
-    # Whole seconds; must be more than renewDeadline. The leader adds seconds by itself while the API server is slow.
+    # Whole seconds; must be more than renewDeadline. While the API server is slow, the leader increases the duration
+    # automatically.
     leaseDuration: 3s
     # A leader that cannot renew its Lease for this time stops writing.
     renewDeadline: 2500ms
@@ -195,7 +196,7 @@ controller:
   topologySpreadConstraints: []
   podAnnotations: {}
   labels: {}
-  # Both probes use the same port: set one of them to another port, or both to the same.
+  # Both probes share one port. To change it, set the port of one probe, or set the same port for both.
   livenessProbe:
     enabled: true
     port: 17472
@@ -223,7 +224,7 @@ speaker:
   extraEnv: []
   # Run on control-plane nodes as well.
   tolerateMaster: true
-  # Gossip between the speakers. With it, they notice a dead node within 2 seconds, and mostly faster.
+  # Gossip between the speakers. With gossip, they notice a dead node within 2 seconds, and usually much sooner.
   memberlist:
     enabled: true
     mlBindPort: 7946
@@ -239,7 +240,7 @@ speaker:
   allowPassivePeers: false
   # Use slower gossip timings, for nodes in distant locations.
   wanConfig: false
-  # Seconds between repeated ARP and NDP announcements of each address. Empty or 0: 60.
+  # Seconds between repeated ARP and NDP announcements of each address. Empty or 0 means 60.
   gratuitousARPInterval: null
   image:
     repository: ghcr.io/herald-lb/speaker
@@ -266,7 +267,7 @@ speaker:
       memory: 64Mi
   nodeSelector: {}
   tolerations: []
-  # Without a high priority, a pod of another workload may take the place of a speaker, and its node announces nothing.
+  # Without a high priority, another pod may preempt a speaker. The node then announces nothing.
   priorityClassName: system-node-critical
   runtimeClassName: ""
   affinity: {}
@@ -302,7 +303,7 @@ crds:
   # reported in the status of the objects. Fail: they are refused.
   validationFailurePolicy: Ignore
 
-# Require a network plugin that enforces policies. Speakers use the host network, where no policy applies.
+# NetworkPolicies work only with a network plugin that enforces them. Speakers use the host network, where no policy applies.
 networkpolicies:
   enabled: false
   # Deny all other traffic from and to the pods of the namespace.

@@ -66,28 +66,28 @@ spec:
               echoInterval:
                 description: |-
                   EchoInterval is the shortest interval of echo packets in both directions, in milliseconds: 10 to 60000. Without
-                  echoMode, only the router may send them. Default: 50.
+                  echoMode, only the router may send echo packets. Default: 50.
                 format: int32
                 maximum: 60000
                 minimum: 10
                 type: integer
               echoMode:
                 description: |-
-                  EchoMode also sends echo packets, which the router forwards back to the node (RFC 5880, section 6.4). This tests the
-                  forwarding plane of the router. It has no effect if the router may be several hops away. Default: false.
+                  EchoMode makes the node also send echo packets, which the router forwards back to the node (RFC 5880, section 6.4). This tests
+                  the forwarding plane of the router. EchoMode has no effect if the router may be several hops away. Default: false.
                 type: boolean
               minimumTtl:
                 description: |-
-                  MinimumTTL is the lowest TTL of accepted packets in a multihop session: 1 to 254. A packet loses 1 at each hop,
-                  starting from 255 (RFC 5883, section 5). Default: 254.
+                  MinimumTTL is the lowest TTL of accepted packets in a multihop session: 1 to 254. The TTL starts at 255 and decreases by 1 at
+                  each hop (RFC 5883, section 5). Default: 254.
                 format: int32
                 maximum: 254
                 minimum: 1
                 type: integer
               passiveMode:
                 description: |-
-                  PassiveMode makes the node wait for the first control packet of the router before it sends any (RFC 5880, section
-                  6.1). Default: false.
+                  PassiveMode makes the node wait for the first control packet from the router before it sends its own (RFC 5880, section 6.1).
+                  Default: false.
                 type: boolean
               receiveInterval:
                 description: |-
@@ -100,7 +100,7 @@ spec:
               transmitInterval:
                 description: |-
                   TransmitInterval is the shortest interval at which the node sends control packets, in milliseconds: 10 to 60000. If
-                  the receive interval of the router is longer, the node uses that. Default: 300.
+                  the receive interval of the router is longer, the node uses that interval. Default: 300.
                 format: int32
                 maximum: 60000
                 minimum: 10
@@ -111,8 +111,8 @@ spec:
             properties:
               conditions:
                 description: |-
-                  Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-                  when the object is applied, but some appear later, for example when another object is deleted.
+                  Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+                  mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -173,8 +173,8 @@ spec:
                 x-kubernetes-list-type: map
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-                  invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+                  invalid. Do not edit this field.
                 type: string
             type: object
         type: object

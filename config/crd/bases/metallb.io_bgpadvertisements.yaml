@@ -72,8 +72,9 @@ spec:
                   rule: self <= 32
               aggregationLengthV6:
                 default: 128
-                description: 'AggregationLengthV6 is the prefix length of IPv6 routes:
-                  0 to 128. The same rules apply. Default: 128.'
+                description: |-
+                  AggregationLengthV6 is the prefix length of IPv6 routes: 0 to 128. The same rules apply as for aggregationLength. Default:
+                  128.
                 format: int32
                 minimum: 0
                 type: integer
@@ -83,8 +84,8 @@ spec:
                   rule: self <= 128
               asPathPrepend:
                 description: |-
-                  ASPathPrepend adds the AS number to the path more often, which makes the routes less preferred: 0 to 10 additional
-                  times. It applies to external peers only, since internal peers would detect a loop. Default: 0.
+                  ASPathPrepend repeats the node's AS number in the AS path: 0 to 10 additional times. Routers prefer routes with a shorter
+                  path. This field applies to external peers only, since internal peers would detect a loop. Default: 0.
                 format: int32
                 maximum: 10
                 minimum: 0
@@ -175,7 +176,8 @@ spec:
               localPref:
                 description: |-
                   LocalPref is the LOCAL_PREF of routes to internal peers: 0 to 4294967295 (RFC 4271, section 5.1.5). Routers prefer
-                  the highest value. External peers do not get it. Default: 0, which sends 100, the usual default of routers.
+                  the highest value. External peers do not get it. Default: 0. With 0, the node sends 100, which is the usual default of
+                  routers.
                 format: int64
                 maximum: 4294967295
                 minimum: 0
@@ -246,8 +248,8 @@ spec:
                 type: array
               serviceSelectors:
                 description: |-
-                  ServiceSelectors select Services by their labels. A Service must match one of them. This needs one route for each
-                  address, so aggregationLength must be 32 and aggregationLengthV6 must be 128. Default: all Services.
+                  ServiceSelectors select Services by their labels. A Service must match one of them. Selecting Services requires one route for
+                  each address, so aggregationLength must be 32 and aggregationLengthV6 must be 128. Default: all Services.
                 items:
                   description: |
                     LabelSelector selects objects by their labels. An object must match all matchLabels and all matchExpressions. An empty
@@ -297,12 +299,13 @@ spec:
                 type: array
               weighted:
                 description: |-
-                  Weighted makes routers send each node a share of the connections. With the value endpoints, the share of a Service with
-                  externalTrafficPolicy Local is proportional to the number of its ready endpoints on the node, so that each endpoint gets
-                  equally many connections. Other Services have equal shares. The weight is a link bandwidth community (RFC 10005) of 1
-                  Mbit/s for each endpoint. Routers need support for weighted multipath; others ignore it. Each change moves connections to
-                  other nodes, so a change of less than a quarter is not sent, and no change within 10 seconds after the last one. MetalLB
-                  does not have this field. Default: no weights.
+                  Weighted adds a weight to the routes, which tells routers what share of the connections each node should get. With the value
+                  "endpoints", the weight of a node is the number of ready endpoints that the Service has on the node. Each endpoint then gets
+                  equally many connections. This applies to Services with externalTrafficPolicy Local; for other Services, all nodes get equal
+                  shares. The weight is sent as a link bandwidth community (RFC 10005) of 1 Mbit/s for each endpoint. Routers without support
+                  for weighted multipath ignore the weight. Each change of a weight moves connections to other nodes. Herald therefore ignores
+                  changes of less than 25%, and waits at least 10 seconds between two changes. MetalLB does not have this field. Default: no
+                  weights.
                 enum:
                 - endpoints
                 type: string
@@ -316,14 +319,13 @@ spec:
                 && (!has(self.aggregationLengthV6) || self.aggregationLengthV6 ==
                 128))'
           status:
-            description: |-
-              BGPAdvertisementStatus is the status of a BGPAdvertisement. The nodes and peers for each Service are in ServiceBGPStatus
-              objects.
+            description: BGPAdvertisementStatus is the status of a BGPAdvertisement.
+              ServiceBGPStatus objects show the nodes and peers for each Service.
             properties:
               conditions:
                 description: |-
-                  Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-                  when the object is applied, but some appear later, for example when another object is deleted.
+                  Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+                  mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -384,8 +386,8 @@ spec:
                 x-kubernetes-list-type: map
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-                  invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+                  invalid. Do not edit this field.
                 type: string
             type: object
         type: object

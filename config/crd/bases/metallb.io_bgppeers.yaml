@@ -246,7 +246,7 @@ spec:
                   rule: isIP(self) || self.matches("^[fF][eE][89aAbB]")
               peerPort:
                 description: 'PeerPort is the TCP port of the router: 1 to 16384.
-                  Default: 179, also for 0.'
+                  Default: 179. The value 0 also means 179.'
                 maximum: 16384
                 minimum: 0
                 type: integer
@@ -259,7 +259,7 @@ spec:
                   rule: self == "" || (isIP(self) && ip(self).family() == 4)
               sourceAddress:
                 description: 'SourceAddress is the address of the node in this session.
-                  Default: chosen by the routes of the node.'
+                  Default: the address that the routing table of the node selects.'
                 type: string
                 x-kubernetes-validations:
                 - message: sourceAddress must be an IP address such as 192.0.2.10
@@ -401,7 +401,7 @@ spec:
       openAPIV3Schema:
         description: |-
           BGPPeer is a router with which each selected node has a BGP session (RFC 4271). BGPAdvertisements define the routes that
-          the nodes advertise in it.
+          the nodes advertise in these sessions.
         properties:
           apiVersion:
             description: |-
@@ -430,9 +430,9 @@ spec:
                 type: string
               bfdStrict:
                 description: |-
-                  BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD also
-                  while BGP is down. MetalLB does not have this field. Default: false. BGP then connects without BFD. Only after a BFD
-                  failure does BGP wait for BFD, for at most 10 seconds.
+                  BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD even while
+                  BGP is down. Without bfdStrict, BGP does not wait for BFD before it connects, except after a BFD failure: then it waits for at
+                  most 10 seconds. MetalLB does not have this field. Default: false.
                 type: boolean
               connectTime:
                 description: |-
@@ -455,8 +455,8 @@ spec:
               dualStackAddressFamily:
                 default: false
                 description: |-
-                  DualStackAddressFamily advertises both IPv4 and IPv6 routes in the session. Default: false, which advertises only routes
-                  of the family of peerAddress, or of both families in an unnumbered session.
+                  DualStackAddressFamily advertises both IPv4 and IPv6 routes in the session. Without it, the session carries only routes of the
+                  IP family of peerAddress. An unnumbered session always carries both families. Default: false.
                 type: boolean
               dynamicASN:
                 description: |-
@@ -483,12 +483,13 @@ spec:
               gracefulRestartNotification:
                 description: |-
                   GracefulRestartNotification makes the router keep the routes also when a session ends with a NOTIFICATION, for example because
-                  the speaker hangs (RFC 8538). The router then also keeps the routes of a failed node, for gracefulRestartTime after the hold
-                  time. It has an effect only with enableGracefulRestart. MetalLB does not have this field. Default: false.
+                  the speaker hangs (RFC 8538). The disadvantage is that the router also keeps the routes of a failed node, for the hold time
+                  plus gracefulRestartTime. This field has an effect only with enableGracefulRestart. MetalLB does not have this field. Default:
+                  false.
                 type: boolean
               gracefulRestartTime:
                 description: |-
-                  GracefulRestartTime is how long the router keeps the routes while the speaker restarts, in whole seconds: "1s" to "4095s".
+                  GracefulRestartTime sets how long the router keeps the routes while the speaker restarts, in whole seconds: "1s" to "4095s".
                   It has an effect only with enableGracefulRestart. MetalLB does not have this field. Default: 120s.
                 maxLength: 64
                 type: string
@@ -500,8 +501,8 @@ spec:
               holdTime:
                 description: |-
                   HoldTime is the proposed time without messages after which the session ends, such as "90s". The node and the router
-                  use the lower of their values. It is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default:
-                  three times keepaliveTime if that is set, else 90s.
+                  use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: three
+                  times keepaliveTime if that is set, else 90s.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -514,7 +515,7 @@ spec:
               interface:
                 description: |-
                   Interface is the network interface of the node, such as "eth1", for an unnumbered session: the node learns the IPv6
-                  link-local address of the router on it. Set either peerAddress or interface.
+                  link-local address of the router on this interface. Set either peerAddress or interface.
                 type: string
               keepaliveTime:
                 description: |-
@@ -528,7 +529,7 @@ spec:
                     && duration(self) >= duration("0s")
               localASN:
                 description: |-
-                  LocalASN replaces myASN for this router, also in the path of the routes: 1 to 4294967295. It is useful for external
+                  LocalASN replaces myASN for this router, also in the AS path of the routes: 1 to 4294967295. It is useful for external
                   sessions during a migration to another AS number. Default: myASN.
                 format: int64
                 maximum: 4294967295
@@ -596,9 +597,10 @@ spec:
                 type: array
               passive:
                 description: |-
-                  Passive lets the router open the connection: the node accepts it on TCP port 179. If the router does not
-                  connect, the node does, after connectTime or a second. The speakers need a permission for the port: set the chart value
-                  speaker.allowPassivePeers. MetalLB does not have this field. Default: false, which means that the node connects.
+                  Passive lets the router open the connection: the node accepts it on TCP port 179. The node waits for connectTime, or about a
+                  second if connectTime is not set. If the router has not connected by then, the node opens the connection itself. The speakers
+                  need permission to listen on the port: set the chart value speaker.allowPassivePeers. MetalLB does not have this field.
+                  Default: false, which means that the node connects.
                 type: boolean
               password:
                 description: |-
@@ -657,8 +659,8 @@ spec:
                   rule: self == "" || (isIP(self) && ip(self).family() == 4)
               sourceAddress:
                 description: |-
-                  SourceAddress is the address of the node in this session. Each selected node must have it. Default: chosen by the
-                  routes of the node.
+                  SourceAddress is the address of the node in this session. Each selected node must have this address. Default: the address that
+                  the routing table of the node selects.
                 type: string
                 x-kubernetes-validations:
                 - message: sourceAddress must be an IP address such as 192.0.2.10
@@ -772,12 +774,12 @@ spec:
                 type: string
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object, without its password. It stays in use while the
-                  current version is invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object, without its password. Herald uses that version while
+                  the current version is invalid. Do not edit this field.
                 type: string
               problem:
-                description: Problem is what is wrong with this object or with one
-                  of its sessions, or empty.
+                description: Problem describes what is wrong with this object or with
+                  one of its sessions. It is empty if nothing is wrong.
                 type: string
             type: object
         required:

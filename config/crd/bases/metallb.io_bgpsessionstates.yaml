@@ -57,7 +57,7 @@ spec:
         description: |-
           BGPSessionState shows the state of the BGP session between one node and one router and, if it is down, the reason.
           Herald creates one for each BGPPeer and node. It has the labels metallb.io/node, metallb.io/peer (status.peer, with
-          dashes instead of colons) and metallb.io/vrf. The kind of the same name in the group frrk8s.metallb.io has some of the
+          dashes instead of colons) and metallb.io/vrf. The API group frrk8s.metallb.io has a kind with the same name and some of the
           same fields.
         properties:
           apiVersion:
@@ -86,12 +86,12 @@ spec:
                 format: int32
                 type: integer
               bfdDiagnostic:
-                description: BFDDiagnostic is why the BFD session last went down,
-                  as reported by the node (RFC 5880, section 4.1).
+                description: BFDDiagnostic is the reason why the BFD session last
+                  went down, as reported by the node (RFC 5880, section 4.1).
                 type: string
               bfdRemoteDiagnostic:
-                description: BFDRemoteDiagnostic is why the BFD session last went
-                  down, as reported by the router.
+                description: BFDRemoteDiagnostic is the reason why the BFD session
+                  last went down, as reported by the router.
                 type: string
               bfdStatus:
                 description: |-
@@ -119,13 +119,13 @@ spec:
                 description: Node is the name of the node.
                 type: string
               notice:
-                description: Notice is a remark on the BGPPeer object, which is valid,
-                  or empty.
+                description: Notice is a warning that does not make the BGPPeer object
+                  invalid, for example about a trailing newline in the password.
                 type: string
               omittedFamily:
                 description: |-
-                  OmittedFamily is IPv4 or IPv6 if the router gets none of the node's routes of that family, because it does not accept them, or
-                  because the node has no address of that family on the link to the router.
+                  OmittedFamily is IPv4 or IPv6 if the router gets none of the node's routes of that family. Either the router does not accept
+                  that family, or the node has no address of that family on the link to the router.
                 type: string
               peer:
                 description: Peer is the address of the router or, for an unnumbered
@@ -138,16 +138,17 @@ spec:
                 type: integer
               problem:
                 description: |-
-                  Problem is what is wrong with the BGPPeer object, or empty. While there is a problem, the session uses the last valid
-                  version of the object. If the object was never valid, there is no session.
+                  Problem describes what is wrong with the BGPPeer object. It is empty if the object is valid. While there is a problem, the
+                  session uses the last valid version of the object. If the object was never valid, there is no session.
                 type: string
               reason:
                 description: |-
-                  Reason is why the session is not established, in one word such as connectionRefused, wrongASN or holdTimerExpired. It
-                  is empty if the session is established.
+                  Reason explains in one word why the session is not established, such as connectionRefused, wrongASN or holdTimerExpired. It is
+                  empty if the session is established.
                 type: string
               since:
-                description: Since is the time at which the session entered that state.
+                description: Since is the time at which the session entered the state
+                  in bgpStatus.
                 format: date-time
                 type: string
               vrf:

@@ -68,8 +68,7 @@ spec:
                 description: |
                   Addresses are the ranges of the pool, IPv4 or IPv6, in the order in which they are used. Each is a CIDR such as
                   "198.51.100.0/24", or a first and a last address such as "198.51.100.10-198.51.100.20". A CIDR means its whole
-                  network, so "198.51.100.10/24" equals "198.51.100.0/24". Ranges must not overlap, neither in one pool nor between
-                  pools.
+                  network, so "198.51.100.10/24" equals "198.51.100.0/24". Ranges must not overlap, within a pool or between pools.
                 items:
                   maxLength: 100
                   type: string
@@ -90,8 +89,8 @@ spec:
               avoidBuggyIPs:
                 default: false
                 description: |-
-                  AvoidBuggyIPs excludes IPv4 addresses that end in .0 or .255. Some old routers and clients take them for network or
-                  broadcast addresses. Default: false.
+                  AvoidBuggyIPs excludes IPv4 addresses that end in .0 or .255. Some old routers and clients treat them as network or broadcast
+                  addresses. Default: false.
                 type: boolean
               serviceAllocation:
                 description: |-
@@ -157,7 +156,7 @@ spec:
                     type: array
                   priority:
                     description: |-
-                      Priority is the order in which the reserved pools for a Service are tried: 1 before 2, and 0 last. Pools with the same
+                      Priority sets the order in which Herald tries the reserved pools for a Service: 1 before 2, and 0 last. Pools with the same
                       priority are tried in the order of their names. Default: 0.
                     type: integer
                   serviceSelectors:
@@ -238,8 +237,8 @@ spec:
                 type: integer
               conditions:
                 description: |-
-                  Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-                  when the object is applied, but some appear later, for example when another object is deleted.
+                  Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+                  mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -300,12 +299,13 @@ spec:
                 x-kubernetes-list-type: map
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-                  invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+                  invalid. Do not edit this field.
                 type: string
               reserved:
-                description: Reserved are these addresses, or the last 256 of them.
-                  A restarted controller continues with them.
+                description: |-
+                  Reserved lists the addresses that reservedIPv4 and reservedIPv6 count, at most the newest 256. After a restart, the controller
+                  restores the reservations from this list.
                 items:
                   description: ReservedAddress is a free address that deleted Services
                     had until recently.
@@ -314,15 +314,15 @@ spec:
                       description: Address is the IP address.
                       type: string
                     services:
-                      description: Services are the namespaces and names of these
+                      description: Services are the namespaces and names of the deleted
                         Services, such as "default/web".
                       items:
                         type: string
                       type: array
                       x-kubernetes-list-type: atomic
                     until:
-                      description: Until is when the address is available to all Services
-                        again.
+                      description: Until is the time at which the address becomes
+                        available to all Services again.
                       format: date-time
                       type: string
                   required:
@@ -333,12 +333,12 @@ spec:
                 x-kubernetes-list-type: atomic
               reservedIPv4:
                 description: |-
-                  ReservedIPv4 is the number of free IPv4 addresses that a deleted Service had until recently. For some minutes, it gets them
-                  back if it is created again, and other Services get them last.
+                  ReservedIPv4 is the number of free IPv4 addresses that a deleted Service had until recently. If the Service is created again
+                  within a few minutes, it gets its addresses back. Until then, other Services get them only if no other address is free.
                 format: int64
                 type: integer
               reservedIPv6:
-                description: ReservedIPv6 is the same for IPv6.
+                description: ReservedIPv6 is like reservedIPv4, but counts IPv6 addresses.
                 format: int64
                 type: integer
             required:

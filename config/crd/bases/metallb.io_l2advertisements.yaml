@@ -58,15 +58,15 @@ spec:
             properties:
               drainTime:
                 description: |-
-                  DrainTime is how long a node still serves its clients after their address has moved to another node, for example "1h".
-                  Connections that are open stay open during this time. New clients use the new node. With "0s", all clients change to the
-                  new node immediately, and their connections break. If several L2Advertisements select a Service, the shortest time
-                  applies. Default: the flag --l2-drain-time of the speakers, which is 10 minutes.
+                  DrainTime sets how long a node still serves its existing clients after an address has moved to another node, for example "1h".
+                  Connections that are open stay open during this time. New clients use the new node. With "0s", all clients change to the new
+                  node immediately, and their connections break. If several L2Advertisements select a Service, the shortest time applies.
+                  Default: the flag --l2-drain-time of the speakers, which is 10 minutes.
                 type: string
               interfaces:
                 description: |-
-                  Interfaces are the names of the network interfaces on which nodes answer, such as "eth0". Herald chooses a node on which
-                  one of them is usable, if there is such a node. Default: all interfaces.
+                  Interfaces are the names of the network interfaces on which nodes answer, such as "eth0". Herald prefers nodes on which one of
+                  these interfaces is usable. Default: all interfaces.
                 items:
                   type: string
                 type: array
@@ -179,9 +179,9 @@ spec:
                 type: array
               preferredNodeSelectors:
                 description: |-
-                  PreferredNodeSelectors select the nodes that should announce the addresses if they can. The score of a node is the
-                  sum of the weights that match its labels, over all L2Advertisements for the address. The node with the highest score
-                  announces the address. Nodes with equal scores share the addresses, as they do without preferences.
+                  PreferredNodeSelectors select the nodes that should announce the addresses if they can. The score of a node is the sum of the
+                  weights of all preferences that match its labels, in all L2Advertisements for the address. The node with the highest score
+                  announces the address. If scores are equal, Herald spreads the addresses over these nodes, as it does without preferences.
                 items:
                   description: PreferredNodeSelector is a weight for the nodes that
                     match a selector.
@@ -246,8 +246,8 @@ spec:
               serviceSelectors:
                 description: |-
                   ServiceSelectors select Services by their labels. A Service must match one of them. A Service with the annotation
-                  metallb.io/allow-shared-ip is not announced if an L2Advertisement with serviceSelectors selects it: other Services at
-                  the same address might need another node. Default: all Services.
+                  metallb.io/allow-shared-ip is not announced if an L2Advertisement with serviceSelectors selects it, because other Services
+                  with the same address might need another node. Default: all Services.
                 items:
                   description: |
                     LabelSelector selects objects by their labels. An object must match all matchLabels and all matchExpressions. An empty
@@ -298,12 +298,12 @@ spec:
             type: object
           status:
             description: L2AdvertisementStatus is the status of an L2Advertisement.
-              The node for each Service is in a ServiceL2Status object.
+              A ServiceL2Status object shows the node for each Service.
             properties:
               conditions:
                 description: |-
-                  Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-                  when the object is applied, but some appear later, for example when another object is deleted.
+                  Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+                  mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -364,8 +364,8 @@ spec:
                 x-kubernetes-list-type: map
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-                  invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+                  invalid. Do not edit this field.
                 type: string
             type: object
         type: object

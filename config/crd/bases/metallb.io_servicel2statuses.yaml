@@ -100,10 +100,12 @@ spec:
                       description: Address is the IPv4 or IPv6 address.
                       type: string
                     message:
-                      description: Message is why it is not announced, as a sentence.
+                      description: Message explains in a sentence why the address
+                        is not announced.
                       type: string
                     reason:
-                      description: Reason is why it is not announced, as one word.
+                      description: Reason explains in one word why the address is
+                        not announced.
                       type: string
                   required:
                   - address

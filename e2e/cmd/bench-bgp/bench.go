@@ -101,7 +101,7 @@ func (b *bench) awaitSessions(ctx context.Context) error {
 	})
 }
 
-// awaitBFD waits until BFD is up with all nodes. Before that, it would not detect a fault.
+// awaitBFD waits until BFD is up with all nodes. Before that, BFD would not detect a fault.
 func (b *bench) awaitBFD(ctx context.Context) error {
 	return herald.Await(ctx, "BFD with all nodes", func(ctx context.Context) error {
 		paths, err := b.frr.BFD(ctx)
@@ -140,8 +140,8 @@ func (b *bench) deletePeers(ctx context.Context, names ...string) error {
 	return nil
 }
 
-// service returns a Service without node port, because there are more Services than node ports, and without rules of
-// kube-proxy, which would use the CPU during the measurement.
+// service returns a Service without a node port, because there are more Services than node ports. kube-proxy ignores the Service, so that
+// it does not use the CPU during the measurement.
 func service(name string, policy corev1.ServiceExternalTrafficPolicy) *corev1.Service {
 	none := false
 	return &corev1.Service{

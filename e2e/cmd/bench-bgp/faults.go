@@ -149,7 +149,7 @@ func (b *bench) restarts(ctx context.Context) error {
 		return err
 	}
 	failed := make([][]int, len(addresses))
-	for run := range (b.runs + 2) / 3 { // each takes at least ten seconds
+	for run := range (b.runs + 2) / 3 { // each run takes at least ten seconds
 		if err := b.awaitRoutes(ctx, addresses, len(b.cluster.NodeNames())); err != nil {
 			return err
 		}

@@ -22,8 +22,9 @@ const (
 	floodedNode lab.Host = "node1"
 )
 
-// flood sends BFD packets to a node from behind a router, while its real session has an interval of 50 ms. All programs share the
-// CPUs of this machine, but a real router does not share its own with the flood. So FRR's BFD gets the priority of Herald's.
+// flood sends BFD packets to a node from behind a router, while the node's real session has an interval of 50 ms. In the lab, the flood
+// takes CPU time from the router, which would not happen to a real router. FRR's BFD process therefore gets the same real-time priority
+// as Herald's.
 func (b *bench) flood(ctx context.Context) error {
 	if err := b.cluster.Apply(ctx, profiles); err != nil {
 		return err
@@ -62,8 +63,8 @@ func (b *bench) flood(ctx context.Context) error {
 	return b.deletePeers(ctx, "frr")
 }
 
-// observe returns the result of a function, how often the session of the flooded node ended meanwhile, and which share of one CPU
-// its BFD process used.
+// observe runs a function and returns its result. It also returns how often the session of the flooded node ended meanwhile, and which
+// share of one CPU the node's BFD process used.
 func (b *bench) observe(ctx context.Context, during func(context.Context) (int, error)) (result, downs int, cpu float64, err error) {
 	start := time.Now()
 	used, err := b.bfdTime(ctx)

@@ -20,8 +20,9 @@ import (
 // samples is the number of Services for each latency.
 const samples = 200
 
-// routes measures from the event with the new status, which the speakers receive at the same time. FRR needs at least 50 ms to
-// copy a route from its BGP table to the kernel.
+// routes measures the time from the assignment of an address until the router has the route. The measurement starts at the watch event
+// with the new status, which the speakers receive at the same time. FRR needs at least 50 ms to copy a route from its BGP table to the
+// kernel.
 func (b *bench) routes(ctx context.Context) error {
 	var table, kernel []time.Duration
 	err := b.latencies(ctx, corev1.ServiceExternalTrafficPolicyCluster, func(s sample) error {
@@ -72,7 +73,7 @@ type sample struct {
 	assigned, inTable, inKernel time.Time
 }
 
-// latencies creates Services with one endpoint one by one, and calls measured when the route of a Service is in the kernel.
+// latencies creates one Service after another, each with one endpoint. It calls the function measured when the Service's route is in the kernel.
 func (b *bench) latencies(ctx context.Context, policy corev1.ServiceExternalTrafficPolicy, measured func(sample) error) error {
 	if err := b.peerWithFRR(ctx, router.Neighbour{}, ""); err != nil {
 		return err

@@ -23,7 +23,7 @@ const (
 	vrfLink  = "red"
 )
 
-// settleTime passes between two changes, because the speaker limits how often it reports changes.
+// settleTime is the pause between two changes, because the speaker limits how often it reports changes.
 const settleTime = 2 * time.Second
 
 const bfdProfile = "bfdProfile: every-100-ms"
@@ -164,7 +164,7 @@ func (b *bench) deleteLinks(ctx context.Context) {
 	}
 }
 
-// setLink changes a link without starting a program, which would take a part of the measured time.
+// setLink changes a link without starting a program, because the start would add to the measured time.
 func (b *bench) setLink(host lab.Host, name string, set func(netlink.Link) error) error {
 	return b.cluster.Inside(host, func() error {
 		if err := set(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: name}}); err != nil {

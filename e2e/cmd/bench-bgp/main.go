@@ -41,7 +41,7 @@ func run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	// Delete the lab also if ctx has ended.
+	// Delete the lab even if ctx has ended.
 	defer func() { err = errors.Join(err, lab.Down(context.WithoutCancel(ctx), o.lab)) }()
 	b, err := setUp(ctx, o)
 	if err != nil {

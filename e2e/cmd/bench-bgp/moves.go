@@ -56,7 +56,7 @@ func (b *bench) label(label string) func(context.Context) error {
 	}
 }
 
-// countBroken returns how many open connections break until some seconds after the router uses this number of nodes.
+// countBroken calls move, waits until the router uses the given number of nodes, and five seconds later counts the broken connections.
 func (b *bench) countBroken(ctx context.Context, addresses []netip.Addr, move func(context.Context) error, nodes int) (int, error) {
 	open, err := herald.OpenConnections(ctx, b.cluster, lab.Far, addresses, openConnections)
 	if err != nil {

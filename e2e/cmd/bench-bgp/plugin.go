@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// pluginCommands measures commands of "kubectl herald" while the Services of the experiment scale exist.
+// pluginCommands measures how long commands of "kubectl herald" take. It needs the Services that the experiment "scale" creates.
 func (b *bench) pluginCommands(ctx context.Context) error {
 	program, err := filepath.Abs(filepath.Join(b.root, "build", "bin", "kubectl-herald"))
 	if err != nil {

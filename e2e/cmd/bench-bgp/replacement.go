@@ -20,8 +20,8 @@ var racks = []struct {
 	port   string
 }{{lab.Router, "old"}, {lab.Far, "new"}}
 
-// replacedRouter measures an unnumbered session with BFD when another router takes the place of its router. The node is connected
-// to a switch, so that its link stays up.
+// replacedRouter measures an unnumbered session with BFD when its router is replaced by another router. The node is connected to a
+// switch, so that its link stays up.
 func (b *bench) replacedRouter(ctx context.Context) (err error) {
 	replacement := router.NewFRR(b.cluster, lab.Far)
 	defer func() { err = errors.Join(err, replacement.Kill(), b.deleteSwitch(context.WithoutCancel(ctx))) }()

@@ -36,7 +36,7 @@ func (b *bench) watchSessions(ctx context.Context, peers ...string) (*sessionWat
 	return &sessionWatch{Interface: events, peers: peers, states: map[string]v1beta1.BGPSessionStateStatus{}}, nil
 }
 
-// sessionTimeout is much longer than what is measured.
+// sessionTimeout is much longer than the measured times.
 const sessionTimeout = 2 * time.Minute
 
 // await waits until the condition holds for the sessions of all peers, and returns when the last change was reported.

@@ -95,7 +95,7 @@ func (b *bench) awaitFirstAddress(ctx context.Context) error {
 	return b.env.Client.CoreV1().Services(namespace).Delete(ctx, svc.Name, metav1.DeleteOptions{})
 }
 
-// service has no node ports, because there are only 2,768 of them.
+// service returns a Service without node ports, because only 2,768 node ports exist.
 func service(number int) *corev1.Service {
 	nodePorts := false
 	return &corev1.Service{

@@ -113,7 +113,7 @@ func (b *bench) usage(ctx context.Context, c *allocation.Controller) (u usage, e
 	return u, err
 }
 
-// writes returns the number of writes and events. Writes do not include new events.
+// writes returns the number of writes plus the number of events, because Requests.Writes does not count new events.
 func (u usage) writes() int { return u.requests.Writes() + u.events }
 
 // awaitIdle waits until the controller has written nothing for three seconds.

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// floodStart is how long a flood lasts before its measurement: the webhook saves CPU time for short bursts.
+	// floodStart is how long a flood runs before the measurement starts, because the webhook's CPU limit allows a short burst.
 	floodStart = 15 * time.Second
 	floodTime  = 30 * time.Second
 	// floodSenders is how many connections the flooding host opens at the same time.
@@ -88,8 +88,8 @@ func (b *bench) measureFlood(ctx context.Context, c *allocation.Controller, r *r
 	return err
 }
 
-// watchLeader returns the longest time without a renewal of the Lease during a flood, and how another host is served: the longest time until a
-// review was answered, and how many were not.
+// watchLeader returns the longest time without a renewal of the Lease during a flood. It also sends reviews from another host, and
+// returns the longest time until an answer and the number of failed reviews.
 func (b *bench) watchLeader(ctx context.Context) (renewal, answer time.Duration, refused int, err error) {
 	for end := time.Now().Add(floodTime); time.Now().Before(end); time.Sleep(time.Second) {
 		lease, err := b.env.Client.CoordinationV1().Leases(herald.Namespace).Get(ctx, "metallb-controller", metav1.GetOptions{})
@@ -144,7 +144,7 @@ func (b *bench) shakeHands(ctx context.Context, host lab.Host) error {
 
 var smallReview, largeReview = reviewOf(1), reviewOf(2000)
 
-// reviewOf asks whether a pool with so many ranges may be created.
+// reviewOf returns an AdmissionReview for the creation of a pool with the given number of ranges.
 func reviewOf(ranges int) string {
 	var addresses []string
 	for i := range ranges {

@@ -16,14 +16,14 @@ const (
 	// Half of the requests are for an address of Herald, half for an address of the kernel.
 	requestInterval = time.Millisecond
 	requestDuration = 10 * time.Second
-	// floodRate is the number of requests per second that another host sends for addresses that no host has.
+	// floodRate is the number of requests per second that another host sends for unused addresses.
 	floodRate = 20_000
 )
 
 // The network is quiet, or flooded with requests.
 var quiet, flooded = "quiet", fmt.Sprintf("flood of %d/s", floodRate)
 
-// arp measures the latency of ARP replies, and for comparison that of the kernel of the same node for its own address.
+// arp measures the latency of Herald's ARP replies. For comparison, it also measures the kernel's replies for the node's own address.
 func (b *bench) arp(ctx context.Context) error {
 	if err := b.awaitSteady(ctx); err != nil {
 		return err
@@ -78,8 +78,8 @@ func (b *bench) measureARP(ctx context.Context, network string, targets []netip.
 	return latencies, err
 }
 
-// senders returns sender addresses that no host has. A reply counts as lost if it arrives after the next request of the
-// same sender, which is 200 ms later.
+// senders returns unused sender addresses. A reply counts as lost if it arrives after the next request of the same sender, which is 200 ms
+// later.
 func senders() (all []netip.Addr) {
 	for a := netip.MustParseAddr("192.168.10.90"); len(all) < 100; a = a.Next() {
 		all = append(all, a)

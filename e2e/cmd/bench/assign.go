@@ -32,8 +32,8 @@ spec:
     namespaces: [bulk]
 `
 
-// bulkService returns a Service without node ports, because there are not enough. It has no kube-proxy rules, because they
-// would use CPU time during the measurement.
+// bulkService returns a Service without node ports, because the cluster has too few node ports. The Service has no kube-proxy rules,
+// because they would use CPU time during the measurement.
 func bulkService(name string) *corev1.Service {
 	none := false
 	return &corev1.Service{

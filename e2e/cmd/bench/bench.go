@@ -21,8 +21,7 @@ type options struct {
 	steadyFor time.Duration
 }
 
-// bench is a lab in which Herald announces one dual-stack Service. Its pods run on other nodes than the owner of its
-// addresses.
+// bench is a lab in which Herald announces one dual-stack Service. No pod of the Service runs on the owner of its addresses.
 type bench struct {
 	options
 	cluster   *lab.Lab

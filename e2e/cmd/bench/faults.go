@@ -12,7 +12,7 @@ import (
 	"github.com/herald-lb/herald/e2e/probe"
 )
 
-// observations are what clients saw during a series of faults, by address.
+// observations holds what clients saw during a series of faults, by address.
 type observations struct {
 	outages [2][]time.Duration
 	failed  [2][]int
@@ -27,8 +27,8 @@ func (o *observations) add(reports []probe.Report) {
 	}
 }
 
-// addFailures adds rows for the connections that failed during a fault, and for those that were reset since another node
-// took over.
+// addFailures adds rows for the connections that failed during a fault, and for the connections that were reset because another node took
+// over.
 func (b *bench) addFailures(fault string, o observations) {
 	for i, a := range b.addresses {
 		b.addCounts(fault+": failed connections over "+family(a), o.failed[i])
@@ -70,12 +70,12 @@ func (b *bench) observeWith(ctx context.Context, start startClients, fault func(
 
 func (b *bench) outages(ctx context.Context) error { return b.cuts(ctx, "") }
 
-// cuts pulls the cable of the owner and plugs it in again. The prefix is for the names of the figures.
+// cuts pulls the cable of the owner and plugs it in again. The prefix is added to the row names in the result tables.
 func (b *bench) cuts(ctx context.Context, prefix string) error {
 	return b.interruptions(ctx, interruption{prefix + "cable cut", b.cluster.CableOut, prefix + "cable back", b.cluster.CableIn})
 }
 
-// interruption is a fault that interrupts the network of the owner, and its repair. The names are for the figures.
+// interruption is a fault that interrupts the network of the owner, and its repair. The names appear in the result tables.
 type interruption struct {
 	fault  string
 	inject func(context.Context, lab.Host) error
@@ -129,21 +129,21 @@ func (b *bench) restore(ctx context.Context, i interruption) error {
 
 // kills measures the outage after the owner's speaker is killed.
 func (b *bench) kills(ctx context.Context) error {
-	// Use a new pod after each run: the kubelet restarts a pod that ends repeatedly with growing delays.
+	// Use a new pod after each run: if a container ends repeatedly, the kubelet restarts it with a growing backoff.
 	return b.speakerFailures(ctx, "speaker killed", b.signalSpeaker("KILL"), b.stopSpeaker)
 }
 
 // hangs measures the outage after the owner's speaker is stopped by a signal.
 func (b *bench) hangs(ctx context.Context) error {
 	return b.speakerFailures(ctx, "speaker hangs", b.signalSpeaker("STOP"), func(ctx context.Context) error {
-		// Use a new speaker after each run: the others leave one that seemed to hang to gossip.
+		// Use a new speaker after each run: after a false alarm, the other speakers stop checking this speaker for hangs for a while.
 		return errors.Join(b.signalSpeaker("CONT")(ctx), b.stopSpeaker(ctx))
 	})
 }
 
-// speakerFailures measures the outage after the speaker process alone fails. A client with the node in its neighbor table would not
-// notice the failure, so the entries are deleted every 20 ms. While the client's kernel resolves the address, it queues
-// packets, and drops them at the next deletion.
+// speakerFailures measures the outage after the speaker process fails on a working node. A client with the node in its neighbor table would
+// not notice the failure, so the entries are deleted every 20 ms. While the client's kernel resolves the address, it queues packets, and
+// drops them at the next deletion.
 func (b *bench) speakerFailures(ctx context.Context, name string, fail, repair func(context.Context) error) error {
 	flushing, stop := context.WithCancel(ctx)
 	defer stop()
@@ -228,7 +228,7 @@ func (b *bench) stops(ctx context.Context) error {
 	return b.countFailures(ctx, "speaker stopped and started", b.runs, b.stopSpeaker)
 }
 
-// restarts makes fewer runs, since each takes more than ten seconds.
+// restarts measures rolling restarts. It makes fewer runs, because each run takes more than ten seconds.
 func (b *bench) restarts(ctx context.Context) error {
 	return b.countFailures(ctx, "rolling restart", (b.runs+2)/3, b.restartSpeakers)
 }

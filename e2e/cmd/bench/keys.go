@@ -17,8 +17,8 @@ import (
 // noSpeaker is a taint that Herald's speakers do not tolerate.
 const noSpeaker = "lab.herald/no-speaker"
 
-// keys replaces the speaker of the owner by that of MetalLB 0.16.2, and back again. The two derive different gossip keys from the
-// same Secret.
+// keys replaces the owner's speaker with a stand-in for MetalLB 0.16.2, and then restores it. The two programs derive different gossip keys
+// from the same Secret.
 func (b *bench) keys(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx) // also ends the stand-in
 	defer cancel()
@@ -44,7 +44,7 @@ func (b *bench) keys(ctx context.Context) error {
 	return nil
 }
 
-// toMetalLB returns when the stand-in on the node of the owner announces the addresses.
+// toMetalLB replaces the owner's speaker with the stand-in, and waits until the stand-in announces the addresses.
 func (b *bench) toMetalLB(ctx context.Context) (stop func() error, err error) {
 	if err := b.kubectl(ctx, "taint", "node", string(b.owner), noSpeaker+"=:NoExecute"); err != nil {
 		return nil, err

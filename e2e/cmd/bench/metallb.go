@@ -23,8 +23,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// metalLB describes a stand-in for the speaker of MetalLB 0.16.2. It joins the ring with memberlist's default timing and with its
-// own derivation of the key, and answers for the addresses for which it ranks first among all members.
+// metalLB describes a stand-in for the speaker of MetalLB 0.16.2. The stand-in joins the ring with memberlist's default timing, and uses
+// the SHA-256 hash of the Secret as its gossip key. It answers for the addresses if its node ranks first among all members.
 type metalLB struct {
 	Node      string
 	Link      string
@@ -135,7 +135,7 @@ func (m metalLB) owned(members []*memberlist.Node) (announcements []lb.Announcem
 	for _, member := range members {
 		candidates = append(candidates, election.Candidate{Node: lb.NodeName(member.Name)})
 	}
-	// MetalLB chooses one owner for both addresses, by the first one.
+	// MetalLB chooses one owner for both addresses, based on the first address.
 	if election.Owner(m.Addresses[0], candidates) != lb.NodeName(m.Node) {
 		return nil
 	}

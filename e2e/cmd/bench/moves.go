@@ -61,7 +61,7 @@ func (b *bench) label(label string) func(context.Context) error {
 
 // countBroken returns how many open connections break until some seconds after the address has moved.
 func (b *bench) countBroken(ctx context.Context, move func(context.Context) error, owner func(lab.Host) bool) (int, error) {
-	// Not from the client: AwaitOwner asks from there, and its kernel learns from the answers.
+	// Connect from the router: AwaitOwner sends its requests from the client, so the client's kernel would learn the new owner.
 	open, err := herald.OpenConnections(ctx, b.cluster, lab.Router, b.addresses, openConnections)
 	if err != nil {
 		return 0, err

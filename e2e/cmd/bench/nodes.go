@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// powerCuts measures outages when the owner loses power. Its kernel answers nothing any more. The lab can only disconnect all cables of
-// a node, so the nodes have their second links meanwhile.
+// powerCuts measures outages when the owner loses power. Its kernel answers nothing any more. The lab always disconnects the cables of both
+// networks, so the nodes get their second links for this experiment.
 func (b *bench) powerCuts(ctx context.Context) (err error) {
 	if err := b.onNodes(ctx, b.cluster.AddInterface); err != nil {
 		return err
@@ -38,7 +38,7 @@ func (b *bench) freezes(ctx context.Context) error {
 	})
 }
 
-// signalAll sends a signal to all processes of a node but the first.
+// signalAll sends a signal to all processes of a node except PID 1.
 func (b *bench) signalAll(ctx context.Context, node lab.Host, signal string) error {
 	if output, err := b.cluster.Exec(ctx, node, "sh", "-c", "kill -"+signal+" -1"); err != nil {
 		return fmt.Errorf("send SIG%s to all processes of %s: %w: %s", signal, node, err, output)

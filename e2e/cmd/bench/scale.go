@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// thousand measures memory and CPU with a thousand Services, and the outage of another one while they move with it.
+// thousand measures memory and CPU with a thousand Services, and the outage of the Service web when all their addresses fail over together.
 func (b *bench) thousand(ctx context.Context) error {
 	return b.withBulk(ctx, 1000, func() error {
 		err := b.awaitQuiet(ctx)
@@ -36,7 +36,7 @@ func (b *bench) fiveThousand(ctx context.Context) error {
 	})
 }
 
-// quietFor is how long no Service may change.
+// quietFor is the time without a change to any Service after which awaitQuiet returns.
 const quietFor = 5 * time.Second
 
 // awaitQuiet waits until the Services do not change any more: the controller limits the rate at which it writes their
@@ -75,7 +75,7 @@ func (b *bench) withBulk(ctx context.Context, count int, measure func() error) e
 	return errors.Join(measure(), b.deleteBulk(ctx))
 }
 
-// announceBulk creates Services and waits until all their addresses are answered. It sends ARP requests only after the
+// announceBulk creates Services and waits until a node answers ARP for each of their addresses. It sends ARP requests only after the
 // speakers have reported all Services as announced, so that the requests do not affect the measurement.
 func (b *bench) announceBulk(ctx context.Context, count int) error {
 	if err := b.cluster.Apply(ctx, bulkPool+bulkAdvertisement); err != nil {

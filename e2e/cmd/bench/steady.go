@@ -18,7 +18,7 @@ func (b *bench) quiet(ctx context.Context) error {
 	return b.steady(ctx, "nothing happens")
 }
 
-// busy counts them while other processes use all cores.
+// busy counts unnecessary failovers while other processes use all cores.
 func (b *bench) busy(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -32,7 +32,7 @@ func (b *bench) busy(ctx context.Context) error {
 	return b.steady(ctx, "all cores are busy")
 }
 
-// lossy counts them while each packet to a node is lost with a probability of 10 %.
+// lossy counts unnecessary failovers while each packet to a node is lost with a probability of 10 %.
 func (b *bench) lossy(ctx context.Context) error {
 	err := b.onNodes(ctx, func(ctx context.Context, node lab.Host) error {
 		_, err := b.cluster.Exec(ctx, node, "nft", `add table netdev loss
@@ -75,7 +75,7 @@ func (b *bench) steady(ctx context.Context, circumstances string) error {
 	return ctx.Err()
 }
 
-// reportedFailure matches the log messages of a speaker that sees another one, or its node, as failed.
+// reportedFailure matches the log messages of a speaker that considers another speaker or its node failed.
 var reportedFailure = regexp.MustCompile(`"msg":"(member gone|speaker has crashed or hangs|node does not answer)".*`)
 
 func (b *bench) countFailedNodes(ctx context.Context, since time.Duration) (int, error) {

@@ -26,8 +26,8 @@ const (
 	blockedFor      = time.Minute
 )
 
-// blocked counts the writes of the speakers to the API server while a firewall blocks their gossip. Each speaker then believes that
-// it is the only one, and announces all addresses.
+// blocked counts the writes of the speakers to the API server while a firewall blocks their gossip. Each speaker then assumes that it is
+// alone, and announces all addresses.
 func (b *bench) blocked(ctx context.Context) error {
 	return b.withBulk(ctx, blockedServices, func() error {
 		var works, blocked []float64
@@ -89,7 +89,7 @@ func (b *bench) deleted(ctx context.Context) error {
 	})
 }
 
-// addRates adds a row with the spread.
+// addRates adds a row with the minimum, median and maximum of the rates.
 func (b *bench) addRates(when string, rates []float64) {
 	f := stats.Summarize(rates)
 	what := fmt.Sprintf("%s, %d Services: statuses and events written, minimum / median / maximum of %d", when, blockedServices, len(rates))
@@ -151,9 +151,9 @@ var (
 	label = regexp.MustCompile(`(\w+)="([^"]*)"`)
 )
 
-// writesIn returns the writes of Herald's objects and of events. The metrics do not tell the clients. While no user changes
-// anything, nearly all of these writes come from the speakers. Only deletions of single objects count: an
-// experiment deletes all at once.
+// writesIn returns the writes of Herald's objects and of events. The metrics do not show which client wrote. While no user changes
+// anything, nearly all of these writes come from the speakers. Deletions of whole collections do not count, because they come from the
+// experiment "deleted".
 func writesIn(metrics string) (map[string]int, error) {
 	writes := map[string]int{}
 	for _, r := range request.FindAllStringSubmatch(metrics, -1) {

@@ -89,7 +89,7 @@ func (d *demo) createService(ctx context.Context) error {
 	return nil
 }
 
-// createServiceAndWait does not use kubectl, because its start takes longer than the assignment of addresses.
+// createServiceAndWait does not use kubectl, because kubectl takes longer to start than Herald takes to assign addresses.
 func (d *demo) createServiceAndWait(ctx context.Context, manifest string) (time.Duration, []netip.Addr, error) {
 	service := new(corev1.Service)
 	if err := yaml.UnmarshalStrict([]byte(manifest), service); err != nil {

@@ -125,7 +125,7 @@ func up(ctx context.Context, i invocation) error {
 	return nil
 }
 
-// heraldPrograms returns Herald's programs for light nodes. "make build" writes them to build/bin, like this program.
+// heraldPrograms returns Herald's programs for light nodes. "make build" writes them and this program to build/bin.
 func heraldPrograms() map[string]string {
 	self, err := os.Executable()
 	if err != nil {
@@ -165,7 +165,7 @@ func status(ctx context.Context, i invocation) error {
 	return w.Flush()
 }
 
-// cables returns the states of a host's cables, that of eth0 first.
+// cables returns the states of a host's cables, starting with eth0.
 func cables(h lab.HostStatus) string {
 	var states []string
 	for _, in := range h.Cables {
@@ -247,8 +247,8 @@ func execute(ctx context.Context, i invocation) error {
 	return attach(command)
 }
 
-// attach runs a command with the input and outputs of this program. On Ctrl-C the terminal signals the command directly. This
-// program must not kill it, because a shell ignores the signal.
+// attach runs a command with the input and outputs of this program. On Ctrl-C the terminal signals the command directly. This program
+// must not kill the command then, because the command may be a shell, which ignores the signal.
 func attach(command *exec.Cmd) error {
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
 	command.Stdin, command.Stdout, command.Stderr = os.Stdin, os.Stdout, os.Stderr

@@ -160,7 +160,7 @@ func (e events) NotifyJoin(*memberlist.Node)   { e.notify() }
 func (e events) NotifyLeave(*memberlist.Node)  { e.notify() }
 func (e events) NotifyUpdate(*memberlist.Node) { e.notify() }
 
-// update chooses the owner of each address again, and announces those that this node has gained.
+// update chooses the owner of each address again, and announces the addresses that this node has gained.
 func (s *speaker) update(ctx context.Context) {
 	services, err := s.services.List(labels.Everything())
 	if err != nil {

@@ -66,28 +66,28 @@ spec:
               echoInterval:
                 description: |-
                   EchoInterval is the shortest interval of echo packets in both directions, in milliseconds: 10 to 60000. Without
-                  echoMode, only the router may send them. Default: 50.
+                  echoMode, only the router may send echo packets. Default: 50.
                 format: int32
                 maximum: 60000
                 minimum: 10
                 type: integer
               echoMode:
                 description: |-
-                  EchoMode also sends echo packets, which the router forwards back to the node (RFC 5880, section 6.4). This tests the
-                  forwarding plane of the router. It has no effect if the router may be several hops away. Default: false.
+                  EchoMode makes the node also send echo packets, which the router forwards back to the node (RFC 5880, section 6.4). This tests
+                  the forwarding plane of the router. EchoMode has no effect if the router may be several hops away. Default: false.
                 type: boolean
               minimumTtl:
                 description: |-
-                  MinimumTTL is the lowest TTL of accepted packets in a multihop session: 1 to 254. A packet loses 1 at each hop,
-                  starting from 255 (RFC 5883, section 5). Default: 254.
+                  MinimumTTL is the lowest TTL of accepted packets in a multihop session: 1 to 254. The TTL starts at 255 and decreases by 1 at
+                  each hop (RFC 5883, section 5). Default: 254.
                 format: int32
                 maximum: 254
                 minimum: 1
                 type: integer
               passiveMode:
                 description: |-
-                  PassiveMode makes the node wait for the first control packet of the router before it sends any (RFC 5880, section
-                  6.1). Default: false.
+                  PassiveMode makes the node wait for the first control packet from the router before it sends its own (RFC 5880, section 6.1).
+                  Default: false.
                 type: boolean
               receiveInterval:
                 description: |-
@@ -100,7 +100,7 @@ spec:
               transmitInterval:
                 description: |-
                   TransmitInterval is the shortest interval at which the node sends control packets, in milliseconds: 10 to 60000. If
-                  the receive interval of the router is longer, the node uses that. Default: 300.
+                  the receive interval of the router is longer, the node uses that interval. Default: 300.
                 format: int32
                 maximum: 60000
                 minimum: 10
@@ -111,8 +111,8 @@ spec:
             properties:
               conditions:
                 description: |-
-                  Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-                  when the object is applied, but some appear later, for example when another object is deleted.
+                  Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+                  mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -173,8 +173,8 @@ spec:
                 x-kubernetes-list-type: map
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-                  invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+                  invalid. Do not edit this field.
                 type: string
             type: object
         type: object
@@ -257,8 +257,9 @@ spec:
                   rule: self <= 32
               aggregationLengthV6:
                 default: 128
-                description: 'AggregationLengthV6 is the prefix length of IPv6 routes:
-                  0 to 128. The same rules apply. Default: 128.'
+                description: |-
+                  AggregationLengthV6 is the prefix length of IPv6 routes: 0 to 128. The same rules apply as for aggregationLength. Default:
+                  128.
                 format: int32
                 minimum: 0
                 type: integer
@@ -268,8 +269,8 @@ spec:
                   rule: self <= 128
               asPathPrepend:
                 description: |-
-                  ASPathPrepend adds the AS number to the path more often, which makes the routes less preferred: 0 to 10 additional
-                  times. It applies to external peers only, since internal peers would detect a loop. Default: 0.
+                  ASPathPrepend repeats the node's AS number in the AS path: 0 to 10 additional times. Routers prefer routes with a shorter
+                  path. This field applies to external peers only, since internal peers would detect a loop. Default: 0.
                 format: int32
                 maximum: 10
                 minimum: 0
@@ -360,7 +361,8 @@ spec:
               localPref:
                 description: |-
                   LocalPref is the LOCAL_PREF of routes to internal peers: 0 to 4294967295 (RFC 4271, section 5.1.5). Routers prefer
-                  the highest value. External peers do not get it. Default: 0, which sends 100, the usual default of routers.
+                  the highest value. External peers do not get it. Default: 0. With 0, the node sends 100, which is the usual default of
+                  routers.
                 format: int64
                 maximum: 4294967295
                 minimum: 0
@@ -431,8 +433,8 @@ spec:
                 type: array
               serviceSelectors:
                 description: |-
-                  ServiceSelectors select Services by their labels. A Service must match one of them. This needs one route for each
-                  address, so aggregationLength must be 32 and aggregationLengthV6 must be 128. Default: all Services.
+                  ServiceSelectors select Services by their labels. A Service must match one of them. Selecting Services requires one route for
+                  each address, so aggregationLength must be 32 and aggregationLengthV6 must be 128. Default: all Services.
                 items:
                   description: |
                     LabelSelector selects objects by their labels. An object must match all matchLabels and all matchExpressions. An empty
@@ -482,12 +484,13 @@ spec:
                 type: array
               weighted:
                 description: |-
-                  Weighted makes routers send each node a share of the connections. With the value endpoints, the share of a Service with
-                  externalTrafficPolicy Local is proportional to the number of its ready endpoints on the node, so that each endpoint gets
-                  equally many connections. Other Services have equal shares. The weight is a link bandwidth community (RFC 10005) of 1
-                  Mbit/s for each endpoint. Routers need support for weighted multipath; others ignore it. Each change moves connections to
-                  other nodes, so a change of less than a quarter is not sent, and no change within 10 seconds after the last one. MetalLB
-                  does not have this field. Default: no weights.
+                  Weighted adds a weight to the routes, which tells routers what share of the connections each node should get. With the value
+                  "endpoints", the weight of a node is the number of ready endpoints that the Service has on the node. Each endpoint then gets
+                  equally many connections. This applies to Services with externalTrafficPolicy Local; for other Services, all nodes get equal
+                  shares. The weight is sent as a link bandwidth community (RFC 10005) of 1 Mbit/s for each endpoint. Routers without support
+                  for weighted multipath ignore the weight. Each change of a weight moves connections to other nodes. Herald therefore ignores
+                  changes of less than 25%, and waits at least 10 seconds between two changes. MetalLB does not have this field. Default: no
+                  weights.
                 enum:
                 - endpoints
                 type: string
@@ -501,14 +504,13 @@ spec:
                 && (!has(self.aggregationLengthV6) || self.aggregationLengthV6 ==
                 128))'
           status:
-            description: |-
-              BGPAdvertisementStatus is the status of a BGPAdvertisement. The nodes and peers for each Service are in ServiceBGPStatus
-              objects.
+            description: BGPAdvertisementStatus is the status of a BGPAdvertisement.
+              ServiceBGPStatus objects show the nodes and peers for each Service.
             properties:
               conditions:
                 description: |-
-                  Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-                  when the object is applied, but some appear later, for example when another object is deleted.
+                  Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+                  mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -569,8 +571,8 @@ spec:
                 x-kubernetes-list-type: map
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-                  invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+                  invalid. Do not edit this field.
                 type: string
             type: object
         type: object
@@ -838,7 +840,7 @@ spec:
                   rule: isIP(self) || self.matches("^[fF][eE][89aAbB]")
               peerPort:
                 description: 'PeerPort is the TCP port of the router: 1 to 16384.
-                  Default: 179, also for 0.'
+                  Default: 179. The value 0 also means 179.'
                 maximum: 16384
                 minimum: 0
                 type: integer
@@ -851,7 +853,7 @@ spec:
                   rule: self == "" || (isIP(self) && ip(self).family() == 4)
               sourceAddress:
                 description: 'SourceAddress is the address of the node in this session.
-                  Default: chosen by the routes of the node.'
+                  Default: the address that the routing table of the node selects.'
                 type: string
                 x-kubernetes-validations:
                 - message: sourceAddress must be an IP address such as 192.0.2.10
@@ -993,7 +995,7 @@ spec:
       openAPIV3Schema:
         description: |-
           BGPPeer is a router with which each selected node has a BGP session (RFC 4271). BGPAdvertisements define the routes that
-          the nodes advertise in it.
+          the nodes advertise in these sessions.
         properties:
           apiVersion:
             description: |-
@@ -1022,9 +1024,9 @@ spec:
                 type: string
               bfdStrict:
                 description: |-
-                  BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD also
-                  while BGP is down. MetalLB does not have this field. Default: false. BGP then connects without BFD. Only after a BFD
-                  failure does BGP wait for BFD, for at most 10 seconds.
+                  BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD even while
+                  BGP is down. Without bfdStrict, BGP does not wait for BFD before it connects, except after a BFD failure: then it waits for at
+                  most 10 seconds. MetalLB does not have this field. Default: false.
                 type: boolean
               connectTime:
                 description: |-
@@ -1047,8 +1049,8 @@ spec:
               dualStackAddressFamily:
                 default: false
                 description: |-
-                  DualStackAddressFamily advertises both IPv4 and IPv6 routes in the session. Default: false, which advertises only routes
-                  of the family of peerAddress, or of both families in an unnumbered session.
+                  DualStackAddressFamily advertises both IPv4 and IPv6 routes in the session. Without it, the session carries only routes of the
+                  IP family of peerAddress. An unnumbered session always carries both families. Default: false.
                 type: boolean
               dynamicASN:
                 description: |-
@@ -1075,12 +1077,13 @@ spec:
               gracefulRestartNotification:
                 description: |-
                   GracefulRestartNotification makes the router keep the routes also when a session ends with a NOTIFICATION, for example because
-                  the speaker hangs (RFC 8538). The router then also keeps the routes of a failed node, for gracefulRestartTime after the hold
-                  time. It has an effect only with enableGracefulRestart. MetalLB does not have this field. Default: false.
+                  the speaker hangs (RFC 8538). The disadvantage is that the router also keeps the routes of a failed node, for the hold time
+                  plus gracefulRestartTime. This field has an effect only with enableGracefulRestart. MetalLB does not have this field. Default:
+                  false.
                 type: boolean
               gracefulRestartTime:
                 description: |-
-                  GracefulRestartTime is how long the router keeps the routes while the speaker restarts, in whole seconds: "1s" to "4095s".
+                  GracefulRestartTime sets how long the router keeps the routes while the speaker restarts, in whole seconds: "1s" to "4095s".
                   It has an effect only with enableGracefulRestart. MetalLB does not have this field. Default: 120s.
                 maxLength: 64
                 type: string
@@ -1092,8 +1095,8 @@ spec:
               holdTime:
                 description: |-
                   HoldTime is the proposed time without messages after which the session ends, such as "90s". The node and the router
-                  use the lower of their values. It is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default:
-                  three times keepaliveTime if that is set, else 90s.
+                  use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: three
+                  times keepaliveTime if that is set, else 90s.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -1106,7 +1109,7 @@ spec:
               interface:
                 description: |-
                   Interface is the network interface of the node, such as "eth1", for an unnumbered session: the node learns the IPv6
-                  link-local address of the router on it. Set either peerAddress or interface.
+                  link-local address of the router on this interface. Set either peerAddress or interface.
                 type: string
               keepaliveTime:
                 description: |-
@@ -1120,7 +1123,7 @@ spec:
                     && duration(self) >= duration("0s")
               localASN:
                 description: |-
-                  LocalASN replaces myASN for this router, also in the path of the routes: 1 to 4294967295. It is useful for external
+                  LocalASN replaces myASN for this router, also in the AS path of the routes: 1 to 4294967295. It is useful for external
                   sessions during a migration to another AS number. Default: myASN.
                 format: int64
                 maximum: 4294967295
@@ -1188,9 +1191,10 @@ spec:
                 type: array
               passive:
                 description: |-
-                  Passive lets the router open the connection: the node accepts it on TCP port 179. If the router does not
-                  connect, the node does, after connectTime or a second. The speakers need a permission for the port: set the chart value
-                  speaker.allowPassivePeers. MetalLB does not have this field. Default: false, which means that the node connects.
+                  Passive lets the router open the connection: the node accepts it on TCP port 179. The node waits for connectTime, or about a
+                  second if connectTime is not set. If the router has not connected by then, the node opens the connection itself. The speakers
+                  need permission to listen on the port: set the chart value speaker.allowPassivePeers. MetalLB does not have this field.
+                  Default: false, which means that the node connects.
                 type: boolean
               password:
                 description: |-
@@ -1249,8 +1253,8 @@ spec:
                   rule: self == "" || (isIP(self) && ip(self).family() == 4)
               sourceAddress:
                 description: |-
-                  SourceAddress is the address of the node in this session. Each selected node must have it. Default: chosen by the
-                  routes of the node.
+                  SourceAddress is the address of the node in this session. Each selected node must have this address. Default: the address that
+                  the routing table of the node selects.
                 type: string
                 x-kubernetes-validations:
                 - message: sourceAddress must be an IP address such as 192.0.2.10
@@ -1364,12 +1368,12 @@ spec:
                 type: string
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object, without its password. It stays in use while the
-                  current version is invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object, without its password. Herald uses that version while
+                  the current version is invalid. Do not edit this field.
                 type: string
               problem:
-                description: Problem is what is wrong with this object or with one
-                  of its sessions, or empty.
+                description: Problem describes what is wrong with this object or with
+                  one of its sessions. It is empty if nothing is wrong.
                 type: string
             type: object
         required:
@@ -1439,7 +1443,7 @@ spec:
         description: |-
           BGPSessionState shows the state of the BGP session between one node and one router and, if it is down, the reason.
           Herald creates one for each BGPPeer and node. It has the labels metallb.io/node, metallb.io/peer (status.peer, with
-          dashes instead of colons) and metallb.io/vrf. The kind of the same name in the group frrk8s.metallb.io has some of the
+          dashes instead of colons) and metallb.io/vrf. The API group frrk8s.metallb.io has a kind with the same name and some of the
           same fields.
         properties:
           apiVersion:
@@ -1468,12 +1472,12 @@ spec:
                 format: int32
                 type: integer
               bfdDiagnostic:
-                description: BFDDiagnostic is why the BFD session last went down,
-                  as reported by the node (RFC 5880, section 4.1).
+                description: BFDDiagnostic is the reason why the BFD session last
+                  went down, as reported by the node (RFC 5880, section 4.1).
                 type: string
               bfdRemoteDiagnostic:
-                description: BFDRemoteDiagnostic is why the BFD session last went
-                  down, as reported by the router.
+                description: BFDRemoteDiagnostic is the reason why the BFD session
+                  last went down, as reported by the router.
                 type: string
               bfdStatus:
                 description: |-
@@ -1501,13 +1505,13 @@ spec:
                 description: Node is the name of the node.
                 type: string
               notice:
-                description: Notice is a remark on the BGPPeer object, which is valid,
-                  or empty.
+                description: Notice is a warning that does not make the BGPPeer object
+                  invalid, for example about a trailing newline in the password.
                 type: string
               omittedFamily:
                 description: |-
-                  OmittedFamily is IPv4 or IPv6 if the router gets none of the node's routes of that family, because it does not accept them, or
-                  because the node has no address of that family on the link to the router.
+                  OmittedFamily is IPv4 or IPv6 if the router gets none of the node's routes of that family. Either the router does not accept
+                  that family, or the node has no address of that family on the link to the router.
                 type: string
               peer:
                 description: Peer is the address of the router or, for an unnumbered
@@ -1520,16 +1524,17 @@ spec:
                 type: integer
               problem:
                 description: |-
-                  Problem is what is wrong with the BGPPeer object, or empty. While there is a problem, the session uses the last valid
-                  version of the object. If the object was never valid, there is no session.
+                  Problem describes what is wrong with the BGPPeer object. It is empty if the object is valid. While there is a problem, the
+                  session uses the last valid version of the object. If the object was never valid, there is no session.
                 type: string
               reason:
                 description: |-
-                  Reason is why the session is not established, in one word such as connectionRefused, wrongASN or holdTimerExpired. It
-                  is empty if the session is established.
+                  Reason explains in one word why the session is not established, such as connectionRefused, wrongASN or holdTimerExpired. It is
+                  empty if the session is established.
                 type: string
               since:
-                description: Since is the time at which the session entered that state.
+                description: Since is the time at which the session entered the state
+                  in bgpStatus.
                 format: date-time
                 type: string
               vrf:
@@ -1610,8 +1615,8 @@ spec:
             properties:
               conditions:
                 description: |-
-                  Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-                  when the object is applied, but some appear later, for example when another object is deleted.
+                  Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+                  mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -1672,8 +1677,8 @@ spec:
                 x-kubernetes-list-type: map
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-                  invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+                  invalid. Do not edit this field.
                 type: string
             type: object
         type: object
@@ -1739,9 +1744,10 @@ spec:
               conditions:
                 description: |-
                   Conditions contain configReconcilerValid from a speaker, or poolReconcilerValid from the controller. The reason is
-                  Reconciled, ConfigurationError or UnknownError. A speaker adds connected, with the networks in which its node can announce
-                  addresses. While there are problems, it also adds speakersUnreachable if it cannot reach others, kubeProxyFailed,
-                  nodeMisconfigured if a setting of its node prevents traffic to an address, and tooManyNetworks.
+                  Reconciled, ConfigurationError or UnknownError. A speaker also sets the condition connected, which lists the networks in which
+                  its node can announce addresses. A speaker adds these conditions only while the problem exists: speakersUnreachable (it cannot
+                  reach other speakers), kubeProxyFailed, nodeMisconfigured (a setting of its node prevents traffic to an address) and
+                  tooManyNetworks.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -1891,8 +1897,7 @@ spec:
                 description: |
                   Addresses are the ranges of the pool, IPv4 or IPv6, in the order in which they are used. Each is a CIDR such as
                   "198.51.100.0/24", or a first and a last address such as "198.51.100.10-198.51.100.20". A CIDR means its whole
-                  network, so "198.51.100.10/24" equals "198.51.100.0/24". Ranges must not overlap, neither in one pool nor between
-                  pools.
+                  network, so "198.51.100.10/24" equals "198.51.100.0/24". Ranges must not overlap, within a pool or between pools.
                 items:
                   maxLength: 100
                   type: string
@@ -1913,8 +1918,8 @@ spec:
               avoidBuggyIPs:
                 default: false
                 description: |-
-                  AvoidBuggyIPs excludes IPv4 addresses that end in .0 or .255. Some old routers and clients take them for network or
-                  broadcast addresses. Default: false.
+                  AvoidBuggyIPs excludes IPv4 addresses that end in .0 or .255. Some old routers and clients treat them as network or broadcast
+                  addresses. Default: false.
                 type: boolean
               serviceAllocation:
                 description: |-
@@ -1980,7 +1985,7 @@ spec:
                     type: array
                   priority:
                     description: |-
-                      Priority is the order in which the reserved pools for a Service are tried: 1 before 2, and 0 last. Pools with the same
+                      Priority sets the order in which Herald tries the reserved pools for a Service: 1 before 2, and 0 last. Pools with the same
                       priority are tried in the order of their names. Default: 0.
                     type: integer
                   serviceSelectors:
@@ -2061,8 +2066,8 @@ spec:
                 type: integer
               conditions:
                 description: |-
-                  Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-                  when the object is applied, but some appear later, for example when another object is deleted.
+                  Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+                  mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -2123,12 +2128,13 @@ spec:
                 x-kubernetes-list-type: map
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-                  invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+                  invalid. Do not edit this field.
                 type: string
               reserved:
-                description: Reserved are these addresses, or the last 256 of them.
-                  A restarted controller continues with them.
+                description: |-
+                  Reserved lists the addresses that reservedIPv4 and reservedIPv6 count, at most the newest 256. After a restart, the controller
+                  restores the reservations from this list.
                 items:
                   description: ReservedAddress is a free address that deleted Services
                     had until recently.
@@ -2137,15 +2143,15 @@ spec:
                       description: Address is the IP address.
                       type: string
                     services:
-                      description: Services are the namespaces and names of these
+                      description: Services are the namespaces and names of the deleted
                         Services, such as "default/web".
                       items:
                         type: string
                       type: array
                       x-kubernetes-list-type: atomic
                     until:
-                      description: Until is when the address is available to all Services
-                        again.
+                      description: Until is the time at which the address becomes
+                        available to all Services again.
                       format: date-time
                       type: string
                   required:
@@ -2156,12 +2162,12 @@ spec:
                 x-kubernetes-list-type: atomic
               reservedIPv4:
                 description: |-
-                  ReservedIPv4 is the number of free IPv4 addresses that a deleted Service had until recently. For some minutes, it gets them
-                  back if it is created again, and other Services get them last.
+                  ReservedIPv4 is the number of free IPv4 addresses that a deleted Service had until recently. If the Service is created again
+                  within a few minutes, it gets its addresses back. Until then, other Services get them only if no other address is free.
                 format: int64
                 type: integer
               reservedIPv6:
-                description: ReservedIPv6 is the same for IPv6.
+                description: ReservedIPv6 is like reservedIPv4, but counts IPv6 addresses.
                 format: int64
                 type: integer
             required:
@@ -2238,15 +2244,15 @@ spec:
             properties:
               drainTime:
                 description: |-
-                  DrainTime is how long a node still serves its clients after their address has moved to another node, for example "1h".
-                  Connections that are open stay open during this time. New clients use the new node. With "0s", all clients change to the
-                  new node immediately, and their connections break. If several L2Advertisements select a Service, the shortest time
-                  applies. Default: the flag --l2-drain-time of the speakers, which is 10 minutes.
+                  DrainTime sets how long a node still serves its existing clients after an address has moved to another node, for example "1h".
+                  Connections that are open stay open during this time. New clients use the new node. With "0s", all clients change to the new
+                  node immediately, and their connections break. If several L2Advertisements select a Service, the shortest time applies.
+                  Default: the flag --l2-drain-time of the speakers, which is 10 minutes.
                 type: string
               interfaces:
                 description: |-
-                  Interfaces are the names of the network interfaces on which nodes answer, such as "eth0". Herald chooses a node on which
-                  one of them is usable, if there is such a node. Default: all interfaces.
+                  Interfaces are the names of the network interfaces on which nodes answer, such as "eth0". Herald prefers nodes on which one of
+                  these interfaces is usable. Default: all interfaces.
                 items:
                   type: string
                 type: array
@@ -2359,9 +2365,9 @@ spec:
                 type: array
               preferredNodeSelectors:
                 description: |-
-                  PreferredNodeSelectors select the nodes that should announce the addresses if they can. The score of a node is the
-                  sum of the weights that match its labels, over all L2Advertisements for the address. The node with the highest score
-                  announces the address. Nodes with equal scores share the addresses, as they do without preferences.
+                  PreferredNodeSelectors select the nodes that should announce the addresses if they can. The score of a node is the sum of the
+                  weights of all preferences that match its labels, in all L2Advertisements for the address. The node with the highest score
+                  announces the address. If scores are equal, Herald spreads the addresses over these nodes, as it does without preferences.
                 items:
                   description: PreferredNodeSelector is a weight for the nodes that
                     match a selector.
@@ -2426,8 +2432,8 @@ spec:
               serviceSelectors:
                 description: |-
                   ServiceSelectors select Services by their labels. A Service must match one of them. A Service with the annotation
-                  metallb.io/allow-shared-ip is not announced if an L2Advertisement with serviceSelectors selects it: other Services at
-                  the same address might need another node. Default: all Services.
+                  metallb.io/allow-shared-ip is not announced if an L2Advertisement with serviceSelectors selects it, because other Services
+                  with the same address might need another node. Default: all Services.
                 items:
                   description: |
                     LabelSelector selects objects by their labels. An object must match all matchLabels and all matchExpressions. An empty
@@ -2478,12 +2484,12 @@ spec:
             type: object
           status:
             description: L2AdvertisementStatus is the status of an L2Advertisement.
-              The node for each Service is in a ServiceL2Status object.
+              A ServiceL2Status object shows the node for each Service.
             properties:
               conditions:
                 description: |-
-                  Conditions contain Valid. It is False if the object is invalid; its message gives the reason. Most mistakes are refused
-                  when the object is applied, but some appear later, for example when another object is deleted.
+                  Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
+                  mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -2544,8 +2550,8 @@ spec:
                 x-kubernetes-list-type: map
               lastValid:
                 description: |-
-                  LastValid is Herald's record of the last valid version of this object. It stays in use while the current version is
-                  invalid. Do not edit it.
+                  LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
+                  invalid. Do not edit this field.
                 type: string
             type: object
         type: object
@@ -2637,10 +2643,12 @@ spec:
                       description: Address is the IPv4 or IPv6 address.
                       type: string
                     message:
-                      description: Message is why it is not announced, as a sentence.
+                      description: Message explains in a sentence why the address
+                        is not announced.
                       type: string
                     reason:
-                      description: Reason is why it is not announced, as one word.
+                      description: Reason explains in one word why the address is
+                        not announced.
                       type: string
                   required:
                   - address
@@ -2756,10 +2764,12 @@ spec:
                       description: Address is the IPv4 or IPv6 address.
                       type: string
                     message:
-                      description: Message is why it is not announced, as a sentence.
+                      description: Message explains in a sentence why the address
+                        is not announced.
                       type: string
                     reason:
-                      description: Reason is why it is not announced, as one word.
+                      description: Reason explains in one word why the address is
+                        not announced.
                       type: string
                   required:
                   - address
