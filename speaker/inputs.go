@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -90,13 +91,16 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	}
 	answered := in.links.announcer.WithoutSilent(links)
 	in.gossip.setNetworks(withPoolsFirst(in.networks(answered), in.configuration.Pools))
+	// Gossip may lose or find a speaker between two calls. Its node has to be in one of the lists, or it would count as failed.
+	forwarding := in.gossip.forwarding(in.neighbors)
 	speakers, reports := in.gossip.speakers(in.gossipNetwork.missing, in.failed, in.neighbors.Reconnected)
+	maps.Copy(forwarding, in.gossip.forwarding(in.neighbors))
 	view := plan.View{
 		Node:               node,
 		Config:             in.configuration.Config,
 		Nodes:              objects.Nodes,
 		Speakers:           speakers,
-		Forwarding:         in.gossip.forwarding(in.neighbors),
+		Forwarding:         forwarding,
 		Reports:            reports,
 		Links:              in.links.open(withoutRecovering(links, reports[node].Networks, in.gossip.recovering())),
 		IgnoreExcludeLabel: in.options.ignoreExcludeLabel,

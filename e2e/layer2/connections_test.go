@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,27 +59,31 @@ func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 	ctx := begin(t)
 	const count = 20
 	addresses, owner, next := announce(ctx, t, "isolation", dualStack)
+	last := first(addresses[0], slices.DeleteFunc(others(owner), func(n lab.Host) bool { return n == next })...)
 	open, err := herald.OpenConnections(ctx, cluster, lab.Router, addresses, count)
 	must(t, err)
 	defer open.Stop()
-	takeovers := func() string { // the API server is out of reach for the isolated node
-		return onNode(ctx, t, next, "cat /var/log/"+herald.Namespace+`_speaker-*.log | grep 'service announced.*default/isolation' | wc -l`)
+	takeovers := func(node lab.Host) string { // an isolated node cannot write a status
+		return onNode(ctx, t, node, "cat /var/log/"+herald.Namespace+`_speaker-*.log | grep 'service announced.*default/isolation' | wc -l`)
 	}
 	// The port works again between two gratuitous frames. The node needs some milliseconds to notice that, so a frame at that moment would get out.
-	for _, afterTakeover := range []time.Duration{300 * time.Millisecond, 1400 * time.Millisecond, 3800 * time.Millisecond} {
-		before := takeovers()
-		must(t, cluster.Isolate(ctx, lab.LAN, next))
+	for _, isolation := range []struct {
+		node          lab.Host
+		afterTakeover time.Duration
+	}{{next, 300 * time.Millisecond}, {last, 300 * time.Millisecond}, {next, 3800 * time.Millisecond}, {last, 1400 * time.Millisecond}} {
+		before := takeovers(isolation.node)
+		must(t, cluster.Isolate(ctx, lab.LAN, isolation.node))
 		await(ctx, t, "the isolated node to take the addresses", func(context.Context) error {
-			if takeovers() == before {
+			if takeovers(isolation.node) == before {
 				return errors.New("its log does not say so")
 			}
 			return nil
 		})
-		time.Sleep(afterTakeover)
-		must(t, cluster.Unisolate(ctx, lab.LAN, next))
+		time.Sleep(isolation.afterTakeover)
+		must(t, cluster.Unisolate(ctx, lab.LAN, isolation.node))
 		awaitOwner(ctx, t, addresses, owner)
+		time.Sleep(3 * time.Second) // until gossip has recovered, and the node counts again
 	}
-	time.Sleep(time.Second) // until each connection has been used again
 	checkOpen(t, open, 2*count)
 }
 

@@ -24,7 +24,7 @@ type Moves struct {
 	gains map[netip.Addr]gain
 	// taken has the addresses that this node took over in the last Update, with their last owners.
 	taken map[netip.Addr]lb.NodeName
-	// replaced is the argument of Replaced until the next Update.
+	// replaced holds the argument of Replaced. The next Update clears it.
 	replaced map[netip.Addr]lb.NodeName
 	// announced is the last result of Announcements.
 	announced []lb.Announcement
@@ -32,17 +32,23 @@ type Moves struct {
 
 // move is the move of an address whose last owner still serves clients.
 type move struct {
-	from  lb.NodeName
-	began time.Time
-	ends  time.Time
-	// recalls is the time until which the last owner redirects all clients to itself. It does so if some clients may still use
-	// an even earlier owner, which the new owner may not know about.
-	recalls time.Time
+	from   lb.NodeName
+	began  time.Time
+	ends   time.Time
+	recall recall
 	// answers is the time until which the last owner answers all requests, because the new owner may not forward packets yet.
 	answers time.Time
 	// absent means that the last owner has no speaker at the moment. The new owner then answers with the last owner's MAC
 	// address. Otherwise, clients would get no reply when they check that MAC address, and would switch to the new owner.
 	absent bool
+}
+
+// recall is the time in which the last owner redirects all clients to itself. It does so if some clients may still use an even earlier owner,
+// which the new owner may not know about.
+type recall struct {
+	until time.Time
+	// failed is the earlier owner if the last owner was still redirecting its clients (see gain). Otherwise, it is empty.
+	failed lb.NodeName
 }
 
 // gain records when this node began to redirect the clients of another node to itself.
@@ -100,10 +106,11 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 	clear(m.taken)
 	for a, o := range addresses {
 		last, current := m.owners[a], m.moves[a]
-		if by := m.replaced[a]; by != "" && last == m.node && o.Node == m.node {
+		// If this node only answers on behalf of an absent owner, the clients still use that owner.
+		if by := m.replaced[a]; by != "" && last == m.node && o.Node == m.node && !current.absent {
 			last = by
 		}
-		// While another node only answers for the absent owner, this node keeps its clients.
+		// This node keeps its clients while another node only answers on behalf of the absent owner.
 		isProxy := o.Node != m.node && current.from == m.node && p.isAbsent(last)
 		if !isProxy {
 			m.owners[a] = o.Node
@@ -120,7 +127,7 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 			}
 			drain := p.drainTime(a, last, o)
 			if involved := last == m.node || o.Node == m.node; involved && drain > 0 {
-				m.moves[a] = move{last, now, now.Add(drain), m.recalls(a, o.Node, current, now), o.answersUntil(now), p.isAbsent(last)}
+				m.moves[a] = move{last, now, now.Add(drain), m.recall(a, o.Node, current, now).needed(p, a, o), o.answersUntil(now), p.isAbsent(last)}
 			}
 			delete(m.gains, a)
 			if drain == 0 {
@@ -135,7 +142,7 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 				continue
 			}
 			current.ends = current.began.Add(p.drainTime(a, current.from, o)) // the L2Advertisement may have changed
-			current.absent = p.isAbsent(current.from)
+			current.absent, current.recall = p.isAbsent(current.from), current.recall.needed(p, a, o)
 			if m.moves[a] = current; !now.Before(current.ends) {
 				delete(m.moves, a)
 				m.gain(a, o.Node, current.from, now)
@@ -163,16 +170,26 @@ func (m *Moves) gain(a netip.Addr, owner, from lb.NodeName, now time.Time) {
 	}
 }
 
-// recalls returns the time until which the last owner of an address redirects all clients to itself. before is the previous move of the address.
-func (m *Moves) recalls(a netip.Addr, owner lb.NodeName, before move, now time.Time) time.Time {
-	var until time.Time
-	if before.from != "" && before.from != owner {
-		until = now.Add(recallTime)
+// recall returns how long the last owner of an address redirects all clients to itself. before is the previous move of the address. A node that
+// only answered on behalf of an absent owner has no clients to redirect.
+func (m *Moves) recall(a netip.Addr, owner lb.NodeName, before move, now time.Time) recall {
+	var r recall
+	if before.from != "" && before.from != owner && !before.absent {
+		r.until = now.Add(recallTime)
 	}
-	if g, gained := m.gains[a]; gained && g.from != owner && g.began.Add(gainTime).After(until) {
-		until = g.began.Add(gainTime)
+	if g, gained := m.gains[a]; gained && g.from != owner && g.began.Add(gainTime).After(r.until) {
+		r = recall{g.began.Add(gainTime), g.from}
 	}
-	return until
+	return r
+}
+
+// needed returns r, or an empty recall if the node r.failed can serve clients again. That node may only have seemed to fail because this node
+// was cut off. The clients then use the present owner, and must not be redirected.
+func (r recall) needed(p *Planner, a netip.Addr, o Ownership) recall {
+	if r.failed != "" && p.failure(a, r.failed, o) == "" {
+		return recall{}
+	}
+	return r
 }
 
 // DefaultDrainTime is the default of View.DrainTime.
@@ -250,7 +267,7 @@ func (m *Moves) Next(now time.Time) time.Time {
 	}
 	for _, moved := range m.moves {
 		add(moved.ends)
-		for _, at := range []time.Time{moved.recalls, moved.answers} {
+		for _, at := range []time.Time{moved.recall.until, moved.answers} {
 			if moved.from == m.node && now.Before(at) {
 				add(at)
 			}
@@ -285,7 +302,7 @@ func (m *Moves) Announcements(owned []lb.Announcement, now time.Time) []lb.Annou
 		if now.Before(moved.answers) {
 			last.Role = lb.QuietOwner
 		}
-		if now.Before(moved.recalls) {
+		if now.Before(moved.recall.until) {
 			last.Role = lb.Owner
 		}
 		out = append(out, last)

@@ -350,6 +350,49 @@ func TestNodesThatLostSightOfEachOtherKeepTheirClients(t *testing.T) {
 	}
 }
 
+// Gossip loses and finds the other speakers one by one.
+func TestANodeThatWasAloneDrawsNoClientsOfAnAbsentOwner(t *testing.T) {
+	c := newMovingCluster()
+	c.decide(0)
+	c.view.Speakers, c.view.Forwarding = []lb.NodeName{"node-a"}, map[lb.NodeName]bool{"node-b": true}
+	c.decide(time.Second)
+	c.view.Speakers = without(abc, "node-b")
+	c.nodes["node-a"].Replaced(c.ownersWithout("node-a"))
+	c.decide(time.Second)
+	c.view.Speakers, c.view.Forwarding = abc, nil
+	if got, want := c.decide(100*time.Millisecond), "a: last owner, b: owner"; got != want {
+		t.Errorf("together again: %s, want %s", got, want)
+	}
+}
+
+// An isolated node that ranks last takes an address from the node that ranks second, which has never had its clients.
+func TestAnIsolatedNodeDrawsNoClientsAfterItsReturn(t *testing.T) {
+	only := func(nodes ...lb.NodeName) []lb.NodeName { return nodes }
+	for name, tc := range map[string]struct {
+		speakers   [][]lb.NodeName
+		forwarding map[lb.NodeName]bool
+	}{
+		"both nodes return together": {speakers: [][]lb.NodeName{abc}},
+		"the owner returns first":    {speakers: [][]lb.NodeName{only("node-b", "node-c"), abc}},
+		"only gossip was interrupted": {
+			speakers: [][]lb.NodeName{only("node-b", "node-c")}, forwarding: map[lb.NodeName]bool{"node-a": true, "node-b": true},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newMovingCluster()
+			c.decide(0)
+			c.view.Forwarding = tc.forwarding
+			var roles string
+			for _, c.view.Speakers = range slices.Concat([][]lb.NodeName{only("node-a", "node-c"), only("node-c")}, tc.speakers) {
+				roles = c.decide(10 * time.Millisecond)
+			}
+			if !strings.HasSuffix(roles, "c: last owner") {
+				t.Errorf("%s, want c: last owner", roles)
+			}
+		})
+	}
+}
+
 // After any history, the owner draws all clients to itself, or its last owner still serves them. No other node answers.
 func TestEveryClientIsServedWhileAddressesMove(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
