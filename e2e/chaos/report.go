@@ -57,7 +57,7 @@ func (r *Report) Err() error {
 // Write prints the results as tables.
 func (r *Report) Write(out io.Writer) error {
 	fmt.Fprintf(out, "\nseed %d: %d faults in %d rounds, %v; violations: %d\n\n", r.seed, r.countFaults(""), len(r.rounds), r.duration.Round(time.Second), r.violations())
-	fmt.Fprintln(out, "Time without an answer for an address and time with several responders: the longest of each round; median and maximum.")
+	fmt.Fprintln(out, "The longest time in each round for which an address had no responder, or several. The table shows the median and the maximum.")
 	faults := r.faultTable()
 	if err := faults.Write(out, ""); err != nil {
 		return err

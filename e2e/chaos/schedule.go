@@ -16,7 +16,7 @@ import (
 // faultKind is a kind of fault.
 type faultKind struct {
 	name      string
-	weight    int // relative frequency, about per thousand
+	weight    int // relative frequency: roughly how many of 1000 faults are of this kind
 	target    target
 	exclusive bool // no other fault in the same round
 	restarts  restarts

@@ -70,7 +70,7 @@ func (l *Lab) Dial(ctx context.Context, host Host, network, address string) (con
 	return conn, err
 }
 
-// sourcePorts counts the connections. Its start value comes from the clock, so that it continues after the ports of earlier processes.
+// sourcePorts counts the connections. Its start value comes from the clock, so that a new process does not reuse the ports of earlier processes.
 var sourcePorts atomic.Int64
 
 func init() { sourcePorts.Store(time.Now().UnixMilli() * 2 / 5) }

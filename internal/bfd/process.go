@@ -49,7 +49,7 @@ func NewProcess(logger log.Logger, command []string, onChange func(lb.BFDKey, lb
 	}
 }
 
-// Set replaces the wanted sessions. Sessions that are wanted already keep running: a new profile is
+// Set replaces the wanted sessions. Existing sessions keep running: a new profile is
 // negotiated with the peer. For a session that is not wanted any more, the peer receives AdminDown. Set
 // never blocks, and keeps the slice.
 func (p *Process) Set(sessions []lb.BFDSession) {
@@ -109,7 +109,7 @@ func (p *Process) Start(ctx context.Context) error {
 	}
 }
 
-// forget removes the sessions of a child process that has ended. If none is wanted any more, no new child process reports their removal.
+// forget removes the sessions of a child process that has ended. If no session is wanted, no new child process starts that could replace them.
 func (p *Process) forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -97,8 +97,8 @@ func (a *Announcer) Set(links []lb.Link, announcements []lb.Announcement) {
 	a.wake.Notify()
 }
 
-// Ready reports whether Set was called and the sockets of all usable links are open. A socket that
-// cannot be opened does not count: see [Announcer.WithoutSilent].
+// Ready reports whether Set was called and the sockets of all usable links are open. Ready ignores
+// sockets that cannot be opened: see [Announcer.WithoutSilent].
 func (a *Announcer) Ready() bool { return a.applied.Load() != nil }
 
 // InPlace reports whether this node answers requests for all addresses of the last Set, on each link with

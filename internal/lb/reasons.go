@@ -53,7 +53,7 @@ var addressReasons = ReasonGroup{
 		{NotEnoughClusterIPs, "The Service has ipFamilyPolicy RequireDualStack but a cluster IP of one family only.", "Use PreferDualStack, or enable dual-stack networking in the cluster."},
 		{NoClusterIPFamily, "The Service has no cluster IP, so its IP family is unknown.", "Do not set clusterIP to None for a Service of type LoadBalancer."},
 		{DeprecatedAnnotation, "The Service has an annotation with the old prefix metallb.universe.tf/.", "Write the annotation with the prefix metallb.io/."},
-		{StatusContested, "Another program, or a speaker that this one does not see, keeps changing what Herald writes.", "Stop the program that the message names, or give the Service a loadBalancerClass that only one of the two programs handles; let GitOps tools ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
+		{StatusContested, "Another program keeps changing what Herald writes, or two speakers that cannot reach each other do.", "Stop the program that the message names, or give the Service a loadBalancerClass that only one of the two programs handles; if it is a GitOps tool, let it ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
 	},
 }
 
@@ -117,7 +117,7 @@ var sessionReasons = ReasonGroup{
 		{NoRouterLearned, "No router has sent a router advertisement on the interface of this unnumbered session.", "Enable IPv6 router advertisements on the router's interface."},
 		{ConflictingSession, "Another program on the node has a BGP session with the same router.", "Remove that program, for example a leftover frr-k8s."},
 		{SourceAddressMissing, "The node does not have the address in sourceAddress.", "Correct sourceAddress, or select only the nodes that have it."},
-		{ProtocolError, "The router sent a message that violates the BGP specification, or the speaker could not build its own.", "Read the message, and check the software version of the router; report an internal error as a bug."},
+		{ProtocolError, "The router sent a message that violates the BGP specification, or the speaker could not build a message.", "Read the message, and check the software version of the router; report an internal error as a bug."},
 		{SessionNotReported, "The speaker of the node has not reported this session yet.", "Wait a few seconds; then check the speaker Pod on that node."},
 	},
 }
@@ -129,7 +129,7 @@ var configurationReasons = ReasonGroup{
 		{Reconciled, "The configuration is valid and in use.", nothingToDo},
 		{ConfigurationError, "The object is invalid, and its last valid version stays in use.", "Correct the field that the message names."},
 		{Connected, "The speaker can announce addresses in the networks that the message lists; ::/0 stands for an interface without an address of that IP family.", nothingToDo},
-		{TooManyNetworks, "The node has more networks than gossip has room for, and does not count as connected to the ones that the message names.", "Exclude interfaces that clients do not use, in the ConfigMap metallb-excludel2."},
+		{TooManyNetworks, "The node does not count as connected to the networks that the message names, because gossip has no room for more networks.", "Exclude interfaces that clients do not use, in the ConfigMap metallb-excludel2."},
 		{SpeakersUnreachable, "The speaker cannot reach others, so several nodes may answer for the same address.", "Allow port 7946, TCP and UDP, between all nodes; if the message names another gossip key, restart the speakers."},
 	},
 }

@@ -23,7 +23,7 @@ const (
 	guards = 2
 	// guardPause is the pause before a new connection, and between two checks of which member is next in the ring.
 	guardPause = time.Second
-	// refusedPause is the pause after a connection that has ended. Older speakers close such connections.
+	// refusedPause is the pause after a connection has ended or was refused. Speakers of older versions close the connections of guards.
 	refusedPause = 5 * time.Second
 	// pingPause is the pause between two pings to the next speaker. With 150 ms, idle speakers would need twice as much CPU time.
 	pingPause = 500 * time.Millisecond
@@ -46,7 +46,7 @@ const (
 // Crashes counts speakers that crashed or hung on nodes that worked.
 type Crashes struct {
 	Crashed, Hung uint64
-	// Silent is the sum of the times for which the hanging speakers had not answered when their hangs were detected.
+	// Silent is the time from the first unanswered ping to the detection of a hang, summed over all hangs.
 	Silent time.Duration
 }
 
@@ -86,9 +86,9 @@ func (g guard) next() Member {
 	return all[(own+g.place+1)%len(all)]
 }
 
-// hold keeps a connection to another member while it has this place in the ring. It returns true if the connection has ended, or was refused. If the
-// connection ends after guardPause or later, the other speaker has crashed: a speaker that stops normally leaves the ring first. hold reports a
-// crash or a hang to all members.
+// hold keeps a connection to another member while that member is at g.place in the ring. It returns true if the connection has ended, or was refused.
+// If the connection ends after guardPause or later, the other speaker has crashed: a speaker that stops normally leaves the ring first.
+// hold reports a crash or a hang to all members.
 func (g guard) hold(ctx context.Context, other Member) (ended bool) {
 	conn, err := g.transport.hold(other.Addr)
 	if err != nil {
@@ -131,8 +131,8 @@ func (m *Members) ping(other Member) bool {
 	return err == nil
 }
 
-// hangs returns for how long the speaker of a member has not answered pings, if it hangs. Its node has to answer at the same time: otherwise, the
-// node has failed, or the network was interrupted. The result is 0 if this process itself was delayed.
+// hangs returns how long the speaker of a member has not answered pings, or 0 if it does not hang. A speaker counts as hanging only while its node
+// answers: otherwise, the node or the network has failed. The result is 0 if this process itself was delayed.
 func (g guard) hangs(other Member) (silent time.Duration) {
 	began, answered := time.Now(), wake.New()
 	var pings sync.WaitGroup

@@ -6,11 +6,12 @@ import (
 )
 
 // If no node answers, either all of them have failed, or this node is cut off. This node can tell these cases apart only if it hears the others in
-// another network. Otherwise, it takes the addresses of each speaker that gossip loses. It has to give them back as soon as the others answer
-// again: each later gratuitous frame breaks the connections of their clients.
+// another network. Otherwise, it takes the addresses of each speaker that gossip loses. It has to give the addresses back as soon as the other nodes
+// answer again: any further gratuitous frame from this node would break the connections of their clients.
 
 const (
-	// announceTime is how long a speaker may send gratuitous frames for the addresses of a failed node: 5 s, after it has joined the network anew.
+	// announceTime is how long a speaker may send gratuitous frames for the addresses of a failed node. The frames last 5 s, but may start
+	// late if the speaker first has to rejoin the network.
 	announceTime = 10 * time.Second
 	// rejoinTime is how long gossip may take to find a speaker again after its node answers.
 	rejoinTime = 10 * time.Second
@@ -22,7 +23,7 @@ type isolation struct {
 	together bool
 	// lost means that gossip lost the speaker while the node did not answer.
 	lost bool
-	// rejoins is until when gossip should have found the speaker again. It is zero unless the node has reconnected.
+	// rejoins is the deadline for gossip to find the speaker again. It is zero unless the node has reconnected.
 	rejoins time.Time
 }
 
@@ -44,9 +45,9 @@ func (o *node) isSilent(now time.Time) bool {
 	return o.unanswered >= cutOffRounds && now.Sub(o.silent) >= cutOffTime
 }
 
-// isCutOff reports whether this node is cut off from the network: at least two nodes or hosts have stopped answering, none still answers, and
-// this node has heard another node since, by gossip or in another network. If only one has stopped, that one may be cut off instead. This node
-// stays cut off until it gets an answer.
+// isCutOff reports whether this node is cut off from the network: at least two nodes or hosts have stopped answering, and none still answers.
+// In addition, this node must have heard another node since then, by gossip or in another network. A single silent node is not enough: it may be
+// cut off itself. This node stays cut off until it gets an answer.
 func (n *network) isCutOff(now time.Time, heard func() time.Time) bool {
 	silent, answering := 0, 0
 	for _, o := range n.nodes {
