@@ -74,42 +74,40 @@ func (c Cluster) LoadBalancerClass() (class string, known bool) {
 
 // IgnoresExcludeLabel reports whether speakers also announce from nodes with the exclude label.
 func (c Cluster) IgnoresExcludeLabel() bool {
-	for _, args := range argsOf(c.podsOf(speaker)) {
-		for _, arg := range args {
-			if flag, value, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "="); flag == "ignore-exclude-lb" {
-				ignores, _ := strconv.ParseBool(value)
-				return ignores || !hasValue
-			}
-		}
+	args := argsFrom(c.podsOf(speaker), "ignore-exclude-lb")
+	if len(args) == 0 {
+		return false
 	}
-	return false
+	_, value, hasValue := strings.Cut(args[0], "=")
+	ignores, _ := strconv.ParseBool(value)
+	return ignores || !hasValue
 }
 
 // flagOf returns the value of a flag of these Pods, or "". The value may follow the name after "=", or as the next argument.
 func flagOf(pods []*corev1.Pod, name string) string {
-	for _, args := range argsOf(pods) {
-		for i, arg := range args {
-			flag, value, hasValue := strings.Cut(strings.TrimLeft(arg, "-"), "=")
-			switch {
-			case flag != name:
-			case !hasValue && i+1 < len(args):
-				return args[i+1]
-			default:
-				return value
+	args := argsFrom(pods, name)
+	if len(args) == 0 {
+		return ""
+	}
+	_, value, hasValue := strings.Cut(args[0], "=")
+	if !hasValue && len(args) > 1 {
+		return args[1]
+	}
+	return value
+}
+
+// argsFrom returns the arguments of a container of these Pods, beginning with the given flag. It returns nil if no container has the flag.
+func argsFrom(pods []*corev1.Pod, name string) []string {
+	for _, pod := range pods {
+		for _, container := range pod.Spec.Containers {
+			for i, arg := range container.Args {
+				if flag, _, _ := strings.Cut(strings.TrimLeft(arg, "-"), "="); flag == name {
+					return container.Args[i:]
+				}
 			}
 		}
 	}
-	return ""
-}
-
-// argsOf returns the arguments of each container of these Pods.
-func argsOf(pods []*corev1.Pod) (out [][]string) {
-	for _, pod := range pods {
-		for _, container := range pod.Spec.Containers {
-			out = append(out, container.Args)
-		}
-	}
-	return out
+	return nil
 }
 
 // durationFlag returns the value of a flag of these Pods, or its default.
