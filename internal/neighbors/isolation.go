@@ -62,15 +62,14 @@ func (n *network) isCutOff(now time.Time, heard func() time.Time) bool {
 	return answering == 0 && (silent > 1 || n.cutOff)
 }
 
-// checkAlone records whether all nodes are silent. It returns true if they are, and one of them failed less than announceTime ago. Rounds then
-// follow without a pause, so that the speaker notices the end of an isolation before it sends the next gratuitous frame.
-func (n *network) checkAlone(now time.Time) (announces bool) {
+// checkAlone records whether all nodes are silent.
+func (n *network) checkAlone(now time.Time) {
 	var last time.Time // when the last node stopped answering
 	for _, o := range n.nodes {
 		switch {
 		case o.Host || o.answered.IsZero():
 		case !o.isSilent(now):
-			return false
+			return
 		case o.silent.After(last):
 			last = o.silent
 		}
@@ -78,10 +77,20 @@ func (n *network) checkAlone(now time.Time) (announces bool) {
 	for _, o := range n.nodes {
 		if !o.Host && o.isSilent(now) && last.Sub(o.silent) < cutOffTime {
 			n.alone, o.together = now, true
-			announces = announces || o.failed && now.Sub(o.failedAt) < announceTime
 		}
 	}
-	return announces
+}
+
+// mayReconnect reports whether a node may answer again at any moment, while this speaker still sends gratuitous frames for its addresses. Rounds
+// then follow without a pause, so that the speaker notices the answer before it sends the next frame. The nodes need not answer again in the same
+// round, so this goes on for cutOffTime after the first answer.
+func (n *network) mayReconnect(now time.Time) bool {
+	for _, o := range n.nodes {
+		if o.together && o.failed && now.Sub(o.failedAt) < announceTime && now.Sub(n.alone) < cutOffTime {
+			return true
+		}
+	}
+	return false
 }
 
 // setSpeakerGone records whether gossip has lost the speaker of the node.

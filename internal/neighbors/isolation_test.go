@@ -23,11 +23,12 @@ func TestANodeNoticesTheEndOfItsIsolation(t *testing.T) {
 		// lasts is how long the isolation lasts after gossip has lost these nodes. b answers later than c.
 		lasts, later time.Duration
 	}{
-		"gossip has lost both":               {gone: []netip.Addr{b, c}, lasts: 2 * time.Second},
-		"gossip has lost one":                {gone: []netip.Addr{b}, lasts: 2 * time.Second},
-		"gossip has just lost one":           {gone: []netip.Addr{b}, lasts: interval + interval/5},
-		"the lost node answers later":        {gone: []netip.Addr{b}, lasts: 2 * time.Second, later: time.Second},
-		"the node with a speaker does later": {gone: []netip.Addr{c}, lasts: 2 * time.Second, later: time.Second},
+		"gossip has lost both":                {gone: []netip.Addr{b, c}, lasts: 2 * time.Second},
+		"gossip has lost one":                 {gone: []netip.Addr{b}, lasts: 2 * time.Second},
+		"gossip has just lost one":            {gone: []netip.Addr{b}, lasts: interval + interval/5},
+		"the lost node answers a round later": {gone: []netip.Addr{b}, lasts: 2 * time.Second, later: interval / roundsPerInterval},
+		"the lost node answers later":         {gone: []netip.Addr{b}, lasts: 2 * time.Second, later: time.Second},
+		"the node with a speaker does later":  {gone: []netip.Addr{c}, lasts: 2 * time.Second, later: time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for offset := range 10 {
@@ -39,7 +40,7 @@ func TestANodeNoticesTheEndOfItsIsolation(t *testing.T) {
 					time.Sleep(tc.lasts + time.Duration(offset)*interval/10)
 					w.set(tc.later, func() { w.down[c] = false })
 					noticed := interval / 4 // before the next gratuitous frame
-					if tc.later > 0 {
+					if tc.later > cutOffTime {
 						noticed = 2 * interval
 					}
 					w.set(noticed, func() { w.down[b] = false })

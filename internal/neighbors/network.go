@@ -268,8 +268,8 @@ func (n *network) evaluate(began, now time.Time, late bool, heard func() time.Ti
 		n.suspects = n.suspects || !o.failed && o.checks > 0
 	}
 	n.cutOff = n.isCutOff(now, heard)
-	announces := n.checkAlone(now)
-	return events, n.suspects || n.quiet && !wasQuiet || announces
+	n.checkAlone(now)
+	return events, n.suspects || n.quiet && !wasQuiet || n.mayReconnect(now)
 }
 
 // count counts the request of this round if it got no answer. conclusive means that the missing answer counts towards a failure of the node.
