@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -37,11 +38,11 @@ func begin(t *testing.T) context.Context {
 	return ctx
 }
 
-// winner returns the node that announces an address if all nodes in its network are candidates: that with the lowest SHA-256 of
-// node#address, as in MetalLB.
-func winner(address netip.Addr) lab.Host {
+// winner returns the node that announces an address if all nodes in its network are candidates, except the failed ones. As in MetalLB, it is
+// the node with the lowest SHA-256 of node#address.
+func winner(address netip.Addr, failed ...lab.Host) lab.Host {
 	sum := func(h lab.Host) []byte { s := sha256.Sum256([]byte(string(h) + "#" + address.String())); return s[:] }
-	candidates := slices.DeleteFunc(cluster.NodeNames(), func(h lab.Host) bool { return !lab.NetworkOf(address).Has(h) })
+	candidates := slices.DeleteFunc(cluster.NodeNames(), func(h lab.Host) bool { return !lab.NetworkOf(address).Has(h) || slices.Contains(failed, h) })
 	return slices.MinFunc(candidates, func(a, b lab.Host) int { return bytes.Compare(sum(a), sum(b)) })
 }
 
@@ -95,23 +96,27 @@ func awaitOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, want
 	return owners
 }
 
-// awaitNewOwners waits until another node announces each address, and checks that no second host answers in the next seconds. On a
+// awaitNewOwners waits until the next node in the ranking announces each address, and checks that no second host answers in the next seconds. On a
 // busy machine, an answer can take longer than a call.
+//
+// Another MAC address alone does not show a takeover. If the address has just moved to the old owner, and that node then loses the other speakers,
+// it answers with the MAC address of the node that had the address before.
 func awaitNewOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, old lab.Host) {
 	t.Helper()
-	owners := awaitOwners(ctx, t, addresses, herald.OtherThan(old))
-	var all sync.WaitGroup
-	for i, a := range addresses {
-		all.Go(func() {
-			for range 3 { // each call takes a second
-				hosts, err := herald.Responders(ctx, cluster, a)
-				if err != nil || len(hosts) > 0 && !slices.Equal(hosts, owners[i:i+1]) {
-					t.Errorf("%s: %v answer (%v), want only %s", a, hosts, err, owners[i])
+	var all errgroup.Group
+	for _, a := range addresses {
+		all.Go(func() error {
+			owner, err := herald.AwaitOwner(ctx, cluster, a, herald.Only(winner(a, old)))
+			for i := 0; i < 3 && err == nil; i++ { // each call takes a second
+				var hosts []lab.Host
+				if hosts, err = herald.Responders(ctx, cluster, a); len(hosts) > 0 && !slices.Equal(hosts, []lab.Host{owner}) {
+					t.Errorf("%s: %v answer, want only %s", a, hosts, owner)
 				}
 			}
+			return err
 		})
 	}
-	all.Wait()
+	must(t, all.Wait())
 }
 
 // awaitAnswers waits until each address has accepted a connection from a host.
