@@ -13,6 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/leader"
 	"github.com/herald-lb/herald/internal/process"
+	"github.com/herald-lb/herald/internal/webhook"
 )
 
 type logger = log.Logger
@@ -40,13 +41,9 @@ type options struct {
 
 // webhookOptions are the settings of the admission webhook. They are the same as in MetalLB.
 type webhookOptions struct {
+	webhook.ServerOptions
 	disableCertRotation bool
-	certDir             string
-	service             string
-	secret              string
-	http2               bool
-	// clientCA is a file with the CA certificates of clients; empty permits all clients.
-	clientCA string
+	service, secret     string
 }
 
 func parseOptions(args []string) (options, error) {
@@ -60,11 +57,11 @@ func parseOptions(args []string) (options, error) {
 	fs.DurationVar(&o.reuseDelay, "address-reuse-delay", ipam.DefaultReuseDelay, "time for which the address of a deleted Service is reserved for a new one with the same namespace and name; others get it only if no other address is free; 0 turns this off")
 	fs.StringVar(&o.webhookMode, "webhook-mode", webhookEnabled, "enabled, disabled, or onlywebhook (serve the webhook and do not assign addresses)")
 	fs.BoolVar(&o.webhook.disableCertRotation, "disable-cert-rotation", false, "do not manage the webhook certificate; read it from --cert-dir")
-	fs.StringVar(&o.webhook.certDir, "cert-dir", "/tmp/k8s-webhook-server/serving-certs", "directory with tls.crt and tls.key for the webhook, if --disable-cert-rotation is set")
+	fs.StringVar(&o.webhook.CertDir, "cert-dir", "/tmp/k8s-webhook-server/serving-certs", "directory with tls.crt and tls.key for the webhook, if --disable-cert-rotation is set")
 	fs.StringVar(&o.webhook.service, "cert-service-name", "metallb-webhook-service", "Service of the webhook")
 	fs.StringVar(&o.webhook.secret, "webhook-secret", "metallb-webhook-cert", "Secret with the webhook certificate")
-	fs.BoolVar(&o.webhook.http2, "webhook-http2", false, "enable HTTP/2 for the webhook")
-	fs.StringVar(&o.webhook.clientCA, "webhook-client-ca", "", "file with CA certificates; the webhook reviews changes only for clients with a certificate that one of them has signed (default: for all clients)")
+	fs.BoolVar(&o.webhook.HTTP2, "webhook-http2", false, "enable HTTP/2 for the webhook")
+	fs.StringVar(&o.webhook.ClientCA, "webhook-client-ca", "", "file with CA certificates; the webhook reviews changes only for clients with a certificate that one of them has signed (default: for all clients)")
 	fs.BoolVar(&o.statusPage, "status-page", false, "serve a web page with the state of Herald at the path /herald/ of the port for metrics; clients need permission to get this path and those below it")
 	switch err := process.Parse(fs, args); {
 	case err != nil:

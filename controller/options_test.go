@@ -10,6 +10,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/leader"
 	"github.com/herald-lb/herald/internal/process"
+	"github.com/herald-lb/herald/internal/webhook"
 )
 
 var comparison = cmp.Options{cmp.AllowUnexported(options{}, webhookOptions{}), cmpopts.IgnoreFields(process.Flags{}, "TLS")}
@@ -23,7 +24,8 @@ func defaults() options {
 		reuseDelay:  5 * time.Minute,
 		webhookMode: "enabled",
 		webhook: webhookOptions{
-			certDir: "/tmp/k8s-webhook-server/serving-certs", service: "metallb-webhook-service", secret: "metallb-webhook-cert",
+			ServerOptions: webhook.ServerOptions{CertDir: "/tmp/k8s-webhook-server/serving-certs"},
+			service:       "metallb-webhook-service", secret: "metallb-webhook-cert",
 		},
 	}
 }
@@ -66,7 +68,10 @@ func TestOptions(t *testing.T) {
 				o.lease = leader.Terms{Duration: 15 * time.Second, RenewDeadline: 10 * time.Second, RetryPeriod: 2 * time.Second}
 				o.grace, o.reuseDelay, o.statusPage = 0, time.Hour, true
 				o.memberlistSecret, o.deployment, o.webhookMode = "memberlist", "controller", "disabled"
-				o.webhook = webhookOptions{disableCertRotation: true, certDir: "/certs", service: "hook", secret: "cert", http2: true, clientCA: "/ca.crt"}
+				o.webhook = webhookOptions{
+					ServerOptions:       webhook.ServerOptions{CertDir: "/certs", HTTP2: true, ClientCA: "/ca.crt"},
+					disableCertRotation: true, service: "hook", secret: "cert",
+				}
 			},
 		},
 	} {

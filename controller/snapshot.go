@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -19,7 +18,6 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
-	"github.com/herald-lb/herald/internal/access"
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
@@ -153,7 +151,7 @@ func (s *snapshots) read(ctx context.Context) error {
 		nodes    corev1.NodeList
 		states   v1beta1.ConfigurationStateList
 		sessions v1beta1.BGPSessionStateList
-		reader   = permittedReader{s.cache}
+		reader   = kube.PermittedReader{Reader: s.cache}
 	)
 	objects, err := kube.Configuration(ctx, reader, s.namespace, "")
 	if err == nil {
@@ -234,18 +232,6 @@ func (s *snapshot) equalView(o *snapshot) bool {
 	}
 	equalPeer := func(a, b map[lb.NodeName]v1beta1.BGPSessionStateStatus) bool { return maps.EqualFunc(a, b, equalState) }
 	return reflect.DeepEqual(s.view, o.view) && maps.Equal(s.ready, o.ready) && maps.EqualFunc(s.sessions, o.sessions, equalPeer)
-}
-
-// permittedReader returns an empty list for kinds that the controller may not watch, or that the cluster does not know. For example, an
-// installation of MetalLB lacks BGPSessionStates.
-type permittedReader struct{ client.Reader }
-
-func (r permittedReader) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
-	err := r.Reader.List(ctx, list, opts...)
-	if notCached := (*cache.ErrResourceNotCached)(nil); errors.As(err, &notCached) || access.Denied(err) {
-		return nil
-	}
-	return err
 }
 
 func (s *snapshots) problemMetrics() map[string]int {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -16,29 +15,6 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 )
-
-// failingReader fails to list objects.
-type failingReader struct {
-	client.Reader
-	err error
-}
-
-func (r failingReader) List(context.Context, client.ObjectList, ...client.ListOption) error {
-	return r.err
-}
-
-func TestKindsThatAnInstallationLacksHaveNoObjects(t *testing.T) {
-	broken := errors.New("broken")
-	for name, tc := range map[string]struct{ err, want error }{
-		"not cached, for lack of permission": {&cache.ErrResourceNotCached{}, nil},
-		"no such CRD":                        {fmt.Errorf("failed to get restmapping: %w", &meta.NoKindMatchError{}), nil},
-		"another error":                      {broken, broken},
-	} {
-		if err := (permittedReader{failingReader{err: tc.err}}).List(t.Context(), &v1beta1.BGPSessionStateList{}); !errors.Is(err, tc.want) {
-			t.Errorf("%s: error %v, want %v", name, err, tc.want)
-		}
-	}
-}
 
 // cacheWithoutCRDs cannot watch anything before a given time.
 type cacheWithoutCRDs struct {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"time"
@@ -11,10 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	authorization "k8s.io/client-go/kubernetes/typed/authorization/v1"
-	"k8s.io/client-go/util/cert"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	ctrlwebhook "sigs.k8s.io/controller-runtime/pkg/webhook"
 
 	"github.com/herald-lb/herald/internal/access"
 	"github.com/herald-lb/herald/internal/config"
@@ -29,32 +26,25 @@ func addWebhook(ctx context.Context, mgr ctrl.Manager, direct client.Client, wri
 	if _, err := mgr.GetCache().GetInformer(ctx, &corev1.Service{}); err != nil {
 		return fmt.Errorf("watch services: %w", err)
 	}
-	settings := ctrlwebhook.Options{CertDir: o.webhook.certDir, TLSOpts: []func(*tls.Config){o.TLS.Apply}}
-	if o.webhook.http2 {
-		settings.TLSOpts = append(settings.TLSOpts, func(c *tls.Config) { c.NextProtos = append([]string{"h2"}, c.NextProtos...) })
-	}
+	settings := o.webhook.ServerOptions
+	settings.Restrict = o.TLS.Apply
 	if !o.webhook.disableCertRotation {
-		certificates := webhook.NewCertificates(logger, direct, types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.secret},
+		settings.Certificates = webhook.NewCertificates(logger, direct, types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.secret},
 			types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.service}, writer)
-		if err := errors.Join(mgr.AddReadyzCheck("webhook", certificates.Ready), mgr.Add(certificates)); err != nil {
+		if err := errors.Join(mgr.AddReadyzCheck("webhook", settings.Certificates.Ready), mgr.Add(settings.Certificates)); err != nil {
 			return err
 		}
-		settings.TLSOpts = append(settings.TLSOpts, func(c *tls.Config) { c.GetCertificate = certificates.Get })
 	}
-	if o.webhook.clientCA != "" {
-		trusted, err := cert.NewPool(o.webhook.clientCA)
-		if err != nil {
-			return fmt.Errorf("--webhook-client-ca: %w", err)
-		}
-		settings.TLSOpts = append(settings.TLSOpts, func(c *tls.Config) { c.ClientCAs, c.ClientAuth = trusted, tls.VerifyClientCertIfGiven })
+	server, err := webhook.NewServer(settings)
+	if err != nil {
+		return fmt.Errorf("--webhook-client-ca: %w", err)
 	}
 	reviews, err := authorization.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return fmt.Errorf("set up access reviews: %w", err)
 	}
-	server := webhook.NewServer(settings)
 	source := reviewSource{snapshots: snapshots, Reviews: access.NewReviews(reviews), options: o}
-	webhook.Register(server, logger, o.Namespace, source, o.webhook.clientCA != "")
+	webhook.Register(server, logger, o.Namespace, source, settings.ClientCA != "")
 	return mgr.Add(server)
 }
 

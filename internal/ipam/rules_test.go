@@ -1,7 +1,11 @@
 package ipam_test
 
 import (
+	"net/netip"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
@@ -920,8 +924,8 @@ func TestMessages(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			l := ipam.NewAllocator()
 			l.SetPools([]lb.Pool{both}, false)
-			if got := l.Assign(c.svc); !got.Equal(c.want) {
-				t.Errorf("got %+v\nwant %+v", got, c.want)
+			if diff := cmp.Diff(c.want, l.Assign(c.svc), cmpopts.EquateEmpty(), cmpopts.EquateComparable(netip.Addr{})); diff != "" {
+				t.Error(diff)
 			}
 		})
 	}

@@ -3,6 +3,7 @@ package kube
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
@@ -100,6 +102,19 @@ func List(ctx context.Context, r client.Reader, namespace string, lists ...clien
 		}
 	}
 	return nil
+}
+
+// PermittedReader returns an empty list for kinds that this process may not watch, or that the cluster does not know. For example, an
+// installation of MetalLB lacks BGPSessionStates.
+type PermittedReader struct{ client.Reader }
+
+// List lists the objects of a kind.
+func (r PermittedReader) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
+	err := r.Reader.List(ctx, list, opts...)
+	if notCached := (*cache.ErrResourceNotCached)(nil); errors.As(err, &notCached) || access.Denied(err) {
+		return nil
+	}
+	return err
 }
 
 // Leftovers returns the names of configuration objects of old MetalLB versions: the ConfigMap that 0.12 and older use, and AddressPools,

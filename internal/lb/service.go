@@ -2,7 +2,6 @@ package lb
 
 import (
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -100,12 +99,6 @@ type Decision struct {
 	ClearMessage string
 	// KeepStatus means that Herald assigns no address to the Service, and that the address from another load balancer must stay in the status.
 	KeepStatus bool
-}
-
-// Equal reports whether all fields are equal.
-func (d Decision) Equal(o Decision) bool {
-	return slices.Equal(d.Addresses, o.Addresses) && d.Pool == o.Pool && d.Reason == o.Reason &&
-		d.Message == o.Message && d.ClearMessage == o.ClearMessage && d.KeepStatus == o.KeepStatus
 }
 
 // JoinAddresses returns "192.0.2.1,2001:db8::1".
