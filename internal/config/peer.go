@@ -153,7 +153,7 @@ func parseTimers(r *objectReport, s v1beta2.BGPPeerSpec, p *lb.Peer) {
 	case s.HoldTime != nil:
 		hold = s.HoldTime.Duration
 	case keepalive > 0:
-		hold = 3 * keepalive
+		hold = 3 * max(keepalive, minKeepalive)
 	}
 	p.HoldTime = hold.Truncate(time.Second)
 	if keepalive > 0 {

@@ -81,6 +81,10 @@ func TestPeers(t *testing.T) {
 			func(s *v1beta2.BGPPeerSpec) { s.HoldTime = lasting(30 * time.Second) },
 			func(p *lb.Peer) { p.HoldTime = 30 * time.Second },
 		},
+		"only a keepalive time below 1s": {
+			func(s *v1beta2.BGPPeerSpec) { s.KeepaliveTime = lasting(300 * time.Millisecond) },
+			func(p *lb.Peer) { p.HoldTime, p.KeepaliveTime = 3*time.Second, time.Second },
+		},
 		"only a keepalive time": {
 			func(s *v1beta2.BGPPeerSpec) { s.KeepaliveTime = lasting(10 * time.Second) },
 			func(p *lb.Peer) { p.HoldTime, p.KeepaliveTime = 30*time.Second, 10*time.Second },
@@ -141,13 +145,12 @@ func TestProblemsOfPeers(t *testing.T) {
 			func(s *v1beta2.BGPPeerSpec) { s.PeerAddress, s.Interface, s.SourceAddress = "", "eth1", "192.0.2.2" },
 			"spec.sourceAddress", "source address 192.0.2.2 and the router's address are of different families",
 		},
-		"an invalid router ID":      {func(s *v1beta2.BGPPeerSpec) { s.RouterID = "1" }, "spec.routerID", `invalid router ID "1"`},
-		"a router ID of zeros":      {func(s *v1beta2.BGPPeerSpec) { s.RouterID = "0.0.0.0" }, "spec.routerID", `invalid router ID "0.0.0.0"`},
-		"an IPv6 router ID":         {func(s *v1beta2.BGPPeerSpec) { s.RouterID = "2001:db8::1" }, "spec.routerID", `invalid router ID "2001:db8::1": it must be written as an IPv4 address`},
-		"a hold time below 3s":      {func(s *v1beta2.BGPPeerSpec) { s.HoldTime = lasting(2999 * time.Millisecond) }, "spec.holdTime", "invalid hold time 2.999s: it must be 0 or 3s to 65535s"},
-		"a hold time above 65535s":  {func(s *v1beta2.BGPPeerSpec) { s.HoldTime = lasting(65536 * time.Second) }, "spec.holdTime", "invalid hold time 18h12m16s: it must be 0 or 3s to 65535s"},
-		"a negative hold time":      {func(s *v1beta2.BGPPeerSpec) { s.HoldTime = lasting(-90 * time.Second) }, "spec.holdTime", "invalid hold time -1m30s: it must be 0 or 3s to 65535s"},
-		"a keepalive time below 1s": {func(s *v1beta2.BGPPeerSpec) { s.KeepaliveTime = lasting(900 * time.Millisecond) }, "spec.holdTime", "invalid hold time 2.7s: it must be 0 or 3s to 65535s"},
+		"an invalid router ID":     {func(s *v1beta2.BGPPeerSpec) { s.RouterID = "1" }, "spec.routerID", `invalid router ID "1"`},
+		"a router ID of zeros":     {func(s *v1beta2.BGPPeerSpec) { s.RouterID = "0.0.0.0" }, "spec.routerID", `invalid router ID "0.0.0.0"`},
+		"an IPv6 router ID":        {func(s *v1beta2.BGPPeerSpec) { s.RouterID = "2001:db8::1" }, "spec.routerID", `invalid router ID "2001:db8::1": it must be written as an IPv4 address`},
+		"a hold time below 3s":     {func(s *v1beta2.BGPPeerSpec) { s.HoldTime = lasting(2999 * time.Millisecond) }, "spec.holdTime", "invalid hold time 2.999s: it must be 0 or 3s to 65535s"},
+		"a hold time above 65535s": {func(s *v1beta2.BGPPeerSpec) { s.HoldTime = lasting(65536 * time.Second) }, "spec.holdTime", "invalid hold time 18h12m16s: it must be 0 or 3s to 65535s"},
+		"a negative hold time":     {func(s *v1beta2.BGPPeerSpec) { s.HoldTime = lasting(-90 * time.Second) }, "spec.holdTime", "invalid hold time -1m30s: it must be 0 or 3s to 65535s"},
 		"a keepalive time above the hold time": {func(s *v1beta2.BGPPeerSpec) {
 			s.HoldTime, s.KeepaliveTime = lasting(9*time.Second), lasting(10*time.Second)
 		}, "spec.keepaliveTime", "invalid keepalive time 10s: it must be 0 to the hold time 9s"},
