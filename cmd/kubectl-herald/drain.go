@@ -46,7 +46,7 @@ func drainCommand(a *app) *cobra.Command {
 			}
 			err = printAnswer(a, prediction, printPrediction, prediction.Lost)
 			switch harmful := errors.Is(err, errProblem); {
-			case harmful && force:
+			case harmful && wait && force:
 				err = nil
 			case harmful && wait:
 				fmt.Fprintf(a.ErrOut, "\n%s was not drained, because this would harm Services.\nTo drain it anyway: kubectl herald drain %[1]s --wait --force\n", node)

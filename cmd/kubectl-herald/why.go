@@ -70,7 +70,7 @@ func keyOf(r *clusterreader.Reader, text string) (lb.ServiceKey, error) {
 	if addr, err := netip.ParseAddr(text); err == nil {
 		i := slices.IndexFunc(r.Cluster.Services, func(s diagnosis.Service) bool { return slices.Contains(s.Addresses, addr) })
 		if i < 0 {
-			return lb.ServiceKey{}, fmt.Errorf("no Service has the address %s; see also: kubectl herald pools find %[1]s", addr)
+			return lb.ServiceKey{}, fmt.Errorf("%s See also: kubectl herald pools find %s", r.Cluster.WhoHas(addr).Verdict, addr)
 		}
 		return r.Cluster.Services[i].Key, nil
 	}

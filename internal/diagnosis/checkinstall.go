@@ -14,7 +14,7 @@ import (
 
 const (
 	applyManifests = "Apply the manifests of the installed version of Herald."
-	metalLBRuns    = "the speakers are those of MetalLB"
+	metalLBRuns    = "the speakers run MetalLB"
 )
 
 func checkCRDs(c Cluster, pools *apiextensionsv1.CustomResourceDefinition) Check {

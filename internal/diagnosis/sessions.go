@@ -70,7 +70,7 @@ func (d *Diagnosis) BGPSessions() Sessions {
 		}
 	}
 	switch {
-	case d.lacks("BGPSessionState"):
+	case d.lacks("BGPSessionState"), out.Total == 0 && d.lacks("BGPPeer", "Node", "Pod"):
 		out.Verdict = "The state of the BGP sessions is unknown."
 	case out.Total == 0:
 		out.Verdict = "There is no BGP session, because no BGPPeer selects a node with a speaker."
