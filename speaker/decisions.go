@@ -202,7 +202,7 @@ func (d *decisions) drops(svc observed) bool {
 	return svc.Service.LocalTraffic && !slices.ContainsFunc(svc.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node == d.view.Node })
 }
 
-const whyDeleted = "the Service was deleted or is not of type LoadBalancer"
+const whyDeleted = "the Service was deleted, is not of type LoadBalancer, or has another loadBalancerClass"
 
 var (
 	deleted        = lb.Layer2Verdict{Reason: lb.NotLoadBalancer, Message: whyDeleted}

@@ -53,7 +53,7 @@ var addressReasons = ReasonGroup{
 		{NotEnoughClusterIPs, "The Service has ipFamilyPolicy RequireDualStack but a cluster IP of one family only.", "Use PreferDualStack, or enable dual-stack networking in the cluster."},
 		{NoClusterIPFamily, "The Service has no cluster IP, so its IP family is unknown.", "Do not set clusterIP to None for a Service of type LoadBalancer."},
 		{DeprecatedAnnotation, "The Service has an annotation with the old prefix metallb.universe.tf/.", "Write the annotation with the prefix metallb.io/."},
-		{StatusContested, "Another program keeps changing what Herald writes, or two speakers that cannot reach each other do.", "Stop the program that the message names, or give the Service a loadBalancerClass that only one of the two programs handles; if it is a GitOps tool, let it ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
+		{StatusContested, "Another program, or a speaker that this one cannot reach, keeps changing what Herald writes.", "Stop the program that the message names, or give the Service a loadBalancerClass that only one of the two programs handles; if it is a GitOps tool, let it ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
 	},
 }
 

@@ -77,7 +77,7 @@ func (s *socket) open() (err error) {
 	}
 	if err != nil {
 		_ = s.conn.Close()
-		return fmt.Errorf("filter ICMP messages: %w", err)
+		return fmt.Errorf("set up ICMP socket: %w", err)
 	}
 	return nil
 }
