@@ -22,16 +22,16 @@ type allocator struct {
 	// Neither may block.
 	wake         func(lb.ServiceKey)
 	usageChanged func()
-	// grace is how long Services keep addresses that were removed from all pools.
+	// grace is the time for which Services keep addresses that were removed from all pools.
 	grace time.Duration
 
 	mu sync.Mutex
 	// ipam holds the assignments. On a standby, it only remembers which addresses Services had until recently.
 	ipam *ipam.Allocator
-	// loaded holds the pools of the last load. It is nil before the first load, when any address may be in use.
+	// loaded holds the pools of the last load. It is nil before the first load. Until then, any address may be in use.
 	loaded    *loadedPools
 	keepUntil time.Time // the end of the grace period
-	// removed are the Services that were removed after prepare.
+	// removed holds the Services that were removed between prepare and load.
 	removed map[lb.ServiceKey]bool
 }
 
@@ -53,7 +53,7 @@ func (a *allocator) reset() {
 	a.loaded = nil
 }
 
-// use calls a function that reads or changes the assignments, and then wakes the Services that may show other addresses.
+// use calls f, which reads or changes the assignments. It then wakes the Services whose status may need other addresses.
 func (a *allocator) use(f func(*ipam.Allocator)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -66,7 +66,7 @@ func (a *allocator) use(f func(*ipam.Allocator)) {
 }
 
 // prepare begins to load a configuration. If outdated is true, the caller must list all Services and call load, which skips Services that
-// were removed meanwhile. Otherwise these pools are already loaded. grace is the rest of the grace period.
+// were removed meanwhile. If outdated is false, the pools are already loaded. grace is the remaining time of the grace period.
 func (a *allocator) prepare(c lb.Config, leftovers []string) (outdated bool, grace time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -106,7 +106,7 @@ func (a *allocator) load(c lb.Config, reserved []lb.Reservation, all []lb.Servic
 	})
 }
 
-// decide returns what the status of a Service should show now.
+// decide returns the decision that the status of a Service should show now.
 func (a *allocator) decide(svc lb.Service) (d lb.Decision) {
 	a.use(func(assignments *ipam.Allocator) { d = assignments.Showable(svc, assignments.Assign(svc)) })
 	return d

@@ -38,7 +38,7 @@ type configStatuses struct {
 	changed   wake.Signal
 }
 
-// Start writes statuses until ctx ends, which is when this replica stops leading.
+// Start writes statuses until ctx ends. ctx ends when this replica stops leading.
 func (s *configStatuses) Start(ctx context.Context) error {
 	problems := kube.NewProblemReporter(s.logger, s.events, s.state)
 	s.changed.Notify()
@@ -60,7 +60,7 @@ func (s *configStatuses) Start(ctx context.Context) error {
 	}
 }
 
-// allocationProblems returns the problems of IPAddressPools and L2Advertisements, which the controller reports. Speakers report the rest.
+// allocationProblems returns the problems of IPAddressPools and L2Advertisements, which the controller reports. Speakers report all other problems.
 func (s *snapshot) allocationProblems() []lb.Problem {
 	return slices.DeleteFunc(slices.Clone(s.problems), func(p lb.Problem) bool {
 		return p.Object.Kind != "IPAddressPool" && p.Object.Kind != "L2Advertisement"

@@ -1,7 +1,7 @@
 // The controller assigns addresses to Services of type LoadBalancer.
 //
 // On each replica, the type snapshots reads the configuration, Nodes and BGP sessions from one cache, parses the configuration, and
-// publishes an immutable snapshot. The webhook, metrics and the parts of the leader read it:
+// publishes an immutable snapshot. The webhook and the metrics read this snapshot, as do two writers on the leader:
 //   - services is the only writer of the status of Services. The allocator decides on the addresses, without any I/O. The conditions show
 //     which nodes announce the addresses.
 //   - configStatuses is the only writer of the status of configuration objects.
@@ -68,7 +68,7 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	// This client also writes while the replica does not lead.
+	// This client can write even while this replica does not lead.
 	direct, err := client.NewWithWatch(mgr.GetConfig(), client.Options{HTTPClient: mgr.GetHTTPClient(), Scheme: scheme, Mapper: mgr.GetRESTMapper()})
 	if err != nil {
 		return fmt.Errorf("set up the client: %w", err)
@@ -105,8 +105,7 @@ func run(ctx context.Context, args []string) error {
 	return nil
 }
 
-// addParts adds the parts for address assignment and statuses to the manager. The elector runs its parts only while this
-// replica leads.
+// addParts adds the parts for address assignment and statuses to the manager. The elector runs the writers only while this replica leads.
 func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, events *kube.Events, writer *kube.StatusWriter, snapshots *snapshots, elector *leader.Elector, logger logger, o options) error {
 	state := kube.NewConfigurationState(logger, mgr, o.Namespace, kube.ControllerReporter(o.PodName, events))
 	if err := state.Watch(ctx, mgr); err != nil {

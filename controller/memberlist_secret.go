@@ -20,10 +20,10 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// memberlistSecret creates the Secret with the key of the speakers' gossip. The speakers mount it, and cannot start without it. The
+// memberlistSecret creates the Secret with the key that encrypts gossip. The speakers mount the Secret, and cannot start without it. The
 // Secret must not be deleted together with the controller's Deployment.
 //
-// If somebody deletes the Secret or the key, the leader restores the same key, with backoff if a program keeps deleting it. A leader that has
+// If somebody deletes the Secret or the key, the leader restores the same key. It backs off if a program keeps deleting the key. A leader that has
 // never seen the key creates a new one. The speakers then change to the new key without a restart: see gossipKey in the speaker.
 type memberlistSecret struct {
 	logger  logger
@@ -34,7 +34,7 @@ type memberlistSecret struct {
 }
 
 const (
-	// secretCheckInterval is how often the Secret is read. The controller has no permission to watch Secrets.
+	// secretCheckInterval is the time between two reads of the Secret. The controller has no permission to watch Secrets.
 	secretCheckInterval = 10 * time.Second
 	// secretKey is the name of the key in the Secret.
 	secretKey = "secretkey"
@@ -42,7 +42,7 @@ const (
 	manifestDeployment = "controller"
 )
 
-// Start creates the Secret or its key whenever it is missing, until ctx ends. The elector calls it again after an error.
+// Start creates the Secret or its key whenever one of them is missing, until ctx ends. The elector calls Start again after an error.
 func (s *memberlistSecret) Start(ctx context.Context) error {
 	if s.options.memberlistSecret == "" {
 		return nil
@@ -57,8 +57,8 @@ func (s *memberlistSecret) Start(ctx context.Context) error {
 	}
 }
 
-// ensure also removes the owner reference to the controller's Deployment, which MetalLB and Herald 0.1 set. Older roles do not permit
-// this change, and the reference then stays.
+// ensure creates the Secret or its key if needed. It also removes the owner reference to the controller's Deployment,
+// which MetalLB and Herald 0.1 set. With older RBAC roles, this removal is forbidden, and the reference stays.
 func (s *memberlistSecret) ensure(ctx context.Context) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.options.Namespace, Name: s.options.memberlistSecret}}
 	hasKey, waiting := false, false

@@ -28,9 +28,9 @@ type options struct {
 	process.Flags
 	lease leader.Terms
 
-	// memberlistSecret is the Secret to create if it is missing; empty for none.
+	// memberlistSecret names the Secret to create if it is missing. With an empty name, no Secret is created.
 	memberlistSecret string
-	// deployment is the name of the controller's Deployment. MetalLB makes it the owner of that Secret.
+	// deployment is the name of the controller's Deployment. MetalLB makes this Deployment the owner of the memberlist Secret.
 	deployment string
 	// grace is how long Services keep addresses that were removed from all pools. reuseDelay is how long released addresses stay reserved.
 	grace, reuseDelay time.Duration

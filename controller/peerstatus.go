@@ -33,7 +33,7 @@ func (s *snapshot) reportedProblems(peer lb.PeerName) (problems, notices []strin
 }
 
 // sessionNodes returns the nodes with a speaker that should have a session with a peer. It takes the node selection from the version of
-// the peer that is in use. If no version is in use, it takes the current one.
+// the peer that is in use. If no version is in use, it takes the selection from the current object.
 func (s *snapshot) sessionNodes(peer *v1beta2.BGPPeer) []lb.NodeName {
 	nodes := s.objects.SelectedNodes(lb.ObjectRef{Kind: "BGPPeer", Namespace: peer.Namespace, Name: peer.Name})
 	if i := slices.IndexFunc(s.config.Peers, func(p lb.Peer) bool { return string(p.Name) == peer.Name }); i >= 0 {
@@ -69,7 +69,7 @@ type downSession struct {
 	text   string
 }
 
-// String returns one line, as kubectl can show it in a column.
+// String returns a single line, so that kubectl can show it in a column.
 func (d downSession) String() string {
 	return oneLine(strings.TrimPrefix(string(d.node)+": "+d.text, ": "))
 }
@@ -93,7 +93,7 @@ func (s *snapshot) downSessions(peer lb.PeerName, nodes []lb.NodeName) []downSes
 			down = append(down, downSession{node, lb.Reason(session.Reason), cmp.Or(session.Message, session.Reason)})
 		}
 	}
-	// Reasons that need an action come first.
+	// Reasons that require action by the user come first.
 	order := map[lb.Reason]int{lb.NodeNotReady: 1, lb.Connecting: 2, lb.SessionNotReported: 2}
 	slices.SortFunc(down, func(a, b downSession) int {
 		return cmp.Or(order[a.reason]-order[b.reason], cmp.Compare(a.node, b.node))
@@ -112,7 +112,7 @@ func (s *snapshot) staleSessions(peer lb.PeerName) []downSession {
 	return stale
 }
 
-// summarize returns what a user should look at first, or "" if all is well.
+// summarize returns the problem that a user should look at first, or "" if all is well.
 func summarize(problems []string, down []downSession) string {
 	switch {
 	case len(problems) > 0:

@@ -19,12 +19,12 @@ import (
 const (
 	// retirementTimeout is shorter than the part of the pod's grace period that is left after the preStop hook.
 	retirementTimeout = 5 * time.Second
-	// retirementRetry is the pause before another attempt. Services may have changed during the last one.
+	// retirementRetry is the pause before another attempt. Services may have changed during the last attempt.
 	retirementRetry = 50 * time.Millisecond
 )
 
-// retire runs when this replica has stopped. If MetalLB's controller has taken its place, nobody updates Herald's conditions on
-// Services any more, so retire removes them. If another replica of Herald is still running, it writes them again until it stops, too.
+// retire runs when this replica has stopped. If MetalLB's controller has taken its place, nobody updates Herald's conditions on Services any more, so
+// retire removes them. If another replica of Herald is still running, that replica restores the conditions, and removes them when it stops.
 func retire(c client.Client, logger logger, o options) {
 	ctx, cancel := context.WithTimeout(context.Background(), retirementTimeout)
 	defer cancel()

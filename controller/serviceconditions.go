@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	// conditionsPause is the delay between a change and the update of conditions. All changes in this time cause one write. It
-	// hides the short gap while an address moves to another node.
+	// conditionsPause is the delay between a change and the update of conditions. All changes in this time cause one
+	// write. The delay hides the short gap while an address moves to another node.
 	conditionsPause = time.Second
 	// conditionsPace and conditionsBurst limit the API requests for conditions, per second and in a burst. When the last router fails,
 	// thousands of Services change.
@@ -36,19 +36,19 @@ const (
 	lastRecheck  = 10 * time.Minute
 )
 
-// announcers knows which nodes announce which Services. Its method Of returns false until all reports have been read.
+// announcers tracks which nodes announce which Services. Its method Of returns false until all reports have been read.
 type announcers interface {
 	Start(ctx context.Context, changed func(lb.ServiceKey), synced func())
 	Of(key lb.ServiceKey) ([]kube.Announcer, bool)
 }
 
 // conditions keeps the conditions of Services up to date while this replica leads. It has a separate queue with a limited rate, so it does
-// not delay addresses.
+// not delay address assignment.
 type conditions struct {
 	*services
 	pace flowcontrol.RateLimiter
-	// unannounced are the Services that have no announcer although their status shows one, with the time at which this was
-	// noticed.
+	// unannounced holds the Services that are no longer announced, although their status still says Announced. The
+	// value is the time at which the controller noticed this.
 	unannounced map[lb.ServiceKey]time.Time
 }
 
@@ -101,8 +101,8 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 	return again, nil
 }
 
-// announced returns the condition Announced: with the nodes that announce the Service, or with the reason why none does. It
-// returns an empty condition while that is not certain.
+// announced returns the condition Announced. The condition names the nodes that announce the Service, or the reason why
+// no node does. It is empty while the state is not certain.
 func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb.Service) (now kube.Condition, again time.Duration, err error) {
 	if len(read.Addresses) == 0 {
 		return notAnnounced(withoutAddress), 0, nil
@@ -158,7 +158,7 @@ func (s *conditions) endpoints(ctx context.Context, key lb.ServiceKey) ([]lb.End
 }
 
 // predict returns the conditions to write together with the addresses. If the last snapshot shows that no node can announce
-// the Service, the condition Announced is False immediately. The next update of the conditions corrects a wrong prediction.
+// the Service, predict sets the condition Announced to False immediately. The next update of the conditions corrects a wrong prediction.
 func (s *services) predict(svc *corev1.Service, read lb.Service, d lb.Decision) []kube.Condition {
 	address := addressCondition(d)
 	if len(d.Addresses) > 0 && d.Reason == lb.IPKept { // another program has changed the status
@@ -180,7 +180,7 @@ func (s *services) predict(svc *corev1.Service, read lb.Service, d lb.Decision) 
 	return []kube.Condition{address, {Type: kube.Announced}}
 }
 
-// noConditions removes the conditions of a Service.
+// noConditions, when passed to kube.SetConditions, removes Herald's conditions from a Service.
 var noConditions = []kube.Condition{{Type: kube.AddressAssigned}, {Type: kube.Announced}}
 
 func addressCondition(d lb.Decision) kube.Condition {

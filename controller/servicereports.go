@@ -19,7 +19,7 @@ import (
 // problem, most of them show it only in their conditions.
 const warningsPace, warningsBurst = 1, 100
 
-// serviceReports records changes of Services in events and in the log, each change once.
+// serviceReports records each change of a Service once, in an event and in the log.
 type serviceReports struct {
 	logger   logger
 	events   *kube.Events
@@ -31,12 +31,12 @@ type serviceReports struct {
 	last map[lb.ServiceKey]serviceReport
 }
 
-// serviceReport is what was last reported about a Service. Most Services have none.
+// serviceReport holds the last report about a Service. Most Services have no report.
 type serviceReport struct {
 	uid types.UID
-	// The last warnings: why the Service lacks an address, deprecated annotations, an aggregated route, and why no node announces it.
+	// These fields hold the last warnings about a missing address, deprecated annotations, an aggregated route, and a missing announcement.
 	failure, deprecated, aggregated, unannounced string
-	// waiting holds the reason while the Service has no address at all.
+	// waiting holds the reason why the Service has no address at all. It is empty otherwise.
 	waiting lb.Reason
 	// created is the creation time of the Service. It is cleared when the Service gets its first address.
 	created time.Time
@@ -140,7 +140,7 @@ func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) 
 }
 
 // announced reports the condition Announced, unless it was reported before. If the status already showed the condition and this leader
-// has no record of it, an earlier leader has reported it.
+// has no record of it, announced assumes that an earlier leader reported it.
 func (s *serviceReports) announced(svc *corev1.Service, c kube.Condition, shown bool) {
 	why := string(c.Reason) + ": " + c.Message
 	if c.Reason == lb.Announced || c.Reason == lb.NoAddress {
@@ -158,7 +158,7 @@ func (s *serviceReports) announced(svc *corev1.Service, c kube.Condition, shown 
 	s.events.Warning(svc, c.Reason, problem+c.Message)
 }
 
-// waitingMetrics counts the Services that have no address, by the reason.
+// waitingMetrics counts the Services that have no address, by reason.
 func (s *serviceReports) waitingMetrics() map[string]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -41,7 +41,7 @@ const (
 var allServices = lb.ServiceKey{Namespace: "*", Name: "*"}
 
 // services is the only writer of the status of Services. It writes the addresses that the allocator decides on, and uses [conditions] to
-// write the rest.
+// write the conditions.
 type services struct {
 	logger     logger
 	client     client.Client // reads from the cache
@@ -53,7 +53,7 @@ type services struct {
 	class      string
 	writer     *kube.StatusWriter
 	written    kube.OwnWrites
-	// loaded is the snapshot that the allocator's pools are from. It is nil until all Services are known.
+	// loaded is the snapshot from which the allocator got its pools. It is nil until all Services are known.
 	loaded    atomic.Pointer[snapshot]
 	poolCheck sync.Mutex // guards poolsVersion
 	// poolsVersion is a resource version. The allocator knows all changes of pools up to this version: see awaitOlderPools.
@@ -82,7 +82,7 @@ func (s *services) serviceChanged(before, after client.Object) {
 	s.enqueue(kube.Key(cmp.Or(after, before)))
 }
 
-// enqueue queues a Service, or all of them. It does not block. Before the first snapshot, it does nothing, because that snapshot queues
+// enqueue queues one Service or all Services. It does not block. Before the first snapshot, it does nothing, because that snapshot queues
 // all Services.
 func (s *services) enqueue(key lb.ServiceKey) {
 	if q := s.queues.Load(); q != nil && s.snapshots.latest.Load() != nil {
@@ -90,7 +90,7 @@ func (s *services) enqueue(key lb.ServiceKey) {
 	}
 }
 
-// enqueueConditions queues the conditions of a Service, or of all of them, with a delay of conditionsPause. All changes in
+// enqueueConditions queues the conditions of one Service or of all Services, with a delay of conditionsPause. All changes in
 // this time cause one write. Otherwise it is like enqueue.
 func (s *services) enqueueConditions(key lb.ServiceKey) {
 	if q := s.queues.Load(); q != nil && s.snapshots.latest.Load() != nil {
@@ -98,7 +98,7 @@ func (s *services) enqueueConditions(key lb.ServiceKey) {
 	}
 }
 
-// Start keeps the status of Services up to date until ctx ends, which is when this replica stops leading.
+// Start keeps the status of Services up to date until ctx ends. ctx ends when this replica stops leading.
 func (s *services) Start(ctx context.Context) error {
 	failures := log.With(s.logger, "kind", "Service")
 	queues := &serviceQueues{kube.NewQueue[lb.ServiceKey](), kube.NewQueue[lb.ServiceKey]()}
@@ -165,7 +165,7 @@ func (s *services) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, 
 	return read, d, want
 }
 
-// read returns a Service from the cache, or nil if it is gone. The caller must not change it. While the cache is stale, read
+// read returns a Service from the cache, or nil if it is gone. The caller must not change the Service. While the cache is stale, read
 // returns how long to wait.
 func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Service, wait time.Duration, err error) {
 	svc = &corev1.Service{}
@@ -175,7 +175,7 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 		return nil, 0, client.IgnoreNotFound(err)
 	case s.written.Pending(svc):
 		return nil, kube.MaxLag, nil
-	case loaded == nil, loaded.poolChanges != s.snapshots.poolChanges.Load(): // or the Service would keep an address from stale pools
+	case loaded == nil, loaded.poolChanges != s.snapshots.poolChanges.Load(): // otherwise stale pools would decide
 		return nil, cacheWait, nil
 	case !loaded.namespaces[svc.Namespace]:
 		// Pools select the Service by the labels of its Namespace. The pauses grow, because the Namespace may have been deleted by force.
@@ -192,8 +192,8 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 	return svc, 0, nil
 }
 
-// awaitOlderPools returns how long a new Service has to wait for changes of pools that were made before it. Kubernetes reports changes of Services
-// and of pools separately, so the Service can arrive first. One list of the pools is enough for all Services that exist by then, because
+// awaitOlderPools returns how long a new Service has to wait for pool changes that are older than the Service. Kubernetes reports changes of Services
+// and of pools separately, so the Service can arrive first. Listing the pools once is enough for all Services that exist at that time, because
 // all resource versions come from one counter.
 func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (time.Duration, error) {
 	s.poolCheck.Lock()
@@ -239,7 +239,7 @@ func isNew(svc *corev1.Service) bool {
 }
 
 // write stores the status of a Service, and returns the Service as stored, or nil if the write failed or has to wait. If again is
-// not 0, reconcile the Service again after this time.
+// not 0, the caller must reconcile the Service again after this time.
 func (s *services) write(ctx context.Context, svc, want *corev1.Service) (_ *corev1.Service, again time.Duration, err error) {
 	result, again, err := s.writer.Write(ctx, svc, want)
 	stored, _ := result.(*corev1.Service)
@@ -261,7 +261,7 @@ func (s *services) remove(key lb.ServiceKey) {
 }
 
 // abandon removes Herald's addresses and conditions from the status of a Service that Herald no longer handles. If another load
-// balancer may handle the Service, the addresses stay. The conditions then stay, too, unless Herald had assigned an address.
+// balancer may handle the Service, the addresses stay. In that case, the conditions are removed only if Herald had assigned an address.
 func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time.Duration, err error) {
 	want := svc.DeepCopy()
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
@@ -296,7 +296,7 @@ func (s *services) load(ctx context.Context) (wait time.Duration, err error) {
 	return grace, nil
 }
 
-// list returns all Services that Herald handles, except those that wait until their Namespace is known. The first time, it reads them from
+// list returns all Services that Herald handles, except Services that have no address and whose Namespace is not known yet. The first call reads from
 // the API server, because the cache may lack the last addresses that the previous leader assigned.
 func (s *services) list(ctx context.Context, namespaces map[string]bool) (out []lb.Service, err error) {
 	first := s.loaded.Load() == nil

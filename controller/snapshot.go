@@ -26,7 +26,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// snapshot is the cluster as the controller last read it, without the Services. It is immutable.
+// snapshot holds the state of the cluster as the controller last read it, without the Services. It is immutable.
 type snapshot struct {
 	objects  config.Objects
 	config   lb.Config
@@ -41,7 +41,7 @@ type snapshot struct {
 	// complete is false with MetalLB's RBAC roles, which do not permit the controller to watch BGPPeers, Nodes and the reports
 	// of speakers. The snapshot then has none of these, and the fields below are empty.
 	complete bool
-	// ready reports for each Node whether it is ready; speakers are the nodes that run a speaker.
+	// ready is true for each Node that is ready. speakers is true for each Node that runs a speaker.
 	ready, speakers map[lb.NodeName]bool
 	sessions        map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus
 	// planner explains why no node announces a Service. It is built from view.
@@ -52,7 +52,7 @@ type snapshot struct {
 // snapshotPause is the pause between two snapshots while the cluster keeps changing.
 const snapshotPause = 50 * time.Millisecond
 
-// snapshots reads the cluster whenever it changes, on each replica. A standby must know the last valid version of each
+// snapshots runs on each replica, and reads the cluster whenever it changes. A standby must know the last valid version of each
 // object too, since it may become the leader at any time.
 type snapshots struct {
 	logger    logger
@@ -189,7 +189,7 @@ func (s *snapshots) read(ctx context.Context) error {
 	return nil
 }
 
-// addNodes adds the state of the nodes, and what their speakers report.
+// addNodes adds the state of the nodes and the reports of their speakers.
 func (s *snapshot) addNodes(nodes []corev1.Node, states []v1beta1.ConfigurationState, sessions []v1beta1.BGPSessionState) {
 	speakers := kube.SpeakerStates(states, nodes)
 	s.ready, s.speakers = map[lb.NodeName]bool{}, map[lb.NodeName]bool{}

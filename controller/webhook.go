@@ -55,8 +55,8 @@ type reviewSource struct {
 	options options
 }
 
-// Objects reads the configuration from the cache, which may lack a change of the last milliseconds. With fresh, it reads
-// from the API server; the webhook does this before it denies a change. It does not use an incomplete cache.
+// Objects reads the configuration from the cache, which may lack a change of the last milliseconds. If fresh is true or
+// the cache is incomplete, Objects reads from the API server. The webhook sets fresh before it denies a change.
 func (w reviewSource) Objects(ctx context.Context, fresh bool) (config.Objects, error) {
 	if latest := w.latest.Load(); fresh || latest == nil || !latest.complete {
 		return kube.Configuration(ctx, w.stored, w.namespace, "")

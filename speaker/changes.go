@@ -8,7 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// changes collects what changed since the last round. Several changes of one Service are one entry.
+// changes collects what changed since the last round. Several changes of one Service are merged into one entry.
 type changes struct {
 	// pending wakes the speaker when there are new changes.
 	pending wake.Signal

@@ -14,7 +14,8 @@ import (
 type contestMonitor struct {
 	*reporter
 	options options
-	// contestedBy holds functions that return, for each kind of status object, the programs that keep changing it. No two return the same kind.
+	// contestedBy holds functions that return, for each kind of status object, the programs that keep changing it. Each
+	// kind comes from only one function.
 	contestedBy []func() map[string][]string
 }
 
@@ -30,7 +31,7 @@ func (m *contestMonitor) Start(ctx context.Context) error {
 	return nil
 }
 
-// contestProblems returns one message for each kind and program. rivals are the nodes that announce the same Services as this one.
+// contestProblems returns one message for each kind and program. rivals are the nodes that announce the same Services as this node.
 func contestProblems(programs map[string][]string, rivals []string, port int) []string {
 	var out []string
 	for _, kind := range slices.Sorted(maps.Keys(programs)) {

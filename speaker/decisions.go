@@ -13,8 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// decisions keeps this node's verdicts about all Services, and what layer 2 and BGP have to announce. It keeps them for each
-// Service, so that a change of one Service does not require new decisions about all Services.
+// decisions keeps this node's verdicts about all Services, and what layer 2 and BGP have to announce. It stores the results
+// separately for each Service, so that a change of one Service does not require new decisions about all Services.
 type decisions struct {
 	view    plan.View
 	planner *plan.Planner
@@ -37,7 +37,7 @@ type decisions struct {
 type verdicts struct {
 	layer2 lb.Layer2Verdict
 	bgp    lb.BGPVerdict
-	// drops means that kube-proxy on this node drops packets for the Service: traffic is local, and no endpoint is here.
+	// drops means that kube-proxy on this node drops packets for the Service: traffic is local, and this node has no serving endpoint.
 	drops bool
 }
 
@@ -123,7 +123,7 @@ func (d *decisions) ownerships(services map[lb.ServiceKey]observed, changes []*c
 	return out
 }
 
-// addDeleted adds the deleted Services for which there are still verdicts.
+// addDeleted adds an empty entry to services for each deleted Service that still has verdicts.
 func (d *decisions) addDeleted(services map[lb.ServiceKey]observed) {
 	for key := range d.verdicts {
 		if _, ok := services[key]; !ok {
@@ -153,7 +153,7 @@ func (d *decisions) setAddresses(services map[lb.ServiceKey]observed) map[lb.Ser
 	return sharing
 }
 
-// decide updates the verdicts about these Services and returns what changed. All Services that share an address must be given.
+// decide updates the verdicts about these Services and returns what changed. If Services share an address, the caller must pass all of them.
 func (d *decisions) decide(services map[lb.ServiceKey]observed) []*change {
 	var changes []*change
 	decided := map[lb.ServiceKey]lb.Layer2Verdict{}
@@ -178,8 +178,8 @@ func (d *decisions) decide(services map[lb.ServiceKey]observed) []*change {
 	return changes
 }
 
-// forwarded returns the endpoints of a Service. It leaves out the endpoints on this node if kube-proxy does not forward to them yet, and
-// another node has a serving endpoint.
+// forwarded returns the endpoints of a Service. It leaves out the endpoints on this node while kube-proxy does not
+// forward to them yet, provided that another node has a serving endpoint.
 func (d *decisions) forwarded(svc observed) []lb.Endpoint {
 	others := slices.ContainsFunc(svc.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node != d.view.Node })
 	if !others || !d.rulesMissing(svc.Service.Key) {
@@ -209,7 +209,7 @@ var (
 	deletedFromBGP = lb.BGPVerdict{Reason: lb.NotLoadBalancer, Message: whyDeleted}
 )
 
-// layer2 decides about a Service and the Services that share its addresses. If there are several, it caches their verdicts in decided.
+// layer2 decides about a Service and the Services that share its addresses. If the group has several Services, it caches their verdicts in decided.
 func (d *decisions) layer2(key lb.ServiceKey, services map[lb.ServiceKey]observed, decided map[lb.ServiceKey]lb.Layer2Verdict) lb.Layer2Verdict {
 	if v, ok := decided[key]; ok {
 		return v

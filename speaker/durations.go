@@ -25,9 +25,9 @@ type durations struct {
 	metrics *metrics.Durations
 
 	mu sync.Mutex
-	// created are the creation times of the Services that no node is known to have announced yet.
+	// created holds the creation time of each Service that has not been announced yet, as far as this node knows.
 	created map[lb.ServiceKey]time.Time
-	// unsent are the measurements that end with the first frame for an address.
+	// unsent holds the measurements that end with the first frame for an address.
 	unsent map[netip.Addr]measurement
 	// tookOver reports a takeover after a measured loss. It must not block.
 	tookOver func(takeover)
@@ -36,7 +36,7 @@ type durations struct {
 type measurement struct {
 	duration prometheus.Observer
 	since    time.Time
-	// takeover has no Service if the measurement is not reported.
+	// takeover is reported when the measurement ends, unless its service is nil.
 	takeover takeover
 }
 
@@ -75,14 +75,14 @@ func (d *durations) serviceAdded(svc *corev1.Service, now time.Time) {
 	d.created[kube.Key(svc)] = kube.Created(svc, now)
 }
 
-// loss holds the reason and the time of an owner's loss of an address. The reason is empty if the owner could keep it.
+// loss holds why and when an owner lost an address. The reason is empty if the owner could have kept the address.
 type loss struct {
 	reason lb.Reason
 	since  time.Time
 }
 
 // verdictsChanged begins and ends measurements for a Service with new verdicts. Call it before the announcer gets the
-// announcements: it may send the first frame immediately.
+// announcements: the announcer may send the first frame immediately.
 func (d *durations) verdictsChanged(c change, lossOf func(netip.Addr) loss) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -131,8 +131,7 @@ func (d *durations) ownerLost(a netip.Addr, l loss) {
 	d.unsent[a] = measurement{duration: d.metrics.Failover(string(l.reason)), since: l.since}
 }
 
-// lossOf returns why the last owner of an address cannot announce it any more. The reason is empty if it can still serve its
-// clients.
+// lossOf returns why the last owner of an address cannot announce it any more. The reason is empty if that owner can still serve its clients.
 func (s *speaker) lossOf(c change, a netip.Addr, since time.Time) loss {
 	owner := c.before.layer2.Owner(a)
 	if owner == "" || owner == s.inputs.options.node || !c.service.exists || s.decisions.moves.Quiet(a) {
@@ -141,13 +140,13 @@ func (s *speaker) lossOf(c change, a netip.Addr, since time.Time) loss {
 	return s.lossBy(owner, c, a, since)
 }
 
-// lossBy returns why a node cannot announce an address any more. The reason is empty if it can.
+// lossBy returns why a node cannot announce an address any more. The reason is empty if the node still can.
 func (s *speaker) lossBy(node lb.NodeName, c change, a netip.Addr, since time.Time) loss {
 	reason := s.decisions.planner.LossReason(node, s.inputs.options.node, c.service.ServiceEndpoints, a)
 	return s.inputs.gossip.completeLoss(node, loss{reason, since}, s.inputs.neighbors.Failed)
 }
 
-// reportMove records from which node this one took over addresses of a Service, unless the type durations measures and reports that takeover.
+// reportMove reports that this node took over addresses of a Service from another node. It skips takeovers that [durations] measures and reports.
 func (s *speaker) reportMove(c change, since time.Time) {
 	type loser struct {
 		node   lb.NodeName

@@ -25,12 +25,12 @@ type engines struct {
 	bgp    *bgp.Speaker
 	bfd    *bfd.Process
 	paths  *paths
-	// nodeStop recognizes that the node shuts down, and not only the speaker.
+	// nodeStop detects whether the whole node shuts down, or only the speaker.
 	nodeStop *nodeStop
 }
 
-// bfdCommand, as the only argument, starts the child process for BFD. BFD packets must not wait for other work of the
-// speaker.
+// bfdCommand is the argument that starts this program as the child process for BFD. BFD has its own process, because
+// its packets must not wait for other work of the speaker.
 const bfdCommand = "bfd"
 
 func newEngines(l logger, o options, d *durations) engines {
@@ -48,14 +48,14 @@ func newEngines(l logger, o options, d *durations) engines {
 	}
 }
 
-// handoverTime is how long this node still answers requests after it left the gossip ring. The next owners have
+// handoverTime is the time for which this node still answers requests after it left the gossip ring. The next owners have
 // announced themselves by then. Two nodes that answer for a moment do no harm: kube-proxy forwards on both.
 const handoverTime = 500 * time.Millisecond
 
 // runAndHandOver runs until ctx ends, and then stops the engines in this order:
 //   - BGP immediately: routers choose other nodes, and packets that still arrive here are forwarded.
 //   - Layer 2 when the manager has stopped and handoverTime has passed. While the manager stops, the speaker leaves the gossip ring.
-//   - BFD at the same time as layer 2. A router that notices the end of BFD before it has read BGP's last message assumes
+//   - BFD at the same time as layer 2. If BFD ends before a router has read the last BGP message, the router assumes
 //     that the path is broken, and drops routes that it should keep during a restart.
 func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e engines, l logger) error {
 	ctx, stop := context.WithCancel(ctx)

@@ -50,8 +50,8 @@ func newGossip(l logger, pods client.Reader, o options) (gossip, error) {
 	return gossip{m}, nil
 }
 
-// isReplaced returns a function that reports whether the pod of this speaker was deleted, and not stopped together with its node. The
-// DaemonSet then replaces it.
+// isReplaced returns a function that reports whether the pod of this speaker was deleted. The DaemonSet replaces a
+// deleted pod, but not a pod that stops together with its node.
 func isReplaced(l logger, pods client.Reader, o options) func() bool {
 	return func() bool {
 		ctx, cancel := context.WithTimeout(context.Background(), replacedTimeout)
@@ -65,7 +65,7 @@ func isReplaced(l logger, pods client.Reader, o options) func() bool {
 	}
 }
 
-// replacedTimeout bounds how long the API server may delay the end of the speaker.
+// replacedTimeout bounds how long the API server may delay the shutdown of the speaker.
 const replacedTimeout = 300 * time.Millisecond
 
 // Start takes part in gossip until ctx ends.
@@ -76,7 +76,7 @@ func (g gossip) Start(ctx context.Context) error {
 	return g.members.Start(ctx)
 }
 
-// alive returns all speakers that are alive, this one included.
+// alive returns all speakers that are alive, including this speaker.
 func (g gossip) alive() []members.Member {
 	if g.members == nil {
 		return nil
@@ -84,9 +84,9 @@ func (g gossip) alive() []members.Member {
 	return g.members.Alive()
 }
 
-// speakers returns the nodes with a speaker that can announce, and what each speaker reports about itself. It leaves out the networks in which a
-// node has failed. A speaker that is missing in gossip still counts, except on the link that it uses for gossip. A speaker that gossip has lost
-// while this node was cut off counts on all links as soon as its node answers again. Both results are nil if gossip is off.
+// speakers returns the nodes with a speaker that can announce, and what each speaker reports about itself. It leaves out the networks in which a node
+// has failed. Each speaker in the argument missing still counts, except on the link that it uses for gossip. If gossip lost a speaker while this node
+// was cut off, that speaker counts on all links as soon as its node answers again. Both results are nil if gossip is off.
 func (g gossip) speakers(missing []members.Member, failed, reconnected func(netip.Addr) bool) (nodes []lb.NodeName, reports map[lb.NodeName]plan.Report) {
 	if g.members == nil {
 		return nil, nil
@@ -116,7 +116,7 @@ func (g gossip) speakers(missing []members.Member, failed, reconnected func(neti
 	return nodes, reports
 }
 
-// forwarding returns the nodes whose speakers are gone, but may soon be back, and which still forward packets. The value is false if the
+// forwarding returns the nodes that still forward packets while their speakers are temporarily gone. The value is false if the
 // speaker hangs.
 func (g gossip) forwarding(p pings) map[lb.NodeName]bool {
 	if g.members == nil {
@@ -138,16 +138,16 @@ type pings interface {
 	Failed(netip.Addr) (last time.Time, failed bool)
 }
 
-// forwards reports whether a node without a speaker still forwards packets, because it answers pings. If its speaker announced a restart,
-// a node that has never answered counts too: a firewall may drop the pings.
+// forwards reports whether a node without a speaker still forwards packets. A node that answers pings is assumed to forward. If
+// its speaker announced a restart, a node that has never answered counts too: a firewall may drop the pings.
 func forwards(addresses []netip.Addr, restarts bool, p pings) bool {
 	failed := func(a netip.Addr) bool { _, failed := p.Failed(a); return failed }
 	works := slices.ContainsFunc(addresses, p.Answers) || restarts && !slices.ContainsFunc(addresses, p.Stopped)
 	return works && !slices.ContainsFunc(addresses, failed)
 }
 
-// addressesOfNode returns the addresses of a member's node in the networks in which it announces. Of a speaker of MetalLB, only the address for
-// gossip is known.
+// addressesOfNode returns the addresses of a member's node in the networks in which it announces. For a MetalLB
+// speaker, only the gossip address is known.
 func addressesOfNode(m members.Member) []netip.Addr {
 	if m.Networks == nil {
 		return []netip.Addr{m.Addr.Addr()}
@@ -159,7 +159,7 @@ func addressesOfNode(m members.Member) []netip.Addr {
 	return out
 }
 
-// withoutFailed returns the networks of a node without those of links on which the node has failed.
+// withoutFailed returns the networks of a node. If the node has failed on a link, it leaves out all networks of that link.
 func withoutFailed(networks []lb.Network, failed func(netip.Addr) bool) []lb.Network {
 	links := map[string]bool{}
 	for _, n := range networks {
@@ -168,14 +168,14 @@ func withoutFailed(networks []lb.Network, failed func(netip.Addr) bool) []lb.Net
 	return slices.DeleteFunc(slices.Clone(networks), func(n lb.Network) bool { return links[n.Link] })
 }
 
-// hasSpeaker reports whether a speaker runs on the node, which may also be given by its label. If gossip is off, every node counts.
+// hasSpeaker reports whether a speaker runs on the node. The argument is a node name or its kube.NodeLabel. If gossip is off, every node counts.
 func (g gossip) hasSpeaker(node lb.NodeName) bool {
 	return g.members == nil || slices.ContainsFunc(g.members.Alive(), func(m members.Member) bool {
 		return kube.NodeLabel(lb.NodeName(m.Name)) == kube.NodeLabel(node)
 	})
 }
 
-// addr returns the address at which the other speakers reach this one; it is invalid if gossip is off.
+// addr returns the address at which the other speakers reach this speaker. The address is invalid if gossip is off.
 func (g gossip) addr() netip.Addr {
 	if g.members == nil {
 		return netip.Addr{}
@@ -199,9 +199,9 @@ func (g gossip) lastHeard() time.Time {
 	return g.members.LastHeard()
 }
 
-// neighbors returns the other nodes in the networks of this one. In each, the next two by name are watched, so that each node has a second watcher
-// if the speaker of the first one hangs. Of each link, only the first network with other nodes is used. A node with MetalLB does not count as one
-// of the two, because it watches no node. If a speaker is missing in gossip, its node is always watched.
+// neighbors returns the other nodes in the networks of this node. In each network, this speaker watches the next two nodes by name. Each
+// node thus has a second watcher in case the first watcher hangs. On each link, only the first network with other nodes is used. A node
+// with MetalLB does not count as one of the two, because it watches no node. If a speaker is missing in gossip, its node is always watched.
 func (g gossip) neighbors(links []lb.Link, missing []members.Member) []neighbors.Node {
 	if g.members == nil {
 		return nil
@@ -220,10 +220,10 @@ func (g gossip) neighbors(links []lb.Link, missing []members.Member) []neighbors
 	return neighborsOn(links, slices.Concat(all[own+1:], all[:own]), absent)
 }
 
-// watchedNodes is how many other nodes a speaker watches in a network.
+// watchedNodes is the number of other nodes that a speaker watches in a network.
 const watchedNodes = 2
 
-// neighborsOn returns the nodes of other members on these links, and of absent ones.
+// neighborsOn returns the nodes on these links that belong to other members, including absent members.
 func neighborsOn(links []lb.Link, others, absent []members.Member) []neighbors.Node {
 	var out []neighbors.Node
 	done := map[string]bool{}
@@ -250,8 +250,7 @@ func neighborsOn(links []lb.Link, others, absent []members.Member) []neighbors.N
 	return out
 }
 
-// addressIn returns the address of a member in a network, if it has one. Of a speaker of MetalLB, only the address for gossip is
-// known.
+// addressIn returns the address of a member in a network, if it has one. For a MetalLB speaker, only the gossip address is known.
 func addressIn(network netip.Prefix, m members.Member) netip.Addr {
 	if m.Networks == nil && network.Contains(m.Addr.Addr()) {
 		return m.Addr.Addr()
@@ -264,7 +263,7 @@ func addressIn(network netip.Prefix, m members.Member) netip.Addr {
 	return netip.Addr{}
 }
 
-// watcherConfig lets a Watcher of the neighbors exchange suspicions with the other speakers.
+// watcherConfig returns a configuration that lets a neighbors.Watcher exchange suspicions with the other speakers.
 func (g gossip) watcherConfig(interval time.Duration) neighbors.Config {
 	c := neighbors.Config{
 		Interval: interval, Heard: g.lastHeard, Suspect: func(netip.Addr) {}, Refute: func(netip.Addr) {},
@@ -276,7 +275,7 @@ func (g gossip) watcherConfig(interval time.Duration) neighbors.Config {
 	return c
 }
 
-// reportInterruption tells a node that was cut off for a moment that others have its addresses.
+// reportInterruption tells a node that other nodes took its addresses while it was cut off.
 func (g gossip) reportInterruption(n neighbors.Node) {
 	for _, m := range g.alive() {
 		if addressIn(n.Network, m) == n.Addr {
@@ -285,7 +284,8 @@ func (g gossip) reportInterruption(n neighbors.Node) {
 	}
 }
 
-// reportOwnInterruption lets this node join a network anew, in which the other nodes answer again, if gossip has lost all other speakers.
+// reportOwnInterruption is called when the other nodes of a network answer again. If gossip has lost all other
+// speakers, this node rejoins that network.
 func (g gossip) reportOwnInterruption(network netip.Prefix) {
 	if alive := g.alive(); len(alive) == 1 {
 		g.members.ReportInterruption(alive[0].Name, network)
@@ -307,10 +307,10 @@ func (g gossip) changed() <-chan struct{} {
 	return g.members.Changed()
 }
 
-// ready reports whether the search for the other speakers has ended. Speakers that do not answer do not delay it.
+// ready reports whether the search for the other speakers has ended. Speakers that do not answer do not delay the search.
 func (g gossip) ready() bool { return g.members == nil || g.members.Ready() }
 
-// setNetworks sets in which networks this node can announce.
+// setNetworks sets the networks in which this node can announce.
 func (g gossip) setNetworks(networks []lb.Network) {
 	if g.members != nil {
 		g.members.SetNetworks(networks)
@@ -331,7 +331,7 @@ func (g gossip) setInPlace(networks []lb.Network) {
 	}
 }
 
-// completeLoss adds to a loss with the reason MemberDead why and when the owner stopped announcing. failedSince reports whether a
+// completeLoss refines a loss with the reason MemberDead: it finds out why and when the owner stopped announcing. failedSince reports whether a
 // node has failed, and since when.
 func (g gossip) completeLoss(node lb.NodeName, l loss, failedSince func(netip.Addr) (since time.Time, failed bool)) loss {
 	if g.members == nil || l.reason != lb.MemberDead {

@@ -27,8 +27,8 @@ type gossipKey struct {
 	file, key []byte
 }
 
-// keyInterval is how often the key file is read. It also limits how often the Secret is read, because anybody can send messages with another key. The
-// timeout for that read is just as long, because a new speaker is alone until the read succeeds.
+// keyInterval is the time between two reads of the key file. It also limits how often the Secret is read, because anybody can send messages with
+// another key. It is also the timeout for reading the Secret. The timeout is long, because a new speaker is alone until the read succeeds.
 const keyInterval = 10 * time.Second
 
 // Start runs until ctx ends.

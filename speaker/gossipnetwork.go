@@ -41,7 +41,7 @@ const (
 	ringComplete
 )
 
-// gossipTransitions is the whole state machine. Where a state has no entry for an event, nothing changes.
+// gossipTransitions is the whole state machine. If a state has no entry for an event, the state does not change.
 var gossipTransitions = map[gossipState]map[gossipEvent]gossipState{
 	connected:  {linkFails: silent, lastLinkFails: alone},
 	alone:      {linkWorks: incomplete},
@@ -52,7 +52,7 @@ var gossipTransitions = map[gossipState]map[gossipEvent]gossipState{
 }
 
 const (
-	// recentlyHeard is how long a speaker counts as alive after its last answer.
+	// recentlyHeard is the time for which a speaker counts as alive after its last answer.
 	recentlyHeard = 2 * time.Second
 	// rejoinTime is how long the speakers may take to find each other after a switch has failed. Its ports may first drop all packets for half a
 	// minute (IEEE 802.1D-2004 section 17.14).
@@ -67,7 +67,8 @@ type gossipNetwork struct {
 	noAddress bool
 	// failedAt is zero while the link works. silentAt is the time of the last update in which no speaker answered.
 	failedAt, silentAt, worksSince time.Time
-	// known are the speakers that gossip had in the state connected. missing are the known speakers that gossip has lost since the link failed.
+	// known holds the speakers that were alive when the state was last connected. missing holds the known speakers that
+	// gossip has lost since the link failed.
 	known, missing []members.Member
 }
 
@@ -75,7 +76,7 @@ type gossipNetwork struct {
 type gossipView struct {
 	now    time.Time
 	links  []lb.Link
-	addr   netip.Addr      // for gossip
+	addr   netip.Addr      // the gossip address of this node
 	cutOff map[string]bool // the links on which no other node answers pings
 	alive  []members.Member
 	heard  time.Time                   // when another speaker last answered
@@ -87,7 +88,7 @@ func (g *gossipNetwork) update(v gossipView) (begun bool) {
 	missing := slices.DeleteFunc(slices.Clone(g.known), func(m members.Member) bool {
 		return slices.ContainsFunc(v.alive, func(a members.Member) bool { return a.Name == m.Name })
 	})
-	// If gossip loses a speaker only after the link works again, the speaker has stopped, and is not missing.
+	// If gossip loses a speaker only after the link works again, that speaker has really stopped, and does not count as missing.
 	for _, e := range g.events(v, len(missing) == 0 || len(g.missing) == 0) {
 		if next, ok := gossipTransitions[g.state][e]; ok {
 			g.state = next
@@ -133,7 +134,7 @@ func (g *gossipNetwork) events(v gossipView, complete bool) []gossipEvent {
 	return out
 }
 
-// checkLink reports whether the link has failed: it has no carrier, this node is cut off there, or it has lost the address.
+// checkLink reports whether the link has failed: the link has no carrier or has lost the gossip address, or this node is cut off there.
 func (g *gossipNetwork) checkLink(v gossipView) (failed, noCarrier bool) {
 	i := slices.IndexFunc(v.links, func(l lb.Link) bool {
 		return slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == v.addr })

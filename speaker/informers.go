@@ -59,7 +59,7 @@ func (in *inputs) reportMissingCRD(err error) {
 	level.Error(in.logger).Log("msg", "nothing is announced: a CRD is missing", "error", err)
 }
 
-// awaitCRDs returns when all kinds are watched. A decision needs all of them.
+// awaitCRDs returns when all kinds are watched. The speaker needs all kinds to make a decision.
 func (in *inputs) awaitCRDs(ctx context.Context) error {
 	for _, watch := range in.undefined {
 		if err := watch(ctx); err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// inputs reads what decisions depend on besides the Services: the configuration, Nodes, links and the other speakers.
-// All of it is in memory, so that reading never waits.
+// inputs reads all inputs of decisions except the Services: the configuration, Nodes, links and the other speakers.
+// All inputs are in memory, so reading never blocks.
 type inputs struct {
 	logger  logger
 	options options
@@ -24,7 +24,7 @@ type inputs struct {
 	secrets *kube.Secrets
 	links   *nodeLinks
 	gossip  gossip
-	// neighbors notices other nodes that fail, and networks that this node is cut off from.
+	// neighbors detects other nodes that fail, and networks that this node is cut off from.
 	neighbors *neighbors.Watcher
 	connectivity
 	changes *changes
@@ -56,14 +56,14 @@ func newInputs(l logger, o options, cache client.Reader, secrets *kube.Secrets, 
 	return in
 }
 
-// configuration is the valid part of the objects that users created, and the problems of the rest.
+// configuration holds the valid part of the objects that users created, and the problems of the invalid objects.
 type configuration struct {
 	lb.Config
 	objects  config.Objects
 	problems []lb.Problem
 }
 
-// wait returns when links and the other speakers are known; false means that ctx has ended.
+// wait returns when links and the other speakers are known. It returns false if ctx has ended.
 func (in *inputs) wait(ctx context.Context) bool {
 	for !in.links.Ready() || !in.gossip.ready() {
 		select {
@@ -91,7 +91,8 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	}
 	answered := in.links.announcer.WithoutSilent(links)
 	in.gossip.setNetworks(withPoolsFirst(in.networks(answered), in.configuration.Pools))
-	// Gossip may lose or find a speaker between two calls. Its node has to be in one of the lists, or it would count as failed.
+	// Gossip may lose or find a speaker between two calls. The node of that speaker must be in speakers or in
+	// forwarding. Otherwise, it would count as failed.
 	forwarding := in.gossip.forwarding(in.neighbors)
 	speakers, reports := in.gossip.speakers(in.gossipNetwork.missing, in.failed, in.neighbors.Reconnected)
 	maps.Copy(forwarding, in.gossip.forwarding(in.neighbors))
@@ -113,7 +114,7 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	return view, nil
 }
 
-// ownAddress returns an address of this node in the same IP family as like. The result is invalid if it finds none.
+// ownAddress returns an address of this node in the IP family of the argument. The result is invalid if it finds none.
 func (in *inputs) ownAddress(like netip.Addr) netip.Addr {
 	host, _ := netip.ParseAddr(in.options.host)
 	if host.IsValid() && host.Is4() == like.Is4() {
@@ -129,7 +130,7 @@ func (in *inputs) ownAddress(like netip.Addr) netip.Addr {
 	return netip.Addr{}
 }
 
-// failed reports whether the node with this address does not answer, although others do.
+// failed reports whether the node with this address does not answer, although other nodes do.
 func (in *inputs) failed(a netip.Addr) bool {
 	_, failed := in.neighbors.Failed(a)
 	return failed

@@ -28,7 +28,7 @@ func (s *sessions) setProblems(o config.Objects, problems []lb.Problem) {
 	s.changed.Notify()
 }
 
-// unopened is the state of a session that is not opened because its peer has a problem.
+// unopened returns the state of a session that is not opened because its peer has a problem.
 func unopened(peer *v1beta2.BGPPeer, problem string) lb.SessionState {
 	address, _ := netip.ParseAddr(peer.Spec.PeerAddress) // the address may be the problem
 	return lb.SessionState{

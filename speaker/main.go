@@ -45,8 +45,8 @@ func runCommand(args []string) error {
 	return run(ctx, args)
 }
 
-// gcPercent is how much the heap may grow between two garbage collections. Go's default is 100. With 10,000 Services, even a value
-// of 50 needs 20 MB more memory.
+// gcPercent is how much the heap may grow between two garbage collections. Go's default is 100. With 10,000 Services,
+// even a value of 50 needs 20 MB more memory than this value.
 const gcPercent = 25
 
 func run(ctx context.Context, args []string) error {
@@ -87,7 +87,7 @@ func run(ctx context.Context, args []string) error {
 	return runAndHandOver(ctx, mgr, e, logger)
 }
 
-// addSpeaker adds to the manager everything that runs, except the engines.
+// addSpeaker adds all running parts except the engines to the manager.
 func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e engines, d *durations) error {
 	excludes, err := readExcludes(excludesFile)
 	if err != nil {

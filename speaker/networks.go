@@ -97,8 +97,8 @@ func withPoolsFirst(networks []lb.Network, pools []lb.Pool) []lb.Network {
 	return append(with, slices.DeleteFunc(networks, hasPool)...)
 }
 
-// renewalTime is how long a link without an address still counts as connected to its last network. This time ends before other nodes notice that the
-// address does not answer.
+// renewalTime is the time for which a link without an address still counts as connected to its last network. This time
+// ends before other nodes notice that the address does not answer.
 const renewalTime = 50 * time.Millisecond
 
 // renewals remembers the last address of each link that has lost its address. Some DHCP clients remove the address for a moment when they renew the
@@ -106,12 +106,12 @@ const renewalTime = 50 * time.Millisecond
 type renewals struct {
 	// last is the previous result of withLast.
 	last []lb.Network
-	// since has the time when a link lost its address. The keys are networks without an address.
+	// since holds the time at which each link lost its address. The keys are networks without an address.
 	since map[lb.Network]time.Time
 }
 
-// withLast returns the networks. For a link that has lost its address not long ago, it returns the last known network. begun means that a link has
-// just lost its address.
+// withLast returns the networks. For a link that lost its address less than renewalTime ago, it returns the last known
+// network. begun means that a link has just lost its address.
 func (r *renewals) withLast(networks []lb.Network, now time.Time) (out []lb.Network, begun bool) {
 	since := map[lb.Network]time.Time{}
 	for i, n := range networks {
@@ -132,7 +132,7 @@ func (r *renewals) withLast(networks []lb.Network, now time.Time) (out []lb.Netw
 }
 
 // withoutRecovering marks a link as unusable while this node recovers there, because other nodes still announce its addresses. The link is usable for
-// an IP family as soon as the node announces in one of its networks of that family.
+// an IP family as soon as the node announces in one of the link's networks of that family.
 func withoutRecovering(links []lb.Link, announces, recovering []lb.Network) []lb.Link {
 	if len(recovering) == 0 {
 		return links
@@ -153,7 +153,7 @@ func withoutRecovering(links []lb.Link, announces, recovering []lb.Network) []lb
 }
 
 // learnNeighbors reads the neighbor table of the kernel. It passes the MAC addresses of the other nodes to the announcer, and some other hosts to the
-// neighbors.Watcher. The table soon has all nodes, because the speakers ping each other.
+// neighbors.Watcher. All nodes soon appear in the table, because the speakers ping each other.
 func (s *speaker) learnNeighbors() {
 	nodes, hosts, err := link.Neighbors(s.inputs.gossip.nodeAddresses())
 	if err != nil {
@@ -187,11 +187,11 @@ func (in *inputs) neighborMetrics() metrics.Neighbors {
 	}
 }
 
-// maxHosts is how many hosts a speaker pings in a network.
+// maxHosts is the maximum number of hosts that a speaker pings in a network.
 const maxHosts = 5
 
-// hostsNear returns some hosts of each network that has only one other node. If both nodes lose each other, the hosts show which of them is cut
-// off. With more nodes, no hosts are needed. A host is weaker evidence: it may answer although this node is cut off from all clients.
+// hostsNear returns some hosts of each network that has only one other node. If the two nodes lose contact, pings to the hosts show which node is cut
+// off. With more nodes, no hosts are needed. A host is weaker evidence than a node: it may answer although this node is cut off from all clients.
 func hostsNear(nodes []neighbors.Node, hosts []netip.Addr) []neighbors.Node {
 	var out []neighbors.Node
 	size := map[netip.Prefix]int{}

@@ -25,8 +25,8 @@ func (r *ringMonitor) newAddress(ctx context.Context) netip.Addr {
 	return replacement(r.members.Addr(), node.Status.Addresses, present)
 }
 
-// replacement returns the address of the same family that Kubernetes reports for a node in place of an old one. The result is invalid while an
-// interface still has the old address, or no interface has the new address yet.
+// replacement returns the address that replaces old: the node's new InternalIP of the same family, as Kubernetes reports it. The
+// result is invalid while an interface still has the old address, or no interface has the new address yet.
 func replacement(old netip.Addr, reported []corev1.NodeAddress, present []net.Addr) netip.Addr {
 	has := func(a netip.Addr) bool {
 		return slices.ContainsFunc(present, func(p net.Addr) bool {

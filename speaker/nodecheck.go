@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nodeCheckInterval is how often the kernel settings of the node are checked. The kernel does not report when they change.
+// nodeCheckInterval is the time between two checks of the node's kernel settings. The kernel does not report when they change.
 const nodeCheckInterval = 15 * time.Second
 
 // ipvsLink is the link to which kube-proxy in IPVS mode adds the addresses of Services.
@@ -68,9 +68,8 @@ func linksByAddress(links []lb.Link) map[netip.Addr]lb.Link {
 	return out
 }
 
-// answeredByKernel returns the problems of an address that is also an address of a link. The kernel then answers
-// requests for it, even if another node announces it. For IPv4 it does so on all links unless arp_ignore is set, for
-// IPv6 on that link only.
+// answeredByKernel returns the problems of an address that is also an address of a link. The kernel then answers requests for it, even if
+// another node announces it. For IPv4, the kernel answers on all links unless arp_ignore is set. For IPv6, it answers only on that link.
 func (s nodeSettings) answeredByKernel(h serviceAddress, links []lb.Link, owners map[netip.Addr]lb.Link) []nodeProblem {
 	owner, ok := owners[h.addr]
 	if !ok {
@@ -98,7 +97,7 @@ func (s nodeSettings) answeredByKernel(h serviceAddress, links []lb.Link, owners
 }
 
 // nonStrictARP returns the setting that lets the kernel answer for an address of another link, or use that address as the source of ARP requests.
-// Neighbors learn from requests, too. The result is empty if there is no such setting.
+// The source matters because neighbors also learn MAC addresses from requests. The result is empty if there is no such setting.
 func (s nodeSettings) nonStrictARP(addr netip.Addr, links []lb.Link) string {
 	for _, l := range links {
 		link, ok := s.links[l.Name]
@@ -168,7 +167,7 @@ func inNetworkOf(l lb.Link, addr netip.Addr) bool {
 	return slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return !p.IsSingleIP() && p.Masked().Contains(addr) })
 }
 
-// answeredTwice returns a problem if several links on which this node announces an address are in the network of the address.
+// answeredTwice returns a problem if this node announces an address on several links that are all in the network of the address.
 func answeredTwice(h serviceAddress, links []lb.Link) []nodeProblem {
 	var names []string
 	for _, l := range links {
@@ -211,11 +210,11 @@ func notAnswering(errors []string) []nodeProblem {
 // nodeCheck finds problems of this node, and remembers which of them were reported.
 type nodeCheck struct {
 	root string // of /proc and /sys; "/" if empty
-	// present are the problems of the last check.
+	// present holds the problems that the last check found.
 	present []nodeProblem
 }
 
-// check returns all problems of the node, and those that are new since the last call.
+// check returns all problems of the node, and separately the problems that are new since the last call.
 func (c *nodeCheck) check(links []lb.Link, addresses []serviceAddress, errors []string) (all, added []nodeProblem) {
 	all = append(notAnswering(errors), nodeProblems(readNodeSettings(cmp.Or(c.root, "/"), links), links, addresses)...)
 	for _, p := range all {

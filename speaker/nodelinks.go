@@ -13,7 +13,7 @@ import (
 type nodeLinks struct {
 	*link.Watcher
 	announcer *layer2.Announcer
-	// opened are the links on which layer 2 answers or tries to.
+	// opened holds the links on which layer 2 answers or tries to answer.
 	opened []lb.Link
 }
 

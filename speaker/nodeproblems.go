@@ -17,7 +17,7 @@ type reportedProblems struct {
 	reported map[lb.Reason][]string
 }
 
-// replace records the problems for a reason, and returns those that are new.
+// replace records the problems for a reason, and returns the new problems.
 func (p *reportedProblems) replace(reason lb.Reason, problems []string) (added []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -43,7 +43,7 @@ func (r *reporter) reportNodeProblems(reason lb.Reason, problems []string) {
 	r.state.SetNodeProblems(reason, problems)
 }
 
-// nodeReference names a Node in an event, as the kubelet does: without reading the Node.
+// nodeReference returns a reference to a Node for an event. Like the kubelet, it does not read the Node for this.
 func nodeReference(node lb.NodeName) *corev1.ObjectReference {
 	return &corev1.ObjectReference{Kind: "Node", Name: string(node), UID: types.UID(node)}
 }

@@ -15,7 +15,7 @@ import (
 // nodeSettings are the kernel settings of this node that decide whether announced addresses work. A setting
 // that cannot be read counts as correct.
 type nodeSettings struct {
-	// links are the usable links by name.
+	// links holds the settings of each usable link, by name.
 	links map[string]linkSettings
 	// forwarding6 is net.ipv6.conf.all.forwarding.
 	forwarding6 bool
@@ -88,8 +88,8 @@ func wireless(root, link string) bool {
 	})
 }
 
-// readDefaultRoutes reads /proc/net/route: a header, and a line for each route of the main table with link,
-// destination, gateway, flags, two counters, the metric and the mask, in hexadecimal.
+// readDefaultRoutes reads /proc/net/route: a header, and one line for each route of the main table. The columns are
+// link, destination, gateway, flags, two counters, metric and mask. Addresses are hexadecimal.
 func readDefaultRoutes(root string) []string {
 	const link, destination, mask = 0, 1, 7
 	text, _ := os.ReadFile(filepath.Join(root, "proc/net/route"))

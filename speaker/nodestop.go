@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nodeStop recognizes that the node shuts down, and not only the speaker. Routers with graceful restart must then not wait for
-// the speaker.
+// nodeStop detects whether the whole node shuts down, or only the speaker. If the node shuts down, routers with
+// graceful restart must not wait for the speaker.
 type nodeStop struct {
 	node lb.NodeName
 	host string // the address of the node
@@ -33,7 +33,7 @@ func (n *nodeStop) nodeChanged(_, after client.Object) {
 	}
 }
 
-// hasBegun reports whether the node shuts down. Call it when the speaker has to end. If somebody reboots a node without any preparation, the Node
+// hasBegun reports whether the node shuts down. Call it when the speaker stops. If somebody reboots a node without any preparation, the Node
 // still looks healthy, but the system has already stopped the kubelet. If only the speaker stops, the kubelet still runs.
 func (n *nodeStop) hasBegun() bool { return n.leaves.Load() || n.kubeletHasEnded() }
 

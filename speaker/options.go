@@ -35,17 +35,17 @@ type options struct {
 	gossip gossipOptions
 	// ignoreExcludeLabel makes nodes with the exclude label announce, too.
 	ignoreExcludeLabel bool
-	// refresh is how often each address is announced again; 0 is never.
+	// refresh is the interval at which each address is announced again. 0 turns this off.
 	refresh time.Duration
 	// watchInterval is the pause between the pings that detect failed nodes. With 0, only gossip detects them.
 	watchInterval time.Duration
-	// layer2DrainTime is how long the last owner of an address still serves its existing clients.
+	// layer2DrainTime is the time for which the last owner of an address still serves its existing clients.
 	layer2DrainTime time.Duration
-	// restartTime is how long other nodes answer for a speaker that is gone, while its node still forwards packets.
+	// restartTime is the time for which other nodes answer on behalf of a speaker that is gone, while its node still forwards packets.
 	restartTime time.Duration
 	// host is the address of the node.
 	host string
-	// drainTime is how long an excluded node still offers its BGP routes.
+	// drainTime is the time for which an excluded node still advertises its BGP routes.
 	drainTime time.Duration
 
 	frr frrOptions
@@ -107,7 +107,7 @@ func parseOptions(args []string) (options, error) {
 	return o, errors.Join(o.check(), o.Complete())
 }
 
-// setRefreshSeconds accepts what MetalLB's flag accepts. In MetalLB, 0 is the default and turns the repetition off. Here, 0 changes nothing.
+// setRefreshSeconds accepts the same values as MetalLB's flag. In MetalLB, 0 is the default and turns the repetition off. Here, 0 changes nothing.
 func (o *options) setRefreshSeconds(text string) error {
 	seconds, err := strconv.ParseUint(text, 10, 31)
 	if err != nil {

@@ -16,15 +16,15 @@ type pathListener interface {
 	PathUp(peer lb.PeerName)
 }
 
-// paths connects BFD with BGP. When BFD detects that the path to a router is broken, it closes the BGP sessions over this
-// path immediately. They may connect again when the path works (RFC 5882, section 4.3).
+// paths connects BFD with BGP. When BFD detects that the path to a router is broken, paths closes the BGP sessions over
+// this path immediately. The sessions may connect again when the path works (RFC 5882, section 4.3).
 type paths struct {
 	bgp pathListener
 
 	mu sync.Mutex
 	// peers lists the BGP peers that depend on each BFD session.
 	peers map[lb.BFDKey][]lb.PeerName
-	// down are the peers that wait for a BFD session, because it has failed or because they have bfdStrict.
+	// down holds the peers that wait for a BFD session, either because that session has failed or because the peer has bfdStrict.
 	down map[lb.PeerName]lb.BFDKey
 }
 
@@ -32,8 +32,8 @@ func newPaths(bgp pathListener) *paths {
 	return &paths{bgp: bgp, peers: map[lb.BFDKey][]lb.PeerName{}, down: map[lb.PeerName]lb.BFDKey{}}
 }
 
-// changed is called by BFD when a path breaks or works again. A router that has taken its end out of
-// service (AdminDown) has not broken the path (RFC 5882, section 3.2).
+// changed is called by BFD when a path breaks or works again. If the router has disabled its end of the session
+// (AdminDown), the path does not count as broken (RFC 5882, section 3.2).
 func (p *paths) changed(key lb.BFDKey, state lb.BFDState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -115,7 +115,7 @@ func (p *paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.
 	return out
 }
 
-// pathTo returns the BFD session to a peer, if it has a BFD profile and its address is known.
+// pathTo returns the BFD session to a peer, if the peer has a BFD profile and a known address.
 func pathTo(peer lb.Peer, states []lb.SessionState, links []lb.Link) (lb.BFDSession, bool) {
 	if peer.BFD == nil {
 		return lb.BFDSession{}, false
@@ -135,8 +135,8 @@ func pathTo(peer lb.Peer, states []lb.SessionState, links []lb.Link) (lb.BFDSess
 	return path, path.Peer.IsValid()
 }
 
-// multiHop reports whether routers may be on the path to the peer. For an external peer, this is configured. For an internal
-// peer, it is true if the peer is in none of this node's networks. Routers use the same rule, and both ends must agree.
+// multiHop reports whether routers may be on the path to the peer. For an external peer, the BGPPeer sets this. For an internal
+// peer, the result is true if the peer is in none of this node's networks. Routers use the same rule, and both ends must agree.
 func multiHop(peer lb.Peer, links []lb.Link) bool {
 	if peer.Interface != "" {
 		return false

@@ -17,9 +17,9 @@ const (
 	proxyHealth = "http://127.0.0.1:10256/healthz"
 	// proxyCheckInterval is the pause between checks. The rules of kube-proxy stay in the kernel while it restarts.
 	proxyCheckInterval = 10 * time.Second
-	// proxyFailures is how many checks in a row fail before other nodes take over.
+	// proxyFailures is the number of failed checks in a row after which other nodes take over.
 	proxyFailures = 3
-	// proxyRefusals is how many checks in a row must find a closed port before kube-proxy counts as removed: 10 minutes.
+	// proxyRefusals is the number of refused connections in a row (10 minutes) after which kube-proxy counts as removed.
 	proxyRefusals = 60
 	// refused is the status if nobody listens on the port.
 	refused = -1
@@ -64,9 +64,9 @@ func (p *proxyCheck) record(status int) {
 	}
 }
 
-// down reports whether kube-proxy has failed. A kube-proxy that never answered does not count as failed, because it may use another port.
-// Neither does a kube-proxy that was removed, because its replacement may use another port. Otherwise a speaker that has just started could get
-// the addresses of all other nodes.
+// down reports whether kube-proxy has failed. A kube-proxy that never answered does not count as failed, because it may use
+// another port. A removed kube-proxy does not count as failed either, because its replacement may use another port. Otherwise,
+// only newly started speakers would report a healthy node, and they could get the addresses of all other nodes.
 func (p *proxyCheck) down() bool { return p.answered && p.failures >= proxyFailures }
 
 // askHealth returns the HTTP status of a health endpoint, the constant refused, or 0 for no answer.

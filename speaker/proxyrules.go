@@ -18,10 +18,10 @@ import (
 // rulesInterval is the pause between two requests to kube-proxy.
 const rulesInterval = 50 * time.Millisecond
 
-// proxyRules tracks the Services with externalTrafficPolicy Local that have a new endpoint on this node, until kube-proxy forwards to it. That can
-// take a second. Meanwhile, this node would drop the packets, so other nodes serve the clients.
+// proxyRules tracks the Services with externalTrafficPolicy Local that have a new endpoint on this node, until kube-proxy forwards to that
+// endpoint. kube-proxy can take a second for this. Meanwhile, this node would drop the packets, so other nodes serve the clients.
 //
-// kube-proxy answers at the healthCheckNodePort of such a Service, with status 503 while it forwards to no endpoint on its node.
+// kube-proxy answers at the healthCheckNodePort of such a Service. The status is 503 until it forwards to a local endpoint.
 // https://kubernetes.io/docs/tutorials/services/source-ip/#source-ip-for-services-with-type-loadbalancer
 type proxyRules struct {
 	// address returns an address of this node in the same IP family as its argument.
@@ -53,7 +53,7 @@ func (r *proxyRules) add(s lb.Service, isNew bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	url := fmt.Sprintf("http://%s/", netip.AddrPortFrom(r.address(s.Addresses[0]), s.HealthCheckPort))
-	r.checks[s.Key] = rulesCheck{url, time.Now().Add(plan.ProxyTime - time.Second), isNew} // before the last owner stops answering
+	r.checks[s.Key] = rulesCheck{url, time.Now().Add(plan.ProxyTime - time.Second), isNew} // ends while the last owner still answers
 	r.added.Notify()
 }
 
@@ -77,7 +77,7 @@ func (r *proxyRules) Start(ctx context.Context) error {
 	}
 }
 
-// askAll asks about all Services, and returns whether rules are still missing.
+// askAll asks kube-proxy about all tracked Services, and reports whether rules are still missing.
 func (r *proxyRules) askAll(ctx context.Context) bool {
 	r.mu.Lock()
 	checks := maps.Clone(r.checks)
@@ -120,7 +120,7 @@ func markNew(before, now plan.ServiceEndpoints, node lb.NodeName) (here bool) {
 	return here
 }
 
-// serves reports whether a Service has a serving endpoint with the same node and IP family as like.
+// serves reports whether a Service has a serving endpoint with the same node and IP family as the endpoint like.
 func serves(s plan.ServiceEndpoints, like lb.Endpoint) bool {
 	return slices.ContainsFunc(s.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node == like.Node && e.IPv6 == like.IPv6 })
 }

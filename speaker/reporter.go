@@ -67,7 +67,7 @@ func (r *reporter) addTo(ctx context.Context, mgr manager.Manager) error {
 	return nil
 }
 
-// reportProblems reports the problems of the configuration. All speakers see the problems of the BGP objects, and the first
+// reportProblems reports the problems of the configuration. All speakers see the problems of the BGP objects, but only the first
 // live speaker on the selected nodes records the events. The controller records the events for pools and L2Advertisements.
 func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem, hasSpeaker func(lb.NodeName) bool) {
 	r.metrics.Loaded(len(problems) > 0)
@@ -81,8 +81,8 @@ func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem, hasSp
 	})
 }
 
-// reportedAll lets the writers delete the status objects that this speaker has not set. An earlier speaker on this node created
-// them.
+// reportedAll lets the writers delete the status objects that this speaker has not set. Such objects are left over from
+// an earlier speaker on this node.
 func (r *reporter) reportedAll() {
 	r.layer2Statuses.Decided()
 	r.bgpStatuses.Decided()
@@ -142,8 +142,8 @@ func reportAnnouncement[T any](r *reporter, c change, protocol string, before, n
 	}
 }
 
-// tookOver records from which node this one took over addresses, why, and how long nobody answered for them. "kubectl herald failovers"
-// reads this message.
+// tookOver records an event about a takeover by this node: the last owner, the reason, and the time for which no node
+// answered. "kubectl herald failovers" reads this message.
 func (r *reporter) tookOver(t takeover) {
 	message := fmt.Sprintf("node %q took over %s from node %q", r.node, lb.JoinAddresses(t.addresses), t.from)
 	if t.after > 0 {

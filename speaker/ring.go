@@ -19,14 +19,14 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// ringMonitor reports the networks of this node, and the speakers that this one cannot reach. A closed port is invisible otherwise: all
-// pods are Ready, while several nodes answer for the same address.
+// ringMonitor reports the networks of this node, and the speakers that this speaker cannot reach. Without this report,
+// users would not notice a blocked port: all pods are Ready, while several nodes answer for the same address.
 type ringMonitor struct {
 	*reporter
 	options options
 	members *members.Members // nil if gossip is off
 	nodes   client.Reader
-	// unreachable are the nodes of the last report, for the metrics.
+	// unreachable holds the unreachable nodes of the last report, for the metrics.
 	unreachable atomic.Pointer[map[members.Obstacle][]string]
 }
 
@@ -37,11 +37,11 @@ func newRingMonitor(o options, g gossip, nodes client.Reader, r *reporter) *ring
 	return &ringMonitor{reporter: r, options: o, members: g.members, nodes: nodes}
 }
 
-// ringCheckInterval is how often problems are reported.
+// ringCheckInterval is the time between two reports of problems.
 const ringCheckInterval = 10 * time.Second
 
-// Start runs until ctx ends, or until the node has another address. The kubelet then starts the speaker again, with the new address for
-// gossip and BGP.
+// Start runs until ctx ends, or until the address of the node changes. After such a change, the kubelet starts the
+// speaker again, with the new address for gossip and BGP.
 func (r *ringMonitor) Start(ctx context.Context) error {
 	for r.members != nil && wake.Pause(ctx, ringCheckInterval) {
 		r.report(ctx, r.members.Reach().Unreachable)
@@ -68,7 +68,7 @@ func (r *ringMonitor) report(ctx context.Context, unreachable []members.Unreacha
 	r.reportNodeProblems(lb.SpeakersUnreachable, reachProblems(found, r.options.gossip.bindPort))
 }
 
-// reportOmitted reports networks that the other speakers do not learn of.
+// reportOmitted reports the networks that do not fit into gossip metadata.
 func (r *ringMonitor) reportOmitted(networks []lb.Network) {
 	var names []string
 	for _, n := range networks {
@@ -101,7 +101,7 @@ func (r *ringMonitor) reportSelf(alive []members.Member) {
 }
 
 // unreachableNodes returns the nodes of unreachable speakers by reason, sorted. It leaves out nodes that are not Ready:
-// Kubernetes reports them.
+// Kubernetes already reports these nodes.
 func unreachableNodes(unreachable []members.Unreachable, nodes []corev1.Node) map[members.Obstacle][]string {
 	names := map[members.Obstacle][]string{}
 	for _, u := range unreachable {

@@ -20,15 +20,15 @@ import (
 // sliceByService indexes EndpointSlices by the name of their Service.
 const sliceByService = "service"
 
-// services reads Services and their endpoints from the informer cache. Their labels are shared with
-// the cache: do not change them.
+// services reads Services and their endpoints from the informer cache. The results share their labels with the cache,
+// so callers must not change the labels.
 type services struct {
 	cache client.Reader
 	class string
 	node  lb.NodeName
 	rules *proxyRules
-	// known holds all Services as they were last read. Listing them would take most of the time of a round, and would delay a failover. The map is
-	// nil before the first round, and after an error.
+	// known holds all Services as they were last read. Listing them again would take most of the time of a round, and
+	// would delay a failover. The map is nil before the first round, and after an error.
 	known map[lb.ServiceKey]observed
 }
 
@@ -145,7 +145,7 @@ func (s *services) endpoints(ctx context.Context) (map[lb.ServiceKey][]lb.Endpoi
 	return out, nil
 }
 
-// serviceOf is the Service that an EndpointSlice belongs to.
+// serviceOf returns the Service that an EndpointSlice belongs to.
 func serviceOf(slice client.Object) lb.ServiceKey {
 	return lb.ServiceKey{Namespace: slice.GetNamespace(), Name: slice.GetLabels()[discoveryv1.LabelServiceName]}
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // sessionReporter reports the BGP sessions of this node: in BGPSessionStates, and as events on
-// their BGPPeers. BGP and BFD write their log themselves.
+// their BGPPeers. The packages bgp and bfd write their own log messages.
 type sessionReporter struct {
 	logger    logger
 	node      lb.NodeName
@@ -32,7 +32,7 @@ func newSessionReporter(l logger, o options, cache client.Reader, events kube.Re
 	return &sessionReporter{logger: l, node: o.node, namespace: o.Namespace, cache: cache, events: events, objects: s, reported: map[lb.PeerName]*reportedSession{}}
 }
 
-// report reports what is new. problems describes the BGPPeers with a problem or a notice.
+// report reports the changes of the sessions. problems describes the BGPPeers with a problem or a notice.
 func (r *sessionReporter) report(ctx context.Context, states, problems []lb.SessionState) {
 	for i, state := range states {
 		if r.reported[state.Peer] == nil {
@@ -110,11 +110,10 @@ type failure struct {
 	text   string
 }
 
-// maxFailures limits the events about a session that does not come up: some routers give another
-// reason each time.
+// maxFailures limits the events about a session that does not come up: some routers give a different reason each time.
 const maxFailures = 8
 
-// withoutRepeats returns the state to report. It stays the same while attempts to connect fail in the same way, so that these attempts
+// withoutRepeats returns the state to report. The result stays the same while connection attempts fail in the same way, so that these attempts
 // cause no writes to Kubernetes.
 func (r *reportedSession) withoutRepeats(now lb.SessionState) lb.SessionState {
 	if failed(now) && failed(r.state) && now.DownReason == r.state.DownReason && now.LastError == r.state.LastError {
@@ -129,7 +128,7 @@ func failed(state lb.SessionState) bool {
 	return state.Status != lb.Established && state.DownReason != "" && state.DownReason != lb.Connecting
 }
 
-// recordIfNew reports whether the state needs an event, and remembers it.
+// recordIfNew reports whether the state needs an event, and remembers the state.
 func (r *reportedSession) recordIfNew(state lb.SessionState) bool {
 	if state.Status == lb.Established {
 		isNew := !r.established
@@ -158,7 +157,7 @@ func problemOfBFD(state lb.SessionState) string {
 	return state.BFD.Problem
 }
 
-// changed returns the problem if it differs from the last one, and remembers it.
+// changed returns the problem if it differs from *last, and stores it there. Otherwise, it returns "".
 func changed(last *string, problem string) string {
 	if problem == *last {
 		return ""

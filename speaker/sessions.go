@@ -18,7 +18,7 @@ import (
 type bgpSpeaker interface {
 	// Set replaces all sessions. It does not block, and keeps the slice.
 	Set([]lb.Session)
-	// States are the states of the sessions last set.
+	// States returns the states of the sessions from the last call of Set.
 	States() []lb.SessionState
 	// Changed signals that States has changed.
 	Changed() <-chan struct{}
@@ -28,7 +28,7 @@ type bgpSpeaker interface {
 type bfdSpeaker interface {
 	// Set replaces all sessions. It does not block.
 	Set([]lb.BFDSession)
-	// States are the states of the sessions last set.
+	// States returns the states of the sessions from the last call of Set.
 	States() map[lb.BFDKey]lb.BFDState
 	// Changed signals that States has changed.
 	Changed() <-chan struct{}
@@ -46,7 +46,7 @@ type sessions struct {
 	isSet  bool
 	wanted []lb.Session
 	links  []lb.Link
-	// problems describes the BGPPeers with a problem or a notice, as sessions that are not opened.
+	// problems describes the BGPPeers with a problem or a notice. Each entry has the form of a session that is not opened.
 	problems []lb.SessionState
 }
 
@@ -105,7 +105,7 @@ func (s *sessions) update(ctx context.Context) {
 	s.reporter.report(ctx, s.paths.addBFD(states, s.bfd.States), problems)
 }
 
-// states are the states of the BGP sessions, with the interfaces of their peers.
+// states returns the states of the BGP sessions, with the interfaces of their peers.
 func (s *sessions) states() []lb.SessionState {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -33,7 +33,7 @@ type speaker struct {
 	// holdsBack means that this node does not answer for all of its addresses yet: see decisions.answered.
 	holdsBack bool
 	started   time.Time
-	// opening is the time since which the BGP sessions can be opened: the first plan is in place, and RBAC allows reading the passwords.
+	// opening is the time at which the speaker could first open its BGP sessions: it had a plan, and permission to read the passwords.
 	opening atomic.Pointer[time.Time]
 	// nextRole is the time for which scheduleRound last planned a round.
 	nextRole time.Time
@@ -59,10 +59,11 @@ func (s *speaker) ready(*http.Request) error {
 }
 
 const (
-	// sessionsWait bounds how long the first attempt to open the BGP sessions delays an update. A router may be down.
+	// sessionsWait bounds how long the first attempt to open the BGP sessions delays a rolling update. The limit is
+	// needed because a router may be down.
 	sessionsWait = 10 * time.Second
-	// permissionWait bounds how long an update waits for the permission to read BGP passwords. After an upgrade, only the new controller grants this
-	// permission, and its image may still have to be pulled.
+	// permissionWait bounds how long a rolling update waits for the permission to read BGP passwords. After an upgrade,
+	// only the new controller grants this permission, and its image may still have to be pulled.
 	permissionWait = 5 * time.Minute
 )
 
@@ -178,7 +179,7 @@ func (s *speaker) readView(ctx context.Context) error {
 	return nil
 }
 
-// readServices returns the changed Services, and those that share an address with them.
+// readServices returns the changed Services, and the Services that share an address with them.
 func (s *speaker) readServices(ctx context.Context, changed batch) (map[lb.ServiceKey]observed, error) {
 	services, err := s.services.read(ctx, changed)
 	if err != nil {
@@ -224,8 +225,8 @@ func (s *speaker) scheduleRound(at time.Time) {
 	}
 }
 
-// checkInPlace tells the other speakers when this node answers for all addresses that it owns. They then withdraw these
-// addresses. If this node cannot answer on a link, it first leaves the addresses of that link to other nodes.
+// checkInPlace tells the other speakers when this node answers for all addresses that it owns. The other speakers then withdraw
+// these addresses. If this node cannot answer on a link, it first leaves the addresses of that link to other nodes.
 func (s *speaker) checkInPlace() {
 	inPlace := s.announcer.InPlace() // read this first, so that links.current then sees all links that failed
 	own := s.decisions.view.Reports[s.inputs.options.node].Networks

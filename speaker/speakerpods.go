@@ -25,7 +25,7 @@ var installers = []labels.Set{
 	{"app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": "speaker"},
 }
 
-// addresses returns the addresses of the speakers, sorted. While the chart replaces the manifest, or the other way round, the pods
+// addresses returns the addresses of the speakers, sorted. During a switch between the manifest and the Helm chart, the pods
 // have different labels, but must still form one ring.
 func (s speakerPods) addresses(ctx context.Context) ([]string, error) {
 	selectors := map[string]labels.Selector{s.selector.String(): s.selector} // usually the same as one of the installers
@@ -45,7 +45,8 @@ func (s speakerPods) addresses(ctx context.Context) ([]string, error) {
 	return slices.Compact(out), nil
 }
 
-// list reads from the cache of the API server, and not from etcd: when a speaker is missing, all other speakers list the pods.
+// list reads from the cache of the API server, and not from etcd. This limits the load when a speaker is missing,
+// because all other speakers then list the pods.
 func (s speakerPods) list(ctx context.Context, selector labels.Selector) ([]string, error) {
 	var list corev1.PodList
 	err := s.api.List(ctx, &list, client.InNamespace(s.namespace), client.MatchingLabelsSelector{Selector: selector},

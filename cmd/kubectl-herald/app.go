@@ -93,7 +93,7 @@ func rootCommand(a *app) *cobra.Command {
 	return root
 }
 
-// printAnswer prints the answer of a command, as text or encoded. It returns errProblem if the answer contains a problem.
+// printAnswer prints the answer of a command, as text, JSON or YAML. It returns errProblem if the answer contains a problem.
 func printAnswer[T any](a *app, answer T, text func(printer, T), problem bool) error {
 	switch a.output {
 	case "json":
@@ -126,7 +126,7 @@ func (a *app) read(ctx context.Context) (*clusterreader.Reader, error) {
 	return r, r.Read(ctx)
 }
 
-// readAll also reads the announcements and the endpoints of all Services.
+// readAll is like read, but also reads the announcements and the endpoints of all Services.
 func (a *app) readAll(ctx context.Context) (*clusterreader.Reader, error) {
 	r, err := a.newReader()
 	if err != nil {

@@ -25,7 +25,7 @@ import (
 	"github.com/herald-lb/herald/internal/webhook"
 )
 
-// change collects the effect of objects on a cluster.
+// change computes the state of a cluster after objects are applied or deleted.
 type change struct {
 	reader  *clusterreader.Reader
 	now     metav1.Time

@@ -25,7 +25,7 @@ func completeServices(a *app) cobra.CompletionFunc {
 	}
 }
 
-// completeNodes completes the first argument with the nodes.
+// completeNodes completes the first argument with the names of the nodes.
 func completeNodes(a *app) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		var names []string

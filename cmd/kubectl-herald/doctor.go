@@ -45,7 +45,7 @@ func doctorCommand(a *app) *cobra.Command {
 	return command
 }
 
-// askLAN sends ARP and NDP requests for the addresses of Services and nodes that are in the networks of an interface.
+// askLAN sends ARP and NDP requests for each Service address and node address that is in a network of the given interface.
 func askLAN(link string, c diagnosis.Cluster) (map[netip.Addr][]string, error) {
 	networks, err := arpquery.Networks(link)
 	if err != nil {

@@ -76,7 +76,7 @@ func drainCommand(a *app) *cobra.Command {
 	return command
 }
 
-// whenSafe says when no open connection needs the node any more.
+// whenSafe returns the message that tells the user when it is safe to power off the node.
 func whenSafe(now time.Time, drainTime time.Duration) string {
 	if drainTime == 0 {
 		return "You can power it off now."
@@ -104,7 +104,7 @@ func predictDrain(c diagnosis.Cluster, node lb.NodeName) (diagnosis.Prediction, 
 	return prediction, nil
 }
 
-// drain excludes a node, and returns when it announces nothing any more.
+// drain sets the exclude label on a node, and waits until the node no longer announces any Service.
 func drain(ctx context.Context, r *clusterreader.Reader, node lb.NodeName) error {
 	if err := setExcluded(ctx, r.WithWatch, node, `"true"`); err != nil {
 		return err

@@ -49,7 +49,7 @@ func (r podReader) log(ctx context.Context, pod *corev1.Pod, options corev1.PodL
 	return string(text), err
 }
 
-// metrics reads the metrics of a pod of Herald through a forwarded port. The request has a token of the pod's service account, never
+// metrics reads the metrics of a pod of Herald through a forwarded port. The request uses a token of the pod's service account, never
 // the credentials of the user.
 func (r podReader) metrics(ctx context.Context, pod *corev1.Pod) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)

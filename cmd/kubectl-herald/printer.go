@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// printer prints answers for people.
+// printer prints answers as human-readable text.
 type printer struct {
 	out io.Writer
 	// problem means that the answer contains a problem.
@@ -97,7 +97,7 @@ func (p printer) table(header []string, rows [][]string) {
 	}
 }
 
-// unreadable says which objects are missing from an answer. The kinds are sorted by reason.
+// unreadable prints the kinds of objects that could not be read. The kinds must be sorted by reason.
 func (p printer) unreadable(kinds []diagnosis.Unreadable) {
 	for i, u := range kinds {
 		if i == 0 {

@@ -175,7 +175,7 @@ func encodeWithoutSecrets(list client.ObjectList) (string, error) {
 	return string(text), err
 }
 
-// maxLog limits the number of lines of each log in the report. This is a few megabytes.
+// maxLog limits the number of lines of each log in the report. A log of this length takes a few megabytes.
 const maxLog = 20_000
 
 // podLogs returns the end of a pod's current logs, and of its logs from before the last restart. If a log cannot be read, its
@@ -194,7 +194,7 @@ func podLogs(ctx context.Context, a *app, pod *corev1.Pod) []reportFile {
 	return files
 }
 
-// orReason returns a text, or why it could not be read.
+// orReason returns text or, if err is not nil, a line with the error.
 func orReason(text string, err error) string {
 	if err != nil {
 		return fmt.Sprintf("not read: %s\n", err)

@@ -77,7 +77,7 @@ func printOverview(p printer, o diagnosis.Overview) {
 	p.unreadable(o.Unreadable)
 }
 
-// unlessUnreadable returns a text about objects of a kind, or "unknown" if the user may not read them.
+// unlessUnreadable returns text, or "unknown" if the user may not read objects of the given kind.
 func unlessUnreadable(unreadable []diagnosis.Unreadable, kind, text string) string {
 	if slices.ContainsFunc(unreadable, func(u diagnosis.Unreadable) bool { return u.Kind == kind }) {
 		return "unknown"

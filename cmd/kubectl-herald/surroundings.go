@@ -23,7 +23,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// The names of the webhook configuration, and of the Service behind it, are the same in manifests and chart.
+// The webhook configuration and the webhook's Service have the same names in the manifests and in the chart.
 const (
 	webhookConfiguration = "metallb-webhook-configuration"
 	webhookService       = "metallb-webhook-service"

@@ -60,7 +60,7 @@ func serve(ctx context.Context, listener net.Listener, handler http.Handler) err
 
 // openBrowser opens a page if it finds a browser. The user can also open the printed address.
 func openBrowser(url string) {
-	line := []string{"setsid", "xdg-open", url} // in its own session, because Ctrl-C would also end the browser
+	line := []string{"setsid", "xdg-open", url} // in its own session, so that Ctrl-C does not end the browser
 	switch runtime.GOOS {
 	case "darwin":
 		line = []string{"open", url}

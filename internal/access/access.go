@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// minDenials is the number of consecutive denials after which access counts as denied. One is not enough: the role may be applied just
+	// minDenials is the number of consecutive denials after which access counts as denied. One denial is not enough: the role may be applied just
 	// after the pod, and an API server that has just started denies everything until it has read the roles.
 	minDenials = 3
-	// retry is the pause between two requests until access counts as granted or denied.
+	// retry is the pause between two requests while access is neither granted nor denied yet.
 	retry = time.Second
 	// recheck is the pause between two requests after access was denied.
 	recheck = time.Minute
@@ -28,8 +28,8 @@ func Denied(err error) bool {
 }
 
 // Await repeats request until it succeeds, and then returns true. It returns false if ctx ends first. It calls denied once
-// if access is denied, and then checks once a minute whether access has been granted since. NotFound also counts as a denial, because a
-// list returns it if the cluster does not serve the kind.
+// if access is denied, and then checks once a minute whether access has been granted since. NotFound also counts as a denial, because a list
+// request returns NotFound if the cluster does not serve the kind.
 func Await(ctx context.Context, request func(context.Context) error, denied func()) bool {
 	for count := 0; ctx.Err() == nil; {
 		err := request(ctx)

@@ -31,7 +31,7 @@ const (
 	maxAnswers = 1000
 )
 
-// Reviews remembers what users may read.
+// Reviews checks with SubjectAccessReviews what users may read, and caches the answers.
 type Reviews struct {
 	client  authorization.SubjectAccessReviewInterface
 	pace    *rate.Limiter
@@ -43,7 +43,7 @@ func NewReviews(c authorization.SubjectAccessReviewsGetter) Reviews {
 	return Reviews{c.SubjectAccessReviews(), rate.NewLimiter(reviewPace, reviewBurst), cache.NewLRUExpireCache(maxAnswers)}
 }
 
-// MayRead reports whether a user may get all objects of a resource, in one namespace or, if that is empty, in all of them. It returns
+// MayRead reports whether a user may get all objects of a resource in a namespace. An empty namespace means all namespaces. It returns
 // false if the review fails or exceeds the rate limit.
 func (r Reviews) MayRead(ctx context.Context, user authenticationv1.UserInfo, group, resource, namespace string) bool {
 	what := authorizationv1.ResourceAttributes{Verb: "get", Group: group, Resource: resource, Namespace: namespace}

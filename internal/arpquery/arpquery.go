@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// rounds is how often each address is asked for, because requests and answers can get lost.
+	// rounds is the number of requests for each address. One is not enough, because requests and answers can get lost.
 	rounds = 3
-	// chunk is how many addresses are asked for at once. All answers fit into the buffer of the socket.
+	// chunk is the number of addresses that are requested together. It is small enough that all answers fit into the socket buffer.
 	chunk = 100
-	// wait is the time for the answers of a chunk.
+	// wait is the time to wait for the answers to one chunk of requests.
 	wait = 300 * time.Millisecond
 )
 
@@ -44,8 +44,8 @@ func Networks(link string) ([]netip.Prefix, error) {
 	return out, nil
 }
 
-// Ask returns the hardware addresses that answer for each address on a link, sorted. This needs the capability NET_RAW, and the link
-// needs an address of the same family.
+// Ask returns, for each address, the sorted hardware addresses that answer for it on a link. Ask needs the capability NET_RAW. The link must
+// have an address of each requested IP family.
 func Ask(link string, addrs []netip.Addr) (map[netip.Addr][]string, error) {
 	i, err := net.InterfaceByName(link)
 	if err != nil {

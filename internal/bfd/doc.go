@@ -7,7 +7,7 @@
 //
 //   - packet.go encodes and parses packets.
 //   - state.go has the state machine as a table, and timers.go computes the timers.
-//   - fsm.go combines both: it takes packets and the current time, and returns what to send.
+//   - fsm.go combines the state machine and the timers: it takes packets and the current time, and returns what to send.
 //   - session.go adds the sockets and counters of one session.
 //   - speaker.go runs all sessions in one goroutine, and receive.go assigns packets to them.
 //   - kernel.go, socket.go and echo.go send and receive packets.
@@ -17,12 +17,11 @@
 //
 // A session with 50 ms × 3 goes down if the speaker cannot send for 150 ms. While all CPUs of a node are
 // busy, ordinary threads of a pod with a small CPU request wait longer than that. BFD therefore needs
-// real-time priority (SCHED_RR). One real-time thread in the speaker is not enough: it still waits for
-// ordinary threads when Go collects garbage, and when they hold the runtime's processors. In a separate
-// process, all threads can have real-time priority without taking CPU time from other workloads.
+// real-time priority (SCHED_RR). One real-time thread in the speaker is not enough: it still waits for ordinary threads during garbage
+// collection, and while these threads hold the processors of the Go runtime. A separate process does so little work that all its threads can
+// have real-time priority without slowing other workloads.
 //
-// Measured on 2 CPUs under full load, with the CPU weights that Kubernetes gives to a request of 10m
-// beside requests of 2 CPUs, and a heap of 5,000 Services: one real-time thread in the speaker was up to
-// 0.9 s late within 30 s, and 10 sessions with 50 ms × 3 went down hundreds of times. The child process
-// was never more than 5 ms late in 7 minutes, apart from pauses of the virtual machine itself.
+// We measured this on 2 CPUs under full load. The speaker had the heap for 5,000 Services and the CPU weight of a 10m request, and competed
+// with requests of 2 CPUs. Within 30 s, one real-time thread in the speaker was up to 0.9 s late, and 10 sessions with 50 ms × 3 went down
+// hundreds of times. In 7 minutes, the child process was never more than 5 ms late, apart from pauses of the virtual machine itself.
 package bfd

@@ -24,8 +24,8 @@ import (
 // The source address is ours, too. RFC 5881 prefers an address from another subnet, which avoids ICMP redirects, but
 // routers with reverse path filtering drop such packets.
 //
-// FRR sends its own echo packets to the peer's address, and expects the peer's daemon to return them with a
-// TTL of 254: over IPv4 before version 9, and over IPv6 always. They arrive on a UDP socket.
+// FRR sends its own echo packets to its peer's address, and expects the peer's daemon to return them with a TTL of 254. All versions of FRR
+// do this over IPv6, and versions before 9 also over IPv4. We receive these packets on a UDP socket.
 const reflectedTTL = 254
 
 // echoSender is the echo socket of one session.
@@ -91,10 +91,10 @@ func (e *echoSender) send(payload []byte) error {
 	return sendTo(e.own.fd, appendEchoPacket(e.packet[:0], e.local, payload), &e.to)
 }
 
-// resolveEvery is how often the peer's MAC address is looked up, since it may change.
+// resolveEvery is the interval between lookups of the peer's MAC address, which may change.
 const resolveEvery = time.Second
 
-// resolve looks up the peer's MAC address in the neighbor table. Control packets keep it there.
+// resolve looks up the peer's MAC address in the neighbor table. The session's control packets keep that entry from expiring.
 func (e *echoSender) resolve(now time.Time) error {
 	if now.Sub(e.resolved) < resolveEvery {
 		return nil
@@ -142,7 +142,7 @@ func ipLength(ipv6 bool) int {
 	return ipv4Length
 }
 
-// appendEchoPacket writes a packet from and to our own address into an empty buffer.
+// appendEchoPacket writes an echo packet into the empty buffer b. The source and the destination are both our own address.
 func appendEchoPacket(b []byte, own netip.Addr, payload []byte) []byte {
 	length := uint16(udpLength + len(payload))
 	if own.Is6() {
@@ -187,8 +187,8 @@ func (a *arrival) unwrapEcho(ipv6 bool) bool {
 	return true
 }
 
-// echoFilter accepts packets that look like our own echo packets: without IPv4 options or IPv6 extensions, not a fragment, source
-// and destination equal, UDP port 3785.
+// echoFilter accepts packets that look like our own echo packets. Such a packet goes to UDP port 3785, and its source equals its destination.
+// It is not a fragment, and has no IPv4 options or IPv6 extension headers.
 func echoFilter(ipv6 bool) []bpf.Instruction {
 	protocol, addresses, addressLength := uint32(9), uint32(12), uint32(4)
 	if ipv6 {

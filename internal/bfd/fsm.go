@@ -6,7 +6,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// fsm is the protocol of one session: the state variables of RFC 5880 section 6.8.1 and its timers.
+// fsm implements the protocol for one session. It holds the state variables of RFC 5880 section 6.8.1 and the timers.
 // It does no I/O and reads no clock. Its methods return what the caller has to do.
 type fsm struct {
 	profile lb.BFDProfile
@@ -22,7 +22,7 @@ type fsm struct {
 	poll                        poll
 
 	peer     packet    // the last packet from the peer
-	received time.Time // when it arrived; zero if the Detection Time has passed since
+	received time.Time // when that packet arrived; zero once the Detection Time has expired
 
 	control transmission
 	echo    echo
@@ -36,12 +36,12 @@ type transmission struct {
 
 // echo is the Echo function of a session (RFC 5880 section 6.8.8).
 type echo struct {
-	// available: the sockets for our own echo packets are open.
+	// available is true if the sockets for our own echo packets are open.
 	available bool
-	// returning: the socket that returns the peer's echo packets is open.
+	// returning is true if the socket that returns the peer's echo packets is open.
 	returning bool
 	active    bool
-	received  time.Time // the last echo, or when the function became active
+	received  time.Time // when the last echo returned, or when the Echo function became active
 	next      time.Time // when to send the next packet
 }
 
@@ -89,7 +89,7 @@ func (f *fsm) configure(profile lb.BFDProfile, now time.Time) {
 	f.updateTimers(now)
 }
 
-// advertiseIntervals makes the intervals for the current state effective without a confirmation.
+// advertiseIntervals sets the intervals for the current state. They take effect immediately, without a confirmation from the peer.
 func (f *fsm) advertiseIntervals() {
 	f.desiredMinTx.set(desiredMinTx(f.state, f.profile.TransmitInterval), false)
 	f.requiredMinRx.set(f.profile.ReceiveInterval, false)
@@ -121,8 +121,8 @@ func (f *fsm) receiveEcho(now time.Time) {
 	}
 }
 
-// tick handles the timers that have expired. Call it only after receive has processed every packet
-// that had arrived by now: otherwise our own delay looks like silence of the peer.
+// tick handles the timers that have expired. Call it only after receive has processed every packet that arrived before now. Otherwise, a
+// delay in this process makes the peer seem silent.
 func (f *fsm) tick(now time.Time) action {
 	var do action
 	if reached(f.detectionExpires(), now) {
@@ -170,7 +170,7 @@ func (f *fsm) step(e event, now time.Time) action {
 	}
 	f.poll = poll{}
 	f.advertiseIntervals()
-	if f.state == stateUp { // the peer learns that we leave the slow interval (6.8.3)
+	if f.state == stateUp { // tell the peer that we no longer use the slow interval (6.8.3)
 		f.poll.start()
 	}
 	f.updateTimers(now)
@@ -194,8 +194,8 @@ func (f *fsm) updateTimers(now time.Time) {
 	}
 }
 
-// controlSent schedules the next control packet after one was sent. Packets with the Final bit are
-// answers, and do not count.
+// controlSent schedules the next control packet after one was sent. Do not call it for packets with the Final bit: they are answers, and do
+// not affect the schedule.
 func (f *fsm) controlSent(now time.Time) {
 	due := now
 	if reached(f.control.next, now) {
@@ -242,7 +242,7 @@ func (f *fsm) detectionTime() time.Duration {
 	return detectionTime(f.peer.multiplier, f.requiredMinRx.current, f.peer.desiredMinTx)
 }
 
-// detectionExpires returns when the peer counts as silent; zero if it already does.
+// detectionExpires returns the time at which the Detection Time expires, or zero if it has already expired.
 func (f *fsm) detectionExpires() time.Time {
 	if f.received.IsZero() {
 		return time.Time{}
@@ -254,8 +254,8 @@ func (f *fsm) echoInterval() time.Duration {
 	return max(f.profile.EchoInterval, f.peer.requiredMinEchoRx)
 }
 
-// echoExpires returns when too many echoes are missing (RFC 5880 section 6.8.5); zero if none is
-// expected.
+// echoExpires returns the time at which the Echo function fails unless an echo returns (RFC 5880 section 6.8.5). It returns zero while the
+// Echo function is not active.
 func (f *fsm) echoExpires() time.Time {
 	if !f.echo.active {
 		return time.Time{}

@@ -22,8 +22,7 @@ const (
 	multiHopPort  = 4784
 )
 
-// kernel is the transport used in production. One thread polls all sockets, so that the arrival of a packet
-// wakes it directly.
+// kernel is the transport used in production. One thread polls all sockets, so that an arriving packet wakes that thread directly.
 type kernel struct {
 	wakeup    int // an eventfd, open until the process ends
 	listeners map[listenerKey]*listener
@@ -73,8 +72,8 @@ func (k *kernel) filtered() uint64 {
 	return drops
 }
 
-// listenerKey identifies a listener: one for each kind, family and device. The device is the VRF or, for our own echo
-// packets, the link.
+// listenerKey identifies a listener. There is one listener for each kind, IP family and device. The device is the VRF, except for our own
+// echo packets, where it is the link.
 type listenerKey struct {
 	kind   kind
 	ipv6   bool
@@ -96,8 +95,8 @@ type listener struct {
 	arrival arrival
 }
 
-// listen returns the listener for the packets of a router, and opens it for the first session. If the device of an open listener was
-// replaced, the listener gets a new socket, which all its sessions use from then on.
+// listen returns the listener for the packets of a router. It opens the listener if no session uses it yet. If the device of an open listener
+// was replaced, the listener gets a new socket, which all its sessions use from then on.
 func (k *kernel) listen(key listenerKey, router netip.Addr) (*listener, error) {
 	l := k.listeners[key]
 	if l == nil {
@@ -140,7 +139,7 @@ func (k *kernel) close(l *listener) {
 	_ = unix.Close(l.fd)
 }
 
-// samePort returns our sockets that listen on the same port for other devices.
+// samePort returns the sockets of our listeners that use the same port as key.
 func (k *kernel) samePort(key listenerKey) []int {
 	var out []int
 	for _, l := range k.listeners {
@@ -239,7 +238,7 @@ func (l *listener) receive(handle func(*arrival)) {
 	}
 }
 
-// updateFilter lets the socket receive the packets of the routers.
+// updateFilter sets the socket's filter so that it accepts packets from l.routers.
 func (l *listener) updateFilter() error {
 	if l.kind == returnedEcho {
 		return nil // returned echo packets have our own source address

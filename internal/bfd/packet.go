@@ -11,7 +11,7 @@ type packet struct {
 	state      state
 	// poll requests an answer, and final marks that answer.
 	poll, final bool
-	// demand: the sender runs in Demand mode, and wants no periodic packets.
+	// demand is true if the sender runs in Demand mode, and wants no periodic packets.
 	demand            bool
 	multiplier        uint8
 	myDiscriminator   uint32

@@ -37,8 +37,8 @@ type Process struct {
 	drops    map[string]uint64
 }
 
-// NewProcess returns a Process. The command has to call [Serve]. onChange is called when a session
-// comes up or goes down; States already shows the change. The next change waits until onChange returns.
+// NewProcess returns a Process. command starts the child process, which must call [Serve]. The Process calls onChange when a session comes up
+// or goes down. At that time, States already shows the change. The Process handles the next change only after onChange returns.
 func NewProcess(logger log.Logger, command []string, onChange func(lb.BFDKey, lb.BFDState)) *Process {
 	return &Process{
 		logger:        logger,
@@ -49,9 +49,8 @@ func NewProcess(logger log.Logger, command []string, onChange func(lb.BFDKey, lb
 	}
 }
 
-// Set replaces the wanted sessions. Existing sessions keep running: a new profile is
-// negotiated with the peer. For a session that is not wanted any more, the peer receives AdminDown. Set
-// never blocks, and keeps the slice.
+// Set replaces the wanted sessions. Existing sessions keep running, and negotiate a changed profile with the peer. A session that is no
+// longer wanted sends AdminDown to the peer. Set never blocks. It keeps the slice, so the caller must not change it.
 func (p *Process) Set(sessions []lb.BFDSession) {
 	p.wanted.Store(&sessions)
 	p.wantedChanged.Notify()
@@ -83,7 +82,7 @@ func (p *Process) Stats() Stats {
 	return out
 }
 
-// restartAfter is the pause before a child process that has ended is started again.
+// restartAfter is the pause between the exit of the child process and its restart.
 const restartAfter = time.Second
 
 // Start runs the child process until ctx ends. The child process starts only when the first session is wanted.
@@ -109,7 +108,7 @@ func (p *Process) Start(ctx context.Context) error {
 	}
 }
 
-// forget removes the sessions of a child process that has ended. If no session is wanted, no new child process starts that could replace them.
+// forget removes the sessions of a child process that has ended. Start calls it when no session is wanted, because no new child will replace them.
 func (p *Process) forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -154,7 +153,7 @@ func (p *Process) run(ctx context.Context) error {
 func (p *Process) startRealtime(cmd *exec.Cmd) error {
 	started := make(chan error)
 	go func() {
-		runtime.LockOSThread() // and never unlock: the runtime must not reuse a real-time thread
+		runtime.LockOSThread() // never unlocked: the runtime must not reuse a real-time thread
 		err := unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 1}, 0)
 		if err != nil {
 			level.Warn(p.logger).Log("msg", "BFD runs without real-time priority; sessions may go down while all CPUs are busy", "error", err)
@@ -187,7 +186,7 @@ func (p *Process) readReports(out io.Reader) error {
 	}
 }
 
-// apply stores a report, and passes on what has changed.
+// apply stores a report. It logs and signals the changes, and calls onChange.
 func (p *Process) apply(r report) {
 	sessions := make(map[lb.BFDKey]sessionReport, len(r.Sessions))
 	for _, s := range r.Sessions {

@@ -34,17 +34,16 @@ func (s *speaker) handleControl(a *arrival) drop {
 	}
 	session.stats.ControlPacketsReceived++
 	session.do(session.fsm.receive(p, s.now), s.now)
-	if session.removed() && p.state <= stateDown { // the peer has confirmed
+	if session.removed() && p.state <= stateDown { // the peer has confirmed our AdminDown
 		session.removeAt = s.now
 	}
 	s.update(session)
 	return accepted
 }
 
-// find returns the session of a packet. It looks up our discriminator, or the addresses if the peer does not know the discriminator yet
-// (RFC 5880 section 6.8.6, RFC 5881 section 3, RFC 5883 section 4). The addresses have to match in both
-// cases. The RFCs do not require this, but it stops an attacker outside the path, even with the right
-// discriminator.
+// find returns the session of a packet. It looks up our discriminator, or the addresses if the peer does not know the discriminator yet (RFC
+// 5880 section 6.8.6, RFC 5881 section 3, RFC 5883 section 4). The addresses have to match in both cases. The RFCs do not require this check.
+// It rejects packets from other addresses even if an attacker has guessed the discriminator.
 func (s *speaker) find(discriminator uint32, a *arrival) (*session, drop) {
 	if discriminator != 0 {
 		session := s.byDiscriminator[discriminator]
@@ -75,9 +74,8 @@ func (s *speaker) handleReturnedEcho(a *arrival) drop {
 	return accepted
 }
 
-// handlePeerEcho sends an echo packet of the peer back. Only FRR needs this, see
-// echo.go. The TTL of 255 proves that the peer is one hop away; we send with 254, so that two nodes
-// never return the same packet forever.
+// handlePeerEcho returns an echo packet to the peer that sent it. Only FRR needs this: see echo.go. A TTL of 255 proves that the peer is one
+// hop away. We send the packet back with TTL 254, so that two nodes cannot return the same packet to each other forever.
 func (s *speaker) handlePeerEcho(a *arrival) drop {
 	if a.ttl != 255 {
 		return dropTTL

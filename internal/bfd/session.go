@@ -20,13 +20,12 @@ type session struct {
 	echo       echoSocket    // nil if the session cannot return the peer's echo packets
 	echoErr    error
 	cookie     uint64    // identifies our own echo packets
-	opened     time.Time // when sockets were opened last
+	opened     time.Time // when the sockets were last opened
 	openAt     time.Time // when to open or replace sockets; zero if all of them work
 
-	ttlProblem string // set while all of the peer's packets are dropped for their TTL
+	ttlProblem string // set while all of the peer's packets are dropped because their TTL is too low
 
-	// removeAt is zero while the session is wanted. Afterwards, the session sends AdminDown to the peer until
-	// this time.
+	// removeAt is zero while the session is wanted. A session that is no longer wanted sends AdminDown to the peer until removeAt.
 	removeAt time.Time
 
 	due   time.Time // when to call serve next; zero means never
@@ -37,9 +36,9 @@ type session struct {
 }
 
 const (
-	// reopenAfter is the shortest time between two attempts to open sockets. When a link returns, its session may wait this long.
+	// reopenAfter is the shortest time between two attempts to open sockets. After a link comes back, its session may wait this long.
 	reopenAfter = 250 * time.Millisecond
-	// renewAfter is the age at which the sockets of a session that is not up are replaced.
+	// renewAfter is the interval at which a session replaces its sockets while it is not up.
 	renewAfter = 10 * time.Second
 )
 
@@ -52,9 +51,8 @@ func (s *session) openTime() time.Time {
 	return earliest(s.openAt, s.opened.Add(renewAfter))
 }
 
-// openSockets replaces the sockets that have failed, and opens the missing sockets. Every error leads to a new socket,
-// because a recreated link needs a new socket. The error after the deletion of a link cannot be
-// recognized: it depends on the family and the routes.
+// openSockets replaces the sockets that have failed, and opens the missing sockets. A recreated link needs a new socket, but the error for a
+// deleted link depends on the IP family and the routes. The session therefore replaces a socket after every error.
 func (s *session) openSockets(t transport, now time.Time) {
 	controlFailed, echoFailed := s.controlErr != nil, s.echoErr != nil
 	if controlFailed || s.fsm.state != stateUp {
@@ -71,7 +69,7 @@ func (s *session) openSockets(t transport, now time.Time) {
 	s.fsm.echo.returning = s.echo != nil
 	s.fsm.echo.available = s.echo != nil && s.config.Profile.EchoMode
 	s.reopenAfterError(now)
-	// Only sending a packet shows whether the new socket works. Otherwise, the reported problem would keep disappearing and returning.
+	// Send a packet now to test the new socket. Without this test, the reported problem would disappear and return again and again.
 	if controlFailed && s.controlErr == nil && s.fsm.periodic() {
 		s.sendControl(false, now)
 	}
@@ -173,8 +171,8 @@ func (s *session) matches(a *arrival) bool {
 		(!s.config.Local.IsValid() || s.config.Local.WithZone("") == a.destination)
 }
 
-// checkTTL checks the TTL of a packet of a multihop session. If all packets of the peer fail the check, the
-// session reports this as its problem. If other packets pass, it reports nothing, because the failing packets may be forged.
+// checkTTL checks the TTL of a packet of a multihop session. If all packets of the peer fail the check, the session reports this as its
+// problem. If only some packets fail, the session reports nothing, because those packets may be forged.
 func (s *session) checkTTL(ttl int) bool {
 	if ttl >= s.config.Profile.MinimumTTL {
 		s.ttlProblem = ""
@@ -210,8 +208,8 @@ func (s *session) update() (changed bool) {
 	return true
 }
 
-// The payload of our echo packets is a local matter (RFC 5880 section 5): our discriminator, and a
-// random number that protects against forged packets.
+// RFC 5880 section 5 lets the sender choose the payload of its echo packets. We send our discriminator, and a random number that protects
+// against forged packets.
 const echoLength = 12
 
 func (s *session) appendEcho(b []byte) []byte {

@@ -14,8 +14,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// openSender opens the socket that sends the control packets of one session, and returns the link that
-// it is bound to, if any.
+// openSender opens the socket that sends the control packets of one session. It also returns the index of the session's link, or 0 if the
+// session names no link.
 func openSender(s lb.BFDSession) (fd, link int, err error) {
 	device, local := s.VRF, s.Local
 	if name := cmp.Or(s.Interface, s.Peer.Zone()); name != "" {
@@ -64,14 +64,14 @@ func sendTo(fd int, b []byte, to unix.Sockaddr) error {
 // option is a socket option with its value.
 type option struct{ level, name, value int }
 
-// internetworkControl is the traffic class of routing protocols (RFC 4594 section 3.1).
+// internetworkControl is the traffic class of routing protocols (RFC 4594 section 3.2).
 const internetworkControl = 6 << 5
 
 // preferPublic is IPV6_PREFER_SRC_PUBLIC (linux/in6.h). BGP uses it, too: the router expects BFD and BGP packets from the same address.
 const preferPublic = 2
 
-// senderOptions: packets are sent with a TTL of 255 (RFC 5881 section 5). These sockets only send, so their
-// receive buffer is minimal.
+// senderOptions returns the options of a socket for control packets, which need a TTL of 255 (RFC 5881 section 5). The socket only sends, so
+// its receive buffer is minimal.
 func senderOptions(ipv6 bool) []option {
 	if ipv6 {
 		return []option{
@@ -94,7 +94,7 @@ func receiverOptions(ipv6 bool) []option {
 			{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, 1},
 			{unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO, 1},
 			{unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1},
-			{unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, reflectedTTL}, // only returned echo packets are sent from here
+			{unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, reflectedTTL}, // this socket only sends the peer's echo packets back
 		}
 	}
 	return []option{
@@ -118,7 +118,7 @@ func openReceiver(key listenerKey, routers []netip.Addr) (int, error) {
 	return fd, nil
 }
 
-// receiveBuffer, in bytes, holds the packets of thousands of sessions while this process cannot run.
+// receiveBuffer is the size of the receive buffer in bytes. It can hold the packets of thousands of sessions while this process is delayed.
 const receiveBuffer = 4 << 20
 
 func openUDP(ipv6 bool) (int, error) {
@@ -163,7 +163,7 @@ func unspecified(ipv6 bool) netip.Addr {
 	return netip.IPv4Unspecified()
 }
 
-// sockaddr converts an address. A link-local address needs the link.
+// sockaddr converts an address to a socket address. link is the interface index, which only link-local IPv6 addresses need.
 func sockaddr(a netip.AddrPort, link int) unix.Sockaddr {
 	if a.Addr().Is4() {
 		return &unix.SockaddrInet4{Port: int(a.Port()), Addr: a.Addr().As4()}

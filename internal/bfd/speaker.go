@@ -28,7 +28,7 @@ type speaker struct {
 	byDiscriminator map[uint32]*session
 	drops           [dropReasons]uint64
 	now             time.Time // when the current round began
-	changed         bool      // since the last report
+	changed         bool      // whether a session changed since the last report
 	reported        time.Time
 	received        packet
 }
@@ -57,8 +57,7 @@ func (s *speaker) set(sessions []lb.BFDSession) {
 	s.transport.wake()
 }
 
-// shutdownTimeout limits how long run waits, after its context has ended, until all peers have
-// confirmed that their sessions are AdminDown. Peers that are alive answer immediately.
+// shutdownTimeout limits how long run waits at shutdown for all peers to confirm AdminDown. Peers that are alive answer immediately.
 const shutdownTimeout = time.Second
 
 // run runs the sessions until ctx ends. Then it tells all peers that their sessions are AdminDown, so that
@@ -129,7 +128,7 @@ func (s *speaker) configure(key lb.BFDKey, config lb.BFDSession) {
 		return
 	}
 	session.config, session.ttlProblem = config, ""
-	session.openAt = s.now // another profile may need other sockets
+	session.openAt = s.now // a changed profile may need different sockets
 	s.serve(session)
 }
 
@@ -167,7 +166,7 @@ func (s *speaker) forget(session *session) {
 	delete(s.byDiscriminator, session.fsm.discriminator)
 }
 
-// serve handles the timers of a session that have expired.
+// serve handles the expired timers of a session.
 func (s *speaker) serve(session *session) {
 	if reached(session.removeAt, s.now) {
 		s.forget(session)
@@ -186,7 +185,7 @@ func (s *speaker) update(session *session) {
 	}
 }
 
-// reportEvery is the interval of reports while only counters change.
+// reportEvery is the interval between reports when nothing but counters has changed.
 const reportEvery = 2 * time.Second
 
 // report publishes the state of all sessions if it has changed. It replaces an older report that is still

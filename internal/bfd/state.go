@@ -20,7 +20,7 @@ func (s state) status() lb.BFDStatus { return statuses[s] }
 type event uint8
 
 const (
-	// The first four events are received valid packets. Each has the number of the state that the peer reports.
+	// The first four events mean that a valid packet arrived. The value of each event equals the state in that packet.
 	receivedAdminDown event = iota
 	receivedDown
 	receivedInit
@@ -34,7 +34,7 @@ const (
 	enable
 )
 
-// transition is the next state, and the diagnostic that is sent to the peer from then on.
+// transition holds the next state, and the diagnostic that the session sends to the peer in that state.
 type transition struct {
 	next       state
 	diagnostic diagnostic
@@ -67,7 +67,7 @@ var transitions = map[state]map[event]transition{
 	},
 }
 
-// diagnostic is the reason of the last change of state (RFC 5880 section 4.1).
+// diagnostic is the reason for the last state change (RFC 5880 section 4.1).
 type diagnostic uint8
 
 const (
@@ -81,8 +81,8 @@ const (
 	diagAdministratively
 	diagReverseConcatenatedDown
 
-	// diagKeep is never sent. It keeps the previous diagnostic, so that the peer can still read
-	// why the session went down while it comes up again.
+	// diagKeep is never sent. A transition with diagKeep keeps the previous diagnostic. While the session comes up again, the peer can then
+	// still read why it went down.
 	diagKeep diagnostic = 0xff
 )
 

@@ -41,7 +41,7 @@ func (d drop) String() string {
 	return [dropReasons]string{
 		accepted:                 "",
 		dropAuthentication:       "authentication",       // authenticated, which we do not support
-		dropFiltered:             "filtered",             // by the kernel: from behind a router, or from an address without a session
+		dropFiltered:             "filtered",             // the kernel dropped it: TTL below 255, or no session for its source
 		dropMalformed:            "malformed",            // fails the checks of RFC 5880 section 6.8.6
 		dropSendError:            "sendError",            // an echo packet that could not be sent back
 		dropTTL:                  "ttl",                  // from further away than the session allows

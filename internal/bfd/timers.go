@@ -14,8 +14,8 @@ func desiredMinTx(s state, configured time.Duration) time.Duration {
 	return max(configured, slowInterval)
 }
 
-// detectionTime returns how long the peer may be silent: its interval, times its multiplier
-// (RFC 5880 section 6.8.4, Asynchronous mode).
+// detectionTime returns how long the peer may be silent: the peer's negotiated transmit interval times the peer's multiplier (RFC 5880
+// section 6.8.4, Asynchronous mode).
 func detectionTime(remoteMultiplier uint8, requiredMinRx, remoteDesiredMinTx time.Duration) time.Duration {
 	return time.Duration(remoteMultiplier) * max(requiredMinRx, remoteDesiredMinTx)
 }
@@ -44,11 +44,11 @@ func nextTransmission(due, sent time.Time, interval time.Duration, multiplier in
 // negotiated is one of our intervals. Some changes take effect only when the peer has confirmed
 // them in a Poll Sequence (RFC 5880 section 6.8.3).
 type negotiated struct {
-	// advertised is sent in our packets, current is used by our timers.
+	// Our packets carry the advertised interval. Our timers use the current interval.
 	advertised, current time.Duration
 }
 
-// set changes the advertised interval, and the current one unless the peer has to confirm first.
+// set changes the advertised interval. It also changes the current interval, unless the peer has to confirm the change first.
 func (n *negotiated) set(interval time.Duration, confirmFirst bool) {
 	n.advertised = interval
 	if !confirmFirst {
@@ -61,8 +61,8 @@ func (n *negotiated) confirm() { n.current = n.advertised }
 // poll is a Poll Sequence (RFC 5880 section 6.5).
 type poll struct {
 	active bool
-	// repeat: an interval changed during the sequence. The next Final may answer a packet from
-	// before the change, so a second sequence is needed.
+	// repeat is true if an interval changed during the sequence. The next Final may answer a packet from before the change, so a second sequence
+	// is needed.
 	repeat bool
 }
 
@@ -78,7 +78,7 @@ func (p *poll) receivedFinal() bool {
 	return confirmed
 }
 
-// reached reports whether a timer has expired; a zero timer never does.
+// reached reports whether a timer has expired. A zero timer never expires.
 func reached(t, now time.Time) bool { return !t.IsZero() && !now.Before(t) }
 
 // earliest returns the earliest of the timers. It ignores zero timers, which never expire.

@@ -7,13 +7,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// transport is the network: the kernel's sockets, or a simulation in tests. wake may be called from any
-// goroutine, everything else only from the goroutine that runs the sessions.
+// transport is the network: the kernel's sockets, or a simulation in tests. Any goroutine may call wake. Only the goroutine that runs the
+// sessions may call the other methods.
 type transport interface {
-	// openControl opens a socket for the control packets of a session, and starts to receive packets
-	// of its kind.
+	// openControl opens a socket for the control packets of a session. It also starts to receive the session's single-hop or multihop packets.
 	openControl(lb.BFDSession) (controlSocket, error)
-	// openEcho does the same for the echo packets of a single-hop session: the peer's and, with echoMode, our own.
+	// openEcho opens the sockets for the echo packets of a single-hop session: for the peer's packets and, with echoMode, for our own.
 	openEcho(lb.BFDSession, controlSocket) (echoSocket, error)
 	// receive calls handle for all packets that have arrived. It does not wait for more. An arrival is
 	// valid only during the call.
@@ -21,7 +20,7 @@ type transport interface {
 	// filtered returns how many packets the kernel has dropped.
 	filtered() uint64
 	// wait returns when a packet arrives, when the time until is reached (zero means never), or when wake is called.
-	// A call of wake before wait also counts.
+	// If wake was called before wait, wait returns immediately.
 	wait(until time.Time)
 	wake()
 }
@@ -55,7 +54,7 @@ type arrival struct {
 	ttl                 int
 }
 
-// kind is the purpose of a packet, known from the socket that received it.
+// kind is the type of a packet. It depends on the socket that received the packet.
 type kind uint8
 
 const (

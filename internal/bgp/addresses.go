@@ -14,13 +14,13 @@ import (
 type interfaceAddresses struct {
 	name     string
 	index    int
-	running  bool // it is up and has carrier
+	running  bool // the interface is up and has carrier
 	prefixes []netip.Prefix
 	// unstable addresses do not work yet, or may be removed soon. They must not be next hops.
 	unstable []netip.Addr
 }
 
-// has reports whether the interface has the address. An address with a zone is only on the interface of that name.
+// has reports whether the interface has the address. If the address has a zone, the zone must be the name of the interface.
 func (i interfaceAddresses) has(a netip.Addr) bool {
 	return (a.Zone() == "" || a.Zone() == i.name) && slices.ContainsFunc(i.prefixes, func(p netip.Prefix) bool { return p.Addr() == a.WithZone("") })
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// adjRIBOut holds the routes that the router has from this speaker (Adj-RIB-Out of RFC 4271, section 3.2). Each change
-// returns the UPDATEs for the router.
+// adjRIBOut holds the routes that this speaker has advertised to the router (Adj-RIB-Out of RFC 4271, section 3.2). Its methods return the
+// UPDATEs to send to the router.
 type adjRIBOut struct {
 	encoder encoder
 	routes  []lb.Route // sorted by prefix
@@ -23,8 +23,8 @@ type adjRIBOut struct {
 // updates are encoded UPDATE messages.
 type updates = iter.Seq2[[]byte, error]
 
-// set replaces the routes, and leaves out routes that cannot be sent. pending counts the omitted routes whose address family was
-// negotiated: they have no next hop yet, or too many communities.
+// set replaces the routes, and omits routes that cannot be sent. pending counts the routes that are omitted although their address family was
+// negotiated. Such a route has no next hop yet, or too many communities.
 func (a *adjRIBOut) set(routes []lb.Route) (changes updates, pending int) {
 	unsupported := func(r lb.Route) bool { return !a.encoder.supports(r) }
 	if slices.ContainsFunc(routes, unsupported) {
@@ -96,7 +96,7 @@ func (a *adjRIBOut) forget(f bgp.Family) {
 	a.routes = slices.DeleteFunc(slices.Clone(a.routes), func(r lb.Route) bool { return family(r.Prefix) == f })
 }
 
-// refresh returns all routes of the address families (RFC 2918).
+// refresh returns the UPDATEs that advertise all routes of these address families again (RFC 2918).
 func (a *adjRIBOut) refresh(families map[bgp.Family]bool) updates {
 	return a.encoder.updates(nil, slices.DeleteFunc(slices.Clone(a.routes), func(r lb.Route) bool { return !families[family(r.Prefix)] }))
 }
@@ -119,7 +119,7 @@ func (a *adjRIBOut) endOfRIB() updates {
 // refreshRequests collects the router's requests to send routes again. It limits their rate, because a small request can
 // cause a lot of traffic.
 type refreshRequests struct {
-	ready wake.Signal // signals that take has requests to return
+	ready wake.Signal // signals that requests are ready for the method take
 
 	mu       sync.Mutex
 	families map[bgp.Family]bool

@@ -27,7 +27,7 @@ func (c *connector) awaitConflictingSession(ctx context.Context, p lb.Peer, rout
 	switch s.status.snapshot().DownReason {
 	case lb.Connecting, lb.ConnectionLost, lb.NotificationReceived, lb.ConflictingSession:
 	default:
-		return nil // the last attempt failed for another reason
+		return nil // the last failure was not of a kind that a conflict causes
 	}
 	for len(s.incoming) == 0 {
 		from, err := s.speaker.kernel.findConflict(p, router)

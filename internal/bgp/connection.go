@@ -18,8 +18,8 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// connection is the state machine of RFC 4271, section 8, for one TCP connection. Each step is a function. It returns why the connection
-// has to end, or nil if the connection enters the next state.
+// connection is the state machine of RFC 4271, section 8, for one TCP connection. Each step is a function that returns an error if the
+// connection has to end, or nil if the connection enters the next state.
 type connection struct {
 	session   *session
 	peer      lb.Peer
@@ -136,7 +136,7 @@ func (c *connection) expect(ctx context.Context, kind uint8, timeout time.Durati
 	return nil, errProtocol(bgp.BGP_ERROR_FSM_ERROR, subcode, []byte{m.kind}, "%s instead of %s", messageName(m.kind), messageName(kind))
 }
 
-// explainSilence replaces the error if the router did not answer the OPEN.
+// explainSilence returns a more specific error if the router did not answer the OPEN. It returns other errors unchanged.
 func (c *connection) explainSilence(err *sessionError) *sessionError {
 	if err.reason != lb.HoldTimerExpired {
 		return err
@@ -220,12 +220,12 @@ func (c *connection) receive(ctx context.Context) (err *sessionError) {
 	}
 }
 
-// nextHopInterval is the interval between checks of the next hops other than the connection's local address. These addresses may appear
-// after the session is established, for example while a node starts.
+// nextHopInterval is the interval between checks of the additional next hops: all except the connection's local address. The node may get
+// these addresses after the session is established, for example while it boots.
 const nextHopInterval = 10 * time.Second
 
-// probeTime is how long a router may take to reset a connection that it does not know. A router that lost power, for example,
-// opens a new connection before the hold timer of the old one expires.
+// probeTime is the time that a router gets to reset the old connection after a probing KEEPALIVE. For example, a router that lost power has
+// forgotten the old connection, and opens a new one before our hold timer expires.
 const probeTime = time.Second
 
 // errRouterReconnected ends a connection that the router no longer has. Normally, a TCP reset from the router ends such a connection.
@@ -289,7 +289,7 @@ func after(d time.Duration) <-chan time.Time {
 	return time.After(d)
 }
 
-// keepaliveInterval returns the configured interval, or a third of the hold time if that is shorter. It is 0 without a hold time.
+// keepaliveInterval returns the configured interval, or a third of the hold time if that is shorter. It returns 0 if the hold time is 0.
 func (c *connection) keepaliveInterval() time.Duration {
 	interval := c.negotiated.holdTime / 3
 	if configured := c.session.peer().KeepaliveTime; configured > 0 {

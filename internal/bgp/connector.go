@@ -17,13 +17,13 @@ import (
 // section 8. The type connection implements the other states. Only one goroutine uses a connector.
 type connector struct {
 	session *session
-	cut     net.Conn // the last connection, if its link went down; else nil
+	cut     net.Conn // the last connection, if it is kept open because its link went down; else nil
 	refused [][]byte // capabilities that the router refused, which the next OPEN omits
 }
 
 func newConnector(s *session) *connector { return &connector{session: s} }
 
-// run connects and reconnects until the session ends for good.
+// run connects and reconnects until the session is stopped.
 func (c *connector) run() {
 	s := c.session
 	var discovery sync.WaitGroup
@@ -57,8 +57,8 @@ func (c *connector) run() {
 	}
 }
 
-// recordFailure records why a session ended or an attempt failed. It ignores a failed attempt if the next attempt begins immediately:
-// after a change of the link or the router, or because the router has opened a connection.
+// recordFailure records why a session ended or an attempt failed. It ignores a failed attempt if the next attempt begins immediately. That
+// happens when the link or the router has changed, or when the router has opened a connection.
 func (c *connector) recordFailure(err *sessionError) {
 	changed := err == errLinkChanged || err == errRouterReplaced || len(c.session.incoming) > 0
 	if !changed || c.session.status.snapshot().Status == lb.Established {
@@ -66,19 +66,19 @@ func (c *connector) recordFailure(err *sessionError) {
 	}
 }
 
-// flapTime detects flapping. If BFD ends a connection within this time, the next attempt waits even if BFD is up again. BFD can flap
-// when it comes up each time and then finds that its echo packets are lost.
+// flapTime is the threshold for flapping. If BFD ends a connection within this time, the next attempt waits even if BFD is up again. For
+// example, BFD flaps if its control packets arrive but its echo packets are lost.
 const flapTime = 3 * time.Second
 
-// maxPathWait limits how long BFD keeps the session down. The router may no longer run BFD. Also, some routers start BFD only after BGP
-// is established (RFC 5882, section 4.1). FRR does not wait at all.
+// maxPathWait limits how long BFD keeps the session down, because the router may no longer run BFD. Also, some routers start BFD only after
+// BGP is established (RFC 5882, section 4.1). For comparison, FRR does not wait for BFD at all.
 const maxPathWait = 10 * time.Second
 
 // routerTrialTime is how long BFD tries to reach a router before the session switches to another router that has advertised itself. BFD
 // needs 1 to 3 s to come up.
 const routerTrialTime = 5 * time.Second
 
-// awaitPath waits while BFD reports that the path is down, but no longer than maxPathWait unless the peer has bfdStrict.
+// awaitPath waits while BFD reports that the path is down. Unless the peer has bfdStrict, it waits at most maxPathWait.
 func (c *connector) awaitPath() {
 	s := c.session
 	c.changeRouter()
@@ -104,8 +104,8 @@ func (c *connector) awaitPath() {
 	}
 }
 
-// changeRouter switches an unnumbered session that is down to the next router that has advertised itself, if there is any. It resets the
-// path state, because BFD has not checked the path to the new router yet.
+// changeRouter switches an unnumbered session to the next discovered router, if there is one. It is called while the session is down. It
+// resets the path state, because BFD has not checked the path to the new router yet.
 func (c *connector) changeRouter() {
 	s := c.session
 	if s.routers == nil {
@@ -123,7 +123,7 @@ func (c *connector) connect() *sessionError {
 	ctx, disconnect := context.WithCancelCause(s.ctx)
 	defer disconnect(nil)
 	p := s.peer()
-	interfaces, interfacesErr := s.speaker.kernel.interfaces() // if this fails, only timers notice a link that is down
+	interfaces, interfacesErr := s.speaker.kernel.interfaces() // if this fails, the session detects a link failure only by a timeout
 	links := s.speaker.kernel.linksTo(p, interfaces)
 	s.mu.Lock()
 	s.attempt = attempt{disconnect: disconnect, links: links}
@@ -155,7 +155,7 @@ func (c *connector) connect() *sessionError {
 	return dialError(dialErr, p, interfacesErr != nil || len(links) > 0)
 }
 
-// awaitRouter returns the router's address when it is known and no other program has a session with it.
+// awaitRouter waits until the router's address is known and no other program has a session with the router. It returns that address.
 func (c *connector) awaitRouter(ctx context.Context, p lb.Peer) (netip.AddrPort, *sessionError) {
 	s := c.session
 	router := netip.AddrPortFrom(p.Address.Unmap(), p.Port)
@@ -214,9 +214,9 @@ func (c *connector) open(ctx context.Context, p lb.Peer, router netip.AddrPort) 
 	}
 }
 
-// runConnection uses a connection until it ends, and closes it. If the link is down or deleted, the connection is closed only when a
-// link is back. Otherwise, the router would learn of the close only from a retransmission, which may take a minute. Until then, the
-// router would refuse new connections.
+// runConnection uses a connection until it ends, and closes it. If the link is down or deleted, the connection stays open until a link is
+// back. An earlier close would reach the router only with a retransmission, which may take a minute. Until then, the router would refuse new
+// connections.
 func (c *connector) runConnection(ctx context.Context, p lb.Peer, conn net.Conn) *sessionError {
 	s, connection := c.session, newConnection(c.session, p, conn, c.openParams(p))
 	s.mu.Lock()
@@ -284,9 +284,9 @@ const (
 	quickRetryInterval = 250 * time.Millisecond
 )
 
-// retryInterval returns the pause after consecutive failures: the configured pause, or else an exponential backoff. failures is negative
-// during the quick retries. random, from 0 to 1, shortens the pause by up to a quarter, so that nodes do not all connect at the same
-// time (RFC 4271, section 10).
+// retryInterval returns the pause after consecutive failures: the configured pause, or else an exponential backoff. The parameter failures is
+// negative during the quick retries. The parameter random, from 0 to 1, shortens the pause by up to a quarter, so that nodes do not all
+// connect at the same time (RFC 4271, section 10).
 func retryInterval(failures int, configured time.Duration, random float64) time.Duration {
 	d := min(minRetryInterval<<min(max(failures, 0), 16), maxRetryInterval)
 	if configured > 0 {

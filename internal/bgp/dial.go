@@ -56,7 +56,7 @@ func setOptions(fd int, p lb.Peer, router netip.AddrPort) error {
 	return setHopOptions(fd, router.Addr().Is4(), ttl(p), minTTL(p))
 }
 
-// device returns the device to which the socket is bound. The device of a VRF puts the socket into the VRF.
+// device returns the device to bind the socket to. Binding a socket to a VRF device puts the socket into that VRF.
 func device(p lb.Peer) string {
 	if p.VRF != "" {
 		return p.VRF
@@ -113,7 +113,7 @@ func minTTL(p lb.Peer) int {
 	return 0
 }
 
-// singleHop reports whether the session only works with a router in the same network: the default for external peers.
+// singleHop reports whether the session sends with a TTL of 1, so that the router must be in the same network. This is the default for eBGP.
 func singleHop(p lb.Peer) bool {
 	return !p.Internal() && !p.MultiHop && !p.TTLSecurity
 }

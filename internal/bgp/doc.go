@@ -21,10 +21,10 @@
 //
 //   - Diagnosis: the server logs why a connection fails, but does not report it. It drops a NOTIFICATION that arrives before
 //     the session is established, so a BGPPeer could not show that the router expects another ASN.
-//   - Blast radius: a panic in one of the server's goroutines ends the process, and with it all sessions. Here it ends one
-//     session.
-//   - Cost of received routes: the server keeps each route that a router sends, even if a policy rejects it. Only a prefix
-//     limit helps, and it ends the session. Here, an UPDATE is not even decoded.
+//   - Blast radius: a panic in one of the server's goroutines ends the process and all its sessions. In this package, a panic ends
+//     only one session.
+//   - Cost of received routes: the server keeps each route that a router sends, even if a policy rejects it. The only protection is a
+//     prefix limit, which ends the session. This package does not even decode an UPDATE.
 //   - Identity: a server has one router ID for all peers, but each BGPPeer can have its own. (A server does allow a local ASN for each peer.)
 //
 // Figures, for GoBGP v4.8.0 in November 2026, on two cores with other load (the benchmarks are in e2e/gobgp):
@@ -34,5 +34,5 @@
 //	time to establish 50 sessions      0.1 s          2.1 s        9 s
 //	memory for each received route     none           650 B        650 B
 //
-// A speaker only advertises routes, so it needs a small part of BGP.
+// A speaker only advertises routes, so it needs only a small part of BGP.
 package bgp

@@ -19,10 +19,10 @@ import (
 type sessionError struct {
 	reason lb.Reason
 	text   string
-	notify *notification // for the router; nil sends none
+	notify *notification // the NOTIFICATION to send to the router, or nil
 	// withdraws is true if the router must remove the routes, even if it keeps them after other notifications.
 	withdraws bool
-	// linkDown is true if no packet can reach the router, because the link to it is down or has lost the local address.
+	// linkDown is true if no packet can reach the router, because the link to the router is down or has lost the local address.
 	linkDown bool
 	// vague is true if the error may only be the consequence of an earlier error, and does not show the cause.
 	vague bool
@@ -72,7 +72,7 @@ func errHoldTimer(holdTime time.Duration) *sessionError {
 	}
 }
 
-// errProtocol is for a violation of the protocol. The text describes what the router sent.
+// errProtocol returns the error for a protocol violation. The format and its arguments describe what the router sent.
 func errProtocol(code, subcode uint8, data []byte, format string, a ...any) *sessionError {
 	return &sessionError{
 		reason: lb.ProtocolError, text: "the router sent " + fmt.Sprintf(format, a...),
@@ -113,7 +113,7 @@ func connectionError(operation string, err error) *sessionError {
 	return &sessionError{reason: lb.ConnectionLost, vague: true, text: fmt.Sprintf("%s: %v", operation, err)}
 }
 
-// dialError explains why a connection could not be opened. The router is on-link if it is in a network of this node.
+// dialError explains why a connection could not be opened. onLink is true if the router is in one of this node's networks.
 func dialError(err error, p lb.Peer, onLink bool) *sessionError {
 	e := &sessionError{reason: lb.NoRoute, text: err.Error()}
 	switch {

@@ -24,8 +24,8 @@ func identifier(c Config) netip.Addr {
 	}
 }
 
-// routerID returns the BGP identifier for a peer: the configured identifier, or else the speaker's, which is the same for all peers (RFC
-// 4271, section 4.2).
+// routerID returns the BGP identifier for a peer: the configured identifier, or else the speaker's. The speaker's identifier is the same for
+// all peers (RFC 4271, section 4.2).
 func routerID(p lb.Peer, speaker netip.Addr) netip.Addr {
 	if isRouterID(p.RouterID) {
 		return p.RouterID

@@ -47,9 +47,9 @@ func (s *Speaker) watchLinks(ctx context.Context) {
 }
 
 const (
-	// linkCheckInterval is the shortest interval between two checks, because a new pod causes many changes.
+	// linkCheckInterval is the shortest interval between two checks. It limits their rate, because each new pod causes many link changes.
 	linkCheckInterval = 10 * time.Millisecond
-	// linkRetryInterval is the pause after an error of the kernel.
+	// linkRetryInterval is the pause after a netlink error.
 	linkRetryInterval = 100 * time.Millisecond
 	// routeCheckInterval is the interval between checks of the routes to routers. Nodes may have thousands of routes that change often, so
 	// polling costs less than kernel notifications.
@@ -144,11 +144,11 @@ type attempt struct {
 	links []interfaceAddresses
 	// local is the local address of the connection; invalid until the router has answered.
 	local netip.Addr
-	// removal ends the connection unless this node gets its address back in time; nil while it has the address.
+	// removal is a timer that ends the connection unless this node gets the local address back in time. It is nil while the node has the address.
 	removal *time.Timer
 }
 
-// linksTo returns the links to the peer's network, running or not. The result is empty if the router is more than one hop away.
+// linksTo returns the links to the peer's network, including links that are down. The result is empty if the router is more than one hop away.
 func (k kernel) linksTo(p lb.Peer, interfaces []interfaceAddresses) []interfaceAddresses {
 	links := slices.DeleteFunc(slices.Clone(interfaces), func(i interfaceAddresses) bool {
 		return i.name != p.Interface && !i.isOnLink(p.Address)
@@ -156,7 +156,7 @@ func (k kernel) linksTo(p lb.Peer, interfaces []interfaceAddresses) []interfaceA
 	if len(links) > 0 || p.Interface != "" {
 		return links
 	}
-	// Addresses with the prefix length 32 or 128, such as those from DHCPv6, have no network. Then the route shows the link.
+	// Addresses with the prefix length 32 or 128, such as DHCPv6 addresses, have no network. In that case, take the link from the route.
 	path, err := k.pathTo(p, p.Address.Unmap())
 	if err != nil || path.gateway.IsValid() {
 		return nil
@@ -180,7 +180,7 @@ func downLink(links []interfaceAddresses) string {
 	return links[0].name
 }
 
-// lost returns why the connection cannot work anymore, or nil. A session with ebgpMultiHop may find another path.
+// lost returns an error if the links of the connection are down. It returns nil for a multihop session, which may find another path.
 func (a attempt) lost(p lb.Peer, interfaces []interfaceAddresses) *sessionError {
 	stillRuns := func(before interfaceAddresses) bool {
 		return slices.ContainsFunc(interfaces, func(now interfaceAddresses) bool { return now.index == before.index && now.running })
@@ -194,7 +194,7 @@ func (a attempt) lost(p lb.Peer, interfaces []interfaceAddresses) *sessionError 
 // oneHop reports whether the router has to be in the same network.
 func oneHop(p lb.Peer) bool { return singleHop(p) || p.TTLSecurity || p.Interface != "" }
 
-// used returns the links that the connection may use: the running link with its local address, or else all links that were running.
+// used returns the links that the connection may use: the running link that has the local address, or else all links that were running.
 func (a attempt) used() []interfaceAddresses {
 	running := slices.DeleteFunc(slices.Clone(a.links), func(i interfaceAddresses) bool { return !i.running })
 	if i := slices.IndexFunc(running, func(i interfaceAddresses) bool { return i.has(a.local) }); i >= 0 {
@@ -203,8 +203,8 @@ func (a attempt) used() []interfaceAddresses {
 	return running
 }
 
-// addressMoveTime is how long the local address of a connection may be missing. An address that moves to another link, such as a new
-// bridge, is first removed from the old link.
+// addressMoveTime is how long the local address of a connection may be missing. An address is briefly missing when it moves to another link,
+// such as a new bridge.
 const addressMoveTime = time.Second
 
 // checkAddress ends the connection when this node has lost its local address, because the router uses that address as the next hop.
@@ -234,8 +234,8 @@ var errLinkChanged = &sessionError{reason: lb.Connecting, text: "a link to the r
 // errRouterReplaced ends an attempt to connect to the old router of an unnumbered session.
 var errRouterReplaced = &sessionError{reason: lb.Connecting, text: "another router has advertised itself"}
 
-// checkLinks ends the connection if its link is down, as routers do ("fast external failover"). A session that is down connects
-// immediately when a link to the router is back, or has another address.
+// checkLinks ends the connection if its link is down, as routers do ("fast external failover"). If the session is down, checkLinks makes it
+// connect immediately when a link to the router comes back or gets a different address.
 func (s *session) checkLinks(interfaces []interfaceAddresses) {
 	s.mu.Lock()
 	s.attempt.checkAddress(s.desired.Peer, interfaces)

@@ -33,7 +33,7 @@ type caller struct {
 	minTTL   int
 }
 
-// listener accepts connections of its callers.
+// listener accepts connections from its callers.
 type listener struct {
 	net.Listener
 	callers []caller
@@ -101,7 +101,7 @@ func (l *listeners) listen(key listenerKey, callers []caller) (problem string) {
 	return ""
 }
 
-// passiveSessions returns the sessions whose router may connect and has a known address.
+// passiveSessions returns the sessions of passive peers, grouped by listener. It leaves out sessions whose router address is unknown.
 func passiveSessions(all []*session) map[listenerKey][]*session {
 	sessions := map[listenerKey][]*session{}
 	for _, session := range all {
@@ -174,7 +174,7 @@ func setListenerOptions(fd int, key listenerKey, callers []caller) error {
 			return fmt.Errorf("set TCP MD5 password of %d bytes: %w", len(c.password), err)
 		}
 	}
-	// The first answer to a router must have the maximum TTL too (RFC 5082, section 3).
+	// The SYN-ACK to a router must already have the maximum TTL (RFC 5082, section 3).
 	return setHopOptions(fd, !key.ipv6, maxTTL, lowestTTL(callers))
 }
 
@@ -187,8 +187,8 @@ func lowestTTL(callers []caller) int {
 	return lowest
 }
 
-// acceptPause limits the rate of connections for sessions, because a faulty router may connect again and again. It is also the
-// pause after an error, such as too many open files.
+// acceptPause is the pause after each connection that is passed to a session, because a faulty router may connect again and again. It is also
+// the pause after an error, such as too many open files.
 const acceptPause = 10 * time.Millisecond
 
 // accept passes each connection to the session of its router, until the listener is closed.
@@ -204,7 +204,7 @@ func (l *listeners) accept(from net.Listener, vrf string) {
 	}
 }
 
-// pass passes a connection to the session of its router. If the connection is from another host, pass resets it and returns false.
+// pass passes a connection to the session of its router. If no session takes the connection, pass resets it and returns false.
 func (l *listeners) pass(conn *net.TCPConn, vrf string) bool {
 	session := sessionFor(l.speaker.allSessions(), address(conn.RemoteAddr()), address(conn.LocalAddr()), vrf)
 	if session == nil || setAcceptedOptions(conn, session.peer()) != nil {
@@ -235,7 +235,7 @@ func address(a net.Addr) netip.Addr {
 	return netip.Addr{}
 }
 
-// setAcceptedOptions sets the options of the peer that the connection does not inherit from the listener.
+// setAcceptedOptions sets the socket options that depend on the peer. The connection cannot inherit them from the listener.
 func setAcceptedOptions(conn *net.TCPConn, p lb.Peer) error {
 	socket, err := conn.SyscallConn()
 	if err != nil {

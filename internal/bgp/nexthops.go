@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nextHops are this node's addresses for the routes of each address family; invalid if there is none. With extended next hop encoding
-// (RFC 8950), the IPv4 next hop may be an IPv6 address. A router in the same IPv6 network also receives the link-local address (RFC
+// nextHops holds this node's next hop for each address family. An address is invalid if its family has no next hop. With extended next hop
+// encoding (RFC 8950), the IPv4 next hop may be an IPv6 address. A router in the same IPv6 network also receives the link-local address (RFC
 // 2545, section 3).
 type nextHops struct{ ipv4, ipv6, linkLocal netip.Addr }
 
@@ -45,8 +45,8 @@ func isGlobalIPv4(a netip.Addr) bool    { return a.Is4() && a.IsGlobalUnicast() 
 func isGlobalIPv6(a netip.Addr) bool    { return a.Is6() && a.IsGlobalUnicast() }
 func isLinkLocalIPv6(a netip.Addr) bool { return a.Is6() && a.IsLinkLocalUnicast() }
 
-// addressBeside returns an address of the wanted kind on the interface with the local address. The result is invalid if the interface
-// has no stable address of that kind.
+// addressBeside finds the interface that has the local address, and returns a stable address of the wanted kind from that interface. The
+// result is invalid if there is no such address.
 func addressBeside(interfaces []interfaceAddresses, local netip.Addr, wanted func(netip.Addr) bool) netip.Addr {
 	for _, i := range interfaces {
 		if !i.has(local) {
@@ -61,14 +61,14 @@ func addressBeside(interfaces []interfaceAddresses, local netip.Addr, wanted fun
 	return netip.Addr{}
 }
 
-// linkLocalBeside returns the link-local address of the interface with the local address, if the router is in the same network. It is
-// invalid otherwise.
+// linkLocalBeside returns the link-local address of the interface that has the local address. The result is invalid unless the router is in a
+// network of that interface.
 func linkLocalBeside(interfaces []interfaceAddresses, local, router netip.Addr) netip.Addr {
 	shared := slices.DeleteFunc(slices.Clone(interfaces), func(i interfaceAddresses) bool { return !i.isOnLink(router) })
 	return addressBeside(shared, local, isLinkLocalIPv6)
 }
 
-// isStable reports whether this node has the address, and it can remain a next hop.
+// isStable reports whether this node has the address, and the address can remain a next hop.
 func isStable(interfaces []interfaceAddresses, a netip.Addr) bool {
 	return slices.ContainsFunc(interfaces, func(i interfaceAddresses) bool {
 		return i.has(a) && !slices.Contains(i.unstable, a.WithZone(""))

@@ -29,7 +29,7 @@ type openParams struct {
 	routeRefresh                bool          // RFC 2918
 }
 
-// negotiated is the result of both OPENs.
+// negotiated holds the parameters that result from the OPENs of both sides.
 type negotiated struct {
 	asn      uint32 // the router's AS number
 	internal bool   // both sides have the same AS number
@@ -92,7 +92,7 @@ func (o openParams) restartCapability() bgp.ParameterCapabilityInterface {
 	return bgp.NewCapGracefulRestart(o.restarting, o.restartNotification, uint16(o.restartTime/time.Second), tuples)
 }
 
-// omit removes an encoded capability (RFC 5492, section 4). It returns false if the OPEN does not have the capability, or needs it.
+// omit removes an encoded capability (RFC 5492, section 4). It returns false if the OPEN does not have the capability, or cannot do without it.
 func (o *openParams) omit(capability []byte) bool {
 	before := *o
 	switch bgp.BGPCapabilityCode(capability[0]) {
@@ -141,7 +141,7 @@ func (o openParams) negotiate(body []byte, p lb.Peer) (negotiated, *sessionError
 	return n, o.check(n, open, p)
 }
 
-// parseOpen decodes the body of an OPEN. A panic in GoBGP's decoder is an error too, because any router can send any bytes.
+// parseOpen decodes the body of an OPEN. It turns a panic in GoBGP's decoder into an error, because a router can send arbitrary bytes.
 func parseOpen(body []byte) (open *bgp.BGPOpen, err *sessionError) {
 	invalid := func(reason any) *sessionError {
 		return errProtocol(bgp.BGP_ERROR_OPEN_MESSAGE_ERROR, 0, nil, "an invalid OPEN: %v", reason)

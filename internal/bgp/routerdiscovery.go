@@ -20,25 +20,25 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// routerDiscovery finds the router of an unnumbered session by its router advertisements (RFC 4861, section 6) and in the
-// kernel's neighbor table. It also sends advertisements, so that the router finds this node. These advertisements have a router lifetime
-// of 0, because this node is not a default router.
+// routerDiscovery finds the router of an unnumbered session. It listens for router advertisements (RFC 4861, section 6), and reads the
+// kernel's neighbor table. It also sends advertisements, so that the router finds this node. These advertisements have a router lifetime of
+// 0, because this node is not a default router.
 type routerDiscovery struct {
 	link string
-	// searching reports whether the session is down. A router that is in use is not replaced.
+	// searching reports whether the session is down. Router solicitations are sent only while it is down.
 	searching func() bool
 	updated   wake.Signal // signals that the field routers or problem has changed
 
 	mu sync.Mutex
 	// routers holds the addresses of the known routers, with zones. The session uses the first; the others were discovered later.
 	routers []netip.Addr
-	problem string // why discovery does not work; empty if it does
+	problem string // why discovery fails; empty if it works
 }
 
 const (
 	// advertiseInterval is also FRR's default for unnumbered sessions.
 	advertiseInterval = 10 * time.Second
-	// solicitInterval is the interval between router solicitations while the session is down. RFC 4861, section 10, allows no shorter interval.
+	// solicitInterval is the interval between router solicitations while the session is down. It equals MIN_DELAY_BETWEEN_RAS (RFC 4861, section 10).
 	solicitInterval = 3 * time.Second
 	// minAdvertiseInterval is the shortest interval between advertisements (MIN_DELAY_BETWEEN_RAS of RFC 4861, section 10).
 	minAdvertiseInterval = 3 * time.Second
@@ -52,7 +52,7 @@ func newRouterDiscovery(link string, searching func() bool) *routerDiscovery {
 	return &routerDiscovery{link: link, searching: searching, updated: wake.New()}
 }
 
-// updates signals that the router may have changed. It is nil without discovery, so that a numbered session never receives from it.
+// updates returns a channel that signals that the router may have changed. For a numbered session, d is nil, and so is the channel.
 func (d *routerDiscovery) updates() <-chan struct{} {
 	if d == nil {
 		return nil
@@ -104,8 +104,8 @@ func (d *routerDiscovery) add(router netip.Addr) bool {
 	return true
 }
 
-// acknowledge clears the signal updated if only the router in use is known. If another router is known, the signal stays set: the router
-// in use may have been replaced, and an attempt to connect to it would waste seconds.
+// acknowledge clears the signal d.updated, unless a second router is known. In that case, the second router may have replaced the router in
+// use, and an attempt to connect to the old router would waste seconds.
 func (d *routerDiscovery) acknowledge() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -132,7 +132,7 @@ func (d *routerDiscovery) next() netip.Addr {
 	return d.routers[0]
 }
 
-// setProblem records why discovery does not work; empty if it does.
+// setProblem records why discovery fails. An empty problem means that discovery works.
 func (d *routerDiscovery) setProblem(problem string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -172,8 +172,8 @@ func (d *routerDiscovery) open(ctx context.Context) error {
 	return d.exchange(ctx, conn, link, own)
 }
 
-// withIndexAsName works around the interface cache of package net. After an interface is recreated with the same name, the cache keeps
-// the old index for up to a minute.
+// withIndexAsName returns a copy of the interface with its index as its name. This bypasses the interface cache of package net, which keeps
+// the old index for up to a minute after an interface is recreated with the same name.
 func withIndexAsName(link *net.Interface) *net.Interface {
 	renamed := *link
 	renamed.Name = strconv.Itoa(link.Index)
@@ -198,7 +198,7 @@ func filterRouterMessages(conn *ndp.Conn) error {
 func (d *routerDiscovery) readNeighborTable(link *net.Interface) {
 	neighbors, err := netlink.NeighList(link.Index, netlink.FAMILY_V6)
 	if err != nil {
-		return // the next advertisement has the address
+		return // the router's next advertisement will provide its address
 	}
 	for _, n := range neighbors {
 		address, ok := netip.AddrFromSlice(n.IP)
@@ -242,8 +242,8 @@ func (d *routerDiscovery) exchange(ctx context.Context, conn *ndp.Conn, link *ne
 	}
 }
 
-// answerTime returns when to advertise this node to a router that does not know it: after a random delay, and not too soon after
-// the last advertisement (RFC 4861, section 6.2.6).
+// answerTime returns when to advertise this node to a router that does not know it yet. The advertisement follows a random delay, and comes
+// at least minAdvertiseInterval after the previous one (RFC 4861, section 6.2.6).
 func answerTime(advertised, now time.Time, random float64) time.Time {
 	answer, earliest := now.Add(time.Duration(random*float64(maxAnswerDelay))), advertised.Add(minAdvertiseInterval)
 	if answer.Before(earliest) {
@@ -270,7 +270,7 @@ func (d *routerDiscovery) advertise(conn *ndp.Conn, link *net.Interface) error {
 	return nil
 }
 
-// receive reads one message. It reports whether the sender may not know this node yet: it sent a solicitation, or it is a new router.
+// receive reads one message. unaware is true if the sender may not know this node yet, because it sent a solicitation or is a new router.
 func (d *routerDiscovery) receive(conn *ndp.Conn, own netip.Addr) (unaware bool, err error) {
 	packet := make([]byte, 64)
 	n, control, from, err := conn.ReadRaw(packet)
@@ -282,7 +282,7 @@ func (d *routerDiscovery) receive(conn *ndp.Conn, own netip.Addr) (unaware bool,
 	return isNew || kind == ipv6.ICMPTypeRouterSolicitation, nil
 }
 
-// routerMessage returns the type of a valid message from the same link (RFC 4861, sections 6.1.1 and 6.1.2), else 0.
+// routerMessage returns the type of a valid message from the same link (RFC 4861, sections 6.1.1 and 6.1.2). It returns 0 for other messages.
 func routerMessage(packet []byte, hopLimit int, from netip.Addr) ipv6.ICMPType {
 	if hopLimit != ndp.HopLimit || len(packet) < 8 || packet[1] != 0 {
 		return 0

@@ -17,10 +17,10 @@ import (
 type session struct {
 	speaker *Speaker
 	status  *status
-	// ctx ends when the session ends for good. Its cause is a *sessionError.
+	// ctx ends when the session is stopped permanently. Its cause is a *sessionError.
 	ctx   context.Context
 	stop  context.CancelCauseFunc
-	ended chan struct{} // closed after the last connection
+	ended chan struct{} // closed after the last connection has ended
 
 	updated  wake.Signal      // desired has changed
 	retryNow wake.Signal      // connect without a pause
@@ -52,13 +52,13 @@ func newSession(sp *Speaker, desired lb.Session) *session {
 	return s
 }
 
-// inherit copies the status from the previous session of the same peer, which s replaces.
+// inherit copies the status from the session that s replaces. Both sessions belong to the same peer.
 func (s *session) inherit(previous *session) {
 	before, now := previous.peer(), s.peer()
 	s.status.inherit(previous.status, sameRouter(before, now), initialPathError(before) == initialPathError(now))
 }
 
-// set changes the routes, and the options of the peer that do not need a new connection.
+// set updates the routes, and the peer options that can change without a new connection.
 func (s *session) set(desired lb.Session) {
 	s.mu.Lock()
 	changed := !s.desired.Equal(desired)

@@ -23,7 +23,7 @@ type Config struct {
 	Node lb.NodeName
 	// Address is the address of this node. If it is an IPv4 address, it is the BGP identifier of the speaker.
 	Address netip.Addr
-	// NodeStops reports whether the node shuts down, and not only the speaker. Nil means that it does not.
+	// NodeStops reports whether the whole node is shutting down, not only the speaker. A nil function counts as false.
 	NodeStops func() bool
 }
 
@@ -54,8 +54,8 @@ type kernel struct {
 	listen             func(key listenerKey, callers []caller) (net.Listener, error)
 }
 
-// handshakeTimeout limits the wait for the router's OPEN. RFC 4271, section 8.2.2, suggests 4 minutes; a new attempt helps
-// sooner if the router hangs.
+// handshakeTimeout limits the wait for the router's OPEN. RFC 4271, section 8.2.2, suggests 4 minutes. With a shorter timeout, the session
+// recovers sooner from a router that hangs.
 const handshakeTimeout = 30 * time.Second
 
 // New returns a Speaker. It does not connect before Start.
@@ -76,7 +76,7 @@ func New(logger log.Logger, c Config) *Speaker {
 }
 
 // Start runs the sessions until ctx ends, closes them, and returns. Routers receive a shutdown message (RFC 9003). Routers with graceful
-// restart receive it only if the node shuts down; otherwise, they keep the routes while the speaker restarts (RFC 4724).
+// restart receive this message only if the node shuts down. If only the speaker restarts, they keep the routes (RFC 4724).
 func (s *Speaker) Start(ctx context.Context) error {
 	s.mu.Lock()
 	s.started = true
@@ -161,7 +161,7 @@ func (s *Speaker) setSession(desired lb.Session, removed map[lb.PeerName]*sessio
 	s.changed.Notify()
 }
 
-// sessionWithRouter returns the session with the peer's router, or nil.
+// sessionWithRouter returns the session that has the same router as the peer, or nil.
 func sessionWithRouter(p lb.Peer, sessions map[lb.PeerName]*session) *session {
 	for _, session := range sessions {
 		if sameRouter(session.peer(), p) {
@@ -171,8 +171,8 @@ func sessionWithRouter(p lb.Peer, sessions map[lb.PeerName]*session) *session {
 	return nil
 }
 
-// sameRouter reports whether the same router still sees the same neighbor after a change of the peer. A router identifies its neighbors
-// by their addresses. A different port means a different BGP daemon.
+// sameRouter reports whether a and b connect to the same router, and that router sees them as the same neighbor. A router identifies its
+// neighbors by their addresses. A different port means a different BGP daemon.
 func sameRouter(a, b lb.Peer) bool {
 	return a.Address == b.Address && a.Port == b.Port && a.Interface == b.Interface && a.VRF == b.VRF && a.SourceAddress == b.SourceAddress
 }
@@ -182,9 +182,9 @@ func sameSession(a, b lb.Peer) bool {
 	return reflect.DeepEqual(sessionKey(a), sessionKey(b))
 }
 
-// sessionKey returns the fields of a peer that need a new connection when they change.
+// sessionKey returns the peer without the fields that can change during a connection.
 func sessionKey(p lb.Peer) lb.Peer {
-	p.BFDStrict = p.BFDStrict && p.BFD != nil // the session has to wait for BFD again
+	p.BFDStrict = p.BFDStrict && p.BFD != nil // with bfdStrict, a new session has to wait for BFD
 	p.Nodes, p.BFD, p.Passive = nil, nil, false
 	p.KeepaliveTime, p.ConnectTime = 0, 0
 	return p
@@ -214,8 +214,8 @@ func (s *Speaker) States() []lb.SessionState {
 // Changed signals that States has changed. Message counters do not count as a change.
 func (s *Speaker) Changed() <-chan struct{} { return s.changed }
 
-// PathDown closes the session with a peer immediately, because BFD reports that the path is down. The session stays down until PathUp,
-// or without bfdStrict for at most maxPathWait. The diagnostic comes from BFD. Peers without a session are ignored.
+// PathDown closes the session with a peer immediately, because BFD reports that the path is down. The session stays down until PathUp is
+// called. Without bfdStrict, it stays down for at most maxPathWait. The diagnostic comes from BFD. Peers without a session are ignored.
 func (s *Speaker) PathDown(p lb.PeerName, diagnostic string) {
 	if session := s.session(p); session != nil {
 		session.setPathDown(errPathDown(diagnostic))

@@ -27,7 +27,7 @@ type status struct {
 	routes int
 	// pathDown is set while BFD reports that the path is down. The state is then Idle, whatever the connection does.
 	pathDown *sessionError
-	// everEstablished is true once the router had a session with this process.
+	// everEstablished is true once this process has established a session with the router.
 	everEstablished bool
 }
 
@@ -71,7 +71,7 @@ func (s *status) snapshot() lb.SessionState {
 	return state
 }
 
-// update changes the state.
+// update applies change to the state. If the state differs afterwards, update signals and logs the change.
 func (s *status) update(change func(*lb.SessionState)) {
 	s.mu.Lock()
 	before := s.state
@@ -93,7 +93,7 @@ func (s *status) update(change func(*lb.SessionState)) {
 	}
 }
 
-// log logs when the session is established or ends, and each new reason why it is down.
+// log writes a message when the session is established, when it ends, and when it is down for a new reason.
 func (s *status) log(before, after lb.SessionState) {
 	wasEstablished, isEstablished := before.Status == lb.Established, after.Status == lb.Established
 	logger := log.With(level.Info(s.logger), "address", after.Address)
@@ -117,13 +117,14 @@ func (s *status) enter(status lb.SessionStatus) {
 	})
 }
 
-// wait records why there is no attempt to connect yet.
+// wait records why the session does not try to connect yet.
 func (s *status) wait(reason lb.Reason, text string) {
 	s.update(func(state *lb.SessionState) { state.Status, state.DownReason, state.LastError = lb.Idle, reason, text })
 }
 
 // fail records why a connection ended, or could not be opened. A router often gives its reason only once, for example after too many
-// prefixes, and then refuses or closes each connection. Such vague errors therefore do not replace the router's reason.
+// prefixes. Afterwards, it refuses or closes each connection without a reason. These vague errors do not replace the reason that the router
+// gave.
 func (s *status) fail(err *sessionError) {
 	s.update(func(state *lb.SessionState) {
 		state.Status = lb.Active
@@ -138,7 +139,7 @@ func (s *status) fail(err *sessionError) {
 	})
 }
 
-// refusesNow is added to the router's reason while its port is closed.
+// refusesNow is appended to the router's last reason while the router refuses TCP connections.
 const refusesNow = "; now it refuses connections"
 
 // isExplained reports whether the reason comes from a message of the router: a NOTIFICATION, a wrong ASN or a protocol error.
@@ -167,7 +168,7 @@ func (s *status) setPathDown(err *sessionError) {
 	s.update(func(*lb.SessionState) { s.pathDown = err })
 }
 
-// setListenProblem records why this node cannot accept connections from the router. An empty problem means that it can, or need not.
+// setListenProblem records why this node cannot accept connections from the router. The problem is empty if listening works or is not needed.
 func (s *status) setListenProblem(problem string) {
 	if problem != "" && problem != s.snapshot().ListenProblem {
 		level.Error(s.logger).Log("msg", "cannot accept connections from the router", "error", problem)

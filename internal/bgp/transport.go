@@ -25,7 +25,7 @@ type transport struct {
 	buffer [maxMessageLength]byte
 	// sendHoldTime limits how long the router may stop reading (RFC 9687).
 	sendHoldTime time.Duration
-	// truncated is true if a message was sent in part, so that no other message can follow.
+	// truncated is true if only a part of a message was sent. No other message can follow in that case.
 	truncated bool
 }
 
@@ -43,7 +43,7 @@ func newTransport(conn net.Conn, status *status) *transport {
 	return &transport{conn: conn, status: status, from: bufio.NewReaderSize(conn, 16<<10), sendHoldTime: minSendHoldTime}
 }
 
-// interruptAfter makes reads and writes fail when ctx ends. The channel is closed when this has happened.
+// interruptAfter makes reads and writes fail when ctx ends. It returns a channel that is closed once they have been interrupted.
 func (t *transport) interruptAfter(ctx context.Context) <-chan struct{} {
 	interrupted := make(chan struct{})
 	context.AfterFunc(ctx, func() {
@@ -53,7 +53,7 @@ func (t *transport) interruptAfter(ctx context.Context) <-chan struct{} {
 	return interrupted
 }
 
-// enableTCPKeepalive lets the kernel detect a dead router within a minute. It is for sessions without hold time.
+// enableTCPKeepalive lets the kernel detect a dead router within a minute. Sessions with a hold time of 0 need this.
 func (t *transport) enableTCPKeepalive() error {
 	tcp, ok := t.conn.(*net.TCPConn)
 	if !ok {
@@ -72,7 +72,7 @@ func (t *transport) enableTCPKeepalive() error {
 	return errors.Join(err, optionErr, tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: idle, Interval: interval, Count: count}))
 }
 
-// hasUnacknowledged reports whether the router's kernel has not acknowledged everything that was sent.
+// hasUnacknowledged reports whether some sent data still waits for a TCP acknowledgment from the router.
 func (t *transport) hasUnacknowledged() bool {
 	tcp, ok := t.conn.(*net.TCPConn)
 	if !ok {
@@ -121,8 +121,8 @@ func (t *transport) receive(ctx context.Context, timeout time.Duration) (message
 
 // next reads one message. The error is a *sessionError if the bytes are not a BGP message.
 //
-// The content of an UPDATE is discarded, because a speaker accepts no routes. A router with a full table then costs only the
-// time to copy it.
+// The content of an UPDATE is discarded, because a speaker accepts no routes. If a router sends its full table, the only cost is the time to
+// read the bytes.
 func (t *transport) next() (message, error) {
 	header := t.buffer[:headerLength]
 	if _, err := io.ReadFull(t.from, header); err != nil {
@@ -142,7 +142,7 @@ func (t *transport) next() (message, error) {
 	return m, err
 }
 
-// checkHeader follows RFC 4271, section 6.1.
+// checkHeader validates a message header (RFC 4271, section 6.1).
 func checkHeader(header []byte, length int) error {
 	for _, b := range header[:16] {
 		if b != 0xff {
@@ -167,7 +167,7 @@ var messageLengths = map[uint8]struct{ min, max int }{
 	bgp.BGP_MSG_UPDATE:        {23, maxMessageLength},
 	bgp.BGP_MSG_NOTIFICATION:  {21, maxMessageLength},
 	bgp.BGP_MSG_KEEPALIVE:     {headerLength, headerLength},
-	bgp.BGP_MSG_ROUTE_REFRESH: {23, maxMessageLength}, // more than 23 bytes with filters (RFC 5291), which we do not offer
+	bgp.BGP_MSG_ROUTE_REFRESH: {23, maxMessageLength}, // only messages with filters (RFC 5291) exceed 23 bytes; we do not offer filters
 }
 
 // messageName returns the name of a message type for error messages.

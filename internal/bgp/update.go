@@ -39,7 +39,7 @@ func (e *encoder) supports(r lb.Route) bool {
 	return e.negotiated.has(f) && e.nextHops.of(f).IsValid() && fitsMessage(r.Attributes)
 }
 
-// fitsMessage reports whether the attributes fit into a message. A route has the communities of all its advertisements.
+// fitsMessage reports whether the attributes fit into a message. They may not, because a route has the communities of all its BGPAdvertisements.
 func fitsMessage(a lb.Attributes) bool {
 	const reserved = 256 // for the header, one prefix and the attributes of fixed length
 	return 6*a.Prepend+4*len(a.Communities)+12*len(a.LargeCommunities) <= maxMessageLength-reserved
@@ -151,13 +151,13 @@ func (e *encoder) attributes(a lb.Attributes) []bgp.PathAttributeInterface {
 // linkBandwidth returns the community from which routers derive weights (RFC 10005). It is transitive, because routers ignore
 // non-transitive communities from external peers.
 func (e *encoder) linkBandwidth(weight int) bgp.ExtendedCommunityInterface {
-	const unit = 125_000 // bytes per second. FRR counts a path as 1 Mbit/s, too
+	const unit = 125_000 // 1 Mbit/s in bytes per second. FRR uses the same unit for one path
 	bandwidth := math.Float32bits(float32(weight) * unit)
 	return bgp.NewTwoOctetAsSpecificExtended(bgp.EC_SUBTYPE_LINK_BANDWIDTH, twoOctetASN(e.asn), bandwidth, true)
 }
 
-// localPref returns the LOCAL_PREF for internal peers. It is 0 for routes with the community GRACEFUL_SHUTDOWN, because routers lower
-// the preference of such routes only if they come from an external peer (RFC 8326, section 4).
+// localPref returns the LOCAL_PREF for internal peers. It is 0 for routes with the community GRACEFUL_SHUTDOWN. The speaker must lower the
+// preference itself, because routers do so only for routes from external peers (RFC 8326, section 4).
 func localPref(a lb.Attributes) uint32 {
 	const gracefulShutdown = 65535 << 16
 	if slices.Contains(a.Communities, gracefulShutdown) {

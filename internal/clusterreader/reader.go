@@ -38,7 +38,7 @@ type Reader struct {
 	watchables []watchable
 }
 
-// New returns a Reader that has read nothing yet. Herald is in the namespace herald.
+// New returns a Reader that has read nothing yet. herald is the namespace of Herald, and user is the namespace of the user.
 func New(c client.WithWatch, herald, user string) *Reader {
 	return &Reader{WithWatch: c, User: user, Cluster: diagnosis.Cluster{Namespace: herald}}
 }
@@ -133,7 +133,7 @@ func (r *Reader) Read(ctx context.Context) error {
 	return nil
 }
 
-// listServices lists the Services of all namespaces or, if the user may not do that, those of one namespace.
+// listServices lists the Services of all namespaces or, if RBAC forbids that, only the Services in the user's namespace.
 func (r *Reader) listServices(ctx context.Context, services *corev1.ServiceList) error {
 	err := r.list(ctx, services)
 	if !apierrors.IsForbidden(err) {
@@ -155,8 +155,8 @@ func Service(svc *corev1.Service) diagnosis.Service {
 	}
 }
 
-// WhyIgnored returns why Herald does not handle a Service, or "". class is the loadBalancerClass that Herald handles. It is
-// ignored if known is false.
+// WhyIgnored returns why Herald does not handle a Service, or "". class is the loadBalancerClass that Herald handles. If known is false,
+// WhyIgnored does not check the class.
 func WhyIgnored(svc *corev1.Service, class string, known bool) string {
 	switch {
 	case svc.Spec.Type != corev1.ServiceTypeLoadBalancer:

@@ -12,8 +12,8 @@ import (
 const bgpAdvertisementKind = "BGPAdvertisement"
 
 const (
-	// maxCommunities is the limit of MetalLB. Several advertisements can add communities to one route, and they all
-	// have to fit into an UPDATE.
+	// maxCommunities is the same limit as in MetalLB. Several advertisements can add communities to one route, and all these communities have to
+	// fit into an UPDATE.
 	maxCommunities = 63
 	// maxPrepend limits the length of the AS path, because some routers reject long paths.
 	maxPrepend = 10
@@ -67,7 +67,7 @@ func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, o Obje
 	return ad
 }
 
-// aggregationLength checks a prefix length. If the length is not set, it returns longest.
+// aggregationLength checks and returns a prefix length. The default is the parameter longest.
 func (r *objectReport) aggregationLength(field string, length *int32, shortest, longest int, family string) int {
 	if length == nil {
 		return longest

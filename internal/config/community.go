@@ -11,7 +11,7 @@ import (
 
 const communityKind = "Community"
 
-// community is a standard community or, if large is not nil, a large one.
+// community is a BGP community. It is a large community if the field large is set, and a standard community otherwise.
 type community struct {
 	standard lb.Community
 	large    *lb.LargeCommunity
@@ -19,7 +19,7 @@ type community struct {
 
 // wellKnownCommunities are the names that IANA registers:
 // https://www.iana.org/assignments/bgp-well-known-communities.
-// LOCAL_AS and NO_PEER are what routers call NO_EXPORT_SUBCONFED and NOPEER.
+// LOCAL_AS and NO_PEER are the names that routers use for NO_EXPORT_SUBCONFED and NOPEER.
 var wellKnownCommunities = map[string]lb.Community{
 	"GRACEFUL_SHUTDOWN":   0xffff0000,
 	"ACCEPT_OWN":          0xffff0001,

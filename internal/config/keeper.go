@@ -11,12 +11,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Keeper compiles the objects after each change. While an object is invalid, its last valid version stays in use. If that
-// version refers to objects that were deleted since, they stay in use for it, too.
+// Keeper compiles the objects after each change. While an object is invalid, its last valid version stays in use. If that version refers to
+// objects that have since been deleted, it still uses their last known content.
 //
-// The controller stores the last valid version in the object itself: see [Keeper.LastValid]. Every process uses the
-// stored version, so a restarted process decides like the others. The Keeper uses the version in its memory only until the
-// controller has stored a version for the current generation of the object, or if the installed CRDs lack the field.
+// The controller stores the last valid version in the object itself: see [Keeper.LastValid]. Every process uses the stored version, so a
+// restarted process decides like the others. The Keeper uses the version in its memory until the controller has stored a version for the
+// current generation of the object. It also does so if the installed CRDs lack the field status.lastValid.
 // Passwords are never stored: a restarted process takes them from the current BGPPeer and Secret.
 //
 // A Keeper is not safe for concurrent use.
@@ -31,14 +31,14 @@ const maxDeletedPools = 1000
 
 // history holds what a Keeper knows about earlier versions of the objects.
 type history struct {
-	// inUse marks the objects whose spec was already in use. They win conflicts, whatever their age.
+	// inUse marks the objects whose spec was already in use. In a conflict, they take precedence even over older objects.
 	inUse map[lb.ObjectRef]bool
 	// replaced marks the objects whose current spec was replaced by their last valid spec.
 	replaced map[lb.ObjectRef]bool
 	// references holds the references of each last valid version that is in use.
 	references map[lb.ObjectRef]references
-	// deletedPools have only a name and labels. Advertisements still select them, so that Services with addresses from these
-	// pools stay announced until a new pool contains the addresses.
+	// deletedPools holds the name and labels of deleted pools. Advertisements still select these pools, so that Services with addresses from
+	// them stay announced until a new pool contains the addresses.
 	deletedPools []v1beta1.IPAddressPool
 }
 
@@ -77,7 +77,7 @@ func (k *Keeper) rememberPools(pools []v1beta1.IPAddressPool) {
 	}
 }
 
-// deletedPools returns the pools that Services record, but that are gone.
+// deletedPools returns the pools that no longer exist, but that Services still record as the source of their addresses.
 func (k *Keeper) deletedPools(o Objects) (deleted []v1beta1.IPAddressPool) {
 	exists := map[string]bool{}
 	for i := range o.Pools {

@@ -22,16 +22,16 @@ type version struct {
 
 // storedVersion is the JSON text in status.lastValid.
 type storedVersion struct {
-	// Generation is the generation of the object for which the controller found this version.
+	// Generation is the generation that the object had when the controller stored this version.
 	Generation int64 `json:"generation"`
 	// Spec is absent if the object was never valid.
 	Spec json.RawMessage `json:"spec,omitempty"`
 	references
 }
 
-// LastValid returns the text to store in status.lastValid of each object, after Parse with the same objects. The
-// controller stores it with [SetLastValid], in the same write as the condition Valid. The API server drops the field
-// silently if the installed CRDs lack it.
+// LastValid returns the text to store in status.lastValid of each object. Call it after Parse, with the same objects. The controller stores
+// the text with [SetLastValid], in the same write as the condition Valid. If the installed CRDs lack the field, the API server drops it
+// silently.
 func (k *Keeper) LastValid(o Objects) map[lb.ObjectRef]string {
 	out := map[lb.ObjectRef]string{}
 	for ref, object := range o.All() {
@@ -94,8 +94,8 @@ func withoutPassword(spec any) any {
 	return spec
 }
 
-// load replaces the versions in memory by the stored versions. It keeps a version in memory if the controller has not seen
-// the current generation of the object yet, because that version is newer.
+// load replaces the versions in memory with the stored versions. If the controller has not seen the current generation of an object yet, the
+// version in memory is newer, and load keeps it.
 func (k *Keeper) load(o Objects) {
 	next := map[lb.ObjectRef]version{}
 	for ref, object := range o.All() {
@@ -123,7 +123,7 @@ func lacksSecret(spec any, current []Secret, remembered map[string]Secret) bool 
 	return ok && name != "" && !remembered[name].usable() && !secretsByName(current)[name].usable()
 }
 
-// readVersion reads the stored version of an object. It ignores a text that it cannot read.
+// readVersion reads the stored version of an object. valid is false if the stored text cannot be parsed.
 func readVersion(o metav1.Object) (v version, generation int64, valid bool) {
 	var stored storedVersion
 	if err := json.Unmarshal([]byte(lastValidOf(o).String()), &stored); err != nil {
@@ -140,7 +140,7 @@ func readVersion(o metav1.Object) (v version, generation int64, valid bool) {
 	return v, stored.Generation, true
 }
 
-// withPasswords adds the passwords, which are not stored. It uses the passwords in memory or, after a restart, the current password.
+// withPasswords adds the passwords, because a stored version has none. It takes them from memory or, after a restart, from the current spec.
 func (v version) withPasswords(remembered version, current any) version {
 	v.Secrets = remembered.Secrets
 	peer, ok := v.spec.(v1beta2.BGPPeerSpec)

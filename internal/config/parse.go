@@ -36,10 +36,10 @@ type Objects struct {
 	Namespaces []Namespace
 	// Nodes are matched by nodeSelectors.
 	Nodes []lb.Node
-	// Node limits the configuration to one node: BGPPeers and BGPAdvertisements that do not select it are ignored, with
-	// their problems. Empty means all nodes.
+	// Node limits the configuration to one node. BGPPeers and BGPAdvertisements that do not select this node are ignored, and their problems are
+	// not reported. Empty means all nodes.
 	Node lb.NodeName
-	// RecordedPools are the names of the pools that Services record. These pools may have been deleted: see [Keeper].
+	// RecordedPools names the pools that Services record as the source of their addresses. These pools may have been deleted: see [Keeper].
 	RecordedPools []string
 
 	// history is set by a Keeper.
@@ -64,9 +64,9 @@ type Secret struct {
 	Type string
 	// Password is the value of the key "password", or empty.
 	Password lb.Secret
-	// Empty means that the Secret has the key "password" with an empty value: the session has no signatures.
+	// Empty is true if the Secret has the key "password" with an empty value. The session then uses no TCP MD5 signatures.
 	Empty bool
-	// Error is set if the Secret could never be read, and says why. Type is then empty.
+	// Error says why the Secret cannot be read. It is set only if no read has succeeded so far. Type is then empty.
 	Error string
 }
 
@@ -137,7 +137,7 @@ func (o Objects) All() iter.Seq2[lb.ObjectRef, Object] {
 	}
 }
 
-// clone copies the objects, but not what their specs point to.
+// clone returns a shallow copy of the objects: their specs still share pointers, slices and maps with the originals.
 func (o Objects) clone() Objects {
 	o.Pools, o.L2Advertisements = slices.Clone(o.Pools), slices.Clone(o.L2Advertisements)
 	o.Peers, o.BGPAdvertisements = slices.Clone(o.Peers), slices.Clone(o.BGPAdvertisements)

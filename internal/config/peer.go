@@ -46,8 +46,7 @@ func parsePeers(all *report, o Objects, refs references) []lb.Peer {
 	return peers
 }
 
-// checkUnique reports another peer with the same router on the same node: a router keeps only one of two sessions with
-// the same node.
+// checkUnique reports a problem if another peer connects the same node to the same router. The router would keep only one of the two sessions.
 //
 // Unlike MetalLB with FRR, Herald allows different values of myASN and routerID for two peers on one node. The message is the same as in MetalLB.
 func (o Objects) checkUnique(r *objectReport, peer lb.Peer, others []lb.Peer) {
@@ -145,8 +144,8 @@ func (r *objectReport) address(field, text, what string) netip.Addr {
 	return a
 }
 
-// parseTimers derives a missing hold time from the keepalive time. A missing keepalive time stays 0, since it depends on
-// the negotiated hold time.
+// parseTimers sets the timers of a peer. If only the keepalive time is set, the hold time is three times as long. A missing keepalive time
+// stays 0, because its default depends on the negotiated hold time.
 func parseTimers(r *objectReport, s v1beta2.BGPPeerSpec, p *lb.Peer) {
 	hold, keepalive := defaultHoldTime, duration(s.KeepaliveTime)
 	switch {
@@ -194,7 +193,7 @@ func checkHops(r *objectReport, s v1beta2.BGPPeerSpec, p lb.Peer) {
 	}
 }
 
-// parsePassword must not put the password into a message.
+// parsePassword sets the password of a peer. Its messages must never contain the password.
 func parsePassword(r *objectReport, raw v1beta2.BGPPeer, refs references, p *lb.Peer) {
 	field := "spec.password"
 	p.Password = withoutNewline(lb.Secret(raw.Spec.Password))

@@ -58,7 +58,7 @@ func parsePools(all *report, o Objects) []lb.Pool {
 	return pools
 }
 
-// comparePools sorts by priority, where 0 is last, then by name.
+// comparePools sorts pools by priority, and then by name. Priority 0 comes last.
 func comparePools(a, b lb.Pool) int {
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Name, b.Name))
 }
@@ -130,8 +130,7 @@ func howToMove(to, from string) string {
 	return fmt.Sprintf("; to move addresses, remove them from pool %q first", from)
 }
 
-// ParseRange reads a CIDR, which may have host bits, or a first and a last address with a hyphen and optional spaces
-// between them.
+// ParseRange parses a CIDR or a range of the form "first-last". The CIDR may have host bits set. Spaces around the hyphen are allowed.
 func ParseRange(text string) (lb.Range, error) {
 	first, last, isRange := strings.Cut(text, "-")
 	if !isRange {

@@ -45,7 +45,7 @@ func (p poolPrefixes) hasIPv6() bool {
 	return slices.ContainsFunc(p, func(r rangePrefix) bool { return r.shortest.Addr().Is6() })
 }
 
-// checkPool reports whether an advertisement can be used for a pool. before holds the advertisements that take precedence.
+// checkPool reports whether an advertisement can be used for a pool. The parameter before lists the advertisements that take precedence.
 func (o Objects) checkPool(r *objectReport, ad lb.BGPAdvertisement, pool lb.PoolName, prefixes poolPrefixes, before []lb.BGPAdvertisement) bool {
 	for _, p := range prefixes {
 		length, field := ad.Prefix(p.shortest.Addr()).Bits(), "spec.aggregationLength"
@@ -67,7 +67,7 @@ func (o Objects) checkPool(r *objectReport, ad lb.BGPAdvertisement, pool lb.Pool
 	return true
 }
 
-// makeSameRoutes reports whether both advertisements make the same routes for a pool, from one node to one peer.
+// makeSameRoutes reports whether both advertisements would send the same prefixes of a pool from the same node to the same peer.
 // Advertisements with serviceSelectors are compared later, for each Service.
 func (o Objects) makeSameRoutes(a, b lb.BGPAdvertisement, prefixes poolPrefixes) bool {
 	sameLength := prefixes.hasIPv4() && a.AggregationLength == b.AggregationLength || prefixes.hasIPv6() && a.AggregationLengthV6 == b.AggregationLengthV6

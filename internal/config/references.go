@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// references are the objects that BGPPeers and advertisements refer to. Its JSON form is part of status.lastValid.
+// references holds the objects that BGPPeers and advertisements refer to. Its JSON form is part of status.lastValid.
 type references struct {
 	// BFDProfiles holds the specs by name. The spec of an invalid profile is nil.
 	BFDProfiles map[string]*v1beta1.BFDProfileSpec `json:"bfdProfiles,omitempty"`
@@ -22,7 +22,7 @@ type references struct {
 	Pools map[string]map[string]string `json:"pools,omitempty"`
 }
 
-// usedBy returns the references of the spec of an object.
+// usedBy returns only the references that the spec of an object uses.
 func (r references) usedBy(spec any) references {
 	switch s := spec.(type) {
 	case v1beta2.BGPPeerSpec:
@@ -65,7 +65,7 @@ func only[V any](all map[string]V, names ...string) map[string]V {
 	return out
 }
 
-// withFallback returns a copy of the references, and takes missing or invalid entries from earlier.
+// withFallback returns a copy of the references. Where an entry is missing or invalid, the copy has the entry of the earlier references.
 func (r references) withFallback(earlier references) references {
 	out := references{BFDProfiles: maps.Clone(r.BFDProfiles), Communities: maps.Clone(r.Communities), Secrets: maps.Clone(r.Secrets)}
 	for name, profile := range earlier.BFDProfiles {

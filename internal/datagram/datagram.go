@@ -1,7 +1,7 @@
 // Package datagram sends and receives datagrams with little CPU time.
 //
-// For each system call of package net, the Go runtime may wake a thread that checks for a while whether the call blocks. In a process that
-// is idle most of the time, that costs more than the call. The system calls of this package never block, so they bypass the runtime.
+// For each system call of package net, the Go runtime may wake a thread that checks for a while whether the call blocks. In a process that is
+// mostly idle, this check costs more than the call itself. The system calls of this package never block, so they can bypass the runtime.
 package datagram
 
 import (
@@ -24,7 +24,7 @@ type Socket struct {
 	family uint16
 }
 
-// New returns the Socket of a connection: of a [net.UDPConn], or of an [os.File] with a socket that does not block.
+// New returns the Socket of a connection. c is a [net.UDPConn], or an [os.File] with a non-blocking socket.
 func New(c syscall.Conn) (Socket, error) {
 	conn, err := c.SyscallConn()
 	if err != nil {
@@ -64,7 +64,7 @@ func (s Socket) Receive(buffer []byte) (n int, from netip.AddrPort, err error) {
 	return n, from, cmp.Or(closed, err)
 }
 
-// ReceiveWaiting is like Receive, but returns an error if no datagram has arrived.
+// ReceiveWaiting is like Receive, but does not block. It returns an error if no datagram is queued.
 func (s Socket) ReceiveWaiting(buffer []byte) (n int, from netip.AddrPort, err error) {
 	closed := s.conn.Control(func(fd uintptr) { n, from, err = s.receive(fd, buffer) })
 	return n, from, cmp.Or(closed, err)

@@ -21,7 +21,7 @@ type Address struct {
 	Pool lb.PoolName `json:"pool,omitempty"`
 	// Layer2 is the node that answers ARP or NDP for the address.
 	Layer2 lb.NodeName `json:"layer2,omitempty"`
-	// BGP are the nodes that advertise the address, and Peers the routers that get the routes.
+	// BGP lists the nodes that advertise the address. Peers lists the routers that get the routes.
 	BGP   []lb.NodeName `json:"bgp,omitempty"`
 	Peers []lb.PeerName `json:"peers,omitempty"`
 	// Unannounced explains why no node announces the address, although nodes report that they announce the Service.
@@ -60,8 +60,8 @@ func (a Address) Announcers() string {
 	return text
 }
 
-// addressesOf returns the addresses of a Service with the nodes that announce them. It leaves out the stale reports of nodes that are
-// NotReady, and peers without a session.
+// addressesOf returns the addresses of a Service with the nodes that announce them. It ignores peers without a session, and the stale reports
+// of NotReady nodes.
 func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	out, service, layer2 := make([]Address, len(s.Addresses)), s.Key.String(), c.Layer2[s.Key]
 	for i, addr := range s.Addresses {
@@ -88,7 +88,8 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	return out
 }
 
-// skippedBy reports whether a node does not announce the address, although the node has a report for the Service. It stores the reason in a.
+// skippedBy reports whether a node does not announce the address, although the node has a report for the Service. It stores the reason in the
+// Address.
 func (a *Address) skippedBy(node lb.NodeName, unannounced []v1beta1.UnannouncedAddress, ready map[lb.NodeName]bool) bool {
 	for _, r := range unannounced {
 		if r.Address == a.Address.String() {
@@ -104,7 +105,7 @@ func (a *Address) skippedBy(node lb.NodeName, unannounced []v1beta1.UnannouncedA
 	return false
 }
 
-// addBGP adds a node with the peers to which it has a session for the IP family.
+// addBGP adds the reporting node and its peers. A peer counts only if its session is established and carries the IP family of the address.
 func (a *Address) addBGP(r v1beta1.ServiceBGPStatusStatus, down downSessions, c Cluster) {
 	peers := slices.DeleteFunc(slices.Clone(r.Peers), func(name string) bool {
 		session := nodePeer{node: lb.NodeName(r.Node), peer: lb.PeerName(name)}
@@ -132,7 +133,7 @@ func carries(peers []v1beta2.BGPPeer, peer string, a netip.Addr) bool {
 	return err != nil || lb.Peer{Address: router, Interface: spec.Interface, DualStack: spec.DualStackAddressFamily}.CarriesFamily(a)
 }
 
-// downSessions are the BGP sessions that speakers report as not established, with the reason.
+// downSessions maps each BGP session that a speaker reports as not established to the reason.
 type downSessions map[nodePeer]string
 
 // nodePeer identifies a session. If family is set, it identifies an IP family that the router does not accept in an established session.
@@ -156,7 +157,7 @@ func (c Cluster) downSessions() downSessions {
 	return out
 }
 
-// isAbout reports whether r applies to the address with index i. If the Service has only one report, it can apply to both addresses.
+// isAbout reports whether r applies to the address with index i. If the Service has only one report, that report can apply to both addresses.
 func (r Layer2Report) isAbout(i, reports int) bool {
 	if r.Second {
 		return i == 1
@@ -234,7 +235,7 @@ func (a Announcements) Failed() bool {
 	return !slices.ContainsFunc(a.Addresses, func(a Address) bool { return !a.Failed() })
 }
 
-// Who returns all addresses, and the load of all nodes.
+// Who returns all addresses with the nodes that announce them, and how many addresses each node announces.
 func (c Cluster) Who() Announcements {
 	out := c.announcements(func(Address) bool { return true })
 	addresses := mergeShared(out.Addresses)
@@ -277,7 +278,7 @@ func nodeLoads(nodes []lb.Node, addresses []Address) []NodeLoad {
 	return slices.SortedFunc(maps.Values(loads), func(a, b NodeLoad) int { return cmp.Compare(a.Node, b.Node) })
 }
 
-// WhoHas returns the Services that have an address, and the nodes that announce it.
+// WhoHas returns the Services that have addr, and the nodes that announce addr.
 func (c Cluster) WhoHas(addr netip.Addr) Announcements {
 	out := c.announcements(func(a Address) bool { return a.Address == addr })
 	found := mergeShared(out.Addresses)

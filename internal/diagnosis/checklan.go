@@ -31,7 +31,7 @@ func checkLAN(c Cluster, s Surroundings) Check {
 			continue
 		}
 		out.Skipped = ""
-		// The InternalIP of the announcing node may be in another network. Its hardware address is unknown then.
+		// The InternalIP of the announcing node may be in another network. In that case, the node's hardware address is unknown.
 		if expected && !slices.Contains(known, a.Layer2) && len(machines) == 1 && nodes[machines[0]] == "" {
 			continue
 		}
@@ -42,7 +42,7 @@ func checkLAN(c Cluster, s Surroundings) Check {
 	return out
 }
 
-// nodesByMAC returns the nodes that have answered for their InternalIP, by hardware address.
+// nodesByMAC maps hardware addresses to nodes. It contains only the nodes that have answered for their InternalIP.
 func nodesByMAC(c Cluster, answers map[netip.Addr][]string) map[string]lb.NodeName {
 	out := map[string]lb.NodeName{}
 	for ip, node := range c.NodeIPs {

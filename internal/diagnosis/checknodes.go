@@ -65,7 +65,7 @@ func checkProxy(c lb.Config, proxy *corev1.ConfigMap) Check {
 // maxSkew is the largest accepted difference between the clocks of a node and the API server. The API server records only whole seconds.
 const maxSkew = 5 * time.Second
 
-// checkClocks compares the clock of each kubelet with the clock of the API server: a heartbeat has a timestamp from each.
+// checkClocks compares the clock of each kubelet with the clock of the API server: a heartbeat has timestamps from both clocks.
 func checkClocks(heartbeats []coordinationv1.Lease) Check {
 	out := Check{Name: "The clocks of the nodes agree"}
 	out.Skipped = "could not read the heartbeats of the nodes"

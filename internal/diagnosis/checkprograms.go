@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// otherPrograms assign or announce addresses of Services, too. The check recognizes them by their image names.
+// otherPrograms lists programs that also assign or announce Service addresses. The check recognizes them by their image names.
 var otherPrograms = []struct{ image, name, remedy string }{
 	{"klipper-lb", "ServiceLB of k3s", "Start k3s with --disable=servicelb."},
 	{"kube-vip", "kube-vip", "Let kube-vip serve only the control plane (svc_enable=false), or give one of them a loadBalancerClass."},
@@ -46,7 +46,8 @@ func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigM
 	return out
 }
 
-// checkOtherSpeakers looks for network plugins with BGP. A router accepts one session from each node.
+// checkOtherSpeakers looks for network plugins that speak BGP. They can conflict with Herald, because a router accepts only one session from
+// each node.
 func checkOtherSpeakers(c lb.Config, pods []corev1.Pod, cilium *corev1.ConfigMap) Check {
 	out := Check{Name: "No network plugin has BGP sessions with the same routers"}
 	if len(c.Peers) == 0 {

@@ -25,9 +25,9 @@ type Surroundings struct {
 	Pods []corev1.Pod
 	// PoolCRD is the CRD of IPAddressPools.
 	PoolCRD *apiextensionsv1.CustomResourceDefinition
-	// Denied are the permissions that Herald's service accounts need and do not have, such as "controller to patch services/status".
+	// Denied lists the permissions that Herald's service accounts need but lack, such as "controller to patch services/status".
 	Denied []string
-	// Webhook checks changes of the configuration, and WebhookEndpoints are the pods behind it. Webhook is empty if the cluster has no such webhook.
+	// Webhook is Herald's webhook configuration; it is empty if the cluster has none. WebhookEndpoints lists the pods that serve the webhook.
 	Webhook          *admissionv1.ValidatingWebhookConfiguration
 	WebhookEndpoints *discoveryv1.EndpointSliceList
 	// Refusal is the error with which the API server refused an invalid object. It is "" if the object was accepted.
@@ -47,14 +47,14 @@ type Checkup struct {
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
 
-// Check is one check. It has passed if Problems and Skipped are both empty.
+// Check is the result of one check. The check has passed if Problems and Skipped are both empty.
 type Check struct {
 	Name     string    `json:"name"`
 	Problems []Problem `json:"problems,omitempty"`
 	Skipped  string    `json:"skipped,omitempty"`
 }
 
-// Checkup looks for causes outside of Herald's configuration.
+// Checkup runs the checks of "kubectl herald doctor". Most of them look for problems outside of Herald's configuration.
 func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 	pods := Check{Name: "Pods of Herald are Ready, and have the same version", Problems: slices.Concat(podProblems(d.Cluster), mixedVersions(d.Cluster))}
 	objects := Check{Name: "Objects of the configuration are valid", Problems: d.configProblems()}
@@ -101,7 +101,7 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 	return out
 }
 
-// needs marks a check as skipped if it found no problem and the user may not read one of these kinds.
+// needs marks a check as skipped if the check found no problem, but at least one of the given kinds is unreadable.
 func (c Cluster) needs(check Check, kinds ...string) Check {
 	missing := slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return !c.lacks(kind) })
 	if len(missing) > 0 && len(check.Problems) == 0 && check.Skipped == "" {
@@ -110,7 +110,7 @@ func (c Cluster) needs(check Check, kinds ...string) Check {
 	return check
 }
 
-// checkReports looks for problems of nodes that the speakers report.
+// checkReports returns a Check with the node problems that speakers report for the given reasons.
 func (c Cluster) checkReports(name string, reasons ...lb.Reason) Check {
 	out := Check{Name: name, Problems: nodeProblems(c, reasons...)}
 	if runsMetalLB(c) {

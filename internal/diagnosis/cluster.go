@@ -20,7 +20,7 @@ type Cluster struct {
 	Objects   config.Objects
 	// Ready reports for each node whether it is Ready.
 	Ready map[lb.NodeName]bool
-	// NodeIPs are the InternalIPs of the nodes.
+	// NodeIPs maps each InternalIP to its node.
 	NodeIPs map[netip.Addr]lb.NodeName
 	Pods    []corev1.Pod
 	// States are the ConfigurationStates of the speakers.
@@ -32,7 +32,7 @@ type Cluster struct {
 	BGP       map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus
 	Endpoints map[lb.ServiceKey][]lb.Endpoint
 	Events    []corev1.Event
-	// Ignored holds the reason for each Service that Herald no longer handles after a change. Package clusterreader does not set it.
+	// Ignored maps each Service that Herald no longer handles after a change to the reason. Package clusterreader does not set it.
 	Ignored map[lb.ServiceKey]string
 
 	Unreadable []Unreadable
@@ -61,7 +61,7 @@ type Unreadable struct {
 // MissingCRD is the Unreadable.Reason for a kind that the cluster does not know.
 const MissingCRD = "the cluster lacks the CRD"
 
-// lacks reports whether the user cannot read one of these kinds.
+// lacks reports whether at least one of the given kinds is unreadable for the user.
 func (c Cluster) lacks(kinds ...string) bool {
 	return slices.ContainsFunc(c.Unreadable, func(u Unreadable) bool { return slices.Contains(kinds, u.Kind) })
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Diagnosis is a cluster with the decisions of Herald about it. It is not safe for concurrent use.
+// Diagnosis holds a Cluster and the decisions that Herald's code computes for it. It is not safe for concurrent use.
 type Diagnosis struct {
 	Cluster
 	// complete means that the user may read the whole configuration. If it is false, Herald's real decisions may differ from the computed ones.
@@ -26,7 +26,7 @@ type Diagnosis struct {
 	// view is the input of the speakers' decisions. planner explains decisions about all nodes. For the decisions of one node, use plannerOf.
 	view    plan.View
 	planner *plan.Planner
-	// allocator decides like the controller.
+	// allocator makes the same decisions as the controller.
 	allocator *ipam.Allocator
 	down      downSessions
 	// oldConditions is the result of hasOldConditions.

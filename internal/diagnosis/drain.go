@@ -29,7 +29,7 @@ func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 	return longest
 }
 
-// drainTime returns the default for L2Advertisements that set no drainTime. MetalLB moves all clients at once.
+// drainTime returns the default for L2Advertisements that set no drainTime. It returns 0 for MetalLB, which moves all clients at once.
 func drainTime(c Cluster) time.Duration {
 	if runsMetalLB(c) {
 		return 0

@@ -153,7 +153,7 @@ func (d *Diagnosis) whyUnannounced(s Service) *fault {
 	return &fault{effect: unannounced, reason: string(why.Reason), message: cmp.Or(why.Message, "no node reports that it announces the Service")}
 }
 
-// whyOtherAddress returns why a Service has an address, but not the one that it requests.
+// whyOtherAddress returns why the address of a Service differs from the requested address, or nil.
 func whyOtherAddress(s Service) *fault {
 	if s.Assigned == nil {
 		return nil
@@ -182,8 +182,8 @@ func countServices(total int, faults []fault) ServiceCounts {
 // maxCauses limits the number of Problems with the same effect and reason.
 const maxCauses = 8
 
-// serviceProblems returns one Problem for all Services with the same effect and cause. Each Service can have its own cause, so if a reason has too
-// many causes, the rarest ones are merged into one Problem.
+// serviceProblems returns one Problem for each group of Services with the same effect and cause. Each Service can have a different cause. If
+// a reason has too many causes, the rarest causes are merged into one Problem.
 func serviceProblems(faults []fault) []Problem {
 	slices.SortStableFunc(faults, func(a, b fault) int {
 		return cmp.Or(cmp.Compare(a.effect, b.effect), cmp.Compare(a.reason, b.reason), a.service.Compare(b.service))

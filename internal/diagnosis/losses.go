@@ -18,11 +18,11 @@ type SessionLoss struct {
 	Node   lb.NodeName `json:"node"`
 	Peer   lb.PeerName `json:"peer"`
 	Reason string      `json:"reason"`
-	// Outage is the time for which the session was down. It is nil if the session is still down.
+	// Outage says how long the session was down. It is nil if the session is still down.
 	Outage *metav1.Duration `json:"outage,omitempty"`
 }
 
-// The messages of the events about BGPPeers.
+// These patterns match the messages of events about BGPPeers.
 var (
 	wentDown    = regexp.MustCompile(`^session of node "([^"]+)" with \S+ went down: `)
 	established = regexp.MustCompile(`^session of node "([^"]+)" with \S+ is established(?: again after (\S+): (\S+))?$`)
@@ -56,7 +56,7 @@ func (d *Diagnosis) sessionLosses() []SessionLoss {
 	return out
 }
 
-// lostWithNodes returns the sessions of nodes that Kubernetes found NotReady, unless their loss is already recorded. If a node loses power, its
+// lostWithNodes returns a loss for each session of a node that became NotReady, unless that loss is already recorded. If a node loses power, its
 // speaker cannot record the loss.
 func lostWithNodes(c Cluster, recorded []SessionLoss) (out []SessionLoss) {
 	for i := range c.Events {
@@ -83,7 +83,7 @@ func lostWithNodes(c Cluster, recorded []SessionLoss) (out []SessionLoss) {
 	return out
 }
 
-// isPartOf reports whether the session was already down because of another loss.
+// isPartOf reports whether l happened while the same session was already down because of the loss o.
 func (l SessionLoss) isPartOf(o SessionLoss) bool {
 	return l.Node == o.Node && l.Peer == o.Peer && !l.Time.Before(&o.Time) && (o.Outage == nil || l.Time.Sub(o.Time.Time) <= o.Outage.Duration)
 }

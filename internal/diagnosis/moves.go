@@ -30,16 +30,16 @@ type Move struct {
 	To      lb.NodeName `json:"to"`
 	// Reason says why the former node lost the Service. It is empty if the node could have kept the Service, and always empty with MetalLB.
 	Reason string `json:"reason,omitempty"`
-	// Outage is the time in which no node answered. It is nil if the speaker did not measure it.
+	// Outage says how long no node answered. It is nil if the speaker did not measure the outage.
 	Outage *metav1.Duration `json:"outage,omitempty"`
-	// Why explains why the former node cannot announce the Service now. It is empty if the node can.
+	// Why explains why the former node cannot announce the Service now. It is empty if the node can announce the Service.
 	Why string `json:"why,omitempty"`
 }
 
 // MoveEvents returns the reasons of the Service events that Moves needs. Moves also needs all BGPPeer events, and the NodeNotReady events of Nodes.
 func MoveEvents() []string { return []string{string(lb.NodeAssigned), string(lb.TookOver)} }
 
-// The messages of these events.
+// These patterns match the messages of the events that MoveEvents names.
 var (
 	announcing = regexp.MustCompile(`^announcing from node "(.+)" with protocol "layer2"$`)
 	tookOver   = regexp.MustCompile(`^node "([^"]+)" took over .+ from node "([^"]+)"(?: after ([^:]+))?(?:: (.+))?$`)
@@ -80,7 +80,7 @@ func movesIn(events []corev1.Event) []Move {
 	for i := range events {
 		e := &events[i]
 		service := lb.ServiceKey{Namespace: e.InvolvedObject.Namespace, Name: e.InvolvedObject.Name}.String()
-		object := service + string(e.InvolvedObject.UID) // a new Service with the name of a deleted one has not moved
+		object := service + string(e.InvolvedObject.UID) // a recreated Service must not count as a move
 		for _, at := range timesOf(e) {
 			if parts := announcing.FindStringSubmatch(e.Message); parts != nil {
 				announced[object] = append(announced[object], Move{Time: at, Service: service, To: lb.NodeName(parts[1])})
@@ -114,7 +114,7 @@ func timesOf(e *corev1.Event) []metav1.Time {
 	return []metav1.Time{lastSeen(e)}
 }
 
-// recordedMove returns the move that a speaker has recorded, from the parts of the message.
+// recordedMove builds a Move from a takeover event. parts holds the submatches of tookOver.
 func recordedMove(at metav1.Time, service string, parts []string) Move {
 	out := Move{Time: at, Service: service, From: lb.NodeName(parts[2]), To: lb.NodeName(parts[1]), Reason: parts[4]}
 	if outage, err := time.ParseDuration(parts[3]); err == nil {
@@ -123,7 +123,7 @@ func recordedMove(at metav1.Time, service string, parts []string) Move {
 	return out
 }
 
-// addRecorded adds a move. After a failure, each address of a Service has its own event: the longest outage counts.
+// addRecorded adds a move. After a failure, each address of a Service has its own event. addRecorded merges them, and keeps the longest outage.
 func addRecorded(moves []Move, m Move) []Move {
 	i := slices.IndexFunc(moves, func(o Move) bool { return m.isSame(o) && m.From == o.From })
 	if i < 0 {

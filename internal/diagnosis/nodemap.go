@@ -12,10 +12,10 @@ import (
 type NodeMap struct {
 	// Networks lists the networks in which speakers can announce addresses. An invalid prefix stands for all addresses outside these networks.
 	Networks []netip.Prefix
-	// Totals counts the addresses that any node answers for, in the order of Networks.
+	// Totals holds, for each entry of Networks, the number of addresses that all nodes together answer for.
 	Totals []int
 	Peers  []lb.PeerName
-	// Nodes are empty if the user may not read them.
+	// Nodes is empty if the user may not read Nodes.
 	Nodes []NodeState
 	// Layer2Unknown, BGPUnknown and SessionsUnknown mean that the user may not read these reports.
 	Layer2Unknown, BGPUnknown, SessionsUnknown bool
@@ -24,15 +24,15 @@ type NodeMap struct {
 // NodeState describes the announcements and BGP sessions of a node.
 type NodeState struct {
 	NodeSummary
-	// Layer2 counts the addresses that the node answers for, in the order of NodeMap.Networks.
+	// Layer2 holds, for each entry of NodeMap.Networks, the number of addresses that the node answers for.
 	Layer2 []int
-	// BGP counts the addresses that it advertises.
+	// BGP counts the addresses that the node advertises.
 	BGP int
 	// Sessions are in the order of NodeMap.Peers. A session is nil if the peer does not select the node.
 	Sessions []*Session
 }
 
-// IsIn reports whether the node is connected to a network. It returns Unknown if the speaker does not report that.
+// IsIn reports whether the node is connected to a network. It returns Unknown if the speaker does not report its networks.
 func (n NodeSummary) IsIn(network netip.Prefix) Health {
 	switch {
 	case n.Networks == nil:
@@ -43,7 +43,7 @@ func (n NodeSummary) IsIn(network netip.Prefix) Health {
 	return Bad
 }
 
-// NodeMap returns the state of all nodes, by name.
+// NodeMap returns the state of all nodes, sorted by name.
 func (d *Diagnosis) NodeMap() NodeMap {
 	addresses, sessions := d.addresses(), d.BGPSessions().Sessions
 	out := NodeMap{

@@ -26,7 +26,7 @@ const (
 	Unknown Health = "unknown"
 )
 
-// NodeSummary is a node with what its speaker reports.
+// NodeSummary holds the state of a node, and what its speaker reports.
 type NodeSummary struct {
 	Node   lb.NodeName `json:"node"`
 	State  string      `json:"state"`
@@ -121,7 +121,7 @@ func reportsOf(states map[lb.NodeName]v1beta1.ConfigurationStateStatus) map[lb.N
 	return out
 }
 
-// findReport returns the condition in which a speaker reports something about its node, or nil.
+// findReport returns the speaker's condition that has the given reason, or nil.
 func findReport(state v1beta1.ConfigurationStateStatus, reason lb.Reason) *metav1.Condition {
 	i := slices.IndexFunc(state.Conditions, func(c metav1.Condition) bool { return lb.Explain(c.Reason).Reason == reason })
 	if i < 0 {
@@ -153,7 +153,8 @@ func forwardingFailure(state v1beta1.ConfigurationStateStatus, a netip.Addr) (lb
 	return "", ""
 }
 
-// nodeProblems returns one Problem for each of these reasons that speakers report. It ignores NotReady nodes, because their reports are stale.
+// nodeProblems returns one Problem for each given reason that at least one speaker reports. It ignores NotReady nodes, because their reports
+// are stale.
 func nodeProblems(c Cluster, reasons ...lb.Reason) []Problem {
 	var out []Problem
 	for _, reason := range reasons {

@@ -23,7 +23,7 @@ type Overview struct {
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
 
-// speakerReasons are the problems of nodes that speakers report.
+// speakerReasons lists the reasons with which speakers report problems of their nodes.
 var speakerReasons = []lb.Reason{lb.SpeakersUnreachable, lb.StatusContested, lb.NoUsableLink, lb.ProxyFailed, lb.NodeMisconfigured, lb.TooManyNetworks}
 
 // ServiceCounts counts Services of type LoadBalancer.

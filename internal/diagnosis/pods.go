@@ -13,13 +13,13 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The components of Herald, as the labels of their Pods name them.
+// The names of Herald's components, as they appear in Pod labels.
 const (
 	controller = "controller"
 	speaker    = "speaker"
 )
 
-// Pods sums up the Pods of one component.
+// Pods summarizes the Pods of one component.
 type Pods struct {
 	Ready int `json:"ready"`
 	Total int `json:"total"`
@@ -27,7 +27,7 @@ type Pods struct {
 	Versions []string `json:"versions,omitempty"`
 }
 
-// Components returns the Pods of the controller and the speakers.
+// Components returns summaries of the controller Pods and of the speaker Pods.
 func (c Cluster) Components() (controllers, speakers Pods) {
 	return countPods(c.podsOf(controller), controller), countPods(c.podsOf(speaker), speaker)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Pools are all IPAddressPools.
+// Pools lists all IPAddressPools.
 type Pools struct {
 	Verdict    string       `json:"verdict"`
 	Pools      []Pool       `json:"pools"`
@@ -38,7 +38,7 @@ type Pool struct {
 	Invalid string `json:"invalid,omitempty"`
 }
 
-// IPAddressPools returns the pools in the order in which they are tried, and then the invalid ones.
+// IPAddressPools returns the pools in the order in which the controller tries them, followed by the invalid pools.
 func (d *Diagnosis) IPAddressPools() Pools {
 	out := Pools{Pools: []Pool{}, Unreadable: d.Unreadable}
 	usage := d.allocator.Usage()

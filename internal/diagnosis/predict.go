@@ -24,7 +24,7 @@ type Prediction struct {
 	Services []ServiceChange `json:"services"`
 	Owners   []OwnerChange   `json:"owners"`
 	Routes   []RouteChange   `json:"routes"`
-	// Uncertain counts the addresses whose owner cannot be predicted, because a node announces them now that the election would not choose.
+	// Uncertain counts the addresses whose owner cannot be predicted, because their current owner is not the node that the election would choose.
 	Uncertain int `json:"uncertain,omitempty"`
 
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
@@ -35,7 +35,7 @@ type ServiceChange struct {
 	Service string       `json:"service"`
 	Before  []netip.Addr `json:"before,omitempty"`
 	After   []netip.Addr `json:"after,omitempty"`
-	// Why is the reason for a loss.
+	// Why explains why the Service loses an address or becomes less reachable.
 	Why string `json:"why,omitempty"`
 }
 

@@ -13,7 +13,7 @@ type Problem struct {
 	// Reason is the reason in one word, as in events and conditions.
 	Reason string `json:"reason,omitempty"`
 	Remedy string `json:"remedy,omitempty"`
-	// Command shows more.
+	// Command is a command line that shows more details.
 	Command string `json:"command,omitempty"`
 }
 
@@ -41,7 +41,7 @@ func groupBy[T any, K comparable](all []T, key func(T) K) [][]T {
 	return out
 }
 
-// summary describes several objects with the same problem by the first of them: "node2: no answer (and 3 more)".
+// summary describes the first of several objects with the same problem, and counts the rest: "node2: no answer (and 3 more)".
 func summary(first string, count int) string {
 	if count > 1 {
 		return fmt.Sprintf("%s (and %d more)", first, count-1)

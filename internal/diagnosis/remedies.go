@@ -8,8 +8,8 @@ import (
 
 const createPool = "Create an IPAddressPool with free addresses of your network, and an L2Advertisement or BGPAdvertisement."
 
-// allocationRemedies are for Services without the address that they want. The reason is always AllocationFailed, as with MetalLB, and the
-// message of the controller contains the cause.
+// allocationRemedies lists remedies for Services that did not get the address that they want. The reason is always AllocationFailed, as with
+// MetalLB, so only the controller's message shows the cause.
 var allocationRemedies = []struct{ cause, remedy string }{
 	{"there is no IPAddressPool", createPool},
 	{"unknown pool", "Correct the name in the annotation metallb.io/address-pool, or create the pool."},

@@ -19,7 +19,7 @@ type Route struct {
 	// Attributes lists the attributes that differ from the defaults, such as "localPref 200, community 64512:1".
 	Attributes string        `json:"attributes,omitempty"`
 	Nodes      []lb.NodeName `json:"nodes"`
-	// NotSentBy are the nodes that would advertise it, too, if they had a session with the router that carries its IP family.
+	// NotSentBy lists the nodes that should advertise the route, but whose session with the router is down or does not carry the route's IP family.
 	NotSentBy []lb.NodeName `json:"notSentBy,omitempty"`
 }
 

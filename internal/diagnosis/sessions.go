@@ -34,7 +34,7 @@ type Session struct {
 	// Peer is the name of the BGPPeer. Router is the address of the router, or the interface that leads to it.
 	Peer   lb.PeerName `json:"peer"`
 	Router string      `json:"router,omitempty"`
-	// Families are the IP families of its routes, such as "IPv4, IPv6".
+	// Families lists the IP families that the session carries, such as "IPv4, IPv6".
 	Families string       `json:"families,omitempty"`
 	State    string       `json:"state"`
 	Since    *metav1.Time `json:"since,omitempty"`
@@ -99,7 +99,7 @@ func reportedSession(s v1beta1.BGPSessionStateStatus, nodes map[lb.NodeName]bool
 	return out
 }
 
-// unreportedSessions returns the sessions that nodes with a speaker should have and do not report.
+// unreportedSessions returns the sessions that speakers should have, but do not report.
 func unreportedSessions(view plan.View, reported []Session) []Session {
 	var out []Session
 	for _, p := range view.Config.Peers {
@@ -136,7 +136,7 @@ func familiesOf(p lb.Peer) string {
 	return strings.Join(out, ", ")
 }
 
-// sessionProblems returns one Problem for all sessions with the same peer and reason.
+// sessionProblems returns one Problem for each group of sessions with the same peer and reason.
 func sessionProblems(sessions []Session) []Problem {
 	type kind struct {
 		peer   lb.PeerName

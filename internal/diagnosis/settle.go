@@ -14,7 +14,7 @@ import (
 // connected to the networks of the addresses.
 type settled struct {
 	*Diagnosis
-	// refusals holds the reason for each Service that lost an address or got none.
+	// refusals maps each Service that lost an address or got none to the reason.
 	refusals map[lb.ServiceKey]string
 	// owners are the nodes that announce the addresses over layer 2. advertised marks the addresses that have a BGP route.
 	owners     map[serviceAddress]owner
@@ -35,7 +35,7 @@ type owner struct {
 	problem string
 }
 
-// settle lets the controller and the speakers decide about all Services.
+// settle runs the decision code of the controller and the speakers for all Services.
 func settle(a *ipam.Allocator, c Cluster) settled {
 	out := settled{Diagnosis: New(c)}
 	out.Services, out.refusals = assign(a, out.view.Config, c.Services)
@@ -87,7 +87,8 @@ func assign(a *ipam.Allocator, c lb.Config, services []Service) ([]Service, map[
 	return out, why
 }
 
-// keepAddresses returns the Services in after, each with the addresses that it has in before. It releases the addresses of deleted Services.
+// keepAddresses returns a copy of the list after, in which each Service has its addresses from the list before. It releases the addresses of
+// deleted Services.
 func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 	had := map[lb.ServiceKey]Service{}
 	for _, s := range before {

@@ -10,12 +10,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// UsageMap shows which part of a pool is in use. It divides the addresses of one family, in their order, into equal parts. With up to maxParts
-// addresses, each part is one address.
+// UsageMap shows which part of a pool is in use. It divides the addresses of one family, in their order, into equal parts. If there are at
+// most maxParts addresses, each part is one address.
 type UsageMap struct {
-	// Used is the share of each part that is in use, from 0 to 1.
+	// Used holds, for each part, the fraction of its addresses that are in use, from 0 to 1.
 	Used []float64
-	// Excluded marks each part that is a single address that the pool never assigns.
+	// Excluded marks the addresses that the pool never assigns. It marks nothing if the parts are larger than one address.
 	Excluded []bool
 	// Reserved marks each unused part that contains an address of a recently deleted Service.
 	Reserved []bool
@@ -24,8 +24,8 @@ type UsageMap struct {
 // maxParts limits the number of parts in a UsageMap.
 const maxParts = 256
 
-// UsageMap returns the map of a pool. It is empty if the pool has no address of that family, if it is invalid, or if the user may not read
-// all Services.
+// UsageMap returns the map for one IP family of a pool. The map is empty if the pool is invalid, if it has no address of that family, or if
+// the user may not read all Services.
 func (d *Diagnosis) UsageMap(name lb.PoolName, ipv4 bool) UsageMap {
 	i := slices.IndexFunc(d.view.Config.Pools, func(p lb.Pool) bool { return p.Name == name })
 	if i < 0 || d.lacks("Service") {

@@ -21,7 +21,7 @@ type Explanation struct {
 	Problem   *Problem  `json:"problem,omitempty"`
 	Unknown   bool      `json:"unknown,omitempty"`
 	Addresses []Address `json:"addresses,omitempty"`
-	// Pools are set if the Service lacks an address.
+	// Pools is set if the Service has no address, or not the requested address.
 	Pools     []PoolVerdict `json:"pools,omitempty"`
 	Nodes     []NodeVerdict `json:"nodes,omitempty"`
 	Endpoints *Endpoints    `json:"endpoints,omitempty"`
@@ -123,7 +123,7 @@ func whyNotForwarded(states map[lb.NodeName]v1beta1.ConfigurationStateStatus, s 
 	return nil
 }
 
-// nodeVerdicts returns a verdict for each node. A protocol without an advertisement for the pool has no text.
+// nodeVerdicts returns a verdict for each node. The text for a protocol is empty if no advertisement of that protocol selects the pool.
 func (d *Diagnosis) nodeVerdicts(s Service, addresses []Address) []NodeVerdict {
 	var layer2, bgp []string
 	for _, a := range addresses {
@@ -202,7 +202,7 @@ func readyEndpoints(all []lb.Endpoint, onlyLocal bool) *Endpoints {
 // maxEvents limits the number of events in an Explanation.
 const maxEvents = 5
 
-// newestEvents returns the newest events about the Service with a UID. Events about an earlier Service of the same name would mislead.
+// newestEvents returns the newest events about the Service with the given UID. Events about an earlier Service of the same name would mislead.
 func newestEvents(all []corev1.Event, uid string) []Event {
 	var out []Event
 	for i := range all {
@@ -210,13 +210,13 @@ func newestEvents(all []corev1.Event, uid string) []Event {
 			out = append(out, Event{Time: lastSeen(e), Type: e.Type, Reason: e.Reason, Message: e.Message})
 		}
 	}
-	// The API server sorts events by name, which contains the exact time. Their timestamps have only whole seconds.
+	// The API server sorts events by name, and the name contains the exact time. The timestamps of events have only whole seconds.
 	slices.Reverse(out)
 	slices.SortStableFunc(out, func(a, b Event) int { return b.Time.Compare(a.Time.Time) })
 	return out[:min(maxEvents, len(out))]
 }
 
-// lastSeen returns the time of an event. Which field has it depends on the library that recorded the event.
+// lastSeen returns the time of an event. Different libraries record the time in different fields.
 func lastSeen(e *corev1.Event) metav1.Time {
 	switch {
 	case e.Series != nil:

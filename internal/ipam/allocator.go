@@ -1,8 +1,8 @@
 // Package ipam assigns addresses to Services, and explains why a Service gets none.
 //
-// An [Allocator] keeps nothing that a restart could lose: after a restart, RestoreReservations, SetPools and Restore rebuild it
-// from the statuses of pools and Services. Then the caller assigns each Service: Services with addresses first, and older
-// Services before newer ones. The Allocator has no clock, goroutine or I/O: the same calls give the same decisions.
+// An [Allocator] holds no state that a restart could lose. After a restart, RestoreReservations, SetPools and Restore rebuild its state from
+// the statuses of pools and Services. The caller then calls Assign for each Service: Services with addresses first, and older Services before
+// newer ones. The Allocator has no clock, goroutine or I/O: the same calls give the same decisions.
 package ipam
 
 import (
@@ -45,15 +45,15 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 	a.Restore(services)
 	decisions := make([]lb.Decision, len(services))
 	for i, svc := range services {
-		// A pending write may still store the addresses that the Service had until now.
+		// A pending status write may still store the Service's previous addresses.
 		had := a.Addresses(svc.Key)
 		decisions[i] = a.assignShown(svc, append(without(svc.Addresses, had), had...))
 	}
 	return decisions
 }
 
-// Losers returns the Services that lose an address with these pools, sorted. If there is no pool, Services count as
-// losers, although they keep their addresses until a pool is created. Addresses of another load balancer do not count.
+// Losers returns the Services that would lose an address with these pools, sorted. If there is no pool at all, the result includes Services
+// that keep their addresses only until a pool is created. Addresses of another load balancer are ignored.
 func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb.ServiceKey) {
 	for i, d := range NewAllocator().Load(pools, incomplete, holders) {
 		if !d.KeepStatus && (len(without(holders[i].Addresses, d.Addresses)) > 0 || len(pools) == 0 && !incomplete) {
@@ -68,8 +68,8 @@ func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb
 // a pool is invalid: Services then keep addresses that are in no pool. Services also keep their addresses if there is no
 // pool at all, because the pools may not have been created yet.
 //
-// Existing assignments stay until the caller assigns each Service again, in the order of [Allocator.Load]. Waiting
-// Services are forgotten until then, so that Services that must change their address are served first.
+// Existing assignments stay until the caller assigns each Service again, in the order of [Allocator.Load]. SetPools also empties the list of
+// waiting Services, so that Services that must change their address are served first.
 func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.incomplete = incomplete || len(pools) == 0
 	a.pools, a.ranges = newPools(pools)
@@ -77,9 +77,9 @@ func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.countAgain()
 }
 
-// Restore records the addresses in the status of Services that the Allocator does not know yet. After a restart, call it
-// with all Services before the first Assign: otherwise a Service could get the address of another one. If two Services
-// have an address that they may not share, the older one keeps it.
+// Restore records the addresses from the status of each Service that the Allocator does not know yet. After a restart, call it with all
+// Services before the first Assign. Otherwise, a Service could get the address of another Service. If two Services have an address that they
+// may not share, the older Service keeps it.
 func (a *Allocator) Restore(services []lb.Service) {
 	byAge := make([]*lb.Service, len(services))
 	for i := range services {
@@ -97,8 +97,8 @@ func (a *Allocator) Restore(services []lb.Service) {
 	}
 }
 
-// Assign decides which addresses the Service has from now on, and records them. A second call with the same Service changes nothing. No other
-// Service loses or changes its addresses, but a waiting Service may get the addresses that it waits for: see [Allocator.NewlyAssigned].
+// Assign decides which addresses the Service has from now on, and records them. A second call with the same Service changes nothing. Assign
+// never takes an address from another Service. However, it may give freed addresses to waiting Services: see [Allocator.NewlyAssigned].
 func (a *Allocator) Assign(svc lb.Service) lb.Decision { return a.assignShown(svc, svc.Addresses) }
 
 // assignShown is like Assign. shown lists the addresses that the status of the Service may show.
@@ -116,7 +116,7 @@ func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision 
 	return d
 }
 
-// isRecreated reports whether the Service has the name of a deleted Service. It then gets the addresses of the deleted
+// isRecreated reports whether the Service replaces a deleted Service of the same name. Such a Service gets the addresses of the deleted
 // Service. Without a reuse delay, waiting Services get these addresses first.
 func (a *Allocator) isRecreated(svc lb.Service) bool {
 	former, ok := a.assignments[svc.Key]
@@ -155,8 +155,9 @@ func (a *Allocator) remove(key lb.ServiceKey) {
 	a.free(key)
 }
 
-// NewlyAssigned returns the waiting Services that got addresses, or became free to show them, since the last call. They
-// are in the order in which that happened. The caller must assign each of them again to get the decision.
+// NewlyAssigned returns the Services that got addresses while waiting, or that may now show their addresses in their status. It returns the
+// changes since the last call, in the order in which they happened. The caller must call Assign for each of these Services to get the
+// decision.
 func (a *Allocator) NewlyAssigned() []lb.ServiceKey {
 	keys := a.newlyAssigned
 	a.newlyAssigned = nil

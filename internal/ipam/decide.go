@@ -46,7 +46,7 @@ func (a *Allocator) decideForeign(svc lb.Service) (lb.Decision, need) {
 
 func subset(some, of []netip.Addr) bool { return len(without(some, of)) == 0 }
 
-// without returns the addresses that are not among others.
+// without returns the addresses in addrs that are not in others.
 func without(addrs, others []netip.Addr) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(addrs), func(a netip.Addr) bool { return slices.Contains(others, a) })
 }
@@ -59,8 +59,8 @@ func clearMessage(svc lb.Service, now []netip.Addr, why string) string {
 	return fmt.Sprintf("released %s: %s", lb.JoinAddresses(lost), why)
 }
 
-// describeNew sets Reason and Message if the decision has addresses that the status does not show yet. So a second decision
-// before the status is written has the same message.
+// describeNew sets Reason and Message if the decision has addresses that the status does not show yet. It compares with the status, so that
+// repeated decisions have the same message until the status is written.
 func describeNew(d lb.Decision, inStatus []netip.Addr) lb.Decision {
 	added := without(d.Addresses, inStatus)
 	if len(added) == 0 || d.Reason != lb.IPKept && d.Reason != lb.AdditionalAssignFailed {
@@ -73,8 +73,8 @@ func describeNew(d lb.Decision, inStatus []netip.Addr) lb.Decision {
 	return d
 }
 
-// choose returns the addresses for a Service that may keep the addresses in kept. It replaces them only to satisfy the
-// request of the Service, or to give the Service more addresses. In that case, it also returns the reason.
+// choose returns the addresses for a Service that may keep the addresses in kept. It replaces these addresses only to satisfy the request of
+// the Service, or to give the Service more addresses. When it replaces them, it also returns the reason.
 func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
 	held := lb.Decision{Addresses: kept, Pool: a.poolName(svc, kept), Reason: lb.IPKept}
 	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
@@ -121,8 +121,8 @@ func checkRequest(svc lb.Service, wanted families) lb.Decision {
 	return lb.Decision{}
 }
 
-// allocate finds addresses for a Service that has none: the requested addresses, else addresses from the requested pool,
-// else from the first pool with free addresses. It also returns what the Service still needs.
+// allocate finds addresses for a Service that has none. It uses the requested addresses or the requested pool. Without a request, it uses the
+// first pool with free addresses. It also returns what the Service still needs.
 // If the status does not show the addresses yet, describeNew replaces the reason IPKept.
 func (a *Allocator) allocate(svc lb.Service, wanted families) (lb.Decision, need) {
 	n, why := a.needOf(svc, wanted)

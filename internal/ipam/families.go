@@ -6,10 +6,10 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// families holds the IP families that a Service needs an address of: IPv4, IPv6, or both.
+// families holds the IP families in which a Service needs an address: IPv4, IPv6, or both.
 type families struct {
 	v4, v6 bool
-	// oneIsEnough allows one address if no pool has both.
+	// oneIsEnough allows a single address if no pool can provide both families.
 	oneIsEnough bool
 	// preferV6 selects IPv6 if the Service can get only one address.
 	preferV6 bool
@@ -26,7 +26,7 @@ func (f families) contains(a netip.Addr) bool {
 	return f.v6
 }
 
-// match reports whether there is exactly one address of each needed family.
+// match reports whether addrs has exactly one address of each needed family, and no other address.
 func (f families) match(addrs []netip.Addr) bool {
 	v4, v6 := countFamilies(addrs)
 	return v4 <= 1 && v6 <= 1 && f.v4 == (v4 == 1) && f.v6 == (v6 == 1)

@@ -19,9 +19,9 @@ func (f *finder) find(n need) []netip.Addr {
 		}
 		return n.addresses
 	}
-	var formerPool [][]*pool // is tried first, even if other pools have free addresses by now
+	var formerPool [][]*pool // the Service's former pool is tried first, even if other pools have free addresses by now
 	if former := f.formerAddresses(n); len(former) > 0 {
-		if n.families.oneIsEnough && n.families.match(former) { // they may be in two pools by now
+		if n.families.oneIsEnough && n.families.match(former) { // the two addresses may be in different pools by now
 			return former
 		}
 		formerPool = [][]*pool{{f.poolOf(former[0])}}
@@ -57,8 +57,8 @@ func (f *finder) whyNotFound(n need) string {
 	return fmt.Sprintf("no available IPs in %s %s for %s", word, strings.Join(names, ", "), n.families)
 }
 
-// findInFirst returns addresses from the first pool that can provide them. Among pools with the same priority, it uses a
-// resting address only if no pool has another address.
+// findInFirst returns addresses from the first pool that can provide them. It uses a resting (recently released) address only if no pool of
+// the same priority has another address.
 func (f *finder) findInFirst(pools []*pool, wanted families, n need) []netip.Addr {
 	for len(pools) > 0 {
 		next := slices.IndexFunc(pools, func(p *pool) bool { return p.priority() != pools[0].priority() })

@@ -8,9 +8,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// handovers records the addresses that Services have lost, and that their status may still show. The next Service shows
-// such an address only after the previous Service has removed it from its status. So two Services never show an address
-// that they may not share, whatever the order of the writes.
+// handovers records the addresses that Services have lost, but may still show in their status. The next Service shows such an address only
+// after it has been removed from the status of the previous Service. Two Services therefore never show an address that they may not share,
+// regardless of the order of the writes.
 type handovers struct {
 	lost map[lb.ServiceKey]loss
 	// shownBy lists the Services that have lost an address and may still show it. awaitedBy lists the Services that wait to show it.
@@ -55,8 +55,8 @@ func (h *handovers) addLost(key lb.ServiceKey, lost []netip.Addr, why string) {
 	h.setLost(key, append(without(lost, known), known...), why)
 }
 
-// Showable returns the part of a decision that the status of the Service may show now. [Allocator.NewlyAssigned] returns the Service when
-// it may show more.
+// Showable returns the part of a decision that the status of the Service may show now. When the status may show more addresses,
+// [Allocator.NewlyAssigned] returns the Service.
 func (h *handovers) Showable(svc lb.Service, d lb.Decision) lb.Decision {
 	var free []netip.Addr
 	for _, a := range d.Addresses {

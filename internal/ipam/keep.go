@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// keep returns the addresses that the pools still allow, whatever the Service requests, and why it loses the others. Addresses
-// of a family that the Service no longer needs are not checked: another Service may have them already.
+// keep returns the current addresses that the Service may keep, and why it loses the others. It ignores what the Service requests. It does
+// not check addresses of a family that the Service no longer needs, because another Service may have them already.
 func (f *finder) keep(svc lb.Service, wanted families) (kept []netip.Addr, why string) {
 	needed := slices.DeleteFunc(slices.Clone(svc.Addresses), func(addr netip.Addr) bool { return !wanted.contains(addr) })
 	v4, v6 := countFamilies(needed)

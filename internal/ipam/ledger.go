@@ -16,7 +16,7 @@ type ledger struct {
 	// shared has the addresses in use under each sharing key.
 	shared map[string]*sharedAddresses
 	reuse  reuse
-	// freed has the addresses that were released, or whose sharing conditions have changed, since waiting Services were last served.
+	// freed lists the addresses that may have become available since the last call of serveWaiting: they were released, or their sharing has changed.
 	freed []netip.Addr
 }
 
@@ -24,7 +24,7 @@ func newLedger() ledger {
 	return ledger{assignments: map[lb.ServiceKey]assignment{}, users: map[netip.Addr]users{}, shared: map[string]*sharedAddresses{}}
 }
 
-// countAgain counts the used and the resting addresses of new pools.
+// countAgain recounts the used and the resting addresses after the pools were replaced.
 func (l *ledger) countAgain() {
 	l.freed = nil
 	for addr := range l.users {
@@ -127,8 +127,8 @@ func (l *ledger) isForeign(svc lb.Service) bool {
 	return svc.Foreign && !known && !slices.ContainsFunc(svc.Addresses, func(addr netip.Addr) bool { return l.rangeOf(addr) != nil })
 }
 
-// withCurrent returns the Service with the recorded addresses and their pool, if there are any: the status may be outdated, or changed by
-// another program.
+// withCurrent returns the Service with the addresses and the pool from the ledger, if the ledger has any. The status of the Service may be
+// outdated, or another program may have changed it.
 func (l *ledger) withCurrent(svc lb.Service) lb.Service {
 	if recorded, ok := l.assignments[svc.Key]; ok && recorded.uid == svc.UID {
 		svc.Addresses, svc.Pool = recorded.addresses, recorded.pool

@@ -15,7 +15,7 @@ type need struct {
 	service lb.ServiceKey
 	// addresses are the requested addresses. If there are any, pools is empty.
 	addresses []netip.Addr
-	// pools are tried list by list: a pool with both families is preferred only within a list.
+	// pools holds lists of pools, which are tried in order. Within one list, a pool with both families is preferred.
 	pools    [][]*pool
 	families families
 	sharing  sharing
@@ -55,7 +55,7 @@ func (ps *poolSet) whyNoPools() string {
 	return fmt.Sprintf("%s: replace %s, which Herald does not read", text, lb.JoinNames(ps.leftovers))
 }
 
-// needOf returns what a Service without addresses needs, or why no pool could provide it even if all addresses were free.
+// needOf returns what a Service without addresses needs. If no pool could serve the Service even with all addresses free, it returns the reason.
 func (ps *poolSet) needOf(svc lb.Service, wanted families) (need, string) {
 	n := need{service: svc.Key, families: wanted, sharing: sharingOf(svc)}
 	var why string

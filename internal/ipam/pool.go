@@ -14,7 +14,7 @@ type pool struct {
 	ranges []*addressRange
 	// capacity counts the addresses that the pool can assign. assigned counts the addresses in use.
 	capacity, assigned familyCount
-	// resting lists the recently released addresses, the oldest release first. The key is true for IPv4. Some of the addresses may be in use again.
+	// resting lists the recently released addresses by family (true is IPv4), the oldest release first. Some of these addresses may be in use again.
 	resting map[bool][]release
 }
 
@@ -41,8 +41,8 @@ func (p *pool) notForService() string {
 	return fmt.Sprintf("pool %s not compatible for ip assignment: its serviceAllocation does not select the service", p.Name)
 }
 
-// addressRange finds the lowest free address of one range in O(log n), however full the range is. The search has not
-// passed the address next yet. Free addresses below next are in freed.
+// addressRange finds the lowest free address of one range in O(log n), even if the range is nearly full. The field next is the address at
+// which the search continues. The heap freed holds the free addresses below next.
 type addressRange struct {
 	lb.Range
 	pool *pool
@@ -50,7 +50,7 @@ type addressRange struct {
 	order int
 	next  netip.Addr
 	freed addrHeap
-	// isFreed contains the addresses in freed, to add each only once.
+	// isFreed is the set of the addresses in freed. It prevents duplicates in the heap.
 	isFreed map[netip.Addr]struct{}
 }
 

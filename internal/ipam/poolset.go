@@ -13,7 +13,7 @@ type poolSet struct {
 	pools []*pool
 	// ranges are the ranges of all pools, sorted by their first address.
 	ranges []*addressRange
-	// incomplete means that a pool is invalid or not read yet, so that any address outside the pools may belong to it.
+	// incomplete means that a pool is invalid or not read yet. Any address outside the known pools may then belong to that pool.
 	incomplete bool
 	// inGrace means that Services keep addresses which the pools no longer allow.
 	inGrace bool
@@ -48,8 +48,8 @@ func Removes(before, now []lb.Pool) bool {
 	return false
 }
 
-// SetGrace begins or ends a period in which Services keep their addresses, whatever the pools allow. So pools can be renamed,
-// split and merged in several steps. Assign all Services again afterwards.
+// SetGrace begins or ends a grace period, in which Services keep their addresses even if the pools no longer allow them. This lets users
+// rename, split and merge pools in several steps. Assign all Services again afterwards.
 func (ps *poolSet) SetGrace(active bool) { ps.inGrace = active }
 
 // SetLeftovers sets the names of objects that configured addresses for another load balancer. While there is no pool, messages name these objects.
@@ -124,8 +124,8 @@ func (ps *poolSet) whyNotRequested(svc lb.Service, current []netip.Addr) string 
 	return ""
 }
 
-// hadRequestedPool reports whether a Service got its addresses from the pool that it requests. If the addresses are in another pool by
-// now, the pools have changed, and not the request. The Service then keeps the addresses, and stays recorded under the requested pool.
+// hadRequestedPool reports whether a Service got its addresses from the pool that it requests. If the addresses are now in another pool, the
+// cause is a change of the pools, not of the request. The Service then keeps the addresses, and still records the requested pool.
 func hadRequestedPool(svc lb.Service) bool {
 	return svc.Request.Pool != "" && svc.Request.Pool == svc.Pool
 }
@@ -156,8 +156,8 @@ func (ps *poolSet) whyLostLater(svc lb.Service, kept []netip.Addr) string {
 	return ""
 }
 
-// poolName returns the pool of the first address. If that pool is unknown, or the address has left the requested pool, it returns the pool
-// that the Service records.
+// poolName returns the pool of the first address. It returns the pool that the Service records instead if the address is in no known pool, or
+// if the Service got the address from its requested pool.
 func (ps *poolSet) poolName(svc lb.Service, addrs []netip.Addr) lb.PoolName {
 	if len(addrs) == 0 {
 		return ""

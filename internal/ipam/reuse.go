@@ -10,17 +10,17 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// reuse remembers which addresses Services had until recently. A Service that is created again gets them back. Other
-// Services get them only if nothing else is free, because clients and DNS may still use them for the former Service.
+// reuse remembers which addresses Services had until recently. A recreated Service gets its addresses back. Other Services get these
+// addresses only if nothing else is free, because clients and DNS may still use them for the former Service.
 type reuse struct {
 	// delay is how long addresses are remembered; 0 turns this off.
 	delay time.Duration
 	now   time.Time
-	// released lists all releases within the last delay, the oldest first.
+	// released lists all releases that are more recent than the delay, the oldest first.
 	released []release
 	// resting holds the recently released addresses that no Service uses, each with its last release.
 	resting map[netip.Addr]release
-	// former are the last releases of each Service.
+	// former holds the most recent releases of each Service.
 	former map[lb.ServiceKey][]release
 }
 
@@ -30,11 +30,11 @@ type release struct {
 	at      time.Time
 }
 
-// DefaultReuseDelay is the delay that the controller sets without --address-reuse-delay.
+// DefaultReuseDelay is the default of the controller's flag --address-reuse-delay.
 const DefaultReuseDelay = 5 * time.Minute
 
-// SetReuseDelay sets how long a released address is reserved for a Service of the same name. Other Services get it only if nothing
-// else is free. 0 turns this off. Call it before the first Assign.
+// SetReuseDelay sets how long a released address is reserved for a Service of the same name. Other Services get the address only if nothing
+// else is free. A delay of 0 turns reservations off. Call SetReuseDelay before the first Assign.
 func (l *ledger) SetReuseDelay(d time.Duration) {
 	l.reuse = reuse{delay: d, resting: map[netip.Addr]release{}, former: map[lb.ServiceKey][]release{}}
 }
@@ -75,14 +75,14 @@ func (l *ledger) makeAvailable(addr netip.Addr) {
 	}
 }
 
-// isResting reports whether nobody has used the address since this release.
+// isResting reports whether the address has been unused since this release.
 func (u *reuse) isResting(r release) bool {
 	last, ok := u.resting[r.address]
 	return ok && last.at.Equal(r.at)
 }
 
-// Remember records addresses that a Service had until now. [Allocator.Release] does the same. Remember is for Services
-// that the Allocator does not know, because they were deleted, or another program has replaced their status.
+// Remember records addresses that a Service had until now, as [Allocator.Release] does. Use Remember for Services that the Allocator does not
+// know, because they were deleted or another program has replaced their status.
 func (l *ledger) Remember(service lb.ServiceKey, addrs []netip.Addr) {
 	if l.reuse.delay == 0 || len(addrs) == 0 { // an empty list does not erase the former addresses of the Service
 		return
@@ -119,7 +119,8 @@ func (l *ledger) addResting(r release) {
 	}
 }
 
-// formerAddresses returns the addresses that the Service had until recently, if it needs and may use them now, IPv4 first.
+// formerAddresses returns the addresses that the Service had until recently, IPv4 first. It omits those that the Service does not need or may
+// not use.
 func (f *finder) formerAddresses(n need) (addrs []netip.Addr) {
 	for _, r := range f.reuse.former[n.service] {
 		if p := f.poolOf(r.address); p != nil && n.allows(p) && n.families.contains(r.address) && f.users[r.address].accept(n.sharing) {
@@ -142,7 +143,7 @@ func (f *finder) formerAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	return former[i].address, true
 }
 
-// longestResting returns the free address of the pool that was released first.
+// longestResting returns the resting address of the pool that was released earliest.
 func (f *finder) longestResting(p *pool, v4 bool) (netip.Addr, bool) {
 	f.reuse.dropUsed(p, v4)
 	if len(p.resting[v4]) == 0 {
@@ -189,7 +190,7 @@ func (l *ledger) RestoreReservations(recorded []lb.Reservation) {
 			continue
 		}
 		at := reserved.Until.Add(-l.reuse.delay)
-		if at.After(l.reuse.now) { // the delay is shorter now, or another clock was wrong
+		if at.After(l.reuse.now) { // the delay has been shortened, or the clock of the previous controller was wrong
 			at = l.reuse.now
 		}
 		r := release{address: reserved.Address, at: at}

@@ -10,8 +10,8 @@ import (
 // sharing contains the conditions under which a Service shares its address. The zero value does not share.
 type sharing struct {
 	key string
-	// podSelector is empty unless externalTrafficPolicy is Local. Then only nodes with Pods of the Service answer, so
-	// Services at one address need the same Pods.
+	// podSelector is empty unless externalTrafficPolicy is Local. With Local, only nodes with Pods of the Service announce the address, so
+	// Services that share an address must select the same Pods.
 	podSelector string
 	ports       []lb.Port
 }
@@ -49,7 +49,7 @@ func (s sharing) conflict(o sharing) string {
 	return ""
 }
 
-// users are the Services at one address.
+// users lists the Services that have the same address.
 type users []user
 
 type user struct {
@@ -60,7 +60,8 @@ type user struct {
 // noService is the key to pass to conflict for a Service that has no address yet.
 var noService lb.ServiceKey
 
-// conflict returns the first other Service, by name, that prevents a Service from using the address, and why.
+// conflict returns another Service that prevents a Service from using the address, and the reason. If there are several, it returns the first
+// by name.
 func (u users) conflict(key lb.ServiceKey, s sharing) (other lb.ServiceKey, why string) {
 	for _, o := range u {
 		if o.key == key {
@@ -86,7 +87,7 @@ func (u users) without(key lb.ServiceKey) users {
 // sharedAddresses are the addresses in use under one sharing key.
 type sharedAddresses struct {
 	addrs map[netip.Addr]struct{}
-	// ports counts for each port the addresses on which it is in use.
+	// ports holds, for each port, the number of addresses on which the port is in use.
 	ports map[lb.Port]int
 }
 

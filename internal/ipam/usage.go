@@ -15,7 +15,7 @@ type Usage struct {
 	AvailableIPv4, AvailableIPv6 int64
 }
 
-// Usage returns the usage of all pools, in their order.
+// Usage returns the usage of each pool, in the order of the pools.
 func (ps *poolSet) Usage() []Usage {
 	usage := make([]Usage, len(ps.pools))
 	for i, p := range ps.pools {
@@ -41,7 +41,7 @@ func (l *ledger) ServiceCounts() map[lb.PoolName]int {
 
 type familyCount struct{ v4, v6 int64 }
 
-// count adds n to the assigned addresses of the pool that contains the address.
+// count adds n to the number of assigned addresses of the pool that contains the address.
 func (ps *poolSet) count(addr netip.Addr, n int64) {
 	r := ps.rangeOf(addr)
 	switch {

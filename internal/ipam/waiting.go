@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// waitingServices are the Services that need addresses, grouped by equal needs. If the oldest Service of a group cannot be
-// served, no Service of the group can, so only the oldest is tried.
+// waitingServices holds the Services that need addresses, grouped by equal needs. Only the oldest Service of a group is tried: if it cannot
+// get an address, the others in the group cannot either.
 type waitingServices struct {
 	groups   map[string]*waitingGroup
 	services map[lb.ServiceKey]*waitingService
@@ -55,8 +55,8 @@ func (w *waitingServices) remove(key lb.ServiceKey) {
 	}
 }
 
-// serveWaiting gives the freed addresses to waiting Services, the oldest first. Only groups that can use a freed address
-// are tried, since no other waiting Service can be served now. Two Services that request each other's addresses keep theirs.
+// serveWaiting gives the freed addresses to waiting Services, the oldest first. It tries only the groups that can use a freed address,
+// because nothing has changed for the other groups. Two Services that request each other's addresses do not swap: each keeps its own.
 func (a *Allocator) serveWaiting() {
 	for len(a.freed) > 0 && a.serveOldest() {
 	}

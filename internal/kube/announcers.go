@@ -26,7 +26,7 @@ type Announcer struct {
 	Node lb.NodeName
 	// Peers lists the BGP peers to which the node advertises the Service, sorted. It is empty for layer 2.
 	Peers []lb.PeerName
-	// Unannounced are the addresses that the node reports as not announced.
+	// Unannounced lists the addresses that the node reports as not announced.
 	Unannounced []lb.SkippedAddress
 }
 
@@ -41,7 +41,7 @@ type Announcers struct {
 	logger    log.Logger
 	client    client.WithWatch
 	namespace string
-	// claims are the objects of both kinds; nil until all of them have been read.
+	// claims holds one index of claims for each of the two kinds. It is nil until all objects have been read.
 	claims atomic.Pointer[[]toolscache.Indexer]
 }
 
@@ -71,7 +71,7 @@ func (a *Announcers) Of(key lb.ServiceKey) ([]Announcer, bool) {
 }
 
 // Start reads the objects until ctx ends. It calls changed when the announcers of a Service may have changed, and synced
-// when all objects have been read. Neither may block. If RBAC does not permit reading the objects, as with MetalLB's roles, Start waits
+// when all objects have been read. These callbacks must not block. If RBAC does not permit reading the objects, as with MetalLB's roles, Start waits
 // for the permission.
 func (a *Announcers) Start(ctx context.Context, changed func(lb.ServiceKey), synced func()) {
 	readable := AwaitReadable(ctx, a.client, a.namespace, func() {
@@ -135,7 +135,7 @@ func (a *Announcers) informer(kind client.ObjectList, changed func(lb.ServiceKey
 	return store.(toolscache.Indexer), informer
 }
 
-// claim is the report in one object that a node announces a Service. Its node is empty while the object has no status yet.
+// claim is the part of a status object that says which node announces a Service. The node is empty while the object has no status yet.
 type claim struct {
 	object  string // its name
 	service lb.ServiceKey

@@ -26,8 +26,8 @@ func AssignmentMessage(addrs []netip.Addr, pool lb.PoolName, note string) string
 	return message
 }
 
-// assignment returns the addresses that Herald assigned last, or nil. MetalLB does not know the condition: when it takes an
-// address away, it removes only the annotation with the pool.
+// assignment returns the addresses that Herald assigned last, or nil. It also requires the pool annotation: when MetalLB takes an address
+// away, it removes this annotation, but leaves the condition AddressAssigned.
 func assignment(svc *corev1.Service) []netip.Addr {
 	if !meta.IsStatusConditionTrue(svc.Status.Conditions, AddressAssigned) || svc.Annotations[annotationAllocatedFrom] == "" {
 		return nil
@@ -60,8 +60,8 @@ const ingressField = `"f:ingress"`
 
 var onlyIngress = metav1.NewFieldsV1("{" + ingressField + ":{}}")
 
-// foreignIngress returns a short form of the managed fields if another load balancer wrote the addresses, else nil. The caches
-// keep only this part.
+// foreignIngress returns a short form of the managed fields if another load balancer wrote the addresses. Otherwise, it returns nil. The
+// caches keep only this short form.
 func foreignIngress(fields []metav1.ManagedFieldsEntry) (foreign []metav1.ManagedFieldsEntry) {
 	for _, e := range fields {
 		if e.FieldsV1 == nil || !strings.Contains(e.FieldsV1.GetRawString(), ingressField) {

@@ -21,8 +21,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// everywhere caches a kind in all namespaces. Do not use [cache.AllNamespaces] for that: each read would then look up the kind, and each list
-// would copy all objects twice.
+// everywhere is the setting that caches a kind in all namespaces. Do not use [cache.AllNamespaces] for that: each read would then look up the
+// kind, and each list would copy all objects twice.
 var everywhere = map[string]cache.Config{}
 
 // ControllerCache returns the cache options of the controller. It caches all Services, Nodes and Namespaces. It caches other kinds only
@@ -39,7 +39,7 @@ func ControllerCache(namespace string) cache.Options {
 	}
 }
 
-// CacheOptions returns the cache options of a speaker. A speaker caches only its own status objects, not those of other nodes.
+// CacheOptions returns the cache options of a speaker. A speaker caches only its own status objects, not the status objects of other nodes.
 func CacheOptions(namespace string, r Reporter) cache.Options {
 	ours := map[string]cache.Config{namespace: {}}
 	own := cache.ByObject{Namespaces: ours, Field: fields.OneTermEqualSelector("metadata.name", r.Name)}
@@ -105,7 +105,7 @@ func strip(obj any) (any, error) {
 	return obj, nil
 }
 
-// intern returns a string that shares its memory with equal ones.
+// intern returns a string that shares its memory with equal strings.
 func intern[S ~string](text S) S { return unique.Make(text).Value() }
 
 // stripNode keeps only the labels of a Node, whether it is cordoned, the port of its kubelet, and the status of its conditions
@@ -122,9 +122,9 @@ func stripNode(obj any) (any, error) {
 	return strip(obj)
 }
 
-// stripService keeps only the fields that decide which node announces a Service. It drops all annotations except Herald's, because
-// kubectl's annotation is as large as the object. It drops all conditions, but keeps AddressAssigned while another program has
-// overwritten the addresses in the status.
+// stripService keeps only the fields that decide which node announces a Service. It drops all annotations except Herald's, because kubectl's
+// last-applied annotation is as large as the object. It drops all conditions, except that it keeps AddressAssigned if another program has overwritten
+// the addresses in the status.
 func stripService(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Service); ok {
 		maps.DeleteFunc(o.Annotations, func(name, _ string) bool {
@@ -147,7 +147,7 @@ func stripService(obj any) (any, error) {
 // lastAnnotations holds the most recent non-empty annotation map of a Service, for reuse by sharedAnnotations.
 var lastAnnotations atomic.Pointer[map[string]string]
 
-// sharedAnnotations returns the annotation map of the previous Service if it equals own, to save memory. Most Services have only the
+// sharedAnnotations saves memory: it returns the annotation map of the previous Service if that map equals the argument. Most Services have only the
 // annotation with their pool, and each map takes 400 bytes.
 func sharedAnnotations(own map[string]string) map[string]string {
 	if len(own) == 0 {

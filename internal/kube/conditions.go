@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Condition is a desired condition in the status of an object. Without a Status, the condition is removed.
+// Condition is a desired condition in the status of an object. If Status is empty, SetConditions removes the condition.
 // https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#typical-status-properties
 type Condition struct {
 	Type    string
@@ -23,7 +23,7 @@ type Condition struct {
 	Message string
 }
 
-// SetConditions changes the conditions of a Service or of a configuration object, and leaves those of other types alone.
+// SetConditions changes the conditions of a Service or of a configuration object. It does not change conditions of other types.
 func SetConditions(o client.Object, want ...Condition) {
 	all := conditionsOf(o)
 	for _, c := range want {

@@ -32,7 +32,7 @@ const (
 // LabelNodeName is the label of a speaker's ConfigurationState that names its node.
 const LabelNodeName = "metallb.io/node-name"
 
-// Reporter is a process that reports in a ConfigurationState. The names are MetalLB's.
+// Reporter describes a process that reports in a ConfigurationState. It uses the same names as MetalLB.
 type Reporter struct {
 	// Name of the ConfigurationState: "controller" or "speaker-NODE".
 	Name string
@@ -43,9 +43,9 @@ type Reporter struct {
 	// Condition is the type of the condition. FieldManager is the field manager for server-side apply.
 	Condition    string
 	FieldManager string
-	// Pod owns the object; empty for no owner.
+	// Pod is the name of the pod that owns the object. If it is empty, the object has no owner.
 	Pod string
-	// Events records which program keeps changing the object. It is nil for speakers: they report that on their Node.
+	// Events records an event if another program keeps changing the object. It is nil for speakers, which record that event on their Node.
 	Events Recorder
 }
 
@@ -76,7 +76,7 @@ type ConfigurationState struct {
 	reader    client.Reader
 	namespace string
 	changed   wake.Signal
-	// unsupported is true if the cluster lacks the CRD. MetalLB has the CRD since 0.15.3.
+	// unsupported is true if the cluster lacks the CRD. MetalLB added the CRD in 0.15.3.
 	unsupported bool
 	contests    *Contests
 
@@ -242,7 +242,7 @@ func addCondition(want *v1beta1.ConfigurationStateStatus, stored []metav1.Condit
 	meta.SetStatusCondition(&want.Conditions, c)
 }
 
-// Summary returns the problems as the message of a condition and as an error summary, one per line.
+// Summary returns a text with one problem per line. The text is used as the message of a condition and as the error summary.
 func Summary(problems []lb.Problem) string {
 	lines := make([]string, len(problems))
 	for i, p := range problems {
@@ -254,7 +254,7 @@ func Summary(problems []lb.Problem) string {
 // longestMessage is the limit of the message of a metav1.Condition, in characters. A text of at most this many bytes always fits.
 const longestMessage = 32768
 
-// Lines joins lines to a text that fits into the message of a condition. If lines do not fit, the text ends with their number.
+// Lines joins lines into a text that fits into the message of a condition. If the text is too long, it ends with the number of omitted lines.
 func Lines(beginning string, lines []string) string {
 	if text := beginning + strings.Join(lines, "\n"); len(text) <= longestMessage {
 		return text

@@ -52,7 +52,7 @@ func NewStatusWriter(c client.Client, stored client.Reader, events Recorder) *St
 // Contested returns the number of objects that another program keeps changing, by kind.
 func (w *StatusWriter) Contested() map[string]int { return countContested(w.contests, w.addresses) }
 
-// Forget removes a deleted object.
+// Forget drops what the writer remembers about a deleted object.
 func (w *StatusWriter) Forget(o client.Object) {
 	w.contests.Forget(refOf(o))
 	w.addresses.Forget(refOf(o))
@@ -66,8 +66,9 @@ func (w *StatusWriter) rival(ref lb.ObjectRef) (name string, remaining time.Dura
 	return w.contests.Rival(ref)
 }
 
-// Write writes status and annotations like [WriteStatus], and returns the stored object. It returns the argument before if nothing
-// differs, and nil if the write has to wait. If again is not 0, call Write again after this time. Write may add a message to want.
+// Write writes status and annotations like [WriteStatus], and returns the stored object. If nothing differs, it returns the argument
+// "before". If the write has to wait, it returns nil. If the result "again" is not 0, repeat the call after that time. Write may add a
+// message to want.
 func (w *StatusWriter) Write(ctx context.Context, before, want client.Object) (stored client.Object, again time.Duration, err error) {
 	ref := refOf(before)
 	rival, again := w.rival(ref)
@@ -119,7 +120,7 @@ func (w *StatusWriter) reportRival(ctx context.Context, o client.Object, part st
 	return rival
 }
 
-// findRival returns the program that has changed an object last. It reads the object into now.
+// findRival returns the program that has changed an object last. It reads the current object into the argument "now".
 func findRival(ctx context.Context, stored client.Reader, key client.ObjectKey, now client.Object) string {
 	if err := stored.Get(ctx, key, now); err == nil {
 		if name := lastManager(now.GetManagedFields()); name != "" {
@@ -131,8 +132,8 @@ func findRival(ctx context.Context, stored client.Reader, key client.ObjectKey, 
 
 func contestMessage(rival string) string { return rival + " keeps changing the status" }
 
-// lastManager returns the other program that has changed an object last, or "" if none did so recently. A program that only removes
-// fields does not appear in the managed fields.
+// lastManager returns the other program that has changed an object last, or "" if no other program has changed it recently. A program that
+// only removes fields does not appear in the managed fields.
 func lastManager(fields []metav1.ManagedFieldsEntry) string {
 	others := slices.DeleteFunc(slices.Clone(fields), func(e metav1.ManagedFieldsEntry) bool {
 		own := strings.HasPrefix(e.Manager, fieldManager) || e.Manager == controllerManager || e.Manager == speakerManager

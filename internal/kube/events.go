@@ -26,8 +26,7 @@ type Events struct {
 // objects, and each takes 2 KiB.
 const correlated = 256
 
-// NewEvents returns Events with the component as source, such as "metallb-speaker". It uses core/v1 Events, because
-// MetalLB's roles permit these.
+// NewEvents returns Events with the component as source, such as "metallb-speaker". It uses core/v1 Events, because MetalLB's roles permit that API.
 func NewEvents(cfg *rest.Config, scheme *runtime.Scheme, component, node string) (*Events, error) {
 	clients, err := kubernetes.NewForConfig(cfg)
 	if err != nil {

@@ -50,8 +50,8 @@ func OnChangeOnceDefined(ctx context.Context, informers cache.Informers, kind cl
 	return err
 }
 
-// OnEach calls look with every object of a kind that is created, updated or deleted, for
-// callers that treat the three alike.
+// OnEach calls look with every object of a kind that is created, updated or deleted. Use it instead of OnChange if the type of change does
+// not matter.
 func OnEach(ctx context.Context, informers cache.Informers, kind client.Object, look func(client.Object)) error {
 	return OnChange(ctx, informers, kind, func(before, after client.Object) { look(cmp.Or(after, before)) })
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nodeProblems are the problems of this node that the configuration did not cause, by reason.
+// nodeProblems maps each reason to the text of this node's problems. It does not include configuration problems.
 type nodeProblems map[lb.Reason]string
 
 // SetNodeProblems sets this node's problems for one reason. An empty list clears them. While there are problems,
-// the ConfigurationState has a condition whose type is the reason. It does not block.
+// the ConfigurationState has a condition whose type is the reason. SetNodeProblems does not block.
 func (s *ConfigurationState) SetNodeProblems(reason lb.Reason, problems []string) {
 	text := Lines("", problems)
 	s.mu.Lock()
@@ -23,7 +23,7 @@ func (s *ConfigurationState) SetNodeProblems(reason lb.Reason, problems []string
 	if s.nodeProblems[reason] == text {
 		return
 	}
-	s.nodeProblems = maps.Clone(s.nodeProblems) // write may still be reading the old map
+	s.nodeProblems = maps.Clone(s.nodeProblems) // the method write may still be reading the old map
 	if s.nodeProblems == nil {
 		s.nodeProblems = nodeProblems{}
 	}

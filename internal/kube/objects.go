@@ -28,7 +28,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Scheme returns a scheme with the kinds that Herald uses. All kinds of Kubernetes would take 3 MB.
+// Scheme returns a scheme with the kinds that Herald uses. A scheme with all Kubernetes kinds would take 3 MB.
 func Scheme() (*runtime.Scheme, error) {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
@@ -42,8 +42,8 @@ func Scheme() (*runtime.Scheme, error) {
 	return s, nil
 }
 
-// Configuration reads the configuration of the speaker on a node, without the Secrets that it names. Without a node, it
-// reads the configuration of the controller, which needs the Namespaces, too.
+// Configuration reads the configuration of the speaker on a node, without the Secrets that BGPPeers name. If node is empty, it reads the
+// configuration of the controller, which also includes the Namespaces.
 func Configuration(ctx context.Context, r client.Reader, namespace string, node lb.NodeName) (config.Objects, error) {
 	var (
 		pools       v1beta1.IPAddressPoolList

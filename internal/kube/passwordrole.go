@@ -27,8 +27,8 @@ const (
 	passwordRoleInterval = 30 * time.Second
 )
 
-// PasswordRole permits the speakers to read the Secrets that BGPPeers name in passwordSecret, and no others: it writes the rules of a Role.
-// The manifests contain this Role without rules. MetalLB's manifests lack it, and permit the speakers to read all Secrets.
+// PasswordRole permits the speakers to read the Secrets that BGPPeers name in passwordSecret, and no others. To do so, it writes the rules of a Role.
+// The manifests contain this Role without rules. MetalLB's manifests lack the Role, and permit the speakers to read all Secrets.
 type PasswordRole struct {
 	logger  log.Logger
 	writer  *StatusWriter
@@ -42,7 +42,7 @@ func NewPasswordRole(l log.Logger, w *StatusWriter, namespace string) *PasswordR
 	return &PasswordRole{logger: l, writer: w, key: types.NamespacedName{Namespace: namespace, Name: passwordRole}, changed: wake.New()}
 }
 
-// SetPeers takes all BGPPeers of the namespace. It does not wait for the API server.
+// SetPeers sets which Secrets the speakers may read, from all BGPPeers of the namespace. It does not wait for the API server.
 func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 	secrets := []string{}
 	for i := range peers {
@@ -57,7 +57,7 @@ func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 	}
 }
 
-// Start keeps the rules up to date until ctx ends, also if somebody else changes them. The elector calls it again after an error.
+// Start keeps the rules up to date until ctx ends, also if somebody else changes them. The elector calls Start again after an error.
 func (r *PasswordRole) Start(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := r.writeOncePermitted(ctx); err != nil && ctx.Err() == nil {

@@ -16,8 +16,8 @@ type Recorder interface {
 	Warning(obj runtime.Object, reason lb.Reason, message string)
 }
 
-// ProblemReporter reports what is wrong with the configuration: in the log and as events when a
-// problem appears, and in the ConfigurationState of this process for as long as it lasts.
+// ProblemReporter reports what is wrong with the configuration. It logs each new problem and records an event. The ConfigurationState of this
+// process shows the problem for as long as it lasts.
 type ProblemReporter struct {
 	logger log.Logger
 	events Recorder

@@ -22,8 +22,8 @@ import (
 const (
 	// replaceTime is how long another node may take between deleting an object and creating its own.
 	replaceTime = 200 * time.Millisecond
-	// recent is the age below which an object suggests that its node works, even if that node's speaker is not in the ring. This node waits
-	// for the same time before it replaces such an object.
+	// recent is an age limit. If an object is younger, its node probably works, even if that node's speaker is not in the ring. This node
+	// also waits this long before it replaces such an object.
 	recent = 5 * time.Second
 	// rivalCheck is the pause between two checks of the objects that rivals hold. It grows by rivalCheckEach for each such object, because
 	// all nodes may have rivals at the same time.
@@ -35,13 +35,14 @@ const (
 
 // rival is another node that reports the same Service as this node. Both believe that they own the Service, because their speakers do not see each
 // other. If each of them restored its own object, they would never stop, and the writes would grow with the number of nodes and Services.
-// So the object stays with the rival until the rival withdraws the Service, or its node fails.
+// So this node leaves the object to the rival until the rival withdraws the Service, or its node fails.
 type rival struct {
 	node  string // as in the label of the object; empty if there is no rival
 	since time.Time
 }
 
-// yield returns the object of another node that this node has to replace, if there is one, or how long to wait before the next attempt.
+// yield decides whether this node may create an object now. If not, it returns the pause before the next attempt. It also returns the
+// existing object, if this node has to replace one.
 func (s *statusObjects[S]) yield(ctx context.Context, name string, want desired[S]) (existing client.Object, pause time.Duration, err error) {
 	if !s.kind.shared {
 		return nil, 0, nil
@@ -81,7 +82,7 @@ func (s *statusObjects[S]) untilRestore(name string, want desired[S], pause time
 	return time.Until(want.restore)
 }
 
-// Rivals returns the nodes that have reported the same objects as this node for some time, sorted.
+// Rivals returns the sorted names of the nodes that have reported the same objects as this node for at least contestedAfter.
 func (s *statusObjects[S]) Rivals() []string {
 	nodes := map[string]bool{}
 	for _, r := range s.rivals() {
@@ -105,7 +106,7 @@ func (s *statusObjects[S]) followRivals(ctx context.Context) {
 	}
 }
 
-// rivals returns the rivals of this node by the name of the object.
+// rivals maps the name of each object that a rival holds to that rival.
 func (s *statusObjects[S]) rivals() map[string]rival {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -146,8 +147,8 @@ func (s *statusObjects[S]) checkRivals(ctx context.Context, rivals map[string]ri
 	return nil
 }
 
-// reportingNodes maps the name of each object of this kind to the node that wrote it. It leaves out nodes that are not Ready. The
-// list is from the cache of the API server, and not from etcd.
+// reportingNodes maps the name of each object of this kind to the node that wrote it. It leaves out nodes that are not Ready. It reads the
+// objects from the cache of the API server, not from etcd.
 func (s *statusObjects[S]) reportingNodes(ctx context.Context) (map[string]string, error) {
 	var (
 		nodes   corev1.NodeList

@@ -30,12 +30,12 @@ const (
 	secretJitter = 0.5
 	// secretTimeout limits one read.
 	secretTimeout = time.Second
-	// grantTime is how long the controller may take to permit the speakers to read the Secret of a new BGPPeer: see [PasswordRole]. Until
-	// then, a denial does not count as an error.
+	// grantTime is how long the controller may take to permit the speakers to read the Secret of a new BGPPeer: see [PasswordRole]. During
+	// this time, a denial does not count as an error.
 	grantTime = 2 * time.Second
 )
 
-// Secrets knows the Secrets with BGP passwords. It reads and watches each by its name: a single watch would require the permission to list
+// Secrets caches the Secrets with BGP passwords. It reads and watches each Secret by name: a single watch would require the permission to list
 // all Secrets of the namespace.
 type Secrets struct {
 	logger    log.Logger
@@ -57,7 +57,7 @@ func NewSecrets(l log.Logger, c client.WithWatch, namespace string, changed func
 	return &Secrets{logger: l, client: c, namespace: namespace, changed: changed, requested: wake.New(), failing: map[string]error{}}
 }
 
-// Get requests the Secrets of these names, and no others from now on. It returns the last read version of each existing Secret, and an
+// Get requests the Secrets with these names, and drops all other Secrets. It returns the last read version of each existing Secret, and an
 // entry with the error for each unreadable Secret. complete is false until each Secret has a first result. Get does not wait for the API
 // server.
 func (s *Secrets) Get(names []string) (secrets []config.Secret, complete bool) {
@@ -75,7 +75,7 @@ func (s *Secrets) Get(names []string) (secrets []config.Secret, complete bool) {
 			secrets = append(secrets, *secret)
 		}
 	}
-	if !maps.EqualFunc(requested, s.secrets, func(_, _ *config.Secret) bool { return true }) { // other names
+	if !maps.EqualFunc(requested, s.secrets, func(_, _ *config.Secret) bool { return true }) { // the set of names has changed
 		s.requested.Notify()
 	}
 	s.secrets = requested
@@ -132,7 +132,7 @@ func (s *Secrets) Start(ctx context.Context) error {
 	}
 }
 
-// readAndWatch keeps a Secret up to date until ctx ends. Without the permission to watch it, it reads the Secret every few seconds.
+// readAndWatch keeps a Secret up to date until ctx ends. If RBAC forbids the watch, it reads the Secret every few seconds.
 func (s *Secrets) readAndWatch(ctx context.Context, name string) {
 	start := time.Now()
 	for pause := firstSecretRetry; ; pause = min(pause*5/4, secretRetry) {
@@ -182,7 +182,7 @@ func (s *Secrets) watch(ctx context.Context, name string) {
 			return
 		case event := <-w.ResultChan():
 			secret, ok := event.Object.(*corev1.Secret)
-			if !ok { // the end, or an error
+			if !ok { // the watch has ended or failed
 				return
 			}
 			if event.Type == watch.Deleted {

@@ -18,7 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The annotations of a Service. Users may also set them with legacyPrefix; prefix wins if both are set.
+// The annotations of a Service. Users may also set them with legacyPrefix. If both forms are set, the annotation with prefix takes precedence.
 const (
 	prefix       = "metallb.io/"
 	legacyPrefix = "metallb.universe.tf/"
@@ -34,8 +34,8 @@ func Key(svc metav1.Object) lb.ServiceKey {
 	return lb.ServiceKey{Namespace: svc.GetNamespace(), Name: svc.GetName()}
 }
 
-// Handled reports whether Herald handles a Service: a LoadBalancer of this loadBalancerClass or, if class is empty, one
-// without a class (KEP-1959).
+// Handled reports whether Herald handles a Service. The Service must be a LoadBalancer with the given loadBalancerClass. If class is empty,
+// the Service must have no class (KEP-1959).
 func Handled(svc *corev1.Service, class string) bool {
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		return false
@@ -84,7 +84,7 @@ func Service(svc *corev1.Service) lb.Service {
 	return out
 }
 
-// isForeign reports whether the status shows an address or a host name of another load balancer, and Herald has assigned none.
+// isForeign reports whether the status shows an address or a host name of another load balancer, and Herald has assigned no address.
 func isForeign(svc *corev1.Service) bool {
 	notRecorded := svc.Annotations[annotationAllocatedFrom] == "" || assignment(svc) == nil && len(foreignIngress(svc.ManagedFields)) > 0
 	return len(svc.Status.LoadBalancer.Ingress) > 0 && notRecorded
@@ -98,8 +98,7 @@ func clusterIPs(svc *corev1.Service) []netip.Addr {
 	return parseable(texts)
 }
 
-// Held returns the addresses that a Service has: those in its status or, if another program has overwritten them, those that
-// Herald assigned.
+// Held returns the addresses in the status of a Service. If another program has overwritten them, it returns the addresses that Herald assigned.
 func Held(svc *corev1.Service) []netip.Addr {
 	if assigned := assignment(svc); assigned != nil && overwritten(svc) {
 		return assigned
@@ -111,7 +110,7 @@ func Held(svc *corev1.Service) []netip.Addr {
 	return parseable(texts)
 }
 
-// parseable returns the texts that are addresses, and skips "None", "" and host names.
+// parseable parses the texts that are IP addresses. It skips "None", "" and host names.
 func parseable(texts []string) []netip.Addr {
 	var out []netip.Addr
 	for _, t := range texts {
@@ -163,7 +162,7 @@ func annotation(svc *corev1.Service, name string, r *lb.Request) (string, bool) 
 	return legacy, hasLegacy
 }
 
-// ParseAddresses parses the addresses that a Service asks for: one, or one of each family, separated by a comma.
+// ParseAddresses parses the addresses that a Service asks for: one address, or one of each IP family, separated by a comma.
 func ParseAddresses(text string) ([]netip.Addr, error) {
 	var out []netip.Addr
 	for part := range strings.SplitSeq(text, ",") {
@@ -180,7 +179,7 @@ func ParseAddresses(text string) ([]netip.Addr, error) {
 	return out, nil
 }
 
-// RecordedPools returns the names of the pools that the annotations of Services name, without duplicates. These pools may no longer exist.
+// RecordedPools returns the pool names that are recorded in the annotations of Services, without duplicates. These pools may no longer exist.
 func RecordedPools(ctx context.Context, cache client.Reader) ([]string, error) {
 	var list corev1.ServiceList
 	if err := cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {

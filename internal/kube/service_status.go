@@ -14,7 +14,7 @@ import (
 const (
 	// AddressAssigned: the Service has an address.
 	AddressAssigned = prefix + "AddressAssigned"
-	// Announced: some node announces that address.
+	// Announced: at least one node announces that address.
 	Announced = prefix + "Announced"
 )
 
@@ -33,7 +33,7 @@ func SetAddresses(svc *corev1.Service, addrs []netip.Addr, pool lb.PoolName) {
 	metav1.SetMetaDataAnnotation(&svc.ObjectMeta, annotationAllocatedFrom, string(pool))
 }
 
-// records reports whether the entry is what SetAddresses writes. A missing ipMode means VIP.
+// records reports whether an ingress entry equals the entry that SetAddresses writes for the address. A missing ipMode means VIP.
 func records(in corev1.LoadBalancerIngress, a netip.Addr) bool {
 	return in.IP == a.String() && in.Hostname == "" && (in.IPMode == nil || *in.IPMode == corev1.LoadBalancerIPModeVIP)
 }

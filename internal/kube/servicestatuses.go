@@ -28,8 +28,8 @@ func NewServiceL2Statuses(l log.Logger, c cluster.Cluster, namespace, pod string
 	return s
 }
 
-// Announced reports that this node announces the Service: on the given links, or on all if there are none. No node announces the
-// skipped addresses. It does not block.
+// Announced reports that this node announces the Service on the given links, or on all links if the list is empty. skipped lists the
+// addresses that no node announces. Announced does not block.
 func (s *ServiceL2Statuses) Announced(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
 	s.set(l2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
 	s.deleteIfSet(secondL2StatusName(key))
@@ -68,7 +68,7 @@ func AnnouncesSecond(o *v1beta1.ServiceL2Status) bool {
 	return o.Name == secondL2StatusName(serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName))
 }
 
-// deleteIfSet deletes an object in the background if this node has set it.
+// deleteIfSet deletes an object in the background if it is one of this node's desired objects.
 func (s *statusObjects[S]) deleteIfSet(name string) {
 	s.mu.Lock()
 	_, isSet := s.desired[name]
@@ -100,8 +100,8 @@ func NewServiceBGPStatuses(l log.Logger, c cluster.Cluster, namespace, pod strin
 	})}
 }
 
-// Advertised reports that this node advertises the Service, except for the skipped addresses, to the peers. The peers must be sorted. It
-// does not block.
+// Advertised reports that this node advertises the Service to the peers, except for the skipped addresses. The peers must be sorted.
+// Advertised does not block.
 func (s *ServiceBGPStatuses) Advertised(key lb.ServiceKey, peers []lb.PeerName, skipped ...lb.SkippedAddress) {
 	status := v1beta1.ServiceBGPStatusStatus{
 		Node: string(s.node), ServiceName: key.Name, ServiceNamespace: key.Namespace, Unannounced: unannounced(skipped),

@@ -23,8 +23,8 @@ func nameOf(prefix, subject string) string {
 	return prefix + hex.EncodeToString(sum[:8])
 }
 
-// longestLabel and longestName are the limits of Kubernetes for the value of a label and for the name of an object. The name of a Node
-// alone can reach longestName.
+// longestLabel and longestName are the limits of Kubernetes for the value of a label and for the name of an object. A Node name can already
+// be as long as longestName, which leaves no room for a prefix.
 const (
 	longestLabel = 63
 	longestName  = 253

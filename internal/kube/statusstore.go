@@ -42,14 +42,14 @@ type statusKind[S any] struct {
 	shared bool
 }
 
-// read returns an object as the API server has it. The cache has only the objects of this node.
+// read reads an object from the API server, because the cache has only the objects of this node.
 func (s *statusStore[S]) read(ctx context.Context, name string) (client.Object, error) {
 	stored := s.kind.object()
 	return stored, s.reader.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, stored)
 }
 
 // create creates an object. If another node's object has the same name, create replaces it. Another node may replace the new object
-// before the cache shows it. No event reports this, so only the recheck notices it.
+// before the cache shows it. The informer does not report this, so only the check after createRecheck notices it.
 func (s *statusStore[S]) create(ctx context.Context, name string, labels map[string]string, owner []metav1.OwnerReference, existing client.Object) (client.Object, error) {
 	obj := s.kind.object()
 	obj.SetNamespace(s.namespace)

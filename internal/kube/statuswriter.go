@@ -21,9 +21,8 @@ import (
 	"github.com/herald-lb/herald/internal/access"
 )
 
-// WriteStatus replaces the status and the annotations of an object by those of want, in one request, and returns the object
-// as stored. It fails with a conflict if the stored object is newer than the argument before. If RBAC denies the patch, as MetalLB's
-// roles do, WriteStatus sends an update instead.
+// WriteStatus writes the status and the annotations of want in one request, and returns the stored object. It fails with a conflict if the
+// stored object is newer than the argument "before". If RBAC denies the patch, as MetalLB's roles do, WriteStatus sends an update instead.
 func WriteStatus[O client.Object](ctx context.Context, c client.Client, before, want O) (O, error) {
 	patch, err := client.MergeFromWithOptions(writable(before), client.MergeFromWithOptimisticLock{}).Data(writable(want))
 	if err != nil {
@@ -63,7 +62,7 @@ func withWholeStatus[O client.Object](patch []byte, want O) ([]byte, error) {
 	if object.Status == nil {
 		return patch, nil
 	}
-	maps.Copy(object.Status, changes.Status) // a changed field may contain null, which removes what is in it
+	maps.Copy(object.Status, changes.Status) // keep the changes: they may contain null, which deletes a field
 	changes.Status = object.Status
 	return json.Marshal(changes)
 }
@@ -92,8 +91,8 @@ func NewQueue[K comparable]() Queue[K] {
 	return Queue[K]{workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[K](5*time.Millisecond, 15*time.Second))}
 }
 
-// Run handles keys until ctx ends. A key is handled again when handle fails, or after the time that it returns, if any. Run logs errors,
-// except those of writes with a stale version: see [IsOutdated].
+// Run handles keys until ctx ends. It queues a key again if handle fails, or after the delay that handle returns, if any. Run logs errors,
+// unless a write failed because of a stale version: see [IsOutdated].
 func (q Queue[K]) Run(ctx context.Context, workers int, handle func(context.Context, K) (time.Duration, error), l log.Logger) {
 	var running sync.WaitGroup
 	for range workers {
@@ -130,8 +129,8 @@ func IsOutdated(err error) bool {
 	return apierrors.IsConflict(err) || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err)
 }
 
-// MaxLag is how long a cache may take to show a write of this process. After that, an older object counts as the current one: if etcd
-// was restored from a backup, versions are lower than before.
+// MaxLag is how long a cache may take to show a write of this process. After that, the cached object counts as current even if its version is
+// older, because restoring etcd from a backup lowers the versions.
 const MaxLag = 30 * time.Second
 
 // OwnWrites tracks the writes of this process that the cache does not show yet. The zero value is empty.
@@ -156,7 +155,7 @@ func (w *OwnWrites) Add(stored client.Object) {
 	w.written[client.ObjectKeyFromObject(stored)] = ownWrite{stored.GetUID(), stored.GetResourceVersion(), time.Now()}
 }
 
-// Forget removes a deleted object.
+// Forget drops the recorded write of a deleted object.
 func (w *OwnWrites) Forget(key types.NamespacedName) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -164,7 +163,7 @@ func (w *OwnWrites) Forget(key types.NamespacedName) {
 }
 
 // Pending reports whether the cache shows a version that is older than this process's last write. The informer normally reports the newer
-// version. After a restore of etcd it never does, so the caller has to check again after [MaxLag].
+// version. After a restore of etcd, that version never arrives, so the caller has to check again after [MaxLag].
 func (w *OwnWrites) Pending(cached client.Object) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

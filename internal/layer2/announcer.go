@@ -19,9 +19,8 @@ import (
 
 // Config configures an Announcer.
 type Config struct {
-	// Refresh is how often each address is announced again while nothing changes, give or take a
-	// quarter. Switches forget the port of a MAC address after 5 minutes (IEEE 802.1D-2004 section
-	// 7.9.2). Zero turns the refresh off.
+	// Refresh is the interval at which each address is announced again while nothing changes. It varies randomly by up to 25 %. Switches forget
+	// the port of a MAC address after 5 minutes (IEEE 802.1D-2004 section 7.9.2). Zero turns the refresh off.
 	Refresh time.Duration
 	// Segment opens the connections to links. The default is the kernel.
 	Segment Segment
@@ -38,12 +37,12 @@ type Announcer struct {
 	changed wake.Signal
 	desired atomic.Pointer[desired]
 	applied atomic.Pointer[applied]
-	quiet   atomic.Bool                            // no gratuitous frames any more
+	quiet   atomic.Bool                            // if true, no gratuitous frames are sent
 	nodes   atomic.Pointer[map[neighbor]time.Time] // see SetNodes
 	drops   dropCounters
 	claims  sync.Map // see Claimed
 
-	// The rest belongs to the goroutine of Start.
+	// Only the goroutine of Start uses the following fields.
 	responders map[endpoint]*responder
 	failures   map[endpoint]failure
 	logged     table
@@ -55,11 +54,11 @@ type desired struct {
 	table table
 }
 
-// applied is a desired state that has responders on all links that could be opened.
+// applied is a desired state that Start has applied. It has a responder for each endpoint that could be opened.
 type applied struct {
 	*desired
 	responders []*responder
-	// silent are the endpoints that cannot be opened, with the error.
+	// silent maps each endpoint that cannot be opened to its error message.
 	silent map[endpoint]string
 }
 
@@ -83,10 +82,9 @@ func New(logger log.Logger, cfg Config) *Announcer {
 	return a
 }
 
-// Set sets the links of this node and what to announce on them, one announcement for each address. It
-// must be called from one goroutine, and does not block. Only differences to the last call have an
-// effect. Requests for a withdrawn address are not answered any more when Set returns; everything else
-// happens in the goroutines of Start. The caller must not change the links afterwards.
+// Set sets the links of this node and what to announce on them, one announcement for each address. It must be called from one goroutine, and
+// does not block. Only differences from the last call have an effect. Once Set returns, the Announcer no longer answers requests for a
+// withdrawn address. The goroutines of Start apply all other changes later. The caller must not change the links afterwards.
 func (a *Announcer) Set(links []lb.Link, announcements []lb.Announcement) {
 	before := a.desired.Load()
 	next := &desired{links: links, table: before.table.with(announcements)}
@@ -114,12 +112,12 @@ func (a *Announcer) InPlace() bool {
 // Changed signals that Ready, InPlace or Claimed may have changed.
 func (a *Announcer) Changed() <-chan struct{} { return a.changed }
 
-// Quiet stops all gratuitous frames permanently, while requests are still answered. A speaker that stops
-// must not draw clients back from the new owner.
+// Quiet stops all gratuitous frames permanently. The Announcer still answers requests. A speaker calls Quiet at shutdown, so that it does not
+// pull clients away from the new owner.
 func (a *Announcer) Quiet() { a.quiet.Store(true) }
 
-// Claimed returns the last time that another host claimed an address that this node announces on the link, or the zero time. [Announcer.Changed]
-// signals a claim.
+// Claimed returns when another host last claimed an address that this node announces on the link. It returns the zero time if there was no
+// claim. [Announcer.Changed] signals a claim.
 func (a *Announcer) Claimed(link string) time.Time {
 	at, _ := a.claims.Load(link)
 	last, _ := at.(time.Time)
@@ -185,7 +183,7 @@ func (a *Announcer) closeUnwanted(usable map[endpoint]lb.Link, now time.Time) {
 	})
 }
 
-// openMissing opens the responders that are missing. It logs an error only if it differs from the last one.
+// openMissing opens the missing responders. It logs an error only if the error differs from the previous error of that endpoint.
 func (a *Announcer) openMissing(usable map[endpoint]lb.Link, now time.Time) {
 	for p, link := range usable {
 		last := a.failures[p]
@@ -213,8 +211,7 @@ func (a *Announcer) closeAll() {
 	}
 }
 
-// logChanges logs what changed in the table, in one line at level info: a failover may move thousands
-// of addresses.
+// logChanges logs the changes of the table. At level info, it writes only one line, because a failover may move thousands of addresses.
 func (a *Announcer) logChanges(current table) {
 	everywhere := func(*entry) bool { return true }
 	withdrawn, changed := a.logged.notIn(current, everywhere), current.changedSince(a.logged)

@@ -19,7 +19,7 @@ const (
 	arpReply   = 2
 )
 
-// arpPrefix starts all ARP packets for IPv4 over Ethernet, up to the operation: hardware type 1, protocol type IPv4, lengths 6 and 4.
+// arpPrefix is the start of every ARP packet for IPv4 over Ethernet: hardware type 1, protocol type IPv4, address lengths 6 and 4.
 var arpPrefix = [6]byte{0, 1, 8, 0, 6, 4}
 
 // replyARP replies to a request for an address of the table, as a host with that address would (RFC 826;
@@ -39,8 +39,8 @@ func replyARP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *en
 	if why != answered {
 		return nil, nil, why
 	}
-	// A request with the same sender and target is an announcement of another host (RFC 5227 section
-	// 1.2.1), perhaps of the new owner.
+	// If the sender address of a request equals its target address, another host announces that address (RFC 5227 section 1.2.1). That host may
+	// be the new owner.
 	senderIP := netip.AddrFrom4([4]byte(frame[28:32]))
 	if senderIP == target {
 		return nil, nil, dropOtherClaims
@@ -64,7 +64,7 @@ func checkAddresses(frame []byte, sender mac, p *endpoint) drop {
 	return answered
 }
 
-// lookUp finds the entry of the address that a frame asks for, if this node answers that frame.
+// lookUp returns the entry of the address that a frame asks for, or the reason why this node does not answer the frame.
 func lookUp(frame []byte, t table, target netip.Addr, p *endpoint) (*entry, drop) {
 	e := t.find(target)
 	switch {
@@ -84,13 +84,13 @@ func gratuitousRequest(buf *frameBuffer, p *endpoint, addr netip.Addr) []byte {
 	return putARP(buf, arpPacket{to: broadcast, op: arpRequest, sender: p.mac, senderIP: addr, targetIP: addr})
 }
 
-// gratuitousReply is the same announcement in the form of a broadcast reply. Linux updates an entry that is less than a second old
-// only if sender and target hardware address of the reply are equal.
+// gratuitousReply returns an ARP announcement in the form of a broadcast reply. Its sender and target hardware addresses are equal.
+// Otherwise, Linux would not update a neighbor entry that is less than a second old.
 func gratuitousReply(buf *frameBuffer, p *endpoint, addr netip.Addr) []byte {
 	return putARP(buf, arpPacket{to: broadcast, op: arpReply, sender: p.mac, senderIP: addr, target: p.mac, targetIP: addr})
 }
 
-// arpPacket has the fields in which the ARP packets of this package differ.
+// arpPacket holds the fields that vary between the ARP packets that this package sends.
 type arpPacket struct {
 	to                 mac
 	op                 uint16

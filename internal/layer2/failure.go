@@ -12,7 +12,7 @@ import (
 // failure is the last failure of an endpoint. It is forgotten when the link changes.
 type failure struct {
 	message string
-	// silent means that the endpoint could not be opened again.
+	// silent means that the last attempt to open the endpoint failed.
 	silent bool
 	count  int
 	retry  time.Time
@@ -45,7 +45,7 @@ func (a *Announcer) nextRetry(now time.Time) <-chan time.Time {
 	return time.After(first.Sub(now))
 }
 
-// silent returns the endpoints that cannot be opened. It leaves out an endpoint that has just failed, because the first retry often succeeds.
+// silent returns the endpoints that cannot be opened. It leaves out an endpoint whose open socket has just failed, because reopening often succeeds.
 func (a *Announcer) silent() map[endpoint]string {
 	out := map[endpoint]string{}
 	for p, f := range a.failures {
@@ -56,7 +56,7 @@ func (a *Announcer) silent() map[endpoint]string {
 	return out
 }
 
-// Silent returns why this node cannot answer on some links, sorted: one error for each socket that cannot be opened.
+// Silent returns the sorted error messages of the sockets that cannot be opened. This node cannot answer on these sockets' links.
 func (a *Announcer) Silent() []string {
 	applied := a.applied.Load()
 	if applied == nil {
@@ -65,8 +65,8 @@ func (a *Announcer) Silent() []string {
 	return slices.Sorted(maps.Values(applied.silent))
 }
 
-// WithoutSilent returns the links, with ARP or NDP turned off where the Announcer cannot open the socket for that protocol. Other nodes must announce
-// there. Set still needs all links, so that the Announcer tries again. [Announcer.Changed] signals a new result.
+// WithoutSilent returns the links, with ARP or NDP turned off where the Announcer cannot open the socket for that protocol. Other nodes must
+// announce on these networks. Still pass the unchanged links to Set, so that the Announcer retries. [Announcer.Changed] signals a new result.
 func (a *Announcer) WithoutSilent(links []lb.Link) []lb.Link {
 	applied := a.applied.Load()
 	if applied == nil || len(applied.silent) == 0 {

@@ -13,7 +13,7 @@ import (
 // address, which are nearly always enough to tell IPv6 addresses apart.
 type span struct{ first, last uint32 }
 
-// maxSpans limits the length of the filter: its jumps span at most 255 instructions.
+// maxSpans limits the length of the filter, because a BPF jump can skip at most 255 instructions.
 const maxSpans = 100
 
 // key returns the last 32 bits of an address.
@@ -22,8 +22,8 @@ func key(addr netip.Addr) uint32 {
 	return binary.BigEndian.Uint32(raw[12:])
 }
 
-// spansOf returns at most maxSpans spans that cover the keys. It sorts the keys in place. If necessary, the spans cover other keys, too: the
-// filter may pass more than it has to.
+// spansOf returns at most maxSpans spans that cover the keys. It sorts the keys in place. If necessary, the spans also cover other keys, so
+// the filter may pass requests for addresses that this node does not announce.
 func spansOf(keys []uint32) []span {
 	slices.Sort(keys)
 	for gap := uint32(1); ; gap *= 2 {
@@ -72,7 +72,7 @@ func solicitationFilter(link int, targets []span) []bpf.Instruction {
 	return filter(link, []check{
 		{bpf.LoadAbsolute{Off: 20, Size: 1}, bpf.JumpEqual, protocolICMPv6}, // next header
 		{bpf.LoadAbsolute{Off: 54, Size: 1}, bpf.JumpGreaterOrEqual, typeSolicitation},
-		{bpf.LoadAbsolute{Off: 54, Size: 1}, bpf.JumpLessOrEqual, typeAdvertisement}, // the next type
+		{bpf.LoadAbsolute{Off: 54, Size: 1}, bpf.JumpLessOrEqual, typeAdvertisement}, // typeSolicitation + 1
 	}, bpf.LoadAbsolute{Off: 74, Size: 4}, targets)
 }
 
@@ -83,7 +83,7 @@ type check struct {
 	value uint32
 }
 
-// filter returns a program that makes the checks and searches sorted spans for the target. If a load reads past the end of a
+// filter returns a BPF program that runs the checks, and then looks for the target in the sorted spans. If a load reads past the end of a
 // frame, the kernel drops the frame.
 func filter(link int, checks []check, target bpf.Instruction, targets []span) []bpf.Instruction {
 	pass, drop := bpf.RetConstant{Val: 1 << 16}, bpf.RetConstant{Val: 0}

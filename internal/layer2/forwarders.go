@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nodeMemory is how long the hardware address of another node is remembered after the last call of SetNodes that contained it. The kernel forgets its
-// neighbors while a link is down.
+// nodeMemory is how long the Announcer remembers the hardware address of another node after SetNodes last listed it. This is needed because
+// the kernel forgets its neighbors while a link is down.
 const nodeMemory = time.Hour
 
 // neighbor is the hardware address of another node on a link, in comparable form.
@@ -20,11 +20,12 @@ type neighbor struct {
 	mac  mac
 }
 
-// SetNodes sets the hardware addresses of the other nodes. An Announcer does not answer their kernels when they solicit an IPv6
-// address in order to forward a packet of another host. Such a packet belongs to a connection that kube-proxy on that node does not know.
+// SetNodes sets the hardware addresses of the other nodes. The kernel of such a node may solicit an IPv6 address in order to forward a packet
+// of another host. The Announcer does not answer these solicitations. The packet belongs to a connection that kube-proxy on that node does
+// not know.
 //
-// With an answer, that kernel would send the client an ICMPv6 Redirect to this node (RFC 4861 section 8). It would still do so later, when this node
-// has failed and the other node owns the address. The client would then go on using this node.
+// If it got an answer, that kernel would send the client an ICMPv6 Redirect to this node (RFC 4861 section 8). It would keep sending
+// Redirects even after this node has failed and the other node owns the address. The client would then keep using the failed node.
 //
 // SetNodes must be called from one goroutine.
 func (a *Announcer) SetNodes(neighbors []lb.Neighbor) {
@@ -42,9 +43,10 @@ func (a *Announcer) SetNodes(neighbors []lb.Neighbor) {
 	a.nodes.Store(&nodes)
 }
 
-// forwards reports whether the kernel of another node may have sent the solicitation in order to forward a packet. In that case, the source is the
-// link-local address of that node. For packets of its own processes, the kernel uses their source address. The kernel also uses the link-local
-// address to check a known neighbor. If that check gets no answer, the kernel resolves the neighbor again from the start.
+// forwards reports whether the kernel of another node may have sent the solicitation in order to forward a packet. Such a solicitation has
+// the link-local address of that node as its source. A solicitation for a packet of a local process has the source address of that packet
+// instead. The kernel also uses the link-local address to check a known neighbor. If that check gets no answer, the kernel resolves the
+// neighbor again from the start.
 func (a *Announcer) forwards(frame []byte) bool {
 	nodes := a.nodes.Load()
 	if nodes == nil || len(frame) < ethernetLength+ipv6Length || !netip.AddrFrom16([16]byte(frame[22:38])).IsLinkLocalUnicast() {
@@ -73,9 +75,9 @@ func (a *Announcer) macOf(node lb.NodeName, link int) (last mac, known bool) {
 	return last, known
 }
 
-// replaceMAC puts the hardware address of an absent owner into a reply. The clients then go on using its node, and no connection breaks. The
-// frame itself still comes from this node, so that switches do not learn the owner's address on the wrong port. A reply to the absent owner
-// itself keeps the address of this node.
+// replaceMAC puts the hardware address of an absent owner into a reply. The clients then keep using the owner's node, and no connection
+// breaks. The Ethernet source is still this node, so that switches do not learn the owner's address on the wrong port. If the absent owner
+// itself has asked, the reply keeps the hardware address of this node.
 func (r *responder) replaceMAC(reply []byte, owner lb.NodeName) {
 	m, known := r.announcer.macOf(owner, r.index)
 	if !known || m == mac(reply[0:6]) {

@@ -63,7 +63,7 @@ func unsolicitedAdvertisement(buf *frameBuffer, p *endpoint, addr netip.Addr) []
 	return putAdvertisement(buf, p, unsolicited(addr))
 }
 
-// solicitation has the fields of a neighbor solicitation that the reply depends on.
+// solicitation holds the fields of a neighbor solicitation that are needed for the reply.
 type solicitation struct {
 	source, target netip.Addr
 	from           mac // the source link-layer option, or else the frame's source
@@ -71,7 +71,7 @@ type solicitation struct {
 	claims bool
 }
 
-// parseSolicitation parses and validates a solicitation by RFC 4861 section 7.1.1, or an advertisement.
+// parseSolicitation parses and validates a neighbor solicitation (RFC 4861 section 7.1.1). It also accepts neighbor advertisements.
 func parseSolicitation(frame []byte) (solicitation, drop) {
 	const fixed = ethernetLength + ipv6Length + solicitationLength
 	if len(frame) < fixed || frame[20] != protocolICMPv6 || frame[54] != typeSolicitation && frame[54] != typeAdvertisement {
@@ -132,7 +132,7 @@ func groupMAC(group netip.Addr) mac {
 	return mac{0x33, 0x33, g[12], g[13], g[14], g[15]}
 }
 
-// advertisement has the fields in which the advertisements of this package differ.
+// advertisement holds the fields that vary between the neighbor advertisements that this package sends.
 type advertisement struct {
 	target netip.Addr
 	to     mac
@@ -144,8 +144,8 @@ func unsolicited(addr netip.Addr) advertisement {
 	return advertisement{target: addr, to: groupMAC(allNodes), toIP: allNodes, flags: flagOverride}
 }
 
-// putAdvertisement writes the frame into buf and returns it. Its source is the target address: some
-// neighbors ignore an advertisement for a global address from a link-local source.
+// putAdvertisement writes the frame into buf and returns it. The IPv6 source is the target address, because some neighbors ignore an
+// advertisement for a global address from a link-local source.
 func putAdvertisement(buf *frameBuffer, p *endpoint, na advertisement) []byte {
 	*buf = frameBuffer{}
 	putEthernet(buf, na.to, p.mac, etherTypeIPv6)

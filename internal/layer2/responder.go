@@ -35,12 +35,12 @@ type responder struct {
 	// their multicast groups are joined.
 	inPlace atomic.Pointer[desired]
 
-	// The rest belongs to the goroutine of maintain.
+	// Only the goroutine of maintain uses the following fields.
 	schedule schedule
 	table    table
-	targets  []span              // of the filter
-	groups   map[netip.Addr]bool // joined
-	// joinFailing is true while a group cannot be joined, which is logged once.
+	targets  []span              // the targets that the filter passes
+	groups   map[netip.Addr]bool // the joined multicast groups
+	// joinFailing is true while a group cannot be joined. It ensures that the error is logged only once.
 	joinFailing bool
 }
 
@@ -116,7 +116,7 @@ func (r *responder) answer() {
 	}
 }
 
-// groupRetry is the pause before a failed attempt to join a group is repeated.
+// groupRetry is the pause before the next attempt to join a multicast group.
 const groupRetry = 5 * time.Second
 
 // maintain sends gratuitous frames and keeps filter and groups up to date, until the responder is closed.
@@ -150,8 +150,8 @@ func (r *responder) maintain() {
 	}
 }
 
-// setFilter lets requests for the addresses of this protocol pass the kernel's filter. Requests for addresses that are announced on other links pass,
-// too, so that they are counted.
+// setFilter makes the kernel's filter pass requests for the addresses of this protocol's IP family. The filter also passes requests for
+// addresses that are announced only on other links, so that the responder can count them.
 func (r *responder) setFilter(t table) {
 	keys := make([]uint32, 0, len(t))
 	for _, e := range t {
@@ -170,8 +170,8 @@ func (r *responder) setFilter(t table) {
 	r.targets = targets
 }
 
-// sendBurst sends the next frames for entries that this node still owns. If the queue of the link stays
-// full, it leaves the rest to the next round, so that the groups are joined in time.
+// sendBurst sends the next frames for entries that this node still owns. If the link's send queue stays full, sendBurst leaves the remaining
+// entries to the next round. Otherwise, it would delay joining the multicast groups.
 func (r *responder) sendBurst(entries []*entry) {
 	var buf frameBuffer
 	for _, e := range entries {
@@ -217,7 +217,7 @@ func (r *responder) send(e *entry, frame []byte) error {
 	return err
 }
 
-// write sends a frame. It counts all errors, and logs the first of a series.
+// write sends a frame. It counts all errors, but logs only the first of consecutive errors.
 func (r *responder) write(frame []byte) error {
 	_, err := r.conn.Write(frame)
 	if err == nil {

@@ -7,11 +7,10 @@ import (
 	"time"
 )
 
-// rounds are the pauses before each frame of a burst, which goes out at 0, 0.1, 1.1, 2.2, 3.5 and 5
-// seconds. The first frame ends an outage. The second frame helps if the switch lost the first during the same
-// failover. The others are for hosts that keep an entry for a second (Linux's locktime), and for an old
-// owner that stopped late. RFC 5227 section 2.3 and RFC 4861 section 7.2.6 ask for two or three frames, a
-// second apart.
+// rounds lists the pause before each frame of a burst. The frames go out at 0, 0.1, 1.1, 2.2, 3.5 and 5 seconds. The first frame ends an
+// outage. The second frame helps if the switch lost the first during the same failover. The later frames are for hosts that lock a neighbor
+// entry for a second (Linux's locktime), and for the case that the old owner stopped late. RFC 5227 section 2.3 and RFC 4861 section 7.2.6
+// ask for two or three frames, one or two seconds apart.
 var rounds = [...]time.Duration{
 	0,
 	100 * time.Millisecond,
@@ -25,7 +24,7 @@ var rounds = [...]time.Duration{
 type schedule struct {
 	bursts []burst
 
-	refreshPart time.Duration // between two parts of the refresh; 0 turns it off
+	refreshPart time.Duration // the interval between two parts of the refresh; 0 turns the refresh off
 	nextRefresh time.Time
 	slot        uint64
 }
@@ -50,8 +49,8 @@ func (s *schedule) add(entries []*entry, now time.Time) {
 	}
 }
 
-// due returns the entries with a frame that is due, the most recently gained entries first. The next round is timed from
-// now: a process that was stopped for a while does not send all rounds that it missed.
+// due returns the entries that need a frame now, the most recently gained entries first. The pause before the next round starts now, so that
+// a process that was stopped for a while does not send all missed rounds at once.
 func (s *schedule) due(now time.Time) []*entry {
 	var out []*entry
 	for i := range slices.Backward(s.bursts) {
@@ -105,7 +104,7 @@ func (s *schedule) refresh(t table, now time.Time) []*entry {
 	return out
 }
 
-// planRefresh sets the time of the next part, give or take a quarter: nodes must not all send at the same time.
+// planRefresh sets the time of the next part of the refresh. The pause varies by up to 25 %, so that nodes do not all send at the same time.
 func (s *schedule) planRefresh(now time.Time) {
 	s.nextRefresh = now.Add(s.refreshPart - s.refreshPart/4 + rand.N(s.refreshPart/2+1))
 }

@@ -22,8 +22,8 @@ type Segment interface {
 // Read or Write that blocks. A Write that blocks for a second fails with [os.ErrDeadlineExceeded].
 type Conn interface {
 	io.ReadWriteCloser
-	// SetFilter limits what is received to requests for these targets, and possibly some others. Before the first call, requests for all targets are
-	// received. SetFilter is called from one goroutine.
+	// SetFilter makes the connection receive only requests for these targets. A few other requests may still pass. Before the first call, the
+	// connection receives requests for all targets. SetFilter is called from one goroutine.
 	SetFilter(targets []span) error
 	// Join and Leave change the multicast groups. They are called from one goroutine, and once for
 	// each group. Only connections for NDP have groups.

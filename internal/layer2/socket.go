@@ -15,9 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not work for NDP: the
-// kernel does not deliver packets to addresses that it does not hold, such as the unicast probes of
-// neighbor unreachability detection (RFC 4861 section 7.3).
+// kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not work for NDP, because they receive no packets for addresses
+// that no interface has. They would miss the unicast probes of neighbor unreachability detection (RFC 4861 section 7.3).
 type kernel struct{}
 
 // OpenARP opens a socket for ARP requests.
@@ -106,8 +105,9 @@ func (c *packetConn) Leave(group netip.Addr) error { return c.groups.leave(c.ind
 // Close closes the socket and leaves all groups.
 func (c *packetConn) Close() error { return errors.Join(c.File.Close(), c.groups.close()) }
 
-// memberships are multicast groups on one link. They are joined on IPv6 sockets, because the kernel then also sends the reports that switches with
-// MLD snooping need (RFC 3810). One socket holds a limited number of groups (net.core.optmem_max), so there may be several sockets.
+// memberships holds the joined multicast groups of one link. It joins them on IPv6 sockets, because the kernel then also sends the reports
+// that switches with MLD snooping need (RFC 3810). One socket holds a limited number of groups (net.core.optmem_max), so there may be several
+// sockets.
 type memberships struct {
 	mu      sync.Mutex // close may be called while join or leave runs
 	closed  bool

@@ -12,7 +12,7 @@ type Stats struct {
 	// Addresses has the addresses that this node answers for, sorted. It includes addresses that have moved to another node, if clients
 	// may still use this node for them.
 	Addresses []AddressStats
-	// Drops counts the frames without a reply for each reason, sorted.
+	// Drops counts the unanswered frames by reason. It is sorted by reason.
 	Drops []DropStats
 }
 
@@ -28,7 +28,7 @@ type AddressStats struct {
 	Gratuitous uint64
 }
 
-// DropStats counts the frames without a reply for one reason.
+// DropStats counts the frames that were not answered for one reason.
 type DropStats struct {
 	Reason string
 	Count  uint64
@@ -40,7 +40,7 @@ func (a *Announcer) Stats() Stats {
 	s := Stats{Addresses: make([]AddressStats, 0, len(t)), Drops: a.drops.stats()}
 	for _, e := range t {
 		if e.Role == lb.LastOwner && e.requests.Load()+e.gratuitous.Load() == 0 {
-			continue // no client can know this node
+			continue // this node has never answered for or announced the address, so no client uses it
 		}
 		s.Addresses = append(s.Addresses, AddressStats{
 			Address:    e.Address,

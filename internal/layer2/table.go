@@ -12,8 +12,8 @@ import (
 // need no lock. Set makes a new table. The cost of that grows with the number of addresses: see BenchmarkSetChangingOne.
 type table []*entry
 
-// entry is one announced address. If its links or its role change, it gets a new entry with the same counters. If
-// it is gained again, it gets new counters.
+// entry is one announced address. If the links or the role of the address change, the address gets a new entry with the same counters. If
+// this node loses the address and gains it again, the address gets new counters.
 type entry struct {
 	lb.Announcement
 	*counters
@@ -48,7 +48,7 @@ func (t table) with(announcements []lb.Announcement) table {
 	return next
 }
 
-// from returns the part of the table without the entries before an address.
+// from returns the entries whose address is addr or higher.
 func (t table) from(addr netip.Addr) table {
 	for len(t) > 0 && t[0].Address.Less(addr) {
 		t = t[1:]
@@ -65,8 +65,7 @@ func (t table) find(addr netip.Addr) *entry {
 	return t[i]
 }
 
-// notIn returns the entries of t that a link announces, and that it did not announce with the other
-// table.
+// notIn returns the entries that are announced in t, but not in the other table. The function announces decides whether an entry counts as announced.
 func (t table) notIn(other table, announces func(*entry) bool) []*entry {
 	var out []*entry
 	for _, e := range t {
@@ -81,7 +80,7 @@ func (t table) notIn(other table, announces func(*entry) bool) []*entry {
 	return out
 }
 
-// changedSince returns the entries that the earlier table does not have in this form.
+// changedSince returns the entries that are new or changed compared with the earlier table.
 func (t table) changedSince(earlier table) []*entry {
 	var out []*entry
 	for _, e := range t {

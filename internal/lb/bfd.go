@@ -17,7 +17,7 @@ type BFDProfile struct {
 	// EchoInterval is the shortest interval of echo packets in both directions: 10 ms to 60 s.
 	EchoInterval time.Duration
 	EchoMode     bool
-	// PassiveMode waits for the first packet of the peer before sending any.
+	// PassiveMode means that this node sends nothing until it has received a packet from the peer.
 	PassiveMode bool
 	// MinimumTTL is the lowest accepted TTL in a multihop session: 1 to 254.
 	MinimumTTL int
@@ -36,7 +36,7 @@ type BFDSession struct {
 	Profile  BFDProfile
 }
 
-// BFDKey identifies a BFDSession: all its fields but the profile.
+// BFDKey identifies a BFDSession: it has all fields of the session except the profile.
 type BFDKey struct {
 	Peer, Local    netip.Addr
 	Interface, VRF string
@@ -67,7 +67,7 @@ type BFDState struct {
 	RemoteStatus BFDStatus
 	// Since is the time at which the session entered Status.
 	Since time.Time
-	// Diagnostic says why the session last went down, in the words of RFC 5880, section 4.1. It stays after the session is up again.
+	// Diagnostic says why the session last went down, in the words of RFC 5880, section 4.1. It keeps its value when the session is up again.
 	// RemoteDiagnostic is the diagnostic that the peer reports. Both may be empty.
 	Diagnostic, RemoteDiagnostic string
 	// TransmitInterval and DetectionTime are the negotiated values.

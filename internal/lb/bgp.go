@@ -23,7 +23,8 @@ type Peer struct {
 	LocalASN uint32
 	// ASN is the AS number of the router. If it is 0, DynamicASN applies.
 	ASN uint32
-	// DynamicASN accepts the router's AS number by kind: "internal" accepts the AS number of the nodes, "external" accepts any other.
+	// DynamicASN selects the accepted AS numbers of the router: "internal" accepts the AS number of the nodes, and
+	// "external" accepts any other number.
 	DynamicASN DynamicASN
 
 	// Address is the address of the router. It is invalid for an unnumbered session.
@@ -42,7 +43,7 @@ type Peer struct {
 	HoldTime time.Duration
 	// KeepaliveTime is at most HoldTime. 0 means a third of the negotiated hold time.
 	KeepaliveTime time.Duration
-	// ConnectTime is the pause between connection attempts: 1 s to 65535 s. 0 means a backoff.
+	// ConnectTime is the pause between connection attempts: 1 s to 65535 s. With 0, the pause grows (backoff).
 	ConnectTime time.Duration
 	// RouterID is the BGP identifier. If it is invalid, the node chooses one.
 	RouterID netip.Addr
@@ -160,17 +161,17 @@ func (a BGPAdvertisement) Prefix(addr netip.Addr) netip.Prefix {
 
 // Attributes are the path attributes of a route.
 type Attributes struct {
-	// LocalPref is sent in internal sessions only. 0 sends 100, since a value is mandatory there (RFC 4271, section 5.1.5).
+	// LocalPref is sent in internal sessions only. If it is 0, the session sends 100, because the attribute is mandatory (RFC 4271, section 5.1.5).
 	LocalPref uint32
-	// MED is the MULTI_EXIT_DISC; nil sends none.
+	// MED is the MULTI_EXIT_DISC. If it is nil, no MED is sent.
 	MED *uint32
-	// Prepend is how many more times the AS number is added to the path: 0 to 10.
+	// Prepend is the number of extra copies of the AS number in the path: 0 to 10.
 	Prepend int
 	// Communities are sorted and distinct (RFC 1997).
 	Communities []Community
 	// LargeCommunities are sorted and distinct (RFC 8092).
 	LargeCommunities []LargeCommunity
-	// Weight is the share of the traffic that this node should get, relative to the weights of other nodes. 0 sends no weight.
+	// Weight is the share of the traffic that this node should get, relative to the weights of other nodes. If it is 0, no weight is sent.
 	Weight int
 }
 
@@ -238,12 +239,12 @@ type SessionState struct {
 	Since time.Time
 	// DownReason says why the session is not established. It is empty otherwise.
 	DownReason Reason
-	// LastError describes the last failure. It stays after the session is up again.
+	// LastError describes the last failure. It keeps its value when the session is up again.
 	LastError string
 	// Problem says why the current BGPPeer is invalid; the session then uses the last valid version. Notice is a remark on a valid BGPPeer.
 	// Both may be empty.
 	Problem, Notice string
-	// Advertised is the number of prefixes that the router has from this node. Pending is the number that this node still has
+	// Advertised is the number of prefixes that this node has advertised to the router. Pending is the number that this node still has
 	// to send.
 	Advertised, Pending int
 	// OmittedFamily is "IPv4" or "IPv6" if the router gets no route of that family. Either the router does not accept the family, or the

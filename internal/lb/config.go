@@ -11,7 +11,7 @@ import (
 type Config struct {
 	// Pools is sorted by priority (ascending, 0 last), then by name.
 	Pools []Pool
-	// PoolsIncomplete means that a pool is invalid and was never valid. An address outside all pools may belong to it.
+	// PoolsIncomplete means that a pool is invalid and was never valid. An address outside all valid pools may belong to that pool.
 	PoolsIncomplete   bool
 	L2Advertisements  []L2Advertisement
 	Peers             []Peer
@@ -30,13 +30,13 @@ type Pool struct {
 	AutoAssign bool
 	// AvoidBuggyIPs excludes IPv4 addresses that end in .0 or .255.
 	AvoidBuggyIPs bool
-	// ServiceAllocation reserves the pool for some Services. Nil allows all.
+	// ServiceAllocation reserves the pool for some Services. Nil allows all Services.
 	ServiceAllocation *ServiceAllocation
 }
 
 // ServiceAllocation selects the Services that a pool is reserved for.
 type ServiceAllocation struct {
-	// Priority orders reserved pools: the lowest is tried first, 0 last.
+	// Priority orders reserved pools: the pool with the lowest value is tried first. Pools with 0 are tried last.
 	Priority int
 	// AnyNamespace is true if the user gave neither names nor selectors of namespaces.
 	AnyNamespace bool
@@ -99,13 +99,14 @@ type L2Advertisement struct {
 	Pools []PoolName
 	// Nodes lists the selected nodes, sorted.
 	Nodes []NodeName
-	// Links are the names of the permitted links, sorted. Nil permits all.
+	// Links are the names of the permitted links, sorted. Nil permits all links.
 	Links []string
 	// ServiceSelectors match the labels of Services. If the list is empty, all Services match.
 	ServiceSelectors Selectors
 	// Preferences add to the score of nodes in the election.
 	Preferences []Preference
-	// DrainTime is how long the last owner of an address still serves the clients that use its MAC address. Nil means the speakers' default.
+	// DrainTime is the time for which the last owner of an address still serves the clients that use its MAC address.
+	// Nil means the speakers' default.
 	DrainTime *time.Duration
 }
 
@@ -117,7 +118,7 @@ type Preference struct {
 	Nodes []NodeName
 }
 
-// Node is the part of a Kubernetes Node that decides whether it may announce.
+// Node holds the fields of a Kubernetes Node that decide whether the node may announce.
 type Node struct {
 	Name   NodeName
 	Labels map[string]string

@@ -23,11 +23,11 @@ type Link struct {
 	// Without a link-local address, the kernel does not use IPv6 on the link.
 	NDP bool
 	// UnusableReason says why neither ARP nor NDP is possible, such as "down", "no carrier", "port of bridge br0" or
-	// "excluded by ^veth.*"; else empty.
+	// "excluded by ^veth.*". It is empty otherwise.
 	UnusableReason string
 }
 
-// The values of UnusableReason of a link that transmits nothing.
+// These are the values of UnusableReason for a link that transmits nothing.
 const (
 	LinkDown  = "down"
 	NoCarrier = "no carrier"

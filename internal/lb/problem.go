@@ -6,7 +6,7 @@ type Problem struct {
 	Object ObjectRef
 	// Field is a path such as "spec.addresses[1]".
 	Field string
-	// Message describes the error. Users' tests match on it.
+	// Message describes the error. Users' tests depend on its exact text.
 	Message string
 	// Verbatim means that users' tests compare the whole message, so it gets no prefix. The message already names the object.
 	Verbatim bool

@@ -19,12 +19,12 @@ type ReasonInfo struct {
 
 const nothingToDo = "Nothing to do."
 
-// Reasons explains every Reason. The troubleshooting documentation is made from it.
+// Reasons explains every Reason. The troubleshooting documentation is generated from this list.
 func Reasons() []ReasonGroup {
 	return []ReasonGroup{addressReasons, announcementReasons, takeoverReasons, sessionReasons, configurationReasons}
 }
 
-// Explain returns the explanation of a reason, in any spelling that events, logs or conditions use. It is empty for unknown reasons.
+// Explain returns the explanation of a reason. It accepts the spellings of events, logs and conditions. The result is empty for unknown reasons.
 func Explain(reason string) ReasonInfo { return explanations[normalized(reason)] }
 
 var explanations = func() map[string]ReasonInfo {

@@ -12,7 +12,7 @@ type Service struct {
 	Key ServiceKey
 	// UID distinguishes a Service from an earlier Service with the same name.
 	UID string
-	// Created decides which Service gets an address first: the oldest.
+	// Created is the creation time. The oldest Service gets an address first.
 	Created time.Time
 	Labels  map[string]string
 
@@ -47,7 +47,7 @@ type Request struct {
 	Pool      PoolName
 	// SharingKey allows Services with the same key to use one address on different ports. Empty means no sharing.
 	SharingKey string
-	// HasSharingKey is true if the Service has the annotation, even if it is empty.
+	// HasSharingKey is true if the Service has the annotation, even with an empty value.
 	HasSharingKey bool
 	// InvalidReason says what is wrong with the request. It is empty for a valid request.
 	InvalidReason string
@@ -110,7 +110,7 @@ func JoinAddresses(addrs []netip.Addr) string {
 	return strings.Join(texts, ",")
 }
 
-// Reservation is a free address that Services had until recently. If such a Service is created again, it gets the address back.
+// Reservation is a free address that one or more Services had until recently. If one of these Services is created again, it gets the address back.
 type Reservation struct {
 	Address netip.Addr
 	// Services lists the Services that had the address, sorted. It is empty if all of them had other addresses later.

@@ -9,9 +9,9 @@ import (
 type Layer2Verdict struct {
 	// Announcements are the addresses that this node announces.
 	Announcements []Announcement
-	// Skipped are the addresses of the Service that no node announces. Set only if this node announces the other address.
+	// Skipped are the addresses of the Service that no node announces. The list is set only if this node announces the other address.
 	Skipped []SkippedAddress
-	// Links are the names of the permitted links, sorted. Nil permits all.
+	// Links are the names of the permitted links, sorted. Nil permits all links.
 	Links   []string
 	Reason  Reason
 	Message string
@@ -55,7 +55,7 @@ func (v Layer2Verdict) Equal(o Layer2Verdict) bool {
 type BGPVerdict struct {
 	// Routes lists the routes that this node advertises, sorted by prefix. A draining node still has routes, but its Reason is not Announced.
 	Routes []AdvertisedRoute
-	// Skipped lists the addresses that this node cannot advertise. Set only if this node advertises the other address.
+	// Skipped lists the addresses that this node cannot advertise. The list is set only if this node advertises the other address.
 	Skipped []SkippedAddress
 	Reason  Reason
 	Message string

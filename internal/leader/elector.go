@@ -1,5 +1,4 @@
-// Package leader runs a part of the controller on one replica at a time: the one that holds a Lease. It adds to client-go's
-// leaderelection:
+// Package leader runs a part of the controller only on the replica that holds a Lease. It adds these features to client-go's leaderelection:
 //   - A process that loses the lease keeps running, and tries again.
 //   - Nothing is written after the lease has ended, even by a process that was frozen.
 //   - A leader that is stopped hands over immediately.
@@ -41,8 +40,8 @@ const LeaseName = "metallb-controller"
 // partRetry is the pause before a part that failed is started again.
 const partRetry = 5 * time.Second
 
-// Part is work that only the leader may do. Start runs until ctx ends, which is when this replica stops leading; it is
-// called again when the replica leads again. A part that returns an error is started again.
+// Part is work that only the leader may do. Start runs until ctx ends, which happens when this replica stops leading. The Elector calls Start
+// again when the replica leads again. A part that returns an error is started again.
 type Part interface {
 	Start(ctx context.Context) error
 }
@@ -69,7 +68,7 @@ type Elector struct {
 	hasLeader atomic.Bool
 }
 
-// New returns an Elector that does nothing before Register. It increments the counter writes for each write of the Lease.
+// New returns an Elector that does nothing before Register. The Elector increments the given counter each time it writes the Lease.
 func New(l log.Logger, o Options, writes prometheus.Counter) *Elector {
 	if o.Identity == "" {
 		o.Identity, _ = os.Hostname() // client-go refuses an empty identity
@@ -152,7 +151,8 @@ func (e *Elector) campaign(ctx context.Context) error {
 		return err
 	}
 	go func() {
-		// When the leader releases the lease, restart the campaign: a new one tries immediately, without waiting for the next check.
+		// When the leader releases the lease, restart the campaign: a new campaign tries to take the lease immediately, without waiting for
+		// the next check.
 		if e.awaitRelease(ctx) && !elector.IsLeader() {
 			cancel()
 		}

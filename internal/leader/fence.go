@@ -24,7 +24,7 @@ type fence struct{ until atomic.Pointer[time.Time] }
 func (f *fence) openUntil(end time.Time) { f.until.Store(&end) }
 func (f *fence) close()                  { f.until.Store(nil) }
 
-// closeBy closes the fence at that time, unless it closes earlier.
+// closeBy makes sure that the fence closes no later than end.
 func (f *fence) closeBy(end time.Time) {
 	if until := f.until.Load(); until != nil && end.Before(*until) {
 		f.openUntil(end)

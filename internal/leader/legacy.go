@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// labelElection marks the pods of controllers that write only while they hold the Lease.
+// labelElection marks the controller pods that use leader election: they write only while they hold the Lease.
 const labelElection = "herald-lb.io/leader-election"
 
 const (
@@ -66,8 +66,8 @@ func isReady(p *corev1.Pod) bool {
 	})
 }
 
-// LegacyController returns the name of a pod of MetalLB's controller that runs and is not being deleted, or "". The identity is the
-// name of this pod.
+// LegacyController returns the name of a pod of MetalLB's controller that runs and is not being deleted, or "". identity is the name of the
+// caller's own pod.
 func LegacyController(ctx context.Context, reader client.Reader, namespace, identity string) (string, error) {
 	p, err := findLegacyController(ctx, reader, namespace, identity)
 	if p == nil {

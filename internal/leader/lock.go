@@ -21,9 +21,9 @@ type lock struct {
 	fence    *fence
 	deadline time.Duration
 	writes   prometheus.Counter
-	// latency is how long the last write took. It outlives the lock.
+	// latency is how long the last write took. It is a pointer, so that the next lock starts with this value.
 	latency *time.Duration
-	// held is set once the lease was taken. transitions counts how often the holder had changed by then.
+	// held is set once the lease was taken. transitions is the Lease's count of leader changes at that time.
 	held        bool
 	transitions int
 }
@@ -40,7 +40,7 @@ func (l *lock) Create(ctx context.Context, r resourcelock.LeaderElectionRecord) 
 	return l.store(ctx, r, l.LeaseLock.Create)
 }
 
-// Update takes or renews the lease. It fails if another replica was first.
+// Update takes or renews the lease. It fails if another replica has taken the lease first.
 func (l *lock) Update(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
 	if l.held && r.LeaderTransitions != l.transitions {
 		return errNewTerm // the state of this lock is out of date
@@ -57,15 +57,15 @@ func (l *lock) update(ctx context.Context, r resourcelock.LeaderElectionRecord) 
 	return err
 }
 
-// store writes the record, which tells the other replicas how long to wait. If the API server is slow, a renewal may arrive
-// late by the duration of two writes. So the leader extends the lease by this time.
+// store writes the record, which tells the other replicas how long to wait. If the API server is slow, a renewal may be late by twice the
+// duration of a write. The leader therefore extends the lease by that time.
 func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, write func(context.Context, resourcelock.LeaderElectionRecord) error) error {
 	extension := (2 * *l.latency).Truncate(time.Second)
 	r.LeaseDurationSeconds += int(extension.Seconds())
 	ctx, cancel := context.WithTimeout(ctx, l.deadline)
 	defer cancel()
 	begin := time.Now()
-	// The other replicas start to wait when they see the record; this replica counts from before it sends the record.
+	// The other replicas start their timers when they see the record. This replica starts its timer earlier, before it sends the record.
 	end := begin.Add(l.deadline + extension)
 	// The API server may store the record although the response is lost. The new lease may end earlier than the last one.
 	l.fence.closeBy(end)

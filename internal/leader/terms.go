@@ -19,7 +19,7 @@ type Terms struct {
 	RetryPeriod time.Duration
 }
 
-// Register adds the flags to the set. Another replica replaces a killed leader after Duration and up to 4.4 RetryPeriods. A standby
+// Register adds the lease flags to fs. If the leader is killed, another replica takes over after Duration plus up to 4.4 RetryPeriods. A standby
 // checks the lease every 1 to 2.2 RetryPeriods: one check sees the last renewal, and a later check finds the lease expired. With the
 // defaults, a takeover takes 3.5 s on average and at most 5 s. One renewal may take as long as RenewDeadline, here 2.5 s.
 func (t *Terms) Register(fs *flag.FlagSet) {
@@ -28,7 +28,7 @@ func (t *Terms) Register(fs *flag.FlagSet) {
 	fs.DurationVar(&t.RetryPeriod, "lease-retry-period", 450*time.Millisecond, "time between two renewals of the leader's Lease")
 }
 
-// Check returns an error that names the flag to change.
+// Check validates the terms. Its error names the flag to change.
 func (t Terms) Check() error {
 	switch longestPause := time.Duration(leaderelection.JitterFactor * float64(t.RetryPeriod)); {
 	case t.RetryPeriod <= 0:

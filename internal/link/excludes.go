@@ -7,9 +7,9 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// ParseExcludes parses the file with the links to exclude from announcements: a YAML object with a list
-// of regular expressions (https://golang.org/s/re2syntax) at the key announcedInterfacesToExclude. A
-// pattern without anchors matches any part of a name.
+// ParseExcludes parses the file that lists the links to exclude from announcements. The file is a YAML object whose key
+// announcedInterfacesToExclude has a list of regular expressions (https://golang.org/s/re2syntax). A pattern without anchors matches any part
+// of a name.
 func ParseExcludes(file []byte) ([]*regexp.Regexp, error) {
 	var content struct {
 		AnnouncedInterfacesToExclude []string `json:"announcedInterfacesToExclude"`

@@ -12,9 +12,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Neighbors returns the MAC addresses of the given nodes, and the IP addresses of other hosts, as far as the kernel knows them. Old entries of its
-// neighbor table count, too. If several nodes share a MAC address, or a default gateway has it, Neighbors assumes that it belongs to a router that
-// answers for the nodes. Default gateways come first in hosts.
+// Neighbors reads the kernel's neighbor table, including stale entries. It returns the MAC addresses of the given nodes, and the IP addresses
+// of other hosts. Default gateways come first in hosts. If several nodes share a MAC address, or a default gateway has it, Neighbors assumes
+// that the MAC address belongs to a router that answers for the nodes.
 func Neighbors(nodes map[lb.NodeName][]netip.Addr) (found []lb.Neighbor, hosts []netip.Addr, err error) {
 	entries, err := netlink.NeighList(0, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
@@ -45,10 +45,10 @@ func Neighbors(nodes map[lb.NodeName][]netip.Addr) (found []lb.Neighbor, hosts [
 	return found, hostsIn(entries, owners, users), nil
 }
 
-// router stands for the owner of the default gateways' addresses, and of MAC addresses that several nodes share. No node has this name.
+// router is a placeholder node name. It marks the addresses of default gateways, and MAC addresses that several nodes share. No node has this name.
 const router lb.NodeName = "/"
 
-// usersOf returns which node uses a hardware address.
+// usersOf maps each hardware address to the node that uses it.
 func usersOf(entries []netlink.Neigh, owners map[netip.Addr]lb.NodeName) map[string]lb.NodeName {
 	users := map[string]lb.NodeName{}
 	for _, e := range entries {

@@ -45,7 +45,7 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 	return out
 }
 
-// usableAddrs returns the addresses of each link, sorted, with temporary and deprecated IPv6 addresses at the end: the kernel removes them soon.
+// usableAddrs returns the sorted addresses of each link. Temporary and deprecated IPv6 addresses come last, because the kernel removes them soon.
 // It leaves out tentative addresses, and those that failed duplicate address detection (RFC 4862 sections 5.4 and 5.5.4, RFC 8981).
 func usableAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
 	out, ends := map[int][]netip.Prefix{}, map[netip.Addr]int{}
@@ -73,8 +73,8 @@ func hasNoNetwork(a netlink.Addr) bool {
 	return ones == 128 && bits == 128 && a.IP.IsGlobalUnicast()
 }
 
-// withNetworks returns the addresses with the prefix lengths of their networks. A /128 address stays unchanged if the link has another
-// address in that network: it may be a virtual address that moves between nodes.
+// withNetworks replaces the prefix length of each /128 address with the prefix length of its network. A /128 address stays unchanged if the
+// link has another address in that network, because the /128 address may then be a virtual address that moves between nodes.
 func withNetworks(addrs []netlink.Addr, routes []netlink.Route) []netlink.Addr {
 	out := slices.Clone(addrs)
 	for i, a := range addrs {
@@ -102,8 +102,8 @@ func networkOf(a netlink.Addr, routes []netlink.Route) *net.IPNet {
 	return nil
 }
 
-// portOf returns the link that this one is a port of, such as "bridge br0", or "". A link in a VRF does not count as a port: it has its own MAC
-// address and receives its own packets.
+// portOf describes the master of a link that is a port, for example "bridge br0". It returns "" for other links. A link in a VRF does not
+// count as a port: it has its own MAC address and receives its own packets.
 func portOf(masterIndex int, links map[int]netlink.Link) string {
 	if masterIndex == 0 {
 		return ""
@@ -129,13 +129,13 @@ type facts struct {
 	linkLocal bool // there is a usable IPv6 link-local address
 }
 
-// usability tells with which protocols addresses can be announced on a link. problem is set if neither protocol works.
+// usability says which protocols can announce addresses on a link. problem is set if neither protocol works.
 type usability struct {
 	arp, ndp bool
 	problem  string
 }
 
-// usabilityOf checks the configuration first, so that an excluded link always reports that as its problem.
+// usabilityOf returns the usability of a link. It checks the exclude patterns first, so that an excluded link always reports the exclusion.
 func usabilityOf(f facts, exclude []*regexp.Regexp) usability {
 	broadcast := f.flags&unix.IFF_BROADCAST != 0
 	switch pattern := excludedBy(f.name, exclude); {

@@ -51,11 +51,11 @@ func (w *Watcher) Changed() <-chan struct{} { return w.changed }
 func (w *Watcher) Ready() bool { return w.links.Load() != nil }
 
 const (
-	// resyncEvery is how often the links are read even if the kernel reports no change, as a safety net.
+	// resyncEvery is the interval at which the links are read even if the kernel reports no change. This is a safety net.
 	resyncEvery = time.Minute
 	// retryAfter is the pause after a netlink error.
 	retryAfter = time.Second
-	// maxAttempts limits how often an interrupted list is read again. listPause is the pause between two attempts.
+	// maxAttempts limits the attempts to list the links when changes interrupt the listing. listPause is the pause between two attempts.
 	maxAttempts = 5
 	listPause   = 20 * time.Millisecond
 )
@@ -133,8 +133,8 @@ func (w *Watcher) update(ctx context.Context) error {
 	return nil
 }
 
-// completeList reads the lists again if links changed meanwhile, because the kernel may then have left out other links. If links change all the time,
-// it returns the incomplete lists, and schedules another update.
+// completeList lists the links and addresses. If they change during the listing, the kernel may leave out entries, so completeList tries
+// again. After maxAttempts, it returns the incomplete lists, and schedules another update.
 func (w *Watcher) completeList(ctx context.Context) (links []netlink.Link, addrs []netlink.Addr, err error) {
 	for range maxAttempts {
 		links, addrs, err = w.list()
@@ -162,7 +162,7 @@ func list() ([]netlink.Link, []netlink.Addr, error) {
 	}
 	interrupted = cmp.Or(interrupted, err)
 	if !slices.ContainsFunc(addrs, hasNoNetwork) {
-		return links, addrs, interrupted // there may be many routes
+		return links, addrs, interrupted // do not list the routes unless needed: there may be many
 	}
 	routes, err := netlink.RouteList(nil, netlink.FAMILY_V6)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
@@ -171,12 +171,12 @@ func list() ([]netlink.Link, []netlink.Addr, error) {
 	return links, withNetworks(addrs, routes), cmp.Or(interrupted, err)
 }
 
-// usable returns the links on which addresses can be announced. Pods create and delete many others.
+// usable returns the links on which addresses can be announced. It leaves out the many unusable links that come and go with pods.
 func usable(links []lb.Link) []lb.Link {
 	return slices.DeleteFunc(slices.Clone(links), func(l lb.Link) bool { return !l.ARP && !l.NDP })
 }
 
-// logChanges logs changes of usable links as info, and all others, such as those of pods, as debug.
+// logChanges logs changes of usable links at level info. It logs changes of other links, such as the links of pods, at level debug.
 func (w *Watcher) logChanges(before, after []lb.Link) {
 	old := map[string]lb.Link{}
 	for _, l := range before {

@@ -1,4 +1,4 @@
-// Package logging creates the logger of a process. It writes JSON lines, including those of client-go, controller-runtime and
+// Package logging creates the logger of a process. The logger writes JSON lines, also for the messages of client-go, controller-runtime and
 // memberlist.
 package logging
 
@@ -32,8 +32,8 @@ func New(w io.Writer, lvl string) (log.Logger, error) {
 	return log.With(l, "ts", log.TimestampFormat(time.Now, time.RFC3339Nano), "caller", log.DefaultCaller), nil
 }
 
-// Logr returns a logr.Logger for libraries that writes to l. The level of l is lvl, one of [Levels]. Info messages of libraries are
-// logged at level debug, because they are meant for developers.
+// Logr returns a logr.Logger that writes the messages of libraries to l. lvl is the level of l, one of [Levels]. Info messages of libraries
+// are logged at level debug, because they are meant for developers.
 func Logr(l log.Logger, lvl string) logr.Logger {
 	return logr.New(&sink{logger: l, verbosity: verbosity(lvl)})
 }
@@ -62,12 +62,12 @@ func (s *sink) Init(logr.RuntimeInfo) {}
 // Enabled returns false for messages that are not logged, so that client-go does not format the body of every request.
 func (s *sink) Enabled(v int) bool { return v <= s.verbosity }
 
-// Info logs at debug.
+// Info logs at level debug.
 func (s *sink) Info(_ int, msg string, keysAndValues ...any) {
 	s.write(level.Debug(s.logger), msg, keysAndValues)
 }
 
-// Error logs at error.
+// Error logs at level error.
 func (s *sink) Error(err error, msg string, keysAndValues ...any) {
 	if err != nil {
 		keysAndValues = append([]any{"error", err.Error()}, keysAndValues...)
@@ -80,10 +80,10 @@ func (s *sink) write(l log.Logger, msg string, keysAndValues []any) {
 	if s.name != "" {
 		kv = append(kv, "logger", s.name)
 	}
-	_ = l.Log(append(kv, printable(keysAndValues)...)...) // an error of the log cannot be logged
+	_ = l.Log(append(kv, printable(keysAndValues)...)...) // there is nowhere to report a failure to log
 }
 
-// printable converts values to types that can be encoded as JSON. Libraries also log other types, such as structs with channels.
+// printable converts values to types that can be encoded as JSON. Libraries may log values that JSON cannot encode, such as structs with channels.
 func printable(keysAndValues []any) []any {
 	out := make([]any, len(keysAndValues))
 	for i, v := range keysAndValues {
@@ -102,7 +102,7 @@ func (s *sink) WithValues(keysAndValues ...any) logr.LogSink {
 	return &sink{logger: log.With(s.logger, printable(keysAndValues)...), name: s.name, verbosity: s.verbosity}
 }
 
-// WithName returns a sink that appends to the name of s.
+// WithName returns a sink whose name is the name of s, followed by name.
 func (s *sink) WithName(name string) logr.LogSink {
 	if s.name != "" {
 		name = s.name + "." + name

@@ -43,7 +43,7 @@ func (r *ring) recordAbsence(m Member) {
 	time.AfterFunc(r.restartTime-time.Since(a.since), r.changed.Notify)
 }
 
-// recordLeave records that a member has announced that it leaves. Gossip may have been faster than this message.
+// recordLeave records that a member has announced that it leaves. Gossip may have removed the member before this message arrives.
 func (r *ring) recordLeave(name string, returns bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

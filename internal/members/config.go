@@ -27,7 +27,7 @@ type Config struct {
 	SecretKey []byte
 	// WAN selects timing for links with high latency.
 	WAN bool
-	// Watched means that something faster than gossip notices most failures. Gossip then takes longer, and needs less CPU time.
+	// Watched means that a faster check, such as pings, detects most failures. Gossip then probes less often, which saves CPU time.
 	Watched bool
 	// Overrides is the content of the memberlist configuration file, if there is one. It replaces all
 	// timing; see [ParseOverrides].
@@ -35,7 +35,7 @@ type Config struct {
 	// Returns is called when this member leaves, and reports whether a new speaker will soon replace it on its node. The call may block for a moment.
 	// A nil function counts as false.
 	Returns func() bool
-	// RestartTime is how long a speaker may need to start again, for example with a new version. See [Members.Absent].
+	// RestartTime is the time that a speaker may need to start again, for example with a new version. See [Members.Absent].
 	RestartTime time.Duration
 }
 
@@ -71,8 +71,8 @@ func (c Config) port() int {
 	return c.BindPort
 }
 
-// advertiseAddr returns the address at which the other members reach this one. They cannot connect to a wildcard address, so
-// it is replaced by the address of the node, chosen in the same way as by the kubelet.
+// advertiseAddr returns the address at which the other members reach this member. They cannot connect to a wildcard
+// address. For a wildcard, the function returns the address of the node, which it chooses as the kubelet does.
 func advertiseAddr(bind netip.Addr) (string, error) {
 	if !bind.IsUnspecified() {
 		return bind.String(), nil
@@ -99,10 +99,10 @@ func (c Config) profile() (*memberlist.Config, error) {
 
 // lanProfile is the profile for nodes on one LAN. It detects a failed node in about 0.3 s with up to 10 nodes, and 0.5 s with 100. A member
 // that does not answer a probe within 50 ms, nor an indirect or TCP probe within another 50 ms, becomes suspect. With up to 10 nodes,
-// it then has twice the probe interval to refute that. An overloaded member waits longer before it suspects others
+// the member then has twice the probe interval to refute the suspicion. An overloaded member waits longer before it suspects others
 // (AwarenessMaxMultiplier).
 //
-// If nodes are watched, all of this takes five times as long. This saves CPU time, most of which is spent on waking the process in each interval. A
+// If watched is true, detection takes five times as long. This saves CPU time, most of which is spent on waking the process in each interval. A
 // suspect member, including a speaker of MetalLB, then has a second to refute the suspicion. That is enough even with 10% packet loss.
 func lanProfile(watched bool) *memberlist.Config {
 	mc := memberlist.DefaultLANConfig()
@@ -117,7 +117,7 @@ func lanProfile(watched bool) *memberlist.Config {
 	}
 	mc.PushPullInterval = 10 * time.Second // synchronizes what gossip did not deliver
 	mc.TCPTimeout = time.Second
-	mc.RetransmitMult = 10 // a suspicion and its refutation have to arrive, also if many packets get lost
+	mc.RetransmitMult = 10 // a suspicion and its refutation must arrive even if many packets are lost
 	// Compression does not shrink such small packets, and costs more CPU than the rest of gossip.
 	mc.EnableCompression = false
 	return mc

@@ -27,23 +27,23 @@ const (
 	refusedPause = 5 * time.Second
 	// pingPause is the pause between two pings to the next speaker. With 150 ms, idle speakers would need twice as much CPU time.
 	pingPause = 500 * time.Millisecond
-	// decisive is the number of unanswered pings in a row, decisivePause apart, after which a speaker counts as hanging. With 10% packet loss, a
-	// healthy speaker misses that many pings once in ten million checks.
+	// decisive is the number of unanswered pings in a row after which a speaker counts as hanging. The pings are
+	// decisivePause apart. With 10% packet loss, a healthy speaker misses that many pings once in ten million checks.
 	decisive      = 10
 	decisivePause = 30 * time.Millisecond
-	// busyTime is how long the check for hangs skips a speaker after a false alarm. Meanwhile, only gossip detects that the speaker hangs. Its node
-	// may be too busy to answer in time.
+	// busyTime is the time for which the check for hangs skips a speaker after a false alarm, because its node may be
+	// too busy to answer in time. Meanwhile, only gossip can detect that this speaker hangs.
 	busyTime = 10 * time.Minute
 	// confirmTime is how long gossip may take to confirm that a speaker has crashed. Without a confirmation, endDoubt checks the speaker.
 	confirmTime = 3 * time.Second
 	// doubtTime is the longest wait for gossip to confirm a crash. After that, this node assumes that all other nodes still reach the speaker.
 	doubtTime = 30 * time.Second
-	// hangCheck is the pause between two checks whether a speaker that hangs answers again. Until the next check, two
-	// nodes may answer for its addresses.
+	// hangCheck is the pause between two pings to a hanging speaker. If the speaker resumes, two nodes may answer for
+	// its addresses until the next ping.
 	hangCheck = 500 * time.Millisecond
 )
 
-// Crashes counts speakers that crashed or hung on nodes that worked.
+// Crashes counts the speakers that crashed or hung while their nodes kept working.
 type Crashes struct {
 	Crashed, Hung uint64
 	// Silent is the time from the first unanswered ping to the detection of a hang, summed over all hangs.
@@ -58,7 +58,7 @@ func (r *ring) Crashes() Crashes {
 }
 
 // guard keeps a connection to another member. When the speaker of that member crashes, the kernel of its node closes the connection
-// immediately, while gossip needs several probes. One guard of each member also pings its speaker, to notice when it hangs.
+// immediately. Gossip would need several probes to notice the crash. One guard of each member also pings the speaker, to detect a hang.
 type guard struct {
 	*Members
 	// place is the position of the guarded member after this member, in the ring sorted by name. 0 is the next member.
@@ -100,7 +100,7 @@ func (g guard) hold(ctx context.Context, other Member) (ended bool) {
 	if g.place == 0 {
 		pause = pingPause
 	}
-	opened, pinged := time.Now(), false // whether the speaker has answered a ping; a firewall may drop them
+	opened, pinged := time.Now(), false // pinged: the speaker has answered a ping (a firewall may drop pings)
 	for current := other; current.Addr == other.Addr; current = g.next() {
 		if err = conn.SetReadDeadline(time.Now().Add(pause)); err == nil {
 			_, err = conn.Conn.Read(make([]byte, 1)) // nothing arrives
@@ -171,7 +171,7 @@ func (g guard) nodeAnswers(other Member) bool {
 	})
 }
 
-// isBusy reports whether a speaker seemed to hang not long ago, but works.
+// isBusy reports whether a speaker recently caused a false alarm: it seemed to hang or crash, but still works.
 func (r *ring) isBusy(m Member) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -213,7 +213,7 @@ func (m *Members) recordCrash(name string, silent time.Duration) {
 	level.Info(m.logger).Log("msg", "speaker has crashed or hangs", "member", name, "silent", silent)
 }
 
-// doubt checks after some time whether the speaker has really crashed.
+// doubt schedules a check of whether the speaker has really crashed.
 func (m *Members) doubt(a absence) {
 	pause := confirmTime
 	if a.hangs {
@@ -249,7 +249,7 @@ func (m *Members) endDoubt(a absence) {
 	}
 }
 
-// isGone reports whether the node of a member answers that no speaker listens there.
+// isGone reports whether the node of a member refuses a TCP connection, which means that no speaker listens there.
 func isGone(member netip.AddrPort, timeout time.Duration) bool {
 	conn, err := net.DialTimeout("tcp", member.String(), timeout)
 	if err == nil {

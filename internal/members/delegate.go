@@ -17,7 +17,7 @@ type delegate struct {
 	paths *paths
 	// crashed is called when another member reports that a speaker has crashed or hangs. silent is the time without an answer.
 	crashed func(member string, silent time.Duration)
-	// send sends a message soon.
+	// send queues a message.
 	send func(outgoing)
 	// pinger is nil until [Members.SetPinger] is called. The lock of the ring guards it.
 	pinger Pinger
@@ -73,7 +73,7 @@ func (d *delegate) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []b
 const silentAfter = 3
 
 // isSilent is called when a member did not answer a probe over UDP. If it returns true, memberlist does not probe the member over TCP. A member that
-// receives no UDP does not learn that the others consider it dead, and cannot refute that.
+// receives no UDP does not learn that the others consider it dead, and cannot refute their suspicion.
 func (d *delegate) isSilent(member string) bool {
 	d.ring.mu.Lock()
 	addr := d.ring.members[member].Addr
@@ -120,8 +120,8 @@ func (d *delegate) GetBroadcasts(int, int) [][]byte { return nil }
 // LocalState returns nothing.
 func (d *delegate) LocalState(bool) []byte { return nil }
 
-// MergeRemoteState ignores what it is given.
+// MergeRemoteState ignores its arguments.
 func (d *delegate) MergeRemoteState([]byte, bool) {}
 
-// AckPayload returns nothing to add to answers to probes.
+// AckPayload returns nil: answers to probes carry no extra data.
 func (d *delegate) AckPayload() []byte { return nil }

@@ -1,7 +1,7 @@
-// Package members is this speaker's membership in the memberlist ring: which other speakers are
-// alive, and on which networks each of them can announce addresses.
+// Package members manages this speaker's membership in the memberlist ring. It tracks which other speakers are alive,
+// and on which networks each of them can announce addresses.
 //
-// Membership is gossip (SWIM): each member probes others and passes on what it learns. All members know of a dead node within about 2 s.
+// Membership uses gossip (SWIM): each member probes others and passes on what it learns. All members know of a dead node within about 2 s.
 // With --l2-watch-interval=0, pings are off, so gossip probes more often and needs at most 0.5 s. See
 // https://github.com/hashicorp/memberlist.
 //
@@ -19,6 +19,6 @@
 // A member has a state on each network that its node is connected to. ARCHITECTURE.md describes the states, and state.go has the
 // transitions.
 //
-// What a member publishes is JSON in memberlist's node metadata. A member without metadata, such as
+// A member publishes its state as JSON in memberlist's node metadata. A member without metadata, such as
 // a speaker of MetalLB, counts as usable and connected to all networks of the others.
 package members

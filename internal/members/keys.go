@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// offerPause is how often a packet is repeated with the new key, for a member that still uses an old one.
+	// offerPause applies to a member that still uses an old key. Once per offerPause, that member gets a copy of a packet with the new key.
 	offerPause = 10 * time.Second
-	// oldKeyLifetime is how long a key of an old secret is accepted after a member last used it.
+	// oldKeyLifetime is the time for which the key of an old secret is still accepted after its last use.
 	oldKeyLifetime = 10 * time.Minute
 )
 
-// keyring has the keys of gossip. The speakers of MetalLB derive the key from the secret in one of two ways, and each version knows
-// only its own. Herald accepts both, and encrypts for each member with the key that this member uses itself. All members can then
-// read what Herald sends, and Herald relays probes between members that cannot decrypt each other's messages.
+// keyring has the keys of gossip. The speakers of MetalLB derive the key from the secret in one of two ways, and each version
+// knows only one way. Herald accepts both keys, and encrypts each message with the key that the receiver uses. All members can
+// then read what Herald sends, and Herald relays probes between members that cannot decrypt each other's messages.
 //
-// A changed secret spreads in the same way: members use the new key with each other as soon as both have it.
+// A changed secret spreads in the same way: members use the new key with each other as soon as both of them have it.
 type keyring struct {
 	mu     sync.Mutex
 	secret []byte
@@ -57,7 +57,7 @@ func newKeyring(secret []byte) *keyring {
 }
 
 // SetSecretKey sets the current content of the key file. The old key stays in use until all members have the new one. Call it
-// regularly, also without a change: it removes old keys that no member has used for some time.
+// regularly, even if the file has not changed: it removes old keys that no member has used for some time.
 func (m *Members) SetSecretKey(secret []byte) (changed bool) { return m.transport.set(secret) }
 
 // UnknownKey signals that somebody uses a key that this member does not have. A speaker that has just started may have a newer key. It joins the ring
@@ -107,8 +107,8 @@ func (k *keyring) encrypted() bool {
 	return len(k.keys) > 0
 }
 
-// packetKeys returns the keys for a packet. The caller sends one copy for each key. There are several keys until the member has sent something, and
-// from time to time while the member uses an old secret.
+// packetKeys returns the keys for a packet. The caller sends one copy for each key. Until the member has sent a
+// message, the result has all keys. While the member uses an old secret, the result sometimes includes the new key.
 func (k *keyring) packetKeys(to netip.Addr) []*key {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -143,7 +143,7 @@ func (k *keyring) isMember(addr netip.Addr) bool {
 	return k.peers[addr] != nil
 }
 
-// forget makes the next packets for a member readable with any key. The member may have restarted with another key.
+// forget drops the recorded key of a member, so that the next packets are sent with every key. The member may have restarted with another key.
 func (k *keyring) forget(member netip.Addr) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -181,7 +181,7 @@ func (k *keyring) decrypt(from netip.Addr, sealed, additional []byte) ([]byte, *
 	return nil, nil, errUnknownKey
 }
 
-// candidates returns all keys, beginning with the one that the member last used.
+// candidates returns all keys, beginning with the key that the member last used.
 func (k *keyring) candidates(from netip.Addr) []*key {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -27,7 +27,7 @@ type Members struct {
 	// returns is Config.Returns.
 	returns func() bool
 
-	// The rest belongs to the goroutine of Start.
+	// Start sets up the remaining fields.
 	list    *memberlist.Memberlist
 	running sync.WaitGroup
 }
@@ -82,7 +82,7 @@ func (m *Members) Addr() netip.Addr {
 	return addr.Unmap()
 }
 
-// leaveTimeout bounds how long the ring may take to learn of a change or of the end of this member.
+// leaveTimeout limits the wait until the ring learns that this member has changed or left.
 const leaveTimeout = time.Second
 
 // Start joins the ring, and leaves it when ctx ends. When it returns, the others know that this
@@ -123,7 +123,7 @@ func (m *Members) publishMetadata(ctx context.Context) {
 		if err := m.list.UpdateNode(leaveTimeout); err != nil {
 			level.Info(m.logger).Log("msg", "cannot update gossip metadata", "error", err)
 		}
-		// If this member refutes a rumor that it is dead at this moment, memberlist sends the old
+		// If this member refutes a report of its death during the update, memberlist sends the old
 		// metadata and drops the update.
 		if !m.isPublished() {
 			time.AfterFunc(publishRetry, m.metadataChanged.Notify)

@@ -15,7 +15,7 @@ import (
 type message struct {
 	// Leaving is the name of a member that is about to leave. Memberlist itself does not report whether a member left or failed.
 	Leaving string `json:"leaving,omitempty"`
-	// Returns is true if a member that leaves expects to be replaced on its node.
+	// Returns is true if the leaving member expects a new speaker to start on its node.
 	Returns bool `json:"returns,omitempty"`
 	// Crashed is the name of a member whose speaker has ended or hangs, while its node works. Silent is the time without an answer.
 	Crashed string        `json:"crashed,omitempty"`
@@ -42,10 +42,10 @@ type Pinger interface {
 	Check(node netip.Addr, refute func())
 	// Refute is called when a suspected node answers another member.
 	Refute(node netip.Addr)
-	// Interrupted reports whether this node recently lost contact with the other nodes of a network. If it did not, this member ignores a
-	// message that reports an interruption in that network.
+	// Interrupted reports whether this node recently lost contact with the other nodes of a network. If the result is
+	// false, this member ignores messages that report an interruption in that network.
 	Interrupted(network netip.Prefix) bool
-	// Answers reports whether a node answers pings. If not, this member does not check whether the speaker of the node hangs.
+	// Answers reports whether a node answers pings. This member checks a speaker for hangs only while its node answers.
 	Answers(node netip.Addr) bool
 }
 
@@ -64,7 +64,7 @@ func (m *Members) Suspect(node netip.Addr) {
 // Refute tells all other members that a suspected node works.
 func (m *Members) Refute(node netip.Addr) { m.outbox.add(outgoing{message: message{Works: node}}) }
 
-// ReportInterruption tells a member that others have taken its addresses in a network, because it did not answer there.
+// ReportInterruption tells a member that other nodes have taken its addresses in a network, because the member did not answer there.
 func (m *Members) ReportInterruption(member string, network netip.Prefix) {
 	m.outbox.add(outgoing{message{Interrupted: network}, member})
 }
@@ -72,7 +72,7 @@ func (m *Members) ReportInterruption(member string, network netip.Prefix) {
 // outbox has the messages that still have to be sent.
 type outbox chan outgoing
 
-// add drops the message if too many are waiting: none of them is essential.
+// add queues a message, or drops it if the queue is full. No message is essential.
 func (b outbox) add(o outgoing) {
 	select {
 	case b <- o:

@@ -18,7 +18,7 @@ type overrides struct {
 	EnableCompression    bool
 }
 
-// durations have the format of Go, such as "500ms" or "1m30s".
+// durations holds the settings that are Go durations, such as "500ms" or "1m30s".
 type durations struct {
 	TCPTimeout          string
 	PushPullInterval    string

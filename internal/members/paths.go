@@ -9,14 +9,14 @@ import (
 )
 
 // Obstacle is a reason why this speaker cannot reach another speaker. Membership needs UDP to check that the other
-// speaker is alive, and TCP to join it.
+// speaker is alive, and TCP to join its ring.
 type Obstacle string
 
 // The obstacles.
 const (
 	TCP Obstacle = "TCP"
 	UDP Obstacle = "UDP"
-	// OtherKey means that the speaker encrypts with a key that this one does not have.
+	// OtherKey means that the other speaker encrypts with a key that this speaker does not have.
 	OtherKey Obstacle = "key"
 )
 
@@ -28,24 +28,24 @@ type Reach struct {
 	Unreachable []Unreachable
 }
 
-// Unreachable is a speaker that this one cannot reach.
+// Unreachable is another speaker that this speaker cannot reach.
 type Unreachable struct {
 	Addr netip.AddrPort
 	// Obstacles are sorted. A speaker with another key answers nothing, so OtherKey is then the only obstacle.
 	Obstacles []Obstacle
 }
 
-// Reach returns which speakers this one can reach.
+// Reach returns which other speakers this speaker can reach.
 func (m *Members) Reach() Reach { return m.transport.paths.reach() }
 
-// unreachableAfter is how long a speaker must be out of reach, and still exist, to be reported.
+// unreachableAfter is the time after which an unreachable speaker is reported, if its pod still exists.
 const unreachableAfter = time.Minute
 
 // paths records the current failures to reach other speakers.
 type paths struct {
 	mu       sync.Mutex
 	failures map[path]failure
-	speakers int       // how many exist
+	speakers int       // the number of discovered speakers
 	listed   time.Time // when they were discovered
 }
 
@@ -79,7 +79,7 @@ func (p *paths) record(to netip.AddrPort, o Obstacle, reached bool) (failed int)
 	return f.attempts
 }
 
-// recordKey notes whether a message could be decrypted. Anybody can send messages, so it records only messages from speakers that do not answer.
+// recordKey notes whether a message could be decrypted. Anybody can send messages, so it records the result only for speakers that do not answer.
 func (p *paths) recordKey(from netip.AddrPort, decrypted bool) {
 	if p.failing(from) {
 		p.record(from, OtherKey, decrypted)
@@ -93,14 +93,14 @@ func (p *paths) failing(to netip.AddrPort) bool {
 	return slices.ContainsFunc([]Obstacle{TCP, UDP, OtherKey}, func(o Obstacle) bool { return p.failures[path{to, o}].attempts > 0 })
 }
 
-// anyFailing reports whether the last attempt to reach any speaker has failed in any way.
+// anyFailing reports whether there is a speaker for which the last attempt has failed in any way.
 func (p *paths) anyFailing() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.failures) > 0
 }
 
-// keep sets which speakers exist, and forgets all others.
+// keep sets the list of existing speakers, and forgets the failures of all other speakers.
 func (p *paths) keep(speakers []netip.AddrPort) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

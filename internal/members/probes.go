@@ -17,7 +17,7 @@ const testPause = 10 * time.Second
 
 var errUnreachable = errors.New("no answer over TCP or UDP")
 
-// join joins the ring of a speaker that can be reached over both protocols. If only one protocol worked, the speaker would join, fail the
+// join joins the ring of a speaker, but only if both TCP and UDP reach that speaker. If only one protocol worked, the speaker would join, fail the
 // next probes, and join again, without end.
 func (t *transport) join(ctx context.Context, list *memberlist.Memberlist, speaker netip.AddrPort) error {
 	if !t.reaches(ctx, list, speaker) {
@@ -27,7 +27,7 @@ func (t *transport) join(ctx context.Context, list *memberlist.Memberlist, speak
 	return err
 }
 
-// reaches tests both protocols.
+// reaches reports whether a speaker answers over both TCP and UDP.
 func (t *transport) reaches(ctx context.Context, list *memberlist.Memberlist, speaker netip.AddrPort) bool {
 	t.forget(speaker.Addr())
 	ctx, cancel := context.WithTimeout(ctx, t.config.TCPTimeout)

@@ -30,21 +30,21 @@ type Member struct {
 
 // LastSeen records when and how a member was last seen.
 type LastSeen struct {
-	// Time is when the member last answered a probe of this member, or joined. It is zero for a
+	// Time is the last time that the member answered a probe of this member, or joined. It is zero for a
 	// member that was never seen.
 	Time time.Time
-	// Failed is when the member failed, as far as is known. It may be much later than Time: in a large ring, a member probes each of the other
+	// Failed is the estimated time of the member's failure. It may be much later than Time: in a large ring, a member probes each of the other
 	// members only rarely. It is zero while the member is alive.
 	Failed time.Time
 	// Left reports whether the member announced that it leaves. A member that is gone without this message has failed.
 	Left bool
-	// Returns is true if a member that left expects to be replaced on its node.
+	// Returns is true if the member has left and expects a new speaker to start on its node.
 	Returns bool
-	// Hangs means that its process did not answer pings, while its node did. Other processes of the node may hang, too.
+	// Hangs means that the speaker did not answer pings, although its node did. Other processes of the node may hang, too.
 	Hangs bool
 }
 
-// ring is what this speaker knows about all members.
+// ring holds what this speaker knows about all members.
 type ring struct {
 	logger  log.Logger
 	config  *memberlist.Config
@@ -54,8 +54,8 @@ type ring struct {
 	// restartTime is Config.RestartTime.
 	restartTime time.Duration
 
-	// mu guards all below, and the state of this member in self. Do not call memberlist while holding it: memberlist calls the delegate with its own
-	// locks held, and the delegate takes mu.
+	// mu guards all fields below, and the state of this member in self. Do not call memberlist while holding it:
+	// memberlist calls the delegate with its own locks held, and the delegate takes mu.
 	mu sync.Mutex
 	// members holds the members that gossip considers alive, including this member.
 	members  map[string]Member
@@ -170,7 +170,7 @@ func (r *ring) recordAnswer(name string) {
 	r.lastSeen[name] = seen
 }
 
-// othersServe reports whether another member announces in a network. The name of its link may differ. The caller holds the lock.
+// othersServe reports whether another member announces in a network. The other member's link may have a different name. The caller holds the lock.
 func (r *ring) othersServe(network lb.Network) bool {
 	same := func(n lb.Network) bool { return n.Masked().Addr == network.Addr }
 	for _, m := range r.members {

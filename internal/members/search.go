@@ -14,7 +14,7 @@ import (
 const (
 	// The addresses of the speakers are listed again after about firstDiscovery, and then with growing pauses up to
 	// lastDiscovery. Speakers that start together may not find each other in the first list. The pauses are random,
-	// since the lists of a large cluster are long.
+	// to spread the load: in a large cluster, each list is long.
 	firstDiscovery = 4 * time.Second
 	lastDiscovery  = time.Minute
 	// steadyDiscovery replaces lastDiscovery while the members match the last list of speakers, and all are reachable. If a speaker stays away, the
@@ -23,16 +23,16 @@ const (
 	steadyDiscovery = time.Hour
 	// discoverTimeout bounds how long the API server may take to list the speakers.
 	discoverTimeout = 2 * time.Second
-	// maxUnlisted is how often a new speaker tries again to list the others before it announces without them.
+	// maxUnlisted limits the retries of a new speaker that cannot list the other speakers. After that, it announces without the list.
 	maxUnlisted = 3
 	// While speakers are missing, the search is repeated after firstRetry, and then with growing pauses up to lastRetry. This
 	// also heals a ring that was split: memberlist itself does not look for members that it considers dead.
 	firstRetry = time.Second
 	lastRetry  = 5 * time.Second
-	// joinAtOnce is how many missing speakers are contacted in parallel. One answer is enough, because that speaker knows the others.
+	// joinAtOnce is the number of missing speakers that are contacted in parallel. One answer is enough, because that speaker knows the others.
 	joinAtOnce = 5
-	// settleTimeout bounds how long a speaker that was contacted may take to appear as alive. Two members that consider each
-	// other dead have to refute that by gossip first.
+	// settleTimeout bounds how long a speaker that was contacted may take to appear as alive. If two members consider
+	// each other dead, each must first refute its death by gossip.
 	settleTimeout = 500 * time.Millisecond
 )
 
@@ -40,12 +40,12 @@ const (
 type search struct {
 	*Members
 	known  []netip.AddrPort // the addresses of all speakers, as last discovered
-	listed bool             // they were discovered at least once
+	listed bool             // at least one discovery has succeeded
 	// nextDiscovery is the earliest time at which the speakers are listed again. discoveryPause is the approximate pause before that time.
 	nextDiscovery  time.Time
 	discoveryPause time.Duration
 	lastSuccess    time.Time
-	// steadyPause is the pause between two lists while the state of the ring is equal to seen.
+	// steadyPause is the pause between two discoveries while the state of the ring equals the field seen.
 	steadyPause time.Duration
 	seen        ringState
 }
@@ -100,7 +100,7 @@ func (s *search) join(ctx context.Context) bool {
 	return true
 }
 
-// contact begins to join some of the missing speakers. The channel gets one result for each of them, and has that capacity.
+// contact begins to join some of the missing speakers. The channel gets one result for each contacted speaker. Its capacity is the number of results.
 func (s *search) contact(ctx context.Context) <-chan error {
 	missing := s.missing()
 	rand.Shuffle(len(missing), func(i, j int) { missing[i], missing[j] = missing[j], missing[i] })
@@ -158,7 +158,7 @@ func (s *search) wait(ctx context.Context, pause time.Duration) {
 // complete reports whether all speakers that were discovered are members.
 func (s *search) complete() bool { return !s.nextDiscovery.IsZero() && len(s.missing()) == 0 }
 
-// steady reports whether another list of the speakers would probably be the same.
+// steady reports whether listing the speakers again would probably give the same result.
 func (s *search) steady() bool {
 	now := ringState{len(s.missing()), len(s.Alive()), s.transport.paths.anyFailing()}
 	if now != s.seen {
@@ -171,7 +171,7 @@ func (s *search) steady() bool {
 	return !rejoining && s.discoveryPause == lastDiscovery && time.Since(s.lastSuccess) < s.steadyPause
 }
 
-// rediscover lists the addresses of all speakers, if that is due. If the list cannot be read, the
+// rediscover lists the addresses of all speakers, if a discovery is due. If the list cannot be read, the
 // known addresses stay.
 func (s *search) rediscover(ctx context.Context) {
 	if time.Now().Before(s.nextDiscovery) {
@@ -223,7 +223,7 @@ func (s *search) missing() []netip.AddrPort {
 	return out
 }
 
-// parseAddresses returns the addresses that can be parsed, and an error about the others. It skips
+// parseAddresses returns the addresses that can be parsed, and an error for the invalid addresses. It skips
 // pods without an address.
 func parseAddresses(texts []string, port int) ([]netip.AddrPort, error) {
 	var out []netip.AddrPort

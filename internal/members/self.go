@@ -16,10 +16,10 @@ type self struct {
 	ring            *ring
 	rejoin          wake.Signal // this node is connected to a network again, and has to find the other speakers
 	metadataChanged wake.Signal // the result of metadata may have changed
-	// recovery is how long the other nodes keep the addresses of this node after a link is back.
+	// recovery is the time for which the other nodes keep the addresses of this node after a link is back.
 	recovery time.Duration
 
-	// The lock of the ring guards all below.
+	// The lock of the ring guards all fields below.
 
 	// searched is true when the first search for the other speakers has ended.
 	searched bool
@@ -39,7 +39,7 @@ type network struct {
 }
 
 // recovery is the time that the kernel needs to reach its neighbors again. While a node was cut off, its kernel may have tried to
-// resolve them, and it tries again only once a second (RFC 4861 section 10, RETRANS_TIMER).
+// resolve their addresses. The kernel retries only once a second (RFC 4861 section 10, RETRANS_TIMER).
 const recovery = 1500 * time.Millisecond
 
 func newSelf(r *ring) *self {
@@ -106,12 +106,12 @@ func (s *self) SetProxyDown(down bool) {
 	s.ring.changed.Notify()
 }
 
-// SetInPlace reports that this node answers for all addresses that it owns on these networks: the other members may rely on it.
+// SetInPlace reports that this node answers for all addresses that it owns on these networks. The other members may then rely on this node.
 func (s *self) SetInPlace(networks []lb.Network) {
 	s.handle(inPlace, func(n network) bool { return slices.Contains(networks, n.Network) })
 }
 
-// endSearch records that all other speakers were contacted or do not answer. Networks that are back then recover.
+// endSearch records that all other speakers were contacted or do not answer. Each reconnected network then enters the state Recovering.
 func (s *self) endSearch() {
 	s.ring.mu.Lock()
 	defer s.ring.mu.Unlock()
@@ -161,7 +161,7 @@ func (s *self) handle(e event, concerns func(network) bool) (changed bool) {
 	return s.apply(e, concerns)
 }
 
-// apply applies an event to the networks for which concerns returns true, and publishes what it changes. The caller holds the lock.
+// apply applies an event to the networks for which concerns returns true, and publishes the changes. The caller holds the lock.
 func (s *self) apply(e event, concerns func(network) bool) (changed bool) {
 	for key, n := range s.networks {
 		if !concerns(n) || n.state.after(e) == n.state {
@@ -199,7 +199,7 @@ func (s *self) isPublished() bool {
 	return !entered || gossiped.Usable == now.Usable && gossiped.ProxyDown == now.ProxyDown && slices.Equal(gossiped.Networks, now.Networks)
 }
 
-// describe returns the metadata of this member, with only the networks whose state included accepts. The caller holds the lock.
+// describe returns the metadata of this member, with only the networks for whose state the function included returns true. The caller holds the lock.
 func (s *self) describe(included func(State) bool) metadata {
 	out := metadata{ProxyDown: s.proxyDown}
 	for _, n := range s.networks {

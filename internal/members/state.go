@@ -33,7 +33,7 @@ const (
 	connected event = iota
 	// reconnected: the node is connected to the network again, or for the first time since the speaker started.
 	reconnected
-	// searched: all other speakers that are known were contacted, or do not answer.
+	// searched: each known speaker was contacted or does not answer.
 	searched
 	// recovered: the node can reach its neighbors again, or no other node can announce there.
 	recovered
@@ -49,7 +49,7 @@ func (e event) String() string {
 	return [...]string{"connected", "reconnected", "other speakers found", "recovered", "answering", "disconnected", "stopping"}[e]
 }
 
-// transitions is the whole state machine. Where a state has no line for an event, nothing changes.
+// transitions is the whole state machine. If a state has no entry for an event, the state does not change.
 var transitions = map[State]map[event]State{
 	CutOff:     {connected: Starting, reconnected: Rejoining},
 	Starting:   {searched: Joined, disconnected: CutOff, stop: CutOff},

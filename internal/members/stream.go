@@ -17,12 +17,13 @@ const (
 	encryptedMessage = 10
 	// holdMessage is the type of a message that only keeps the connection open. Memberlist has no such type.
 	holdMessage = 200
-	// maxMessage bounds what is buffered before the sender is known. The states of 5,000 members take about 1 MiB.
+	// maxMessage limits the bytes that are buffered before the sender is authenticated. The states of 5,000 members take about 1 MiB.
 	maxMessage = 4 << 20
-	// maxIncoming bounds the connections that strangers have opened, and maxFromOne the connections from one address. A connection lasts
+	// maxIncoming limits the connections from hosts that are not members. maxFromOne limits the connections from one such address. A connection lasts
 	// milliseconds, and a member that is refused tries again.
 	maxIncoming, maxFromOne = 16, 4
-	// maxFromMembers and maxFromMember are the same limits for the addresses of members. Pods may have the address of their node, too.
+	// maxFromMembers and maxFromMember are the same limits for the addresses of members. Members need limits too,
+	// because other pods may use the address of their node.
 	maxFromMembers, maxFromMember = 64, 8
 	// maxHeld bounds the connections that stay open. Each member needs one for each of its guards, and a few more while members change.
 	maxHeld = 16
@@ -90,7 +91,7 @@ func (s *stream) receive() error {
 	if size > maxMessage {
 		return fmt.Errorf("a message of %d bytes is longer than %d", size, maxMessage)
 	}
-	var sealed bytes.Buffer // grows with what arrives
+	var sealed bytes.Buffer // grows only as data arrives
 	if _, err := io.CopyN(&sealed, s.Conn, int64(size)); err != nil {
 		return err
 	}

@@ -36,13 +36,13 @@ type transport struct {
 	paths  *paths
 
 	udp       *net.UDPConn
-	datagrams datagram.Socket // of udp
+	datagrams datagram.Socket // wraps udp
 	tcp       *net.TCPListener
 	packets   chan *memberlist.Packet
 	streams   chan net.Conn
 	strangers *connLimit
 	members   *connLimit
-	held      atomic.Int32    // connections by which others notice that this process has ended
+	held      atomic.Int32    // the number of open connections from guards
 	closed    context.Context // ends with Shutdown, which memberlist calls
 	close     context.CancelFunc
 	listening sync.WaitGroup
@@ -217,7 +217,7 @@ func (t *transport) acceptStreams() {
 		}
 		from := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap()
 		limit := t.strangers
-		if t.isMember(from) { // strangers must not keep members out
+		if t.isMember(from) { // other hosts must not use up the connections of members
 			limit = t.members
 		}
 		release, ok := limit.acquire(from)

@@ -9,7 +9,7 @@ import (
 // Neighbors counts what a speaker has found out about the other nodes and their speakers.
 type Neighbors struct {
 	Suspicions, FalseFailures, Late uint64
-	// Detections are the failures by kind.
+	// Detections holds the detected failures by kind.
 	Detections map[string]Detection
 }
 

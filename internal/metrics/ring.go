@@ -10,7 +10,7 @@ import (
 type Ring struct {
 	// Members is the number of live speakers, and Speakers is the number of speaker pods. Both include this speaker.
 	Members, Speakers int
-	// Unreachable lists the nodes whose speakers this speaker cannot reach, by reason. It is nil if gossip is off.
+	// Unreachable maps each reason to the nodes that this speaker cannot reach by gossip. It is nil if gossip is off.
 	Unreachable map[string][]string
 	// Port is the port for gossip.
 	Port int

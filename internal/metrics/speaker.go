@@ -9,7 +9,7 @@ type Announced struct{ Service, Protocol, Node, IP string }
 type Layer2 struct {
 	IP                              string
 	Requests, Responses, Gratuitous uint64
-	// Draining means that another node owns the address now, but this node still serves the clients that use its MAC address.
+	// Draining means that another node owns the address now, but this node still serves the clients that use this node's MAC address.
 	Draining bool
 }
 
@@ -55,7 +55,7 @@ func RegisterSpeaker(r prometheus.Registerer, announced func() []Announced, laye
 // Durations has the histograms of failovers and first announcements, in seconds.
 type Durations struct{ failovers, announcements *prometheus.HistogramVec }
 
-// NewDurations registers the histograms with the given reasons of failovers and the given protocols.
+// NewDurations registers the histograms, and creates a series for each given failover reason and each given protocol.
 func NewDurations(r prometheus.Registerer, reasons, protocols []string) *Durations {
 	d := &Durations{
 		failovers: prometheus.NewHistogramVec(prometheus.HistogramOpts{
@@ -81,12 +81,12 @@ func NewDurations(r prometheus.Registerer, reasons, protocols []string) *Duratio
 	return d
 }
 
-// Failover returns the histogram of failovers with a reason.
+// Failover returns the histogram of failovers for the given reason.
 func (d *Durations) Failover(reason string) prometheus.Observer {
 	return d.failovers.WithLabelValues(reason)
 }
 
-// FirstAnnouncement returns the histogram of first announcements with a protocol.
+// FirstAnnouncement returns the histogram of first announcements for the given protocol.
 func (d *Durations) FirstAnnouncement(protocol string) prometheus.Observer {
 	return d.announcements.WithLabelValues(protocol)
 }

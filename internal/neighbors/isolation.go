@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// If no node answers, either all of them have failed, or this node is cut off. This node can tell these cases apart only if it hears the others in
-// another network. Otherwise, it takes the addresses of each speaker that gossip loses. It has to give the addresses back as soon as the other nodes
-// answer again: any further gratuitous frame from this node would break the connections of their clients.
+// If no node answers, either all of them have failed, or this node is cut off. This node can tell these cases apart only if it hears the
+// other nodes in another network. Otherwise, it takes the addresses of each speaker that gossip loses. It has to give the addresses back as
+// soon as the other nodes answer again: any further gratuitous frame from this node would break the connections of their clients.
 
 const (
 	// announceTime is how long a speaker may send gratuitous frames for the addresses of a failed node. The frames last 5 s, but may start
@@ -17,7 +17,7 @@ const (
 	rejoinTime = 10 * time.Second
 )
 
-// isolation is what this speaker knows about a node that may have been silent only because this node was cut off.
+// isolation holds what this speaker knows about a node that may have been silent only because this node was cut off.
 type isolation struct {
 	// together means that the node stopped answering at the same time as all others, and has not answered since.
 	together bool
@@ -28,7 +28,7 @@ type isolation struct {
 }
 
 // Reconnected reports whether the speaker of the node with this address probably works, although gossip has lost it: the node stopped answering
-// at the same time as all others, and has answered again within the last seconds.
+// at the same time as all other nodes, and has answered again within the last few seconds.
 func (w *Watcher) Reconnected(a netip.Addr) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -62,7 +62,7 @@ func (n *network) isCutOff(now time.Time, heard func() time.Time) bool {
 	return answering == 0 && (silent > 1 || n.cutOff)
 }
 
-// checkAlone records whether all nodes are silent.
+// checkAlone records whether all other nodes are silent, and which of them stopped answering at the same time.
 func (n *network) checkAlone(now time.Time) {
 	var last time.Time // when the last node stopped answering
 	for _, o := range n.nodes {
@@ -81,9 +81,9 @@ func (n *network) checkAlone(now time.Time) {
 	}
 }
 
-// mayReconnect reports whether a node may answer again at any moment, while this speaker still sends gratuitous frames for its addresses. Rounds
-// then follow without a pause, so that the speaker notices the answer before it sends the next frame. The nodes need not answer again in the same
-// round, so this goes on for cutOffTime after the first answer.
+// mayReconnect reports whether a node may answer again at any moment, while this speaker still sends gratuitous frames for its
+// addresses. Rounds then follow without a pause, so that the speaker notices the answer before it sends the next frame. The nodes
+// may come back in different rounds, so the fast rounds continue for cutOffTime after the first answer.
 func (n *network) mayReconnect(now time.Time) bool {
 	for _, o := range n.nodes {
 		if o.together && o.failed && now.Sub(o.failedAt) < announceTime && now.Sub(n.alone) < cutOffTime {

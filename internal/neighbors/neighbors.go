@@ -3,22 +3,22 @@
 //
 // It sends ICMP echo requests (RFC 792, RFC 4443) to the other nodes. The kernel of a node answers them, even if its speaker is busy.
 // Unlike ARP and NDP, ICMP is the same for both IP families, and needs neither a socket on each link nor the MAC addresses of the nodes.
-// A node that has never answered does not count: a firewall may drop the requests.
+// A node that has never answered cannot count as failed: a firewall may drop the requests.
 //
 // Requests go out in rounds. While all nodes answer, there is a pause after each round, and only two other nodes watch each node.
 // When a node does not answer, the next rounds follow without a pause, and the speaker asks the speakers of all other nodes to check
 // the node as well. Each speaker decides for itself.
 //
-// A node has failed if it leaves ten rounds in a row unanswered while another node answers. A few lost packets are therefore no failure,
-// and neither is a broken link of this node. Rounds in which this process was late do not count.
+// A node has failed if it leaves ten rounds in a row unanswered while another node answers. A few lost packets, or a broken link
+// of this node, therefore do not make another node count as failed. Rounds in which this process was late do not count.
 //
 // If the suspected node answers another speaker, that speaker refutes the suspicion: only some paths to the node are broken. The speakers
 // that get no answer then leave the decision to gossip. A refutation arrives within the ten rounds, so it delays no failover.
 //
-// With only two nodes, no third one can answer. Fifty rounds without an answer then count as a failure. Pings to some other hosts of the
+// With only two nodes, no third node can answer. Fifty rounds without an answer then count as a failure. Pings to some other hosts of the
 // network show which of the two nodes is cut off.
 //
-// Gossip corrects mistakes: if it still has a failed node some seconds later, the node works, and counts again.
+// Gossip corrects mistakes: if gossip still lists a failed node some seconds later, the node counts as working again.
 package neighbors
 
 import (
@@ -46,7 +46,7 @@ type Node struct {
 	// Network has no host bits.
 	Network netip.Prefix
 	Addr    netip.Addr
-	// Watched nodes get a request in every round. The others take turns.
+	// Watched nodes get a request in every round. The other nodes get requests in turn.
 	Watched bool
 	// SpeakerGone means that gossip has lost the speaker of the node, which is a first sign of a failure. If the node then stops
 	// answering pings, it has failed, even if no other node answers.
@@ -61,16 +61,16 @@ type Config struct {
 	// Interval is the time between two requests to a watched node. If it is zero, gossip alone notices failed nodes, and the Watcher
 	// only notices networks that this node is cut off from.
 	Interval time.Duration
-	// Heard returns when this node last heard from another one by gossip. If that was long ago, the other nodes may have failed, so no
+	// Heard returns when this node last heard from another node by gossip. If that was long ago, the other nodes may have failed, so no
 	// network counts as cut off.
 	Heard func() time.Time
 	// Suspect asks the speakers of all other nodes to check a node. They call [Watcher.Check].
 	Suspect func(netip.Addr)
 	// Refute tells the speakers of all other nodes that a suspected node works. They call [Watcher.Refute].
 	Refute func(netip.Addr)
-	// Returned is called when a failed node answers again. Its speaker may not know that others have taken its addresses.
+	// Returned is called when a failed node answers again. Its speaker may not know that other nodes have taken its addresses.
 	Returned func(Node)
-	// Reconnected is called instead if [Watcher.Reconnected] becomes true for the node. Probably this node was cut off from the network.
+	// Reconnected is called instead of Returned if [Watcher.Reconnected] becomes true for the node. This node was probably cut off from the network.
 	Reconnected func(network netip.Prefix)
 }
 
@@ -129,11 +129,11 @@ func (w *Watcher) CutOff(network netip.Prefix) bool {
 	return n != nil && n.cutOff
 }
 
-// memory is how long a Watcher remembers interruptions.
+// memory is the time for which a Watcher remembers interruptions.
 const memory = 10 * time.Second
 
-// Interrupted reports whether no other node in the network answered for a moment during the last seconds. The others may have
-// taken this node for dead. The network must have no host bits.
+// Interrupted reports whether this node briefly lost contact with all other nodes of the network in the last few
+// seconds. The other nodes may have considered this node dead. The network must have no host bits.
 func (w *Watcher) Interrupted(network netip.Prefix) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -141,7 +141,7 @@ func (w *Watcher) Interrupted(network netip.Prefix) bool {
 	return n != nil && !n.interrupted.IsZero() && time.Since(n.interrupted) < memory
 }
 
-// Failed reports whether the node with this address has failed, and since when. The time is off by less than one interval.
+// Failed reports whether the node with this address has failed, and since when. The time is accurate to one interval.
 func (w *Watcher) Failed(a netip.Addr) (since time.Time, failed bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -161,7 +161,8 @@ func (w *Watcher) Answers(a netip.Addr) bool {
 	return answered && answers
 }
 
-// Stopped reports whether the node with this address has answered, but does not answer any more. A node behind a firewall never did.
+// Stopped reports whether the node with this address used to answer, but no longer does. It returns false for a node
+// that has never answered, for example behind a firewall.
 func (w *Watcher) Stopped(a netip.Addr) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -169,8 +170,8 @@ func (w *Watcher) Stopped(a netip.Addr) bool {
 	return answered && !answers
 }
 
-// Check checks a node that another speaker suspects. If the node answers, it calls refute, which must not block or call the Watcher. It also calls
-// refute if the address was this node's own until recently: this node works, and gossip soon tells the others its present addresses.
+// Check checks a node that another speaker suspects. If the node answers, Check calls refute, which must not block or call the Watcher. It also calls
+// refute if this node had the address until recently. This node works, and gossip will soon spread its current addresses.
 func (w *Watcher) Check(a netip.Addr, refute func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -180,7 +181,7 @@ func (w *Watcher) Check(a netip.Addr, refute func()) {
 	for _, n := range w.networks {
 		if o := n.nodes[a]; o != nil && !o.failed && n.detects {
 			o.checks, o.alerted = checkRounds, time.Now()
-			if o.refuted { // it may have failed since, so this speaker asks the others again
+			if o.refuted { // the node may have failed since then, so this speaker asks the others again
 				o.refuted, o.refute = false, nil
 			} else {
 				o.refute = append(o.refute, refute)
@@ -206,13 +207,13 @@ func (w *Watcher) Refute(a netip.Addr) {
 
 // Stats counts events since the start.
 type Stats struct {
-	// Suspicions counts how often a node did not answer while others did, and Failures how often a node failed. Detection is the total
+	// Suspicions counts how often a node did not answer while other nodes did. Failures counts how often a node failed. Detection is the total
 	// time that the nodes had been silent when they failed.
 	Suspicions, Failures uint64
 	Detection            time.Duration
 	// FalseFailures counts how often a failed node answered again within a second, or was still known to gossip.
 	FalseFailures uint64
-	// Late counts the rounds that did not count, because this process got no CPU time.
+	// Late counts the rounds that were ignored, because this process got no CPU time.
 	Late uint64
 }
 
@@ -253,7 +254,7 @@ func (w *Watcher) Start(ctx context.Context) error {
 	return nil
 }
 
-// answered records an answer. If it is the last one that the round waits for, the round ends.
+// answered records an answer. If it is the last answer that the round waits for, the round ends.
 func (w *Watcher) answered(from netip.Addr) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -273,7 +274,7 @@ func (w *Watcher) answered(from netip.Addr) {
 	}
 }
 
-// evaluate evaluates a round, and reports what it has shown. It returns whether the next round has to follow immediately.
+// evaluate evaluates a round, and reports the resulting events. It returns whether the next round has to follow immediately.
 func (w *Watcher) evaluate(began, now time.Time, late bool) (urgent bool) {
 	w.ports.unblock(func(p *port) bool { return now.Sub(p.back) >= forwardingTime })
 	if late {

@@ -8,31 +8,31 @@ import (
 )
 
 const (
-	// decisive is how many rounds a failed node leaves unanswered while another node answers. With a tenth of all packets lost, that
-	// happens to a working node once in ten million times.
+	// decisive is the number of rounds in a row that a node must miss, while another node answers, to count as failed.
+	// With 10% packet loss, a working node misses that many rounds once in ten million checks.
 	decisive = 10
-	// decisiveInPair is the same in a network of two nodes, where no third node can answer. When the switch fails for a moment, each
-	// of the two would take the addresses of the other one, so this takes longer.
+	// decisiveInPair replaces decisive in a network of two nodes, where no third node can answer. It is larger, so that
+	// the two nodes do not take each other's addresses when the switch fails for a moment.
 	decisiveInPair = 5 * decisive
-	// checkRounds is for how many rounds a suspected node gets a request in every round.
+	// checkRounds is the number of consecutive rounds in which a suspected node gets a request.
 	checkRounds = 2 * decisive
-	// spotCheck is after how many rounds one of the nodes that this speaker does not watch gets a request. The speakers that watch it may
-	// have failed together with it.
+	// spotCheck is the number of rounds between two requests to nodes that this speaker does not watch. These requests
+	// are needed because a node and its watchers may fail together.
 	spotCheck = 5
 	// This node is cut off from a network if the nodes there do not answer for cutOffTime and cutOffRounds.
 	cutOffTime   = 300 * time.Millisecond
 	cutOffRounds = 3
-	// returnTime is how long a node that answers again still counts as failed. During this time its speaker learns that others have
-	// taken its addresses.
+	// returnTime is the time for which a node still counts as failed after it answers again. During this time, its
+	// speaker learns that other nodes have taken its addresses.
 	returnTime = 3 * time.Second
-	// confirmTime is how long gossip may take to notice that a node has failed. If gossip still has the node then, the node works, and
-	// only pings to it get lost, for example because of a new firewall rule.
+	// confirmTime is how long gossip may take to notice that a node has failed. If gossip still lists the node after
+	// that time, the node works. Only the pings are lost, for example because of a new firewall rule.
 	confirmTime = 6 * time.Second
-	// interruption is how long a working node may be silent, for example a virtual machine while a snapshot is taken. A longer silence is
-	// a failure, even if gossip did not notice it.
+	// interruption is the longest time for which a working node may be silent, for example during a snapshot of its
+	// virtual machine. A longer silence is a failure, even if gossip did not notice it.
 	interruption = time.Second
-	// After a wrong failure, a node may be silent for an interruption before it fails again. Otherwise it would lose its addresses at
-	// each snapshot. This tolerance lasts for firstDoubt. Each further wrong failure doubles that time, up to longestDoubt.
+	// After a false failure, a node must be silent for longer than interruption to count as failed again. Otherwise it would lose its addresses at
+	// each snapshot. This tolerance lasts for firstDoubt. Each further false failure doubles that time, up to longestDoubt.
 	firstDoubt   = time.Minute
 	longestDoubt = time.Hour
 	// hostInterval is the time between two requests to a host while the nodes answer.
@@ -46,7 +46,7 @@ const (
 // networks are the networks of this node, without host bits.
 type networks map[netip.Prefix]*network
 
-// pings returns whether the node with this address has ever answered, and whether it still does.
+// pings reports whether the node with this address has ever answered, and whether it still does.
 func (ns networks) pings(a netip.Addr) (answered, answers bool) {
 	for _, n := range ns {
 		if o := n.nodes[a]; o != nil && !o.answered.IsZero() {
@@ -68,63 +68,65 @@ func (ns networks) lastAnswerOutside(network netip.Prefix, last time.Time) time.
 	return last
 }
 
-// haveNobodyBehind reports whether no node or host is left that could answer through the port. The link may get its addresses only some time
-// after its carrier.
+// haveNobodyBehind reports whether no node or host is left that could answer through the port. It returns false while
+// the link has no address, because addresses may appear some time after the carrier.
 func (ns networks) haveNobodyBehind(p *port) bool {
 	watched := func(a netip.Prefix) bool { return ns[a.Masked()] != nil }
 	return len(p.addrs) > 0 && !slices.ContainsFunc(p.addrs, watched)
 }
 
-// network is what this speaker knows about the nodes in one network. It has no clock and sends nothing.
+// network holds what this speaker knows about the nodes in one network. It has no clock and sends nothing.
 type network struct {
 	nodes map[netip.Addr]*node
-	// unwatched are the nodes that take turns. The first one is next.
+	// unwatched are the nodes that get requests in turn. The first node in the list is next.
 	unwatched []netip.Addr
 	// round counts the rounds.
 	round int
 	// suspects means that a node is suspected.
 	suspects bool
-	// detects means that nodes can fail. Otherwise, only gossip notices that.
+	// detects means that pings detect failed nodes. Otherwise, only gossip detects them.
 	detects bool
-	// quiet means that no node answered in the last round. All nodes get a request in the next one.
+	// quiet means that no node answered in the last round. All nodes get a request in the next round.
 	quiet  bool
 	cutOff bool
-	// interrupted is when this node was last interrupted: no node answered although all got a request, or this process did not run.
+	// interrupted is the time of the last interruption: no node answered although all nodes got a request, or this process did not run.
 	interrupted time.Time
 	// alone is the end of the last round in which all nodes were silent. See isolation.go.
 	alone time.Time
 }
 
-// node is what this speaker knows about another node or a host.
+// node holds what this speaker knows about another node or a host.
 type node struct {
 	Node
 	// answered is the time of the last answer. It is zero if the node has never answered.
 	answered time.Time
-	// asked is the time of the last request, and silent that of the first request after the last answer.
+	// asked is the time of the last request. silent is the time of the first request after the last answer.
 	asked, silent time.Time
-	// unanswered counts the requests since the last answer, and missed those of them that show a failure, because another node answered.
+	// unanswered counts the requests since the last answer. missed counts only the requests that indicate a failure,
+	// usually because another node answered in the same round.
 	unanswered, missed int
 	suspicion
 	isolation
-	// failed means that the node counts as failed. failedAt is when it failed, and returned when it answered again, or zero.
+	// failed means that the node counts as failed. failedAt is the time of the failure. returned is the time of the
+	// first answer after the failure, or zero.
 	failed             bool
 	failedAt, returned time.Time
 	doubt              doubt
 }
 
-// suspicion is what the speakers have told each other about a node that does not answer.
+// suspicion holds what the speakers have told each other about a node that does not answer.
 type suspicion struct {
-	// checks is for how many more rounds the node gets a request in every round, because a speaker suspects it.
+	// checks is the number of remaining rounds in which the node gets a request, because a speaker suspects it.
 	checks int
-	// alerted is when the speakers were last asked to check the node, by this speaker or by another one.
+	// alerted is the last time that any speaker asked the others to check the node.
 	alerted time.Time
-	// reported means that this speaker has asked the others since the last answer. refuted means that the node answers one of them.
+	// reported means that this speaker has requested a check since the last answer. refuted means that the node answers another speaker.
 	reported, refuted bool
-	// refute tells the speakers that suspect the node that it answers.
+	// refute holds one function for each speaker that suspects the node. The function tells that speaker that the node answers.
 	refute []func()
 }
 
-// doubt is the time after a wrong failure in which a node may be silent for an interruption.
+// doubt is the period after a false failure. During this period, a silence shorter than interruption does not count as a failure.
 type doubt struct {
 	until  time.Time
 	length time.Duration
@@ -149,7 +151,7 @@ const (
 	returned
 	// restored: the node no longer counts as failed, or as reconnected.
 	restored
-	// reconnected: gossip has lost the node while all nodes were silent, and it answers again. It no longer counts as failed.
+	// reconnected: gossip lost the node while all nodes were silent, and the node now answers again. It no longer counts as failed.
 	reconnected
 )
 
@@ -174,9 +176,9 @@ func (n *network) set(nodes []Node) {
 	}
 }
 
-// next begins a round and returns who gets a request: all nodes that are new, watched, suspected or failed. From time to time, one of the
+// next begins a round and returns the addresses to ping: all nodes that are new, watched, suspected or failed. From time to time, one of the
 // other nodes gets a request as well. While a node is suspected, that happens in every round: an answer shows that the link of this node works.
-// If no node answered in the last round, all get a request that have ever answered.
+// If no node answered in the last round, every node that has ever answered gets a request.
 func (n *network) next(now time.Time) []netip.Addr {
 	var out []netip.Addr
 	var turn netip.Addr
@@ -229,7 +231,7 @@ func (o *node) answer(now time.Time) {
 }
 
 // failedSince returns when a node stopped answering. This speaker may not have pinged it for seconds before another speaker suspected
-// it. That speaker pings it once in each interval, so the last answer is no older than that.
+// it. The other speaker pings the node in each interval, so the node still worked about one interval before the suspicion.
 func (o *node) failedSince(interval time.Duration) time.Time {
 	if earliest := o.silent.Add(-interval); earliest.After(o.answered) {
 		return earliest
@@ -239,7 +241,7 @@ func (o *node) failedSince(interval time.Duration) time.Time {
 
 // evaluate evaluates the round that began at the given time. It returns what has changed, and whether the next round has to follow
 // immediately. If this process was late, missing answers do not count: they may not have been read yet. heard returns when this node last
-// heard from another one outside of this network.
+// heard from another node by gossip or in another network.
 func (n *network) evaluate(began, now time.Time, late bool, heard func() time.Time) (events []event, urgent bool) {
 	wasQuiet, working := n.quiet, 0
 	for _, o := range n.nodes {
@@ -287,7 +289,7 @@ func (o *node) count(began time.Time, conclusive bool) {
 	}
 }
 
-// evaluateHost ignores a host from now on if it does not answer while nodes do. It may have been switched off.
+// evaluateHost stops counting a host that does not answer while nodes do. The host may have been switched off.
 func (o *node) evaluateHost(began time.Time, late, quiet bool) {
 	if !o.asked.Equal(began) || late {
 		return
@@ -322,7 +324,7 @@ func (o *node) update(began, now time.Time, pair bool) eventKind {
 			o.doubt.start(now)
 		}
 		return returned
-	case o.failed && !answers && !o.SpeakerGone && o.returned.IsZero() && now.Sub(o.failedAt) >= confirmTime: // gossip still has the node
+	case o.failed && !answers && !o.SpeakerGone && o.returned.IsZero() && now.Sub(o.failedAt) >= confirmTime: // gossip still lists the node
 		o.doubt.start(now)
 		o.failed, o.answered, o.silent = false, time.Time{}, time.Time{}
 		o.unanswered, o.missed, o.checks = 0, 0, 0
@@ -336,7 +338,7 @@ func (o *node) update(began, now time.Time, pair bool) eventKind {
 	return 0
 }
 
-// start begins a doubt, which lasts longer each time.
+// start begins a period of doubt. Each period is twice as long as the last, up to longestDoubt.
 func (d *doubt) start(now time.Time) {
 	d.length = min(max(2*d.length, firstDoubt), longestDoubt)
 	d.until = now.Add(d.length)

@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// forwardingTime is how long the port of a switch may drop all packets after its link is back: two forward delays (IEEE 802.1D-2004
+// forwardingTime is the time for which the port of a switch may drop all packets after its link is back: two forward delays (IEEE 802.1D-2004
 // section 17.14), and some time until an answer arrives.
 const forwardingTime = 35 * time.Second
 
@@ -18,7 +18,7 @@ type port struct {
 	addrs []netip.Prefix
 	// answered means that another node or a host has answered pings through the port.
 	answered bool
-	// disconnected means that the link has no carrier. back is when the carrier returned. It is zero unless the port counts as blocked.
+	// disconnected means that the link has no carrier. back is the time at which the carrier returned. It is zero unless the port counts as blocked.
 	disconnected bool
 	back         time.Time
 }
@@ -26,7 +26,7 @@ type port struct {
 // ports are the ports of all links of this node that have or had carrier.
 type ports struct {
 	links map[string]*port // by name
-	// removed has the addresses that this node had until recently, with the time.
+	// removed has the addresses that this node had until recently, each with the time of its removal.
 	removed map[netip.Addr]time.Time
 	// changed signals that a port may no longer be blocked.
 	changed wake.Signal
@@ -39,8 +39,8 @@ func (w *Watcher) SetLinks(links map[string][]netip.Prefix) {
 	w.ports.set(links, time.Now())
 }
 
-// Blocked reports whether the port behind a link may still drop all packets: the link was disconnected, and since it is back, no other node or
-// host has answered pings. A port counts as blocked for at most forwardingTime, and only if a node or host has answered through it before.
+// Blocked reports whether the port behind a link may still drop all packets: the link was disconnected, and no other node or host has answered pings
+// since the carrier returned. A port counts as blocked for at most forwardingTime, and only if a node or host has answered through it before.
 func (w *Watcher) Blocked(link string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -75,7 +75,7 @@ func (ps *ports) set(links map[string][]netip.Prefix, now time.Time) {
 	}
 }
 
-// answered records which ports an answer came through. They forward packets.
+// answered records which ports an answer came through. These ports forward packets.
 func (ps *ports) answered(from netip.Addr) {
 	through := func(p *port) bool {
 		return slices.ContainsFunc(p.addrs, func(n netip.Prefix) bool { return n.Contains(from) })
@@ -86,7 +86,7 @@ func (ps *ports) answered(from netip.Addr) {
 	ps.unblock(through)
 }
 
-// unblock unblocks the ports for which a function returns true.
+// unblock unblocks the ports for which due returns true.
 func (ps *ports) unblock(due func(*port) bool) {
 	for _, p := range ps.links {
 		if !p.back.IsZero() && due(p) {

@@ -8,16 +8,16 @@ import (
 // rounds is the state of the rounds. A round ends when all nodes have answered, or after the timeout.
 type rounds struct {
 	networks networks
-	// evaluate evaluates a round, and returns whether the next one has to follow immediately.
+	// evaluate evaluates a round, and returns whether the next round has to follow immediately.
 	evaluate func(began, now time.Time, late bool) (urgent bool)
 
 	interval, timeout time.Duration
 	// request sends a request. It is nil before the first round.
 	request func(netip.Addr)
-	// setTimer sets the time until the next call of tick, and due is when that will be.
+	// setTimer sets the time until the next call of tick. due is the time of that call.
 	setTimer func(time.Duration)
 	due      time.Time
-	// began is when the current round began. It is zero during the pause between two rounds.
+	// began is the start time of the current round. It is zero during the pause between two rounds.
 	began time.Time
 	// skipPause means that the next round follows the current one immediately.
 	skipPause bool
@@ -57,13 +57,13 @@ func (w *Watcher) tick() {
 	}
 }
 
-// wait sets when tick is called.
+// wait schedules the next call of tick.
 func (r *rounds) wait(now time.Time, pause time.Duration) {
 	r.due = now.Add(pause)
 	r.setTimer(pause)
 }
 
-// isLate reports whether something took so much longer than the timeout that this process cannot have run all the time.
+// isLate reports whether a duration is far longer than the timeout. Such a delay means that this process did not run for a while.
 func (r *rounds) isLate(took time.Duration) bool { return took > 3*r.timeout }
 
 // begin begins a round.
@@ -77,7 +77,7 @@ func (r *rounds) begin(now time.Time) {
 	r.wait(now, r.timeout)
 }
 
-// end ends a round. The next one follows immediately or after a pause. If there is no node to watch, it follows when Set adds one.
+// end ends a round. The next round follows immediately or after a pause. If there is no node to watch, the next round begins when Set adds a node.
 func (r *rounds) end(now time.Time) {
 	took := now.Sub(r.began)
 	if r.evaluate(r.began, now, r.isLate(took)) || r.skipPause {
@@ -90,7 +90,7 @@ func (r *rounds) end(now time.Time) {
 	}
 }
 
-// checkPause checks whether the pause between two rounds took too long. This process did not run then, for example because its virtual
+// checkPause checks whether the pause between two rounds took too long. If so, this process did not run, for example because its virtual
 // machine was paused.
 func (r *rounds) checkPause(now time.Time) {
 	if !r.isLate(now.Sub(r.due)) {

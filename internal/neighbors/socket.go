@@ -48,7 +48,7 @@ func openSockets(l log.Logger) sockets {
 	return out
 }
 
-// open opens the socket, and lets the kernel drop everything but answers to pings.
+// open opens the socket, and tells the kernel to drop all messages except echo replies.
 func (s *socket) open() (err error) {
 	network, address := "ip4:icmp", "0.0.0.0"
 	if s.protocol == protocolICMPv6 {
@@ -88,7 +88,7 @@ func (all sockets) close() {
 	}
 }
 
-// request sends a request. An error is ignored: without a request, there is no answer either.
+// request sends a request. It ignores errors: a request that was not sent counts as unanswered.
 func (all sockets) request(to netip.Addr) {
 	for _, s := range all {
 		if to.Is4() == (s.protocol == protocolICMP) {
@@ -97,14 +97,14 @@ func (all sockets) request(to netip.Addr) {
 	}
 }
 
-// receiveWaiting calls a function with the sender of each answer that has already arrived.
+// receiveWaiting calls answered with the sender of each answer that has already arrived.
 func (all sockets) receiveWaiting(answered func(netip.Addr)) {
 	for _, s := range all {
 		s.receive(s.ReceiveWaiting, answered)
 	}
 }
 
-// receive calls a function with the sender of each answer, until next returns an error.
+// receive calls answered with the sender of each answer, until next returns an error.
 func (s *socket) receive(next func([]byte) (int, netip.AddrPort, error), answered func(netip.Addr)) {
 	packet := make([]byte, 128) // an answer has 8 bytes after the IP header
 	for {

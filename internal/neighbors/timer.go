@@ -35,7 +35,7 @@ func (t timer) set(after time.Duration) {
 	_ = t.conn.Control(func(fd uintptr) { _ = unix.TimerfdSettime(int(fd), 0, &next, nil) })
 }
 
-// run calls a function each time the timer expires, until it is closed.
+// run calls tick each time the timer expires, until the timer is closed.
 func (t timer) run(tick func()) {
 	for t.conn.Read(isExpired) == nil {
 		tick()

@@ -8,9 +8,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ExplainAggregation describes an aggregated route that brings traffic for the Service to nodes without an endpoint of it, which
-// drop the traffic. It returns "" if there is no such route. An aggregated route covers many addresses, and each node with an
-// endpoint for any of them advertises it. Host routes from the nodes with endpoints avoid the problem, because they take precedence.
+// ExplainAggregation describes an aggregated route that brings traffic for the Service to nodes that have no endpoint of the Service. These nodes
+// drop the traffic. It returns "" if there is no such route. An aggregated route covers many addresses, and each node with an endpoint for any of
+// these addresses advertises the route. Host routes from the nodes with endpoints avoid the problem, because they take precedence.
 func (p *Planner) ExplainAggregation(svc lb.Service) string {
 	if !svc.LocalTraffic {
 		return ""
@@ -29,7 +29,7 @@ func (p *Planner) ExplainAggregation(svc lb.Service) string {
 	return ""
 }
 
-// hasHostRoutes reports whether each node that sends the aggregated route to a router also sends it the host route,
+// hasHostRoutes reports whether each node that sends the aggregated route to a router also sends the host route to that router,
 // provided that the node has an endpoint.
 func (p *Planner) hasHostRoutes(a netip.Addr, aggregated lb.BGPAdvertisement, ads []lb.BGPAdvertisement) bool {
 	for _, peer := range p.view.Config.Peers {

@@ -16,7 +16,7 @@ const GracefulShutdown lb.Community = 65535 << 16
 // bgpPlanner decides about BGP on one node.
 type bgpPlanner struct {
 	view *View
-	// byPool are the advertisements of each pool that select this node.
+	// byPool holds, for each pool, the advertisements that select this node.
 	byPool map[lb.PoolName][]bgpAdvertisement
 	// blocked is the verdict for every Service while the node itself must not advertise. Otherwise, its Reason is empty.
 	blocked lb.BGPVerdict
@@ -24,7 +24,7 @@ type bgpPlanner struct {
 	draining bool
 }
 
-// bgpAdvertisement is an advertisement with the peers on this node that carry routes of each family.
+// bgpAdvertisement is an advertisement together with its selected peers on this node, listed by IP family.
 type bgpAdvertisement struct {
 	lb.BGPAdvertisement
 	ipv4, ipv6 []lb.PeerName
@@ -205,7 +205,7 @@ func (p *bgpPlanner) localEndpoints(endpoints []lb.Endpoint) int {
 	return cmp.Or(ready, terminating)
 }
 
-// advertise returns the verdict of a node that can advertise the Service. All nodes have equal weights.
+// advertise returns the verdict of a node that can advertise the Service. It gives each weighted route the weight 1.
 func (p *bgpPlanner) advertise(svc lb.Service) lb.BGPVerdict {
 	v := lb.BGPVerdict{Reason: lb.Announced}
 	if p.draining {

@@ -32,8 +32,8 @@ func (p *Planner) ExplainNode(node lb.NodeName, s ServiceEndpoints) Unannounced 
 	return p.explainReach(node, s)
 }
 
-// explainReach returns why clients reach the addresses of a Service better on other nodes. Its Reason is empty if the node is a candidate for
-// one of the addresses.
+// explainReach returns why other nodes are better placed than this node to announce the addresses of a Service. Its
+// Reason is empty if the node is a candidate for one of the addresses.
 func (p *layer2Planner) explainReach(node lb.NodeName, s ServiceEndpoints) Unannounced {
 	var out Unannounced
 	for _, a := range s.Service.Addresses {

@@ -17,9 +17,9 @@ type layer2Planner struct {
 	eligible []lb.NodeName
 	// prefixes are the known networks of the eligible nodes.
 	prefixes []netip.Prefix
-	// byPool are the L2Advertisements of each pool.
+	// byPool holds the L2Advertisements of each pool.
 	byPool map[lb.PoolName][]lb.L2Advertisement
-	// own are the networks of this node.
+	// own lists the networks of this node.
 	own []lb.Network
 }
 
@@ -72,7 +72,7 @@ type eligibility struct {
 	ads []lb.L2Advertisement
 	// candidates holds the candidates for each address, in the order of Service.Addresses.
 	candidates []candidates
-	// refusal has no Reason if nodes can announce.
+	// refusal is the verdict if the Service cannot be announced at all. Otherwise, its Reason is empty.
 	refusal lb.Layer2Verdict
 }
 
@@ -130,7 +130,7 @@ func (p *layer2Planner) selecting(svc lb.Service, addrs ...netip.Addr) []lb.L2Ad
 }
 
 // sharesAmbiguously reports whether advertisements with serviceSelectors select a Service that may share its address:
-// they might select different nodes for the Services at one address.
+// such advertisements might select different nodes for Services that have the same address.
 func sharesAmbiguously(svc lb.Service, ads []lb.L2Advertisement) bool {
 	return svc.Request.HasSharingKey && slices.ContainsFunc(ads, func(ad lb.L2Advertisement) bool { return len(ad.ServiceSelectors) > 0 })
 }
@@ -264,7 +264,7 @@ func commonCandidates(services []candidates) candidates {
 	return common
 }
 
-// layer2Verdict returns what the elections mean for one Service.
+// layer2Verdict returns the verdict for one Service, given the elected owners.
 func (p *layer2Planner) layer2Verdict(s eligibility, owners map[netip.Addr]owner) lb.Layer2Verdict {
 	if s.refusal.Reason != "" {
 		return s.refusal

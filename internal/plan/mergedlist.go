@@ -6,8 +6,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// mergedList is a sorted list to which Services add values. It merges values with the same key. After the change of one
-// Service, it merges only the values of that Service again and copies the rest.
+// mergedList is a sorted list to which Services add values. It merges values with the same key. When one Service
+// changes, the list merges only the keys of that Service again, and copies the other values.
 type mergedList[K comparable, V any] struct {
 	key     func(V) K
 	compare func(a, b K) int

@@ -8,10 +8,10 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Moves decides in which role this node answers for addresses that move from one working node to another, for example because
-// the first-ranked node is back. Only the last owner knows the open connections. It therefore goes on serving the clients
-// that know its MAC address. The new owner sends no gratuitous frames, because they would redirect these clients. This
-// ends after the drain time, or as soon as the last owner can no longer serve the address.
+// Moves decides in which role this node answers for an address that moves between two working nodes. An address moves,
+// for example, when the first-ranked node is back. Only the last owner knows the open connections. It therefore goes on
+// serving the clients that know its MAC address. The new owner sends no gratuitous frames, because they would redirect
+// these clients. The move ends after the drain time, or as soon as the last owner can no longer serve the address.
 //
 // Moves is not safe for concurrent use.
 type Moves struct {
@@ -43,8 +43,8 @@ type move struct {
 	absent bool
 }
 
-// recall is the time in which the last owner redirects all clients to itself. It does so if some clients may still use an even earlier owner,
-// which the new owner may not know about.
+// recall is the time in which the last owner redirects all clients to itself. A recall is needed if some clients may
+// still use an even earlier owner. The new owner may not know about that earlier owner.
 type recall struct {
 	until time.Time
 	// failed is the earlier owner if the last owner was still redirecting its clients (see gain). Otherwise, it is empty.
@@ -57,21 +57,21 @@ type gain struct {
 	began time.Time
 }
 
-// gainTime is how long a node sends gratuitous frames for an address that it gained. Some clients ignore the first frames.
+// gainTime is the time for which a node sends gratuitous frames for an address that it gained. Some clients ignore the first frames.
 const gainTime = 5 * time.Second
 
-// ProxyTime is how long kube-proxy may take until it forwards to a new endpoint.
+// ProxyTime is the longest time that kube-proxy may take to start forwarding to a new endpoint.
 const ProxyTime = 15 * time.Second
 
 // recallTime is long enough for the first two gratuitous frames.
 const recallTime = 300 * time.Millisecond
 
-// NewMoves returns the Moves of a node that knows the present owners.
+// NewMoves returns the Moves of a node. owners holds the current owner of each address.
 func NewMoves(node lb.NodeName, owners map[netip.Addr]lb.NodeName) *Moves {
 	return &Moves{node: node, owners: owners, moves: map[netip.Addr]move{}, gains: map[netip.Addr]gain{}, taken: map[netip.Addr]lb.NodeName{}}
 }
 
-// Restarted must be called when a speaker has just started, because it may have been the last owner of addresses before.
+// Restarted must be called when a speaker has just started, because its node may have owned addresses before the restart.
 // The node becomes the last owner of each announceable address that another node owns. Only clients that know the MAC
 // address of this node are affected. announceable must be sorted.
 func (m *Moves) Restarted(announceable []lb.Announcement, now time.Time) {
@@ -202,14 +202,14 @@ func (p *Planner) drainTime(a netip.Addr, last lb.NodeName, o Ownership) time.Du
 		return 0
 	}
 	drain := p.DrainTime(o.Services...)
-	if p.isAbsent(last) { // nothing moves until its speaker is back, or does not count as absent any more
+	if p.isAbsent(last) { // the clients stay until the speaker is back or no longer counts as absent
 		drain = max(drain, DefaultDrainTime)
 	}
 	return drain
 }
 
-// DrainTime returns how long a working node serves the clients of an address that has moved to another node: the shortest time of all
-// L2Advertisements for the Services at the address.
+// DrainTime returns how long a working node serves the clients of an address that has moved to another node. The result
+// is the shortest drain time of all L2Advertisements for the Services at the address.
 func (p *Planner) DrainTime(services ...ServiceEndpoints) time.Duration {
 	var times []time.Duration
 	for _, s := range services {

@@ -1,5 +1,5 @@
 // Package plan decides what a node announces and, if it does not announce a Service, why. Every speaker decides for
-// itself. They agree because they decide from the same data.
+// itself. The speakers agree because they use the same data.
 package plan
 
 import (
@@ -19,8 +19,9 @@ type View struct {
 	// Speakers are the nodes with a live speaker that has a plan and a usable link. Nil means that gossip is off; then
 	// every Node counts.
 	Speakers []lb.NodeName
-	// Forwarding has the nodes that had a speaker until a moment ago, and still forward packets. The value is false if the speaker hangs: the
-	// pods of the node may hang as well. A listed speaker may still be working: gossip can lose it when a node rejoins that had declared it dead.
+	// Forwarding has the nodes that had a speaker until a moment ago, and still forward packets. The value is false if
+	// the speaker hangs: the pods of the node may hang as well. The speaker of a listed node may still work: gossip can
+	// lose a speaker when a node that had declared it dead rejoins.
 	Forwarding map[lb.NodeName]bool
 	// Reports holds what each speaker reports about its node.
 	Reports map[lb.NodeName]Report
@@ -76,7 +77,8 @@ func (v *View) PoolOf(svc lb.Service, a netip.Addr) lb.PoolName {
 	return svc.Pool
 }
 
-// inPool reports whether [View.PoolOf] finds a pool for any address of the Service. If svc.Pool is set, it always finds one.
+// inPool reports whether [View.PoolOf] finds a pool for any address of the Service. If svc.Pool is set, the result is
+// true for any Service with an address.
 func (v *View) inPool(svc lb.Service) bool {
 	return slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return v.PoolOf(svc, a) != "" })
 }

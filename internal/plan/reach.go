@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Report is what a speaker reports about its node.
+// Report holds what a speaker reports about its node.
 type Report struct {
 	// Networks lists the networks in which the node can announce: see [Networks]. Nil means that they are unknown, as with speakers of MetalLB.
 	Networks []lb.Network
@@ -18,7 +18,7 @@ type Report struct {
 }
 
 // reach rates how well a node can announce an address. Clients find an address only in the network that contains it. If no
-// node is in that network, routers may have a route to the address: then every node with a link can announce it.
+// node is in that network, routers may have a route to the address. Every node with a link can then announce the address.
 type reach int
 
 const (

@@ -67,7 +67,7 @@ type explanation struct {
 	Unannounced
 	// configured is true if an advertisement of this protocol selects the pool.
 	configured bool
-	// nodes can announce the Service if they have endpoints. They are sorted. The list is empty if Reason is set.
+	// nodes lists the nodes that can announce the Service if they have endpoints, sorted. The list is empty if Reason is set.
 	nodes []lb.NodeName
 	// failure returns the message for the case that the given nodes could announce the Service, but do not.
 	failure func([]lb.NodeName) string
@@ -81,7 +81,7 @@ func because(reason lb.Reason, format string, args ...any) explanation {
 	return explanation{configured: true, Unannounced: Unannounced{reason, fmt.Sprintf(format, args...)}}
 }
 
-// combine returns the explanation of the configured protocol, or of both.
+// combine returns the explanation of the configured protocol. If both protocols are configured, it joins their explanations.
 func combine(layer2, bgp explanation) Unannounced {
 	switch {
 	case !bgp.configured || layer2.Unannounced == bgp.Unannounced:
@@ -174,7 +174,7 @@ func (p *Planner) overBGP(svc lb.Service, pool lb.PoolName) explanation {
 	return p.overSessions(svc, ads, nodes)
 }
 
-// overSessions continues overBGP with the peers of each node.
+// overSessions is the second part of overBGP: it checks the peers of each node.
 func (p *Planner) overSessions(svc lb.Service, ads []lb.BGPAdvertisement, nodes []lb.NodeName) explanation {
 	var advertising []lb.NodeName
 	problem := because(lb.NoMatchingPeer, "%s", noPeerFor(svc.Addresses[0], " on "+lb.JoinNames(nodes)))

@@ -20,7 +20,7 @@ type Flags struct {
 	MetricsPort int
 	Namespace   string
 	LogLevel    string
-	// LoadBalancerClass is the class of the Services to handle; empty for those without a class.
+	// LoadBalancerClass is the class of the Services to handle. Empty selects the Services without a class.
 	LoadBalancerClass string
 	// HealthPort is the port for /healthz and /readyz.
 	HealthPort   int
@@ -45,13 +45,13 @@ func (f *Flags) Register(fs *flag.FlagSet) {
 		if file == "" {
 			return nil
 		}
-		return os.Setenv("KUBECONFIG", file) // which controller-runtime reads
+		return os.Setenv("KUBECONFIG", file) // controller-runtime reads this variable
 	})
 	f.TLS.register(fs)
 }
 
-// Parse parses arguments. An empty value, as in --port= or --port "", means the default: Helm charts and scripts write it where a setting
-// has no value.
+// Parse parses arguments. An empty value, as in --port= or --port "", selects the default. Helm charts and scripts pass empty values for
+// settings that are not set.
 func Parse(fs *flag.FlagSet, args []string) error {
 	err := fs.Parse(withoutEmpty(fs, args))
 	if err == nil && fs.NArg() > 0 {
@@ -99,8 +99,8 @@ func (f *Flags) Complete() error {
 	return f.TLS.check()
 }
 
-// BGPType returns the value of METALLB_BGP_TYPE if it names one of MetalLB's FRR modes. Herald accepts them, and uses its
-// own BGP implementation in any case.
+// BGPType returns the value of METALLB_BGP_TYPE if it names one of MetalLB's FRR modes. Herald accepts these values, but always uses its own
+// BGP implementation.
 func BGPType() (string, error) {
 	switch t := os.Getenv("METALLB_BGP_TYPE"); t {
 	case "", "native":

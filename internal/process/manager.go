@@ -25,8 +25,8 @@ import (
 // shutdownTimeout is how long the manager waits for its runnables to stop.
 const shutdownTimeout = 3 * time.Second
 
-// Manager returns a manager with the endpoints that the flags enable. The health endpoints listen on healthHost, or on all
-// addresses if it is empty. The functions in set change further options. Libraries log to l from now on.
+// Manager returns a manager with the endpoints that the flags enable. The health endpoints listen on healthHost, or on all addresses if
+// healthHost is empty. Each function in set may change the manager's options. Manager also redirects the logs of libraries to l.
 func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Options, healthHost string, set ...func(*ctrl.Options)) (ctrl.Manager, error) {
 	logr := logging.Logr(l, f.LogLevel)
 	ctrl.SetLogger(logr)
@@ -55,7 +55,7 @@ func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Opti
 	return mgr, mgr.AddHealthzCheck("ping", healthz.Ping)
 }
 
-// clientConfig disables the client's rate limit, because the API server has its own, and adds the retries for informers.
+// clientConfig disables the client's rate limit, because the API server has its own limit. It also adds retries for the requests of informers.
 func clientConfig(cfg *rest.Config, l log.Logger) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
 	cfg.QPS = -1
@@ -65,7 +65,7 @@ func clientConfig(cfg *rest.Config, l log.Logger) *rest.Config {
 	return cfg
 }
 
-// metrics returns the options of an HTTPS endpoint. Its clients need permission to get the path that they request.
+// metrics returns the options of the HTTPS metrics endpoint. A client needs the RBAC permission "get" for the path that it requests.
 func (f *Flags) metrics() metricsserver.Options {
 	if f.MetricsPort == 0 {
 		return metricsserver.Options{BindAddress: "0"}

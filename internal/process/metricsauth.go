@@ -23,27 +23,27 @@ import (
 )
 
 const (
-	// cachedTokens is how many answers are cached, so that many different tokens do not fill the memory.
+	// cachedTokens limits the number of cached answers, so that many different tokens cannot fill the memory.
 	cachedTokens = 1000
 	// grantedTTL and deniedTTL are how long an answer is cached.
 	grantedTTL = time.Minute
 	deniedTTL  = 10 * time.Second
 	// trustedTTL is how long a permitted token stays exempt from the rate limit for reviews.
 	trustedTTL = time.Hour
-	// reviewsPerSecond limits the reviews of other tokens, so that nobody can flood the API server with invented tokens. reviewBurst is the
-	// burst size of this limit.
+	// reviewsPerSecond limits the reviews of tokens that are not trusted yet, so that nobody can flood the API server with invented tokens.
+	// reviewBurst is the burst size of this limit.
 	reviewsPerSecond = 5
 	reviewBurst      = 50
 )
 
-// metricsAuth permits requests to the port for metrics if the API server authenticates their bearer token and permits its user to get
-// the path. controller-runtime's filters.WithAuthenticationAndAuthorization does the same, but it links a large part of the API
-// server: both programs would be 20 MB larger.
+// metricsAuth protects the metrics port. It permits a request if the API server authenticates the bearer token, and the token's user may get
+// the path. controller-runtime's filters.WithAuthenticationAndAuthorization does the same, but imports a large part of the API server's code.
+// That would make the controller and the speaker 20 MB larger.
 type metricsAuth struct {
 	tokens  authentication.TokenReviewInterface
 	access  authorization.SubjectAccessReviewInterface
 	answers *cache.LRUExpireCache // by the hash of token and path
-	trusted *cache.LRUExpireCache // the hashes of token and path of permitted requests
+	trusted *cache.LRUExpireCache // permitted requests, by the hash of token and path
 	reviews *rate.Limiter
 }
 
@@ -92,7 +92,7 @@ func (a metricsAuth) authorize(r *http.Request) (answer, error) {
 	if !ok || token == "" {
 		return answer{http.StatusUnauthorized, "bearer token required"}, nil
 	}
-	key := sha256.Sum256([]byte(token + "\n" + r.URL.Path)) // a header has no line break
+	key := sha256.Sum256([]byte(token + "\n" + r.URL.Path)) // the separator is safe: a header cannot contain a line break
 	if cached, ok := a.answers.Get(key); ok {
 		return cached.(answer), nil
 	}

@@ -57,7 +57,8 @@ func (t retryTransport) logChange(err error) {
 // WrappedRoundTripper lets client-go find the wrapped transport (k8s.io/apimachinery/pkg/util/net).
 func (t retryTransport) WrappedRoundTripper() http.RoundTripper { return t.next }
 
-// isFromInformer recognizes watches, and lists that start at a version. Informers send these. Such requests of other callers are retried, too.
+// isFromInformer recognizes the requests that informers send: watches, and lists with a resourceVersion. It also matches such requests of
+// other callers.
 func isFromInformer(r *http.Request) bool {
 	q := r.URL.Query()
 	return r.Method == http.MethodGet && (q.Has("watch") || q.Has("resourceVersion"))

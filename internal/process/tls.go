@@ -69,7 +69,7 @@ func (f *TLSFlags) Apply(c *tls.Config) {
 	c.NextProtos = []string{"http/1.1"}
 }
 
-// limitHandshakes refuses connections of a client that opens too many. Any pod in the cluster can connect, and each TLS handshake takes
+// limitHandshakes refuses connections from a client that connects too often. Any pod in the cluster can connect, and each TLS handshake takes
 // about 3 ms of CPU time. Clients whose addresses have the same hash share one limit.
 func limitHandshakes(c *tls.Config) {
 	seed, limits := maphash.MakeSeed(), [256]*rate.Limiter{}

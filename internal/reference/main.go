@@ -59,7 +59,7 @@ func write(pages []page, directory string) error {
 	return nil
 }
 
-// table is a Markdown table. The first row is its head.
+// table is a Markdown table. The first row is its header.
 type table [][]string
 
 func (t table) String() string {

@@ -62,7 +62,7 @@ func fields(prefix string, schema apiextensionsv1.JSONSchemaProps) table {
 	return rows
 }
 
-// path returns the path of a field. Long paths break after a dot.
+// path formats the path of a field as HTML. Browsers may wrap a long path after a dot.
 func path(field string) string {
 	return "<code>" + strings.ReplaceAll(field, ".", ".<wbr>") + "</code>"
 }
@@ -79,7 +79,7 @@ func typeOf(p apiextensionsv1.JSONSchemaProps) string {
 	return p.Type
 }
 
-// describe returns the description. It adds the limits that the API server checks, unless the description has them.
+// describe returns the description of a field. It adds the limits that the API server checks, unless the description already states them.
 func describe(p apiextensionsv1.JSONSchemaProps, required bool) string {
 	text := strings.Join(strings.Fields(p.Description), " ")
 	if required {

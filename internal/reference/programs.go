@@ -57,7 +57,7 @@ func chartValues() (string, error) {
 	return "This is the file `values.yaml` of the chart. It contains the default of each value:\n\n```yaml\n" + strings.TrimSpace(string(values)) + "\n```\n", err
 }
 
-// recorder is a prometheus.Registerer that keeps the descriptions of what is registered.
+// recorder is a prometheus.Registerer that keeps the descriptions of the registered metrics.
 type recorder struct{ descriptions []string }
 
 func (r *recorder) Register(c prometheus.Collector) error {
@@ -151,12 +151,12 @@ func alerts() (string, error) {
 }
 
 var (
-	// templateValue matches a label or the value in the text of an alert.
+	// templateValue matches a placeholder in the text of an alert, such as {{ $labels.pod }} or {{ $value }}.
 	templateValue = regexp.MustCompile(`\{\{ \$(?:labels\.)?(\w+)[^}]*\}\}`)
 	finalCommand  = regexp.MustCompile(`kubectl .*$`)
 )
 
-// describeAlert replaces the values that Prometheus fills in by their names: "POD has no BGP session with PEER".
+// describeAlert replaces each Prometheus placeholder with its name: "POD has no BGP session with PEER".
 func describeAlert(text string) string {
 	text = finalCommand.ReplaceAllString(text, "`$0`")
 	return templateValue.ReplaceAllStringFunc(text, func(value string) string {

@@ -7,7 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// reasons explains every reason, each under its heading, so that other pages can link to it.
+// reasons explains every reason. Each reason has its own heading, so that other pages can link to it.
 func reasons() (string, error) {
 	var out strings.Builder
 	out.WriteString("Each event and condition of Herald has one of these reasons. Metrics and logs use the same words. Conditions write them with a capital letter: `NoEndpoints` is [noEndpoints](#noendpoints).\n\n")

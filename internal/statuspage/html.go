@@ -20,7 +20,7 @@ func (d *document) add(format string, values ...any) {
 	fmt.Fprintf(d, format, values...)
 }
 
-// begin adds everything before the first section: the verdict is the heading.
+// begin adds everything before the first section. The verdict becomes the heading of the page.
 func (d *document) begin(title, verdict string, health diagnosis.Health, s *state) {
 	d.add(`<!doctype html>
 <html lang="en">
@@ -71,7 +71,7 @@ func (d *document) span(class diagnosis.Health, text string) {
 	d.add(`<span class="%v">%v</span>`, class, text)
 }
 
-// table adds a table. The function adds its rows.
+// table adds a table, and calls rows to add the rows.
 func (d *document) table(label string, columns []string, rows func()) {
 	d.add(`<div class="wide tall" tabindex="0" role="region" aria-label="%v"><table>`+"\n<thead><tr>", label)
 	for _, column := range columns {
@@ -82,7 +82,7 @@ func (d *document) table(label string, columns []string, rows func()) {
 	d.add("</tbody>\n</table></div>\n")
 }
 
-// row adds a row of texts. The first one is its heading.
+// row adds a row of texts. The first cell is the heading of the row.
 func (d *document) row(cells ...any) {
 	d.add(`<tr><th scope="row">%v</th>`, cells[0])
 	for _, cell := range cells[1:] {

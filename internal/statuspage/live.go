@@ -12,7 +12,8 @@ import (
 // reconnectPause is how long a browser waits before it connects again, after the cluster or this program did not answer.
 const reconnectPause = 10 * time.Second
 
-// changes sends the number of the newest state to an open page: now, and when the cluster has changed. static/live.js then reads the page again.
+// changes sends the number of the newest state to an open page, immediately and after each change in the cluster. static/live.js then reads
+// the page again.
 // https://html.spec.whatwg.org/multipage/server-sent-events.html
 func (s *Server) changes(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
@@ -29,7 +30,7 @@ func (s *Server) changes(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// listen adds to the number of open pages.
+// listen changes the number of open pages by the given amount.
 func (s *Server) listen(pages int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -105,7 +105,7 @@ func (d *document) cell(value any, class string, unknown bool) {
 	d.add(`<td class="%v">%v</td>`, class, value)
 }
 
-// shade returns the class of a cell that counts addresses, from "load0" for none to "load4" for a quarter of all or more.
+// shade returns the class of a cell that counts addresses, from "load0" (no address) to "load4" (at least a quarter of the total).
 func shade(count, total int) string {
 	if count == 0 {
 		return "load0"
@@ -166,7 +166,7 @@ func (d *document) sessions(all diagnosis.Sessions) {
 	d.more(len(sessions), " are not shown.")
 }
 
-// more says how many rows of a table are missing.
+// more adds a note with the number of rows that a table omits.
 func (d *document) more(rows int, text string) {
 	if rows > maxRows {
 		d.add("<p>%v more%v</p>\n", rows-maxRows, text)

@@ -17,15 +17,15 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// Server serves the pages below "/". Their links are relative, so a handler before it may remove a prefix from the path.
+// Server serves the pages below "/". Their links are relative, so a wrapping handler may remove a prefix from the path.
 type Server struct {
 	mux       *http.ServeMux
 	newReader func() *clusterreader.Reader
 
-	// mu is also held while a page is made: a Diagnosis is not safe for concurrent use, and takes much memory for a large cluster.
+	// mu is also held while a page is rendered: a Diagnosis is not safe for concurrent use, and takes much memory for a large cluster.
 	mu    sync.Mutex
 	state *state
-	// listeners counts the open pages that wait for changes. While it is above 0, the state is kept up to date.
+	// listeners counts the open pages that wait for changes. While the count is above 0, the state is kept up to date.
 	listeners int
 	// following is a semaphore. The listener that holds it waits for the next change, and reads the cluster for all listeners.
 	following chan struct{}
@@ -35,7 +35,7 @@ type Server struct {
 type state struct {
 	reader    *clusterreader.Reader
 	diagnosis *diagnosis.Diagnosis
-	// read is the time at which the reader started. took is the time that it needed.
+	// read is the time at which the reader started. took says how long the reading lasted.
 	read time.Time
 	took time.Duration
 }

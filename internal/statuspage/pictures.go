@@ -71,14 +71,14 @@ func bars(m diagnosis.UsageMap) (out []bar) {
 	return out
 }
 
-// The plot of a time line, in units of its viewBox. Moves without a measured outage are below it.
+// The coordinates of the time line's plot area, in viewBox units. Moves without a measured outage are drawn below this area.
 const (
 	plotLeft, plotRight = 70, 770
 	plotTop, plotBottom = 10, 130
 	notMeasured         = 150
 )
 
-// The outages from the bottom to the top of the plot. The scale is logarithmic.
+// The outage durations at the bottom and at the top of the plot. The scale is logarithmic.
 const (
 	shortest = 10 * time.Millisecond
 	longest  = 100 * time.Second

@@ -8,7 +8,7 @@ import (
 )
 
 // Signal wakes one receiver. It carries no data: the receiver reads the current state itself.
-// Notifications that arrive before the receiver looks are merged into one.
+// Several notifications are merged into one if the receiver has not read the signal in between.
 type Signal chan struct{}
 
 // New returns a Signal. Receive from it like from any channel: case <-signal.
@@ -22,7 +22,7 @@ func (s Signal) Notify() {
 	}
 }
 
-// Pause waits for a while, and returns false if ctx ends first.
+// Pause waits for the duration d. It returns false if ctx ends first.
 func Pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():

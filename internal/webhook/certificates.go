@@ -24,8 +24,8 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// Names of the objects that tell the API server to call the webhook: the ValidatingWebhookConfiguration, which has the
-// same name as in MetalLB, and the CRD of BGPPeer, which has two versions.
+// Names of the two objects that tell the API server to call the webhook. The ValidatingWebhookConfiguration has the same name as in MetalLB.
+// The CRD of BGPPeer needs the webhook to convert between its two versions.
 const (
 	configurationName = "metallb-webhook-configuration"
 	convertedCRD      = "bgppeers.metallb.io"
@@ -39,8 +39,8 @@ const fieldManager = "herald-certificates"
 // permissions.
 const checkPeriod = 5 * time.Second
 
-// Certificates manages the certificate of the webhook server: it stores it in a Secret that all replicas share, serves it, and
-// writes the CA into the objects that name the server. All replicas do the same; optimistic locking resolves their conflicts.
+// Certificates manages the certificate of the webhook server. It stores the certificate in a Secret that all replicas share, and serves it.
+// It also writes the CA into the objects that name the server. All replicas do the same; optimistic locking resolves their conflicts.
 type Certificates struct {
 	logger log.Logger
 	// client reads from the API server and not from a cache.
@@ -110,8 +110,8 @@ func (c *Certificates) Start(ctx context.Context) error {
 	}
 }
 
-// update reads or renews the certificate, adds its CA to the webhook configuration, and then serves the certificate. Until
-// the API server trusts the new CA, the server keeps the previous certificate, if there is one.
+// update reads or renews the certificate, adds its CA to the webhook configuration, and then serves the certificate. Until the API server
+// trusts the new CA, the webhook server keeps the previous certificate, if there is one.
 func (c *Certificates) update(ctx context.Context) error {
 	stored, err := c.credentials(ctx)
 	if err != nil {
@@ -196,7 +196,7 @@ func (c *Certificates) trustReviews(ctx context.Context, ca []byte) error {
 	if !changed || !c.restorer.MayRestore(stored, string(ca)) {
 		return nil
 	}
-	// With server-side apply, this program would own a part of each webhook. If Helm 4 then rolled back to a chart in which a
+	// Do not use server-side apply: this program would then own a part of each webhook. If Helm 4 then rolled back to a chart in which a
 	// webhook has another name, the API server would keep that part, and refuse the incomplete webhook.
 	return c.written(ctx, stored, ca, c.client.Patch(ctx, stored, client.StrategicMergeFrom(before), client.FieldOwner(fieldManager)))
 }
@@ -225,7 +225,7 @@ func (c *Certificates) trustConversions(ctx context.Context, ca []byte) error {
 	return c.written(ctx, stored, ca, c.client.Apply(ctx, wanted, client.FieldOwner(fieldManager), client.ForceOwnership))
 }
 
-// read reads a cluster-scoped object. A missing object is not an error: the cluster does not use the webhook.
+// read reads a cluster-scoped object. A missing object is not an error: it means that the cluster does not use the webhook.
 func (c *Certificates) read(ctx context.Context, name string, object client.Object) (found bool, err error) {
 	err = c.client.Get(ctx, types.NamespacedName{Name: name}, object)
 	if apierrors.IsNotFound(err) {

@@ -30,7 +30,7 @@ type connections struct {
 	net.Listener
 	accepts *rate.Limiter
 	limits  *limits
-	// open counts the open connections. Clients share these slots by a hash of their address, as in limits.clients.
+	// open counts the open connections. A hash of the client's address selects the entry, as in limits.clients.
 	open [clientSlots]slots
 }
 

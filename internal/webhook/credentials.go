@@ -14,7 +14,7 @@ import (
 const (
 	// validity is how long a certificate is valid.
 	validity = 365 * 24 * time.Hour
-	// renewal is how long before it expires a certificate is replaced.
+	// renewal is the remaining validity at which a certificate is replaced.
 	renewal = 120 * 24 * time.Hour
 )
 
@@ -26,8 +26,8 @@ const (
 
 // credentials are the content of the Secret, PEM-encoded.
 type credentials struct {
-	// ca has the CA certificates that the API server trusts: the current CA, which has signed the server certificate, and the
-	// previous CA, because another replica may still serve the previous server certificate.
+	// ca holds the CA certificates that the API server trusts. The current CA has signed the server certificate. The previous CA is included
+	// because another replica may still serve the previous server certificate.
 	ca []byte
 	// certificate is the server certificate, and key its private key.
 	certificate, key []byte
@@ -66,7 +66,7 @@ func (c credentials) verify(name string, at time.Time) error {
 	return err
 }
 
-// previousCA returns the latest CA certificate unless it has expired.
+// previousCA returns the current CA certificate, which becomes the previous CA after a renewal. It returns nil if that certificate has expired.
 func (c credentials) previousCA() []*x509.Certificate {
 	cas, err := cert.ParseCertsPEM(c.ca)
 	if err != nil || time.Now().After(cas[0].NotAfter) {

@@ -32,14 +32,14 @@ const (
 	conversionShare = 20
 	// cpuBurst is the CPU time in milliseconds that handshakes, reviews and conversions may each use in a burst.
 	cpuBurst = 1500
-	// clientSlots is how many groups of clients have their own limits.
+	// clientSlots is the number of groups into which clients are hashed. Each group has its own limits.
 	clientSlots = 256
 )
 
 // limits protect the controller from clients other than the API server: every pod can reach the webhook.
 type limits struct {
 	requests slots
-	// clients share these slots by a hash of their address, so that one client cannot keep the API server waiting.
+	// clients limits the requests of each client, selected by a hash of its address, so that one client cannot keep the API server waiting.
 	clients [clientSlots]slots
 	seed    maphash.Seed
 	cpu     *rate.Limiter // its tokens are milliseconds
@@ -101,7 +101,7 @@ func (l *limits) handler(next http.Handler) http.Handler {
 			refuse(w)
 			return
 		}
-		_, _ = w.Write(answer.body.Bytes()) // outside of serve, so that a client that never reads it does not delay other clients
+		_, _ = w.Write(answer.body.Bytes()) // outside of serve, so that a client that never reads the response does not delay other clients
 	})
 }
 
@@ -131,7 +131,7 @@ func (l *limits) slotOf(client string) int {
 	return int(maphash.String(l.seed, host) % clientSlots)
 }
 
-// awaitHandshake waits for the CPU time of a TLS handshake. It returns an error if that would take too long.
+// awaitHandshake waits until the CPU limit allows a TLS handshake. It returns an error if that would take too long.
 func (l *limits) awaitHandshake(client int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), maxTime)
 	defer cancel()
@@ -142,7 +142,7 @@ func (l *limits) awaitHandshake(client int) error {
 	return l.cpu.WaitN(ctx, handshakeCost)
 }
 
-// read returns the body of a request. Without support for deadlines, as in tests, it waits as long as necessary.
+// read returns the body of a request. If the connection does not support deadlines, as in tests, read has no timeout.
 func read(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	connection := http.NewResponseController(w)
 	_ = connection.SetReadDeadline(time.Now().Add(readTime))

@@ -13,7 +13,7 @@ import (
 
 // Preview holds the response that the webhook would give to a change.
 type Preview struct {
-	// After is the configuration after the change. It is the same as before if there are denials.
+	// After is the configuration after the change. If there are denials, it is the unchanged configuration.
 	After             config.Objects
 	Denials, Warnings []string
 }

@@ -20,7 +20,7 @@ type change struct {
 // review is the effect of a change.
 type review struct {
 	change
-	// objects are the configuration after the change.
+	// objects holds the configuration after the change.
 	objects config.Objects
 	// before and after are the parsed configuration without and with the change.
 	before, after lb.Config
@@ -54,8 +54,8 @@ func withoutField(p lb.Problem) lb.Problem {
 	return p
 }
 
-// denials returns the reasons to deny the change. Without any reason, the change is accepted. Problems never prevent a
-// deletion: they belong to other objects, which had a problem before.
+// denials returns the reasons to deny the change. If there are none, the change is accepted. Problems never prevent a deletion, because they
+// belong to other objects that were already invalid.
 func (r review) denials() []string {
 	if r.object == nil {
 		return r.profileInUse()

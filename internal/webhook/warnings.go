@@ -91,8 +91,8 @@ func (r review) peerWithoutNode() []string {
 	return nil
 }
 
-// ignoredEchoMode warns if a change of a peer or a profile leaves BFD sessions without the Echo function that the profile asks for (RFC
-// 5883, section 3).
+// ignoredEchoMode warns if a change combines a multihop peer with a profile that enables echoMode. Multihop BFD sessions must not use the
+// Echo function (RFC 5883, section 3).
 func (r review) ignoredEchoMode() []string {
 	var peers []string
 	profile := ""

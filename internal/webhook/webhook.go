@@ -1,5 +1,5 @@
 // Package webhook checks changes of the configuration before the API server stores them. It denies changes that would make
-// the configuration invalid, and warns of valid ones that are probably mistakes. It contains no rules: it calls package
+// the configuration invalid, and warns about valid changes that are probably mistakes. It contains no rules: it calls package
 // config with the whole configuration, including the change. It also converts BGPPeers between their versions.
 //
 // Nothing relies on these checks. The controller and the speakers also report invalid objects, and go on using their last valid
@@ -39,16 +39,17 @@ import (
 type Cluster interface {
 	// Objects returns the configuration. Unless fresh is set, the latest changes may be missing.
 	Objects(ctx context.Context, fresh bool) (config.Objects, error)
-	// Losing returns the Services that lose an address if the configuration changes, sorted, and how long they keep it.
+	// Losing returns the Services that lose an address if the configuration changes, sorted. grace says how long they still keep the address.
 	Losing(ctx context.Context, before, after lb.Config) (losers []lb.ServiceKey, grace time.Duration)
 	// MayRead reports whether a user may get all objects of a resource in a namespace. An empty namespace means all namespaces.
 	MayRead(ctx context.Context, user authenticationv1.UserInfo, group, resource, namespace string) bool
 }
 
-// Register adds handlers to the server: one for the changes of each kind, and the converter. With onlyVerified, changes are reviewed only
-// for clients with a verified certificate. Conversions need no certificate: the API server presents none, and they disclose nothing.
+// Register adds handlers to the server: a reviewer for each kind, and the converter. If onlyVerified is true, changes are reviewed only
+// for clients with a verified certificate. Conversions need no certificate: the API server presents none for them, and a conversion discloses
+// nothing.
 func Register(server webhook.Server, l log.Logger, namespace string, cluster Cluster, onlyVerified bool) {
-	// Many reviews must not delay conversions, because each request for an old version needs one.
+	// Many reviews must not delay conversions, because each request for an old API version needs a conversion.
 	server.Register(conversionPath, newLimits(conversionShare).handler(http.HandlerFunc(serveConversion)))
 	limits := newLimits(reviewShare)
 	for _, k := range kinds {
@@ -119,11 +120,11 @@ func (r reviewer) Handle(ctx context.Context, req admission.Request) admission.R
 	return admission.Allowed("").WithWarnings(warnings...)
 }
 
-// referringResources are the resources whose objects refer to a kind by name.
+// referringResources maps a kind to the resources that refer to objects of that kind by name.
 var referringResources = map[string][]string{"BFDProfile": {"bgppeers"}, "Community": {"bgpadvertisements"}}
 
 // mayReadConfiguration reports whether the user may read the objects that denials and warnings name: objects of the same kind, pools, and
-// objects that refer to the one under review.
+// objects that refer to the reviewed object.
 func (r reviewer) mayReadConfiguration(ctx context.Context, req admission.Request) bool {
 	for _, resource := range append([]string{req.Resource.Resource, "ipaddresspools"}, referringResources[r.kind.name]...) {
 		if !r.cluster.MayRead(ctx, req.UserInfo, "metallb.io", resource, r.namespace) {

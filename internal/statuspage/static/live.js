@@ -1,15 +1,15 @@
-// Reads the page again when the cluster has changed. While the focus is in the content, it only says so. The checkbox turns both off.
+// Reloads the content when the cluster has changed. While the focus is in the content, it only shows a notice. The checkbox turns both off.
 const live = document.getElementById('live')
 const stale = document.getElementById('stale')
 const newer = document.getElementById('newer')
 const checkbox = live.querySelector('input')
 live.hidden = false
 
-let newest = 0 // the number of the newest state; data-state has that of the page
+let newest = 0 // the number of the newest state; data-state holds the number of the displayed state
 let changes
 let updating = false
 
-// outdated returns the content of the page if it should be replaced now. While the focus prevents that, it shows the notice.
+// outdated returns the content of the page if it should be replaced now. If the focus prevents that, it shows the notice instead.
 function outdated() {
   const main = document.querySelector('main')
   const old = checkbox.checked && Number(main.dataset.state) < newest
@@ -26,7 +26,7 @@ async function update() {
       const response = await fetch(location.href)
       if (!response.ok) throw new Error(response.statusText)
       const next = new DOMParser().parseFromString(await response.text(), 'text/html').querySelector('main')
-      if (!next) throw new Error('another page') // such as that of a login
+      if (!next) throw new Error('another page') // for example, a login page
       if (!outdated()) break
       const scrolled = [...main.querySelectorAll('.wide')].map((region) => [region.ariaLabel, region.scrollLeft, region.scrollTop])
       main.replaceWith(next)
@@ -52,12 +52,12 @@ function listen() {
   }
   changes.onerror = () => {
     stale.hidden = false
-    if (changes.readyState === EventSource.CLOSED) setTimeout(listen, 10000) // after an error of a proxy, browsers give up
+    if (changes.readyState === EventSource.CLOSED) setTimeout(listen, 10000) // browsers do not reconnect after a proxy error
   }
 }
 
 checkbox.addEventListener('change', listen)
 newer.querySelector('button').addEventListener('click', () => checkbox.focus({ preventScroll: true })) // the button disappears
 document.addEventListener('visibilitychange', listen)
-document.addEventListener('focusout', () => setTimeout(update)) // when the focus is elsewhere
+document.addEventListener('focusout', () => setTimeout(update)) // update after the focus has moved
 listen()
