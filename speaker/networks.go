@@ -131,8 +131,8 @@ func (r *renewals) withLast(networks []lb.Network, now time.Time) (out []lb.Netw
 	return networks, begun
 }
 
-// withoutRecovering marks a link as unusable while this node recovers there, because other nodes still announce its addresses. The link is usable for
-// an IP family as soon as the node announces in one of the link's networks of that family.
+// withoutRecovering marks a link as unusable while this node recovers on that link, because other nodes still announce the Service addresses there.
+// The link is usable for an IP family as soon as the node announces in one of the link's networks of that family.
 func withoutRecovering(links []lb.Link, announces, recovering []lb.Network) []lb.Link {
 	if len(recovering) == 0 {
 		return links

@@ -46,7 +46,7 @@ type sessions struct {
 	isSet  bool
 	wanted []lb.Session
 	links  []lb.Link
-	// problems describes the BGPPeers with a problem or a notice. Each entry has the form of a session that is not opened.
+	// problems describes the BGPPeers with a problem or a notice. Each such peer is represented by the state of an unopened session.
 	problems []lb.SessionState
 }
 

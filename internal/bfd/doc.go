@@ -21,7 +21,8 @@
 // collection, and while these threads hold the processors of the Go runtime. A separate process does so little work that all its threads can
 // have real-time priority without slowing other workloads.
 //
-// We measured this on 2 CPUs under full load. The speaker had the heap for 5,000 Services and the CPU weight of a 10m request, and competed
-// with requests of 2 CPUs. Within 30 s, one real-time thread in the speaker was up to 0.9 s late, and 10 sessions with 50 ms × 3 went down
-// hundreds of times. In 7 minutes, the child process was never more than 5 ms late, apart from pauses of the virtual machine itself.
+// We measured this on 2 CPUs under full load. The speaker's heap was as large as with 5,000 Services. Its CPU weight matched a CPU request of
+// 10m, and the weight of the competing load matched a request of 2 CPUs. Within 30 s, one real-time thread in the speaker was up to 0.9 s late,
+// and 10 sessions with 50 ms × 3 went down hundreds of times. In 7 minutes, the child process was never more than 5 ms late, apart from pauses
+// of the virtual machine itself.
 package bfd

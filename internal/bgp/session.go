@@ -106,7 +106,7 @@ func (s *session) setPathUp() {
 	}
 }
 
-// offer passes a connection that the router has opened to the session. The session uses only one connection at a time, and switches to
+// offer gives the session a connection that the router has opened. The session uses only one connection at a time, and switches to
 // conn only when the current connection fails. So this node never has to resolve a collision (RFC 4271, section 6.8). If the router
 // prefers conn, it closes the other connection.
 func (s *session) offer(conn net.Conn) {

@@ -73,8 +73,8 @@ func describeNew(d lb.Decision, inStatus []netip.Addr) lb.Decision {
 	return d
 }
 
-// choose returns the addresses for a Service that may keep the addresses in kept. It replaces these addresses only to satisfy the request of
-// the Service, or to give the Service more addresses. When it replaces them, it also returns the reason.
+// choose returns the addresses for a Service. kept lists the current addresses that the Service may keep. choose replaces them only to satisfy
+// the request of the Service, or to give the Service more addresses. When it replaces them, it also returns the reason.
 func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
 	held := lb.Decision{Addresses: kept, Pool: a.poolName(svc, kept), Reason: lb.IPKept}
 	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
@@ -123,7 +123,7 @@ func checkRequest(svc lb.Service, wanted families) lb.Decision {
 
 // allocate finds addresses for a Service that has none. It uses the requested addresses or the requested pool. Without a request, it uses the
 // first pool with free addresses. It also returns what the Service still needs.
-// If the status does not show the addresses yet, describeNew replaces the reason IPKept.
+// On success, the reason is IPKept. describeNew changes it to IPAllocated if the status does not show the addresses yet.
 func (a *Allocator) allocate(svc lb.Service, wanted families) (lb.Decision, need) {
 	n, why := a.needOf(svc, wanted)
 	if why == "" {

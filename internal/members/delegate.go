@@ -40,7 +40,7 @@ func (d *delegate) NotifyUpdate(n *memberlist.Node) {
 	level.Info(d.ring.logger).Log("msg", "member changed", "member", m.Name, "addr", m.Addr, "usable", m.Usable)
 }
 
-// NotifyLeave is called when a member has left or failed. Memberlist calls it for this member only when the speaker stops. This member then stays in
+// NotifyLeave is called when a member has left or failed. n is the local member only if this speaker is stopping. The local member then stays in
 // the list, because it keeps its addresses until other nodes have taken over.
 func (d *delegate) NotifyLeave(n *memberlist.Node) {
 	if n.Name == d.ring.config.Name {
