@@ -52,17 +52,17 @@ func parseOptions(args []string) (options, error) {
 	o.Register(fs)
 	o.lease.Register(fs)
 	fs.StringVar(&o.memberlistSecret, "ml-secret-name", os.Getenv("METALLB_ML_SECRET_NAME"), "Secret with the key for gossip encryption; the controller creates it if it is missing")
-	fs.StringVar(&o.deployment, "deployment", os.Getenv("METALLB_DEPLOYMENT"), "name of the controller's Deployment; the controller removes it as owner of the gossip Secret")
+	fs.StringVar(&o.deployment, "deployment", os.Getenv("METALLB_DEPLOYMENT"), "name of the controller's Deployment; the controller removes this Deployment from the owners of the gossip Secret")
 	fs.DurationVar(&o.grace, "pool-grace-period", time.Minute, "time for which Services keep their addresses after a change that removes addresses from all pools, so that pools can be renamed, split and merged in several steps; 0 turns this off")
-	fs.DurationVar(&o.reuseDelay, "address-reuse-delay", ipam.DefaultReuseDelay, "time for which the address of a deleted Service is reserved for a new one with the same namespace and name; others get it only if no other address is free; 0 turns this off")
+	fs.DurationVar(&o.reuseDelay, "address-reuse-delay", ipam.DefaultReuseDelay, "time for which the address of a deleted Service is reserved for a new Service with the same namespace and name; other Services get the address only if no other address is free; 0 turns this off")
 	fs.StringVar(&o.webhookMode, "webhook-mode", webhookEnabled, "enabled, disabled, or onlywebhook (serve the webhook and do not assign addresses)")
 	fs.BoolVar(&o.webhook.disableCertRotation, "disable-cert-rotation", false, "do not manage the webhook certificate; read it from --cert-dir")
 	fs.StringVar(&o.webhook.CertDir, "cert-dir", "/tmp/k8s-webhook-server/serving-certs", "directory with tls.crt and tls.key for the webhook, if --disable-cert-rotation is set")
 	fs.StringVar(&o.webhook.service, "cert-service-name", "metallb-webhook-service", "Service of the webhook")
 	fs.StringVar(&o.webhook.secret, "webhook-secret", "metallb-webhook-cert", "Secret with the webhook certificate")
 	fs.BoolVar(&o.webhook.HTTP2, "webhook-http2", false, "enable HTTP/2 for the webhook")
-	fs.StringVar(&o.webhook.ClientCA, "webhook-client-ca", "", "file with CA certificates; the webhook reviews changes only for clients with a certificate that one of them has signed (default: for all clients)")
-	fs.BoolVar(&o.statusPage, "status-page", false, "serve a web page with the state of Herald at the path /herald/ of the port for metrics; clients need permission to get this path and those below it")
+	fs.StringVar(&o.webhook.ClientCA, "webhook-client-ca", "", "file with CA certificates; the webhook reviews changes only for clients with a certificate signed by one of these CAs (default: for all clients)")
+	fs.BoolVar(&o.statusPage, "status-page", false, "serve a web page with the state of Herald at /herald/ on the metrics port; clients need permission to get this path and its subpaths")
 	switch err := process.Parse(fs, args); {
 	case err != nil:
 		return o, err

@@ -32,7 +32,7 @@ func retire(c client.Client, logger logger, o options) {
 	if err != nil || successor == "" {
 		return
 	}
-	level.Info(logger).Log("msg", "removing the conditions from Services, because a MetalLB controller replaces this one", "pod", successor)
+	level.Info(logger).Log("msg", "removing the conditions from Services, because a MetalLB controller replaces this controller", "pod", successor)
 	for err := removeConditions(ctx, c, o.LoadBalancerClass); err != nil; err = removeConditions(ctx, c, o.LoadBalancerClass) {
 		if !wake.Pause(ctx, retirementRetry) {
 			level.Error(logger).Log("msg", "some Services keep conditions that nobody updates", "error", err)

@@ -74,7 +74,7 @@ func (k *gossipKey) readSecret(ctx context.Context) {
 	defer cancel()
 	key, err := k.stored(ctx)
 	if err != nil {
-		level.Debug(k.logger).Log("msg", "cannot read the Secret with the gossip key, although another speaker may use a newer one", "error", err)
+		level.Debug(k.logger).Log("msg", "cannot read the Secret with the gossip key; another speaker may already use a newer key", "error", err)
 		return
 	}
 	k.key = key
@@ -83,7 +83,7 @@ func (k *gossipKey) readSecret(ctx context.Context) {
 
 func (k *gossipKey) use() {
 	if k.members.SetSecretKey(k.key) {
-		level.Info(k.logger).Log("msg", "gossip key changed; the old one is accepted until no speaker uses it")
+		level.Info(k.logger).Log("msg", "gossip key changed; the old key is accepted until no speaker uses it")
 	}
 }
 

@@ -83,7 +83,7 @@ func (s nodeSettings) answeredByKernel(h serviceAddress, links []lb.Link, owners
 		return []nodeProblem{{
 			setting: "address on " + owner.Name,
 			message: fmt.Sprintf("address %s is also an address of link %s: the kernel of this node answers for it, even if another node announces it. "+
-				"Remove it from the link or from its pool", h.addr, owner.Name),
+				"Remove the address from the link or from the pool", h.addr, owner.Name),
 		}}
 	}
 	if cause == "" {
@@ -131,7 +131,7 @@ func (s nodeSettings) notDelivered(h serviceAddress, links []lb.Link) []nodeProb
 			problem("forwarding "+l.Name, "net.ipv4.conf.%s.forwarding is 0: packets for %s are not forwarded to pods. Set net.ipv4.ip_forward to 1", l.Name, h.addr)
 		}
 		if h.addr.Is6() && !s.forwarding6 {
-			problem("forwarding IPv6", "net.ipv6.conf.all.forwarding is 0: packets for %s are not forwarded to pods. Set it to 1", h.addr)
+			problem("forwarding IPv6", "net.ipv6.conf.all.forwarding is 0: packets for %s are not forwarded to pods. Set this sysctl to 1", h.addr)
 		}
 		if s.dropsRouted(h.addr, l) {
 			problem("rp_filter "+l.Name, "net.ipv4.conf.%s.rp_filter is 1 and the default route is on %s: packets for %s from clients outside the network of %s are dropped. "+
@@ -155,8 +155,8 @@ func (s nodeSettings) notBridged(h serviceAddress, links []lb.Link) []nodeProble
 			return []nodeProblem{{
 				setting: "bridge " + l.Name,
 				message: fmt.Sprintf("net.bridge.bridge-nf-call-%s is 1, and link %s is a bridge: hosts behind it cannot reach %s, which another node announces. "+
-					"kube-proxy drops their packets here, because externalTrafficPolicy is Local and no pod runs on this node. Set it to 0; "+
-					"if the pods have a bridge of their own, set nf_call_%s to 1 only there", program, l.Name, h.addr, program),
+					"kube-proxy drops their packets here, because externalTrafficPolicy is Local and no pod runs on this node. Set this sysctl to 0; "+
+					"if the pods have their own bridge, set nf_call_%s to 1 on that bridge only", program, l.Name, h.addr, program),
 			}}
 		}
 	}
@@ -182,7 +182,7 @@ func answeredTwice(h serviceAddress, links []lb.Link) []nodeProblem {
 	return []nodeProblem{{
 		setting: "same network " + both,
 		message: fmt.Sprintf("links %s are in the same network: this node answers for %s on each of them, with different MAC addresses. "+
-			"Name one of them in spec.interfaces of the L2Advertisement", both, h.addr),
+			"Name one of these links in spec.interfaces of the L2Advertisement", both, h.addr),
 	}}
 }
 

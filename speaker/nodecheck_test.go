@@ -107,12 +107,12 @@ func TestProblemsOfANode(t *testing.T) {
 				set(*f, "eth0", func(l *linkSettings) { l.arpIgnore = 0 })
 			},
 			[]serviceAddress{holds("web", "192.0.2.200", "eth0")},
-			[]string{"address on dummy0: default/web: Remove it from the link or from its pool"},
+			[]string{"address on dummy0: default/web: Remove the address from the link or from the pool"},
 		},
 		"two links in the network of the address": {
 			func(_ *nodeSettings, links []lb.Link) { links[1].Addrs = prefixes("192.0.2.11/24") },
 			[]serviceAddress{holds("one", "192.0.2.201", "eth0"), holds("web", "192.0.2.200", "eth0", "eth1")},
-			[]string{"same network eth0 and eth1: default/web: Name one of them in spec.interfaces"},
+			[]string{"same network eth0 and eth1: default/web: Name one of these links in spec.interfaces"},
 		},
 		"a wireless link": {
 			func(f *nodeSettings, _ []lb.Link) { set(*f, "eth1", func(l *linkSettings) { l.wireless = true }) },

@@ -24,7 +24,7 @@ func bgpCommand(a *app) *cobra.Command {
 		&cobra.Command{Use: "sessions", Short: "The BGP sessions of all nodes, and why some are down", Args: cobra.NoArgs, RunE: sessions},
 		&cobra.Command{
 			Use: "routes", Short: "The routes that each router gets", Args: cobra.NoArgs,
-			Long: "The routes that each router gets, and the nodes that send none of them because their session with the router is down.",
+			Long: "The routes that each router gets. The command also lists the nodes that send no routes because their session with the router is down.",
 			RunE: func(cmd *cobra.Command, _ []string) error {
 				r, err := a.read(cmd.Context())
 				if err != nil {

@@ -17,7 +17,7 @@ import (
 func doctorCommand(a *app) *cobra.Command {
 	var link string
 	command := &cobra.Command{
-		Use: "doctor", Short: "Look for causes around Herald: kube-proxy, other load balancers, permissions, clocks, the webhook", Args: cobra.NoArgs,
+		Use: "doctor", Short: "Look for problems in Herald's environment: kube-proxy, other load balancers, permissions, clocks, the webhook", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := a.read(cmd.Context())
 			if err != nil {
@@ -41,7 +41,7 @@ func doctorCommand(a *app) *cobra.Command {
 			return printAnswer(a, checkup, printCheckup, problem)
 		},
 	}
-	command.Flags().StringVar(&link, "from-lan", "", "interface of this machine, such as eth0, on which to ask with ARP and NDP who answers for each address (needs root)")
+	command.Flags().StringVar(&link, "from-lan", "", "interface of this machine, such as eth0; the command sends ARP and NDP requests on it to see who answers for each address (needs root)")
 	return command
 }
 

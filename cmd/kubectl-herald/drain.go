@@ -81,7 +81,7 @@ func whenSafe(now time.Time, drainTime time.Duration) string {
 	if drainTime == 0 {
 		return "You can power it off now."
 	}
-	return fmt.Sprintf("Open connections can stay on it until %s: power it off after that.", now.Add(drainTime).Format("15:04:05"))
+	return fmt.Sprintf("Open connections can stay on the node until %s: power it off after that.", now.Add(drainTime).Format("15:04:05"))
 }
 
 // predictDrain returns what happens when a node gets the exclude label.

@@ -92,6 +92,6 @@ func printOwners(p printer, all diagnosis.Prediction) {
 	}
 	p.table([]string{"ADDRESS", "SERVICE", "FROM NODE", "TO NODE"}, rows)
 	if all.Uncertain > 0 {
-		fmt.Fprintf(p.out, "\nNot predicted: the nodes of addresses whose present owner is not the expected one (%d).\n", all.Uncertain)
+		fmt.Fprintf(p.out, "\nNo node is predicted for addresses whose current owner differs from the expected owner (%d).\n", all.Uncertain)
 	}
 }

@@ -107,7 +107,7 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 	}
 	for _, w := range s.Webhook.Webhooks {
 		if len(w.ClientConfig.CABundle) == 0 {
-			return problem("the API server does not trust the webhook: the caBundle is empty", "Check the log of the controller, which writes it.")
+			return problem("the API server does not trust the webhook: the caBundle is empty", "Check the log of the controller, which writes the caBundle.")
 		}
 	}
 	ready := func(e discoveryv1.Endpoint) bool { return e.Conditions.Ready == nil || *e.Conditions.Ready }
@@ -119,7 +119,7 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 	case s.Refusal != nil && *s.Refusal == "":
 		return problem("the API server accepts an invalid IPAddressPool: it does not ask the webhook, or cannot reach it", "Allow connections from the API server to port 9443 of the controller pods, and check the rules of the webhook.")
 	case s.WebhookEndpoints == nil && s.Refusal == nil:
-		out.Skipped = "could not read its endpoints, or create an invalid object"
+		out.Skipped = "could neither read the webhook's endpoints nor test it with an invalid object"
 	}
 	return out
 }

@@ -13,11 +13,11 @@ import (
 // otherPrograms lists programs that also assign or announce Service addresses. The check recognizes them by their image names.
 var otherPrograms = []struct{ image, name, remedy string }{
 	{"klipper-lb", "ServiceLB of k3s", "Start k3s with --disable=servicelb."},
-	{"kube-vip", "kube-vip", "Let kube-vip serve only the control plane (svc_enable=false), or give one of them a loadBalancerClass."},
-	{"herald-lb/speaker", "another Herald", "Remove one of them, or give one of them a loadBalancerClass."},
-	{"metallb/speaker", "MetalLB", "Remove MetalLB, or give one of them a loadBalancerClass."},
-	{"purelb/", "PureLB", "Remove PureLB, or give one of them a loadBalancerClass."},
-	{"openelb/", "OpenELB", "Remove OpenELB, or give one of them a loadBalancerClass."},
+	{"kube-vip", "kube-vip", "Let kube-vip serve only the control plane (svc_enable=false), or give either kube-vip or Herald a loadBalancerClass."},
+	{"herald-lb/speaker", "another Herald", "Remove one of the two installations, or give one of them a loadBalancerClass."},
+	{"metallb/speaker", "MetalLB", "Remove MetalLB, or give either MetalLB or Herald a loadBalancerClass."},
+	{"purelb/", "PureLB", "Remove PureLB, or give either PureLB or Herald a loadBalancerClass."},
+	{"openelb/", "OpenELB", "Remove OpenELB, or give either OpenELB or Herald a loadBalancerClass."},
 }
 
 func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigMap) Check {
@@ -25,7 +25,7 @@ func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigM
 	if cilium != nil && cilium.Data["enable-l2-announcements"] == "true" {
 		out.Problems = append(out.Problems, Problem{
 			Message: "Cilium announces addresses of Services over layer 2, too",
-			Remedy:  "Delete its CiliumL2AnnouncementPolicies, and set the value l2announcements.enabled=false of its chart.",
+			Remedy:  "Delete the CiliumL2AnnouncementPolicies, and set l2announcements.enabled=false in Cilium's chart.",
 		})
 	}
 	if pods == nil {
@@ -72,7 +72,7 @@ func checkOtherSpeakers(c lb.Config, pods []corev1.Pod, cilium *corev1.ConfigMap
 	}
 	for _, name := range found {
 		out.Problems = append(out.Problems, newProblem(string(lb.ConflictingSession), fmt.Sprintf("%s speaks BGP on the nodes, too", name), "kubectl herald bgp"))
-		out.Problems[len(out.Problems)-1].Remedy = "If both have sessions with the same router, let Herald use another address of it, or let only one of them speak BGP."
+		out.Problems[len(out.Problems)-1].Remedy = "If this plugin and Herald have sessions with the same router, let Herald use another address of the router, or turn off BGP in one of the two."
 	}
 	return out
 }

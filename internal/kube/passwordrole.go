@@ -80,7 +80,7 @@ func (r *PasswordRole) writeOncePermitted(ctx context.Context) (err error) {
 		}
 		return nil
 	}, func() {
-		level.Info(r.logger).Log("msg", "cannot permit the speakers to read BGP passwords; another Role has to permit it", "role", passwordRole, "error", err)
+		level.Info(r.logger).Log("msg", "cannot permit the speakers to read BGP passwords; another Role must grant this permission", "role", passwordRole, "error", err)
 	})
 	return err
 }

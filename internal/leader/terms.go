@@ -23,8 +23,8 @@ type Terms struct {
 // checks the lease every 1 to 2.2 RetryPeriods: one check sees the last renewal, and a later check finds the lease expired. With the
 // defaults, a takeover takes 3.5 s on average and at most 5 s. One renewal may take as long as RenewDeadline, here 2.5 s.
 func (t *Terms) Register(fs *flag.FlagSet) {
-	fs.DurationVar(&t.Duration, "lease-duration", 3*time.Second, "time without a renewal of the leader's Lease after which another replica takes over; whole seconds")
-	fs.DurationVar(&t.RenewDeadline, "lease-renew-deadline", 2500*time.Millisecond, "time after which a leader that cannot renew its Lease stops; longer than one write to the API server takes")
+	fs.DurationVar(&t.Duration, "lease-duration", 3*time.Second, "another replica takes over if the leader does not renew its Lease for this time; whole seconds")
+	fs.DurationVar(&t.RenewDeadline, "lease-renew-deadline", 2500*time.Millisecond, "the leader stops if it cannot renew its Lease for this time; must be longer than one write to the API server")
 	fs.DurationVar(&t.RetryPeriod, "lease-retry-period", 450*time.Millisecond, "time between two renewals of the leader's Lease")
 }
 

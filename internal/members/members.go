@@ -136,7 +136,7 @@ func (m *Members) leave() {
 	m.handle(stop, everywhere)
 	m.send(outgoing{message: message{Leaving: m.config.Name, Returns: m.returns != nil && m.returns()}})
 	if err := m.list.Leave(leaveTimeout); err != nil {
-		level.Info(m.logger).Log("msg", "not all members learned that this one leaves", "error", err)
+		level.Info(m.logger).Log("msg", "not all members learned that this speaker is leaving", "error", err)
 	}
 	if err := m.list.Shutdown(); err != nil {
 		level.Info(m.logger).Log("msg", "cannot close the sockets of memberlist", "error", err)

@@ -21,10 +21,10 @@ const maxUnreachable = 10
 
 // RegisterRing registers the metrics of the gossip ring. It calls the function for each scrape.
 func RegisterRing(r prometheus.Registerer, ring func() Ring) {
-	members := desc("speaker", "members", "Number of speakers that are alive, as this one sees it in gossip. It includes this one.")
+	members := desc("speaker", "members", "Number of speakers that this speaker sees as alive in gossip, including itself.")
 	speakers := desc("speaker", "members_expected", "Number of speaker pods that exist.")
 	unreachable := desc("speaker", "members_unreachable",
-		"1 for each speaker that this one could not reach for a minute, by node (member), gossip port and reason: the protocol without an "+
+		"1 for each speaker that this speaker could not reach for a minute, by node (member), gossip port and reason. The reason is the protocol without an "+
 			"answer (TCP, UDP), or another gossip key (key). Each reason has at most 10 nodes.", "member", "port", "reason")
 	r.MustRegister(source{
 		descs: []*prometheus.Desc{members, speakers, unreachable},

@@ -25,7 +25,7 @@ func RegisterSpeaker(r prometheus.Registerer, announced func() []Announced, laye
 	requests := desc("layer2", "requests_received", "Number of ARP requests and neighbor solicitations for the address.", "ip")
 	responses := desc("layer2", "responses_sent", "Number of answers sent for the address.", "ip")
 	gratuitous := desc("layer2", "gratuitous_sent", "Number of gratuitous ARP packets and unsolicited neighbor advertisements sent for the address.", "ip")
-	draining := desc("layer2", "draining_addresses", "Number of addresses that have moved to another node, while this node still serves the clients that know it.")
+	draining := desc("layer2", "draining_addresses", "Number of addresses that have moved to another node, but whose existing clients this node still serves.")
 	drops := desc("layer2", "requests_dropped_total", "Number of ARP and NDP packets that were not answered, by reason.", "reason")
 
 	r.MustRegister(source{
@@ -61,13 +61,13 @@ func NewDurations(r prometheus.Registerer, reasons, protocols []string) *Duratio
 		failovers: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: namespace, Subsystem: "layer2", Name: "failover_duration_seconds",
 			Help: "Time from the loss of an address's owner to the first gratuitous ARP or NA of this node, which is the new owner, by reason. " +
-				"If the owner died, the time starts when it stopped answering the other nodes; otherwise when this node notices the loss.",
+				"If the owner died, the time starts when the owner stopped answering the other nodes. Otherwise, it starts when this node notices the loss.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .2, .3, .4, .5, .6, .8, 1, 1.5, 2, 5, 10, 30},
 		}, []string{"reason"}),
 		announcements: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: namespace, Subsystem: "speaker", Name: "first_announcement_duration_seconds",
 			Help: "Time from the creation of a Service to its first announcement: the first ARP or NDP packet (layer2) or the first route (bgp). " +
-				"Only the node that announces it first records it. " + creationPrecision,
+				"This time is recorded only by the first node that announces the Service. " + creationPrecision,
 			Buckets: []float64{.0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60, 300, 3600},
 		}, []string{"protocol"}),
 	}

@@ -31,7 +31,7 @@ func flags(controller, speaker string) (string, error) {
 		}
 		fmt.Fprintf(&out, "## %s\n\n%s", program.name, rows)
 	}
-	out.WriteString("## Environment variables\n\nThe manifests set these. If a flag has the same meaning, it has precedence.\n\n" + variables.String())
+	out.WriteString("## Environment variables\n\nThe manifests set these variables. A flag with the same meaning overrides the variable.\n\n" + variables.String())
 	return out.String(), nil
 }
 
@@ -110,9 +110,9 @@ func metricsTable() (string, error) {
 // remedies says what to do about each alert.
 var remedies = map[string]string{
 	"MetalLBStaleConfig":               "Correct the field that `kubectl -n metallb-system get configurationstates` names. Until then, everything else goes on working.",
-	"MetalLBConfigNotLoaded":           "Read the log of this pod. Often, it cannot reach the API server.",
-	"MetalLBContestedStatus":           "Stop the program that the events name, or give the Service a `loadBalancerClass` that only one of them handles. If they name a Secret or a `caBundle`, let your GitOps tool ignore it. See [statusContested](../troubleshooting/reasons.md#statuscontested).",
-	"MetalLBAddressPoolExhausted":      "Add a range to the pool, or delete Services that are not needed. New Services wait for an address until then.",
+	"MetalLBConfigNotLoaded":           "Read the log of this pod. Often, the pod cannot reach the API server.",
+	"MetalLBContestedStatus":           "Stop the program that the events name, or give the Service a `loadBalancerClass` that only one of the two programs handles. If the events name a Secret or a `caBundle`, configure your GitOps tool to ignore it. See [statusContested](../troubleshooting/reasons.md#statuscontested).",
+	"MetalLBAddressPoolExhausted":      "Add a range to the pool, or delete Services that are not needed. New Services wait until an address is free.",
 	"MetalLBAddressPoolUsage75Percent": fillingPool,
 	"MetalLBAddressPoolUsage85Percent": fillingPool,
 	"MetalLBAddressPoolUsage95Percent": fillingPool,

@@ -44,7 +44,7 @@ func (d *document) nodes(m diagnosis.NodeMap) {
 		d.add(`<p class="unknown">The nodes are unknown.</p>` + "\n")
 		return
 	}
-	d.add("<p>For each network: how many addresses in it the node answers for. For each router: the state of the node's session.</p>\n")
+	d.add("<p>For each network: the number of addresses that the node answers for. For each router: the state of the node's session.</p>\n")
 	columns := []string{"Node", "State"}
 	for _, network := range m.Networks {
 		if network.IsValid() {

@@ -142,7 +142,7 @@ func (l lostAddresses) warning(mayRead bool) string {
 		text += ": " + lb.JoinNames(l.services)
 	}
 	if l.grace > 0 {
-		text += fmt.Sprintf("; they keep them if an IPAddressPool contains them again within %s", l.grace)
+		text += fmt.Sprintf("; the Services keep their addresses if these are in an IPAddressPool again within %s", l.grace)
 	}
 	return text
 }
