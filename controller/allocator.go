@@ -80,8 +80,8 @@ func (a *allocator) prepare(c lb.Config, leftovers []string) (outdated bool, gra
 	return true, grace
 }
 
-// startGrace starts the grace period if the configuration removes addresses from all pools, or adds the first pools. A new leader also
-// starts the period, because it does not know the former pools.
+// startGrace starts the grace period if an address of the former pools is no longer in any pool, or if the configuration adds the first
+// pools. A new leader also starts the period, because it does not know the former pools.
 func (a *allocator) startGrace(c lb.Config) {
 	switch {
 	case a.loaded != nil && len(a.loaded.pools) == 0 && len(c.Pools) > 0:

@@ -1,6 +1,6 @@
 // The controller assigns addresses to Services of type LoadBalancer.
 //
-// On each replica, the type snapshots reads the configuration, Nodes and BGP sessions from one cache, parses the configuration, and
+// Each replica runs a part named "snapshots". It reads the configuration, Nodes and BGP sessions from one cache, parses the configuration, and
 // publishes an immutable snapshot. The webhook and the metrics read this snapshot, as do two writers on the leader:
 //   - services is the only writer of the status of Services. The allocator decides on the addresses, without any I/O. The conditions show
 //     which nodes announce the addresses.

@@ -72,7 +72,7 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 		s.enqueue(key)
 		return 0, nil
 	}
-	if !failed(d) { // if the failure returns, reconcile reports it again
+	if !failed(d) { // forget the last failure, so that reconcile reports it again if it recurs
 		s.reports.update(svc, func(r *serviceReport) { r.failure = "" })
 	}
 	announced, again, err := s.announced(ctx, svc, read)

@@ -175,10 +175,11 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 		return nil, 0, client.IgnoreNotFound(err)
 	case s.written.Pending(svc):
 		return nil, kube.MaxLag, nil
-	case loaded == nil, loaded.poolChanges != s.snapshots.poolChanges.Load(): // otherwise stale pools would decide
+	case loaded == nil, loaded.poolChanges != s.snapshots.poolChanges.Load(): // wait until the allocator has the current pools
 		return nil, cacheWait, nil
 	case !loaded.namespaces[svc.Namespace]:
-		// Pools select the Service by the labels of its Namespace. The pauses grow, because the Namespace may have been deleted by force.
+		// Wait for the Namespace, because pools select Services by its labels. A Namespace that was deleted by force never arrives, so the
+		// pauses grow with the age of the Service.
 		return nil, min(max(cacheWait, time.Since(svc.CreationTimestamp.Time)/100), kube.MaxLag), nil
 	case kube.Handled(svc, s.class) && isNew(svc):
 		wait, err := s.awaitOlderPools(ctx, svc)

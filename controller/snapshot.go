@@ -221,8 +221,8 @@ func (s *snapshot) addPlanner(before *snapshot) {
 		s.planner = before.planner
 		return
 	}
-	// The controller does not know whether speakers ignore the exclude label. It asks the planner only about Services that no
-	// node announces.
+	// The controller does not know whether speakers ignore the exclude label, so the view assumes that they respect it. A wrong assumption
+	// matters little, because the reports of speakers, not the planner, decide whether a Service counts as announced.
 	s.planner = plan.New(s.view)
 }
 

@@ -85,8 +85,8 @@ func (g gossip) alive() []members.Member {
 }
 
 // speakers returns the nodes with a speaker that can announce, and what each speaker reports about itself. It leaves out the networks in which a node
-// has failed. Each speaker in the argument missing still counts, except on the link that it uses for gossip. If gossip lost a speaker while this node
-// was cut off, that speaker counts on all links as soon as its node answers again. Both results are nil if gossip is off.
+// has failed. The missing speakers that the caller passes still count, except on the link that they use for gossip. If gossip lost a speaker while
+// this node was cut off, that speaker counts on all links as soon as its node answers again. Both results are nil if gossip is off.
 func (g gossip) speakers(missing []members.Member, failed, reconnected func(netip.Addr) bool) (nodes []lb.NodeName, reports map[lb.NodeName]plan.Report) {
 	if g.members == nil {
 		return nil, nil
@@ -331,8 +331,8 @@ func (g gossip) setInPlace(networks []lb.Network) {
 	}
 }
 
-// completeLoss refines a loss with the reason MemberDead: it finds out why and when the owner stopped announcing. failedSince reports whether a
-// node has failed, and since when.
+// completeLoss finds out why and when the owner stopped announcing, if the reason of l is MemberDead. Otherwise, it returns l unchanged.
+// failedSince reports whether a node has failed, and since when.
 func (g gossip) completeLoss(node lb.NodeName, l loss, failedSince func(netip.Addr) (since time.Time, failed bool)) loss {
 	if g.members == nil || l.reason != lb.MemberDead {
 		return l

@@ -120,7 +120,7 @@ func markNew(before, now plan.ServiceEndpoints, node lb.NodeName) (here bool) {
 	return here
 }
 
-// serves reports whether a Service has a serving endpoint with the same node and IP family as the endpoint like.
+// serves reports whether a Service has a serving endpoint with the same node and IP family as the given endpoint.
 func serves(s plan.ServiceEndpoints, like lb.Endpoint) bool {
 	return slices.ContainsFunc(s.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node == like.Node && e.IPv6 == like.IPv6 })
 }

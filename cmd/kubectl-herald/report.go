@@ -130,8 +130,8 @@ func reportObjects(ctx context.Context, r *clusterreader.Reader) ([]reportFile, 
 	return files, nil
 }
 
-// encodeWithoutSecrets returns a list as YAML, without passwords and environment variables of pods. It also removes managedFields, the
-// annotation in which kubectl repeats the object, and the label that repeats the address of a router in another form.
+// encodeWithoutSecrets returns a list as YAML, without passwords and environment variables of pods. It also removes managedFields,
+// kubectl's last-applied-configuration annotation (a copy of the object), and the label metallb.io/peer (a router's address in another form).
 func encodeWithoutSecrets(list client.ObjectList) (string, error) {
 	if peers, ok := list.(*v1beta2.BGPPeerList); ok {
 		for i := range peers.Items {

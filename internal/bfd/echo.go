@@ -24,7 +24,7 @@ import (
 // The source address is ours, too. RFC 5881 prefers an address from another subnet, which avoids ICMP redirects, but
 // routers with reverse path filtering drop such packets.
 //
-// FRR sends its own echo packets to its peer's address, and expects the peer's daemon to return them with a TTL of 254. All versions of FRR
+// A peer that runs FRR sends its echo packets to our address, and expects this process to return them with a TTL of 254. All versions of FRR
 // do this over IPv6, and versions before 9 also over IPv4. We receive these packets on a UDP socket.
 const reflectedTTL = 254
 

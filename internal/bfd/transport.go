@@ -19,7 +19,7 @@ type transport interface {
 	receive(handle func(*arrival))
 	// filtered returns how many packets the kernel has dropped.
 	filtered() uint64
-	// wait returns when a packet arrives, when the time until is reached (zero means never), or when wake is called.
+	// wait returns when a packet arrives, when wake is called, or at the given time (zero means no time limit).
 	// If wake was called before wait, wait returns immediately.
 	wait(until time.Time)
 	wake()

@@ -224,8 +224,8 @@ func (c *connection) receive(ctx context.Context) (err *sessionError) {
 // these addresses after the session is established, for example while it boots.
 const nextHopInterval = 10 * time.Second
 
-// probeTime is the time that a router gets to reset the old connection after a probing KEEPALIVE. For example, a router that lost power has
-// forgotten the old connection, and opens a new one before our hold timer expires.
+// probeTime is how long we wait for a TCP acknowledgment or reset after a KEEPALIVE that tests whether the router still has the connection.
+// A router that lost power, for example, has forgotten the connection, and opens a new one before our hold timer expires.
 const probeTime = time.Second
 
 // errRouterReconnected ends a connection that the router no longer has. Normally, a TCP reset from the router ends such a connection.

@@ -27,7 +27,7 @@ type routerDiscovery struct {
 	link string
 	// searching reports whether the session is down. Router solicitations are sent only while it is down.
 	searching func() bool
-	updated   wake.Signal // signals that the field routers or problem has changed
+	updated   wake.Signal // signals a change of d.routers or d.problem
 
 	mu sync.Mutex
 	// routers holds the addresses of the known routers, with zones. The session uses the first; the others were discovered later.

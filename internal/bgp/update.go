@@ -39,7 +39,8 @@ func (e *encoder) supports(r lb.Route) bool {
 	return e.negotiated.has(f) && e.nextHops.of(f).IsValid() && fitsMessage(r.Attributes)
 }
 
-// fitsMessage reports whether the attributes fit into a message. They may not, because a route has the communities of all its BGPAdvertisements.
+// fitsMessage reports whether the attributes fit into a message. They can be too long, because a route has the communities of all its
+// BGPAdvertisements.
 func fitsMessage(a lb.Attributes) bool {
 	const reserved = 256 // for the header, one prefix and the attributes of fixed length
 	return 6*a.Prepend+4*len(a.Communities)+12*len(a.LargeCommunities) <= maxMessageLength-reserved

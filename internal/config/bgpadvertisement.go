@@ -67,7 +67,7 @@ func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, o Obje
 	return ad
 }
 
-// aggregationLength checks and returns a prefix length. The default is the parameter longest.
+// aggregationLength checks and returns a prefix length. If length is nil, it returns longest.
 func (r *objectReport) aggregationLength(field string, length *int32, shortest, longest int, family string) int {
 	if length == nil {
 		return longest

@@ -116,8 +116,8 @@ func (r references) bfdProfile(peer, name string) (*lb.BFDProfile, error) {
 	return nil, fmt.Errorf("peer %s referencing invalid bfd profile %s", peer, name)
 }
 
-// password resolves the passwordSecret of a BGPPeer. Users' tests compare the errors for a missing Secret and for a wrong
-// type verbatim, including the space at the end of a line.
+// password resolves the passwordSecret of a BGPPeer. If the Secret is missing or has the wrong type, users' tests expect the exact
+// text of the error, including the space at the end of a line.
 func (r references) password(peer v1beta2.BGPPeer) (lb.Secret, error) {
 	name := peer.Spec.PasswordSecret.Name
 	s, exists := r.Secrets[name]

@@ -133,7 +133,7 @@ func carries(peers []v1beta2.BGPPeer, peer string, a netip.Addr) bool {
 	return err != nil || lb.Peer{Address: router, Interface: spec.Interface, DualStack: spec.DualStackAddressFamily}.CarriesFamily(a)
 }
 
-// downSessions maps each BGP session that a speaker reports as not established to the reason.
+// downSessions holds the BGP sessions that speakers report as not established, each with the reason.
 type downSessions map[nodePeer]string
 
 // nodePeer identifies a session. If family is set, it identifies an IP family that the router does not accept in an established session.

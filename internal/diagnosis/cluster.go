@@ -32,7 +32,7 @@ type Cluster struct {
 	BGP       map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus
 	Endpoints map[lb.ServiceKey][]lb.Endpoint
 	Events    []corev1.Event
-	// Ignored maps each Service that Herald no longer handles after a change to the reason. Package clusterreader does not set it.
+	// Ignored holds the Services that Herald no longer handles after a change, each with the reason. Package clusterreader does not set it.
 	Ignored map[lb.ServiceKey]string
 
 	Unreadable []Unreadable

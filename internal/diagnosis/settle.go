@@ -14,7 +14,7 @@ import (
 // connected to the networks of the addresses.
 type settled struct {
 	*Diagnosis
-	// refusals maps each Service that lost an address or got none to the reason.
+	// refusals holds, for each Service, why it lost an address or got none.
 	refusals map[lb.ServiceKey]string
 	// owners are the nodes that announce the addresses over layer 2. advertised marks the addresses that have a BGP route.
 	owners     map[serviceAddress]owner
@@ -87,7 +87,7 @@ func assign(a *ipam.Allocator, c lb.Config, services []Service) ([]Service, map[
 	return out, why
 }
 
-// keepAddresses returns a copy of the list after, in which each Service has its addresses from the list before. It releases the addresses of
+// keepAddresses returns a copy of "after" in which each Service has the addresses that it had in "before". It releases the addresses of
 // deleted Services.
 func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 	had := map[lb.ServiceKey]Service{}
@@ -123,7 +123,7 @@ func electOwners(view plan.View, services []plan.ServiceEndpoints) map[serviceAd
 			decided[member] = true
 			group = append(group, byKey[member])
 		}
-		// Each node that an advertisement selects knows the owners.
+		// Ask the planner of each node in turn. If the group has only one Service, stop as soon as its first address has an owner.
 		for i := 0; i < len(planners) && (out[serviceAddress{key, addresses[0]}].node == "" || len(group) > 1); i++ {
 			if planners[i] == nil {
 				planners[i] = plannerOf(view.Nodes[i].Name, view)

@@ -210,7 +210,8 @@ func newestEvents(all []corev1.Event, uid string) []Event {
 			out = append(out, Event{Time: lastSeen(e), Type: e.Type, Reason: e.Reason, Message: e.Message})
 		}
 	}
-	// The API server sorts events by name, and the name contains the exact time. The timestamps of events have only whole seconds.
+	// Timestamps have only whole seconds. The API server sorts events by name, which contains the exact time, so reversing the list
+	// puts the newest event of each second first.
 	slices.Reverse(out)
 	slices.SortStableFunc(out, func(a, b Event) int { return b.Time.Compare(a.Time.Time) })
 	return out[:min(maxEvents, len(out))]

@@ -156,8 +156,8 @@ func (ps *poolSet) whyLostLater(svc lb.Service, kept []netip.Addr) string {
 	return ""
 }
 
-// poolName returns the pool of the first address. It returns the pool that the Service records instead if the address is in no known pool, or
-// if the Service got the address from its requested pool.
+// poolName returns the pool of the first address. If that address is in no known pool, or if the Service got it from its requested pool,
+// poolName returns the pool that is recorded in the Service.
 func (ps *poolSet) poolName(svc lb.Service, addrs []netip.Addr) lb.PoolName {
 	if len(addrs) == 0 {
 		return ""

@@ -18,7 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The annotations of a Service. Users may also set them with legacyPrefix. If both forms are set, the annotation with prefix takes precedence.
+// The annotations of a Service. Users may also set them with legacyPrefix. If both forms are set, the metallb.io/ form takes precedence.
 const (
 	prefix       = "metallb.io/"
 	legacyPrefix = "metallb.universe.tf/"

@@ -65,7 +65,7 @@ func (t table) find(addr netip.Addr) *entry {
 	return t[i]
 }
 
-// notIn returns the entries that are announced in t, but not in the other table. The function announces decides whether an entry counts as announced.
+// notIn returns the entries that are announced in t, but not in the other table. An entry counts as announced if announces(entry) is true.
 func (t table) notIn(other table, announces func(*entry) bool) []*entry {
 	var out []*entry
 	for _, e := range t {

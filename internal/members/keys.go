@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// offerPause applies to a member that still uses an old key. Once per offerPause, that member gets a copy of a packet with the new key.
+	// offerPause applies to a member that still uses an old key. Once per offerPause, a packet to it is also sent encrypted with the new key.
 	offerPause = 10 * time.Second
 	// oldKeyLifetime is the time for which the key of an old secret is still accepted after its last use.
 	oldKeyLifetime = 10 * time.Minute

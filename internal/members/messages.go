@@ -30,7 +30,7 @@ type message struct {
 	Interrupted netip.Prefix `json:"interrupted,omitzero"`
 }
 
-// outgoing is a message for one member, or for all other members if the field to is empty.
+// outgoing is a message and the name of its receiver. An empty name means all other members.
 type outgoing struct {
 	message
 	to string

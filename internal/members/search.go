@@ -45,7 +45,7 @@ type search struct {
 	nextDiscovery  time.Time
 	discoveryPause time.Duration
 	lastSuccess    time.Time
-	// steadyPause is the pause between two discoveries while the state of the ring equals the field seen.
+	// steadyPause is the pause between two discoveries while the ring does not change. seen is the state of the ring at the last check.
 	steadyPause time.Duration
 	seen        ringState
 }

@@ -199,7 +199,7 @@ func (s *self) isPublished() bool {
 	return !entered || gossiped.Usable == now.Usable && gossiped.ProxyDown == now.ProxyDown && slices.Equal(gossiped.Networks, now.Networks)
 }
 
-// describe returns the metadata of this member, with only the networks for whose state the function included returns true. The caller holds the lock.
+// describe returns the metadata of this member. It lists a network only if included(state) is true. The caller holds the lock.
 func (s *self) describe(included func(State) bool) metadata {
 	out := metadata{ProxyDown: s.proxyDown}
 	for _, n := range s.networks {

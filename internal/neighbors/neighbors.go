@@ -171,7 +171,7 @@ func (w *Watcher) Stopped(a netip.Addr) bool {
 }
 
 // Check checks a node that another speaker suspects. If the node answers, Check calls refute, which must not block or call the Watcher. It also calls
-// refute if this node had the address until recently. This node works, and gossip will soon spread its current addresses.
+// refute if this node had the address until recently: the suspected node is then this node, and gossip will soon spread its current addresses.
 func (w *Watcher) Check(a netip.Addr, refute func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

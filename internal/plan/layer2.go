@@ -166,7 +166,7 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []lb.L2Advertisement,
 		}
 	}
 	if len(best.nodes) == 0 && s.Service.LocalTraffic && slices.ContainsFunc(serving, func(n lb.NodeName) bool { return p.view.Forwarding[n] }) {
-		s.Service.LocalTraffic = false // while the speaker of a local node restarts, any node can answer for it: see [Moves]
+		s.Service.LocalTraffic = false // while the speaker on a node with an endpoint restarts, any node can answer for that node: see [Moves]
 		return p.candidates(s, ads, a)
 	}
 	return best

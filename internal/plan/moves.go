@@ -47,7 +47,7 @@ type move struct {
 // still use an even earlier owner. The new owner may not know about that earlier owner.
 type recall struct {
 	until time.Time
-	// failed is the earlier owner if the last owner was still redirecting its clients (see gain). Otherwise, it is empty.
+	// failed is the earlier owner. It is set only if the last owner was still redirecting that node's clients to itself (see gain).
 	failed lb.NodeName
 }
 
@@ -110,7 +110,8 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 		if by := m.replaced[a]; by != "" && last == m.node && o.Node == m.node && !current.absent {
 			last = by
 		}
-		// This node keeps its clients while another node only answers on behalf of the absent owner.
+		// If this node is the last owner and the present owner is absent, a node that answers on its behalf starts no new move.
+		// This node therefore keeps its clients.
 		isProxy := o.Node != m.node && current.from == m.node && p.isAbsent(last)
 		if !isProxy {
 			m.owners[a] = o.Node

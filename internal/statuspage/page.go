@@ -46,8 +46,8 @@ func (s *state) number() int64 { return s.read.UnixMilli() }
 //go:embed static
 var static embed.FS
 
-// New returns a server that reads the cluster through c. herald is the namespace of Herald. If c may not list all Services, the pages show only the
-// Services in the namespace given by user.
+// New returns a server that reads the cluster through c. herald is the namespace of Herald, and user is the namespace of the user. If c has no
+// permission to list all Services, the pages show only the Services in the user's namespace.
 func New(c client.WithWatch, herald, user string) *Server {
 	s := &Server{mux: http.NewServeMux(), following: make(chan struct{}, 1)}
 	s.newReader = func() *clusterreader.Reader { return clusterreader.New(c, herald, user) }

@@ -21,7 +21,7 @@ type bar struct {
 
 const (
 	stripHeight = 10
-	// leastHeight is the minimum height of a bar, so that a single address in a large part is visible.
+	// leastHeight is the minimum height of a bar, so that the bar is visible even if only one of its many addresses is in use.
 	leastHeight = 2
 )
 
