@@ -18,6 +18,8 @@ import (
 type adjRIBOut struct {
 	encoder encoder
 	routes  []lb.Route // sorted by prefix
+	// outdated are the address families whose routes the next call of set advertises again, because their next hop has changed.
+	outdated []bgp.Family
 }
 
 // updates are encoded UPDATE messages.
@@ -36,7 +38,10 @@ func (a *adjRIBOut) set(routes []lb.Route) (changes updates, pending int) {
 		routes = slices.DeleteFunc(slices.Clone(routes), unsupported)
 	}
 	withdrawn, changed := diff(a.routes, routes)
-	a.routes = routes
+	if len(a.outdated) > 0 {
+		_, changed = diff(slices.DeleteFunc(slices.Clone(a.routes), func(r lb.Route) bool { return slices.Contains(a.outdated, family(r.Prefix)) }), routes)
+	}
+	a.routes, a.outdated = routes, nil
 	return a.encoder.updates(withdrawn, changed), pending
 }
 
@@ -79,21 +84,12 @@ func (a *adjRIBOut) replaceNextHops(current nextHops, isStable func(netip.Addr) 
 		if *hop == *current.of(f) || isStable(*hop) {
 			continue
 		}
-		if current.of(f).IsValid() {
-			a.forget(f)
-		}
-		*hop, replaced = *current.of(f), true
+		*hop, a.outdated, replaced = *current.of(f), append(a.outdated, f), true
 	}
 	if own := &a.encoder.nextHops.linkLocal; own.IsValid() && *own != current.linkLocal && !isStable(*own) {
-		a.forget(bgp.RF_IPv6_UC)
-		*own, replaced = current.linkLocal, true
+		*own, a.outdated, replaced = current.linkLocal, append(a.outdated, bgp.RF_IPv6_UC), true
 	}
 	return replaced
-}
-
-// forget makes the next call of set advertise the routes of an address family again.
-func (a *adjRIBOut) forget(f bgp.Family) {
-	a.routes = slices.DeleteFunc(slices.Clone(a.routes), func(r lb.Route) bool { return family(r.Prefix) == f })
 }
 
 // refresh returns the UPDATEs that advertise all routes of these address families again (RFC 2918).

@@ -147,6 +147,19 @@ func TestRoutesAreAdvertisedAgainWithANewLinkLocalNextHop(t *testing.T) {
 	}
 }
 
+func TestARouteIsWithdrawnWhileItsNextHopIsReplaced(t *testing.T) {
+	rib := dualStackRIB()
+	routes := []lb.Route{route("2001:db8:51::1/128", lb.Attributes{}), route("2001:db8:51::2/128", lb.Attributes{})}
+	rib.set(routes)
+	current := rib.encoder.nextHops
+	*current.of(bgp.RF_IPv6_UC) = netip.MustParseAddr("2001:db8::99")
+	rib.replaceNextHops(current, func(netip.Addr) bool { return false })
+	updates, _ := rib.set(routes[1:])
+	if got, want := decodeUpdates(t, updates), []string{"+2001:db8:51::2/128", "-2001:db8:51::1/128"}; !slices.Equal(got, want) {
+		t.Errorf("updates %v, want %v", got, want)
+	}
+}
+
 func TestLargestAttributesFitIntoAMessage(t *testing.T) {
 	for _, fourOctetASN := range []bool{true, false} {
 		a := lb.Attributes{Prepend: 255, Weight: 1}
