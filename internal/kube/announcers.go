@@ -129,7 +129,7 @@ func (a *Announcers) informer(kind client.ObjectList, changed func(lb.ServiceKey
 		Handler: toolscache.ResourceEventHandlerFuncs{
 			AddFunc:    notify,
 			UpdateFunc: func(before, now any) { notify(before); notify(now) },
-			DeleteFunc: notify,
+			DeleteFunc: func(o any) { notify(deletedObject(o)) },
 		},
 	})
 	return store.(toolscache.Indexer), informer

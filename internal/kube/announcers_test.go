@@ -4,13 +4,16 @@ import (
 	"context"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/go-kit/log"
 	"github.com/google/go-cmp/cmp"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -160,6 +163,42 @@ func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 		synctest.Wait()
 		if _, known := a.Of(web); known {
 			t.Error("announcers are known after the end")
+		}
+	})
+}
+
+// missingChanges is a client whose watches report nothing but what the test sends.
+type missingChanges struct {
+	withoutWatchList
+	watches chan *watch.FakeWatcher
+}
+
+func (c missingChanges) Watch(context.Context, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
+	w := watch.NewFake()
+	c.watches <- w
+	return w, nil
+}
+
+func TestAnnouncersNoticeADeletionThatTheWatchMissed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		scheme, err := kube.Scheme()
+		if err != nil {
+			t.Fatal(err)
+		}
+		status := l2Status("web", "node-a")
+		api := missingChanges{withoutWatchList{fake.NewClientBuilder().WithScheme(scheme).WithObjects(status).Build()}, make(chan *watch.FakeWatcher, 10)}
+		var changes atomic.Int32
+		go kube.NewAnnouncers(log.NewNopLogger(), api, "metallb-system").Start(t.Context(), func(lb.ServiceKey) { changes.Add(1) }, func() {})
+		time.Sleep(time.Second)
+		before := changes.Load()
+		if err := api.Delete(t.Context(), status); err != nil {
+			t.Fatal(err)
+		}
+		for range len(api.watches) {
+			(<-api.watches).Error(&apierrors.NewResourceExpired("too old").ErrStatus)
+		}
+		if time.Sleep(time.Minute); changes.Load() == before {
+			t.Error("the Service is not reported as changed")
 		}
 	})
 }
