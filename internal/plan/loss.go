@@ -25,7 +25,7 @@ func (p *Planner) forwardingFailure(node, to lb.NodeName, s ServiceEndpoints, a 
 		return lb.MemberDead
 	case p.view.Nodes[i].NetworkUnavailable:
 		return lb.NodeNetworkUnavailable
-	case s.Service.LocalTraffic && !slices.ContainsFunc(s.Endpoints, serves):
+	case s.Service.LocalTraffic && !slices.ContainsFunc(endpointsFor(a, s.Endpoints), serves):
 		return lb.NoLocalEndpoints
 	case p.reachesLess(node, to, s.Service, a) && p.view.Reports[node].ProxyDown:
 		return lb.ProxyFailed

@@ -28,6 +28,9 @@ func TestWhyANodeLosesAnAddress(t *testing.T) {
 		"without a speaker":                 {func(c *cluster) { c.view.Speakers = abc[1:] }, lb.MemberDead},
 		"without a Node":                    {func(c *cluster) { c.view.Nodes = c.view.Nodes[1:] }, lb.MemberDead},
 		"without a local endpoint":          {func(c *cluster) { c.svc.LocalTraffic = true }, lb.NoLocalEndpoints},
+		"with a local endpoint of the other family only": {func(c *cluster) {
+			c.svc.LocalTraffic, c.endpoints = true, []lb.Endpoint{{Node: "node-a", Serving: true, IPv6: true}, {Node: "node-b", Serving: true}}
+		}, lb.NoLocalEndpoints},
 		"excluded, without a local endpoint": {func(c *cluster) {
 			c.node("node-a").Excluded, c.svc.LocalTraffic = true, true
 		}, lb.NoLocalEndpoints},
