@@ -87,11 +87,13 @@ func (d *durations) verdictsChanged(c change, lossOf func(netip.Addr) loss) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	created, isNew := d.created[c.key]
-	before := addressesOf(c.before.layer2)
+	before, now := addressesOf(c.before.layer2), addressesOf(c.now.layer2)
 	for _, a := range before {
-		delete(d.unsent, a)
+		if !slices.Contains(now, a) {
+			delete(d.unsent, a)
+		}
 	}
-	for _, a := range addressesOf(c.now.layer2) {
+	for _, a := range now {
 		if slices.Contains(before, a) {
 			continue
 		}

@@ -65,6 +65,11 @@ func TestMeasuredDurations(t *testing.T) {
 			[]any{verdicts{layer2: there}, died, verdicts{layer2: here}, frame, frame},
 			map[string]float64{"metallb_layer2_failover_duration_seconds memberDead": 2},
 		},
+		"an address whose routes change before its first frame": {
+			true,
+			[]any{verdicts{layer2: there}, died, verdicts{layer2: here}, verdicts{layer2: here, bgp: offering}, frame},
+			map[string]float64{"metallb_layer2_failover_duration_seconds memberDead": 3},
+		},
 		"an address that moves on before its first frame": {
 			true, []any{verdicts{layer2: there}, died, verdicts{layer2: here}, verdicts{layer2: there}, frame}, nil,
 		},
