@@ -85,7 +85,7 @@ func readSurroundings(ctx context.Context, r *clusterreader.Reader) (diagnosis.S
 // tryInvalidPool creates an invalid pool as a dry run, and returns the API server's error, or "". It returns nil if the user may not create pools.
 func tryInvalidPool(ctx context.Context, r *clusterreader.Reader) *string {
 	pool := &v1beta1.IPAddressPool{ObjectMeta: metav1.ObjectMeta{Namespace: r.Cluster.Namespace, Name: "test-of-kubectl-herald"}}
-	pool.Spec.Addresses = []string{"this is no address"}
+	pool.Spec.Addresses = []string{"192.0.2.9-192.0.2.1"} // the CRD accepts a reversed range, so only the webhook can refuse it
 	refusal := ""
 	if err := r.Create(ctx, pool, client.DryRunAll); err != nil {
 		refusal = err.Error()

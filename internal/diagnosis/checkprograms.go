@@ -34,7 +34,9 @@ func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigM
 	}
 	for _, program := range otherPrograms {
 		i := slices.IndexFunc(pods, func(p corev1.Pod) bool {
-			return p.Namespace != herald && slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool { return strings.Contains(c.Image, program.image) })
+			return p.Namespace != herald && slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
+				return strings.Contains(c.Image, program.image) && (program.image != "kube-vip" || kubeVIPServesServices(c))
+			})
 		})
 		if i >= 0 {
 			out.Problems = append(out.Problems, Problem{
@@ -44,6 +46,11 @@ func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigM
 		}
 	}
 	return out
+}
+
+// kubeVIPServesServices reports whether a container of kube-vip handles Services. Many clusters use it only for the control plane.
+func kubeVIPServesServices(c corev1.Container) bool {
+	return slices.Contains(c.Args, "--services") || slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == "svc_enable" && e.Value != "false" })
 }
 
 // checkOtherSpeakers looks for network plugins that speak BGP. They can conflict with Herald, because a router accepts only one session from

@@ -81,7 +81,9 @@ func assign(a *ipam.Allocator, c lb.Config, services []Service) ([]Service, map[
 	}
 	for keys := a.NewlyAssigned(); len(keys) > 0; keys = a.NewlyAssigned() {
 		for _, key := range keys {
-			note(key, a.Assign(services[index[key]].Service))
+			if i, exists := index[key]; exists {
+				note(key, a.Assign(services[i].Service))
+			}
 		}
 	}
 	return out, why
@@ -99,8 +101,10 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 		out[i].Addresses, out[i].Pool = had[s.Key].Addresses, had[s.Key].Pool
 		delete(had, s.Key)
 	}
-	for deleted := range had {
-		a.Release(deleted)
+	for _, s := range before { // in a fixed order, because it decides which waiting Service gets which address
+		if _, deleted := had[s.Key]; deleted {
+			a.Release(s.Key)
+		}
 	}
 	return out
 }

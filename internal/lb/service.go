@@ -113,7 +113,7 @@ func JoinAddresses(addrs []netip.Addr) string {
 // Reservation is a free address that one or more Services had until recently. If one of these Services is created again, it gets the address back.
 type Reservation struct {
 	Address netip.Addr
-	// Services lists the Services that had the address, sorted. It leaves out Services that have had another address since, so it may be empty.
+	// Services lists the Services that had the address, sorted. It leaves out Services that have released another address since, so it may be empty.
 	Services []ServiceKey
 	Until    time.Time
 }

@@ -9,6 +9,12 @@ kind: Pod
 metadata: {namespace: kube-system, name: svclb-web-x7k2p}
 spec: {containers: [{name: lb-tcp-80, image: "rancher/klipper-lb:v0.4.13"}]}
 ---
+# This kube-vip serves only the control plane, which is no problem.
+apiVersion: v1
+kind: Pod
+metadata: {namespace: kube-system, name: kube-vip-node1}
+spec: {containers: [{name: kube-vip, image: "ghcr.io/kube-vip/kube-vip:v1.0.0", env: [{name: svc_enable, value: "false"}]}]}
+---
 apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata: {namespace: kube-node-lease, name: node2, managedFields: [{manager: kubelet, operation: Update, fieldsType: FieldsV1, fieldsV1: {}, apiVersion: coordination.k8s.io/v1, time: "2026-07-20T09:59:55Z"}]}
