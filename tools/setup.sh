@@ -20,7 +20,10 @@ done <<-'END'
 	bgpctl openbgpd
 	exabgp exabgp
 	promtool prometheus
+	modprobe kmod
 END
+# Debian has User-Mode Linux only for x86. Without it, the tests in e2e/bonds skip.
+[ $# -gt 0 ] || [ "$(uname -m)" != x86_64 ] || command -v linux.uml >/dev/null || missing+=(user-mode-linux)
 [ ${#missing[@]} -gt 0 ] || exit 0
 
 if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
