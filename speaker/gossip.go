@@ -231,10 +231,10 @@ func neighborsOn(links []lb.Link, others, absent []members.Member) []neighbors.N
 		if network.Addr.Bits() == 0 || done[network.Link] {
 			continue
 		}
-		left := watchedNodes
+		left, bonded := watchedNodes, slices.ContainsFunc(links, func(l lb.Link) bool { return l.Name == network.Link && l.Bonded })
 		for _, other := range others {
 			if a := addressIn(network.Addr.Masked(), other); a.IsValid() && a != network.Addr.Addr() {
-				out = append(out, neighbors.Node{Network: network.Addr.Masked(), Addr: a, Watched: left > 0})
+				out = append(out, neighbors.Node{Network: network.Addr.Masked(), Addr: a, Watched: left > 0, Bonded: bonded})
 				if done[network.Link] = true; other.Networks != nil {
 					left--
 				}

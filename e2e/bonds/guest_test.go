@@ -167,7 +167,7 @@ func startSpeakers(ctx context.Context) error {
 		}
 		_, err = inGuest(ctx, fmt.Sprintf("ip netns exec %[1]s '%[2]s' --kubeconfig=%[3]s --namespace=%[4]s --node-name=%[1]s --pod-name=%[5]s "+
 			"--host=%[6]s --ml-bindaddr=%[6]s --ml-labels=component=speaker --ml-secret-key-path=/run/lab --port=0 "+
-			"--l2-watch-interval=250ms >/run/lab/%[1]s.log 2>&1 &",
+			">/run/lab/%[1]s.log 2>&1 &",
 			node, program, cluster.Kubeconfig(), herald.Namespace, pod.Name, pod.Status.PodIP))
 		if err != nil {
 			return err

@@ -21,14 +21,14 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 	for _, l := range links {
 		byIndex[l.Attrs().Index] = l
 	}
-	prefixes := usableAddrs(addrs)
+	prefixes, bonded := usableAddrs(addrs), bondedLinks(links)
 	out := []lb.Link{}
 	for _, l := range links {
 		a := l.Attrs()
 		if a.RawFlags&unix.IFF_LOOPBACK != 0 {
 			continue
 		}
-		value := lb.Link{Name: a.Name, Index: a.Index, MAC: a.HardwareAddr, Addrs: prefixes[a.Index]}
+		value := lb.Link{Name: a.Name, Index: a.Index, MAC: a.HardwareAddr, Addrs: prefixes[a.Index], Bonded: bonded[a.Index]}
 		u := usabilityOf(facts{
 			name:      a.Name,
 			mac:       a.HardwareAddr,
@@ -43,6 +43,24 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 	}
 	slices.SortFunc(out, func(a, b lb.Link) int { return strings.Compare(a.Name, b.Name) })
 	return out
+}
+
+// bondedLinks returns the indexes of bonds and teams, and of all VLAN interfaces and bridges on top of them.
+func bondedLinks(links []netlink.Link) map[int]bool {
+	bonded := map[int]bool{}
+	for found := -1; found < len(bonded); {
+		found = len(bonded)
+		for _, l := range links {
+			a := l.Attrs()
+			if kind := l.Type(); kind == "bond" || kind == "team" || kind == "vlan" && bonded[a.ParentIndex] {
+				bonded[a.Index] = true
+			}
+			if bonded[a.Index] && a.MasterIndex != 0 {
+				bonded[a.MasterIndex] = true
+			}
+		}
+	}
+	return bonded
 }
 
 // usableAddrs returns the sorted addresses of each link. Temporary and deprecated IPv6 addresses come last, because the kernel removes them soon.

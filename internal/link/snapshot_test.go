@@ -195,3 +195,22 @@ func FuzzParseExcludes(f *testing.F) {
 		}
 	})
 }
+
+func TestLinksOnTopOfABondAreBonded(t *testing.T) {
+	var got []string
+	for _, l := range snapshot([]netlink.Link{
+		&netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Index: 1, Name: "br0"}},
+		&netlink.Vlan{LinkAttrs: netlink.LinkAttrs{Index: 2, Name: "bond0.7", ParentIndex: 3, MasterIndex: 1}},
+		&netlink.Bond{LinkAttrs: netlink.LinkAttrs{Index: 3, Name: "bond0"}},
+		&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: 4, Name: "eth0", MasterIndex: 3}},
+		&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: 5, Name: "eth1"}},
+		&netlink.Vlan{LinkAttrs: netlink.LinkAttrs{Index: 6, Name: "eth1.7", ParentIndex: 5}},
+	}, nil, nil) {
+		if l.Bonded {
+			got = append(got, l.Name)
+		}
+	}
+	if diff := cmp.Diff([]string{"bond0", "bond0.7", "br0"}, got); diff != "" {
+		t.Errorf("bonded links (-want +got):\n%s", diff)
+	}
+}

@@ -18,6 +18,8 @@
 // With only two nodes, no third node can answer. Fifty rounds without an answer then count as a failure. Pings to some other hosts of the
 // network show which of the two nodes is cut off.
 //
+// A node behind a bond also gets fifty rounds. When one port of a bond fails, the bond drops packets until it notices that, usually for up to 100 ms.
+//
 // Gossip corrects mistakes: if gossip still lists a failed node some seconds later, the node counts as working again.
 package neighbors
 
@@ -51,6 +53,8 @@ type Node struct {
 	// SpeakerGone means that gossip has lost the speaker of the node, which is a first sign of a failure. If the node then stops
 	// answering pings, it has failed, even if no other node answers.
 	SpeakerGone bool
+	// Bonded means that this node reaches the node through a bond. The node then probably has a bond, too.
+	Bonded bool
 	// Host means that this is not a node of the cluster. Hosts are needed in networks with only one other node: while a host answers,
 	// this node is not cut off.
 	Host bool
@@ -70,7 +74,8 @@ type Config struct {
 	Refute func(netip.Addr)
 	// Returned is called when a failed node answers again. Its speaker may not know that other nodes have taken its addresses.
 	Returned func(Node)
-	// Reconnected is called instead of Returned if [Watcher.Reconnected] becomes true for the node. This node was probably cut off from the network.
+	// Reconnected is called instead of Returned if another node answers again and [Watcher.Reconnected] becomes true for it. In that case,
+	// it was probably this node that was cut off from the network.
 	Reconnected func(network netip.Prefix)
 }
 

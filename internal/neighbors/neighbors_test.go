@@ -146,6 +146,25 @@ func TestAFailedNodeIsNoticedWithinAFewIntervals(t *testing.T) {
 	}
 }
 
+func TestANodeDoesNotFailWhileItsBondChangesThePort(t *testing.T) {
+	for _, bonded := range []bool{false, true} {
+		inWorld(t, interval, func(t *testing.T, w *world) {
+			nodes := watched(c, b, d)
+			nodes[0].Bonded = bonded
+			w.Set(nodes)
+			time.Sleep(time.Second)
+			w.set(200*time.Millisecond, func() { w.down[c] = true })
+			if _, failed := w.Failed(c); failed == bonded {
+				t.Errorf("with a bond: %t; failed after 200 ms: %t", bonded, failed)
+			}
+			time.Sleep(150 * time.Millisecond)
+			if _, failed := w.Failed(c); !failed {
+				t.Errorf("with a bond: %t; the node has not failed after 350 ms", bonded)
+			}
+		})
+	}
+}
+
 // Without goroutines and timers, an hour takes a fraction of a second.
 func TestNoNodeFailsInAnHourOfLostPackets(t *testing.T) {
 	const loss, pace = .1, interval / roundsPerInterval

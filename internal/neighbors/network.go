@@ -14,6 +14,8 @@ const (
 	// decisiveInPair replaces decisive in a network of two nodes, where no third node can answer. It is larger, so that
 	// the two nodes do not take each other's addresses when the switch fails for a moment.
 	decisiveInPair = 5 * decisive
+	// decisiveOnBond replaces decisive for a node with a bond, which may drop packets for 100 ms and more when one of its ports fails.
+	decisiveOnBond = 5 * decisive
 	// checkRounds is the number of consecutive rounds in which a suspected node gets a request.
 	checkRounds = 2 * decisive
 	// spotCheck is the number of rounds between two requests to nodes that this speaker does not watch. These requests
@@ -304,6 +306,8 @@ func (o *node) update(began, now time.Time, pair bool) eventKind {
 	answers, enough := !o.answered.Before(began), decisive
 	if pair {
 		enough = decisiveInPair
+	} else if o.Bonded && !o.SpeakerGone {
+		enough = decisiveOnBond
 	}
 	interrupted := now.Before(o.doubt.until) && !o.SpeakerGone && now.Sub(o.answered) < interruption
 	switch {
