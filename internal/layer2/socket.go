@@ -130,8 +130,11 @@ func (m *memberships) join(link int, group netip.Addr) error {
 		if socketErr != nil {
 			return os.NewSyscallError("socket", socketErr)
 		}
-		m.sockets = append(m.sockets, fd)
-		err = m.joinOn(fd, link, group)
+		if err = m.joinOn(fd, link, group); err == nil {
+			m.sockets = append(m.sockets, fd)
+		} else {
+			_ = unix.Close(fd)
+		}
 	}
 	return os.NewSyscallError("setsockopt", err)
 }
