@@ -52,8 +52,8 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 	return decisions
 }
 
-// Losers returns the Services that would lose an address with these pools, sorted. If there is no pool at all, the result includes Services
-// that keep their addresses only until a pool is created. Addresses of another load balancer are ignored.
+// Losers returns the Services that would lose an address with these pools, sorted. If there is no pool at all, Services keep their
+// addresses until a pool is created, but still count as losers. Addresses of another load balancer are ignored.
 func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb.ServiceKey) {
 	for i, d := range NewAllocator().Load(pools, incomplete, holders) {
 		if !d.KeepStatus && (len(without(holders[i].Addresses, d.Addresses)) > 0 || len(pools) == 0 && !incomplete) {

@@ -106,7 +106,7 @@ func (r *responder) answer() {
 			}
 			continue
 		}
-		if e.Absent != "" && mac(frame[0:6]) != r.mac { // clients that already use this node keep it
+		if e.Absent != "" && mac(frame[0:6]) != r.mac { // a client that sent its request to this node's MAC address keeps using that MAC address
 			r.replaceMAC(reply, e.Absent)
 		}
 		e.requests.Add(1)
@@ -171,7 +171,7 @@ func (r *responder) setFilter(t table) {
 }
 
 // sendBurst sends the next frames for entries that this node still owns. If the link's send queue stays full, sendBurst leaves the remaining
-// entries to the next round. Otherwise, it would delay joining the multicast groups.
+// entries to the next round, because waiting for the queue would delay joining the multicast groups.
 func (r *responder) sendBurst(entries []*entry) {
 	var buf frameBuffer
 	for _, e := range entries {

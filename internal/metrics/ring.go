@@ -24,8 +24,9 @@ func RegisterRing(r prometheus.Registerer, ring func() Ring) {
 	members := desc("speaker", "members", "Number of speakers that this speaker sees as alive in gossip, including itself.")
 	speakers := desc("speaker", "members_expected", "Number of speaker pods that exist.")
 	unreachable := desc("speaker", "members_unreachable",
-		"1 for each speaker that this speaker could not reach for a minute, by node (member), gossip port and reason. The reason is the protocol without an "+
-			"answer (TCP, UDP), or another gossip key (key). Each reason has at most 10 nodes.", "member", "port", "reason")
+		"1 for each speaker that this speaker could not reach for a minute, by node (member), gossip port and reason. "+
+			"The reason is TCP or UDP if the other speaker does not answer over that protocol, or key if it uses a different gossip key. "+
+			"At most 10 nodes are listed for each reason.", "member", "port", "reason")
 	r.MustRegister(source{
 		descs: []*prometheus.Desc{members, speakers, unreachable},
 		collect: func(ch chan<- prometheus.Metric) {

@@ -60,7 +60,7 @@ func NewDurations(r prometheus.Registerer, reasons, protocols []string) *Duratio
 	d := &Durations{
 		failovers: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: namespace, Subsystem: "layer2", Name: "failover_duration_seconds",
-			Help: "Time from the loss of an address's owner to the first gratuitous ARP or NA of this node, which is the new owner, by reason. " +
+			Help: "Failover time, by reason: from the loss of an address's owner until this node, the new owner, sends its first gratuitous ARP or NA. " +
 				"If the owner died, the time starts when the owner stopped answering the other nodes. Otherwise, it starts when this node notices the loss.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .2, .3, .4, .5, .6, .8, 1, 1.5, 2, 5, 10, 30},
 		}, []string{"reason"}),

@@ -47,7 +47,7 @@ type move struct {
 // still use an even earlier owner. The new owner may not know about that earlier owner.
 type recall struct {
 	until time.Time
-	// failed is the earlier owner. It is set only if the last owner was still redirecting that node's clients to itself (see gain).
+	// failed is the node whose clients the last owner had redirected to itself (see gain). It is "" if the recall has another cause.
 	failed lb.NodeName
 }
 
@@ -110,8 +110,8 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 		if by := m.replaced[a]; by != "" && last == m.node && o.Node == m.node && !current.absent {
 			last = by
 		}
-		// If this node is the last owner and the present owner is absent, a node that answers on its behalf starts no new move.
-		// This node therefore keeps its clients.
+		// If the address is moving from this node to an owner that is now absent, o.Node only answers on behalf of that owner.
+		// No new move starts, so this node keeps its clients.
 		isProxy := o.Node != m.node && current.from == m.node && p.isAbsent(last)
 		if !isProxy {
 			m.owners[a] = o.Node
