@@ -141,7 +141,8 @@ func (s *ConfigurationState) write(ctx context.Context) error {
 	if client.IgnoreNotFound(err) != nil {
 		return err
 	}
-	missing := err != nil || !s.owns(&stored)
+	deleted := err != nil
+	missing := deleted || !s.owns(&stored)
 	want := s.status(problems, stored.Status)
 	nodeProblems.addTo(&want, stored.Status.Conditions)
 	if connected.Type != "" {
@@ -151,15 +152,23 @@ func (s *ConfigurationState) write(ctx context.Context) error {
 		return nil
 	}
 	ref, content := lb.ObjectRef{Kind: "ConfigurationState", Namespace: s.namespace, Name: s.Name}, want.ErrorSummary+connected.Message
-	if wait := s.contests.Wait(ref, content); wait > 0 {
+	wait := s.contests.Wait(ref, content)
+	if deleted {
+		wait = s.contests.WaitToCreate(ref)
+	}
+	if wait > 0 {
 		time.AfterFunc(wait, s.changed.Notify)
 		s.reportRival(ctx, ref)
 		return nil
 	}
+	created := false
 	if missing {
-		if err := s.create(ctx); err != nil {
+		if created, err = s.create(ctx); err != nil {
 			return err
 		}
+	}
+	if created { // record it now: somebody may delete the object before it has a status
+		s.contests.Created(ref, content)
 	}
 	if !equality.Semantic.DeepEqual(want, stored.Status) {
 		err = s.apply(map[string]any{"status": want}, func(obj client.Object, p client.Patch) error {
@@ -169,7 +178,9 @@ func (s *ConfigurationState) write(ctx context.Context) error {
 			return err
 		}
 	}
-	s.contests.Wrote(ref, content)
+	if !created {
+		s.contests.Wrote(ref, content)
+	}
 	return nil
 }
 
@@ -191,20 +202,23 @@ func (s *ConfigurationState) owns(stored *v1beta1.ConfigurationState) bool {
 	return s.Pod == "" || slices.ContainsFunc(stored.OwnerReferences, func(o metav1.OwnerReference) bool { return o.Name == s.Pod })
 }
 
-// create creates the object, or takes it over from an earlier pod.
-func (s *ConfigurationState) create(ctx context.Context) error {
+// create creates the object, or takes it over from an earlier pod. created is false if the object already has a status.
+func (s *ConfigurationState) create(ctx context.Context) (created bool, err error) {
 	labels := map[string]string{"metallb.io/component-type": s.Component}
 	if s.Node != "" {
 		labels[LabelNodeName] = NodeLabel(lb.NodeName(s.Node))
 	}
 	owner, err := podOwner(ctx, s.reader, s.namespace, s.Pod)
 	if err != nil {
-		return err
+		return false, err
 	}
 	metadata := map[string]any{"namespace": s.namespace, "name": s.Name, "labels": labels, "ownerReferences": append([]metav1.OwnerReference{}, owner...)}
-	return s.apply(map[string]any{"metadata": metadata}, func(obj client.Object, p client.Patch) error {
-		return s.client.Patch(ctx, obj, p, client.FieldOwner(s.FieldManager), client.ForceOwnership)
+	err = s.apply(map[string]any{"metadata": metadata}, func(obj client.Object, p client.Patch) error {
+		err := s.client.Patch(ctx, obj, p, client.FieldOwner(s.FieldManager), client.ForceOwnership)
+		created = len(obj.(*v1beta1.ConfigurationState).Status.Conditions) == 0
+		return err
 	})
+	return created, err
 }
 
 // apply sends a part of the object by server-side apply, as MetalLB does.

@@ -24,8 +24,8 @@ const (
 	eventTime = 30 * time.Minute
 )
 
-// Contests limits how often Herald writes the same content to an object that another program keeps changing. A write with new content is
-// never delayed, so changes by users take effect immediately.
+// Contests limits how often Herald restores an object that another program keeps changing or deleting. New content for an existing object
+// is never delayed, so changes by users take effect immediately.
 type Contests struct {
 	longestPause time.Duration
 	seed         maphash.Seed
@@ -39,7 +39,9 @@ type contest struct {
 	content  uint64
 	rewrites int
 	at       time.Time
-	// pause is the time from the last write to the next one with the same content.
+	// recreated is when Herald last created the object after somebody had deleted it.
+	recreated time.Time
+	// pause is the time from the last write to the next rewrite.
 	pause time.Duration
 	// until is when the contest ends if there is no other rewrite.
 	until time.Time
@@ -64,6 +66,14 @@ func (c *Contests) Wait(o lb.ObjectRef, content string) time.Duration {
 	return max(0, last.pause-time.Since(last.at))
 }
 
+// WaitToCreate returns how long to wait before a missing object is created, with any content.
+func (c *Contests) WaitToCreate(o lb.ObjectRef) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	last := c.objects[o]
+	return max(0, last.pause-time.Since(last.at))
+}
+
 // Lost records that a rival has replaced an object, and that Herald leaves it alone for now.
 func (c *Contests) Lost(o lb.ObjectRef, rival string) {
 	c.mu.Lock()
@@ -74,22 +84,33 @@ func (c *Contests) Lost(o lb.ObjectRef, rival string) {
 }
 
 // Wrote records that this content was written to an object.
-func (c *Contests) Wrote(o lb.ObjectRef, content string) {
+func (c *Contests) Wrote(o lb.ObjectRef, content string) { c.record(o, content, false) }
+
+// Created records that an object was created for this content. If Herald has written it before, this is a rewrite, even with new content.
+func (c *Contests) Created(o lb.ObjectRef, content string) { c.record(o, content, true) }
+
+func (c *Contests) record(o lb.ObjectRef, content string, created bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.clean()
 	last := c.objects[o]
-	now := contest{content: maphash.String(c.seed, content), at: time.Now()}
+	now := contest{content: maphash.String(c.seed, content), at: time.Now(), recreated: last.recreated}
 	if last.remaining() > 0 {
 		now.until, now.rival, now.named = last.until, last.rival, last.named
 	}
-	if last.content == now.content && time.Since(last.at) < contestEnd {
-		now.rewrites = last.rewrites + 1
+	// New content resets the count only while there is no sign of a rival. Otherwise, each change would allow more free rewrites.
+	if last.remaining() > 0 || time.Since(last.recreated) < contestEnd {
+		now.rewrites, now.pause = last.rewrites, last.pause
 	}
-	if now.rewrites >= freeRewrites {
-		pause := min(c.longestPause, firstPause<<min(now.rewrites-freeRewrites, 8))
-		now.pause = pause + rand.N(pause/2) // two speakers must not write in step
-		now.until = now.at.Add(contestEnd)
+	if (created || last.content == now.content) && time.Since(last.at) < contestEnd {
+		if now.rewrites = last.rewrites + 1; now.rewrites >= freeRewrites {
+			pause := min(c.longestPause, firstPause<<min(now.rewrites-freeRewrites, 8))
+			now.pause = pause + rand.N(pause/2) // two speakers must not write in step
+			now.until = now.at.Add(contestEnd)
+		}
+		if created {
+			now.recreated = now.at
+		}
 	}
 	c.objects[o] = now
 }

@@ -1,6 +1,7 @@
 package kube_test
 
 import (
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -83,5 +84,39 @@ func TestAContestEnds(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestOtherContentDoesNotEndThePauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := kube.NewContests(30 * time.Second)
+		for range 10 {
+			c.Wrote(web, "192.0.2.1")
+		}
+		c.Wrote(web, "192.0.2.2")
+		if wait := c.Wait(web, "192.0.2.2"); wait < 30*time.Second {
+			t.Errorf("the rival reverts the new content, and the pause is %s", wait)
+		}
+		for i := range 6 { // the rival has stopped
+			time.Sleep(time.Minute)
+			c.Wrote(web, strconv.Itoa(i))
+		}
+		if wait := c.Wait(web, "5"); wait != 0 || len(c.Count()) > 0 {
+			t.Errorf("after 6 minutes without a rewrite, the pause is %s, and %v are contested", wait, c.Count())
+		}
+	})
+}
+
+func TestChangesBetweenDeletionsDoNotPreventThePauses(t *testing.T) {
+	c := kube.NewContests(30 * time.Second)
+	for i := range 4 {
+		if wait := c.WaitToCreate(web); wait != 0 {
+			t.Fatalf("the pause after %d deletions is %s, want none", i, wait)
+		}
+		c.Created(web, "192.0.2.1")
+		c.Wrote(web, "192.0.2.2")
+	}
+	if c.WaitToCreate(web) == 0 {
+		t.Error("there is no pause after 4 deletions")
 	}
 }

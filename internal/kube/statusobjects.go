@@ -163,7 +163,11 @@ func (s *statusObjects[S]) write(ctx context.Context, name string) (after time.D
 		return 0, err
 	}
 	content := fmt.Sprintf("%+v", want.status)
-	if wait := s.contests.Wait(ref, content); wait > 0 {
+	wait := s.contests.Wait(ref, content)
+	if missing {
+		wait = s.contests.WaitToCreate(ref)
+	}
+	if wait > 0 {
 		stored.SetNamespace(s.namespace)
 		stored.SetName(name)
 		s.contests.nameRival(ctx, s.reader, ref, stored)
@@ -176,7 +180,12 @@ func (s *statusObjects[S]) write(ctx context.Context, name string) (after time.D
 		after = createRecheck
 		if stored, err = s.create(ctx, name, want.labels(), owner, stored); err == nil {
 			s.update(name, func(d *desired[S]) { d.created, d.restore, d.unseen = true, time.Time{}, "" })
-			s.contests.Wrote(ref, content) // even if another node replaces the object before it has a status
+			// Record the write now: somebody may delete the object before it has a status.
+			if s.shows(stored, *new(S)) {
+				s.contests.Created(ref, content)
+			} else { // the object exists, but the cache does not show it yet
+				s.contests.Wrote(ref, content)
+			}
 		}
 	} else {
 		stored, err = s.adopt(ctx, stored, owner)
