@@ -189,11 +189,10 @@ func (l *ledger) RestoreReservations(recorded []lb.Reservation) {
 		if l.reuse.delay == 0 || l.isTaken(reserved.Address) || !reserved.Until.After(l.reuse.now) {
 			continue
 		}
-		at := reserved.Until.Add(-l.reuse.delay)
-		if at.After(l.reuse.now) { // the delay has been shortened, or the clock of the previous controller was wrong
-			at = l.reuse.now
-		}
-		r := release{address: reserved.Address, at: at}
+		// More than the delay remains if the delay is shorter now, or if another clock was wrong.
+		remaining := min(reserved.Until.Sub(l.reuse.now), l.reuse.delay)
+		// The time keeps the monotonic reading of now. After a jump back of the clock, this release would otherwise delay all later ones.
+		r := release{address: reserved.Address, at: l.reuse.now.Add(remaining - l.reuse.delay)}
 		l.reuse.resting[r.address] = r
 		l.reuse.released = append(l.reuse.released, r)
 		for _, r.service = range reserved.Services {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -332,4 +333,16 @@ func TestReservedAddressesAreListed(t *testing.T) {
 		at(7 * minute),
 		reserved(0, 0),
 	}}})
+}
+
+func TestARestoredReservationEndsByTheMonotonicClock(t *testing.T) {
+	now, c := time.Now(), &cluster{allocator: ipam.NewAllocator()}
+	c.allocator.SetReuseDelay(5 * time.Minute)
+	c.allocator.SetTime(now)
+	recorded := now.Add(time.Minute).Round(0) // times from the API server have no monotonic reading
+	c.allocator.RestoreReservations([]lb.Reservation{{Address: addrs("192.0.2.1")[0], Until: recorded}})
+	pools(pool("blue", "192.0.2.1-192.0.2.3"))(t, c)
+	if _, until := c.allocator.Reservations(); !until.Equal(recorded) || !strings.Contains(until.String(), " m=") {
+		t.Errorf("the reservation ends at %s, want %s with a monotonic reading", until, recorded)
+	}
 }

@@ -49,10 +49,8 @@ func Handled(svc *corev1.Service, class string) bool {
 // Created estimates the creation time of a Service, given the time when it was first seen. Kubernetes stores only whole seconds. The
 // result is never too early, and less than a second too late.
 func Created(svc *corev1.Service, seen time.Time) time.Time {
-	if latest := svc.CreationTimestamp.Add(time.Second); latest.Before(seen) {
-		return latest
-	}
-	return seen
+	// The result keeps the monotonic reading of seen. A later jump of the clock then cannot make a duration negative.
+	return seen.Add(min(0, svc.CreationTimestamp.Add(time.Second).Sub(seen)))
 }
 
 // Service converts a Service.

@@ -215,3 +215,11 @@ func TestSpeakersKnowTheHealthCheckPortOfAService(t *testing.T) {
 		t.Errorf("local traffic: %t, port %d", got.LocalTraffic, got.HealthCheckPort)
 	}
 }
+
+func TestCreatedKeepsTheMonotonicClock(t *testing.T) {
+	seen := time.Now()
+	svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(seen.Add(-time.Minute).Round(0))}}
+	if got := kube.Created(svc, seen); !strings.Contains(got.String(), " m=") {
+		t.Errorf("%s has no monotonic reading, so durations change when the clock jumps", got)
+	}
+}
