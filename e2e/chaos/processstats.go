@@ -20,10 +20,15 @@ type processStats struct {
 	Pod        string
 	Started    float64 // start time, which identifies the process
 	Goroutines int
-	Files      int // open file descriptors, including sockets
-	Memory     int // resident, in bytes
-	Leader     bool
+	Files      int    // open file descriptors, including sockets
+	Memory     int    // resident, in bytes
+	Role       string // leaderRole, standbyRole, or "speaker on NODE"
 }
+
+const (
+	leaderRole  = "leading controller"
+	standbyRole = "standby controller"
+)
 
 // measureProcesses reads the metrics of all of Herald's processes.
 func (c *cluster) measureProcesses(ctx context.Context) (all []processStats, err error) {
@@ -41,7 +46,14 @@ func (c *cluster) measureProcesses(ctx context.Context) (all []processStats, err
 			if err != nil {
 				return nil, fmt.Errorf("read the metrics of pod %s: %w", pod.Name, err)
 			}
-			s.Leader = pod.Name == leader.Name
+			switch {
+			case component == "speaker":
+				s.Role = "speaker on " + pod.Spec.NodeName
+			case pod.Name == leader.Name:
+				s.Role = leaderRole
+			default:
+				s.Role = standbyRole
+			}
 			all = append(all, s)
 		}
 	}
@@ -88,17 +100,26 @@ func parseMetrics(text string) (map[string]float64, error) {
 	return all, lines.Err()
 }
 
-// growth compares two measurements of the same process.
+// growth compares a process with an earlier measurement.
 type growth struct{ before, after processStats }
 
-// compareStats returns the processes that are in both measurements.
+func (g growth) isSameProcess() bool {
+	return g.before.Pod == g.after.Pod && g.before.Started == g.after.Started
+}
+
+// compareStats compares each process with the process that had its role before. Another standby may have led meanwhile, and still have
+// the caches of a leader. It is therefore compared with the earlier leader.
 func compareStats(before, after []processStats) (all []growth) {
+	byRole := map[string]processStats{}
 	for _, b := range before {
-		for _, a := range after {
-			if b.Pod == a.Pod && b.Started == a.Started {
-				all = append(all, growth{b, a})
-			}
+		byRole[b.Role] = b
+	}
+	for _, a := range after {
+		g := growth{byRole[a.Role], a}
+		if a.Role == standbyRole && !g.isSameProcess() {
+			g.before = byRole[leaderRole]
 		}
+		all = append(all, g)
 	}
 	return all
 }
@@ -110,11 +131,8 @@ const (
 	maxMemoryGrowth    = 0.5 // relative to the first measurement
 )
 
-// leaks reports resources that have grown too much. It skips a controller that started or stopped leading.
+// leaks reports resources that have grown too much.
 func (g growth) leaks() (violations []string) {
-	if g.before.Leader != g.after.Leader {
-		return nil
-	}
 	if n := g.after.Goroutines - g.before.Goroutines; n > maxGoroutineGrowth {
 		violations = append(violations, fmt.Sprintf("%s has %d more goroutines", g.after.Pod, n))
 	}

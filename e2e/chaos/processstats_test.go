@@ -2,28 +2,36 @@ package chaos
 
 import (
 	"slices"
-	"strings"
 	"testing"
 )
 
 func TestLeaks(t *testing.T) {
-	before := []processStats{
-		{Pod: "grown", Started: 1, Goroutines: 50, Files: 20, Memory: 100},
-		{Pod: "same", Started: 1, Goroutines: 50, Files: 20, Memory: 100},
-		{Pod: "restarted", Started: 1, Goroutines: 50, Files: 20, Memory: 100},
-		{Pod: "became leader", Started: 1, Goroutines: 50, Files: 20, Memory: 100},
+	small := func(pod, role string) processStats {
+		return processStats{Pod: pod, Role: role, Goroutines: 50, Files: 20, Memory: 100 << 20}
 	}
-	after := []processStats{
-		{Pod: "grown", Started: 1, Goroutines: 90, Files: 60, Memory: 200},
-		{Pod: "same", Started: 1, Goroutines: 51, Files: 22, Memory: 120},
-		{Pod: "restarted", Started: 2, Goroutines: 90, Files: 60, Memory: 200},
-		{Pod: "became leader", Started: 1, Goroutines: 90, Files: 60, Memory: 200, Leader: true},
+	large := func(pod, role string) processStats {
+		return processStats{Pod: pod, Role: role, Goroutines: 90, Files: 60, Memory: 200 << 20}
 	}
-	var violations []string
-	for _, g := range compareStats(before, after) {
-		violations = append(violations, g.leaks()...)
-	}
-	if len(violations) != 3 || slices.ContainsFunc(violations, func(v string) bool { return !strings.HasPrefix(v, "grown") }) {
-		t.Errorf("got %q, want three violations of the pod \"grown\"", violations)
+	const speaker = "speaker on node1"
+	before := []processStats{small("speaker", speaker), large("leader", leaderRole), small("standby", standbyRole)}
+	for name, c := range map[string]struct {
+		after processStats
+		leaks bool
+	}{
+		"a speaker varies a little":       {processStats{Pod: "speaker", Role: speaker, Goroutines: 51, Files: 22, Memory: 120 << 20}, false},
+		"a speaker grows":                 {large("speaker", speaker), true},
+		"a new speaker has the same size": {small("new", speaker), false},
+		"a new speaker is larger":         {large("new", speaker), true},
+		"the standby grows":               {large("standby", standbyRole), true},
+		"the standby becomes the leader":  {large("standby", leaderRole), false},
+		"the leader becomes the standby":  {large("leader", standbyRole), false},
+	} {
+		var want []string
+		if pod := c.after.Pod; c.leaks {
+			want = []string{pod + " has 40 more goroutines", pod + " has 40 more open files", pod + " uses 100 MB more memory"}
+		}
+		if got := compareStats(before, []processStats{c.after})[0].leaks(); !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
 	}
 }

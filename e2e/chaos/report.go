@@ -65,7 +65,7 @@ func (r *Report) Write(out io.Writer) error {
 	for _, f := range r.withoutEffect {
 		fmt.Fprintln(out, "no effect, not counted:", f)
 	}
-	fmt.Fprintln(out, "\nIdle processes that ran from the start of the leak check to the end.")
+	fmt.Fprintln(out, "\nIdle processes at the start of the leak check and at the end.")
 	if err := growthTable(r.growth).Write(out, ""); err != nil {
 		return err
 	}
@@ -124,9 +124,9 @@ func milliseconds(d time.Duration) string {
 }
 
 func growthTable(all []growth) *table.Table {
-	t := &table.Table{Heading: []string{"", "goroutines", "at the end", "open files", "at the end", "memory", "at the end"}}
+	t := &table.Table{Heading: []string{"", "same process", "goroutines", "at the end", "open files", "at the end", "memory", "at the end"}}
 	for _, g := range all {
-		t.Add(g.after.Pod,
+		t.Add(g.after.Role, fmt.Sprint(g.isSameProcess()),
 			fmt.Sprint(g.before.Goroutines), fmt.Sprint(g.after.Goroutines), fmt.Sprint(g.before.Files), fmt.Sprint(g.after.Files),
 			megabytes(g.before.Memory), megabytes(g.after.Memory))
 	}

@@ -56,13 +56,13 @@ type runner struct {
 	*cluster
 	options  Options
 	report   *Report
-	baseline []processStats // at the beginning of the leak check
+	baseline []processStats // at the beginning of the leak check; before that, at the beginning of the run
 }
 
-func (r *runner) run(ctx context.Context) error {
+func (r *runner) run(ctx context.Context) (err error) {
 	s := newSchedule(r.report.kinds, r.options.Seed, r.options.Faults, r.lab.NodeNames())
 	r.log.infof("seed %d, %d rounds", r.options.Seed, len(s.rounds))
-	if err := r.requireStable(ctx); err != nil {
+	if r.baseline, err = r.measureIdle(ctx); err != nil {
 		return err
 	}
 	userContext, stopUsers := context.WithCancel(ctx)
@@ -70,14 +70,17 @@ func (r *runner) run(ctx context.Context) error {
 	r.startUsers(userContext, r.options.Seed)
 	start := time.Now()
 	for i, next := range s.rounds {
+		if r.options.Duration > 0 && time.Since(start) > r.options.Duration {
+			r.log.infof("stopping: the time limit is reached")
+			break
+		}
+		if s.skips(i, time.Since(start), r.options.Duration) {
+			continue
+		}
 		if i == s.leakCheckFrom {
 			if err := r.startLeakCheck(ctx); err != nil {
 				return err
 			}
-		}
-		if r.options.Duration > 0 && time.Since(start) > r.options.Duration {
-			r.log.infof("stopping: the time limit is reached")
-			break
 		}
 		if err := r.runRound(ctx, next); err != nil {
 			return err
@@ -195,6 +198,7 @@ func (r *runner) startLeakCheck(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.log.infof("the leak check begins")
 	r.protectedController = &pods[0]
 	r.baseline, err = r.measureIdle(ctx)
 	return err

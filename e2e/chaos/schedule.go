@@ -117,6 +117,11 @@ type schedule struct {
 	leakCheckFrom int
 }
 
+// skips reports whether a run with a time limit skips a round, so that the leak check gets the last two thirds of the time.
+func (s schedule) skips(index int, elapsed, limit time.Duration) bool {
+	return limit > 0 && elapsed > limit/3 && index < s.leakCheckFrom && s.leakCheckFrom < len(s.rounds)
+}
+
 // protectedNode is the node with the speaker that is not restarted during the leak check.
 const protectedNode lab.Host = "node1"
 

@@ -72,6 +72,21 @@ func TestProtectedNodeIsNotRestartedDuringLeakCheck(t *testing.T) {
 	})
 }
 
+func TestLeakCheckBeginsBeforeTimeLimit(t *testing.T) {
+	s := newSchedule(faultKinds(time.Minute), 7, 1000, fiveNodes)
+	for limit, want := range map[time.Duration]int{0: s.leakCheckFrom, 30 * time.Minute: 11} {
+		before := 0 // each round takes a minute
+		for i := range s.leakCheckFrom {
+			if !s.skips(i, time.Duration(before)*time.Minute, limit) {
+				before++
+			}
+		}
+		if before != want || s.skips(s.leakCheckFrom, limit, limit) {
+			t.Errorf("limit %v: got %d rounds before the leak check, want %d and no skipped round after them", limit, before, want)
+		}
+	}
+}
+
 func TestSelectKinds(t *testing.T) {
 	for expression, want := range map[string]int{"": len(faultKinds(time.Minute)), "^gossip": 5, "no such kind": 0, "(": 0} {
 		if got, err := selectKinds(faultKinds(time.Minute), expression); len(got) != want || (err == nil) != (want > 0) {
