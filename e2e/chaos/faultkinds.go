@@ -55,6 +55,10 @@ func faultKinds(apiOutage time.Duration) []faultKind {
 		{name: "controller shut down", weight: 12, target: targetControllers, restarts: restartsOne, inject: shutDownController},
 		{name: "rolling restart", weight: 4, target: targetControllers, exclusive: true, restarts: restartsSeveral, inject: restartAll},
 
+		{name: "clock of a speaker jumps", weight: 20, target: targetNode, exclusive: true, minDuration: 3 * s, maxDuration: 6 * s, inject: jumpSpeakerClock},
+		{name: "clock of the leading controller jumps", weight: 10, target: targetControllers, exclusive: true, minDuration: 3 * s, maxDuration: 6 * s, inject: jumpControllerClock(true)},
+		{name: "clock of the standby controller jumps", weight: 10, target: targetControllers, exclusive: true, minDuration: 3 * s, maxDuration: 6 * s, inject: jumpControllerClock(false)},
+
 		{name: "invalid object stored", weight: 40, target: targetObjects, minDuration: s, maxDuration: 3 * s, inject: storeInvalidObject},
 		{name: "addresses overwritten by a rival", weight: 40, target: targetStatuses, minDuration: 3 * s, maxDuration: 8 * s, inject: overwriteAddresses},
 		{name: "conditions removed by a rival", weight: 30, target: targetStatuses, minDuration: 3 * s, maxDuration: 8 * s, inject: removeConditions},

@@ -308,13 +308,18 @@ func (c *cluster) speakerProcess(ctx context.Context, node lab.Host) (*os.Proces
 	if err != nil {
 		return nil, err
 	}
-	text, err := herald.PID(ctx, c.lab.NetnsOnly(), pod)
-	if err != nil {
-		return nil, err
-	}
-	pid, err := strconv.Atoi(text)
+	pid, err := c.machinePID(ctx, pod)
 	if err != nil {
 		return nil, err
 	}
 	return os.FindProcess(pid)
+}
+
+// machinePID returns the process ID of a pod in the PID namespace of this machine.
+func (c *cluster) machinePID(ctx context.Context, pod *corev1.Pod) (int, error) {
+	text, err := herald.PID(ctx, c.lab.NetnsOnly(), pod)
+	if err != nil {
+		return 0, err
+	}
+	return strconv.Atoi(text)
 }
