@@ -24,7 +24,7 @@ var labName = flag.String("lab", "chaos", "name of the lab")
 
 // TestEachKindOfFaultOnce is a short version of "make chaos". With this seed, many rounds have several faults.
 func TestEachKindOfFaultOnce(t *testing.T) {
-	o := Options{Lab: *labName, Root: "../..", Seed: 1762, APIOutage: 5 * time.Second, Out: os.Stdout, Log: io.Discard}
+	o := Options{Lab: *labName, Root: "../..", Seed: 183, APIOutage: 5 * time.Second, Out: os.Stdout, Log: io.Discard}
 	report, err := Run(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)

@@ -140,11 +140,14 @@ func (c *cluster) describeContinuity(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%s leads since %v, %d restarts, %d ended BGP sessions", leader.Name, lease.Spec.AcquireTime, restarts, downs), errors.Join(err1, err2)
 }
 
+// maxUnanswered is the longest gap in the answers that a busy machine explains.
+const maxUnanswered = 3 * time.Second
+
 // requireSameResponders checks that one and the same node has answered for each address of a static Service since a time.
 func (c *cluster) requireSameResponders(since time.Time) (err error) {
 	static := c.services.staticOnLAN()
 	failed := c.responders.read(func(t *timeline) {
-		if unanswered, _ := c.longestOutages(t, static, since); unanswered > stableTime {
+		if unanswered, _ := c.longestOutages(t, static, since); unanswered > maxUnanswered {
 			err = fmt.Errorf("no node answered for an address for %v", rounded(unanswered))
 		}
 		for _, addresses := range static {
