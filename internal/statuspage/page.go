@@ -40,8 +40,11 @@ type state struct {
 	took time.Duration
 }
 
-// number identifies a state. A later state has a higher number.
-func (s *state) number() int64 { return s.read.UnixMilli() }
+// number identifies a state. A later state has a higher number, even after the clock has jumped back.
+func (s *state) number() int64 { return started.Add(s.read.Sub(started)).UnixMilli() }
+
+// started is the start of this process.
+var started = time.Now()
 
 //go:embed static
 var static embed.FS
