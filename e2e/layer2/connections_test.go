@@ -46,6 +46,48 @@ func TestConnectionsStayOpenWhenAddressesMove(t *testing.T) {
 	})
 }
 
+// An operator runs kubectl drain and kubectl uncordon, without the exclude label. The connections go through the node to pods on other nodes.
+func TestConnectionsStayOpenWhenANodeIsCordonedAndDrained(t *testing.T) {
+	ctx := begin(t)
+	const count = 50
+	// The Service selects only the pods on other nodes: connections to an evicted pod break whatever Herald does.
+	addresses := service(ctx, t, "cordon", dualStack, func(svc *corev1.Service) { svc.Spec.Selector["test"] = "cordon" })
+	advertise(ctx, t, "cordon")
+	owner := first(addresses[0], all()...)
+	next := first(addresses[0], others(owner)...)
+	kubectl(ctx, t, "label", "pods", "--selector", "app=web", "--field-selector", "spec.nodeName!="+string(owner), "test=cordon")
+	t.Cleanup(func() { // each node gets a pod again
+		ctx := context.Background()
+		kubectl(ctx, t, "uncordon", string(owner))
+		kubectl(ctx, t, "scale", "deployment/web", "--replicas=0")
+		kubectl(ctx, t, "wait", "pods", "--selector", "app=web", "--for=delete", "--timeout=5m")
+		kubectl(ctx, t, "scale", "deployment/web", "--replicas=3")
+		must(t, cluster.AwaitRollout(ctx, "default", "deployment/web"))
+		must(t, herald.AwaitReady(ctx, cluster))
+	})
+	awaitOwner(ctx, t, addresses, owner)
+	open, err := herald.OpenConnections(ctx, cluster, lab.Router, addresses, count)
+	must(t, err)
+	defer open.Stop()
+	clients, err := herald.StartSlowClients(ctx, cluster, lab.Router, addresses)
+	must(t, err)
+	defer clients.Stop()
+
+	kubectl(ctx, t, "drain", string(owner), "--ignore-daemonsets", "--delete-emptydir-data")
+	awaitOwner(ctx, t, addresses, next)
+	must(t, clients.AwaitSteady(ctx, time.Now()))
+	kubectl(ctx, t, "uncordon", string(owner))
+	awaitOwner(ctx, t, addresses, owner)
+	must(t, clients.AwaitSteady(ctx, time.Now()))
+
+	checkOpen(t, open, 2*count)
+	for i, report := range clients.Stop() {
+		if report.Failed+report.Reset > 0 {
+			t.Errorf("new connections to %s: %s", addresses[i], report)
+		}
+	}
+}
+
 // checkOpen checks that none of the connections broke.
 func checkOpen(t *testing.T, open *herald.Connections, count int) {
 	t.Helper()

@@ -36,9 +36,11 @@ func TestExcludedNodes(t *testing.T) {
 		awaitOwner(ctx, t, addresses, owner)
 	})
 
-	t.Run("a cordoned node stays a candidate", func(t *testing.T) {
-		t.Cleanup(func() { kubectl(context.Background(), t, "uncordon", string(owner)) })
+	t.Run("a cordoned node ranks last, but stays a candidate", func(t *testing.T) {
+		t.Cleanup(func() { kubectl(context.Background(), t, "uncordon", "--selector", "kubernetes.io/hostname") })
 		kubectl(ctx, t, "cordon", string(owner))
+		awaitOwner(ctx, t, addresses, first(addresses[0], others(owner)...))
+		kubectl(ctx, t, "cordon", "--selector", "kubernetes.io/hostname")
 		awaitOwner(ctx, t, addresses, owner)
 	})
 }

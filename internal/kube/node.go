@@ -13,7 +13,7 @@ import (
 
 // Node converts a Node.
 func Node(n *corev1.Node) lb.Node {
-	out := lb.Node{Name: lb.NodeName(n.Name), Labels: n.Labels}
+	out := lb.Node{Name: lb.NodeName(n.Name), Labels: n.Labels, Cordoned: n.Spec.Unschedulable}
 	_, out.Excluded = n.Labels[corev1.LabelNodeExcludeBalancers]
 	for _, c := range n.Status.Conditions {
 		if c.Type == corev1.NodeNetworkUnavailable && c.Status == corev1.ConditionTrue {

@@ -126,4 +126,6 @@ type Node struct {
 	NetworkUnavailable bool
 	// Excluded means that the node has the label node.kubernetes.io/exclude-from-external-load-balancers.
 	Excluded bool
+	// Cordoned means that the node is unschedulable, for example after kubectl drain.
+	Cordoned bool
 }

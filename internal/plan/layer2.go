@@ -15,6 +15,8 @@ type layer2Planner struct {
 	view *View
 	// eligible are the nodes that can announce, sorted.
 	eligible []lb.NodeName
+	// cordoned are the cordoned nodes, sorted.
+	cordoned []lb.NodeName
 	// prefixes are the known networks of the eligible nodes.
 	prefixes []netip.Prefix
 	// byPool holds the L2Advertisements of each pool.
@@ -29,8 +31,12 @@ func newLayer2Planner(v *View) layer2Planner {
 		if v.blocker(n) == "" {
 			p.eligible = append(p.eligible, n.Name)
 		}
+		if n.Cordoned {
+			p.cordoned = append(p.cordoned, n.Name)
+		}
 	}
 	slices.Sort(p.eligible)
+	slices.Sort(p.cordoned)
 	p.prefixes = knownPrefixes(v.Reports, p.eligible)
 	for _, ad := range v.Config.L2Advertisements {
 		for _, pool := range ad.Pools {
@@ -141,6 +147,14 @@ type candidates struct {
 	reach reach
 }
 
+// cordonPenalty outweighs all preferences, so that a cordoned node ranks last. It stays a candidate: a cordon must not cause an outage.
+func (p *layer2Planner) cordonPenalty(node lb.NodeName) int {
+	if contains(p.cordoned, node) {
+		return 1 << 20
+	}
+	return 0
+}
+
 // candidates returns the eligible nodes that an advertisement selects. If traffic must stay local, a node also needs a
 // serving endpoint of the address's family. Only the nodes with the best reach remain.
 func (p *layer2Planner) candidates(s ServiceEndpoints, ads []lb.L2Advertisement, a netip.Addr) candidates {
@@ -157,6 +171,7 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []lb.L2Advertisement,
 		}
 	}
 	for _, c := range p.withoutMetalLB(permitted, s.Service) {
+		c.Score -= p.cordonPenalty(c.Node) // only after withoutMetalLB: MetalLB's election ignores a cordon
 		r := p.reach(ads, c.Node, a)
 		if len(best.nodes) == 0 || r > best.reach {
 			best = candidates{best.nodes[:0], r}

@@ -197,6 +197,24 @@ func TestPreferredNodes(t *testing.T) {
 	})
 }
 
+func TestCordonedNodes(t *testing.T) {
+	check(t, []rule{
+		{"a cordoned node ranks last", func(c *cluster) { c.node("node-b").Cordoned = true }, ownedBy("node-a")},
+		{"a cordon outweighs a preference", func(c *cluster) {
+			c.node("node-c").Cordoned = true
+			c.advertise(lb.L2Advertisement{Preferences: []lb.Preference{{Weight: 100, Nodes: []lb.NodeName{"node-c"}}}})
+		}, ownedBy("node-b")},
+		{"the owner stays if all nodes are cordoned", func(c *cluster) {
+			for _, n := range abc {
+				c.node(n).Cordoned = true
+			}
+		}, ownedBy("node-b")},
+		{"a cordoned node with the only local endpoint announces", func(c *cluster) {
+			c.node("node-c").Cordoned, c.svc.LocalTraffic = true, true
+		}, ownedBy("node-c")},
+	})
+}
+
 func TestServiceSelectors(t *testing.T) {
 	nothing := "noMatchingAdvertisement: no L2Advertisement selects the pool, the Service and this node"
 	ambiguous := "sharedIPWithServiceSelector: a Service with the annotation allow-shared-ip cannot be announced by an L2Advertisement with serviceSelectors"

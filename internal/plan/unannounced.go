@@ -135,7 +135,7 @@ func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
 	return explanation{configured: true, nodes: nodes, failure: func(nodes []lb.NodeName) string {
 		candidates := make([]election.Candidate, len(nodes))
 		for i, n := range nodes {
-			candidates[i] = election.Candidate{Node: n, Score: score(ads, n)}
+			candidates[i] = election.Candidate{Node: n, Score: score(ads, n) - p.cordonPenalty(n)}
 		}
 		owner := election.Owner(svc.Addresses[0], candidates)
 		interfaces := "its interfaces"

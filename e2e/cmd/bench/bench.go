@@ -69,7 +69,14 @@ func (b *bench) placePods(ctx context.Context) (err error) {
 	if err := herald.Drain(ctx, b.cluster, b.owner, "app=web"); err != nil {
 		return err
 	}
-	return b.cluster.AwaitRollout(ctx, "default", "deployment/web")
+	if err := b.cluster.AwaitRollout(ctx, "default", "deployment/web"); err != nil {
+		return err
+	}
+	if err := herald.Uncordon(ctx, b.cluster, b.owner); err != nil {
+		return err
+	}
+	_, err = herald.AwaitOwners(ctx, b.cluster, b.addresses, herald.Only(b.owner))
+	return err
 }
 
 // awaitSteady waits until all speakers are ready and the owner has announced the Service for some seconds, so that gossip

@@ -104,6 +104,6 @@ func (d *demo) disconnectNextHop(ctx context.Context) error {
 	if err := d.awaitNextHops(ctx, d.routed[0], d.lab.NodeNames()[1:]); err != nil {
 		return err
 	}
-	d.command("lab cable %s in; kubectl uncordon %s", nextHop, nextHop)
-	return errors.Join(d.lab.CableIn(ctx, nextHop), herald.Uncordon(ctx, d.lab, nextHop), d.awaitNextHops(ctx, d.routed[0], d.lab.NodeNames()))
+	d.command("lab cable %s in", nextHop)
+	return errors.Join(d.lab.CableIn(ctx, nextHop), d.awaitNextHops(ctx, d.routed[0], d.lab.NodeNames()))
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -225,7 +224,15 @@ func (d *demo) drain(ctx context.Context, node lab.Host) error {
 	if err := herald.Drain(ctx, d.lab, node, "app=web"); err != nil {
 		return err
 	}
-	return d.lab.AwaitRollout(ctx, "default", "deployment/web")
+	if err := d.lab.AwaitRollout(ctx, "default", "deployment/web"); err != nil {
+		return err
+	}
+	d.command("kubectl uncordon %s", node)
+	if err := herald.Uncordon(ctx, d.lab, node); err != nil {
+		return err
+	}
+	_, err := herald.AwaitOwners(ctx, d.lab, d.addresses, herald.Only(d.owner)) // a cordoned owner gives up its addresses
+	return err
 }
 
 func (d *demo) reconnectOwner(ctx context.Context) error {
@@ -234,8 +241,8 @@ func (d *demo) reconnectOwner(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.command("lab cable %s in; kubectl uncordon %s", d.owner, d.owner)
-	if err := errors.Join(d.lab.CableIn(ctx, d.owner), herald.Uncordon(ctx, d.lab, d.owner)); err != nil {
+	d.command("lab cable %s in", d.owner)
+	if err := d.lab.CableIn(ctx, d.owner); err != nil {
 		return err
 	}
 	if _, err := herald.AwaitOwner(ctx, d.lab, d.addresses[0], herald.Only(d.owner)); err != nil {
