@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,14 +22,19 @@ type Connections struct {
 
 	mu     sync.Mutex
 	broken []error
+	// bySource has the counts for each source address that the pods see.
+	bySource map[netip.Addr]Count
 }
+
+// Count is a number of connections, and how many of them broke.
+type Count struct{ Opened, Broken int }
 
 // OpenConnections opens the given number of connections to port 80 of each address. The caller must call Stop.
 func OpenConnections(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr, count int) (*Connections, error) {
 	if err := awaitAnswers(ctx, l, from, addresses); err != nil {
 		return nil, err
 	}
-	c := &Connections{}
+	c := &Connections{bySource: map[netip.Addr]Count{}}
 	ctx, c.stop = context.WithCancel(ctx)
 	for _, a := range addresses {
 		for range count {
@@ -46,32 +52,66 @@ func OpenConnections(ctx context.Context, l *lab.Lab, from lab.Host, addresses [
 func (c *Connections) use(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
 	answers := bufio.NewReader(conn)
-	for ctx.Err() == nil {
-		if err := request(conn, answers); err != nil {
-			c.mu.Lock()
-			c.broken = append(c.broken, err)
-			c.mu.Unlock()
-			return
-		}
+	source, err := request(conn, answers)
+	c.record(source, Count{Opened: 1}, nil)
+	for err == nil && ctx.Err() == nil {
 		time.Sleep(200 * time.Millisecond)
+		_, err = request(conn, answers)
+	}
+	if err != nil {
+		c.record(source, Count{Broken: 1}, err)
 	}
 }
 
-// request sends one HTTP request. Its timeout is long enough for a busy machine, so that only a broken connection fails.
-func request(conn net.Conn, answers *bufio.Reader) error {
-	if err := conn.SetDeadline(time.Now().Add(30 * time.Second)); err != nil {
-		return err
+func (c *Connections) record(source netip.Addr, more Count, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.bySource[source] = c.bySource[source].plus(more)
+	if err != nil {
+		c.broken = append(c.broken, err)
 	}
-	if _, err := fmt.Fprintf(conn, "GET /hostname HTTP/1.1\r\nHost: web\r\n\r\n"); err != nil {
-		return err
+}
+
+func (c Count) plus(other Count) Count {
+	return Count{c.Opened + other.Opened, c.Broken + other.Broken}
+}
+
+// request sends one HTTP request, and returns the source address that the pod sees. Its timeout is long enough for a busy machine, so that
+// only a broken connection fails.
+func request(conn net.Conn, answers *bufio.Reader) (netip.Addr, error) {
+	if err := conn.SetDeadline(time.Now().Add(30 * time.Second)); err != nil {
+		return netip.Addr{}, err
+	}
+	if _, err := fmt.Fprintf(conn, "GET /client HTTP/1.1\r\nHost: web\r\n\r\n"); err != nil {
+		return netip.Addr{}, err
 	}
 	response, err := http.ReadResponse(answers, nil)
 	if err != nil {
-		return err
+		return netip.Addr{}, err
 	}
 	defer response.Body.Close()
-	_, err = io.Copy(io.Discard, response.Body)
-	return err
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		return netip.Addr{}, err
+	}
+	source, err := netip.ParseAddrPort(strings.TrimSpace(string(body)))
+	return source.Addr().Unmap(), err
+}
+
+// Through counts the connections through a node, and all others. It recognizes them by the source NAT of kube-proxy. So the
+// externalTrafficPolicy must be Cluster, and the node must have no pod of the Service.
+func (c *Connections) Through(node lab.Host) (through, others Count) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	own := lab.AddressesOf(node)
+	for source, count := range c.bySource {
+		if source == own.V4 || source == own.V6 {
+			through = through.plus(count)
+		} else {
+			others = others.plus(count)
+		}
+	}
+	return through, others
 }
 
 // Broken returns why connections broke, one error for each.

@@ -138,8 +138,8 @@ func ReadProcFile(ctx context.Context, l *lab.Lab, p *corev1.Pod, name string) (
 }
 
 // Drain evicts the pods with a label from a node and cordons the node. Tests drain a node before they cut it off, because Kubernetes
-// needs about 50 seconds to notice dead pods. Connections to these pods would fail for that time, whatever Herald does. A cordon alone
-// moves no address.
+// needs about 50 seconds to notice dead pods. Connections to these pods would fail for that time, whatever Herald does. A cordoned node
+// gives up its layer 2 addresses: call Uncordon when the pods run again.
 func Drain(ctx context.Context, l *lab.Lab, node lab.Host, label string) error {
 	drain := l.Kubectl(ctx, "drain", string(node), "--pod-selector", label)
 	if output, err := drain.CombinedOutput(); err != nil {
@@ -154,4 +154,17 @@ func Uncordon(ctx context.Context, l *lab.Lab, node lab.Host) error {
 		return fmt.Errorf("uncordon %s: %w: %s", node, err, output)
 	}
 	return nil
+}
+
+// SetBGPDrainTime restarts the speakers with the flag --bgp-drain-time. The returned function restores the previous flags.
+func SetBGPDrainTime(ctx context.Context, l *lab.Lab, drainTime time.Duration) (restore func(context.Context) error, err error) {
+	patch := func(ctx context.Context, operation string) error {
+		change := `[{"path": "/spec/template/spec/containers/0/args/0", ` + operation + `}]`
+		if _, err := l.Client().AppsV1().DaemonSets(Namespace).Patch(ctx, "speaker", types.JSONPatchType, []byte(change), metav1.PatchOptions{}); err != nil {
+			return err
+		}
+		return AwaitReady(ctx, l)
+	}
+	restore = func(ctx context.Context) error { return patch(ctx, `"op": "remove"`) }
+	return restore, patch(ctx, fmt.Sprintf(`"op": "add", "value": "--bgp-drain-time=%s"`, drainTime))
 }
