@@ -18,7 +18,7 @@ var experiments = []experiment.Experiment[func(*bench, context.Context) error]{
 	{Name: "withdraw", What: "remove the last local endpoint of a Service: time from the change of the EndpointSlice to the removal of the route", Measure: (*bench).withdrawals},
 	{Name: "cut", What: "unplug a node, while a client behind the router opens a connection every 10 ms", Measure: (*bench).unplug},
 	{Name: "restart", What: "restart all speakers one by one, with graceful restart", Measure: (*bench).restarts},
-	{Name: "moves", What: "drain a node, and restart all speakers, while connections are open", Measure: (*bench).moves},
+	{Name: "moves", What: "drain a node, and restart all speakers, while connections are open: with plain and with resilient hashing", Measure: (*bench).moves},
 	{Name: "link", What: "take the router's link down and up without BFD: time until the session is reported as down and as established", Measure: (*bench).linkLoss},
 	{Name: "replace", What: "replace the router of an unnumbered session with BFD: time until the session is established", Measure: (*bench).replacedRouter},
 	{Name: "recreate", What: "delete and create the links of four sessions with BFD: time until all are established", Measure: (*bench).recreatedLinks},

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"time"
@@ -14,8 +15,16 @@ import (
 // openConnections is the number of open connections to each address.
 const openConnections = 100
 
-// moves counts the open connections that break when the router uses other nodes, and when speakers restart. When a node is
-// added or removed, FRR distributes the connections again.
+// excludeLabel drains a node.
+const excludeLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
+
+// move is a planned change. await returns when the router has applied it.
+type move struct {
+	what      string
+	do, await func(context.Context) error
+}
+
+// moves counts the open connections that break when the router uses other nodes, and when speakers restart.
 func (b *bench) moves(ctx context.Context) error {
 	addresses, err := b.deployWeb(ctx)
 	if err != nil {
@@ -32,22 +41,58 @@ func (b *bench) moves(ctx context.Context) error {
 	if err := b.awaitRoutes(ctx, addresses, nodes); err != nil {
 		return err
 	}
-	for _, move := range []struct {
-		what  string
-		do    func(context.Context) error
-		nodes int
-	}{
-		{"rolling restart with graceful restart", b.restartSpeakers, nodes},
-		{"node drained", b.label("node.kubernetes.io/exclude-from-external-load-balancers="), nodes - 1},
-		{"node used again", b.label("node.kubernetes.io/exclude-from-external-load-balancers-"), nodes},
-	} {
-		broken, err := b.countBroken(ctx, addresses, move.do, move.nodes)
-		if err != nil {
-			return fmt.Errorf("%s: %w", move.what, err)
-		}
-		b.addNumbers(fmt.Sprintf("%s: open connections that broke, of %d", move.what, openConnections*len(addresses)), []int{broken})
+	through := func(nodes int) func(context.Context) error {
+		return func(ctx context.Context) error { return b.awaitRoutes(ctx, addresses, nodes) }
 	}
-	return b.deletePeers(ctx, "frr")
+	if err := b.countMoves(ctx, "plain ECMP", addresses,
+		move{"rolling restart with graceful restart", b.restartSpeakers, through(nodes)},
+		move{"node drained", b.label(excludeLabel + "="), through(nodes - 1)},
+		move{"node used again", b.label(excludeLabel + "-"), through(nodes)},
+	); err != nil {
+		return err
+	}
+	return errors.Join(b.resilientMoves(ctx, addresses), b.weightedMoves(ctx, addresses), b.deletePeers(ctx, "frr"))
+}
+
+// resilientMoves measures with resilient hashing. The router removes a drained node as soon as it sends GRACEFUL_SHUTDOWN.
+func (b *bench) resilientMoves(ctx context.Context, addresses []netip.Addr) error {
+	groups, err := b.frr.StartResilient(ctx, addresses, false)
+	if err != nil {
+		return err
+	}
+	nodes := len(b.cluster.NodeNames())
+	err = b.countMoves(ctx, "resilient", addresses,
+		move{"rolling restart with graceful restart", b.restartSpeakers, inGroups(groups, nodes, 0)},
+		move{"node drained", b.label(excludeLabel + "="), inGroups(groups, nodes-1, 0)},
+		move{"node used again", b.label(excludeLabel + "-"), inGroups(groups, nodes, 0)},
+	)
+	return errors.Join(err, groups.Stop(ctx))
+}
+
+// weightedMoves measures with resilient hashing and a long drain time. The router only lowers the weight of a drained node.
+func (b *bench) weightedMoves(ctx context.Context, addresses []netip.Addr) (err error) {
+	restore, err := herald.SetBGPDrainTime(ctx, b.cluster, time.Hour)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, restore(ctx)) }()
+	if err := b.awaitSessions(ctx); err != nil {
+		return err
+	}
+	groups, err := b.frr.StartResilient(ctx, addresses, true)
+	if err != nil {
+		return err
+	}
+	nodes := len(b.cluster.NodeNames())
+	err = b.countMoves(ctx, "resilient, drain by weight", addresses,
+		move{"node drained, within the drain time", b.label(excludeLabel + "="), inGroups(groups, nodes-1, 1)},
+		move{"node used again", b.label(excludeLabel + "-"), inGroups(groups, nodes, 0)},
+	)
+	return errors.Join(err, groups.Stop(ctx))
+}
+
+func inGroups(groups *router.Resilient, full, draining int) func(context.Context) error {
+	return func(ctx context.Context) error { return groups.AwaitNodes(ctx, full, draining) }
 }
 
 func (b *bench) label(label string) func(context.Context) error {
@@ -56,19 +101,39 @@ func (b *bench) label(label string) func(context.Context) error {
 	}
 }
 
-// countBroken calls move, waits until the router uses the given number of nodes, and five seconds later counts the broken connections.
-func (b *bench) countBroken(ctx context.Context, addresses []netip.Addr, move func(context.Context) error, nodes int) (int, error) {
+// countMoves repeats a series of moves, and adds two rows for each move: connections through the drained node, and through the others.
+func (b *bench) countMoves(ctx context.Context, variant string, addresses []netip.Addr, moves ...move) error {
+	here, elsewhere := make([][]int, len(moves)), make([][]int, len(moves))
+	for run := range (b.runs + 2) / 3 { // each run takes about half a minute
+		for i, m := range moves {
+			through, others, err := b.countBroken(ctx, addresses, m)
+			if err != nil {
+				return fmt.Errorf("%s: %s: %w", variant, m.what, err)
+			}
+			progress("%s: %2d: %s: %d of %d connections through %s broke, and %d of %d others",
+				variant, run+1, m.what, through.Broken, through.Opened, unpluggedNode, others.Broken, others.Opened)
+			here[i], elsewhere[i] = append(here[i], through.Broken), append(elsewhere[i], others.Broken)
+		}
+	}
+	for i, m := range moves {
+		what := fmt.Sprintf("%s: %s: of %d open connections, broken", variant, m.what, openConnections*len(addresses))
+		b.addNumbers(what+" through "+string(unpluggedNode), here[i])
+		b.addNumbers(what+" through other nodes", elsewhere[i])
+	}
+	return nil
+}
+
+// countBroken opens connections, makes a move, and five seconds later counts the broken connections.
+func (b *bench) countBroken(ctx context.Context, addresses []netip.Addr, m move) (through, others herald.Count, err error) {
 	open, err := herald.OpenConnections(ctx, b.cluster, lab.Far, addresses, openConnections)
 	if err != nil {
-		return 0, err
+		return through, others, err
 	}
-	defer open.Stop()
-	if err := move(ctx); err != nil {
-		return 0, err
-	}
-	if err := b.awaitRoutes(ctx, addresses, nodes); err != nil {
-		return 0, err
+	if err = m.do(ctx); err == nil {
+		err = m.await(ctx)
 	}
 	time.Sleep(5 * time.Second)
-	return len(open.Broken()), nil
+	open.Stop()
+	through, others = open.Through(unpluggedNode)
+	return through, others, err
 }
