@@ -1761,9 +1761,9 @@ spec:
                 description: |-
                   Conditions contain configReconcilerValid from a speaker, or poolReconcilerValid from the controller. The reason is
                   Reconciled, ConfigurationError or UnknownError. A speaker also sets the condition connected, which lists the networks in which
-                  its node can announce addresses. A speaker adds these conditions only while the problem exists: speakersUnreachable (it cannot
-                  reach other speakers), kubeProxyFailed, nodeMisconfigured (a setting of its node prevents traffic to an address) and
-                  tooManyNetworks.
+                  its node can announce addresses. Each of the following conditions is present only while the speaker has that problem:
+                  speakersUnreachable (it cannot reach other speakers), kubeProxyFailed, nodeMisconfigured (a setting of its node prevents
+                  traffic to an address) and tooManyNetworks.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
