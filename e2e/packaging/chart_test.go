@@ -78,14 +78,15 @@ func TestChart(t *testing.T) {
 		held = i.served(ctx, t)
 	})
 
+	// A changed value replaces all pods.
+	upgraded := slices.Concat([]string{"herald", chart, "--set", "controller.logLevel=debug,speaker.logLevel=debug"}, monitored)
 	step(t, "upgrade: the CRDs are updated, and the Service loses no address and no connection", func(t *testing.T) {
 		if got := i.kubectl(ctx, t, "get", crd, "--output", columns); !strings.HasPrefix(got, "Earlier") {
 			t.Fatalf("the earlier CRD has the columns %s", got)
 		}
 		clients := must(herald.StartSlowClients(ctx, i.Lab, lab.Client, held[:1]))(t)
 		defer clients.Stop()
-		// A changed value replaces all pods.
-		i.run(ctx, t, slices.Concat([]string{"upgrade", "herald", chart, "--set", "controller.logLevel=debug,speaker.logLevel=debug"}, monitored)...)
+		i.run(ctx, t, slices.Concat([]string{"upgrade"}, upgraded)...)
 		i.awaitReady(ctx, t)
 		for _, f := range clients.Failures() {
 			t.Errorf("a connection failed during the upgrade: %v", f.Err)
@@ -94,6 +95,9 @@ func TestChart(t *testing.T) {
 			t.Errorf("the CRD has the columns %s", got)
 		}
 		wantHeld(ctx, t, i, held)
+	})
+	t.Run("kubectl diff finds no difference from the chart", func(t *testing.T) {
+		checkNoDrift(ctx, t, i, render(ctx, t, i, upgraded), "app.kubernetes.io/component=controller")
 	})
 	t.Run("Pod Security: restricted for the controller, privileged for the speaker", func(t *testing.T) {
 		if denial := admission(ctx, t, i, "deployment/herald-controller", "restricted"); denial != "" {
@@ -119,13 +123,8 @@ func TestChart(t *testing.T) {
 			t.Errorf("not deleted:\n%s", left)
 		}
 	})
-	t.Run("kubectl diff finds no difference", func(t *testing.T) {
-		wantDenial(ctx, t, i) // the controller has written its caBundles
-		check(t, i.Apply(ctx, peerWithPassword))
-		i.kubectl(ctx, t, "wait", "role/metallb-bgp-passwords", "--namespace", herald.Namespace, "--for=jsonpath={.rules[0].resourceNames[0]}=router", "--timeout=5m")
-		if output, err := i.Kubectl(ctx, "diff", "--filename", herald.Manifest(root)).CombinedOutput(); err != nil {
-			t.Errorf("kubectl diff: %v\n%s", err, output)
-		}
+	t.Run("kubectl diff finds no difference from the manifest", func(t *testing.T) {
+		checkNoDrift(ctx, t, i, herald.Manifest(root), "component=controller")
 	})
 	t.Run("monitoring with herald-prometheus.yaml", func(t *testing.T) {
 		check(t, i.ApplyFile(ctx, root+"/config/manifests/herald-prometheus.yaml"))
@@ -140,14 +139,6 @@ func TestChart(t *testing.T) {
 	})
 	t.Run("the webhook works after that", func(t *testing.T) { wantDenial(ctx, t, i) })
 }
-
-// peerWithPassword makes the controller write the rules of a Role. No node has a session with this router.
-const peerWithPassword = `
-apiVersion: metallb.io/v1beta2
-kind: BGPPeer
-metadata: {name: router, namespace: metallb-system}
-spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, passwordSecret: {name: router}, nodeSelectors: [{matchLabels: {rack: none}}]}
-`
 
 // wantDenial checks that the webhook denies a pool that overlaps with the pool of the LAN.
 func wantDenial(ctx context.Context, t *testing.T, i *installation) {
