@@ -27,7 +27,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-var update = flag.Bool("update", false, "write the results of the scenarios to testdata/scenarios/*.plan")
+var update = flag.Bool("update", false, "write the results of the scenarios to testdata/scenarios/*.plan, and the picture of the plugin for the README")
 
 // A scenario is a YAML file with several steps. Each step starts with the line "# ==== title" and applies its objects; an
 // object with a deletionTimestamp is deleted. The file with the extension .plan contains what Herald decides after each
