@@ -8,14 +8,17 @@ import (
 	"debug/elf"
 	"encoding/json"
 	"errors"
+	"flag"
 	"io"
 	"io/fs"
 	"maps"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,7 +32,19 @@ const (
 	sizeLimit = 60 << 20
 )
 
-// The files of a release must not depend on the directory in which they are built.
+var allPlatforms = flag.Bool("all-platforms", false, "build the releases for all platforms, which takes minutes for each")
+
+// platforms returns the platforms that the images must have. Two are enough for an index, and [TestProgramsStartOnOtherProcessors] compiles
+// for riscv64 anyway.
+func platforms() []string {
+	if *allPlatforms {
+		return []string{"linux/amd64", "linux/arm64", "linux/arm/v7", "linux/ppc64le", "linux/riscv64", "linux/s390x"}
+	}
+	return []string{"linux/" + runtime.GOARCH, "linux/riscv64"}
+}
+
+// The files of a release must not depend on the directory or the time of the build. The builds share Go's cache of compiled packages, but each
+// links its own programs.
 func TestTheSameCommitGivesTheSameRelease(t *testing.T) {
 	var builds [2]string
 	for n := range builds {
@@ -52,8 +67,11 @@ func TestTheSameCommitGivesTheSameRelease(t *testing.T) {
 	t.Run("krew installs the plugin", func(t *testing.T) { checkKrew(t, builds[0]) })
 	t.Run("manifest and chart have the digests of the images", func(t *testing.T) { checkDigests(t, builds[0]) })
 	for program, user := range map[string]string{"controller": "65534:65534", "speaker": "0:0"} {
-		t.Run("size and format of the "+program, func(t *testing.T) { checkProgram(t, builds[0], program) })
-		t.Run("user and labels of the image of the "+program, func(t *testing.T) { checkImage(t, builds[0], program, user) })
+		for _, platform := range platforms() {
+			file := filepath.Join(builds[0], "build", "release", platform, program)
+			t.Run("size and format of the "+program+" for "+platform, func(t *testing.T) { checkProgram(t, file) })
+		}
+		t.Run("platforms, user and labels of the images of the "+program, func(t *testing.T) { checkIndex(t, builds[0], program, user) })
 	}
 }
 
@@ -67,9 +85,9 @@ func TestImagesHaveTheFullCommitHash(t *testing.T) {
 	}
 	plan := exec.CommandContext(t.Context(), "make", "--dry-run", "image-archives")
 	plan.Dir = root
-	flag := "-commit " + strings.TrimSpace(string(head))
-	if output := string(must(plan.Output())(t)); strings.Count(output, flag) != 2 {
-		t.Errorf("not both images are built with %s:\n%s", flag, output)
+	argument := "-commit " + strings.TrimSpace(string(head))
+	if output := string(must(plan.Output())(t)); strings.Count(output, argument) != 2 {
+		t.Errorf("not both images are built with %s:\n%s", argument, output)
 	}
 }
 
@@ -86,8 +104,10 @@ func copySource(t *testing.T, dir string) {
 
 func build(t *testing.T, dir string) {
 	t.Helper()
-	platform := "linux/" + runtime.GOARCH // others would take minutes each
-	command := exec.CommandContext(t.Context(), "make", "release", "VERSION="+version, "COMMIT="+commit, "EPOCH=1700000000", "PLATFORMS="+platform, "PLUGIN_PLATFORMS="+platform)
+	command := exec.CommandContext(t.Context(), "make", "release", "VERSION="+version, "COMMIT="+commit, "EPOCH=1700000000")
+	if !*allPlatforms {
+		command.Args = append(command.Args, "PLATFORMS="+strings.Join(platforms(), " "), "PLUGIN_PLATFORMS=linux/"+runtime.GOARCH)
+	}
 	command.Dir = dir
 	if output, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("build the release: %v\n%s", err, output)
@@ -114,7 +134,7 @@ func checkLinks(t *testing.T, checksums string) {
 		}
 		for _, link := range regexp.MustCompile(`herald/releases/latest/download/([\w.-]+)`).FindAllStringSubmatch(string(must(os.ReadFile(page))(t)), -1) {
 			links++
-			file := strings.Replace(link[1], "linux-amd64", "linux-"+runtime.GOARCH, 1) // the only platform of this release
+			file := strings.Replace(link[1], "linux-amd64", "linux-"+runtime.GOARCH, 1) // may be the only platform of the plugin
 			if !strings.Contains(checksums, "  "+file+"\n") {
 				t.Errorf("%s names %s, which the release does not have", page, link[1])
 			}
@@ -145,7 +165,10 @@ func checkDigests(t *testing.T, dir string) {
 	}
 }
 
-type reference struct{ Digest string }
+type reference struct {
+	Digest   string
+	Platform struct{ OS, Architecture, Variant string }
+}
 
 // imageIndex returns the entry in the index of an image archive.
 func imageIndex(t *testing.T, dir, name string) reference {
@@ -155,8 +178,7 @@ func imageIndex(t *testing.T, dir, name string) reference {
 	return index.Manifests[0]
 }
 
-func checkProgram(t *testing.T, dir, name string) {
-	file := filepath.Join(dir, "build", "release", "linux", runtime.GOARCH, name)
+func checkProgram(t *testing.T, file string) {
 	if size := must(os.Stat(file))(t).Size(); size > sizeLimit {
 		t.Errorf("size %d bytes, want at most %d", size, sizeLimit)
 	}
@@ -175,10 +197,25 @@ func checkProgram(t *testing.T, dir, name string) {
 	}
 }
 
-func checkImage(t *testing.T, dir, name, user string) {
-	files := contents(t, filepath.Join(dir, "dist", name+".tar"))
+// checkIndex checks that an archive has one index, with an image for each platform.
+func checkIndex(t *testing.T, dir, name, user string) {
+	files, digest := contents(t, filepath.Join(dir, "dist", name+".tar")), imageIndex(t, dir, name).Digest
+	var index struct{ Manifests []reference }
+	check(t, json.Unmarshal(files[blob(digest)], &index))
+	var found []string
+	for _, image := range index.Manifests {
+		found = append(found, path.Join(image.Platform.OS, image.Platform.Architecture, image.Platform.Variant))
+		checkImage(t, files, image.Digest, user)
+	}
+	t.Logf("the index %s has images for %v", digest, found)
+	if !slices.Equal(found, platforms()) {
+		t.Errorf("want images for %v", platforms())
+	}
+}
+
+func checkImage(t *testing.T, files map[string][]byte, digest, user string) {
 	var manifest struct{ Config reference }
-	check(t, json.Unmarshal(files[blob(imageIndex(t, dir, name).Digest)], &manifest))
+	check(t, json.Unmarshal(files[blob(digest)], &manifest))
 	var image struct {
 		Config struct {
 			User   string
