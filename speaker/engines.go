@@ -17,6 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
 	"github.com/herald-lb/herald/internal/process"
+	"github.com/herald-lb/herald/internal/wake"
 )
 
 // engines are the parts that send and receive on the network. They outlive the manager: see runAndHandOver.
@@ -27,6 +28,8 @@ type engines struct {
 	paths  *paths
 	// nodeStop detects whether the whole node shuts down, or only the speaker.
 	nodeStop *nodeStop
+	// leaving signals that the speaker begins to leave the gossip ring.
+	leaving wake.Signal
 }
 
 // bfdCommand is the argument that starts this program as the child process for BFD. BFD has its own process, because
@@ -45,6 +48,7 @@ func newEngines(l logger, o options, d *durations) engines {
 		paths:  paths,
 
 		nodeStop: nodeStop,
+		leaving:  wake.New(),
 	}
 }
 
@@ -52,16 +56,30 @@ func newEngines(l logger, o options, d *durations) engines {
 // announced themselves by then. Two nodes that answer for a moment do no harm: kube-proxy forwards on both.
 const handoverTime = 500 * time.Millisecond
 
+// maxOverlap limits how long this node answers requests together with the next owners. They take over as soon as they learn that this speaker
+// leaves. Leaving takes up to a second longer, because gossip repeats the message.
+const maxOverlap = 750 * time.Millisecond
+
 // runAndHandOver runs until ctx ends, and then stops the engines in this order:
 //   - BGP immediately: routers choose other nodes, and packets that still arrive here are forwarded.
 //   - Layer 2 when the manager has stopped and handoverTime has passed. While the manager stops, the speaker leaves the gossip ring.
-//   - BFD at the same time as layer 2. If BFD ends before a router has read the last BGP message, the router assumes
+//     Layer 2 stops earlier if maxOverlap has passed since the speaker began to leave.
+//   - BFD when handoverTime has passed. If BFD ends before a router has read the last BGP message, the router assumes
 //     that the path is broken, and drops routes that it should keep during a restart.
 func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e engines, l logger) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	handover, stopAnswering := context.WithCancel(context.WithoutCancel(ctx))
-	defer stopAnswering()
+	handover, endHandover := context.WithCancel(context.WithoutCancel(ctx))
+	defer endHandover()
+	answering, stopAnswering := context.WithCancel(handover)
+	go func() {
+		defer stopAnswering()
+		select {
+		case <-e.leaving:
+			wake.Pause(handover, maxOverlap)
+		case <-handover.Done():
+		}
+	}()
 	run := func(ctx context.Context, start func(context.Context) error) <-chan error {
 		ended := make(chan error, 1)
 		go func() {
@@ -73,7 +91,7 @@ func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e engines, l logger) 
 		}()
 		return ended
 	}
-	layer2, bgp, bfd := run(handover, e.layer2.Start), run(ctx, e.bgp.Start), run(handover, e.bfd.Start)
+	layer2, bgp, bfd := run(answering, e.layer2.Start), run(ctx, e.bgp.Start), run(handover, e.bfd.Start)
 	context.AfterFunc(ctx, e.layer2.Quiet)
 
 	err := process.Run(ctx, mgr)
@@ -83,7 +101,7 @@ func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e engines, l logger) 
 		level.Info(l).Log("msg", "handing over", "for", handoverTime)
 		time.Sleep(handoverTime)
 	}
-	stopAnswering()
+	endHandover()
 	err = errors.Join(err, <-layer2, <-bfd)
 	level.Info(l).Log("msg", "speaker stopped")
 	return err

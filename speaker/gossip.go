@@ -22,7 +22,7 @@ import (
 // gossip knows the other speakers. It can be switched off: every Node then counts as having a speaker.
 type gossip struct{ members *members.Members }
 
-func newGossip(l logger, pods client.Reader, o options) (gossip, error) {
+func newGossip(l logger, pods client.Reader, o options, leaving func()) (gossip, error) {
 	if o.gossip.labels == "" || o.gossip.bindAddr == "" {
 		level.Info(l).Log("msg", "gossip is off: addresses of a failed node move only when its Node object is deleted")
 		return gossip{}, nil
@@ -42,7 +42,7 @@ func newGossip(l logger, pods client.Reader, o options) (gossip, error) {
 	m, err := members.New(l, members.Config{
 		NodeName: string(o.node), BindAddr: o.gossip.bindAddr, BindPort: o.gossip.bindPort,
 		SecretKey: key, WAN: o.gossip.wan, Watched: o.watchInterval > 0, Overrides: overrides, Returns: isReplaced(l, pods, o),
-		RestartTime: o.restartTime,
+		Leaving: leaving, RestartTime: o.restartTime,
 	}, speakerPods{pods, o.Namespace, selector}.addresses)
 	if err != nil {
 		return gossip{}, fmt.Errorf("set up gossip: %w", err)

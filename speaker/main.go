@@ -94,7 +94,7 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 		return err
 	}
 	links := link.New(l, excludes)
-	gossip, err := newGossip(l, mgr.GetAPIReader(), o)
+	gossip, err := newGossip(l, mgr.GetAPIReader(), o, e.leaving.Notify)
 	if err != nil {
 		return err
 	}

@@ -476,7 +476,7 @@ func TestSharedAddressesAreAnnouncedOnceAndCountedForEachService(t *testing.T) {
 }
 
 func TestWithoutGossipEveryNodeCountsAsHavingASpeaker(t *testing.T) {
-	g, err := newGossip(log.NewNopLogger(), nil, options{gossip: gossipOptions{labels: "app=metallb"}})
+	g, err := newGossip(log.NewNopLogger(), nil, options{gossip: gossipOptions{labels: "app=metallb"}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

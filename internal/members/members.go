@@ -24,8 +24,9 @@ type Members struct {
 	delegate  *delegate
 	transport *transport
 	outbox    outbox
-	// returns is Config.Returns.
+	// returns is Config.Returns, and leaving is Config.Leaving.
 	returns func() bool
+	leaving func()
 
 	// Start sets up the remaining fields.
 	list    *memberlist.Memberlist
@@ -48,6 +49,7 @@ func New(logger log.Logger, cfg Config, discover func(context.Context) ([]string
 		transport: newTransport(logger, mc, cfg.SecretKey),
 		outbox:    make(outbox, 16),
 		returns:   cfg.Returns,
+		leaving:   cfg.Leaving,
 	}
 	m.delegate = &delegate{ring: r, self: m.self, paths: m.transport.paths, crashed: m.recordCrash, send: m.outbox.add}
 	mc.Events, mc.Delegate, mc.Ping, mc.DisableTcpPingsForNode = m.delegate, m.delegate, m.delegate, m.delegate.isSilent
@@ -135,6 +137,9 @@ func (m *Members) publishMetadata(ctx context.Context) {
 func (m *Members) leave() {
 	m.handle(stop, everywhere)
 	m.send(outgoing{message: message{Leaving: m.config.Name, Returns: m.returns != nil && m.returns()}})
+	if m.leaving != nil {
+		m.leaving()
+	}
 	if err := m.list.Leave(leaveTimeout); err != nil {
 		level.Info(m.logger).Log("msg", "not all members learned that this speaker is leaving", "error", err)
 	}
