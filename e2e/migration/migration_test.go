@@ -133,10 +133,11 @@ func transition(ctx context.Context, t *testing.T, services map[string]lab.Host,
 	must(t, clients.AwaitSteady(ctx, time.Now()))
 	t.Logf("the change took %v", took.Round(time.Millisecond))
 	for service, replies := range repliesOf() {
-		t.Logf("two nodes answered for %s for at most %v", service, arping.Overlap(replies))
-		// Users are promised a second. On a busy machine, it takes longer.
-		if requests := arping.OverlapRequests(replies); requests > 3*requestsPerSecond {
-			t.Errorf("two nodes answered for %s to %d requests in a row, of which there are %d in a second", service, requests, requestsPerSecond)
+		// The test counts requests, not time. While the machine stalls, nobody sends requests, and while a speaker stalls, it does not answer.
+		requests := arping.OverlapRequests(replies)
+		t.Logf("two nodes answered for %s to at most %d requests in a row, in %v", service, requests, arping.Overlap(replies).Round(time.Millisecond))
+		if requests > requestsPerSecond {
+			t.Errorf("two nodes answered for %s for more than a second, which is %d requests", service, requestsPerSecond)
 		}
 	}
 
