@@ -64,24 +64,34 @@ func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 	must(t, writeCABundles(ctx, cluster))
 	before := installed(ctx, t)
 
-	// Values that the user has not set have MetalLB's defaults after that.
-	transition(ctx, t, onLAN, func() { run("upgrade", "metallb", root+"/config/charts/herald", "--reuse-values") })
-	checkWebhook(ctx, t)
-	checkOldVersion(ctx, t)
+	// Without a flag, values that the user has not set get Herald's defaults. With --reuse-values, they keep MetalLB's defaults.
+	for _, flags := range [][]string{nil, {"--reuse-values"}} {
+		t.Logf("helm upgrade with the flags %v, and helm rollback", flags)
+		transition(ctx, t, onLAN, func() { run(append([]string{"upgrade", "metallb", root + "/config/charts/herald"}, flags...)...) })
+		checkWebhook(ctx, t)
+		checkOldVersion(ctx, t)
 
-	transition(ctx, t, onLAN, func() { run("rollback", "metallb") })
-	awaitNoConditions(ctx, t)
-	runDocumentedCleanup(ctx, t)
+		transition(ctx, t, onLAN, func() { run("rollback", "metallb") })
+		awaitNoConditions(ctx, t)
+		runDocumentedCleanup(ctx, t)
+		awaitOnly(ctx, t, before)
+		must(t, writeCABundles(ctx, cluster))
+	}
+
+	readAll(ctx, t)
+	helm("uninstall", "metallb", "--wait")
+}
+
+// awaitOnly waits until the installation has no other objects than the given ones.
+func awaitOnly(ctx context.Context, t *testing.T, objects []string) {
+	t.Helper()
 	must(t, herald.Await(ctx, "Herald's last speaker to delete its objects", func(ctx context.Context) error {
-		left := slices.DeleteFunc(installed(ctx, t), func(name string) bool { return slices.Contains(before, name) })
+		left := slices.DeleteFunc(installed(ctx, t), func(name string) bool { return slices.Contains(objects, name) })
 		if len(left) > 0 {
 			return fmt.Errorf("left: %v", left)
 		}
 		return nil
 	}))
-
-	readAll(ctx, t)
-	helm("uninstall", "metallb", "--wait")
 }
 
 // readAll reads the objects of all CRDs. The API server may fail to delete a CRD, without a retry, if its objects were not read since
