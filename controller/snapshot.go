@@ -138,10 +138,14 @@ func (s *snapshots) note(before, now client.Object) {
 		default:
 			s.otherChanges.Add(1)
 		}
-	} else if node, ok := now.(*corev1.Node); ok && equality.Semantic.DeepEqual(before.(*corev1.Node).Status, node.Status) {
+	} else if node, ok := now.(*corev1.Node); ok && equalNodes(before.(*corev1.Node), node) {
 		return
 	}
 	s.changed.Notify()
+}
+
+func equalNodes(a, b *corev1.Node) bool {
+	return a.Spec.Unschedulable == b.Spec.Unschedulable && equality.Semantic.DeepEqual(a.Status, b.Status)
 }
 
 // read publishes a snapshot of the cache.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -56,4 +57,14 @@ func TestTheControllerWaitsForMissingCRDs(t *testing.T) {
 		}
 		<-s.changed
 	})
+}
+
+func TestACordonCausesANewSnapshot(t *testing.T) {
+	for _, cordoned := range []bool{false, true} {
+		s := newSnapshots(log.NewNopLogger(), nil, nil, nil, "metallb-system")
+		s.note(&corev1.Node{}, &corev1.Node{Spec: corev1.NodeSpec{Unschedulable: cordoned}})
+		if changed := len(s.changed) > 0; changed != cordoned {
+			t.Errorf("cordoned: %t, new snapshot: %t", cordoned, changed)
+		}
+	}
 }
