@@ -154,7 +154,7 @@ func awaitBoot(ctx context.Context) error {
 }
 
 // startSpeakers starts the speakers in the guest, and waits until they have joined. Each has the node, the pod and the IP address of a
-// speaker of the lab. The watch interval is the one that the documentation recommends for bonds.
+// speaker of the lab.
 func startSpeakers(ctx context.Context) error {
 	program, err := filepath.Abs(herald.Programs(root)[speakerImage])
 	if err != nil {

@@ -3,9 +3,7 @@
 package bonds
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"net/netip"
 	"os"
@@ -42,12 +40,10 @@ func begin(t *testing.T) context.Context {
 	return ctx
 }
 
-// rankedAs returns the first address from start on for which the nodes have this rank, the best first. The rank is that of the SHA-256
-// of node#address, as in MetalLB.
+// rankedAs returns the first address from start on for which the nodes have this rank, the best first.
 func rankedAs(start string, nodes []lab.Host) netip.Addr {
 	for address := netip.MustParseAddr(start); ; address = address.Next() {
-		sum := func(h lab.Host) []byte { s := sha256.Sum256([]byte(string(h) + "#" + address.String())); return s[:] }
-		if slices.IsSortedFunc(nodes, func(a, b lab.Host) int { return bytes.Compare(sum(a), sum(b)) }) {
+		if slices.Equal(herald.Ranking(address, nodes), nodes) {
 			return address
 		}
 	}

@@ -48,14 +48,15 @@ func jumpControllerClock(leading bool) func(context.Context, *cluster, fault) er
 func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error {
 	random := f.rand()
 	offset := choose(random, clockJumps...) * choose[time.Duration](random, 1, -1)
-	return herald.Repeat(c.log.infof, func() error {
+	var violation error // not repeated: a busy machine can move an address or end a session, but cannot violate a guarantee
+	err := herald.Repeat(c.log.infof, func() error {
 		start := time.Now()
 		before, err := c.describeContinuity(ctx)
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(c.runWithClock(ctx, pod, offset, f.duration), c.runWithClock(ctx, pod, 0, f.duration)); err != nil {
-			return err
+		if violation = errors.Join(c.runWithClock(ctx, pod, offset, f.duration), c.runWithClock(ctx, pod, 0, f.duration)); violation != nil {
+			return nil
 		}
 		after, err := c.describeContinuity(ctx)
 		if err == nil && after != before {
@@ -63,6 +64,7 @@ func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error
 		}
 		return errors.Join(err, c.requireSameResponders(start))
 	})
+	return errors.Join(violation, err)
 }
 
 // runWithClock sets the offset of a pod's clock, lets the users work for some time, and then runs all checks.

@@ -1,7 +1,9 @@
 package herald
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"net"
 	"net/netip"
@@ -124,4 +126,10 @@ func OtherThan(host lab.Host) func(lab.Host) bool {
 // Only accepts one host, for AwaitOwner.
 func Only(host lab.Host) func(lab.Host) bool {
 	return func(h lab.Host) bool { return h == host }
+}
+
+// Ranking sorts nodes as the election for an address ranks them, the winner first. As in MetalLB, the order is that of the SHA-256 of node#address.
+func Ranking(address netip.Addr, nodes []lab.Host) []lab.Host {
+	sum := func(h lab.Host) []byte { s := sha256.Sum256([]byte(string(h) + "#" + address.String())); return s[:] }
+	return slices.SortedFunc(slices.Values(nodes), func(a, b lab.Host) int { return bytes.Compare(sum(a), sum(b)) })
 }

@@ -3,9 +3,7 @@
 package layer2
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -155,11 +153,9 @@ func joined(names []lab.Host) string {
 	return strings.Join(texts, ", ")
 }
 
-// first returns the node that wins the election for an address: that with the lowest SHA-256 of node#address, as in
-// MetalLB.
+// first returns the node that wins the election for an address.
 func first(address netip.Addr, among ...lab.Host) lab.Host {
-	sum := func(h lab.Host) []byte { s := sha256.Sum256([]byte(string(h) + "#" + address.String())); return s[:] }
-	return slices.MinFunc(among, func(a, b lab.Host) int { return bytes.Compare(sum(a), sum(b)) })
+	return herald.Ranking(address, among)[0]
 }
 
 func all() []lab.Host { return cluster.NodeNames() }

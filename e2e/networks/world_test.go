@@ -3,9 +3,7 @@
 package networks
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
 	"net/netip"
 	"slices"
 	"strings"
@@ -38,12 +36,10 @@ func begin(t *testing.T) context.Context {
 	return ctx
 }
 
-// winner returns the node that announces an address if all nodes in its network are candidates, except the failed ones. As in MetalLB, it is
-// the node with the lowest SHA-256 of node#address.
+// winner returns the node that announces an address if all nodes in its network are candidates, except the failed ones.
 func winner(address netip.Addr, failed ...lab.Host) lab.Host {
-	sum := func(h lab.Host) []byte { s := sha256.Sum256([]byte(string(h) + "#" + address.String())); return s[:] }
 	candidates := slices.DeleteFunc(cluster.NodeNames(), func(h lab.Host) bool { return !lab.NetworkOf(address).Has(h) || slices.Contains(failed, h) })
-	return slices.MinFunc(candidates, func(a, b lab.Host) int { return bytes.Compare(sum(a), sum(b)) })
+	return herald.Ranking(address, candidates)[0]
 }
 
 // wonBy returns the first address from start on that a node announces if all nodes in its network are candidates.
