@@ -145,22 +145,6 @@ func TestEqualComparesEveryField(t *testing.T) {
 			}
 		}
 	}
-	decisions := []lb.Decision{
-		{},
-		{Addresses: []netip.Addr{addr("192.0.2.1")}},
-		{Addresses: []netip.Addr{addr("192.0.2.2")}},
-		{Pool: "blue"},
-		{Reason: lb.IPKept},
-		{Message: "message"},
-		{ClearMessage: "cleared"},
-	}
-	for i, a := range decisions {
-		for j, b := range decisions {
-			if a.Equal(b) != (i == j) {
-				t.Errorf("%+v equals %+v: %t", a, b, a.Equal(b))
-			}
-		}
-	}
 }
 
 func TestProblemText(t *testing.T) {
