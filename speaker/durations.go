@@ -29,7 +29,7 @@ type durations struct {
 	created map[lb.ServiceKey]time.Time
 	// unsent holds the measurements that end with the first frame for an address.
 	unsent map[netip.Addr]measurement
-	// tookOver reports a takeover after a measured loss. It must not block.
+	// tookOver is called to report a takeover when the measurement of its failover ends. It must not block.
 	tookOver func(takeover)
 }
 
@@ -125,8 +125,8 @@ func (d *durations) frameSent(addr netip.Addr) {
 	}
 }
 
-// ownerLost begins the measurement of a failover for an address that this node already owns: until now, the last owner still
-// served its clients.
+// ownerLost begins the measurement of a failover for an address that has already moved to this node. The previous owner kept serving its
+// existing clients after the move, and can no longer do so.
 func (d *durations) ownerLost(a netip.Addr, l loss) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -70,7 +70,7 @@ type BGPPeerSpec struct {
 	PeerPort uint16 `json:"peerPort,omitempty"`
 
 	// HoldTime is the proposed time without messages after which the session ends, such as "90s". It is truncated to whole
-	// seconds and must be 0s (no limit) or at least 3s. Default: three times keepaliveTime if that is set, else 90s.
+	// seconds and must be 0s (no limit) or at least 3s. Default: 90s; if keepaliveTime is set, three times that, but at least 3s.
 	//
 	// +optional
 	// +kubebuilder:validation:Type=string

@@ -106,8 +106,8 @@ type BGPPeerSpec struct {
 	Passive bool `json:"passive,omitempty"`
 
 	// HoldTime is the proposed time without messages after which the session ends, such as "90s". The node and the router
-	// use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: three
-	// times keepaliveTime if that is set, else 90s.
+	// use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: 90s;
+	// if keepaliveTime is set, three times that, but at least 3s.
 	//
 	// +optional
 	// +kubebuilder:validation:Type=string

@@ -9,7 +9,7 @@ type Stats struct {
 	Drops map[string]uint64
 }
 
-// SessionStats are the counters of one session since it was first wanted.
+// SessionStats are the counters of one session. They start at zero when the session is created.
 type SessionStats struct {
 	Up                                         bool
 	ControlPacketsReceived, ControlPacketsSent uint64

@@ -39,7 +39,7 @@ func (l *ledger) countAgain() {
 
 type assignment struct {
 	uid string
-	// pool is the pool that the Service records.
+	// pool is the pool named in the Service's annotation ip-allocated-from-pool.
 	pool      lb.PoolName
 	addresses []netip.Addr
 	sharing   sharing

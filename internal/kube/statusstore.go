@@ -49,7 +49,7 @@ func (s *statusStore[S]) read(ctx context.Context, name string) (client.Object, 
 }
 
 // create creates an object. If another node's object has the same name, create replaces it. Another node may replace the new object
-// before the cache shows it. The informer does not report this, so only the check after createRecheck notices it.
+// before the cache shows it. The informer does not report this, so the caller checks the object again after the delay createRecheck.
 func (s *statusStore[S]) create(ctx context.Context, name string, labels map[string]string, owner []metav1.OwnerReference, existing client.Object) (client.Object, error) {
 	obj := s.kind.object()
 	obj.SetNamespace(s.namespace)

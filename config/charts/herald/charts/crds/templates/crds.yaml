@@ -709,7 +709,7 @@ spec:
               holdTime:
                 description: |-
                   HoldTime is the proposed time without messages after which the session ends, such as "90s". It is truncated to whole
-                  seconds and must be 0s (no limit) or at least 3s. Default: three times keepaliveTime if that is set, else 90s.
+                  seconds and must be 0s (no limit) or at least 3s. Default: 90s; if keepaliveTime is set, three times that, but at least 3s.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
@@ -1095,8 +1095,8 @@ spec:
               holdTime:
                 description: |-
                   HoldTime is the proposed time without messages after which the session ends, such as "90s". The node and the router
-                  use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: three
-                  times keepaliveTime if that is set, else 90s.
+                  use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: 90s;
+                  if keepaliveTime is set, three times that, but at least 3s.
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
