@@ -42,7 +42,7 @@ func runProcess() {
 	if err != nil {
 		panic(err)
 	}
-	go func() { _ = m.Start(context.Background()) }()
+	go func() { panic(m.Start(context.Background())) }() // it returns only after an error
 	go func() {
 		for m.SetNetworks(own); ; time.Sleep(10 * time.Millisecond) {
 			if m.SetInPlace(own); m.Replaced() {
@@ -68,7 +68,8 @@ func TestASpeakerThatHangsIsNoticedBeforeGossipKnows(t *testing.T) {
 		others = append(others, m)
 	}
 	process := exec.CommandContext(t.Context(), os.Args[0])
-	process.Env = append(os.Environ(), processVariable+"=yes")
+	process.Env, process.Stderr = append(os.Environ(), processVariable+"=yes"), os.Stderr
+	process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // a stopped process would keep its port after an interrupted test
 	if _, err := process.StdinPipe(); err != nil {
 		t.Fatal(err)
 	}
