@@ -42,11 +42,15 @@ func (b *bench) ringOf(ctx context.Context, size int) error {
 		return err
 	}
 	if _, err = fmt.Fscanln(complete, new(string)); err == nil {
+		time.Sleep(time.Duration(size) * newsTime)
 		name := fmt.Sprintf("ring of %d", size)
 		err = errors.Join(b.usageOf(ctx, "in a "+name), b.cuts(ctx, name+": "))
 	}
 	return errors.Join(err, command.Process.Signal(syscall.SIGTERM), command.Wait())
 }
+
+// newsTime is the time to wait for each member that has joined. Gossip repeats the news of a join many times, and the speakers are not idle before that ends.
+const newsTime = time.Second
 
 // simulated is the host of the simulated members. It is not the client: speakers ignore some solicitations that come from the hardware
 // address of a member.
