@@ -41,7 +41,7 @@ func newGossip(l logger, pods client.Reader, o options, leaving func()) (gossip,
 	}
 	m, err := members.New(l, members.Config{
 		NodeName: string(o.node), BindAddr: o.gossip.bindAddr, BindPort: o.gossip.bindPort,
-		SecretKey: key, WAN: o.gossip.wan, Watched: o.watchInterval > 0, Overrides: overrides, Returns: isReplaced(l, pods, o),
+		SecretKey: key, WAN: o.gossip.wan, Watched: o.watchInterval > 0, Overrides: overrides, Returns: isReplaced(pods, o),
 		Leaving: leaving, RestartTime: o.restartTime,
 	}, speakerPods{pods, o.Namespace, selector}.addresses)
 	if err != nil {
@@ -52,16 +52,13 @@ func newGossip(l logger, pods client.Reader, o options, leaving func()) (gossip,
 
 // isReplaced returns a function that reports whether the pod of this speaker was deleted. The DaemonSet replaces a
 // deleted pod, but not a pod that stops together with its node.
-func isReplaced(l logger, pods client.Reader, o options) func() bool {
-	return func() bool {
+func isReplaced(pods client.Reader, o options) func() (bool, error) {
+	return func() (bool, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), replacedTimeout)
 		defer cancel()
 		var list corev1.PodList
-		if err := pods.List(ctx, &list, client.InNamespace(o.Namespace), client.MatchingFields{"metadata.name": o.PodName}); err != nil {
-			level.Info(l).Log("msg", "cannot find out whether this speaker will be replaced", "error", err)
-			return false
-		}
-		return len(list.Items) == 1 && list.Items[0].DeletionTimestamp != nil
+		err := pods.List(ctx, &list, client.InNamespace(o.Namespace), client.MatchingFields{"metadata.name": o.PodName})
+		return len(list.Items) == 1 && list.Items[0].DeletionTimestamp != nil, err
 	}
 }
 

@@ -33,8 +33,8 @@ type Config struct {
 	// timing; see [ParseOverrides].
 	Overrides []byte
 	// Returns is called when this member leaves, and reports whether a new speaker will soon replace it on its node. The call may block for a moment.
-	// A nil function counts as false.
-	Returns func() bool
+	// A nil function counts as false. After an error, the others wait for a new speaker if pings work.
+	Returns func() (bool, error)
 	// Leaving is called when this member begins to gossip that it leaves. It must not block, and may be nil.
 	Leaving func()
 	// RestartTime is the time that a speaker may need to start again, for example with a new version. See [Members.Absent].

@@ -112,7 +112,7 @@ func (g guard) hold(ctx context.Context, other Member) (ended bool) {
 				g.reportCrash(other, 0)
 			}
 			return true
-		case g.place > 0 || !g.nodeAnswers(current) || g.isBusy(current):
+		case g.place > 0 || !g.delegate.nodeAnswers(current) || g.isBusy(current):
 		case !pinged:
 			pinged = g.ping(other)
 		default:
@@ -148,7 +148,7 @@ func (g guard) hangs(other Member) (silent time.Duration) {
 			return 0
 		case <-time.After(decisivePause):
 		}
-		if !g.nodeAnswers(other) {
+		if !g.delegate.nodeAnswers(other) {
 			return 0
 		}
 	}
@@ -161,10 +161,10 @@ func (g guard) hangs(other Member) (silent time.Duration) {
 }
 
 // nodeAnswers reports whether the node of a member answers pings on the link that it uses for gossip.
-func (g guard) nodeAnswers(other Member) bool {
-	g.mu.Lock()
-	pinger := g.delegate.pinger
-	g.mu.Unlock()
+func (d *delegate) nodeAnswers(other Member) bool {
+	d.ring.mu.Lock()
+	pinger := d.pinger
+	d.ring.mu.Unlock()
 	own := slices.IndexFunc(other.Networks, func(n lb.Network) bool { return n.Addr.Addr() == other.Addr.Addr() })
 	return pinger != nil && own >= 0 && slices.ContainsFunc(other.Networks, func(n lb.Network) bool {
 		return n.Link == other.Networks[own].Link && pinger.Answers(n.Addr.Addr())

@@ -25,7 +25,7 @@ type Members struct {
 	transport *transport
 	outbox    outbox
 	// returns is Config.Returns, and leaving is Config.Leaving.
-	returns func() bool
+	returns func() (bool, error)
 	leaving func()
 
 	// Start sets up the remaining fields.
@@ -133,10 +133,24 @@ func (m *Members) publishMetadata(ctx context.Context) {
 	}
 }
 
+// mayReturn reports whether the other members should wait for a new speaker on this node. If that is unknown, for example because the API server
+// is slow, waiting keeps connections open. It is safe only if pings work: the others then notice if this node shuts down instead.
+func (m *Members) mayReturn() bool {
+	if m.returns == nil {
+		return false
+	}
+	returns, err := m.returns()
+	if err != nil {
+		level.Info(m.logger).Log("msg", "cannot find out whether this speaker will be replaced", "error", err)
+		return slices.ContainsFunc(m.Alive(), func(o Member) bool { return o.Name != m.config.Name && m.delegate.nodeAnswers(o) })
+	}
+	return returns
+}
+
 // leave announces to the others that this member leaves, and closes all sockets.
 func (m *Members) leave() {
 	m.handle(stop, everywhere)
-	m.send(outgoing{message: message{Leaving: m.config.Name, Returns: m.returns != nil && m.returns()}})
+	m.send(outgoing{message: message{Leaving: m.config.Name, Returns: m.mayReturn()}})
 	if m.leaving != nil {
 		m.leaving()
 	}

@@ -2,6 +2,7 @@ package members
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -95,7 +96,7 @@ func TestAMemberThatRestartsIsAbsentUntilItAnnouncesAgain(t *testing.T) {
 	m1, _ := l.start(t, l.config(1))
 	for _, returns := range []bool{true, false} {
 		cfg := l.config(2)
-		cfg.Returns = func() bool { return returns }
+		cfg.Returns = func() (bool, error) { return returns, nil }
 		m2, stop := l.start(t, cfg)
 		waitUsable(t, m1, 2, false)
 		if absent := m1.Absent(); len(absent) != 0 && returns {
@@ -107,6 +108,23 @@ func TestAMemberThatRestartsIsAbsentUntilItAnnouncesAgain(t *testing.T) {
 		stop()
 		wait(t, m1, "node-1")
 		await(t, fmt.Sprintf("returns %t: the member is absent only if it returns", returns), func() bool { return len(m1.Absent()) == 1 == returns })
+	}
+}
+
+// A slow API server must not break the open connections of a speaker that is being replaced.
+func TestOthersWaitForASpeakerThatDoesNotKnowWhetherItReturns(t *testing.T) {
+	l := &lan{net: 66, nodes: 2}
+	for _, pings := range []bool{true, false} {
+		cfg := l.config(1)
+		cfg.Returns = func() (bool, error) { return false, errors.New("timeout") }
+		m := l.member(t, cfg)
+		m.update(Member{Name: "node-2", Addr: netip.AddrPortFrom(netip.MustParseAddr(l.addr(2)), testPort), Usable: true, Networks: l.network(2)})
+		if pings {
+			m.SetPinger(fakePinger{})
+		}
+		if got := m.mayReturn(); got != pings {
+			t.Errorf("pings work: %t; the others wait: %t", pings, got)
+		}
 	}
 }
 
