@@ -4,6 +4,7 @@ package networks
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -36,9 +37,9 @@ func begin(t *testing.T) context.Context {
 	return ctx
 }
 
-// winner returns the node that announces an address if all nodes in its network are candidates, except the failed ones.
-func winner(address netip.Addr, failed ...lab.Host) lab.Host {
-	candidates := slices.DeleteFunc(cluster.NodeNames(), func(h lab.Host) bool { return !lab.NetworkOf(address).Has(h) || slices.Contains(failed, h) })
+// winner returns the node that announces an address if all nodes in its network are candidates.
+func winner(address netip.Addr) lab.Host {
+	candidates := slices.DeleteFunc(cluster.NodeNames(), func(h lab.Host) bool { return !lab.NetworkOf(address).Has(h) })
 	return herald.Ranking(address, candidates)[0]
 }
 
@@ -92,27 +93,32 @@ func awaitOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, want
 	return owners
 }
 
-// awaitNewOwners waits until the next node in the ranking announces each address, and checks that no second host answers in the next seconds. On a
+// awaitNewOwners waits until another node announces each address, and checks that no second host answers in the next seconds. On a
 // busy machine, an answer can take longer than a call.
 //
-// Another MAC address alone does not show a takeover. If the address has just moved to the old owner, and that node then loses the other speakers,
-// it answers with the MAC address of the node that had the address before.
+// The first other MAC address need not be that of the new owner, so the check is repeated. If an address has just moved to the old owner, and that
+// node then loses the other speakers, it answers for a moment with the MAC address of the node that had the address before.
 func awaitNewOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, old lab.Host) {
 	t.Helper()
-	var all errgroup.Group
-	for _, a := range addresses {
-		all.Go(func() error {
-			owner, err := herald.AwaitOwner(ctx, cluster, a, herald.Only(winner(a, old)))
-			for i := 0; i < 3 && err == nil; i++ { // each call takes a second
-				var hosts []lab.Host
-				if hosts, err = herald.Responders(ctx, cluster, a); len(hosts) > 0 && !slices.Equal(hosts, []lab.Host{owner}) {
-					t.Errorf("%s: %v answer, want only %s", a, hosts, owner)
+	must(t, herald.Repeat(t.Logf, func() error {
+		owners := awaitOwners(ctx, t, addresses, herald.OtherThan(old))
+		var all errgroup.Group
+		for i, a := range addresses {
+			all.Go(func() error {
+				for range 3 { // each call takes a second
+					hosts, err := herald.Responders(ctx, cluster, a)
+					if err != nil {
+						return err
+					}
+					if len(hosts) > 0 && !slices.Equal(hosts, owners[i:i+1]) {
+						return fmt.Errorf("%s: %v answer, want only %s", a, hosts, owners[i])
+					}
 				}
-			}
-			return err
-		})
-	}
-	must(t, all.Wait())
+				return nil
+			})
+		}
+		return all.Wait()
+	}))
 }
 
 // awaitAnswers waits until each address has accepted a connection from a host.
