@@ -52,7 +52,7 @@ func TestManifestsOfTheWebsiteAreValid(t *testing.T) {
 	}
 }
 
-// No test can apply the files of other projects, such as Talos, Argo CD and Flux. They are at least well-formed.
+// No test can apply the configuration files of other projects, such as Talos and k3s. They are at least well-formed.
 func TestYAMLOfTheWebsiteIsWellFormed(t *testing.T) {
 	for name, page := range websitePages(t) {
 		for _, document := range documentsOf(page, "yaml") {

@@ -32,10 +32,15 @@ func TestMain(m *testing.M) {
 	herald.Fixture{Lab: lab.Options{Name: "website", Light: true, Programs: herald.Programs(root)}, SetUp: setUp, BeforeTests: enter}.Run(m)
 }
 
-// setUp creates what readers of some pages have: the Prometheus operator's definitions, and sudo.
+// setUp creates what readers of some pages have: sudo, and the definitions of Argo CD, Flux and the Prometheus operator.
 func setUp(ctx context.Context, l *lab.Lab) error {
 	if err := l.AddCommand(lab.Client, "sudo", "env"); err != nil {
 		return err
+	}
+	for _, tool := range gitOpsTools {
+		if err := tool.define(ctx, l); err != nil {
+			return err
+		}
 	}
 	return l.Apply(ctx, definition("ServiceMonitor")+definition("PrometheusRule"))
 }
