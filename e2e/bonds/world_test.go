@@ -15,9 +15,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/herald-lb/herald/e2e/herald"
 	"github.com/herald-lb/herald/e2e/lab"
@@ -54,15 +52,10 @@ func rankedAs(start string, nodes []lab.Host) netip.Addr {
 func service(ctx context.Context, t *testing.T, network, start int, nodes ...lab.Host) []netip.Addr {
 	t.Helper()
 	v4, v6 := rankedAs(fmt.Sprintf("192.168.%d.%d", network, start), nodes), rankedAs(fmt.Sprintf("fd00:%d::%d", network, start), nodes)
-	dualStack := corev1.IPFamilyPolicyRequireDualStack
+	svc := herald.WebService("", v4, v6)
+	svc.GenerateName = "web-"
 	services := cluster.Client().CoreV1().Services("default")
-	svc, err := services.Create(ctx, &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{GenerateName: "web-", Annotations: map[string]string{"metallb.io/loadBalancerIPs": v4.String() + "," + v6.String()}},
-		Spec: corev1.ServiceSpec{
-			Type: corev1.ServiceTypeLoadBalancer, Selector: map[string]string{"app": "web"}, IPFamilyPolicy: &dualStack,
-			Ports: []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromString("http")}},
-		},
-	}, metav1.CreateOptions{})
+	svc, err := services.Create(ctx, svc, metav1.CreateOptions{})
 	must(t, err)
 	t.Cleanup(func() { must(t, services.Delete(context.Background(), svc.Name, metav1.DeleteOptions{})) })
 	addresses, err := herald.AwaitAddresses(ctx, cluster, "default", svc.Name, 2)

@@ -5,14 +5,37 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/herald-lb/herald/e2e/lab"
 )
+
+// WebService returns a Service of type LoadBalancer in the namespace default, for port 80 of the pods with the label app=web. If addresses are
+// given, it requests them.
+func WebService(name string, addresses ...netip.Addr) *corev1.Service {
+	svc := &corev1.Service{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "default", Annotations: map[string]string{}},
+		Spec: corev1.ServiceSpec{
+			Type: corev1.ServiceTypeLoadBalancer, Selector: map[string]string{"app": "web"},
+			Ports: []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromString("http")}},
+		},
+	}
+	if len(addresses) > 0 {
+		var requested []string
+		for _, a := range addresses {
+			requested = append(requested, a.String())
+		}
+		svc.Annotations["metallb.io/loadBalancerIPs"] = strings.Join(requested, ",")
+		svc.Spec.IPFamilyPolicy = new(corev1.IPFamilyPolicyPreferDualStack)
+	}
+	return svc
+}
 
 // AddressesOf returns the addresses in the status of a Service.
 func AddressesOf(svc *corev1.Service) ([]netip.Addr, error) {

@@ -17,7 +17,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/yaml"
 
 	"github.com/herald-lb/herald/e2e/herald"
@@ -89,13 +88,8 @@ func service(ctx context.Context, t *testing.T, name string, options ...func(*co
 // create is like service, but does not wait for addresses.
 func create(ctx context.Context, t *testing.T, name string, options ...func(*corev1.Service)) *corev1.Service {
 	t.Helper()
-	svc := &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "default", Labels: map[string]string{"test": name}, Annotations: map[string]string{}},
-		Spec: corev1.ServiceSpec{
-			Type: corev1.ServiceTypeLoadBalancer, Selector: map[string]string{"app": "web"},
-			Ports: []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromString("http")}},
-		},
-	}
+	svc := herald.WebService(name)
+	svc.Labels = map[string]string{"test": name}
 	for _, change := range options {
 		change(svc)
 	}

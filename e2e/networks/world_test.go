@@ -7,15 +7,12 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/herald-lb/herald/e2e/herald"
 	"github.com/herald-lb/herald/e2e/lab"
@@ -64,20 +61,11 @@ func service(ctx context.Context, t *testing.T, name string, node lab.Host, star
 // create is like service, but does not wait for an announcement.
 func create(ctx context.Context, t *testing.T, name string, node lab.Host, starts ...string) (addresses []netip.Addr) {
 	t.Helper()
-	var requested []string
 	for _, start := range starts {
 		addresses = append(addresses, wonBy(node, start))
-		requested = append(requested, addresses[len(addresses)-1].String())
 	}
-	dualStack := corev1.IPFamilyPolicyPreferDualStack
 	services := cluster.Client().CoreV1().Services("default")
-	_, err := services.Create(ctx, &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{"metallb.io/loadBalancerIPs": strings.Join(requested, ",")}},
-		Spec: corev1.ServiceSpec{
-			Type: corev1.ServiceTypeLoadBalancer, Selector: map[string]string{"app": "web"}, IPFamilyPolicy: &dualStack,
-			Ports: []corev1.ServicePort{{Name: "http", Port: 80, TargetPort: intstr.FromString("http")}},
-		},
-	}, metav1.CreateOptions{})
+	_, err := services.Create(ctx, herald.WebService(name, addresses...), metav1.CreateOptions{})
 	must(t, err)
 	t.Cleanup(func() { must(t, services.Delete(context.Background(), name, metav1.DeleteOptions{})) })
 	_, err = herald.AwaitAddresses(ctx, cluster, "default", name, len(addresses))
