@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/metrics"
 )
 
-// firstPoolsGrace is the minimum grace period after the first pool was created. The same "kubectl apply" may create more pools.
+// firstPoolsGrace is the minimum grace period after the first pool appears, because the same "kubectl apply" may create more pools.
 const firstPoolsGrace = 10 * time.Second
 
 // allocator decides which Service has which addresses. It does no I/O: its caller reads and writes the Services.
@@ -28,7 +28,7 @@ type allocator struct {
 	mu sync.Mutex
 	// ipam holds the assignments. On a standby, it only remembers which addresses Services had until recently.
 	ipam *ipam.Allocator
-	// loaded holds the pools of the last load. It is nil before the first load. Until then, any address may be in use.
+	// loaded holds the pools of the last load. It is nil before the first load, when the allocator does not know which addresses are in use.
 	loaded    *loadedPools
 	keepUntil time.Time // the end of the grace period
 	// removed holds the Services that were removed between prepare and load.
@@ -53,7 +53,7 @@ func (a *allocator) reset() {
 	a.loaded = nil
 }
 
-// use calls f, which reads or changes the assignments. It then wakes the Services whose status may need other addresses.
+// use calls f, which reads or changes the assignments. It then wakes the Services that can now show new addresses in their status.
 func (a *allocator) use(f func(*ipam.Allocator)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -133,7 +133,7 @@ func (a *allocator) remove(key lb.ServiceKey) (held []netip.Addr) {
 	return held
 }
 
-// usage returns the usage of all pools, and the reserved addresses. The result expires at until, unless until is zero.
+// usage returns the usage of all pools, and the reserved addresses. until is the time when the first reservation ends, or zero.
 func (a *allocator) usage() (_ map[string]v1beta1.IPAddressPoolStatus, reserved map[lb.PoolName][]lb.Reservation, until time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

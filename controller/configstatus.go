@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// configStatusPause is the pause between two rounds. A burst of Services or a flapping session causes at most one write per
-	// second.
+	// configStatusPause is the pause between two rounds. It limits the writes of each object to one per second, even during a burst of
+	// Service changes or while a session flaps.
 	configStatusPause = time.Second
 	configStatusRetry = 5 * time.Second
 )
@@ -80,7 +80,7 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 				pool.Status = status
 			}
 		}
-		if latest.complete { // otherwise the CRDs may lack these fields
+		if latest.complete { // with MetalLB's RBAC roles, the CRDs may be MetalLB's, too, and lack these fields
 			config.SetReservations(want, reserved[lb.PoolName(ref.Name)])
 			latest.setConditions(ref, want)
 			config.SetLastValid(want, latest.lastValid[ref])

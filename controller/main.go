@@ -121,7 +121,7 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 	}
 	passwords := kube.NewPasswordRole(logger, writer, o.Namespace)
 	snapshots.subscribers = append(snapshots.subscribers, changed.Notify, func() {
-		if latest := snapshots.latest.Load(); latest.complete { // otherwise it has no BGPPeers
+		if latest := snapshots.latest.Load(); latest.complete { // an incomplete snapshot has no BGPPeers
 			passwords.SetPeers(latest.objects.Peers)
 		}
 	})
@@ -133,7 +133,7 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 	herald.RegisterProblems(metrics.Registry, snapshots.problemMetrics)
 	herald.RegisterContested(metrics.Registry, writer.Contested, state.Contested)
 	ready := func(r *http.Request) error {
-		if services.loaded.Load() != nil { // with MetalLB's roles, there is no Lease
+		if services.loaded.Load() != nil { // do not ask the elector: with MetalLB's RBAC roles, there is no Lease
 			return nil
 		}
 		return elector.Ready(r)

@@ -57,8 +57,8 @@ func (s *memberlistSecret) Start(ctx context.Context) error {
 	}
 }
 
-// ensure creates the Secret or its key if needed. It also removes the owner reference to the controller's Deployment,
-// which MetalLB and Herald 0.1 set. With older RBAC roles, this removal is forbidden, and the reference stays.
+// ensure creates the Secret or its key if needed. MetalLB and Herald 0.1 made the controller's Deployment the owner of the Secret.
+// ensure removes this owner reference, unless older RBAC roles forbid the change.
 func (s *memberlistSecret) ensure(ctx context.Context) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.options.Namespace, Name: s.options.memberlistSecret}}
 	hasKey, waiting := false, false

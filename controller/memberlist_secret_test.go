@@ -76,7 +76,7 @@ func TestASecretThatAnotherProgramKeepsDeletingIsReported(t *testing.T) {
 	if created != 4 {
 		t.Errorf("the Secret was created %d times without a pause, want 4", created)
 	}
-	c.wantEvents("Warning memberlist: statusContested: another program keeps changing this object; Herald restores it at most once in 30s")
+	c.wantEvents("Warning memberlist: statusContested: another program keeps changing this object; Herald restores it at most once every 30s")
 }
 
 func TestAnOwnerThatAnotherProgramKeepsAddingIsRemovedWithPauses(t *testing.T) {

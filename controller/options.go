@@ -53,7 +53,7 @@ func parseOptions(args []string) (options, error) {
 	o.lease.Register(fs)
 	fs.StringVar(&o.memberlistSecret, "ml-secret-name", os.Getenv("METALLB_ML_SECRET_NAME"), "Secret with the key for gossip encryption; the controller creates it if it is missing")
 	fs.StringVar(&o.deployment, "deployment", os.Getenv("METALLB_DEPLOYMENT"), "name of the controller's Deployment; the controller removes this Deployment from the owners of the gossip Secret")
-	fs.DurationVar(&o.grace, "pool-grace-period", time.Minute, "time for which Services keep their addresses after a change that removes addresses from all pools, so that pools can be renamed, split and merged in several steps; 0 turns this off")
+	fs.DurationVar(&o.grace, "pool-grace-period", time.Minute, "how long a Service keeps an address that is no longer in any pool, so that you can rename, split or merge pools in several steps; 0 turns this off")
 	fs.DurationVar(&o.reuseDelay, "address-reuse-delay", ipam.DefaultReuseDelay, "time for which the address of a deleted Service is reserved for a new Service with the same namespace and name; other Services get the address only if no other address is free; 0 turns this off")
 	fs.StringVar(&o.webhookMode, "webhook-mode", webhookEnabled, "enabled, disabled, or onlywebhook (serve the webhook and do not assign addresses)")
 	fs.BoolVar(&o.webhook.disableCertRotation, "disable-cert-rotation", false, "do not manage the webhook certificate; read it from --cert-dir")

@@ -2,13 +2,9 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
 	"github.com/go-kit/log/level"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/kube"
@@ -23,8 +19,8 @@ const (
 	retirementRetry = 50 * time.Millisecond
 )
 
-// retire runs when this replica has stopped. If MetalLB's controller has taken its place, nobody updates Herald's conditions on Services any more, so
-// retire removes them. If another replica of Herald is still running, that replica restores the conditions, and removes them when it stops.
+// retire runs after this replica has stopped. If MetalLB's controller has replaced Herald, retire removes Herald's conditions from all
+// Services, because they would become stale. A Herald replica that still runs restores the conditions, and removes them when it stops.
 func retire(c client.Client, logger logger, o options) {
 	ctx, cancel := context.WithTimeout(context.Background(), retirementTimeout)
 	defer cancel()
@@ -33,28 +29,10 @@ func retire(c client.Client, logger logger, o options) {
 		return
 	}
 	level.Info(logger).Log("msg", "removing the conditions from Services, because a MetalLB controller replaces this controller", "pod", successor)
-	for err := removeConditions(ctx, c, o.LoadBalancerClass); err != nil; err = removeConditions(ctx, c, o.LoadBalancerClass) {
+	for err := kube.RemoveAllConditions(ctx, c, o.LoadBalancerClass); err != nil; err = kube.RemoveAllConditions(ctx, c, o.LoadBalancerClass) {
 		if !wake.Pause(ctx, retirementRetry) {
-			level.Error(logger).Log("msg", "some Services keep conditions that nobody updates", "error", err)
+			level.Error(logger).Log("msg", "cannot remove Herald's conditions from all Services; the remaining ones will become stale", "error", err)
 			return
 		}
 	}
-}
-
-// removeConditions removes Herald's conditions from all Services of a class. MetalLB's roles permit updates of a status, but not patches.
-func removeConditions(ctx context.Context, c client.Client, class string) error {
-	var list corev1.ServiceList
-	if err := c.List(ctx, &list); err != nil {
-		return fmt.Errorf("list Services: %w", err)
-	}
-	failed := make([]error, len(list.Items))
-	workqueue.ParallelizeUntil(ctx, 20, len(list.Items), func(i int) {
-		svc := &list.Items[i]
-		before := len(svc.Status.Conditions)
-		kube.SetConditions(svc, noConditions...)
-		if kube.Handled(svc, class) && len(svc.Status.Conditions) < before {
-			failed[i] = client.IgnoreNotFound(c.Status().Update(ctx, svc))
-		}
-	})
-	return errors.Join(append(failed, ctx.Err())...)
 }

@@ -76,7 +76,7 @@ func TestAServiceKeepsItsAddressWhileAnotherLoadBalancerWritesItsStatus(t *testi
 		synctest.Wait()
 		c.wantStatuses(map[string]string{"web": "192.0.2.2 blue"})
 		const rival = "another program keeps changing the status"
-		c.wantEvents("Warning web: statusContested: " + rival + "; Herald restores it at most once in 30s")
+		c.wantEvents("Warning web: statusContested: " + rival + "; Herald restores it at most once every 30s")
 		if got, want := c.addressMessage(), `192.0.2.2 from pool "blue"; `+rival; got != want {
 			t.Errorf("during the contest, the condition says %q, want %q", got, want)
 		}
@@ -194,7 +194,7 @@ func TestAServiceThatOnlyAnotherLoadBalancerCanServeIsLeftAlone(t *testing.T) {
 				if diff := cmp.Diff(theirs, c.service("web").Status.LoadBalancer.Ingress); diff != "" {
 					t.Errorf("status.loadBalancer (-before +now):\n%s", diff)
 				}
-				const why = "no pool with autoAssign accepts the Service; the address in the status was not assigned by Herald, and stays"
+				const why = "no pool with autoAssign accepts the Service; the Service keeps the address in its status, which Herald did not assign"
 				if got := c.addressMessage(); !strings.HasSuffix(got, why) {
 					t.Errorf("the condition says %q, want %q", got, why)
 				}

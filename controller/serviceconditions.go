@@ -27,11 +27,11 @@ const (
 	// conditionsPause is the delay between a change and the update of conditions. All changes in this time cause one
 	// write. The delay hides the short gap while an address moves to another node.
 	conditionsPause = time.Second
-	// conditionsPace and conditionsBurst limit the API requests for conditions, per second and in a burst. When the last router fails,
-	// thousands of Services change.
+	// conditionsPace and conditionsBurst limit the API requests for conditions, per second and in a burst. If all routers fail, the
+	// conditions of thousands of Services change at once.
 	conditionsPace, conditionsBurst = 100, 100
-	// The endpoints of an unannounced Service are read again after firstRecheck, and then with growing pauses up to lastRecheck. The
-	// controller does not watch endpoints.
+	// The controller does not watch endpoints, so it polls the endpoints of an unannounced Service. The interval grows from firstRecheck to
+	// lastRecheck.
 	firstRecheck = 10 * time.Second
 	lastRecheck  = 10 * time.Minute
 )
@@ -52,7 +52,7 @@ type conditions struct {
 	unannounced map[lb.ServiceKey]time.Time
 }
 
-// update updates the conditions of a Service. If the addresses in the status are out of date, it queues the Service instead.
+// update updates the conditions of a Service. If the addresses in the status are out of date, it queues the Service for reconcile instead.
 func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
 	if key == allServices {
 		s.allocator.use(func(a *ipam.Allocator) {
@@ -180,9 +180,6 @@ func (s *services) predict(svc *corev1.Service, read lb.Service, d lb.Decision) 
 	return []kube.Condition{address, {Type: kube.Announced}}
 }
 
-// noConditions, when passed to kube.SetConditions, removes Herald's conditions from a Service.
-var noConditions = []kube.Condition{{Type: kube.AddressAssigned}, {Type: kube.Announced}}
-
 func addressCondition(d lb.Decision) kube.Condition {
 	note := d.Message
 	if d.Reason == lb.IPAllocated {
@@ -242,8 +239,8 @@ func (s *snapshot) withoutSession(by []kube.Announcer, addresses []netip.Addr) (
 	return texts
 }
 
-// allDown lists the sessions that should advertise an address, if none of them does. For the zero address, it lists all sessions if none
-// is established. The result is empty if a node announces the address (for the zero address: the Service) over layer 2.
+// allDown lists the sessions that should advertise an address. It returns "" if any of them does, or if a node announces the address over
+// layer 2. The zero address stands for the whole Service: any established session then makes the result empty.
 func (s *snapshot) allDown(by []kube.Announcer, address netip.Addr) string {
 	var down []string
 	for _, a := range by {

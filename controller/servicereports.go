@@ -139,8 +139,8 @@ func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) 
 	}
 }
 
-// announced reports the condition Announced, unless it was reported before. If the status already showed the condition and this leader
-// has no record of it, announced assumes that an earlier leader reported it.
+// announced records one warning for each new problem in the condition Announced. shown is true if the status already had this condition. If
+// this leader then has no earlier report, it assumes that a previous leader has recorded the warning.
 func (s *serviceReports) announced(svc *corev1.Service, c kube.Condition, shown bool) {
 	why := string(c.Reason) + ": " + c.Message
 	if c.Reason == lb.Announced || c.Reason == lb.NoAddress {
@@ -154,7 +154,7 @@ func (s *serviceReports) announced(svc *corev1.Service, c kube.Condition, shown 
 	if c.Reason == lb.PartlyAnnounced {
 		problem = "partly announced: "
 	}
-	level.Info(s.logger).Log("msg", "Service not announced completely", "service", kube.Key(svc), "reason", c.Reason, "detail", c.Message)
+	level.Info(s.logger).Log("msg", "Service is not announced, or only partly announced", "service", kube.Key(svc), "reason", c.Reason, "detail", c.Message)
 	s.events.Warning(svc, c.Reason, problem+c.Message)
 }
 

@@ -90,8 +90,8 @@ func (s *services) enqueue(key lb.ServiceKey) {
 	}
 }
 
-// enqueueConditions queues the conditions of one Service or of all Services, with a delay of conditionsPause. All changes in
-// this time cause one write. Otherwise it is like enqueue.
+// enqueueConditions is like enqueue, but queues an update of the conditions. It delays the update by conditionsPause, so that all changes in
+// this time cause one write.
 func (s *services) enqueueConditions(key lb.ServiceKey) {
 	if q := s.queues.Load(); q != nil && s.snapshots.latest.Load() != nil {
 		q.conditions.AddAfter(key, conditionsPause)
@@ -193,9 +193,9 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 	return svc, 0, nil
 }
 
-// awaitOlderPools returns how long a new Service has to wait for pool changes that are older than the Service. Kubernetes reports changes of Services
-// and of pools separately, so the Service can arrive first. Listing the pools once is enough for all Services that exist at that time, because
-// all resource versions come from one counter.
+// awaitOlderPools returns how long a new Service has to wait for pool changes that are older than the Service. Services and pools have
+// separate watches, so the Service can arrive first. One list of the pools covers every Service with a lower resource version than the list,
+// because all resource versions come from one counter.
 func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (time.Duration, error) {
 	s.poolCheck.Lock()
 	defer s.poolCheck.Unlock()
@@ -216,7 +216,7 @@ func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (ti
 	return 0, nil
 }
 
-// awaitLabels returns how long a new Service has to wait until the labels of its Namespace are loaded, if pools use namespace selectors.
+// awaitLabels returns how long a new Service has to wait for the current labels of its Namespace. It returns 0 if no pool has namespace selectors.
 func (s *services) awaitLabels(ctx context.Context, namespace string) (time.Duration, error) {
 	loaded := s.loaded.Load().objects
 	if !slices.ContainsFunc(loaded.Pools, func(p v1beta1.IPAddressPool) bool {
@@ -261,15 +261,15 @@ func (s *services) remove(key lb.ServiceKey) {
 	s.reports.remove(key)
 }
 
-// abandon removes Herald's addresses and conditions from the status of a Service that Herald no longer handles. If another load
-// balancer may handle the Service, the addresses stay. In that case, the conditions are removed only if Herald had assigned an address.
+// abandon removes Herald's addresses and conditions from a Service that Herald no longer handles. If the type is still LoadBalancer, another
+// load balancer may own the status. abandon then keeps the addresses, and removes the conditions only if Herald had assigned an address.
 func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time.Duration, err error) {
 	want := svc.DeepCopy()
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		kube.SetAddresses(want, nil, "")
 	}
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer || len(s.allocator.addresses(kube.Key(svc))) > 0 {
-		kube.SetConditions(want, noConditions...)
+		kube.RemoveConditions(want)
 	}
 	if stored, again, err := s.writer.Write(ctx, svc, want); stored == nil {
 		return again, err

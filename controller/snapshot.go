@@ -94,7 +94,7 @@ func (s *snapshots) Start(ctx context.Context) error {
 			if s.complete {
 				kinds = append(kinds, &v1beta2.BGPPeer{}, &corev1.Node{}, &v1beta1.ConfigurationState{}, &v1beta1.BGPSessionState{})
 			} else {
-				level.Info(s.logger).Log("msg", "configuration objects show no conditions: BGPSessionStates cannot be read (missing CRD or RBAC permission)")
+				level.Info(s.logger).Log("msg", "cannot read BGPSessionStates (missing CRD or RBAC permission); configuration objects get no conditions")
 			}
 			if err := s.watch(ctx, kinds); err != nil {
 				return err
@@ -225,7 +225,7 @@ func (s *snapshot) addPlanner(before *snapshot) {
 		s.planner = before.planner
 		return
 	}
-	// The controller does not know whether speakers ignore the exclude label, so the view assumes that they respect it. A wrong assumption
+	// The view assumes that speakers respect the label exclude-from-external-load-balancers, although they may ignore it. A wrong assumption
 	// matters little, because the reports of speakers, not the planner, decide whether a Service counts as announced.
 	s.planner = plan.New(s.view)
 }

@@ -69,7 +69,7 @@ func (w reviewSource) Objects(ctx context.Context, fresh bool) (config.Objects, 
 func (w reviewSource) Losing(ctx context.Context, before, after lb.Config) (losers []lb.ServiceKey, grace time.Duration) {
 	var list corev1.ServiceList
 	if err := w.cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
-		level.Error(w.logger).Log("msg", "no warning about Services that lose their addresses: Services not read", "error", err)
+		level.Error(w.logger).Log("msg", "cannot list Services; the webhook cannot warn about Services that would lose their addresses", "error", err)
 		return nil, 0
 	}
 	var holders []lb.Service

@@ -37,7 +37,7 @@ type decisions struct {
 type verdicts struct {
 	layer2 lb.Layer2Verdict
 	bgp    lb.BGPVerdict
-	// drops means that kube-proxy on this node drops packets for the Service: traffic is local, and this node has no serving endpoint.
+	// drops means that kube-proxy on this node drops packets for the Service: externalTrafficPolicy is Local, and no endpoint here is serving.
 	drops bool
 }
 
@@ -78,9 +78,9 @@ func newDecisions(decideLater func(lb.ServiceKey, time.Duration), rulesMissing f
 // setView replaces the view that all verdicts depend on. Call decide for all Services afterwards.
 func (d *decisions) setView(v plan.View) { d.view, d.planner = v, plan.New(v) }
 
-// learnOwners computes which node would own each address without this node. Call it before the first decision, because this node may be returning
-// from an outage. Also call it after other nodes have taken over the addresses of this node without its knowledge. kept reports which addresses
-// other nodes cannot have taken.
+// learnOwners computes which node would own each address if this node were absent. Call it before the first decision, because this node may be
+// returning from an outage. Also call it when this node learns that other nodes had taken over its addresses. kept reports which addresses other
+// nodes cannot have taken.
 func (d *decisions) learnOwners(services map[lb.ServiceKey]observed, kept func(netip.Addr) bool) {
 	view, owners := d.view, map[netip.Addr]lb.NodeName{}
 	view.Speakers = slices.DeleteFunc(slices.Clone(view.Speakers), func(n lb.NodeName) bool { return n == view.Node })
@@ -107,7 +107,7 @@ func (d *decisions) decideWith(view plan.View, services map[lb.ServiceKey]observ
 	return other, other.decide(services)
 }
 
-// ownerships returns the current owner of each address of these Services. An address that had an owner only before the changes gets an empty entry.
+// ownerships returns the current owner of each address of these Services. If the changes left an address without an owner, its entry is empty.
 func (d *decisions) ownerships(services map[lb.ServiceKey]observed, changes []*change) map[netip.Addr]plan.Ownership {
 	out := map[netip.Addr]plan.Ownership{}
 	for _, c := range changes {

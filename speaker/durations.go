@@ -45,7 +45,7 @@ type takeover struct {
 	service   *corev1.ObjectReference
 	addresses []netip.Addr
 	from      lb.NodeName
-	// reason is the cause of the takeover. It is empty if the other node could have kept the addresses.
+	// reason is the cause of the takeover. It is empty if the other node can still announce, but the election prefers this node.
 	reason lb.Reason
 	// after is the time from the loss to the first frame of this node. It is 0 if the other node still serves its clients.
 	after time.Duration
@@ -75,7 +75,7 @@ func (d *durations) serviceAdded(svc *corev1.Service, now time.Time) {
 	d.created[kube.Key(svc)] = kube.Created(svc, now)
 }
 
-// loss holds why and when an owner lost an address. The reason is empty if the owner could have kept the address.
+// loss holds why and when an owner lost an address. The reason is empty if the owner can still announce, but the election prefers another node.
 type loss struct {
 	reason lb.Reason
 	since  time.Time
@@ -125,8 +125,8 @@ func (d *durations) frameSent(addr netip.Addr) {
 	}
 }
 
-// ownerLost begins the measurement of a failover for an address that has already moved to this node. The previous owner kept serving its
-// existing clients after the move, and can no longer do so.
+// ownerLost begins the measurement of a failover for an address that has already moved to this node. Call it when the previous owner can no longer
+// serve the clients that it kept after the move.
 func (d *durations) ownerLost(a netip.Addr, l loss) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

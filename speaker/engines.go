@@ -56,8 +56,8 @@ func newEngines(l logger, o options, d *durations) engines {
 // announced themselves by then. Two nodes that answer for a moment do no harm: kube-proxy forwards on both.
 const handoverTime = 500 * time.Millisecond
 
-// maxOverlap limits how long this node answers requests together with the next owners. They take over as soon as they learn that this speaker
-// leaves. Leaving takes up to a second longer, because gossip repeats the message.
+// maxOverlap limits how long this node and the next owners both answer requests. The next owners take over as soon as they get the leave message.
+// Leaving the ring can take a second longer, because gossip repeats that message.
 const maxOverlap = 750 * time.Millisecond
 
 // runAndHandOver runs until ctx ends, and then stops the engines in this order:

@@ -82,8 +82,8 @@ func (g gossip) alive() []members.Member {
 }
 
 // speakers returns the nodes with a speaker that can announce, and what each speaker reports about itself. It leaves out the networks in which a node
-// has failed. The missing speakers that the caller passes still count, except on the link that they use for gossip. If gossip lost a speaker while
-// this node was cut off, that speaker counts on all links as soon as its node answers again. Both results are nil if gossip is off.
+// has failed. The speakers in missing still count, except on the link that they use for gossip. If gossip lost a speaker while this node was cut off,
+// that speaker counts on all links as soon as its node answers again. Both results are nil if gossip is off.
 func (g gossip) speakers(missing []members.Member, failed, reconnected func(netip.Addr) bool) (nodes []lb.NodeName, reports map[lb.NodeName]plan.Report) {
 	if g.members == nil {
 		return nil, nil
@@ -135,8 +135,8 @@ type pings interface {
 	Failed(netip.Addr) (last time.Time, failed bool)
 }
 
-// forwards reports whether a node without a speaker still forwards packets. A node that answers pings is assumed to forward. If
-// its speaker announced a restart, a node that has never answered counts too: a firewall may drop the pings.
+// forwards reports whether a node without a speaker still forwards packets. A node that answers pings is assumed to forward. If the speaker announced
+// a restart, its node is assumed to forward even if it has never answered: a firewall may drop the pings.
 func forwards(addresses []netip.Addr, restarts bool, p pings) bool {
 	failed := func(a netip.Addr) bool { _, failed := p.Failed(a); return failed }
 	works := slices.ContainsFunc(addresses, p.Answers) || restarts && !slices.ContainsFunc(addresses, p.Stopped)
@@ -220,7 +220,7 @@ func (g gossip) neighbors(links []lb.Link, missing []members.Member) []neighbors
 // watchedNodes is the number of other nodes that a speaker watches in a network.
 const watchedNodes = 2
 
-// neighborsOn returns the nodes on these links that belong to other members, including absent members.
+// neighborsOn returns the nodes of the other members on these links, including the nodes of absent members.
 func neighborsOn(links []lb.Link, others, absent []members.Member) []neighbors.Node {
 	var out []neighbors.Node
 	done := map[string]bool{}
@@ -304,7 +304,7 @@ func (g gossip) changed() <-chan struct{} {
 	return g.members.Changed()
 }
 
-// ready reports whether the search for the other speakers has ended. Speakers that do not answer do not delay the search.
+// ready reports whether the search for the other speakers has ended. The search does not wait for speakers that do not answer.
 func (g gossip) ready() bool { return g.members == nil || g.members.Ready() }
 
 // setNetworks sets the networks in which this node can announce.

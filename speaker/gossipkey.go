@@ -16,8 +16,8 @@ import (
 )
 
 // gossipKey keeps the gossip key up to date. The key is in a Secret, which the kubelet writes to a file up to two minutes after a change. A speaker
-// that starts in these minutes has only the new key. The other speakers then read the Secret from the API server. Otherwise they could not decrypt
-// the messages of the new speaker, which would announce as if it were alone.
+// that starts during this delay has only the new key. When the other speakers cannot decrypt its messages, they read the Secret from the API server.
+// Otherwise, the new speaker would announce as if it were alone.
 type gossipKey struct {
 	logger  logger
 	options options
@@ -27,8 +27,8 @@ type gossipKey struct {
 	file, key []byte
 }
 
-// keyInterval is the time between two reads of the key file. It also limits how often the Secret is read, because anybody can send messages with
-// another key. It is also the timeout for reading the Secret. The timeout is long, because a new speaker is alone until the read succeeds.
+// keyInterval is the time between two reads of the key file. It is also the minimum time between two reads of the Secret, because anybody can trigger
+// a read with a wrongly encrypted message. It is also the timeout of that read, and is long because a new speaker is alone until a read succeeds.
 const keyInterval = 10 * time.Second
 
 // Start runs until ctx ends.

@@ -54,15 +54,15 @@ var gossipTransitions = map[gossipState]map[gossipEvent]gossipState{
 const (
 	// recentlyHeard is the time for which a speaker counts as alive after its last answer.
 	recentlyHeard = 2 * time.Second
-	// rejoinTime is how long the speakers may take to find each other after a switch has failed. Its ports may first drop all packets for half a
-	// minute (IEEE 802.1D-2004 section 17.14).
+	// rejoinTime is how long the speakers may take to find each other after a switch has failed. When the switch is back, its ports may drop all packets
+	// for half a minute (IEEE 802.1D-2004 section 17.14).
 	rejoinTime = time.Minute
 )
 
 // gossipNetwork is the network with the address that this speaker uses for gossip.
 type gossipNetwork struct {
 	state gossipState
-	// link is the last link that had the address. noAddress means that no link has the address now.
+	// link is the last link that had the gossip address. noAddress means that no link has this address now.
 	link      string
 	noAddress bool
 	// failedAt is zero while the link works. silentAt is the time of the last update in which no speaker answered.
@@ -83,7 +83,7 @@ type gossipView struct {
 	claims func(link string) time.Time // when another node last claimed an address
 }
 
-// update updates the state. begun means that rejoinTime has just begun.
+// update updates the state. begun means that the link has just started to work again, so that the rejoinTime timeout starts now.
 func (g *gossipNetwork) update(v gossipView) (begun bool) {
 	missing := slices.DeleteFunc(slices.Clone(g.known), func(m members.Member) bool {
 		return slices.ContainsFunc(v.alive, func(a members.Member) bool { return a.Name == m.Name })

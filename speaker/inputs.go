@@ -91,8 +91,8 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	}
 	answered := in.links.announcer.WithoutSilent(links)
 	in.gossip.setNetworks(withPoolsFirst(in.networks(answered), in.configuration.Pools))
-	// Read forwarding both before and after speakers, because gossip may lose or find a speaker in between. The node of that speaker must be in
-	// speakers or in forwarding. Otherwise, it would count as failed.
+	// Call gossip.forwarding both before and after gossip.speakers, because gossip may lose or find a speaker between two calls. If the node of that
+	// speaker were in neither result, it would count as failed.
 	forwarding := in.gossip.forwarding(in.neighbors)
 	speakers, reports := in.gossip.speakers(in.gossipNetwork.missing, in.failed, in.neighbors.Reconnected)
 	maps.Copy(forwarding, in.gossip.forwarding(in.neighbors))

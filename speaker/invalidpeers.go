@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// setProblems updates which BGPPeers have a problem or a notice. These are reported together with the sessions.
+// setProblems records which BGPPeers have a problem or a notice. The sessionReporter reports these peers together with the sessions.
 func (s *sessions) setProblems(o config.Objects, problems []lb.Problem) {
 	notices := config.Notices(o)
 	var found []lb.SessionState

@@ -97,12 +97,12 @@ func withPoolsFirst(networks []lb.Network, pools []lb.Pool) []lb.Network {
 	return append(with, slices.DeleteFunc(networks, hasPool)...)
 }
 
-// renewalTime is the time for which a link without an address still counts as connected to its last network. This time
-// ends before other nodes notice that the address does not answer.
+// renewalTime is the time for which a link that lost its address still counts as connected to its last network. It is shorter than the time that
+// other nodes need to notice that the address does not answer pings.
 const renewalTime = 50 * time.Millisecond
 
 // renewals remembers the last address of each link that has lost its address. Some DHCP clients remove the address for a moment when they renew the
-// lease. The node is still connected to the network then.
+// lease, although the node stays connected to the network.
 type renewals struct {
 	// last is the previous result of withLast.
 	last []lb.Network

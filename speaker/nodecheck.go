@@ -68,8 +68,8 @@ func linksByAddress(links []lb.Link) map[netip.Addr]lb.Link {
 	return out
 }
 
-// answeredByKernel returns the problems of an address that is also an address of a link. The kernel then answers requests for it, even if
-// another node announces it. For IPv4, the kernel answers on all links unless arp_ignore is set. For IPv6, it answers only on that link.
+// answeredByKernel returns the problems of a Service address that is also assigned to a link. The kernel then answers requests for the address, even
+// if another node announces it. For IPv4, the kernel answers on all links unless arp_ignore is set. For IPv6, it answers only on that link.
 func (s nodeSettings) answeredByKernel(h serviceAddress, links []lb.Link, owners map[netip.Addr]lb.Link) []nodeProblem {
 	owner, ok := owners[h.addr]
 	if !ok {
@@ -141,8 +141,8 @@ func (s nodeSettings) notDelivered(h serviceAddress, links []lb.Link) []nodeProb
 	return out
 }
 
-// notBridged returns a problem if this node drops packets for an address although it should only bridge them. An example is traffic from virtual
-// machines on this node to the owner of the address.
+// notBridged returns a problem if kube-proxy drops packets that only pass through a bridge of this node. An example is traffic from virtual machines
+// on this node to the owner of the address.
 func (s nodeSettings) notBridged(h serviceAddress, links []lb.Link) []nodeProblem {
 	program := "iptables"
 	if h.addr.Is6() {
@@ -154,7 +154,7 @@ func (s nodeSettings) notBridged(h serviceAddress, links []lb.Link) []nodeProble
 		if h.dropped && filters && inNetworkOf(l, h.addr) {
 			return []nodeProblem{{
 				setting: "bridge " + l.Name,
-				message: fmt.Sprintf("net.bridge.bridge-nf-call-%s is 1, and link %s is a bridge: hosts behind it cannot reach %s, which another node announces. "+
+				message: fmt.Sprintf("net.bridge.bridge-nf-call-%s is 1, and link %s is a bridge: hosts behind this bridge cannot reach %s, which another node announces. "+
 					"kube-proxy drops their packets here, because externalTrafficPolicy is Local and no pod runs on this node. Set this sysctl to 0; "+
 					"if the pods have their own bridge, set nf_call_%s to 1 on that bridge only", program, l.Name, h.addr, program),
 			}}
@@ -186,9 +186,9 @@ func answeredTwice(h serviceAddress, links []lb.Link) []nodeProblem {
 	}}
 }
 
-// dropsRouted reports whether strict reverse path filtering drops packets for the address that a router forwards to the link. That happens if the
-// route back to their source uses another link (RFC 3704, section 2.2). Only addresses in the link's own network are checked: packets for other
-// addresses may arrive on any link.
+// dropsRouted reports whether strict reverse path filtering drops packets for addr that arrive on the link from a router. That happens if the route
+// back to their source uses another link (RFC 3704, section 2.2). Only addresses in the link's own network are checked: packets for other addresses
+// may arrive on any link.
 func (s nodeSettings) dropsRouted(addr netip.Addr, l lb.Link) bool {
 	inNetwork := func(p netip.Prefix) bool { return p.Masked().Contains(addr) }
 	return addr.Is4() && s.links[l.Name].rpFilter == 1 && slices.ContainsFunc(l.Addrs, inNetwork) &&

@@ -134,7 +134,7 @@ func TestProblemsOfANode(t *testing.T) {
 				holds("served", "192.0.2.200"), holds("here", "192.0.2.201", "eth0"), dropped("six", "2001:db8::200"),
 				dropped("routed", "203.0.113.1"), dropped("web", "192.0.2.202"),
 			},
-			[]string{"bridge eth0: default/web: hosts behind it cannot reach 192.0.2.202"},
+			[]string{"bridge eth0: default/web: hosts behind this bridge cannot reach 192.0.2.202"},
 		},
 		"a bridge that filters IPv6": {
 			func(f *nodeSettings, _ []lb.Link) {

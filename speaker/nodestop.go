@@ -33,8 +33,8 @@ func (n *nodeStop) nodeChanged(_, after client.Object) {
 	}
 }
 
-// hasBegun reports whether the node shuts down. Call it when the speaker stops. If somebody reboots a node without any preparation, the Node
-// still looks healthy, but the system has already stopped the kubelet. If only the speaker stops, the kubelet still runs.
+// hasBegun reports whether the node shuts down. Call it when the speaker stops. It also checks whether the kubelet has stopped, because the Node
+// still looks healthy during a reboot without a drain. If only the speaker stops, the kubelet still runs.
 func (n *nodeStop) hasBegun() bool { return n.leaves.Load() || n.kubeletHasEnded() }
 
 // kubeletTimeout is enough for a connection on the same node.

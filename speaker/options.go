@@ -41,7 +41,7 @@ type options struct {
 	watchInterval time.Duration
 	// layer2DrainTime is the time for which the last owner of an address still serves its existing clients.
 	layer2DrainTime time.Duration
-	// restartTime is the time for which other nodes answer on behalf of a speaker that is gone, while its node still forwards packets.
+	// restartTime is how long other nodes answer with the MAC address of a node that has lost its speaker but still forwards packets.
 	restartTime time.Duration
 	// host is the address of the node.
 	host string
@@ -88,7 +88,7 @@ func parseOptions(args []string) (options, error) {
 	fs.BoolVar(&o.ignoreExcludeLabel, "ignore-exclude-lb", false, "also announce from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers")
 	fs.DurationVar(&o.refresh, "l2-refresh-interval", time.Minute, "how often to repeat the gratuitous ARP or NA of each address, so that switches do not forget it; 0 is never")
 	fs.Func("gratuitous-arp-interval", "like --l2-refresh-interval, but in `seconds` (MetalLB's flag); 0 leaves --l2-refresh-interval unchanged", o.setRefreshSeconds)
-	fs.DurationVar(&o.watchInterval, "l2-watch-interval", 50*time.Millisecond, "how often to ping other nodes: 20ms to 1s. A failed node is detected within three intervals, if at least two other nodes answer pings. With 0, only gossip detects failures. With --ml-wan-config, the interval is always 0. With a file of memberlist settings, the default is 0")
+	fs.DurationVar(&o.watchInterval, "l2-watch-interval", 50*time.Millisecond, "how often to ping other nodes: 20ms to 1s. A failed node is detected within three intervals, if at least two other nodes answer pings. With 0, only gossip detects failures. With --ml-wan-config, the interval is always 0. If a file with memberlist settings exists, the default is 0")
 	fs.DurationVar(&o.layer2DrainTime, "l2-drain-time", plan.DefaultDrainTime, "time for which a node still serves the existing clients of an address after the address has moved to another node; 0 moves all clients immediately")
 	fs.DurationVar(&o.restartTime, "l2-restart-time", 30*time.Second, "time that a speaker may need to start again, after a crash or with a new version. During this time, other nodes answer with the MAC address of the speaker's node, so that connections through that node stay open; 0 moves the addresses immediately")
 	fs.DurationVar(&o.drainTime, "bgp-drain-time", 5*time.Second, "time for which a node still advertises its BGP routes, with GRACEFUL_SHUTDOWN, after it gets the label node.kubernetes.io/exclude-from-external-load-balancers; 0 withdraws them immediately")

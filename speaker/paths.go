@@ -49,7 +49,7 @@ func (p *paths) changed(key lb.BFDKey, state lb.BFDState) {
 	}
 }
 
-// release lets the session with a peer connect if it waits for BFD. Call it with the lock held.
+// release lets the BGP session with a peer connect, if that session is waiting for BFD. Call release with the lock held.
 func (p *paths) release(peer lb.PeerName) {
 	if _, ok := p.down[peer]; ok {
 		delete(p.down, peer)
@@ -135,8 +135,8 @@ func pathTo(peer lb.Peer, states []lb.SessionState, links []lb.Link) (lb.BFDSess
 	return path, path.Peer.IsValid()
 }
 
-// multiHop reports whether routers may be on the path to the peer. For an external peer, the BGPPeer sets this. For an internal
-// peer, the result is true if the peer is in none of this node's networks. Routers use the same rule, and both ends must agree.
+// multiHop reports whether routers may be on the path to the peer. For an external peer, the BGPPeer sets this. For an internal peer, the result is
+// true if the peer is in none of this node's networks. Routers use the same rule, which matters because both ends of a BFD session must agree.
 func multiHop(peer lb.Peer, links []lb.Link) bool {
 	if peer.Interface != "" {
 		return false

@@ -15,7 +15,7 @@ import (
 const (
 	// proxyHealth is the health endpoint of kube-proxy (its flag --healthz-bind-address) and of its replacements.
 	proxyHealth = "http://127.0.0.1:10256/healthz"
-	// proxyCheckInterval is the pause between checks. The rules of kube-proxy stay in the kernel while it restarts.
+	// proxyCheckInterval is the pause between checks. It can be long, because the rules stay in the kernel while kube-proxy restarts.
 	proxyCheckInterval = 10 * time.Second
 	// proxyFailures is the number of failed checks in a row after which other nodes take over.
 	proxyFailures = 3
@@ -64,9 +64,9 @@ func (p *proxyCheck) record(status int) {
 	}
 }
 
-// down reports whether kube-proxy has failed. A kube-proxy that never answered does not count as failed, because it may use
-// another port. A removed kube-proxy does not count as failed either, because its replacement may use another port. Otherwise,
-// only newly started speakers would report a healthy node, and they could get the addresses of all other nodes.
+// down reports whether kube-proxy has failed. A kube-proxy that never answered does not count as failed, because it may use another port. A removed
+// kube-proxy does not count as failed either, because its replacement may use another port. If it did, all running speakers would report a failure,
+// and a restarted speaker, which reports none, could get all their addresses.
 func (p *proxyCheck) down() bool { return p.answered && p.failures >= proxyFailures }
 
 // askHealth returns the HTTP status of a health endpoint, the constant refused, or 0 for no answer.

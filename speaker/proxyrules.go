@@ -18,8 +18,8 @@ import (
 // rulesInterval is the pause between two requests to kube-proxy.
 const rulesInterval = 50 * time.Millisecond
 
-// proxyRules tracks the Services with externalTrafficPolicy Local that have a new endpoint on this node, until kube-proxy forwards to that
-// endpoint. kube-proxy can take a second for this. Meanwhile, this node would drop the packets, so other nodes serve the clients.
+// proxyRules tracks each Service with externalTrafficPolicy Local that has a new endpoint on this node, until kube-proxy forwards to that endpoint.
+// This can take a second. Meanwhile, other nodes serve the clients, because this node would drop the packets.
 //
 // kube-proxy answers at the healthCheckNodePort of such a Service. The status is 503 until it forwards to a local endpoint.
 // https://kubernetes.io/docs/tutorials/services/source-ip/#source-ip-for-services-with-type-loadbalancer

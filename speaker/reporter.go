@@ -67,8 +67,8 @@ func (r *reporter) addTo(ctx context.Context, mgr manager.Manager) error {
 	return nil
 }
 
-// reportProblems reports the problems of the configuration. All speakers see the problems of the BGP objects, but only the first
-// live speaker on the selected nodes records the events. The controller records the events for pools and L2Advertisements.
+// reportProblems reports the problems of the configuration. All speakers see the problems of a BGP object, but only one records the events: the first
+// live speaker on the nodes that the object selects. The controller records the events for pools and L2Advertisements.
 func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem, hasSpeaker func(lb.NodeName) bool) {
 	r.metrics.Loaded(len(problems) > 0)
 	r.problems.Report(o, problems, func(ref lb.ObjectRef) bool {

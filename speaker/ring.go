@@ -19,8 +19,8 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// ringMonitor reports the networks of this node, and the speakers that this speaker cannot reach. Without this report,
-// users would not notice a blocked port: all pods are Ready, while several nodes answer for the same address.
+// ringMonitor reports the networks of this node, and the speakers that this speaker cannot reach. Without this report, users would not notice a
+// blocked gossip port: all pods stay Ready, although several nodes answer for the same address.
 type ringMonitor struct {
 	*reporter
 	options options
@@ -76,7 +76,7 @@ func (r *ringMonitor) reportOmitted(networks []lb.Network) {
 	}
 	var problems []string
 	if len(names) > 0 {
-		problems = []string{fmt.Sprintf("too many networks: this node does not count as connected to %s. Exclude interfaces that clients do not use, in the ConfigMap metallb-excludel2", lb.JoinNames(names))}
+		problems = []string{fmt.Sprintf("too many networks for gossip metadata: other speakers do not know that this node is connected to %s. Exclude interfaces that clients do not use, in the ConfigMap metallb-excludel2", lb.JoinNames(names))}
 	}
 	r.reportNodeProblems(lb.TooManyNetworks, problems)
 }

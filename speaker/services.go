@@ -102,8 +102,8 @@ func (s *services) one(ctx context.Context, key lb.ServiceKey) (observed, error)
 	return observed{true, plan.ServiceEndpoints{Service: s.withLostAddresses(svc), Endpoints: kube.Endpoints(list.Items)}}, nil
 }
 
-// withLostAddresses converts a Service. If another program has replaced its whole status, the Service keeps the last known addresses: the controller
-// restores them, but backs off while that program keeps overwriting the status.
+// withLostAddresses converts a Service. If another program has replaced the whole status, the result keeps the last known addresses. The controller
+// restores the status, but may do so late: it backs off while that program keeps overwriting the status.
 func (s *services) withLostAddresses(svc *corev1.Service) lb.Service {
 	now, before := kube.Service(svc), s.known[kube.Key(svc)].Service
 	if now.StatusReplaced && len(before.Addresses) > 0 && before.UID == now.UID && !before.Foreign {

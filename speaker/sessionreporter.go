@@ -62,7 +62,7 @@ func (r *sessionReporter) recordEvents(ctx context.Context, state lb.SessionStat
 	}
 	var peer v1beta2.BGPPeer
 	if err := r.cache.Get(ctx, types.NamespacedName{Namespace: r.namespace, Name: string(state.Peer)}, &peer); err != nil {
-		level.Debug(r.logger).Log("msg", "no event about the session", "peer", state.Peer, "error", err)
+		level.Debug(r.logger).Log("msg", "cannot read the BGPPeer; session event not recorded", "peer", state.Peer, "error", err)
 		return
 	}
 	if bfdProblem != "" {

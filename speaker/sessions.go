@@ -70,8 +70,8 @@ func (s *sessions) opening() bool {
 	})
 }
 
-// reportBurst is the number of changes that are reported immediately: a session that goes down and up again changes its state several times. Later
-// changes are reported together every reportInterval, because thousands of nodes may have a session with the same router.
+// reportBurst is the number of changes that are reported immediately. It covers the state changes of a session that goes down and up again. Later
+// changes are batched every reportInterval, because thousands of nodes may report a failure of the same router at once.
 const (
 	reportBurst    = 10
 	reportInterval = 500 * time.Millisecond

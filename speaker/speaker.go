@@ -35,7 +35,7 @@ type speaker struct {
 	started   time.Time
 	// opening is the time at which the speaker could first open its BGP sessions: it had a plan, and permission to read the passwords.
 	opening atomic.Pointer[time.Time]
-	// nextRole is the time for which scheduleRound last planned a round.
+	// nextRole is the time of the round that scheduleRound scheduled last.
 	nextRole time.Time
 }
 
@@ -225,8 +225,8 @@ func (s *speaker) scheduleRound(at time.Time) {
 	}
 }
 
-// checkInPlace tells the other speakers when this node answers for all addresses that it owns. The other speakers then withdraw
-// these addresses. If this node cannot answer on a link, it first leaves the addresses of that link to other nodes.
+// checkInPlace tells the other speakers when this node answers for all addresses that it owns. The other speakers then withdraw these addresses. If
+// this node cannot answer on a link, checkInPlace starts a round instead, which leaves the addresses of that link to other nodes.
 func (s *speaker) checkInPlace() {
 	inPlace := s.announcer.InPlace() // read this first, so that links.current then sees all links that failed
 	own := s.decisions.view.Reports[s.inputs.options.node].Networks

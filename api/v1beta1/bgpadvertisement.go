@@ -45,8 +45,8 @@ type BGPAdvertisementSpec struct {
 	AggregationLengthV6 *int32 `json:"aggregationLengthV6,omitempty"`
 
 	// LocalPref is the LOCAL_PREF of routes to internal peers: 0 to 4294967295 (RFC 4271, section 5.1.5). Routers prefer
-	// the highest value. External peers do not get it. Default: 0. With 0, the node sends 100, which is the usual default of
-	// routers.
+	// the highest value. External peers get no LOCAL_PREF. If the field is 0 or not set, the node sends 100, which is the usual
+	// default of routers.
 	//
 	// +optional
 	// +kubebuilder:validation:Format=int64

@@ -2,9 +2,9 @@
 // so on. Herald reports its state in the other kinds.
 //
 // The comments on the fields are the user's reference: `kubectl explain` shows them. The validation markers become schema
-// and CEL rules in the CRDs, so that the API server itself refuses most mistakes. Lists with CEL rules on their items need a
-// maximum length, which limits the cost of the rules: 100,000 addresses, 256 communities. The lists are atomic, as in MetalLB.
-// If they were sets, items that a user removes with server-side apply would stay after a migration from MetalLB.
+// and CEL rules in the CRDs, so that the API server itself refuses most mistakes. To limit the cost of CEL rules on list items,
+// such lists need a maximum length: 100,000 addresses, 256 communities. The lists are atomic, as in MetalLB.
+// If they were sets, server-side apply could not remove the items that date from before a migration from MetalLB.
 //
 // +kubebuilder:object:generate=true
 // +groupName=metallb.io

@@ -112,7 +112,7 @@ type IPAddressPoolStatus struct {
 	// +optional
 	ReservedIPv6 int64 `json:"reservedIPv6,omitempty"`
 
-	// Reserved lists the addresses that reservedIPv4 and reservedIPv6 count, at most the newest 256. After a restart, the controller
+	// Reserved lists the reserved addresses (see reservedIPv4), at most the newest 256. After a restart, the controller
 	// restores the reservations from this list.
 	//
 	// +optional

@@ -23,7 +23,7 @@ type ServiceL2Status struct {
 // ServiceL2StatusSpec is empty.
 type ServiceL2StatusSpec struct{}
 
-// ServiceL2StatusStatus is the current state. Node and Service never change: Herald creates a new object instead.
+// ServiceL2StatusStatus is the current state. Its node and Service are immutable: to change them, Herald creates a new object.
 type ServiceL2StatusStatus struct {
 	// Node is the name of the node that announces the addresses.
 	//

@@ -166,8 +166,8 @@ type BGPPeerSpec struct {
 	BFDProfile string `json:"bfdProfile,omitempty"`
 
 	// BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD even while
-	// BGP is down. Without bfdStrict, BGP does not wait for BFD before it connects, except after a BFD failure: then it waits for at
-	// most 10 seconds. MetalLB does not have this field. Default: false.
+	// BGP is down. Without bfdStrict, the node normally connects without waiting for BFD. After a BFD failure, it waits for
+	// at most 10 seconds. MetalLB does not have this field. Default: false.
 	//
 	// +optional
 	BFDStrict bool `json:"bfdStrict,omitempty"`
@@ -210,7 +210,7 @@ type BGPPeerSpec struct {
 	// +optional
 	TTLSecurity bool `json:"ttlSecurity,omitempty"`
 
-	// VRF is the name of the Linux VRF device of the node in which the session runs. Default: none.
+	// VRF is the name of a Linux VRF device on the node. The session runs in this VRF. Default: none.
 	//
 	// +optional
 	VRF string `json:"vrf,omitempty"`

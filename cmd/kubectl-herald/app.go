@@ -46,7 +46,7 @@ func newApp(streams genericiooptions.IOStreams) *app {
 	}
 }
 
-// newClient returns a client without a rate limit: a command sends only a few requests, but all at once.
+// newClient returns a client without a rate limit: a command sends only a few requests, and a limit would delay them.
 func newClient(flags *genericclioptions.ConfigFlags) (client.WithWatch, error) {
 	cfg, err := flags.ToRESTConfig()
 	if err != nil {

@@ -153,7 +153,7 @@ func (c *change) setService(key lb.ServiceKey, version json.RawMessage, isNew bo
 	return nil
 }
 
-// complete adds what a new Service does not have yet: cluster IPs, and ready pods on all nodes.
+// complete gives a new Service placeholder cluster IPs, and assumes that it has a ready endpoint on each node.
 func (c *change) complete(s *diagnosis.Service, spec corev1.ServiceSpec) {
 	if len(s.ClusterIPs) == 0 && spec.ClusterIP != corev1.ClusterIPNone {
 		s.ClusterIPs = clusterIPs(s.FamilyPolicy, spec.IPFamilies, c.after.Services)
@@ -165,7 +165,7 @@ func (c *change) complete(s *diagnosis.Service, spec corev1.ServiceSpec) {
 	}
 }
 
-// clusterIPs returns cluster IPs of the families that a new Service gets. The cluster IPs of the other Services show which
+// clusterIPs returns a placeholder for each IP family that a new Service would get. The cluster IPs of the other Services show which
 // families the cluster supports.
 func clusterIPs(policy lb.FamilyPolicy, requested []corev1.IPFamily, others []diagnosis.Service) []netip.Addr {
 	ipv4, ipv6 := netip.AddrFrom4([4]byte{10}), netip.IPv6Unspecified()

@@ -59,11 +59,11 @@ func drainCommand(a *app) *cobra.Command {
 			if err := drain(ctx, r, node); err != nil {
 				return err
 			}
-			// The node may still serve connections to addresses that it lost before.
+			// The node may still serve open connections for addresses that moved away earlier. The events show when they moved.
 			if r.Cluster.Events, err = r.MoveEvents(ctx); err != nil {
 				return err
 			}
-			fmt.Fprintf(a.ErrOut, "\n%s announces nothing any more. %s\nWhen it is back: kubectl herald drain %[1]s --undo\n",
+			fmt.Fprintf(a.ErrOut, "\n%s announces nothing any more. %s\nTo let the node announce again: kubectl herald drain %[1]s --undo\n",
 				node, whenSafe(a.now(), diagnosis.New(r.Cluster).DrainTime(node, a.now())))
 			return nil
 		},
@@ -115,7 +115,7 @@ func drain(ctx context.Context, r *clusterreader.Reader, node lb.NodeName) error
 			return err
 		}
 		if !wake.Pause(ctx, time.Second) {
-			return fmt.Errorf("%s still announces %d Services; the label stays", node, left)
+			return fmt.Errorf("%s still announces %d Services; the node keeps the exclude label, which --undo removes", node, left)
 		}
 	}
 }
@@ -152,5 +152,12 @@ func countAnnounced(ctx context.Context, c client.Reader, herald string, node lb
 	}
 	var bgp v1beta1.ServiceBGPStatusList
 	err := c.List(ctx, &bgp, options...)
-	return len(layer2.Items) + len(bgp.Items), err
+	services := map[lb.ServiceKey]bool{}
+	for _, s := range layer2.Items {
+		services[lb.ServiceKey{Namespace: s.Status.ServiceNamespace, Name: s.Status.ServiceName}] = true
+	}
+	for _, s := range bgp.Items {
+		services[lb.ServiceKey{Namespace: s.Status.ServiceNamespace, Name: s.Status.ServiceName}] = true
+	}
+	return len(services), err
 }

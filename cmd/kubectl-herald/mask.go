@@ -17,7 +17,7 @@ var possibleAddress = regexp.MustCompile(`[0-9]+\.[0-9]+\.[0-9]+\.[0-9]+|[0-9a-f
 
 func (m mask) text(text string) string {
 	return possibleAddress.ReplaceAllStringFunc(text, func(match string) string {
-		// A colon next to the address is part of the match, as in "fd00::1: no answer".
+		// The match may include a colon before or after the address, as in "fd00::1: no answer". Try with and without these colons.
 		for _, colons := range [][2]string{{"", ""}, {"", ":"}, {":", ""}, {":", ":"}} {
 			inner, before := strings.CutPrefix(match, colons[0])
 			inner, after := strings.CutSuffix(inner, colons[1])

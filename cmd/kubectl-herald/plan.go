@@ -22,7 +22,7 @@ func planCommand(a *app) *cobra.Command {
 		Short: "What a change of the configuration, of nodes or of Services would do, without applying it",
 		Long: "What a change of the configuration, of nodes or of Services would do, without applying it.\n\n" +
 			"The prediction uses the code of the controller and the speakers. It assumes that the pods of new Services are ready. The exit status is 2\n" +
-			"if a Service would lose something, or if the webhook would deny the change.",
+			"if the change would harm a Service, or if the webhook would deny the change.",
 		Example: "  kubectl herald plan -f pools.yaml\n  kustomize build | kubectl herald plan -f -\n  kubectl herald plan --delete -f old-pool.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -92,6 +92,6 @@ func printOwners(p printer, all diagnosis.Prediction) {
 	}
 	p.table([]string{"ADDRESS", "SERVICE", "FROM NODE", "TO NODE"}, rows)
 	if all.Uncertain > 0 {
-		fmt.Fprintf(p.out, "\nNo node is predicted for addresses whose current owner differs from the expected owner (%d).\n", all.Uncertain)
+		fmt.Fprintf(p.out, "\nAddresses whose owner cannot be predicted: %d. Their current owner is not the node that the election would choose.\n", all.Uncertain)
 	}
 }

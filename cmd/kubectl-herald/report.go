@@ -131,7 +131,8 @@ func reportObjects(ctx context.Context, r *clusterreader.Reader) ([]reportFile, 
 }
 
 // encodeWithoutSecrets returns a list as YAML, without passwords and environment variables of pods. It also removes managedFields,
-// kubectl's last-applied-configuration annotation (a copy of the object), and the label metallb.io/peer (a router's address in another form).
+// the last-applied-configuration annotation, which may repeat a password, and the label metallb.io/peer. This label holds a router's
+// address with dashes instead of colons, which --mask-addresses would miss.
 func encodeWithoutSecrets(list client.ObjectList) (string, error) {
 	if peers, ok := list.(*v1beta2.BGPPeerList); ok {
 		for i := range peers.Items {

@@ -82,7 +82,8 @@ func readSurroundings(ctx context.Context, r *clusterreader.Reader) (diagnosis.S
 	return out, err
 }
 
-// tryInvalidPool creates an invalid pool as a dry run, and returns the API server's error, or "". It returns nil if the user may not create pools.
+// tryInvalidPool tests the webhook: it creates an invalid pool as a dry run. It returns the API server's error, or "" if the pool was
+// accepted. It returns nil if the user may not create pools.
 func tryInvalidPool(ctx context.Context, r *clusterreader.Reader) *string {
 	pool := &v1beta1.IPAddressPool{ObjectMeta: metav1.ObjectMeta{Namespace: r.Cluster.Namespace, Name: "test-of-kubectl-herald"}}
 	pool.Spec.Addresses = []string{"192.0.2.9-192.0.2.1"} // the CRD accepts a reversed range, so only the webhook can refuse it
@@ -111,7 +112,7 @@ var permissions = []permission{
 	{"speaker", "create", v1beta1.GroupVersion.Group, "bgpsessionstates", "", ""},
 }
 
-// permissionsFor returns the permissions that Herald needs in a cluster. The speakers may read only Secrets that BGPPeers name.
+// permissionsFor returns the permissions that Herald needs in a cluster. It adds one for each password Secret of a BGPPeer.
 func permissionsFor(c diagnosis.Cluster) []permission {
 	out := slices.Clone(permissions)
 	for _, p := range c.Objects.Peers {

@@ -77,7 +77,8 @@ func openBrowser(url string) {
 // ui serves the status pages to the user. Other users of this machine can connect, too, so the path contains a secret.
 type ui struct {
 	host, path string
-	// link redirects to path, once. Other users can see the link in the browser's command line, so a second use blocks all further requests.
+	// link is a one-time URL that redirects to path. Other users can see it in the browser's command line. If it is used twice, it may have
+	// been stolen, so the server refuses all further requests.
 	link  string
 	used  atomic.Int32
 	pages *statuspage.Server
@@ -92,7 +93,7 @@ func newUI(a *app, host string) (*ui, error) {
 	return &ui{host: host, path: "/" + rand.Text() + "/", link: "/" + rand.Text(), pages: statuspage.New(c, a.herald, namespace)}, err
 }
 
-// ServeHTTP answers only requests to the address of the server: a website whose name resolves to 127.0.0.1 must not read the pages.
+// ServeHTTP checks the Host header to prevent DNS rebinding: a website whose name resolves to 127.0.0.1 must not read the pages.
 func (u *ui) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Host != u.host {
 		http.Error(w, "open http://"+u.host, http.StatusForbidden)

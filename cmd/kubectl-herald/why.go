@@ -93,7 +93,7 @@ func printExplanation(p printer, e diagnosis.Explanation) {
 
 	rows = nil
 	for _, pool := range e.Pools {
-		rows = append(rows, []string{string(pool.Pool), cmp.Or(pool.WhyNot, "no reason: it can assign an address")})
+		rows = append(rows, []string{string(pool.Pool), cmp.Or(pool.WhyNot, "(this pool can assign an address)")})
 	}
 	p.table([]string{"POOL", "WHY NOT"}, rows)
 

@@ -373,8 +373,8 @@ spec:
               localPref:
                 description: |-
                   LocalPref is the LOCAL_PREF of routes to internal peers: 0 to 4294967295 (RFC 4271, section 5.1.5). Routers prefer
-                  the highest value. External peers do not get it. Default: 0. With 0, the node sends 100, which is the usual default of
-                  routers.
+                  the highest value. External peers get no LOCAL_PREF. If the field is 0 or not set, the node sends 100, which is the usual
+                  default of routers.
                 format: int64
                 maximum: 4294967295
                 minimum: 0
@@ -1038,8 +1038,8 @@ spec:
               bfdStrict:
                 description: |-
                   BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD even while
-                  BGP is down. Without bfdStrict, BGP does not wait for BFD before it connects, except after a BFD failure: then it waits for at
-                  most 10 seconds. MetalLB does not have this field. Default: false.
+                  BGP is down. Without bfdStrict, the node normally connects without waiting for BFD. After a BFD failure, it waits for
+                  at most 10 seconds. MetalLB does not have this field. Default: false.
                 type: boolean
               connectTime:
                 description: |-
@@ -1280,8 +1280,8 @@ spec:
                   false.
                 type: boolean
               vrf:
-                description: 'VRF is the name of the Linux VRF device of the node
-                  in which the session runs. Default: none.'
+                description: 'VRF is the name of a Linux VRF device on the node. The
+                  session runs in this VRF. Default: none.'
                 type: string
             required:
             - myASN
@@ -2150,7 +2150,7 @@ spec:
                 type: string
               reserved:
                 description: |-
-                  Reserved lists the addresses that reservedIPv4 and reservedIPv6 count, at most the newest 256. After a restart, the controller
+                  Reserved lists the reserved addresses (see reservedIPv4), at most the newest 256. After a restart, the controller
                   restores the reservations from this list.
                 items:
                   description: ReservedAddress is a free address that deleted Services
@@ -2737,8 +2737,8 @@ spec:
             description: ServiceL2StatusSpec is empty.
             type: object
           status:
-            description: 'ServiceL2StatusStatus is the current state. Node and Service
-              never change: Herald creates a new object instead.'
+            description: 'ServiceL2StatusStatus is the current state. Its node and
+              Service are immutable: to change them, Herald creates a new object.'
             properties:
               interfaces:
                 description: |-

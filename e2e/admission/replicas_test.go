@@ -149,7 +149,7 @@ func TestCertificates(t *testing.T) {
 	t.Run("an event names a program that keeps changing the caBundle", func(t *testing.T) {
 		before := caBundle(ctx, t)
 		change := `[{"op": "replace", "path": "/webhooks/0/clientConfig/caBundle", "value": "b3RoZXI="}]`
-		const want = `the field manager "gitops" keeps changing this object; Herald restores it at most once in 30s`
+		const want = `the field manager "gitops" keeps changing this object; Herald restores it at most once every 30s`
 		must(t, herald.Await(ctx, "the event", func(ctx context.Context) error {
 			if bytes.Equal(caBundle(ctx, t), before) {
 				output, err := run(cluster.Kubectl(ctx, "patch", "validatingwebhookconfiguration", webhookConfiguration, "--type=json", "--field-manager=gitops", "--patch", change), "")

@@ -33,7 +33,7 @@ func TestARenamedPoolStaysAnnounced(t *testing.T) {
 
 	kubectl(ctx, t, "delete", "ipaddresspool", "old", "--namespace", herald.Namespace)
 	awaitCondition(ctx, t, "renamed", assigned, fmt.Sprintf(
-		`True IPAllocated %s from pool "old"; %s is in no pool; the Service loses the address after the grace period for changes of pools`, address, address))
+		`True IPAllocated %s from pool "old"; %s is in no pool; the Service loses the address when the grace period for pool changes ends`, address, address))
 	awaitOwner(ctx, t, addresses, owner)
 	must(t, cluster.Apply(ctx, pool("new")))
 	awaitCondition(ctx, t, "renamed", assigned, fmt.Sprintf(`True IPAllocated %s from pool "new"`, address))

@@ -45,7 +45,7 @@ func checkStatusPage(ctx context.Context, t *testing.T, i *installation) {
 		}{
 			{page, permitted, http.StatusOK, `<a href="why?service=default%2Fweb">default/web</a>`},
 			{page + "why?service=default/web", permitted, http.StatusOK, "Last events"},
-			{page, scraper, http.StatusForbidden, "may not get this path"},
+			{page, scraper, http.StatusForbidden, "has no RBAC permission to get this path"},
 			{page, "", http.StatusUnauthorized, "token required"},
 		} {
 			check(t, herald.Await(ctx, "the status page", func(ctx context.Context) error { // a new role binding takes effect after a moment

@@ -15,11 +15,10 @@
 //
 // # Why a child process
 //
-// A session with 50 ms × 3 goes down if the speaker cannot send for 150 ms. While all CPUs of a node are
-// busy, ordinary threads of a pod with a small CPU request wait longer than that. BFD therefore needs
-// real-time priority (SCHED_RR). One real-time thread in the speaker is not enough: it still waits for ordinary threads during garbage
-// collection, and while these threads hold the processors of the Go runtime. A separate process does so little work that all its threads can
-// have real-time priority without slowing other workloads.
+// A session with 50 ms × 3 goes down if the speaker cannot send for 150 ms. While all CPUs of a node are busy, ordinary threads of a pod with
+// a small CPU request wait longer than that. BFD therefore needs real-time priority (SCHED_RR). One real-time thread in the speaker is not
+// enough: the Go runtime makes it wait for ordinary threads, both during garbage collection and when they hold all Ps (GOMAXPROCS). A
+// separate process does so little work that all its threads can have real-time priority without slowing other workloads.
 //
 // We measured this on 2 CPUs under full load. The speaker's heap was as large as with 5,000 Services. Its CPU weight matched a CPU request of
 // 10m, and the weight of the competing load matched a request of 2 CPUs. Within 30 s, one real-time thread in the speaker was up to 0.9 s late,

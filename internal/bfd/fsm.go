@@ -74,7 +74,7 @@ func newFSM(profile lb.BFDProfile, discriminator uint32, random func() float64, 
 	return f
 }
 
-// configure changes the profile of a running session. While it is up, a Poll Sequence announces the
+// configure changes the profile of a running session. While the session is up, a Poll Sequence announces the
 // new intervals. A longer transmit interval or a shorter receive interval could cause a false timeout.
 // These two changes take effect only when the peer has confirmed them (RFC 5880 section 6.8.3).
 func (f *fsm) configure(profile lb.BFDProfile, now time.Time) {

@@ -202,7 +202,7 @@ func (l *listener) open(samePort []int) (err error) {
 	return fmt.Errorf("listen on UDP port %d: %w", l.port(), err)
 }
 
-// bindShared binds a socket to a port that our own sockets use for other devices. Linux allows this
+// bindShared binds a socket to a port that our listeners on other devices already use. Linux allows this
 // only if all these sockets have SO_REUSEADDR. The option is set only during the bind, so that another daemon
 // cannot share the port later and silently take our packets.
 func bindShared(fd int, samePort []int, address netip.AddrPort) error {
@@ -218,8 +218,8 @@ func bindShared(fd int, samePort []int, address netip.AddrPort) error {
 	return errors.Join(share(1), unix.Bind(fd, sockaddr(address, 0)), share(0))
 }
 
-// maxQueued is the number of packets that fit into the receive buffer. The kernel doubles the buffer size, and a short packet takes 768
-// bytes. We read at most this number at a time, so that we keep sending during a flood.
+// maxQueued is the number of packets that fit into the receive buffer. The kernel allocates twice the requested size, and a short packet
+// takes 768 bytes. receive reads at most maxQueued packets per call, so that we keep sending during a flood.
 const maxQueued = 2 * receiveBuffer / 768
 
 func (l *listener) receive(handle func(*arrival)) {

@@ -38,7 +38,7 @@ type Process struct {
 }
 
 // NewProcess returns a Process. command starts the child process, which must call [Serve]. The Process calls onChange when a session comes up
-// or goes down. At that time, States already shows the change. The Process handles the next change only after onChange returns.
+// or goes down. States shows the change before onChange is called. The Process handles the next change only after onChange returns.
 func NewProcess(logger log.Logger, command []string, onChange func(lb.BFDKey, lb.BFDState)) *Process {
 	return &Process{
 		logger:        logger,

@@ -51,8 +51,8 @@ func (s *session) openTime() time.Time {
 	return earliest(s.openAt, s.opened.Add(renewAfter))
 }
 
-// openSockets replaces the sockets that have failed, and opens the missing sockets. A recreated link needs a new socket, but the error for a
-// deleted link depends on the IP family and the routes. The session therefore replaces a socket after every error.
+// openSockets replaces the sockets that have failed, and opens the missing sockets. Any error counts as a failure, because no single error
+// code shows that a link was recreated and needs a new socket. The code depends on the IP family and the routes.
 func (s *session) openSockets(t transport, now time.Time) {
 	controlFailed, echoFailed := s.controlErr != nil, s.echoErr != nil
 	if controlFailed || s.fsm.state != stateUp {

@@ -67,7 +67,7 @@ type option struct{ level, name, value int }
 // internetworkControl is the traffic class of routing protocols (RFC 4594 section 3.2).
 const internetworkControl = 6 << 5
 
-// preferPublic is IPV6_PREFER_SRC_PUBLIC (linux/in6.h). BGP uses it, too: the router expects BFD and BGP packets from the same address.
+// preferPublic is IPV6_PREFER_SRC_PUBLIC (linux/in6.h). BGP sets this option too, and the router expects BFD and BGP from the same source address.
 const preferPublic = 2
 
 // senderOptions returns the options of a socket for control packets, which need a TTL of 255 (RFC 5881 section 5). The socket only sends, so

@@ -18,7 +18,7 @@ import (
 type adjRIBOut struct {
 	encoder encoder
 	routes  []lb.Route // sorted by prefix
-	// outdated are the address families whose routes the next call of set advertises again, because their next hop has changed.
+	// outdated lists the address families whose next hop has changed. The next call of set advertises their routes again.
 	outdated []bgp.Family
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// conflictInterval is the interval between checks whether the other program's session has ended. It is short, because the router has no
+// conflictInterval is how often the speaker checks whether a conflicting session has ended. It is short, because the router has no
 // route through this node until the speaker has connected.
 const conflictInterval = 500 * time.Millisecond
 
@@ -38,7 +38,7 @@ func (c *connector) awaitConflictingSession(ctx context.Context, p lb.Peer, rout
 			return nil
 		}
 		s.status.wait(lb.ConflictingSession, fmt.Sprintf("another program on this node has a session with the router, from %s. "+
-			"If it is frr-k8s from an installation of MetalLB, remove it as the page Migrate of the documentation describes", from))
+			"If it is frr-k8s from an installation of MetalLB, remove it: see the page Migrate in the documentation", from))
 		if !wake.Pause(ctx, conflictInterval) {
 			return cause(ctx)
 		}

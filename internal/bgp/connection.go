@@ -220,16 +220,16 @@ func (c *connection) receive(ctx context.Context) (err *sessionError) {
 	}
 }
 
-// nextHopInterval is the interval between checks of the additional next hops: all except the connection's local address. The node may get
+// nextHopInterval is how often the session checks the next hops other than the connection's local address. The node may get
 // these addresses after the session is established, for example while it boots.
 const nextHopInterval = 10 * time.Second
 
-// probeTime is how long we wait for a TCP acknowledgment or reset after a KEEPALIVE that tests whether the router still has the connection.
-// A router that lost power, for example, has forgotten the connection, and opens a new one before our hold timer expires.
+// probeTime is how long a probe waits for a TCP acknowledgment or reset. A probe is a KEEPALIVE that tests whether the router still has the
+// connection. After a power loss, for example, a router forgets the connection and opens a new one before our hold timer expires.
 const probeTime = time.Second
 
 // errRouterReconnected ends a connection that the router no longer has. Normally, a TCP reset from the router ends such a connection.
-// With a TCP MD5 password, this node drops the reset if the router has not signed it (RFC 2385, section 4.1).
+// But with a TCP MD5 password, this node drops an unsigned reset (RFC 2385, section 4.1).
 var errRouterReconnected = &sessionError{reason: lb.NoAnswer, text: "the router has opened a new connection, and does not answer on the old one"}
 
 // send advertises the routes and their changes, and sends keepalives.

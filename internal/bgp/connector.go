@@ -66,8 +66,8 @@ func (c *connector) recordFailure(err *sessionError) {
 	}
 }
 
-// flapTime is the threshold for flapping. If BFD ends a connection within this time, the next attempt waits even if BFD is up again. For
-// example, BFD flaps if its control packets arrive but its echo packets are lost.
+// flapTime is the threshold for flapping. If BFD ends a connection that is younger than flapTime, the next attempt waits even if BFD is up
+// again. For example, BFD flaps if its control packets arrive but its echo packets are lost.
 const flapTime = 3 * time.Second
 
 // maxPathWait limits how long BFD keeps the session down, because the router may no longer run BFD. Also, some routers start BFD only after
@@ -171,9 +171,9 @@ func (c *connector) awaitRouter(ctx context.Context, p lb.Peer) (netip.AddrPort,
 	return router, c.awaitConflictingSession(ctx, p, router)
 }
 
-// open returns the connection that the router has opened, or else dials the router. It gives up when another router advertises itself on
-// the link of an unnumbered session, because the old router may have been replaced. With bfdStrict it keeps dialing: BFD has just
-// reached the old router, and would notice a replacement.
+// open returns the connection that the router has opened, or else dials the router. An unnumbered session stops dialing when a new router
+// advertises itself, because the old router may be gone. With bfdStrict, the session keeps dialing: BFD has just reached the old router, and
+// would notice its loss.
 func (c *connector) open(ctx context.Context, p lb.Peer, router netip.AddrPort) (net.Conn, error) {
 	s := c.session
 	select {
@@ -215,7 +215,7 @@ func (c *connector) open(ctx context.Context, p lb.Peer, router netip.AddrPort) 
 }
 
 // runConnection uses a connection until it ends, and closes it. If the link is down or deleted, the connection stays open until a link is
-// back. An earlier close would reach the router only with a retransmission, which may take a minute. Until then, the router would refuse new
+// back. A FIN sent during the outage would be lost, and its retransmission may take a minute. Until then, the router would refuse new
 // connections.
 func (c *connector) runConnection(ctx context.Context, p lb.Peer, conn net.Conn) *sessionError {
 	s, connection := c.session, newConnection(c.session, p, conn, c.openParams(p))

@@ -106,7 +106,7 @@ func connectionError(operation string, err error) *sessionError {
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		return &sessionError{reason: lb.NoRoute, text: operation + ": there is no longer a route to the router"}
 	}
-	// Package net adds the local port, which would make the same error look like a new one at each attempt.
+	// Unwrap net.OpError: its text has the local port, so the same error would look new at each attempt.
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err
 	}

@@ -62,7 +62,7 @@ func receiveLinkChanges(ctx context.Context, changed wake.Signal) {
 		socket, err := nl.Subscribe(unix.NETLINK_ROUTE, unix.RTNLGRP_LINK, unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR)
 		if err == nil {
 			stop := context.AfterFunc(ctx, socket.Close)
-			for err == nil || errors.Is(err, unix.ENOBUFS) { // the content does not matter, so a buffer overrun loses nothing
+			for err == nil || errors.Is(err, unix.ENOBUFS) { // messages only trigger a check, so losing some in an overrun is harmless
 				changed.Notify()
 				_, _, err = socket.Receive()
 			}

@@ -154,7 +154,7 @@ func listen(key listenerKey, callers []caller) (net.Listener, error) {
 	case errors.Is(err, unix.EADDRINUSE):
 		return nil, fmt.Errorf("another program on the node listens on TCP port %d", bgpPort)
 	case errors.Is(err, unix.EACCES):
-		return nil, fmt.Errorf("the speaker may not listen on TCP port %d: set the chart value speaker.allowPassivePeers, "+
+		return nil, fmt.Errorf("the speaker has no permission to listen on TCP port %d: set the chart value speaker.allowPassivePeers, "+
 			"or add the capability NET_BIND_SERVICE to the container", bgpPort)
 	}
 	return l, err
@@ -178,7 +178,7 @@ func setListenerOptions(fd int, key listenerKey, callers []caller) error {
 	return setHopOptions(fd, !key.ipv6, maxTTL, lowestTTL(callers))
 }
 
-// lowestTTL returns the lowest minimum TTL of all callers. Each accepted connection then gets the minimum TTL of its own peer.
+// lowestTTL returns the lowest minTTL of all callers, for the listener. setAcceptedOptions later sets the peer's own minTTL on each connection.
 func lowestTTL(callers []caller) int {
 	lowest := maxTTL
 	for _, c := range callers {

@@ -104,8 +104,8 @@ func (d *routerDiscovery) add(router netip.Addr) bool {
 	return true
 }
 
-// acknowledge clears the signal d.updated, unless a second router is known. In that case, the second router may have replaced the router in
-// use, and an attempt to connect to the old router would waste seconds.
+// acknowledge clears the signal d.updated, unless a second router is known. The second router may have replaced the first. The signal then
+// aborts the attempt to connect to the first router, which could waste seconds.
 func (d *routerDiscovery) acknowledge() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -229,7 +229,7 @@ func (d *routerDiscovery) exchange(ctx context.Context, conn *ndp.Conn, link *ne
 		if err := conn.SetReadDeadline(earlier(next, now.Add(solicitInterval))); err != nil {
 			return err
 		}
-		if ctx.Err() != nil { // the new deadline may have replaced the deadline that ctx set to end the read
+		if ctx.Err() != nil { // SetReadDeadline may have overwritten the past deadline that open sets when ctx ends
 			return context.Cause(ctx)
 		}
 		unaware, err := d.receive(conn, own)

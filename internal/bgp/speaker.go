@@ -184,7 +184,7 @@ func sameSession(a, b lb.Peer) bool {
 
 // sessionKey returns the peer without the fields that can change during a connection.
 func sessionKey(p lb.Peer) lb.Peer {
-	p.BFDStrict = p.BFDStrict && p.BFD != nil // with bfdStrict, a new session has to wait for BFD
+	p.BFDStrict = p.BFDStrict && p.BFD != nil // bfdStrict has no effect without BFD
 	p.Nodes, p.BFD, p.Passive = nil, nil, false
 	p.KeepaliveTime, p.ConnectTime = 0, 0
 	return p

@@ -156,7 +156,7 @@ func (s *status) setRoutes(routes int) {
 	s.update(func(*lb.SessionState) { s.routes = routes })
 }
 
-// setAdvertised records how many routes the router has, how many are still pending, and an IP family whose routes are all omitted.
+// setAdvertised records how many routes the router has, and how many are pending. The router gets no routes of omittedFamily, if it is set.
 func (s *status) setAdvertised(advertised, pending int, omittedFamily string) {
 	s.update(func(state *lb.SessionState) {
 		state.Advertised, state.Pending, state.OmittedFamily = advertised, pending, omittedFamily

@@ -1,4 +1,4 @@
-// Package clusterreader reads from a cluster what package diagnosis needs, as far as RBAC allows it.
+// Package clusterreader reads the objects that package diagnosis needs, as far as RBAC allows.
 package clusterreader
 
 import (
@@ -54,7 +54,7 @@ func (r *Reader) ReadAll(ctx context.Context) error {
 	return r.AddEndpoints(ctx)
 }
 
-// List returns no objects if the user may not read them, or if the cluster does not know their kind.
+// List reads a list. If the user may not read the kind, or its CRD is missing, List leaves the list empty and returns no error.
 func (r *Reader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	err := r.list(ctx, list, options...)
 	if !access.Denied(err) && !apierrors.IsNotFound(err) {

@@ -99,7 +99,7 @@ func TestLastValidVersionOfBGPObjects(t *testing.T) {
 			func(o *config.Objects) {
 				o.BGPAdvertisements = append(o.BGPAdvertisements, later(-time.Hour, bgp("zealous", v1beta1.BGPAdvertisementSpec{LocalPref: 100})))
 			}, "192.0.2.1", 64512<<16 | 100, "hunter2", 3,
-			[]lb.Problem{problem("BGPAdvertisement zealous", "spec.localPref", "localPref 100 contradicts localPref 0 of advertisement wan, which makes the same routes of pool blue")},
+			[]lb.Problem{problem("BGPAdvertisement zealous", "spec.localPref", "localPref 100 contradicts localPref 0 of advertisement wan, which advertises the same prefixes of pool blue")},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

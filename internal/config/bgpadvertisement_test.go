@@ -118,7 +118,7 @@ func TestProblemsOfBGPAdvertisements(t *testing.T) {
 
 // An advertisement is not used for pools that conflict with it, but is used for the others.
 func TestAdvertisementsAndPools(t *testing.T) {
-	const localPref = "localPref 200 contradicts localPref 100 of advertisement old, which makes the same routes of pool %s"
+	const localPref = "localPref 200 contradicts localPref 100 of advertisement old, which advertises the same prefixes of pool %s"
 	wide := pool("wide", "203.0.113.0/24")
 	nodes := []lb.Node{node("a", "zone=z1"), node("b", "zone=z2")}
 	preferring := func(localPref uint32, change ...func(*v1beta1.BGPAdvertisementSpec)) v1beta1.BGPAdvertisementSpec {
@@ -191,7 +191,7 @@ func TestAdvertisementsAndPools(t *testing.T) {
 		"different asPathPrepend": {
 			[]string{"1.1.1.0/24"},
 			preferring(0), preferring(0, prepending), "spec.asPathPrepend",
-			"asPathPrepend 2 contradicts asPathPrepend 0 of advertisement old, which makes the same routes of pool narrow",
+			"asPathPrepend 2 contradicts asPathPrepend 0 of advertisement old, which advertises the same prefixes of pool narrow",
 		},
 		"different asPathPrepend for different peers": {[]string{"1.1.1.0/24"}, preferring(0, to("tor-a")), preferring(0, prepending, to("tor-b")), "", ""},
 	} {

@@ -11,12 +11,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Keeper compiles the objects after each change. While an object is invalid, its last valid version stays in use. If that version refers to
-// objects that have since been deleted, it still uses their last known content.
+// Keeper compiles the objects after each change. While an object is invalid, its last valid version stays in use. If that version refers to deleted
+// objects, the Keeper uses their last known content.
 //
 // The controller stores the last valid version in the object itself: see [Keeper.LastValid]. Every process uses the stored version, so a
-// restarted process decides like the others. The Keeper uses the version in its memory until the controller has stored a version for the
-// current generation of the object. It also does so if the installed CRDs lack the field status.lastValid.
+// restarted process decides like the others. The Keeper falls back to the version in its memory if no version is stored for the current generation
+// of the object yet, or if the installed CRDs lack the field status.lastValid.
 // Passwords are never stored: a restarted process takes them from the current BGPPeer and Secret.
 //
 // A Keeper is not safe for concurrent use.
@@ -37,8 +37,8 @@ type history struct {
 	replaced map[lb.ObjectRef]bool
 	// references holds the references of each last valid version that is in use.
 	references map[lb.ObjectRef]references
-	// deletedPools holds the name and labels of deleted pools. Advertisements still select these pools, so that Services with addresses from
-	// them stay announced until a new pool contains the addresses.
+	// deletedPools holds the name and labels of deleted pools. Advertisements still select these pools. Their addresses therefore stay announced
+	// until a new pool contains them.
 	deletedPools []v1beta1.IPAddressPool
 }
 
@@ -159,7 +159,7 @@ func (k *Keeper) update(o Objects, problems []lb.Problem, refs references) {
 	k.lastValid = next
 }
 
-// objectsOf returns the set of objects that have problems. One object can have a very large number of problems.
+// objectsOf returns the objects that have problems. A set keeps lookups fast, because one object can have very many problems.
 func objectsOf(problems []lb.Problem) map[lb.ObjectRef]bool {
 	out := map[lb.ObjectRef]bool{}
 	for _, p := range problems {

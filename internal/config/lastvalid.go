@@ -115,8 +115,8 @@ func (k *Keeper) load(o Objects) {
 	k.lastValid = next
 }
 
-// lacksSecret reports whether a version of a BGPPeer needs a Secret that this process does not have. The controller stores
-// such versions, since it does not read Secrets.
+// lacksSecret reports whether a version of a BGPPeer needs a Secret that this process does not have. The controller does not read Secrets, so it
+// may store such a version as valid.
 func lacksSecret(spec any, current []Secret, remembered map[string]Secret) bool {
 	peer, ok := spec.(v1beta2.BGPPeerSpec)
 	name := peer.PasswordSecret.Name

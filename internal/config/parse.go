@@ -1,8 +1,8 @@
 // Package config compiles the objects that users write into an [lb.Config], and reports what is wrong with them.
 //
 // An invalid object contributes nothing and does not affect other objects. If two objects conflict, the older one is used
-// and the newer one is invalid. If a valid advertisement conflicts with one pool, only that combination is left out: a new
-// pool never withdraws routes and never resets a session.
+// and the newer one is invalid. If a valid advertisement conflicts with one pool, it still applies to its other pools. Adding a pool therefore
+// never withdraws routes or resets a session.
 //
 // A [Keeper] also keeps the last valid version of an object in use until the object is corrected or deleted. If two
 // objects conflict, the Keeper prefers the object that was in use before.

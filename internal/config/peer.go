@@ -48,7 +48,7 @@ func parsePeers(all *report, o Objects, refs references) []lb.Peer {
 
 // checkUnique reports a problem if another peer connects the same node to the same router. The router would keep only one of the two sessions.
 //
-// Unlike MetalLB with FRR, Herald allows different values of myASN and routerID for two peers on one node. The message is the same as in MetalLB.
+// The message is copied from MetalLB. Unlike MetalLB with FRR, Herald does not require the peers of a node to have the same myASN and routerID.
 func (o Objects) checkUnique(r *objectReport, peer lb.Peer, others []lb.Peer) {
 	for _, other := range others {
 		if routerOf(peer) == routerOf(other) && peer.VRF == other.VRF && o.shareNode(peer.Nodes, other.Nodes) {

@@ -17,7 +17,7 @@ type poolPrefixes []rangePrefix
 type rangePrefix struct {
 	// text is the range as the user wrote it.
 	text string
-	// shortest is the largest CIDR block within the range.
+	// shortest is the shortest prefix that lies completely within the range.
 	shortest netip.Prefix
 }
 
@@ -60,7 +60,7 @@ func (o Objects) checkPool(r *objectReport, ad lb.BGPAdvertisement, pool lb.Pool
 	for _, other := range before {
 		field, value, theirs := ad.Attributes.Conflict(other.Attributes)
 		if field != "" && slices.Contains(other.Pools, pool) && o.makeSameRoutes(ad, other, prefixes) {
-			r.add("spec."+field, "%s %d contradicts %[1]s %[3]d of advertisement %s, which makes the same routes of pool %s", field, value, theirs, other.Name, pool)
+			r.add("spec."+field, "%s %d contradicts %[1]s %[3]d of advertisement %s, which advertises the same prefixes of pool %s", field, value, theirs, other.Name, pool)
 			return false
 		}
 	}

@@ -18,7 +18,7 @@ type references struct {
 	// Communities are the values of the aliases, such as "64512:100".
 	Communities map[string]string `json:"communities,omitempty"`
 	Secrets     map[string]Secret `json:"-"`
-	// Pools holds the labels of the pools that ipAddressPoolSelectors match. A deleted pool stays in the map while Services record it.
+	// Pools holds the labels of the pools that ipAddressPoolSelectors match. A deleted pool stays while it is in Objects.RecordedPools.
 	Pools map[string]map[string]string `json:"pools,omitempty"`
 }
 
@@ -116,8 +116,8 @@ func (r references) bfdProfile(peer, name string) (*lb.BFDProfile, error) {
 	return nil, fmt.Errorf("peer %s referencing invalid bfd profile %s", peer, name)
 }
 
-// password resolves the passwordSecret of a BGPPeer. If the Secret is missing or has the wrong type, users' tests expect the exact
-// text of the error, including the space at the end of a line.
+// password resolves the passwordSecret of a BGPPeer. Do not change the errors for a missing Secret or a wrong type: users' tests compare the exact
+// text, including the trailing space.
 func (r references) password(peer v1beta2.BGPPeer) (lb.Secret, error) {
 	name := peer.Spec.PasswordSecret.Name
 	s, exists := r.Secrets[name]

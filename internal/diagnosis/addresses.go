@@ -24,7 +24,7 @@ type Address struct {
 	// BGP lists the nodes that advertise the address. Peers lists the routers that get the routes.
 	BGP   []lb.NodeName `json:"bgp,omitempty"`
 	Peers []lb.PeerName `json:"peers,omitempty"`
-	// Unannounced explains why no node announces the address, although nodes report that they announce the Service.
+	// Unannounced explains why no node announces this address. It is set only if a node has a report for the Service.
 	Unannounced string `json:"unannounced,omitempty"`
 	reason      lb.Reason
 	// Unknown means that the user may not read which nodes announce the address, or that the last announcing node is NotReady. The
@@ -88,8 +88,7 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	return out
 }
 
-// skippedBy reports whether a node does not announce the address, although the node has a report for the Service. It stores the reason in the
-// Address.
+// skippedBy returns true if the node's report lists the address as unannounced, or if the node is NotReady. It stores the reason in a.
 func (a *Address) skippedBy(node lb.NodeName, unannounced []v1beta1.UnannouncedAddress, ready map[lb.NodeName]bool) bool {
 	for _, r := range unannounced {
 		if r.Address == a.Address.String() {
@@ -136,7 +135,7 @@ func carries(peers []v1beta2.BGPPeer, peer string, a netip.Addr) bool {
 // downSessions holds the BGP sessions that speakers report as not established, each with the reason.
 type downSessions map[nodePeer]string
 
-// nodePeer identifies a session. If family is set, it identifies an IP family that the router does not accept in an established session.
+// nodePeer identifies a session. If family is set, the session is established, but the router gets no routes of that IP family.
 type nodePeer struct {
 	node   lb.NodeName
 	peer   lb.PeerName
@@ -230,7 +229,7 @@ func (c Cluster) announcements(selects func(Address) bool) Announcements {
 	return Announcements{Addresses: all, Unreadable: c.Unreadable}
 }
 
-// Failed reports whether no node announces any of the addresses.
+// Failed reports whether Address.Failed is true for every address.
 func (a Announcements) Failed() bool {
 	return !slices.ContainsFunc(a.Addresses, func(a Address) bool { return !a.Failed() })
 }

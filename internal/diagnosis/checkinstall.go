@@ -75,7 +75,7 @@ func checkPermissions(c Cluster, denied []string) Check {
 		out.Skipped = metalLBRuns
 		return out
 	case denied == nil:
-		out.Skipped = "could not ask for the permissions of other accounts"
+		out.Skipped = "could not check the permissions of Herald's service accounts"
 	}
 	for _, permission := range denied {
 		out.Problems = append(out.Problems, Problem{Message: "RBAC does not allow the " + permission, Remedy: applyManifests, Command: "kubectl get clusterroles,roles -A | grep -e metallb -e herald"})
@@ -95,7 +95,7 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 			return out
 		}
 		out.Problems = []Problem{{
-			Message: "the cluster has no webhook configuration of Herald, so mistakes are not refused",
+			Message: "Herald's webhook configuration is missing, so invalid objects are not refused",
 			Remedy:  applyManifests,
 			Command: "kubectl get validatingwebhookconfigurations",
 		}}
@@ -113,7 +113,7 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 	ready := func(e discoveryv1.Endpoint) bool { return e.Conditions.Ready == nil || *e.Conditions.Ready }
 	switch {
 	case s.WebhookEndpoints != nil && !slices.ContainsFunc(s.WebhookEndpoints.Items, func(slice discoveryv1.EndpointSlice) bool { return slices.ContainsFunc(slice.Endpoints, ready) }):
-		return problem("no controller pod is ready to answer the webhook, so mistakes are not refused", "Check the controller pods.")
+		return problem("no controller pod is ready to answer the webhook, so invalid objects are not refused", "Check the controller pods.")
 	case s.Refusal != nil && strings.Contains(*s.Refusal, "failed calling webhook"):
 		return problem(fmt.Sprintf("the API server cannot reach the webhook: %s", *s.Refusal), "Allow connections from the API server to port 9443 of the controller pods.")
 	case s.Refusal != nil && *s.Refusal == "":

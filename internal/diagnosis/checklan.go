@@ -25,7 +25,7 @@ func checkLAN(c Cluster, s Surroundings) Check {
 	slices.SortFunc(addresses, func(a, b Address) int { return a.Address.Compare(b.Address) })
 	for _, a := range addresses {
 		machines, asked := s.LAN[a.Address]
-		// This machine does not receive its own requests.
+		// Expect no answer if this machine is the announcing node: it does not receive its own requests.
 		expected := a.Layer2 != "" && a.Layer2 != s.ThisNode
 		if !asked || a.Unknown || len(machines) == 0 && !expected {
 			continue

@@ -36,7 +36,8 @@ func checkExcludedNodes(view plan.View) Check {
 	return out
 }
 
-// checkProxy checks that kube-proxy does not answer ARP for all addresses. In IPVS mode, kube-proxy adds the addresses to a link of each node.
+// checkProxy checks that kube-proxy does not answer ARP for all addresses. In IPVS mode, it adds them to an interface of each node, so the kernel
+// answers for them unless strictARP is set.
 func checkProxy(c lb.Config, proxy *corev1.ConfigMap) Check {
 	out := Check{Name: "kube-proxy leaves ARP to Herald"}
 	if proxy == nil {

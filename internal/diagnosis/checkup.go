@@ -34,7 +34,7 @@ type Surroundings struct {
 	Refusal *string
 	// Heartbeats are the Leases of the kubelets.
 	Heartbeats []coordinationv1.Lease
-	// LAN maps each queried address to the hardware addresses that answered for it in the network of this machine.
+	// LAN maps each address that this machine queried in its network to the MAC addresses that answered.
 	LAN map[netip.Addr][]string
 	// ThisNode is the node on which the plugin runs, or "".
 	ThisNode lb.NodeName

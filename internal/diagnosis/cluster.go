@@ -27,7 +27,7 @@ type Cluster struct {
 	States   map[lb.NodeName]v1beta1.ConfigurationStateStatus
 	Sessions []v1beta1.BGPSessionState
 	Services []Service
-	// The next four fields may hold the data of only one Service.
+	// If the question is about one Service, the next four fields may lack the data of the other Services.
 	Layer2    map[lb.ServiceKey][]Layer2Report
 	BGP       map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus
 	Endpoints map[lb.ServiceKey][]lb.Endpoint

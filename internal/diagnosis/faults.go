@@ -103,8 +103,8 @@ func withoutPrefix(s Service, message string) string {
 	return strings.TrimPrefix(message, fmt.Sprintf("Failed to allocate IP for %q: ", s.Key))
 }
 
-// NeedsReports reports whether only the speakers' reports can show which Services are announced. MetalLB writes no conditions, and conditions are
-// stale if no controller is Ready.
+// NeedsReports returns true if the conditions do not show which Services are announced, so that the speakers' reports are needed. Conditions are
+// missing with MetalLB, and stale if no controller is Ready.
 func (c Cluster) NeedsReports() bool {
 	old := c.hasOldConditions()
 	return slices.ContainsFunc(c.Services, func(s Service) bool { return len(s.Addresses) > 0 && (old || s.Announced == nil) })
@@ -182,8 +182,8 @@ func countServices(total int, faults []fault) ServiceCounts {
 // maxCauses limits the number of Problems with the same effect and reason.
 const maxCauses = 8
 
-// serviceProblems returns one Problem for each group of Services with the same effect and cause. Each Service can have a different cause. If
-// a reason has too many causes, the rarest causes are merged into one Problem.
+// serviceProblems returns one Problem for each group of Services with the same effect and cause. A cause is the message of a fault. If a reason has
+// more than maxCauses causes, the rarest are merged into one Problem.
 func serviceProblems(faults []fault) []Problem {
 	slices.SortStableFunc(faults, func(a, b fault) int {
 		return cmp.Or(cmp.Compare(a.effect, b.effect), cmp.Compare(a.reason, b.reason), a.service.Compare(b.service))

@@ -28,11 +28,11 @@ type Move struct {
 	Service string      `json:"service"`
 	From    lb.NodeName `json:"from"`
 	To      lb.NodeName `json:"to"`
-	// Reason says why the former node lost the Service. It is empty if the node could have kept the Service, and always empty with MetalLB.
+	// Reason says why the node From lost the Service. It is empty if that node was still a candidate, and always empty with MetalLB.
 	Reason string `json:"reason,omitempty"`
 	// Outage says how long no node answered. It is nil if the speaker did not measure the outage.
 	Outage *metav1.Duration `json:"outage,omitempty"`
-	// Why explains why the former node cannot announce the Service now. It is empty if the node can announce the Service.
+	// Why explains why the node From cannot announce the Service now. It is empty if the node can announce the Service.
 	Why string `json:"why,omitempty"`
 }
 
@@ -135,7 +135,7 @@ func addRecorded(moves []Move, m Move) []Move {
 	return moves
 }
 
-// sameMove is the longest time between the two events of one move. Event timestamps have only whole seconds.
+// sameMove is the longest time between two events that count as the same move. Event timestamps have only whole seconds.
 const sameMove = 2 * time.Second
 
 func (m Move) isSame(o Move) bool {

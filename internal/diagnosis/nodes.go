@@ -104,7 +104,7 @@ func (n NodeSummary) DescribeNetworks() string {
 	return strings.Join(out, ", ")
 }
 
-// reportsOf returns what the speakers report about their nodes for the election of owners. Speakers of MetalLB report nothing.
+// reportsOf returns the networks and kube-proxy state of each node, which the election of owners needs. Speakers of MetalLB report nothing.
 func reportsOf(states map[lb.NodeName]v1beta1.ConfigurationStateStatus) map[lb.NodeName]plan.Report {
 	out := map[lb.NodeName]plan.Report{}
 	for node, state := range states {
@@ -130,8 +130,7 @@ func findReport(state v1beta1.ConfigurationStateStatus, reason lb.Reason) *metav
 	return &state.Conditions[i]
 }
 
-// notForwarded matches what a speaker reports if its node does not forward packets for announced addresses of one IP family. The submatch is the
-// first of these addresses.
+// notForwarded matches a speaker's report that its node does not forward packets of one IP family. The submatch is the first affected address.
 var notForwarded = regexp.MustCompile(`packets for (\S+) are not forwarded`)
 
 // forwardingFailure returns why a node may not forward packets for an address that it announces. The reason is empty if no failure is reported.

@@ -41,7 +41,7 @@ func (d *Diagnosis) Overview() Overview {
 	if len(d.Pods) == 0 && slices.Contains(d.Unreadable, Unreadable{"IPAddressPool", MissingCRD}) {
 		o.Verdict = "Herald is not installed."
 		o.Problems = []Problem{{
-			Message: fmt.Sprintf("the cluster has no IPAddressPools, and there is no Herald pod in namespace %s", d.Namespace),
+			Message: fmt.Sprintf("the CRD of IPAddressPools is missing, and there is no Herald pod in namespace %s", d.Namespace),
 			Remedy:  "Install Herald, or name its namespace with --herald-namespace.",
 		}}
 		return o

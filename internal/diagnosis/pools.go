@@ -63,7 +63,7 @@ func (d *Diagnosis) IPAddressPools() Pools {
 		}
 		out.Pools[i].AdvertisementsUnknown = d.lacks("L2Advertisement", "BGPAdvertisement")
 		out.Pools[i].ReservedIPv4, out.Pools[i].ReservedIPv6 = p.Status.ReservedIPv4, p.Status.ReservedIPv6
-		if d.lacks("Service") { // the controller has counted the addresses of all Services
+		if d.lacks("Service") { // the user cannot list Services, so use the controller's counts
 			out.Pools[i].AssignedIPv4, out.Pools[i].AvailableIPv4 = p.Status.AssignedIPv4, p.Status.AvailableIPv4
 			out.Pools[i].AssignedIPv6, out.Pools[i].AvailableIPv6 = p.Status.AssignedIPv6, p.Status.AvailableIPv6
 		}

@@ -79,7 +79,7 @@ func removeUnsent(routes []Route, down downSessions) (sent int) {
 	return sent
 }
 
-// computeRoutes returns the routes of all nodes, and which addresses have a route.
+// computeRoutes returns the routes of all nodes, and the set of addresses that have a route.
 func computeRoutes(view plan.View, services []plan.ServiceEndpoints) ([]Route, map[serviceAddress]bool) {
 	type route struct {
 		peer       lb.PeerName

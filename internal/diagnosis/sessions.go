@@ -80,7 +80,7 @@ func (d *Diagnosis) BGPSessions() Sessions {
 	return out
 }
 
-// reportedSession returns a session as its speaker reports it. A speaker on a failed node reports nothing any more.
+// reportedSession returns a session as its speaker reports it. If the node is NotReady, the report may be stale, so the state is Unknown.
 func reportedSession(s v1beta1.BGPSessionStateStatus, nodes map[lb.NodeName]bool) Session {
 	out := Session{
 		Node: lb.NodeName(s.Node), Peer: lb.PeerName(s.BGPPeer), Router: s.Peer, State: s.BGPStatus, Since: s.Since, BFD: s.BFDStatus, Routes: s.PrefixesAdvertised,

@@ -101,7 +101,7 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 		out[i].Addresses, out[i].Pool = had[s.Key].Addresses, had[s.Key].Pool
 		delete(had, s.Key)
 	}
-	for _, s := range before { // in a fixed order, because it decides which waiting Service gets which address
+	for _, s := range before { // not over the map: the order of the releases decides which waiting Service gets which address
 		if _, deleted := had[s.Key]; deleted {
 			a.Release(s.Key)
 		}

@@ -110,7 +110,7 @@ func describeAnnounced(s Service, addresses []Address) (text string, unknown boo
 	return fmt.Sprintf("%s has the address %s; it is unknown whether a node announces it", s.Key, lb.JoinAddresses(s.Addresses)), true
 }
 
-// whyNotForwarded returns why packets may not reach the pods of a Service, although nodes announce it, or nil.
+// whyNotForwarded returns why packets may not reach the pods of an announced Service. It returns nil if no node reports such a problem.
 func whyNotForwarded(states map[lb.NodeName]v1beta1.ConfigurationStateStatus, s Service, addresses []Address) *Problem {
 	for _, a := range addresses {
 		for _, node := range append([]lb.NodeName{a.Layer2}, a.BGP...) {
@@ -165,7 +165,7 @@ func describeLayer2(node lb.NodeName, addresses []Address, why plan.Unannounced)
 	case slices.ContainsFunc(addresses, func(a Address) bool { return a.Layer2 != "" }):
 		return "can take over"
 	}
-	return "does not announce; no reason is known from outside of the node"
+	return "does not announce; reason unknown, check the speaker's log"
 }
 
 // describeBGP says to which peers a node advertises a Service, or why it does not.
@@ -210,8 +210,8 @@ func newestEvents(all []corev1.Event, uid string) []Event {
 			out = append(out, Event{Time: lastSeen(e), Type: e.Type, Reason: e.Reason, Message: e.Message})
 		}
 	}
-	// Timestamps have only whole seconds. The API server sorts events by name, which contains the exact time, so reversing the list
-	// puts the newest event of each second first.
+	// Timestamps have only whole seconds. The API server sorts events by name, and the name contains the exact time.
+	// Reversing the list therefore puts the newest event of each second first.
 	slices.Reverse(out)
 	slices.SortStableFunc(out, func(a, b Event) int { return b.Time.Compare(a.Time.Time) })
 	return out[:min(maxEvents, len(out))]

@@ -45,7 +45,7 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 	a.Restore(services)
 	decisions := make([]lb.Decision, len(services))
 	for i, svc := range services {
-		// A pending status write may still store the Service's previous addresses.
+		// The previous addresses count as shown, because a pending write may still put them in the status.
 		had := a.Addresses(svc.Key)
 		decisions[i] = a.assignShown(svc, append(without(svc.Addresses, had), had...))
 	}
@@ -101,7 +101,7 @@ func (a *Allocator) Restore(services []lb.Service) {
 // never takes an address from another Service. However, it may give freed addresses to waiting Services: see [Allocator.NewlyAssigned].
 func (a *Allocator) Assign(svc lb.Service) lb.Decision { return a.assignShown(svc, svc.Addresses) }
 
-// assignShown is like Assign. shown lists the addresses that the status of the Service may show.
+// assignShown is like Assign. shown lists the addresses that are in the Service's status, or that a pending write may put there.
 func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision {
 	if a.isRecreated(svc) {
 		a.remove(svc.Key)

@@ -29,7 +29,7 @@ func (a *Allocator) decideForeign(svc lb.Service) (lb.Decision, need) {
 	svc.Addresses = nil
 	var d lb.Decision
 	var missing need
-	switch { // the address may be from a pool that is invalid or not created yet
+	switch { // do not replace the address yet: it may belong to a pool that is invalid or not created yet
 	case len(a.pools) > 0 && a.incomplete:
 		d = failure(svc, "an IPAddressPool is invalid")
 	case len(a.pools) > 0 && a.inGrace:
@@ -39,7 +39,7 @@ func (a *Allocator) decideForeign(svc lb.Service) (lb.Decision, need) {
 	}
 	if len(d.Addresses) == 0 {
 		d.KeepStatus = true
-		d.Message += "; the address in the status was not assigned by Herald, and stays"
+		d.Message += "; the Service keeps the address in its status, which Herald did not assign"
 	}
 	return d, missing
 }
@@ -59,8 +59,8 @@ func clearMessage(svc lb.Service, now []netip.Addr, why string) string {
 	return fmt.Sprintf("released %s: %s", lb.JoinAddresses(lost), why)
 }
 
-// describeNew sets Reason and Message if the decision has addresses that the status does not show yet. It compares with the status, so that
-// repeated decisions have the same message until the status is written.
+// describeNew sets Reason and Message if the decision has addresses that the status does not show yet. Repeated decisions therefore have the
+// same message until the status is written.
 func describeNew(d lb.Decision, inStatus []netip.Addr) lb.Decision {
 	added := without(d.Addresses, inStatus)
 	if len(added) == 0 || d.Reason != lb.IPKept && d.Reason != lb.AdditionalAssignFailed {

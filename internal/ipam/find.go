@@ -21,7 +21,7 @@ func (f *finder) find(n need) []netip.Addr {
 	}
 	var formerPool [][]*pool // the Service's former pool is tried first, even if other pools have free addresses by now
 	if former := f.formerAddresses(n); len(former) > 0 {
-		if n.families.oneIsEnough && n.families.match(former) { // the two addresses may be in different pools by now
+		if n.families.oneIsEnough && n.families.match(former) { // checked here, because the search below needs both addresses in one pool
 			return former
 		}
 		formerPool = [][]*pool{{f.poolOf(former[0])}}

@@ -9,7 +9,7 @@ import (
 )
 
 // handovers records the addresses that Services have lost, but may still show in their status. The next Service shows such an address only
-// after it has been removed from the status of the previous Service. Two Services therefore never show an address that they may not share,
+// when the status of the previous Service no longer has it. Two Services therefore never show an address that they may not share,
 // regardless of the order of the writes.
 type handovers struct {
 	lost map[lb.ServiceKey]loss
@@ -55,8 +55,8 @@ func (h *handovers) addLost(key lb.ServiceKey, lost []netip.Addr, why string) {
 	h.setLost(key, append(without(lost, known), known...), why)
 }
 
-// Showable returns the part of a decision that the status of the Service may show now. When the status may show more addresses,
-// [Allocator.NewlyAssigned] returns the Service.
+// Showable returns the part of a decision that the status of the Service may show now. If Showable omits an address,
+// [Allocator.NewlyAssigned] returns the Service as soon as no previous Service shows that address.
 func (h *handovers) Showable(svc lb.Service, d lb.Decision) lb.Decision {
 	var free []netip.Addr
 	for _, a := range d.Addresses {

@@ -17,7 +17,7 @@ type poolSet struct {
 	incomplete bool
 	// inGrace means that Services keep addresses which the pools no longer allow.
 	inGrace bool
-	// leftovers are the names of objects that configured addresses for another load balancer.
+	// leftovers names the address configuration objects that another load balancer left behind.
 	leftovers []string
 }
 
@@ -52,7 +52,7 @@ func Removes(before, now []lb.Pool) bool {
 // rename, split and merge pools in several steps. Assign all Services again afterwards.
 func (ps *poolSet) SetGrace(active bool) { ps.inGrace = active }
 
-// SetLeftovers sets the names of objects that configured addresses for another load balancer. While there is no pool, messages name these objects.
+// SetLeftovers sets the names of the configuration objects that another load balancer left behind. While there is no pool, messages list them.
 func (ps *poolSet) SetLeftovers(names []string) { ps.leftovers = names }
 
 // rangeOf returns the range that contains the address, or nil.
@@ -85,8 +85,8 @@ func (ps *poolSet) poolNamed(name lb.PoolName) *pool {
 	return ps.pools[i]
 }
 
-// whyNotAllowed returns why the pools do not allow a Service to keep an address, or "". A Service gets both addresses from one pool, but
-// keeps them when that pool is split.
+// whyNotAllowed returns why the pools do not allow a Service to keep an address, or "". It checks each address separately, so
+// a dual-stack Service keeps both addresses when its pool is split.
 func (ps *poolSet) whyNotAllowed(svc lb.Service, addr netip.Addr) string {
 	r := ps.rangeOf(addr)
 	switch {
@@ -150,7 +150,7 @@ func (ps *poolSet) secondFamily(svc lb.Service, wanted families, current []netip
 func (ps *poolSet) whyLostLater(svc lb.Service, kept []netip.Addr) string {
 	for _, addr := range kept {
 		if why := ps.whyNotAllowed(svc, addr); why != "" {
-			return why + "; the Service loses the address after the grace period for changes of pools"
+			return why + "; the Service loses the address when the grace period for pool changes ends"
 		}
 	}
 	return ""

@@ -99,7 +99,7 @@ func (l *ledger) Remember(service lb.ServiceKey, addrs []netip.Addr) {
 	}
 }
 
-// withLostAddresses returns the Service with the addresses that it had until another program replaced its whole status.
+// withLostAddresses returns the Service with its former addresses if another program has replaced its whole status.
 func (l *ledger) withLostAddresses(svc lb.Service) lb.Service {
 	former := l.reuse.former[svc.Key]
 	if len(former) == 0 || !svc.StatusReplaced {
@@ -189,9 +189,9 @@ func (l *ledger) RestoreReservations(recorded []lb.Reservation) {
 		if l.reuse.delay == 0 || l.isTaken(reserved.Address) || !reserved.Until.After(l.reuse.now) {
 			continue
 		}
-		// More than the delay remains if the delay is shorter now, or if another clock was wrong.
+		// Limit the reservation to the delay: the delay may have been reduced, or the previous leader's clock may have been wrong.
 		remaining := min(reserved.Until.Sub(l.reuse.now), l.reuse.delay)
-		// The time keeps the monotonic reading of now. After a jump back of the clock, this release would otherwise delay all later ones.
+		// Derive the time from now, to keep the monotonic clock. Otherwise, if the wall clock jumps back, later releases would expire late.
 		r := release{address: reserved.Address, at: l.reuse.now.Add(remaining - l.reuse.delay)}
 		l.reuse.resting[r.address] = r
 		l.reuse.released = append(l.reuse.released, r)

@@ -738,7 +738,7 @@ func TestRestart(t *testing.T) {
 }
 
 func TestStatusesOfOtherPrograms(t *testing.T) {
-	const stays = "; the address in the status was not assigned by Herald, and stays"
+	const stays = "; the Service keeps the address in its status, which Herald did not assign"
 	blue := pool("blue", "192.0.2.1-192.0.2.3")
 	run(t, []scenario{
 		{"an address that another program writes does not replace the assigned one", []step{

@@ -60,8 +60,8 @@ type user struct {
 // noService is the key to pass to conflict for a Service that has no address yet.
 var noService lb.ServiceKey
 
-// conflict returns another Service that prevents a Service from using the address, and the reason. If there are several, it returns the first
-// by name.
+// conflict returns the user of the address that cannot share it with the given Service, and the reason. If there are several such users, it
+// returns the first by name.
 func (u users) conflict(key lb.ServiceKey, s sharing) (other lb.ServiceKey, why string) {
 	for _, o := range u {
 		if o.key == key {

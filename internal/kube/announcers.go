@@ -75,7 +75,7 @@ func (a *Announcers) Of(key lb.ServiceKey) ([]Announcer, bool) {
 // for the permission.
 func (a *Announcers) Start(ctx context.Context, changed func(lb.ServiceKey), synced func()) {
 	readable := AwaitReadable(ctx, a.client, a.namespace, func() {
-		level.Info(a.logger).Log("msg", "Services do not show who announces them: ServiceL2Statuses and ServiceBGPStatuses cannot be read (missing CRD or RBAC permission)")
+		level.Info(a.logger).Log("msg", "cannot read ServiceL2Statuses and ServiceBGPStatuses (missing CRD or RBAC permission); Services will not list the nodes that announce them")
 	}, &v1beta1.ServiceL2StatusList{}, &v1beta1.ServiceBGPStatusList{})
 	if !readable {
 		return

@@ -16,8 +16,8 @@ import (
 const fromPool = " from pool "
 
 // AssignmentMessage returns the message of the condition AddressAssigned of a Service with addresses. The message is also the
-// record of these addresses, because other programs may overwrite status.loadBalancer. To change the message, users need the
-// permission for services/status.
+// record of these addresses, because other programs may overwrite status.loadBalancer. Unlike an annotation, the message can only be changed
+// with the permission for services/status.
 func AssignmentMessage(addrs []netip.Addr, pool lb.PoolName, note string) string {
 	message := lb.JoinAddresses(addrs) + fromPool + strconv.Quote(string(pool))
 	if note != "" {

@@ -58,7 +58,7 @@ func CacheOptions(namespace string, r Reporter) cache.Options {
 	}
 }
 
-// NewCache creates a cache without the kinds that have no CRD in this cluster: controller-runtime would fail on them.
+// NewCache creates a cache. It omits kinds whose CRD is missing, because controller-runtime would fail on them.
 func NewCache(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
 	for kind := range o.ByObject {
 		if _, err := apiutil.IsObjectNamespaced(kind, o.Scheme, o.Mapper); meta.IsNoMatchError(err) {
@@ -123,8 +123,8 @@ func stripNode(obj any) (any, error) {
 }
 
 // stripService keeps only the fields that decide which node announces a Service. It drops all annotations except Herald's, because kubectl's
-// last-applied annotation is as large as the object. It drops all conditions, except that it keeps AddressAssigned if another program has overwritten
-// the addresses in the status.
+// last-applied annotation is as large as the object. Of the conditions, it keeps only AddressAssigned, and only if another program has
+// overwritten the addresses in the status.
 func stripService(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Service); ok {
 		maps.DeleteFunc(o.Annotations, func(name, _ string) bool {

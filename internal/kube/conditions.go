@@ -1,12 +1,15 @@
 package kube
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
@@ -35,6 +38,29 @@ func SetConditions(o client.Object, want ...Condition) {
 			Type: c.Type, Status: c.Status, Reason: inCamelCase(c.Reason), Message: c.Message, ObservedGeneration: o.GetGeneration(),
 		})
 	}
+}
+
+// RemoveConditions removes Herald's conditions from a Service, and reports whether it had any.
+func RemoveConditions(svc *corev1.Service) bool {
+	before := len(svc.Status.Conditions)
+	SetConditions(svc, Condition{Type: AddressAssigned}, Condition{Type: Announced})
+	return len(svc.Status.Conditions) < before
+}
+
+// RemoveAllConditions removes Herald's conditions from all Services of a class in the cluster. It updates each status, because MetalLB's roles do
+// not permit patches.
+func RemoveAllConditions(ctx context.Context, c client.Client, class string) error {
+	var list corev1.ServiceList
+	if err := c.List(ctx, &list); err != nil {
+		return fmt.Errorf("list Services: %w", err)
+	}
+	failed := make([]error, len(list.Items))
+	workqueue.ParallelizeUntil(ctx, 20, len(list.Items), func(i int) {
+		if svc := &list.Items[i]; Handled(svc, class) && RemoveConditions(svc) {
+			failed[i] = client.IgnoreNotFound(c.Status().Update(ctx, svc))
+		}
+	})
+	return errors.Join(append(failed, ctx.Err())...)
 }
 
 func conditionsOf(o client.Object) *[]metav1.Condition {

@@ -23,7 +23,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// The field managers that apply ConfigurationStates have MetalLB's names.
+// Herald applies ConfigurationStates with the same field manager names as MetalLB.
 const (
 	controllerManager = "poolReconciler"
 	speakerManager    = "configReconciler"
@@ -100,7 +100,7 @@ func NewConfigurationState(l log.Logger, c cluster.Cluster, namespace string, r 
 func (s *ConfigurationState) Watch(ctx context.Context, c cluster.Cluster) error {
 	err := OnEach(ctx, c.GetCache(), &v1beta1.ConfigurationState{}, func(client.Object) { s.changed.Notify() })
 	if s.unsupported = meta.IsNoMatchError(err); s.unsupported {
-		level.Info(s.logger).Log("msg", "no ConfigurationState is written: its CRD is missing; install it and restart")
+		level.Info(s.logger).Log("msg", "cannot write a ConfigurationState: the CRD is missing; install it and restart this pod")
 		return nil
 	}
 	return err
@@ -187,11 +187,11 @@ func (s *ConfigurationState) write(ctx context.Context) error {
 func (s *ConfigurationState) reportRival(ctx context.Context, ref lb.ObjectRef) {
 	o := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: s.Name}}
 	if rival := s.contests.nameRival(ctx, s.reader, ref, o); rival != "" && s.Events != nil {
-		s.Events.Warning(o, lb.StatusContested, rival+" keeps changing this object; Herald restores it at most once in "+longestStatusPause.String())
+		s.Events.Warning(o, lb.StatusContested, rival+" keeps changing this object; Herald restores it at most once every "+longestStatusPause.String())
 	}
 }
 
-// Contested returns 1 for the kind ConfigurationState while another program keeps changing the object.
+// Contested returns {"ConfigurationState": 1} while another program keeps changing the object.
 func (s *ConfigurationState) Contested() map[string]int { return s.contests.Count() }
 
 // ContestedBy returns the program that keeps changing the object, under the key ConfigurationState.

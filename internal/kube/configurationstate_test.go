@@ -236,7 +236,7 @@ func TestAProgramThatKeepsChangingAConfigurationStateCausesFewWrites(t *testing.
 		if got := s.Contested()["ConfigurationState"]; got != 1 {
 			t.Errorf("%d contested objects, want 1", got)
 		}
-		event := `controller: statusContested: another program keeps changing this object; Herald restores it at most once in 30s`
+		event := `controller: statusContested: another program keeps changing this object; Herald restores it at most once every 30s`
 		if diff := cmp.Diff([]string{event}, c.events.events); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}

@@ -116,7 +116,7 @@ func (w *StatusWriter) Restored(ctx context.Context, o client.Object, content st
 // reportRival finds out which program keeps changing a part of an object, records an event, and returns the program.
 func (w *StatusWriter) reportRival(ctx context.Context, o client.Object, part string) (rival string) {
 	rival = findRival(ctx, w.stored, client.ObjectKeyFromObject(o), newLike(o))
-	w.events.Warning(o, lb.StatusContested, fmt.Sprintf("%s keeps changing %s; Herald restores it at most once in %s", rival, part, longestStatusPause))
+	w.events.Warning(o, lb.StatusContested, fmt.Sprintf("%s keeps changing %s; Herald restores it at most once every %s", rival, part, longestStatusPause))
 	return rival
 }
 
@@ -132,7 +132,7 @@ func findRival(ctx context.Context, stored client.Reader, key client.ObjectKey, 
 
 func contestMessage(rival string) string { return rival + " keeps changing the status" }
 
-// lastManager returns the other program that has changed an object last, or "" if no other program has changed it recently. A program that
+// lastManager returns the last field manager other than Herald that changed an object recently, or "" if there is none. A program that
 // only removes fields does not appear in the managed fields.
 func lastManager(fields []metav1.ManagedFieldsEntry) string {
 	others := slices.DeleteFunc(slices.Clone(fields), func(e metav1.ManagedFieldsEntry) bool {

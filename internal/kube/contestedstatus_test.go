@@ -142,7 +142,7 @@ func TestAContestedStatusIsWrittenRarely(t *testing.T) {
 				if n := r.contend(tc.object, tc.want, 5*time.Minute); n < 5 || n > 10 {
 					t.Errorf("%d writes in 5 minutes, want at most one each 30 s", n)
 				}
-				event := `web: statusContested: the field manager "k3s" keeps changing the status; Herald restores it at most once in 30s`
+				event := `web: statusContested: the field manager "k3s" keeps changing the status; Herald restores it at most once every 30s`
 				if diff := cmp.Diff([]string{event}, r.events); diff != "" {
 					t.Errorf("events (-want +got):\n%s", diff)
 				}
@@ -207,7 +207,7 @@ func TestAnObjectThatAnotherProgramKeepsChangingIsRestoredWithPauses(t *testing.
 		if diff := cmp.Diff(map[string]int{"ValidatingWebhookConfiguration": 1}, r.writer.Contested()); diff != "" {
 			t.Errorf("contested objects (-want +got):\n%s", diff)
 		}
-		event := `webhooks: statusContested: the field manager "k3s" keeps changing this object; Herald restores it at most once in 30s`
+		event := `webhooks: statusContested: the field manager "k3s" keeps changing this object; Herald restores it at most once every 30s`
 		if diff := cmp.Diff([]string{event}, r.events); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}

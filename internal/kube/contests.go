@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// freeRewrites is how often Herald restores an object without a pause. Somebody may delete or edit it by mistake.
+	// freeRewrites is how often Herald restores an object without a pause, in case somebody deleted or edited it by mistake.
 	freeRewrites = 3
 	// firstPause is the first pause after the free rewrites. It doubles with each rewrite.
 	firstPause = 10 * time.Second
 	// contestEnd is the time without a rewrite after which an object is no longer contested.
 	contestEnd = 5 * time.Minute
-	// eventTime is the time after which an event names the rival again. API servers delete events after an hour.
+	// eventTime is the interval at which Herald repeats the event that names the rival, because API servers delete events after an hour.
 	eventTime = 30 * time.Minute
 )
 
@@ -86,7 +86,7 @@ func (c *Contests) Lost(o lb.ObjectRef, rival string) {
 // Wrote records that this content was written to an object.
 func (c *Contests) Wrote(o lb.ObjectRef, content string) { c.record(o, content, false) }
 
-// Created records that an object was created for this content. If Herald has written it before, this is a rewrite, even with new content.
+// Created records that Herald created an object with this content. Recreating an object counts as a rewrite, even if the content is new.
 func (c *Contests) Created(o lb.ObjectRef, content string) { c.record(o, content, true) }
 
 func (c *Contests) record(o lb.ObjectRef, content string, created bool) {
@@ -105,7 +105,7 @@ func (c *Contests) record(o lb.ObjectRef, content string, created bool) {
 	if (created || last.content == now.content) && time.Since(last.at) < contestEnd {
 		if now.rewrites = last.rewrites + 1; now.rewrites >= freeRewrites {
 			pause := min(c.longestPause, firstPause<<min(now.rewrites-freeRewrites, 8))
-			now.pause = pause + rand.N(pause/2) // two speakers must not write in step
+			now.pause = pause + rand.N(pause/2) // jitter, so that two speakers do not write at the same time
 			now.until = now.at.Add(contestEnd)
 		}
 		if created {

@@ -22,8 +22,8 @@ type Events struct {
 	recording   watch.Interface
 }
 
-// correlated is the number of objects for which client-go looks for repeated events. Herald rarely repeats an event. The default is 4,096
-// objects, and each takes 2 KiB.
+// correlated is the size of client-go's cache for detecting repeated events. The default is 4,096 entries of 2 KiB each. A small cache is
+// enough, because Herald rarely repeats an event.
 const correlated = 256
 
 // NewEvents returns Events with the component as source, such as "metallb-speaker". It uses core/v1 Events, because MetalLB's roles permit that API.

@@ -36,7 +36,7 @@ func deletedObject(o any) any {
 	return o
 }
 
-// crdRetry is the pause between two checks for a missing CRD. An API server that has just started does not serve CRDs yet.
+// crdRetry is the pause between two checks for a missing CRD. A CRD can also seem missing because the API server has just started.
 const crdRetry = 5 * time.Second
 
 // OnChangeOnceDefined is like OnChange, but waits while the CRD of the kind is missing, and calls missing with the error of each

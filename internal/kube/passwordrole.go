@@ -28,7 +28,7 @@ const (
 )
 
 // PasswordRole permits the speakers to read the Secrets that BGPPeers name in passwordSecret, and no others. To do so, it writes the rules of a Role.
-// The manifests contain this Role without rules. MetalLB's manifests lack the Role, and permit the speakers to read all Secrets.
+// Herald's manifests contain this Role without rules. MetalLB's manifests lack the Role, and permit the speakers to read all Secrets.
 type PasswordRole struct {
 	logger  log.Logger
 	writer  *StatusWriter

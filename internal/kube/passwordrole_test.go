@@ -87,7 +87,7 @@ func TestTheRoleOfTheSpeakersNamesThePasswordsOfAllPeers(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		event := "metallb-bgp-passwords: statusContested: another program keeps changing this object; Herald restores it at most once in 30s"
+		event := "metallb-bgp-passwords: statusContested: another program keeps changing this object; Herald restores it at most once every 30s"
 		if diff := cmp.Diff([]string{event}, events.events); diff != "" {
 			t.Errorf("events in a contest (-want +got):\n%s", diff)
 		}

@@ -22,8 +22,8 @@ import (
 const (
 	// replaceTime is how long another node may take between deleting an object and creating its own.
 	replaceTime = 200 * time.Millisecond
-	// recent is an age limit. If an object is younger, its node probably works, even if that node's speaker is not in the ring. This node
-	// also waits this long before it replaces such an object.
+	// recent is the age below which an object suggests that its node works, even if gossip does not know that node's speaker. This node also waits
+	// this long before it replaces such an object.
 	recent = 5 * time.Second
 	// rivalCheck is the pause between two checks of the objects that rivals hold. It grows by rivalCheckEach for each such object, because
 	// all nodes may have rivals at the same time.
@@ -34,7 +34,7 @@ const (
 )
 
 // rival is another node that reports the same Service as this node. Both believe that they own the Service, because their speakers do not see each
-// other. If each of them restored its own object, they would never stop, and the writes would grow with the number of nodes and Services.
+// other. If both restored their objects, they would overwrite each other forever, with more writes for each further node and Service.
 // So this node leaves the object to the rival until the rival withdraws the Service, or its node fails.
 type rival struct {
 	node  string // as in the label of the object; empty if there is no rival

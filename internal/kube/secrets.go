@@ -57,9 +57,9 @@ func NewSecrets(l log.Logger, c client.WithWatch, namespace string, changed func
 	return &Secrets{logger: l, client: c, namespace: namespace, changed: changed, requested: wake.New(), failing: map[string]error{}}
 }
 
-// Get requests the Secrets with these names, and drops all other Secrets. It returns the last read version of each existing Secret, and an
-// entry with the error for each unreadable Secret. complete is false until each Secret has a first result. Get does not wait for the API
-// server.
+// Get requests the Secrets with these names, and drops all other Secrets. It returns the last known version of each existing Secret, and an entry
+// with the error for each unreadable Secret. complete is false until the first read of each Secret has succeeded or failed. Get does not wait for
+// the API server.
 func (s *Secrets) Get(names []string) (secrets []config.Secret, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -210,7 +210,7 @@ func (s *Secrets) replace(secret config.Secret, err error) (changed bool) {
 		return false
 	}
 	if err != nil && s.failing[secret.Name] == nil {
-		level.Error(s.logger).Log("msg", "secret not read", "name", secret.Name, "error", err, "lastVersionInUse", known != nil)
+		level.Error(s.logger).Log("msg", "cannot read Secret", "name", secret.Name, "error", err, "lastVersionInUse", known != nil)
 	}
 	s.failing[secret.Name] = err
 	if known != nil && (err != nil || *known == secret) {

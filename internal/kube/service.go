@@ -71,7 +71,7 @@ func Service(svc *corev1.Service) lb.Service {
 		StatusReplaced:  AssignmentLost(svc),
 	}
 	if out.Foreign = isForeign(svc); out.Foreign {
-		out.Pool = "" // users can write annotations
+		out.Pool = "" // do not trust the annotation: users can write it
 	}
 	if svc.Spec.IPFamilyPolicy != nil {
 		out.FamilyPolicy = lb.FamilyPolicy(*svc.Spec.IPFamilyPolicy)
@@ -125,7 +125,7 @@ func request(svc *corev1.Service) lb.Request {
 	r.Pool = lb.PoolName(strings.TrimSpace(pool))
 	r.SharingKey, r.HasSharingKey = annotation(svc, annotationSharingKey, &r)
 	addresses, _ := annotation(svc, annotationAddresses, &r)
-	// A template without a value leaves the annotation empty.
+	// An empty annotation counts as not set: a template without a value produces it.
 	annotated := strings.TrimSpace(addresses) != ""
 	slices.Sort(r.Deprecated)
 

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
@@ -50,9 +51,9 @@ type desired[S any] struct {
 	status S
 	// created is true once this node has created the object.
 	created bool
-	// restore is the earliest time to create a deleted object again, or to replace the object of the unseen node.
+	// restore is the earliest time to create a deleted object again, or to replace the object of the node in the field unseen.
 	restore time.Time
-	// unseen is the label value of a node that has just written the object, although its speaker is not in the ring.
+	// unseen names a node that has just written the object, although gossip does not know its speaker. The name is as in the object's label.
 	unseen string
 	rival  rival
 }
@@ -69,11 +70,11 @@ func newStatusObjects[S any](l log.Logger, c cluster.Cluster, namespace, pod str
 	}
 }
 
-// Watch makes Start restore objects that others change, and delete objects that an earlier process left behind.
+// Watch queues each object that the cache reports. Start then restores objects that others change, and deletes those of an earlier process.
 func (s *statusObjects[S]) Watch(ctx context.Context, c cluster.Cluster) error {
 	err := OnEach(ctx, c.GetCache(), s.kind.object(), func(o client.Object) { s.queue.Add(o.GetName()) })
 	if s.unsupported = meta.IsNoMatchError(err); s.unsupported {
-		level.Error(s.logger).Log("msg", "no "+s.kind.name+" is written: its CRD is missing; install it and restart this pod")
+		level.Error(s.logger).Log("msg", "cannot write a "+s.kind.name+": the CRD is missing; install it and restart this pod")
 		return nil
 	}
 	return err
@@ -133,7 +134,7 @@ func (s *statusObjects[S]) Start(ctx context.Context) error {
 }
 
 // write creates, updates or deletes one object. It waits if others keep changing the object.
-func (s *statusObjects[S]) write(ctx context.Context, name string) (after time.Duration, err error) {
+func (s *statusObjects[S]) write(ctx context.Context, name string) (time.Duration, error) {
 	if s.unsupported {
 		return 0, nil
 	}
@@ -142,7 +143,7 @@ func (s *statusObjects[S]) write(ctx context.Context, name string) (after time.D
 	s.mu.Unlock()
 
 	ref, stored := lb.ObjectRef{Kind: s.kind.name, Name: name}, s.kind.object()
-	err = s.client.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, stored)
+	err := s.client.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, stored)
 	missing := apierrors.IsNotFound(err)
 	switch {
 	case err != nil && !missing:
@@ -174,27 +175,35 @@ func (s *statusObjects[S]) write(ctx context.Context, name string) (after time.D
 		return wait, nil
 	}
 	if missing {
-		if stored, after, err = s.yield(ctx, name, want); err != nil || after > 0 {
-			return after, err
-		}
-		after = createRecheck
-		if stored, err = s.create(ctx, name, want.labels(), owner, stored); err == nil {
-			s.update(name, func(d *desired[S]) { d.created, d.restore, d.unseen = true, time.Time{}, "" })
-			// Record the write now: somebody may delete the object before it has a status.
-			if s.shows(stored, *new(S)) {
-				s.contests.Created(ref, content)
-			} else { // the object exists, but the cache does not show it yet
-				s.contests.Wrote(ref, content)
-			}
-		}
-	} else {
-		stored, err = s.adopt(ctx, stored, owner)
+		return s.writeMissing(ctx, ref, want, owner, content)
 	}
-	if err == nil && !s.shows(stored, want.status) {
+	if stored, err = s.adopt(ctx, stored, owner); err == nil && !s.shows(stored, want.status) {
 		err = s.writeStatus(ctx, stored, want.status)
 	}
-	if err == nil && !missing {
+	if err == nil {
 		s.contests.Wrote(ref, content)
 	}
-	return after, err
+	return 0, err
+}
+
+// writeMissing writes an object that the cache does not have. It returns the time after which to check the object again.
+func (s *statusObjects[S]) writeMissing(ctx context.Context, ref lb.ObjectRef, want desired[S], owner []metav1.OwnerReference, content string) (time.Duration, error) {
+	stored, after, err := s.yield(ctx, ref.Name, want)
+	if err != nil || after > 0 {
+		return after, err
+	}
+	if stored, err = s.create(ctx, ref.Name, want.labels(), owner, stored); err != nil {
+		return createRecheck, err
+	}
+	s.update(ref.Name, func(d *desired[S]) { d.created, d.restore, d.unseen = true, time.Time{}, "" })
+	// Record the write now: somebody may delete the object before it has a status.
+	if s.shows(stored, *new(S)) {
+		s.contests.Created(ref, content)
+	} else { // the object exists, but the cache does not show it yet
+		s.contests.Wrote(ref, content)
+	}
+	if !s.shows(stored, want.status) {
+		err = s.writeStatus(ctx, stored, want.status)
+	}
+	return createRecheck, err
 }

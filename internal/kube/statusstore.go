@@ -93,8 +93,8 @@ func (s *statusStore[S]) adopt(ctx context.Context, stored client.Object, owner 
 	return adopted, nil
 }
 
-// writeStatus updates the status. The CRD rejects a change of the node in the status. In that case writeStatus deletes the object, and
-// the retry creates a new one.
+// writeStatus updates the status. The CRD does not allow status.node to change. If the API server rejects the status as invalid, writeStatus
+// deletes the object, and the retry creates a new one.
 func (s *statusStore[S]) writeStatus(ctx context.Context, stored client.Object, status S) error {
 	changed := stored.DeepCopyObject().(client.Object)
 	*s.kind.status(changed) = status

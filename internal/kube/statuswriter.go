@@ -67,7 +67,7 @@ func withWholeStatus[O client.Object](patch []byte, want O) ([]byte, error) {
 	return json.Marshal(changes)
 }
 
-// writable returns the part of an object that WriteStatus changes. Comparing whole Services would take several times as long.
+// writable returns the part of an object that WriteStatus changes. Computing the patch from whole Services would take several times as long.
 func writable[O client.Object](o O) O {
 	part := newLike(o)
 	part.SetResourceVersion(o.GetResourceVersion())
@@ -91,8 +91,8 @@ func NewQueue[K comparable]() Queue[K] {
 	return Queue[K]{workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[K](5*time.Millisecond, 15*time.Second))}
 }
 
-// Run handles keys until ctx ends. It queues a key again if handle fails, or after the delay that handle returns, if any. Run logs errors,
-// unless a write failed because of a stale version: see [IsOutdated].
+// Run handles keys until ctx ends. It queues a key again if handle fails or returns a delay. Run logs errors, unless a write failed because of a
+// stale version: see [IsOutdated].
 func (q Queue[K]) Run(ctx context.Context, workers int, handle func(context.Context, K) (time.Duration, error), l log.Logger) {
 	var running sync.WaitGroup
 	for range workers {

@@ -20,9 +20,8 @@ type neighbor struct {
 	mac  mac
 }
 
-// SetNodes sets the hardware addresses of the other nodes. The kernel of such a node may solicit an IPv6 address in order to forward a packet
-// of another host. The Announcer does not answer these solicitations. The packet belongs to a connection that kube-proxy on that node does
-// not know.
+// SetNodes sets the hardware addresses of the other nodes. If kube-proxy on such a node does not know the connection of a client's packet, the
+// kernel there tries to forward the packet, and solicits its IPv6 address. The Announcer does not answer these solicitations.
 //
 // If it got an answer, that kernel would send the client an ICMPv6 Redirect to this node (RFC 4861 section 8). It would keep sending
 // Redirects even after this node has failed and the other node owns the address. The client would then keep using the failed node.
@@ -44,8 +43,8 @@ func (a *Announcer) SetNodes(neighbors []lb.Neighbor) {
 }
 
 // forwards reports whether the kernel of another node may have sent the solicitation in order to forward a packet. Such a solicitation has
-// the link-local address of that node as its source. A solicitation for a packet of a local process has the source address of that packet
-// instead. The kernel also uses the link-local address to check a known neighbor. If that check gets no answer, the kernel resolves the
+// the link-local address of that node as its source. If a process on that node has sent the packet, the solicitation has the packet's source
+// address instead. Probes of a known neighbor also have the link-local source, so they get no answer either. The kernel then resolves the
 // neighbor again from the start.
 func (a *Announcer) forwards(frame []byte) bool {
 	nodes := a.nodes.Load()

@@ -8,8 +8,8 @@ import (
 )
 
 // rounds lists the pause before each frame of a burst. The frames go out at 0, 0.1, 1.1, 2.2, 3.5 and 5 seconds. The first frame ends an
-// outage. The second frame helps if the switch lost the first during the same failover. The later frames are for hosts that lock a neighbor
-// entry for a second (Linux's locktime), and for the case that the old owner stopped late. RFC 5227 section 2.3 and RFC 4861 section 7.2.6
+// outage. The second frame helps if the switch lost the first during the same failover. The later frames help if a host locks its neighbor entry
+// for a second (Linux's locktime), or if the old owner was late to stop answering. RFC 5227 section 2.3 and RFC 4861 section 7.2.6
 // ask for two or three frames, one or two seconds apart.
 var rounds = [...]time.Duration{
 	0,

@@ -75,7 +75,7 @@ const (
 func (d drop) String() string {
 	return [dropReasons]string{
 		answered:             "",
-		dropForwarder:        "forwarder",        // another node would forward a packet that kube-proxy does not know
+		dropForwarder:        "forwarder",        // another node asks in order to forward a packet: see SetNodes
 		dropMalformed:        "malformed",        // violates the RFC
 		dropNotOnLink:        "notOnLink",        // announced, but not on this link
 		dropNotRequest:       "notRequest",       // a reply or another protocol

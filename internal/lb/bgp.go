@@ -100,7 +100,7 @@ func FamilyOf(a netip.Addr) string {
 	return "IPv6"
 }
 
-// DynamicASN is the kind of a router's AS number if the number itself is not configured.
+// DynamicASN says whether a router is internal or external. It applies if the router's AS number is not configured.
 type DynamicASN string
 
 // The values of spec.dynamicASN.
@@ -252,7 +252,7 @@ type SessionState struct {
 	OmittedFamily string
 	// BFD is the state of the BFD session with the router; nil if there is none.
 	BFD *BFDState
-	// ListenProblem says why the node cannot accept connections from the router of a passive peer. It is empty otherwise.
+	// ListenProblem says why the node cannot accept connections from the router, if the peer is Passive. It is empty otherwise.
 	ListenProblem string
 	Messages      SessionMessages
 }

@@ -11,7 +11,7 @@ import (
 type Config struct {
 	// Pools is sorted by priority (ascending, 0 last), then by name.
 	Pools []Pool
-	// PoolsIncomplete means that a pool is invalid and was never valid. An address outside all valid pools may belong to that pool.
+	// PoolsIncomplete means that Pools lacks a pool that has never been valid. An address outside all valid pools may belong to that pool.
 	PoolsIncomplete   bool
 	L2Advertisements  []L2Advertisement
 	Peers             []Peer

@@ -1,7 +1,7 @@
 package lb
 
-// Problem is an error in the configuration, at one object and field. An object with a problem is not used. The exception is a valid
-// object that conflicts with another object: if only a part of it conflicts, only that part is left out.
+// Problem is an error in the configuration, at one object and field. An object with a problem is not used. Exception: if a part of a valid object
+// conflicts with another object, only that part is left out.
 type Problem struct {
 	Object ObjectRef
 	// Field is a path such as "spec.addresses[1]".

@@ -70,7 +70,7 @@ var announcementReasons = ReasonGroup{
 		{NoPool, "The address of the Service is in no IPAddressPool.", "Add the address to a pool, or wait until the controller assigns another one."},
 		{NoMatchingAdvertisement, "No L2Advertisement or BGPAdvertisement selects all three: the pool, the Service and a node.", "Create an advertisement, or correct the selectors of the existing ones."},
 		{SharedIPWithServiceSelector, "The Service allows address sharing, and an L2Advertisement with serviceSelectors selects it.", "Remove the annotation metallb.io/allow-shared-ip, or the serviceSelectors."},
-		{ConflictingAdvertisements, "Two BGPAdvertisements give the same route to the same peer different values of localPref or asPathPrepend.", "Set the same value in both, or select different Services, nodes or peers."},
+		{ConflictingAdvertisements, "Two BGPAdvertisements set different values of localPref or asPathPrepend for the same route and peer.", "Set the same value in both, or select different Services, nodes or peers."},
 		{AggregatedRoute, "The Service has externalTrafficPolicy Local, but an aggregated route also sends its traffic to nodes without its Pods.", "Add a BGPAdvertisement with the default aggregationLength for the pool, or set externalTrafficPolicy to Cluster."},
 		{NoEndpoints, "The Service has no ready endpoint.", "Check the Pods and the selector of the Service."},
 		{NoLocalEndpoints, "The Service has externalTrafficPolicy Local, and the nodes that could announce it have no ready endpoint.", "Run a Pod on a selected node, or set externalTrafficPolicy to Cluster."},

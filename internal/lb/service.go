@@ -83,7 +83,7 @@ type Endpoint struct {
 	Serving bool
 	// Terminating endpoints that still serve get new connections only if no endpoint is ready.
 	Terminating bool
-	// New marks the first endpoint on a node, if the Service has local traffic and other nodes already serve it. kube-proxy on that node may
+	// New marks the first endpoint on a node, if the Service has LocalTraffic and other nodes already serve the Service. kube-proxy on that node may
 	// not forward to the endpoint yet.
 	New bool
 }
@@ -113,7 +113,7 @@ func JoinAddresses(addrs []netip.Addr) string {
 // Reservation is a free address that one or more Services had until recently. If one of these Services is created again, it gets the address back.
 type Reservation struct {
 	Address netip.Addr
-	// Services lists the Services that had the address, sorted. It leaves out Services that have released another address since, so it may be empty.
+	// Services lists the Services that had the address, sorted. A Service that later released another address is left out, so the list may be empty.
 	Services []ServiceKey
 	Until    time.Time
 }

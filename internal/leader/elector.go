@@ -182,7 +182,7 @@ func (e *Elector) newLock() *lock {
 // awaitRelease returns true when the leader releases the lease, and false when ctx ends.
 func (e *Elector) awaitRelease(ctx context.Context) bool {
 	for held := false; ctx.Err() == nil; wake.Pause(ctx, e.options.Terms.RetryPeriod) {
-		// Without a resource version, the first event has the current state.
+		// The watch names no resource version, so its first event has the current state.
 		events, err := e.leases.Leases(e.options.Namespace).Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + LeaseName})
 		if err != nil {
 			continue
@@ -235,7 +235,7 @@ func (e *Elector) run(ctx context.Context) {
 				if err == nil {
 					return
 				}
-				level.Error(e.logger).Log("msg", "a part of the leader failed", "error", err, "retry", partRetry)
+				level.Error(e.logger).Log("msg", "a task of the leader failed and will be restarted", "error", err, "retry", partRetry)
 				wake.Pause(ctx, partRetry)
 			}
 		})

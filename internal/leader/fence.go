@@ -31,7 +31,7 @@ func (f *fence) closeBy(end time.Time) {
 	}
 }
 
-// isOpen checks the deadline against two clocks. Nobody can set the monotonic clock, and the wall clock keeps running while a machine is suspended.
+// isOpen checks the deadline against two clocks. The wall clock can be set back, and the monotonic clock stops while a machine is suspended.
 func (f *fence) isOpen() bool {
 	until, now := f.until.Load(), time.Now()
 	return until != nil && now.Before(*until) && now.Round(0).Before(until.Round(0))

@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/util/retry"
 )
 
-// errNewTerm is the error of a renewal after another replica has led in between.
+// errNewTerm means that a renewal failed because another replica has been the leader since the last renewal.
 var errNewTerm = errors.New("another replica has held the Lease since the last renewal")
 
 // lock wraps the Lease that client-go's elector takes and renews. Each successful write opens the fence. A lock is used for
@@ -67,7 +67,8 @@ func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, w
 	begin := time.Now()
 	// The other replicas start their timers when they see the record. This replica starts its timer earlier, before it sends the record.
 	end := begin.Add(l.deadline + extension)
-	// The API server may store the record although the response is lost. The new lease may end earlier than the last one.
+	// The new lease may end earlier than the last one, and the API server may store it even if the response is lost.
+	// So move the fence's deadline to that earlier end before the write.
 	l.fence.closeBy(end)
 	err := write(ctx, r)
 	*l.latency = time.Since(begin)
@@ -79,7 +80,8 @@ func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, w
 }
 
 // release releases the lease, so that another replica can take it immediately. The API server may still store a cancelled renewal a
-// moment later, so release retries after a conflict. client-go's own release would also end a lease that another replica holds by now.
+// moment later, so release retries after a conflict.
+// It does not use client-go's release function, which would end the lease even if another replica has taken it in the meantime.
 func (l *lock) release(ctx context.Context) error {
 	l.fence.close()
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {

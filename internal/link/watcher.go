@@ -145,7 +145,7 @@ func (w *Watcher) completeList(ctx context.Context) (links []netlink.Link, addrs
 			return nil, nil, ctx.Err()
 		}
 	}
-	level.Debug(w.logger).Log("msg", "links change constantly", "attempts", maxAttempts)
+	level.Debug(w.logger).Log("msg", "links changed during every attempt to list them; using an incomplete list", "attempts", maxAttempts)
 	w.dirty.Notify()
 	return links, addrs, nil
 }

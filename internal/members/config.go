@@ -33,7 +33,7 @@ type Config struct {
 	// timing; see [ParseOverrides].
 	Overrides []byte
 	// Returns is called when this member leaves, and reports whether a new speaker will soon replace it on its node. The call may block for a moment.
-	// A nil function counts as false. After an error, the others wait for a new speaker if pings work.
+	// A nil function counts as false. An error counts as true if another node answers pings, and as false otherwise.
 	Returns func() (bool, error)
 	// Leaving is called when this member begins to gossip that it leaves. It must not block, and may be nil.
 	Leaving func()
@@ -84,7 +84,7 @@ func advertiseAddr(bind netip.Addr) (string, error) {
 		ip, err = utilnet.ResolveBindAddress(net.IPv4zero) // the socket accepts IPv4, too
 	}
 	if err != nil {
-		return "", fmt.Errorf("bind address %s: no node address found, set one instead: %w", bind, err)
+		return "", fmt.Errorf("bind address %s: cannot find the node's address; set a specific bind address: %w", bind, err)
 	}
 	return ip.String(), nil
 }
@@ -104,8 +104,8 @@ func (c Config) profile() (*memberlist.Config, error) {
 // the member then has twice the probe interval to refute the suspicion. An overloaded member waits longer before it suspects others
 // (AwarenessMaxMultiplier).
 //
-// If watched is true, detection takes five times as long. This saves CPU time, most of which is spent on waking the process in each interval. A
-// suspect member, including a speaker of MetalLB, then has a second to refute the suspicion. That is enough even with 10% packet loss.
+// If watched is true, probes are five times less frequent, and detection takes five times as long. The process wakes less often and saves CPU time.
+// A suspect member, including a speaker of MetalLB, then has a second to refute the suspicion. That is enough even with 10% packet loss.
 func lanProfile(watched bool) *memberlist.Config {
 	mc := memberlist.DefaultLANConfig()
 	mc.ProbeInterval = 100 * time.Millisecond
@@ -115,7 +115,7 @@ func lanProfile(watched bool) *memberlist.Config {
 	mc.GossipInterval = 50 * time.Millisecond
 	if watched {
 		mc.ProbeInterval, mc.ProbeTimeout = 500*time.Millisecond, 100*time.Millisecond
-		mc.GossipInterval, mc.GossipNodes = 200*time.Millisecond, 8 // as often as MetalLB, and to more members
+		mc.GossipInterval, mc.GossipNodes = 200*time.Millisecond, 8 // the same interval as in MetalLB, but more receivers
 	}
 	mc.PushPullInterval = 10 * time.Second // synchronizes what gossip did not deliver
 	mc.TCPTimeout = time.Second

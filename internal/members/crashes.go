@@ -23,20 +23,20 @@ const (
 	guards = 2
 	// guardPause is the pause before a new connection, and between two checks of which member is next in the ring.
 	guardPause = time.Second
-	// refusedPause is the pause after a connection has ended or was refused. Speakers of older versions close the connections of guards.
+	// refusedPause is the pause after a connection has ended or was refused. It is long, because older speakers close every connection from a guard.
 	refusedPause = 5 * time.Second
-	// pingPause is the pause between two pings to the next speaker. With 150 ms, idle speakers would need twice as much CPU time.
+	// pingPause is the pause between two pings to the next speaker. A pause of 150 ms would double the CPU time of idle speakers.
 	pingPause = 500 * time.Millisecond
 	// decisive is the number of unanswered pings in a row after which a speaker counts as hanging. The pings are
 	// decisivePause apart. With 10% packet loss, a healthy speaker misses that many pings once in ten million checks.
 	decisive      = 10
 	decisivePause = 30 * time.Millisecond
-	// busyTime is the time for which the check for hangs skips a speaker after a false alarm, because its node may be
-	// too busy to answer in time. Meanwhile, only gossip can detect that this speaker hangs.
+	// busyTime is how long a speaker is not checked for hangs after a false alarm: its node may be too busy to answer in time.
+	// Meanwhile, only gossip can detect that the speaker hangs.
 	busyTime = 10 * time.Minute
 	// confirmTime is how long gossip may take to confirm that a speaker has crashed. Without a confirmation, endDoubt checks the speaker.
 	confirmTime = 3 * time.Second
-	// doubtTime is the longest wait for gossip to confirm a crash. After that, this node assumes that all other nodes still reach the speaker.
+	// doubtTime is the longest wait for gossip to confirm a crash. After that, the speaker counts as alive again.
 	doubtTime = 30 * time.Second
 	// hangCheck is the pause between two pings to a hanging speaker. If the speaker resumes, two nodes may answer for
 	// its addresses until the next ping.
@@ -87,7 +87,8 @@ func (g guard) next() Member {
 }
 
 // hold keeps a connection to another member while that member is at g.place in the ring. It returns true if the connection has ended, or was refused.
-// If the connection ends after guardPause or later, the other speaker has crashed: a speaker that stops normally leaves the ring first.
+// If the other side closes a connection that has been open for at least guardPause, the other speaker has crashed: a speaker that stops
+// normally leaves the ring first.
 // hold reports a crash or a hang to all members.
 func (g guard) hold(ctx context.Context, other Member) (ended bool) {
 	conn, err := g.transport.hold(other.Addr)
@@ -184,8 +185,8 @@ func (m *Members) reportCrash(other Member, silent time.Duration) {
 	m.recordCrash(other.Name, silent)
 }
 
-// recordCrash records that the speaker of a member has crashed or hangs, before gossip knows it. If name is this member, its speaker did not answer
-// for a moment, and other nodes have taken over its addresses.
+// recordCrash records that the speaker of a member has crashed or hangs, before gossip knows it. If name is the local member, this speaker did not
+// answer for a moment, and other nodes have taken over its addresses.
 func (m *Members) recordCrash(name string, silent time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -222,8 +223,9 @@ func (m *Members) doubt(a absence) {
 	time.AfterFunc(pause, func() { m.endDoubt(a) })
 }
 
-// endDoubt lets a member count as alive again if gossip has not confirmed that its speaker has crashed. It first makes sure that the speaker runs:
-// gossip may be slow. If gossip still lists the speaker after doubtTime, this node assumes that all other nodes reach it.
+// endDoubt lets a member count as alive again if gossip has not confirmed that its speaker has crashed. Because gossip may be slow, endDoubt
+// first checks the speaker itself, and keeps waiting if the speaker still seems to be down. If gossip still lists the speaker after doubtTime,
+// this node assumes that all other nodes reach it.
 func (m *Members) endDoubt(a absence) {
 	doubted := func() bool {
 		now := m.absent[a.Name]

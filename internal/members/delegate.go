@@ -72,8 +72,8 @@ func (d *delegate) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []b
 // silentAfter is the number of unanswered probes over UDP after which answers over TCP no longer count.
 const silentAfter = 3
 
-// isSilent is called when a member did not answer a probe over UDP. If it returns true, memberlist does not probe the member over TCP. A member that
-// receives no UDP does not learn that the others consider it dead, and cannot refute their suspicion.
+// isSilent is called when a member did not answer a probe over UDP. If it returns true, memberlist skips the fallback probe over TCP.
+// TCP alone must not keep a member alive: without UDP, the member does not learn that others suspect it, and cannot refute the suspicion.
 func (d *delegate) isSilent(member string) bool {
 	d.ring.mu.Lock()
 	addr := d.ring.members[member].Addr

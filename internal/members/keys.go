@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// offerPause applies to a member that still uses an old key. Once per offerPause, a packet to it is also sent encrypted with the new key.
+	// Once per offerPause, a member that still uses an old key gets a second copy of a packet, encrypted with the new key.
 	offerPause = 10 * time.Second
 	// oldKeyLifetime is the time for which the key of an old secret is still accepted after its last use.
 	oldKeyLifetime = 10 * time.Minute
@@ -27,7 +27,7 @@ const (
 // knows only one way. Herald accepts both keys, and encrypts each message with the key that the receiver uses. All members can
 // then read what Herald sends, and Herald relays probes between members that cannot decrypt each other's messages.
 //
-// A changed secret spreads in the same way: members use the new key with each other as soon as both of them have it.
+// The same mechanism handles a change of the secret: two members switch to the new key as soon as both of them have it.
 type keyring struct {
 	mu     sync.Mutex
 	secret []byte
@@ -56,12 +56,12 @@ func newKeyring(secret []byte) *keyring {
 	return k
 }
 
-// SetSecretKey sets the current content of the key file. The old key stays in use until all members have the new one. Call it
-// regularly, even if the file has not changed: it removes old keys that no member has used for some time.
+// SetSecretKey sets the current content of the key file. The old key stays in use until all members have the new one. Call
+// SetSecretKey regularly, even if the file has not changed: the call removes old keys that no member has used for some time.
 func (m *Members) SetSecretKey(secret []byte) (changed bool) { return m.transport.set(secret) }
 
-// UnknownKey signals that somebody uses a key that this member does not have. A speaker that has just started may have a newer key. It joins the ring
-// only if this member gets that key within a second.
+// UnknownKey signals that a message was encrypted with a key that this member does not have. The sender may be a new speaker with a newer key.
+// That speaker's attempt to join fails unless this member gets the key within a second.
 func (m *Members) UnknownKey() <-chan struct{} { return m.transport.unknown }
 
 func (k *keyring) set(secret []byte) (changed bool) {

@@ -133,8 +133,8 @@ func (m *Members) publishMetadata(ctx context.Context) {
 	}
 }
 
-// mayReturn reports whether the other members should wait for a new speaker on this node. If that is unknown, for example because the API server
-// is slow, waiting keeps connections open. It is safe only if pings work: the others then notice if this node shuts down instead.
+// mayReturn reports whether the other members should wait for a new speaker on this node. If the API server does not answer in time, they
+// should wait, so that connections stay open. But waiting is safe only if pings work, because pings tell them if this node shuts down instead.
 func (m *Members) mayReturn() bool {
 	if m.returns == nil {
 		return false

@@ -3,9 +3,7 @@ package members
 import (
 	"context"
 	"encoding/json"
-	"maps"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -23,7 +21,7 @@ type message struct {
 	// Check is an address of a node that may have failed. From is the name of the member that suspects it.
 	Check netip.Addr `json:"check,omitzero"`
 	From  string     `json:"from,omitempty"`
-	// Works is an address of a suspected node that answers another member.
+	// Works refutes a suspicion: the node with this address still answers the pings of some member.
 	Works netip.Addr `json:"works,omitzero"`
 	// Interrupted is a network in which the receiver did not answer for a moment. Other nodes have taken over the receiver's addresses in that
 	// network.
@@ -105,11 +103,4 @@ func (m *Members) send(o outgoing) {
 			_ = m.list.SendToAddress(memberlist.Address{Addr: other.Addr.String(), Name: other.Name}, text)
 		}
 	}
-}
-
-// others returns all members that gossip knows, except this member.
-func (m *Members) others() []Member {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.DeleteFunc(slices.Collect(maps.Values(m.members)), func(o Member) bool { return o.Name == m.config.Name })
 }

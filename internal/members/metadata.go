@@ -32,8 +32,8 @@ func (m *Member) set(d metadata) {
 	m.Usable, m.Networks, m.ProxyDown = !d.Unusable, d.Networks, d.ProxyDown
 }
 
-// fitting returns as many networks as always fit into gossip metadata, starting with the first. Links without an address come last, because
-// there may be many of them. This member ignores the networks that do not fit, as the others do, so that all members elect the same owner.
+// fitting returns the first networks that fit into gossip metadata, even with all flags set. Links without an address come last, because there
+// may be many of them. Other members never see the remaining networks, so this member ignores them too: all must elect the same owner.
 func fitting(networks []lb.Network) []lb.Network {
 	networks = slices.SortedStableFunc(slices.Values(networks), addressesFirst)
 	exceeds := func(count int) bool {

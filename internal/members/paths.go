@@ -79,7 +79,7 @@ func (p *paths) record(to netip.AddrPort, o Obstacle, reached bool) (failed int)
 	return f.attempts
 }
 
-// recordKey notes whether a message could be decrypted. Anybody can send messages, so it records the result only for speakers that do not answer.
+// recordKey notes whether a message could be decrypted. Any host can send messages, so only speakers that are already unreachable count.
 func (p *paths) recordKey(from netip.AddrPort, decrypted bool) {
 	if p.failing(from) {
 		p.record(from, OtherKey, decrypted)
@@ -93,7 +93,7 @@ func (p *paths) failing(to netip.AddrPort) bool {
 	return slices.ContainsFunc([]Obstacle{TCP, UDP, OtherKey}, func(o Obstacle) bool { return p.failures[path{to, o}].attempts > 0 })
 }
 
-// anyFailing reports whether there is a speaker for which the last attempt has failed in any way.
+// anyFailing reports whether failing is true for at least one speaker.
 func (p *paths) anyFailing() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

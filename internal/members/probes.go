@@ -38,7 +38,7 @@ func (t *transport) reaches(ctx context.Context, list *memberlist.Memberlist, sp
 		if err == nil {
 			_ = conn.Close()
 		} else {
-			cancel() // without TCP, one ping is enough
+			cancel() // TCP has failed, so do not repeat the ping
 		}
 		connected <- err == nil
 	}()

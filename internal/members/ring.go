@@ -1,6 +1,7 @@
 package members
 
 import (
+	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -30,7 +31,7 @@ type Member struct {
 
 // LastSeen records when and how a member was last seen.
 type LastSeen struct {
-	// Time is the last time that the member answered a probe of this member, or joined. It is zero for a
+	// Time is when the member last answered a probe from this speaker, or joined. It is zero for a
 	// member that was never seen.
 	Time time.Time
 	// Failed is the estimated time of the member's failure. It may be much later than Time: in a large ring, a member probes each of the other
@@ -122,7 +123,7 @@ func (r *ring) update(m Member) {
 	if _, known := r.members[m.Name]; !known {
 		seen, returns := r.lastSeen[m.Name]
 		alone := len(r.members) < 2
-		r.replaced = r.replaced || alone && returns && !seen.Left && m.Usable // meanwhile, both sides have announced all addresses
+		r.replaced = r.replaced || alone && returns && !seen.Left && m.Usable // while apart, both members announced all addresses
 		r.lastSeen[m.Name] = LastSeen{Time: time.Now(), Left: seen.Left}
 	}
 	if seen := r.lastSeen[m.Name]; m.Usable { // until the member is usable, Left describes the previous speaker of its node
@@ -179,4 +180,11 @@ func (r *ring) othersServe(network lb.Network) bool {
 		}
 	}
 	return false
+}
+
+// others returns all members that gossip knows, except this member.
+func (r *ring) others() []Member {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.DeleteFunc(slices.Collect(maps.Values(r.members)), func(o Member) bool { return o.Name == r.config.Name })
 }

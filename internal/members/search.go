@@ -17,9 +17,9 @@ const (
 	// to spread the load: in a large cluster, each list is long.
 	firstDiscovery = 4 * time.Second
 	lastDiscovery  = time.Minute
-	// steadyDiscovery replaces lastDiscovery while the members match the last list of speakers, and all are reachable. If a speaker stays away, the
-	// pauses grow from lastDiscovery to steadyDiscovery. With short pauses, the load of the API server would grow with the square of the number of
-	// nodes. A new speaker looks for the others itself.
+	// steadyDiscovery replaces lastDiscovery while all listed speakers are members and reachable. If a speaker remains missing, the pauses grow
+	// from lastDiscovery to steadyDiscovery. Short pauses would make the load on the API server grow with the square of the number of nodes.
+	// Long pauses do not delay a new speaker, because it contacts the others itself.
 	steadyDiscovery = time.Hour
 	// discoverTimeout bounds how long the API server may take to list the speakers.
 	discoverTimeout = 2 * time.Second
@@ -29,7 +29,7 @@ const (
 	// also heals a ring that was split: memberlist itself does not look for members that it considers dead.
 	firstRetry = time.Second
 	lastRetry  = 5 * time.Second
-	// joinAtOnce is the number of missing speakers that are contacted in parallel. One answer is enough, because that speaker knows the others.
+	// joinAtOnce is the number of missing speakers that are contacted in parallel. One answer is enough: it lists the other members.
 	joinAtOnce = 5
 	// settleTimeout bounds how long a speaker that was contacted may take to appear as alive. If two members consider
 	// each other dead, each must first refute its death by gossip.
@@ -77,7 +77,7 @@ func (s *search) run(ctx context.Context) {
 // join contacts missing speakers. It returns false if it was interrupted, by ctx or by a request to
 // start again.
 func (s *search) join(ctx context.Context) bool {
-	if s.nextDiscovery.IsZero() { // the node was cut off, and the API server may answer only after some seconds
+	if s.nextDiscovery.IsZero() { // after a disconnection, the API server may need seconds to answer, so try the known speakers first
 		s.contact(ctx)
 	}
 	s.rediscover(ctx)

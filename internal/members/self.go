@@ -106,12 +106,12 @@ func (s *self) SetProxyDown(down bool) {
 	s.ring.changed.Notify()
 }
 
-// SetInPlace reports that this node answers for all addresses that it owns on these networks. The other members may then rely on this node.
+// SetInPlace records that this node answers for all addresses that it owns on these networks. The other members may then rely on this node.
 func (s *self) SetInPlace(networks []lb.Network) {
 	s.handle(inPlace, func(n network) bool { return slices.Contains(networks, n.Network) })
 }
 
-// endSearch records that all other speakers were contacted or do not answer. Each reconnected network then enters the state Recovering.
+// endSearch records that each other speaker has either been reached or failed to answer. Each reconnected network then enters the state Recovering.
 func (s *self) endSearch() {
 	s.ring.mu.Lock()
 	defer s.ring.mu.Unlock()

@@ -33,7 +33,7 @@ const (
 	connected event = iota
 	// reconnected: the node is connected to the network again, or for the first time since the speaker started.
 	reconnected
-	// searched: each known speaker was contacted or does not answer.
+	// searched: each known speaker has either been reached or failed to answer.
 	searched
 	// recovered: the node can reach its neighbors again, or no other node can announce there.
 	recovered

@@ -22,8 +22,8 @@ const (
 	// maxIncoming limits the connections from hosts that are not members. maxFromOne limits the connections from one such address. A connection lasts
 	// milliseconds, and a member that is refused tries again.
 	maxIncoming, maxFromOne = 16, 4
-	// maxFromMembers and maxFromMember are the same limits for the addresses of members. Members need limits too,
-	// because other pods may use the address of their node.
+	// maxFromMembers and maxFromMember are the corresponding limits for the addresses of members. These addresses need limits too,
+	// because any pod on a member's node may connect from the node's address.
 	maxFromMembers, maxFromMember = 64, 8
 	// maxHeld bounds the connections that stay open. Each member needs one for each of its guards, and a few more while members change.
 	maxHeld = 16

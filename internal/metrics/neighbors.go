@@ -23,7 +23,7 @@ type Detection struct {
 func RegisterNeighbors(r prometheus.Registerer, neighbors func() Neighbors) {
 	detections := desc("speaker", "failure_detection_seconds", "Time from a failure until this speaker noticed it, by kind: "+
 		"node (the node or its link failed), hang or crash (only the speaker of the node failed). A crash is noticed immediately, and counts as 0.", "kind")
-	suspicions := desc("speaker", "node_suspicions_total", "Number of times that another node did not answer some pings, while the remaining nodes answered.")
+	suspicions := desc("speaker", "node_suspicions_total", "Number of times that this speaker suspected a node: the node missed pings while other nodes answered.")
 	falseFailures := desc("speaker", "node_false_failures_total",
 		"Number of times that a node was wrongly detected as failed: it answered again within a second, or gossip still reached it.")
 	late := desc("speaker", "node_checks_late_total", "Number of checks of other nodes that did not count, because this speaker got no CPU time.")

@@ -9,7 +9,7 @@
 // When a node does not answer, the next rounds follow without a pause, and the speaker asks the speakers of all other nodes to check
 // the node as well. Each speaker decides for itself.
 //
-// A node has failed if it leaves ten rounds in a row unanswered while another node answers. A few lost packets, or a broken link
+// A node has failed if it misses ten rounds in a row while another node answers. A few lost packets, or a broken link
 // of this node, therefore do not make another node count as failed. Rounds in which this process was late do not count.
 //
 // If the suspected node answers another speaker, that speaker refutes the suspicion: only some paths to the node are broken. The speakers
@@ -65,8 +65,8 @@ type Config struct {
 	// Interval is the time between two requests to a watched node. If it is zero, gossip alone notices failed nodes, and the Watcher
 	// only notices networks that this node is cut off from.
 	Interval time.Duration
-	// Heard returns when this node last heard from another node by gossip. If that was long ago, the other nodes may have failed, so no
-	// network counts as cut off.
+	// Heard returns when this node last heard from another node by gossip. If that was long ago, all other nodes may have failed, so
+	// this node does not consider itself cut off from any network.
 	Heard func() time.Time
 	// Suspect asks the speakers of all other nodes to check a node. They call [Watcher.Check].
 	Suspect func(netip.Addr)
@@ -74,8 +74,8 @@ type Config struct {
 	Refute func(netip.Addr)
 	// Returned is called when a failed node answers again. Its speaker may not know that other nodes have taken its addresses.
 	Returned func(Node)
-	// Reconnected is called instead of Returned if another node answers again and [Watcher.Reconnected] becomes true for it. In that case,
-	// it was probably this node that was cut off from the network.
+	// Reconnected is called instead of Returned if a node answers again after all nodes were silent, and gossip has lost its speaker.
+	// The local node was then probably cut off from the network. See [Watcher.Reconnected].
 	Reconnected func(network netip.Prefix)
 }
 
@@ -176,7 +176,7 @@ func (w *Watcher) Stopped(a netip.Addr) bool {
 }
 
 // Check checks a node that another speaker suspects. If the node answers, Check calls refute, which must not block or call the Watcher. It also calls
-// refute if this node had the address until recently: the suspected node is then this node, and gossip will soon spread its current addresses.
+// refute if the local node had this address until recently: the other speaker pings an old address, and will soon learn the current addresses.
 func (w *Watcher) Check(a netip.Addr, refute func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -196,8 +196,8 @@ func (w *Watcher) Check(a netip.Addr, refute func()) {
 	}
 }
 
-// Refute records that a suspected node answers another speaker. Until the node answers this speaker too, only gossip decides whether it has
-// failed. If this speaker has asked the others to check the node, it now tells them the result: some of them may get no answer either.
+// Refute records that a suspected node answers another speaker. Until the node answers this speaker too, only gossip can declare it failed.
+// If this speaker has asked the others to check the node, it forwards the refutation to them, because their pings may be lost, too.
 func (w *Watcher) Refute(a netip.Addr) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

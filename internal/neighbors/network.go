@@ -39,8 +39,8 @@ const (
 	longestDoubt = time.Hour
 	// hostInterval is the time between two requests to a host while the nodes answer.
 	hostInterval = 5 * time.Second
-	// suspectInterval limits how often the other speakers are asked to check a node that leaves only some requests unanswered. After lastCall
-	// unanswered requests in a row, the speakers are asked anyway. They need time to refute the suspicion before the node fails.
+	// suspectInterval limits how often this speaker asks the others to check a node that misses only some requests. After lastCall missed
+	// requests in a row, it ignores the limit, so that the others have time to refute the suspicion before the node counts as failed.
 	suspectInterval = time.Second
 	lastCall        = decisive / 2
 )
@@ -178,8 +178,8 @@ func (n *network) set(nodes []Node) {
 	}
 }
 
-// next begins a round and returns the addresses to ping: all nodes that are new, watched, suspected or failed. From time to time, one of the
-// other nodes gets a request as well. While a node is suspected, that happens in every round: an answer shows that the link of this node works.
+// next begins a round and returns the addresses to ping: all nodes that are new, watched, suspected or failed. From time to time, one unwatched
+// node gets a request as well. While a node is suspected, that happens in every round, because an answer shows that the local link works.
 // If no node answered in the last round, every node that has ever answered gets a request.
 func (n *network) next(now time.Time) []netip.Addr {
 	var out []netip.Addr
@@ -232,8 +232,8 @@ func (o *node) answer(now time.Time) {
 	o.reported, o.refuted, o.refute = false, false, nil
 }
 
-// failedSince returns when a node stopped answering. This speaker may not have pinged it for seconds before another speaker suspected
-// it. The other speaker pings the node in each interval, so the node still worked about one interval before the suspicion.
+// failedSince estimates when a node stopped answering. If this speaker does not watch the node, the last answer may be seconds old. But the
+// node's watchers ping it in each interval, so it still worked about one interval before this speaker's first unanswered request.
 func (o *node) failedSince(interval time.Duration) time.Time {
 	if earliest := o.silent.Add(-interval); earliest.After(o.answered) {
 		return earliest
@@ -291,7 +291,7 @@ func (o *node) count(began time.Time, conclusive bool) {
 	}
 }
 
-// evaluateHost stops counting a host that does not answer while nodes do. The host may have been switched off.
+// evaluateHost resets a host to "never answered" if it is silent while others answer, because the host may have been switched off.
 func (o *node) evaluateHost(began time.Time, late, quiet bool) {
 	if !o.asked.Equal(began) || late {
 		return

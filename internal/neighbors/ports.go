@@ -10,7 +10,7 @@ import (
 )
 
 // forwardingTime is the time for which the port of a switch may drop all packets after its link is back: two forward delays (IEEE 802.1D-2004
-// section 17.14), and some time until an answer arrives.
+// section 17.14), plus a margin for the first answer to arrive.
 const forwardingTime = 35 * time.Second
 
 // port is the port of a switch that a link of this node is connected to.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// rounds is the state of the rounds. A round ends when all nodes have answered, or after the timeout.
+// rounds is the state of the ping rounds. A round ends when all nodes have answered, or after the timeout.
 type rounds struct {
 	networks networks
 	// evaluate evaluates a round, and returns whether the next round has to follow immediately.

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// timer is a timer of the kernel: see timerfd_create(2). When it expires, one thread wakes up. A timer of the Go runtime wakes three
-// threads, one of them twice.
+// timer is a kernel timer: see timerfd_create(2). It saves CPU time: its expiry wakes one thread, whereas a timer of the Go runtime
+// wakes three threads, one of them twice.
 type timer struct {
 	file *os.File
 	conn syscall.RawConn

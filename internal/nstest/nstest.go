@@ -13,7 +13,7 @@ import (
 const childVariable = "HERALD_TEST_IN_NAMESPACE"
 
 // Main is for TestMain, and does not return. It runs the tests in a child process with a new network namespace, so that
-// all threads are in it.
+// all threads of the tests are in that namespace.
 func Main(run func() (code int)) {
 	if os.Getenv(childVariable) != "" {
 		os.Exit(run())

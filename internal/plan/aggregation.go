@@ -8,9 +8,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ExplainAggregation describes an aggregated route that brings traffic for the Service to nodes that have no endpoint of the Service. These nodes
-// drop the traffic. It returns "" if there is no such route. An aggregated route covers many addresses, and each node with an endpoint for any of
-// these addresses advertises the route. Host routes from the nodes with endpoints avoid the problem, because they take precedence.
+// ExplainAggregation warns if an aggregated route attracts the Service's traffic to nodes without an endpoint, which drop the traffic.
+// Otherwise, it returns "". A node advertises an aggregated route if it has an endpoint for any address that the route covers.
+// Host routes from the nodes with endpoints avoid the problem, because routers prefer the longer prefix.
 func (p *Planner) ExplainAggregation(svc lb.Service) string {
 	if !svc.LocalTraffic {
 		return ""

@@ -160,8 +160,8 @@ func notAdvertised(reason lb.Reason, message string) lb.BGPVerdict {
 	return lb.BGPVerdict{Reason: reason, Message: message}
 }
 
-// conflict describes two advertisements that send the same route to the same peer with different attributes, such as localPref. Package
-// config rejects advertisements that always conflict. The remaining advertisements conflict only for Services that both select.
+// conflict describes two advertisements that send the same route to the same peer with different attributes, such as localPref.
+// Package config rejects advertisements that always conflict. This check finds those that conflict only if both select the same Service.
 func (p *bgpPlanner) conflict(svc lb.Service) string {
 	for _, addr := range svc.Addresses {
 		ads := p.matching(svc, addr)

@@ -158,10 +158,9 @@ func (p *layer2Planner) cordonPenalty(node lb.NodeName) int {
 // candidates returns the eligible nodes that an advertisement selects. If traffic must stay local, a node also needs a
 // serving endpoint of the address's family. Only the nodes with the best reach remain.
 func (p *layer2Planner) candidates(s ServiceEndpoints, ads []lb.L2Advertisement, a netip.Addr) candidates {
-	var best candidates
 	endpoints := endpointsFor(a, s.Endpoints)
 	if !anyServing(endpoints) {
-		return best
+		return candidates{}
 	}
 	serving := servingNodes(endpoints)
 	var permitted []election.Candidate
@@ -170,25 +169,16 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []lb.L2Advertisement,
 			permitted = append(permitted, election.Candidate{Node: node, Score: score(ads, node)})
 		}
 	}
-	for _, c := range p.withoutMetalLB(permitted, s.Service) {
-		c.Score -= p.cordonPenalty(c.Node) // only after withoutMetalLB: MetalLB's election ignores a cordon
-		r := p.reach(ads, c.Node, a)
-		if len(best.nodes) == 0 || r > best.reach {
-			best = candidates{best.nodes[:0], r}
-		}
-		if r == best.reach {
-			best.nodes = append(best.nodes, c)
-		}
-	}
+	best := p.withBestReach(p.withoutMetalLB(permitted, s.Service), ads, a)
 	if len(best.nodes) == 0 && s.Service.LocalTraffic && slices.ContainsFunc(serving, func(n lb.NodeName) bool { return p.view.Forwarding[n] }) {
-		s.Service.LocalTraffic = false // while the speaker on a node with an endpoint restarts, any node can answer for that node: see [Moves]
+		s.Service.LocalTraffic = false // while the speaker on an endpoint's node restarts, any node can answer on its behalf: see [Moves]
 		return p.candidates(s, ads, a)
 	}
 	return best
 }
 
-// withoutMetalLB returns the nodes to compare by reach. MetalLB's speakers ignore networks, and hold the election among all permitted
-// nodes. If a MetalLB speaker wins that election, only its node is returned. Otherwise, the nodes with MetalLB are left out.
+// withoutMetalLB keeps the election consistent with MetalLB's speakers, which ignore reach and elect among all permitted nodes.
+// If a MetalLB node wins that election, withoutMetalLB returns only that node. Otherwise, it returns the nodes that run Herald.
 func (p *layer2Planner) withoutMetalLB(permitted []election.Candidate, svc lb.Service) []election.Candidate {
 	isMetalLB := func(c election.Candidate) bool { return p.view.Reports[c.Node].Networks == nil }
 	others := slices.DeleteFunc(slices.Clone(permitted), isMetalLB)
@@ -309,7 +299,7 @@ func (p *layer2Planner) layer2Verdict(s eligibility, owners map[netip.Addr]owner
 	return p.summary(v, busy)
 }
 
-// reachable reports whether a node has a link for any address of the Service.
+// reachable reports whether any candidate has a link for any address of the Service.
 func (s eligibility) reachable() bool {
 	return slices.ContainsFunc(s.candidates, func(c candidates) bool { return len(c.nodes) > 0 && c.reach.hasLink() })
 }

@@ -37,8 +37,8 @@ func (p *Planner) forwardingFailure(node, to lb.NodeName, s ServiceEndpoints, a 
 	return ""
 }
 
-// reachesLess reports whether node has a worse reach than other for an address of a Service. If no L2Advertisement
-// selects node any more, node is still treated as selected, because it serves the clients that know its MAC address.
+// reachesLess reports whether node has a worse reach than other for an address of a Service. It treats node as selected even if no
+// L2Advertisement selects it any more, because node still serves the clients that know its MAC address.
 func (p *Planner) reachesLess(node, other lb.NodeName, svc lb.Service, a netip.Addr) bool {
 	ads := p.selecting(svc, a)
 	here := onNode(ads, node)

@@ -43,8 +43,8 @@ type move struct {
 	absent bool
 }
 
-// recall is the time in which the last owner redirects all clients to itself. A recall is needed if some clients may
-// still use an even earlier owner. The new owner may not know about that earlier owner.
+// recall is a period in which the last owner redirects all clients to itself. Some clients may still use the owner before
+// the last owner. The new owner may not know that node, so the last owner has to redirect these clients.
 type recall struct {
 	until time.Time
 	// failed is the node whose clients the last owner had redirected to itself (see gain). It is "" if the recall has another cause.
@@ -72,8 +72,8 @@ func NewMoves(node lb.NodeName, owners map[netip.Addr]lb.NodeName) *Moves {
 }
 
 // Restarted must be called when a speaker has just started, because its node may have owned addresses before the restart.
-// The node becomes the last owner of each announceable address that another node owns. Only clients that know the MAC
-// address of this node are affected. announceable must be sorted.
+// For each address in announceable that another node owns, this node becomes the last owner. This affects only clients
+// that know the MAC address of this node. announceable must be sorted.
 func (m *Moves) Restarted(announceable []lb.Announcement, now time.Time) {
 	m.announced = announceable
 	for _, an := range announceable {
@@ -110,8 +110,8 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 		if by := m.replaced[a]; by != "" && last == m.node && o.Node == m.node && !current.absent {
 			last = by
 		}
-		// If the address is moving from this node to an owner that is now absent, o.Node only answers on behalf of that owner.
-		// No new move starts, so this node keeps its clients.
+		// o.Node is a proxy if this node is draining an address whose new owner is now absent: o.Node only answers on behalf of that owner.
+		// In that case, no new move starts, and this node keeps its clients.
 		isProxy := o.Node != m.node && current.from == m.node && p.isAbsent(last)
 		if !isProxy {
 			m.owners[a] = o.Node
@@ -184,8 +184,8 @@ func (m *Moves) recall(a netip.Addr, owner lb.NodeName, before move, now time.Ti
 	return r
 }
 
-// needed returns r, or an empty recall if the node r.failed can serve clients again. That node may only have seemed to fail because this node
-// was cut off. The clients then use the present owner, and must not be redirected.
+// needed returns r, or an empty recall if the node r.failed can serve clients again. Perhaps r.failed never failed, and this node was
+// cut off instead. In that case, the clients use the present owner, and must not be redirected.
 func (r recall) needed(p *Planner, a netip.Addr, o Ownership) recall {
 	if r.failed != "" && p.failure(a, r.failed, o) == "" {
 		return recall{}
@@ -203,7 +203,7 @@ func (p *Planner) drainTime(a netip.Addr, last lb.NodeName, o Ownership) time.Du
 		return 0
 	}
 	drain := p.DrainTime(o.Services...)
-	if p.isAbsent(last) { // the clients stay until the speaker is back or no longer counts as absent
+	if p.isAbsent(last) { // the last owner keeps its clients until its speaker is back, or until it no longer counts as absent
 		drain = max(drain, DefaultDrainTime)
 	}
 	return drain

@@ -20,8 +20,8 @@ type View struct {
 	// every Node counts.
 	Speakers []lb.NodeName
 	// Forwarding has the nodes that had a speaker until a moment ago, and still forward packets. The value is false if
-	// the speaker hangs: the pods of the node may hang as well. The speaker of a listed node may still work: if another
-	// node has wrongly declared that speaker dead and then rejoins, gossip can drop the speaker.
+	// the speaker hangs, because the node's pods may then hang too. A listed node may still have a working speaker: gossip
+	// can drop a live speaker when a node that wrongly declared it dead rejoins.
 	Forwarding map[lb.NodeName]bool
 	// Reports holds what each speaker reports about its node.
 	Reports map[lb.NodeName]Report

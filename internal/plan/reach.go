@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/herald-lb/herald/internal/election"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -17,8 +18,8 @@ type Report struct {
 	ProxyDown bool
 }
 
-// reach rates how well a node can announce an address. Clients find an address only in the network that contains it. If no
-// node is in that network, routers may have a route to the address. Every node with a link can then announce the address.
+// reach rates how well a node can announce an address. Clients send ARP and NDP requests in the network that contains the address, so
+// nodes in that network rate highest. If there is no such node, any node with a link can announce: a router may have a route to the address.
 type reach int
 
 const (
@@ -31,6 +32,21 @@ const (
 
 // hasLink reports whether the node has a link for the address at all.
 func (r reach) hasLink() bool { return r >= offLink }
+
+// withBestReach returns the permitted nodes that have the best reach for an address. It lowers the score of cordoned nodes.
+func (p *layer2Planner) withBestReach(permitted []election.Candidate, ads []lb.L2Advertisement, a netip.Addr) (best candidates) {
+	for _, c := range permitted {
+		c.Score -= p.cordonPenalty(c.Node) // only after withoutMetalLB: MetalLB's election ignores a cordon
+		r := p.reach(ads, c.Node, a)
+		if len(best.nodes) == 0 || r > best.reach {
+			best = candidates{best.nodes[:0], r}
+		}
+		if r == best.reach {
+			best.nodes = append(best.nodes, c)
+		}
+	}
+	return best
+}
 
 // reach returns how well a node can announce an address with these advertisements.
 func (p *layer2Planner) reach(ads []lb.L2Advertisement, node lb.NodeName, a netip.Addr) reach {
@@ -132,9 +148,9 @@ func permittedLinks(ads []lb.L2Advertisement) []string {
 	return slices.Compact(out)
 }
 
-// answeringLinks returns the links on which this node answers for an address, or nil for all links. If the advertisements
-// permit all links, and a link is in the network of the address, links without a network are left out. Such a link, for
-// example a macvlan, often leads to the same network, and clients would get two MAC addresses.
+// answeringLinks returns the links on which this node answers for an address, or nil for all links. It leaves out links without
+// a network if the advertisements permit all links and another link is in the network of the address. A link without a network,
+// such as a macvlan, often leads to the same segment as that other link, so clients would get two MAC addresses.
 func (p *layer2Planner) answeringLinks(a netip.Addr, permitted []string) (out []string) {
 	hasNetwork := func(n lb.Network) bool { return n.HasFamily(a) && n.Addr.Bits() > 0 }
 	if permitted != nil || !slices.ContainsFunc(p.own, func(n lb.Network) bool { return hasNetwork(n) && n.Addr.Contains(a) }) ||

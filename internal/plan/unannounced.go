@@ -47,7 +47,7 @@ func (p *Planner) ExplainUnannounced(svc lb.Service, endpoints []lb.Endpoint) Un
 	return combine(p.overLayer2(svc, pool).withEndpoints(svc, reached), p.overBGP(svc, pool).withEndpoints(svc, reached))
 }
 
-// explainedPool returns the first pool of a Service that an advertisement selects, or else its first pool.
+// explainedPool returns the pool to name in messages: the Service's first pool that has an advertisement, or else the pool of its first address.
 func (p *Planner) explainedPool(svc lb.Service) lb.PoolName {
 	for _, a := range svc.Addresses {
 		pool := p.view.PoolOf(svc, a)
@@ -133,11 +133,11 @@ func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
 		return because(lb.AnnounceFailed, "%s", message)
 	}
 	return explanation{configured: true, nodes: nodes, failure: func(nodes []lb.NodeName) string {
-		candidates := make([]election.Candidate, len(nodes))
+		permitted := make([]election.Candidate, len(nodes))
 		for i, n := range nodes {
-			candidates[i] = election.Candidate{Node: n, Score: score(ads, n) - p.cordonPenalty(n)}
+			permitted[i] = election.Candidate{Node: n, Score: score(ads, n)}
 		}
-		owner := election.Owner(svc.Addresses[0], candidates)
+		owner := election.Owner(svc.Addresses[0], p.withBestReach(permitted, ads, svc.Addresses[0]).nodes)
 		interfaces := "its interfaces"
 		if names := permittedLinks(onNode(ads, owner)); names != nil {
 			interfaces = "the interfaces " + strings.Join(names, ", ")

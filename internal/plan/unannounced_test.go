@@ -116,6 +116,12 @@ func TestExplainUnannounced(t *testing.T) {
 			"announceFailed: node node-b should announce the Service but does not: check its speaker and its interfaces",
 		},
 		{
+			"the owner fails, and it is the owner because kube-proxy has failed on the first-ranked node",
+			[]func(*cluster){noBGP, func(c *cluster) { c.report("node-b", plan.Report{ProxyDown: true}) }},
+			false,
+			"announceFailed: node node-a should announce the Service but does not: check its speaker and its interfaces",
+		},
+		{
 			"the owner fails, and the L2Advertisement names interfaces",
 			[]func(*cluster){noBGP, func(c *cluster) { c.view.Config.L2Advertisements[0].Links = []string{"eth8", "eth9"} }},
 			false,

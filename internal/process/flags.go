@@ -92,7 +92,7 @@ func (f *Flags) Complete() error {
 	if f.Namespace == "" {
 		ns, err := os.ReadFile("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 		if err != nil {
-			return fmt.Errorf("set --namespace or METALLB_NAMESPACE: no namespace of a service account found: %w", err)
+			return fmt.Errorf("cannot read the service account's namespace; set --namespace or METALLB_NAMESPACE: %w", err)
 		}
 		f.Namespace = strings.TrimSpace(string(ns))
 	}

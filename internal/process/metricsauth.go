@@ -130,7 +130,7 @@ func (a metricsAuth) review(ctx context.Context, token, path string) (answer, er
 		return answer{}, fmt.Errorf("create a SubjectAccessReview for %s: %w", user.Username, err)
 	}
 	if !allowed {
-		return answer{http.StatusForbidden, user.Username + " may not get this path"}, nil
+		return answer{http.StatusForbidden, user.Username + " has no RBAC permission to get this path"}, nil
 	}
 	return answer{status: http.StatusOK}, nil
 }

@@ -79,7 +79,7 @@ func TestAccessToMetrics(t *testing.T) {
 		body          string
 	}{
 		"a user with permission":         {"Bearer prometheus", 200, "metrics"},
-		"a user without permission":      {"Bearer stranger", 403, "stranger may not get this path"},
+		"a user without permission":      {"Bearer stranger", 403, "stranger has no RBAC permission to get this path"},
 		"an invalid token":               {"Bearer unknown", 401, "invalid token"},
 		"no token":                       {"", 401, "bearer token required"},
 		"an empty token":                 {"Bearer ", 401, "bearer token required"},

@@ -34,7 +34,9 @@ func (t retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		if !isFromInformer(r) {
 			return response, err
 		}
-		t.logChange(err)
+		if r.Context().Err() == nil {
+			t.logChange(err)
+		}
 		if err == nil {
 			return response, nil
 		}

@@ -97,3 +97,17 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestACancelledRequestIsNoOutage(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	var lines strings.Builder
+	transport := retryTransport{&outage{until: time.Now().Add(time.Hour)}, log.NewLogfmtLogger(&lines), new(atomic.Bool)}
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://10.96.0.1/api/v1/services?watch=true", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := transport.RoundTrip(r); err == nil || lines.Len() > 0 { //nolint:bodyclose // there is none
+		t.Errorf("error %v, log %q", err, lines.String())
+	}
+}

@@ -20,7 +20,7 @@ var conditions = table{
 	{"ConfigurationState `speaker-NODE`", code(string(lb.ProxyFailed)), "The health check of kube-proxy on the node has failed. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.NodeMisconfigured)), "A setting of the node prevents traffic to an address. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.SpeakersUnreachable)), "The speaker cannot reach some other speakers. The condition exists only in this case."},
-	{"ConfigurationState `speaker-NODE`", code(string(lb.TooManyNetworks)), "The node has more networks than fit into its gossip metadata. The condition exists only in this case."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.TooManyNetworks)), "Not all networks of the node fit into its gossip metadata. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.StatusContested)), "Another node announces the same Services, or another program keeps changing what the speaker reports. The condition exists only in this case."},
 }
 

@@ -109,7 +109,7 @@ func metricsTable() (string, error) {
 
 // remedies says what to do about each alert.
 var remedies = map[string]string{
-	"MetalLBStaleConfig":               "Correct the field that `kubectl -n metallb-system get configurationstates` names. Until then, everything else goes on working.",
+	"MetalLBStaleConfig":               "Run `kubectl -n metallb-system get configurationstates`, and correct the field that it names. Until then, everything else goes on working.",
 	"MetalLBConfigNotLoaded":           "Read the log of this pod. Often, the pod cannot reach the API server.",
 	"MetalLBContestedStatus":           "Stop the program that the events name, or give the Service a `loadBalancerClass` that only one of the two programs handles. If the events name a Secret or a `caBundle`, configure your GitOps tool to ignore it. See [statusContested](../troubleshooting/reasons.md#statuscontested).",
 	"MetalLBAddressPoolExhausted":      "Add a range to the pool, or delete Services that are not needed. New Services wait until an address is free.",

@@ -61,7 +61,7 @@ func (s *Server) next(ctx context.Context, last *state) (*state, error) {
 	return newest, err
 }
 
-// pause returns how long to wait for further changes before the cluster is read again. A large cluster changes all the time.
+// pause returns how long to wait before the next read of the cluster. The pause grows with the read time, because a large cluster always changes.
 func (s *state) pause() time.Duration {
 	return min(10*time.Second, max(200*time.Millisecond, 5*s.took))
 }

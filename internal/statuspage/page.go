@@ -22,7 +22,7 @@ type Server struct {
 	mux       *http.ServeMux
 	newReader func() *clusterreader.Reader
 
-	// mu is also held while a page is rendered: a Diagnosis is not safe for concurrent use, and takes much memory for a large cluster.
+	// mu also lets only one page render at a time: a Diagnosis is not safe for concurrent use, and rendering a large cluster takes much memory.
 	mu    sync.Mutex
 	state *state
 	// listeners counts the open pages that wait for changes. While the count is above 0, the state is kept up to date.
@@ -73,7 +73,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mux.ServeHTTP(w, r)
 }
 
-// maxAge limits how long a state is reused while no open page waits for changes. Reading a large cluster takes some seconds.
+// maxAge is how long a state is reused while no open page waits for changes. Reuse matters because reading a large cluster takes seconds.
 const maxAge = 5 * time.Second
 
 // Refresh reads the cluster if its state may be too old.

@@ -26,7 +26,7 @@ func whyPage(s *state, e diagnosis.Explanation) string {
 		d.add("<h2>Pools</h2>\n")
 		d.table("Pools", []string{"Pool", "Why not"}, func() {
 			for _, p := range e.Pools {
-				d.row(p.Pool, cmp.Or(p.WhyNot, "no reason: it can assign an address"))
+				d.row(p.Pool, cmp.Or(p.WhyNot, "(this pool can assign an address)"))
 			}
 		})
 	}

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -31,16 +32,16 @@ const (
 	convertedCRD      = "bgppeers.metallb.io"
 )
 
-// fieldManager owns only the caBundles of these objects, so that it does not conflict with the owner of the other fields.
+// fieldManager owns only the caBundles of these objects, to avoid conflicts with the manager of the other fields.
 const fieldManager = "herald-certificates"
 
-// checkPeriod is how often a replica checks the Secret and the webhook configuration. Another replica may have renewed the
-// certificate, and a user may have deleted the Secret or the caBundle. A watch for the two objects would need more
+// checkPeriod is how often a replica polls the Secret and the webhook configuration. Another replica may have renewed the
+// certificate, and a user may have deleted the Secret or the caBundle. Replicas poll because a watch would need additional
 // permissions.
 const checkPeriod = 5 * time.Second
 
 // Certificates manages the certificate of the webhook server. It stores the certificate in a Secret that all replicas share, and serves it.
-// It also writes the CA into the objects that name the server. All replicas do the same; optimistic locking resolves their conflicts.
+// It also writes the CA into the caBundle of each object that refers to the server. Every replica does this; optimistic locking resolves conflicts.
 type Certificates struct {
 	logger log.Logger
 	// client reads from the API server and not from a cache.
@@ -68,8 +69,8 @@ func NewCertificates(l log.Logger, c client.Client, secret, service types.Namesp
 
 var (
 	errNoCertificate = errors.New("the webhook has no certificate yet")
-	// errContested means that another program keeps changing the Secret. The server keeps its certificate until the Secret is written again.
-	errContested = errors.New("another program keeps changing the Secret")
+	// errContested means that another program keeps changing the Secret or a caBundle. The server keeps its certificate until they are restored.
+	errContested = errors.New("another program keeps changing the Secret or a caBundle")
 )
 
 // Get is the GetCertificate function for a tls.Config.
@@ -167,15 +168,18 @@ func (c *Certificates) credentials(ctx context.Context) (credentials, error) {
 
 // writeCABundle writes the CA certificates into all objects that tell the API server to call this Service.
 func (c *Certificates) writeCABundle(ctx context.Context, ca []byte) error {
-	var denied error
+	var denied, contested error
 	for _, write := range []func(context.Context, []byte) error{c.trustReviews, c.trustConversions} {
-		err := write(ctx, ca)
-		if err != nil && !access.Denied(err) {
+		switch err := write(ctx, ca); {
+		case errors.Is(err, errContested):
+			contested = err
+		case access.Denied(err):
+			denied = errors.Join(denied, err)
+		case err != nil:
 			return err
 		}
-		denied = errors.Join(denied, err)
 	}
-	return denied
+	return cmp.Or(contested, denied)
 }
 
 // trustReviews writes the CA certificates into the webhooks that review changes.
@@ -193,11 +197,14 @@ func (c *Certificates) trustReviews(ctx context.Context, ca []byte) error {
 		changed = changed || !bytes.Equal(called.CABundle, ca)
 		called.CABundle = ca
 	}
-	if !changed || !c.restorer.MayRestore(stored, string(ca)) {
+	if !changed {
 		return nil
 	}
-	// Do not use server-side apply: this program would then own a part of each webhook. If Helm 4 then rolled back to a chart in which a
-	// webhook has another name, the API server would keep that part, and refuse the incomplete webhook.
+	if !c.restorer.MayRestore(stored, string(ca)) {
+		return errContested
+	}
+	// Do not use server-side apply: Herald would then own the caBundle of each webhook. After a Helm 4 rollback to a chart that names a
+	// webhook differently, the old entry would remain with only its caBundle, and the API server would reject that entry as incomplete.
 	return c.written(ctx, stored, ca, c.client.Patch(ctx, stored, client.StrategicMergeFrom(before), client.FieldOwner(fieldManager)))
 }
 
@@ -216,7 +223,7 @@ func (c *Certificates) trustConversions(ctx context.Context, ca []byte) error {
 		return nil
 	}
 	if !c.restorer.MayRestore(stored, string(ca)) {
-		return nil
+		return errContested
 	}
 	webhook := applycrdv1.WebhookConversion().WithClientConfig(applycrdv1.WebhookClientConfig().WithCABundle(ca...))
 	spec := applycrdv1.CustomResourceDefinitionSpec().WithConversion(applycrdv1.CustomResourceConversion().WithWebhook(webhook))

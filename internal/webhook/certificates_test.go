@@ -296,7 +296,9 @@ func TestAnObjectThatAnotherProgramKeepsChangingHasToWait(t *testing.T) {
 	}
 	before := served(t, c)
 	a.writes = 0
-	a.update(c)
+	if err := c.update(t.Context()); !errors.Is(err, errContested) {
+		t.Errorf("with a deleted caBundle: %v", err)
+	}
 	if err := a.Delete(t.Context(), a.secret()); err != nil {
 		t.Fatal(err)
 	}
@@ -359,6 +361,22 @@ func TestARenewedCertificateIsServedWhenTheAPIServerTrustsIt(t *testing.T) {
 			t.Error("the previous certificate is still served")
 		}
 	})
+}
+
+func TestARenewedCertificateWaitsForAContestedCABundle(t *testing.T) {
+	for _, name := range []string{configurationName, convertedCRD} {
+		synctest.Test(t, func(t *testing.T) {
+			a := newAPIServer(t)
+			c := a.replica()
+			previous := served(t, c)
+			time.Sleep(validity - renewal + time.Hour)
+			a.contested = []string{name}
+			if err := c.update(t.Context()); !errors.Is(err, errContested) || served(t, c) != previous {
+				t.Errorf("%s: error %v, or the new certificate is served before the API server trusts it", name, err)
+			}
+			a.wantTrusted(c)
+		})
+	}
 }
 
 // The user then copies the CA from the Secret into the webhook configuration.

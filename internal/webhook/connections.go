@@ -67,7 +67,7 @@ func (c *connections) Accept() (net.Conn, error) {
 	}
 }
 
-// connection waits for CPU time before it reads the first bytes, which begin the TLS handshake.
+// connection delays its first read, which starts the TLS handshake, until the CPU limit allows a handshake.
 type connection struct {
 	net.Conn
 	limits *limits

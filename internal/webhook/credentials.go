@@ -36,7 +36,7 @@ type credentials struct {
 // renewed returns c if its certificate is valid for name and not due for renewal. Otherwise, it returns new credentials.
 // Each CA signs only one certificate, so that its private key need not be stored.
 func (c credentials) renewed(name string) (credentials, error) {
-	// A certificate is not valid yet if it was created while the clock was ahead.
+	// Check the current time, too: a certificate is not valid yet if it was created while the clock was ahead.
 	if c.verify(name, time.Now()) == nil && c.verify(name, time.Now().Add(renewal)) == nil {
 		return c, nil
 	}

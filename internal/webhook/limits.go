@@ -16,7 +16,7 @@ import (
 const (
 	// maxRequests is how many requests are reviewed at once.
 	maxRequests = 4
-	// clientRequests is how many requests of one client are read or reviewed at the same time. Other clients wait behind them for CPU time.
+	// clientRequests is how many requests of one client are read or reviewed at once. It is low, because all clients share the CPU limit.
 	clientRequests = 2
 	// maxSize is the largest request in bytes, as in controller-runtime.
 	maxSize = 7 << 20
@@ -39,7 +39,7 @@ const (
 // limits protect the controller from clients other than the API server: every pod can reach the webhook.
 type limits struct {
 	requests slots
-	// clients limits the requests of each client, selected by a hash of its address, so that one client cannot keep the API server waiting.
+	// clients limits the requests of each client, so that one client cannot delay the API server. The index is a hash of the client's address.
 	clients [clientSlots]slots
 	seed    maphash.Seed
 	cpu     *rate.Limiter // its tokens are milliseconds
@@ -91,7 +91,7 @@ func (l *limits) handler(next http.Handler) http.Handler {
 			return
 		}
 		if err != nil {
-			http.Error(w, "request not read", http.StatusBadRequest)
+			http.Error(w, "cannot read the request body", http.StatusBadRequest)
 			return
 		}
 		r = r.WithContext(ctx)
@@ -153,9 +153,9 @@ func read(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	return body, err
 }
 
-// compute calls f, and counts the CPU time of its thread, plus a millisecond for the cost of the connection. If earlier
-// calls have used too much CPU time, compute waits first. It returns false if ctx would end during that wait. It does not
-// count wall-clock time: on a busy node, that would delay the API server's reviews.
+// compute calls f, and counts the CPU time that f uses, plus a millisecond for the cost of the connection. If earlier calls have used too much CPU
+// time, compute waits first. It returns false if ctx would end during that wait. Counting wall-clock time instead would delay the API server's
+// reviews on a busy node.
 func (l *limits) compute(ctx context.Context, f func()) bool {
 	if l.cpu.Wait(ctx) != nil {
 		return false

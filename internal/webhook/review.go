@@ -54,8 +54,8 @@ func withoutField(p lb.Problem) lb.Problem {
 	return p
 }
 
-// denials returns the reasons to deny the change. If there are none, the change is accepted. Problems never prevent a deletion, because they
-// belong to other objects that were already invalid.
+// denials returns the reasons to deny the change. If there are none, the change is accepted. Problems never prevent a deletion: any problem that a
+// deletion reveals belongs to another object, which was already invalid.
 func (r review) denials() []string {
 	if r.object == nil {
 		return r.profileInUse()

@@ -122,7 +122,7 @@ func (r review) ignoredFields() (out []string) {
 	return out
 }
 
-// lostAddresses holds the Services that lose an address through a change, and the grace period in which they still keep it.
+// lostAddresses holds the Services that lose an address because of a change, and the grace period before they lose it.
 type lostAddresses struct {
 	services []lb.ServiceKey
 	grace    time.Duration
@@ -142,7 +142,7 @@ func (l lostAddresses) warning(mayRead bool) string {
 		text += ": " + lb.JoinNames(l.services)
 	}
 	if l.grace > 0 {
-		text += fmt.Sprintf("; the Services keep their addresses if these are in an IPAddressPool again within %s", l.grace)
+		text += fmt.Sprintf("; to keep the addresses, add them to an IPAddressPool again within %s", l.grace)
 	}
 	return text
 }

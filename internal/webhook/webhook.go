@@ -55,7 +55,7 @@ func Register(server webhook.Server, l log.Logger, namespace string, cluster Clu
 	for _, k := range kinds {
 		hook := &admission.Webhook{
 			Handler: reviewer{logger: l, namespace: namespace, kind: k, cluster: cluster},
-			// controller-runtime would answer with a denial after a panic. Without an answer, failurePolicy decides.
+			// By default, controller-runtime denies the change after a panic. Send no response instead, so that failurePolicy decides.
 			RecoverPanic: new(false),
 		}
 		reviews := limits.handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -201,7 +201,7 @@ func TestTheWarningNamesServicesThatWillLoseAddresses(t *testing.T) {
 		"three": {losing[:3], 0, "update IPAddressPool blue: {addresses: [192.0.2.9/32]}", []string{"Services that will lose addresses (3): a/1, a/2, b/1"}},
 		"many":  {losing, 0, "delete " + blue, []string{"Services that will lose addresses (7): a/1, a/2, b/1, b/2, b/3 and 2 more"}},
 		"with a grace period": {losing[:1], time.Minute, "delete " + blue, []string{
-			"Services that will lose addresses (1): a/1; the Services keep their addresses if these are in an IPAddressPool again within 1m0s",
+			"Services that will lose addresses (1): a/1; to keep the addresses, add them to an IPAddressPool again within 1m0s",
 		}},
 		"no change of pools": {losing, 0, "update L2Advertisement all: {interfaces: [eth0]}", nil},
 	} {

@@ -176,8 +176,8 @@ spec:
               localPref:
                 description: |-
                   LocalPref is the LOCAL_PREF of routes to internal peers: 0 to 4294967295 (RFC 4271, section 5.1.5). Routers prefer
-                  the highest value. External peers do not get it. Default: 0. With 0, the node sends 100, which is the usual default of
-                  routers.
+                  the highest value. External peers get no LOCAL_PREF. If the field is 0 or not set, the node sends 100, which is the usual
+                  default of routers.
                 format: int64
                 maximum: 4294967295
                 minimum: 0

@@ -431,8 +431,8 @@ spec:
               bfdStrict:
                 description: |-
                   BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD even while
-                  BGP is down. Without bfdStrict, BGP does not wait for BFD before it connects, except after a BFD failure: then it waits for at
-                  most 10 seconds. MetalLB does not have this field. Default: false.
+                  BGP is down. Without bfdStrict, the node normally connects without waiting for BFD. After a BFD failure, it waits for
+                  at most 10 seconds. MetalLB does not have this field. Default: false.
                 type: boolean
               connectTime:
                 description: |-
@@ -673,8 +673,8 @@ spec:
                   false.
                 type: boolean
               vrf:
-                description: 'VRF is the name of the Linux VRF device of the node
-                  in which the session runs. Default: none.'
+                description: 'VRF is the name of a Linux VRF device on the node. The
+                  session runs in this VRF. Default: none.'
                 type: string
             required:
             - myASN

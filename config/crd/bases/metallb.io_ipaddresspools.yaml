@@ -304,7 +304,7 @@ spec:
                 type: string
               reserved:
                 description: |-
-                  Reserved lists the addresses that reservedIPv4 and reservedIPv6 count, at most the newest 256. After a restart, the controller
+                  Reserved lists the reserved addresses (see reservedIPv4), at most the newest 256. After a restart, the controller
                   restores the reservations from this list.
                 items:
                   description: ReservedAddress is a free address that deleted Services

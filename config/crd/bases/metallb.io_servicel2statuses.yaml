@@ -53,8 +53,8 @@ spec:
             description: ServiceL2StatusSpec is empty.
             type: object
           status:
-            description: 'ServiceL2StatusStatus is the current state. Node and Service
-              never change: Herald creates a new object instead.'
+            description: 'ServiceL2StatusStatus is the current state. Its node and
+              Service are immutable: to change them, Herald creates a new object.'
             properties:
               interfaces:
                 description: |-
