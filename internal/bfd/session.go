@@ -52,7 +52,7 @@ func (s *session) openTime() time.Time {
 }
 
 // openSockets replaces the sockets that have failed, and opens the missing sockets. Any error counts as a failure, because no single error
-// code shows that a link was recreated and needs a new socket. The code depends on the IP family and the routes.
+// code shows that a link was recreated and needs a new socket. Which error the kernel returns depends on the IP family and the routes.
 func (s *session) openSockets(t transport, now time.Time) {
 	controlFailed, echoFailed := s.controlErr != nil, s.echoErr != nil
 	if controlFailed || s.fsm.state != stateUp {

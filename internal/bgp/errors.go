@@ -24,7 +24,7 @@ type sessionError struct {
 	withdraws bool
 	// linkDown is true if no packet can reach the router, because the link to the router is down or has lost the local address.
 	linkDown bool
-	// vague is true if the error may only be the consequence of an earlier error, and does not show the cause.
+	// vague is true if the error does not show the cause: it might be just a consequence of an earlier error.
 	vague bool
 }
 

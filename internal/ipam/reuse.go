@@ -191,7 +191,7 @@ func (l *ledger) RestoreReservations(recorded []lb.Reservation) {
 		}
 		// Limit the reservation to the delay: the delay may have been reduced, or the previous leader's clock may have been wrong.
 		remaining := min(reserved.Until.Sub(l.reuse.now), l.reuse.delay)
-		// Derive the time from now, to keep the monotonic clock. Otherwise, if the wall clock jumps back, later releases would expire late.
+		// Compute the time from l.reuse.now, which has a monotonic clock reading. Otherwise, if the wall clock jumps back, later releases would expire late.
 		r := release{address: reserved.Address, at: l.reuse.now.Add(remaining - l.reuse.delay)}
 		l.reuse.resting[r.address] = r
 		l.reuse.released = append(l.reuse.released, r)

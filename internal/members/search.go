@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// The addresses of the speakers are listed again after about firstDiscovery, and then with growing pauses up to
-	// lastDiscovery. Speakers that start together may not find each other in the first list. The pauses are random,
+	// The addresses of the speakers are listed repeatedly. The pause between two lists starts at about firstDiscovery, and doubles until
+	// it reaches lastDiscovery. Speakers that start together may not find each other in the first list. The pauses are random,
 	// to spread the load: in a large cluster, each list is long.
 	firstDiscovery = 4 * time.Second
 	lastDiscovery  = time.Minute
-	// steadyDiscovery replaces lastDiscovery while all listed speakers are members and reachable. If a speaker remains missing, the pauses grow
-	// from lastDiscovery to steadyDiscovery. Short pauses would make the load on the API server grow with the square of the number of nodes.
+	// steadyDiscovery is the longest pause. From lastDiscovery, the pause jumps to it if all listed speakers are members and reachable, and
+	// otherwise grows to it gradually. Short pauses would make the load on the API server grow with the square of the number of nodes.
 	// Long pauses do not delay a new speaker, because it contacts the others itself.
 	steadyDiscovery = time.Hour
 	// discoverTimeout bounds how long the API server may take to list the speakers.

@@ -46,7 +46,8 @@ func (r *Routes) of(peer lb.PeerName) *mergedList[netip.Prefix, lb.Route] {
 	return r.byPeer[peer]
 }
 
-// Sessions returns a session for each peer, sorted by name. Peers without routes get a session, too. Later calls do not change the result.
+// Sessions returns a session for each peer, sorted by name. Peers without routes get a session, too. The result is a snapshot: later
+// calls do not modify it.
 func (r *Routes) Sessions(peers []lb.Peer) []lb.Session {
 	out := make([]lb.Session, 0, len(peers))
 	for _, p := range peers {

@@ -61,7 +61,8 @@ func (s *Server) next(ctx context.Context, last *state) (*state, error) {
 	return newest, err
 }
 
-// pause returns how long to wait before the next read of the cluster. The pause grows with the read time, because a large cluster always changes.
+// pause returns how long to wait before the next read of the cluster. The longer the last read took, the longer the pause. A large
+// cluster changes all the time, and would otherwise be read without a break.
 func (s *state) pause() time.Duration {
 	return min(10*time.Second, max(200*time.Millisecond, 5*s.took))
 }
