@@ -231,7 +231,12 @@ func TestConnectionsStayOpenWhileNodesAndSpeakersRestart(t *testing.T) {
 	}
 	probe := "ip neigh replace %s lladdr " + mac(home).String() + " dev eth0 nud probe"
 	crash := func() {
-		crashSpeaker(ctx, t, home, func() { setEntries("ip neigh delete %s dev eth0"); check("while the speaker is gone") })
+		crashSpeaker(ctx, t, home, func() {
+			// The other speakers need some milliseconds to notice the crash. Until then, the owner answers with its own MAC address.
+			awaitOwner(ctx, t, addresses, home)
+			setEntries("ip neigh delete %s dev eth0")
+			check("while the speaker is gone")
+		})
 	}
 	for _, step := range []struct {
 		what   string
