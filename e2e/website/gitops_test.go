@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// gitOpsTool is a tool whose objects the website shows. Its CRD comes from its Go module, which is not in go.mod because no code of it is used.
+// gitOpsTool is Argo CD or Flux. The test reads the CRD from the tool's Go module. The module is not in go.mod, because no package imports it.
 type gitOpsTool struct {
 	module    string // path@version
 	sum       string // as in go.sum
