@@ -16,7 +16,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// statusReporters start a writer of each kind. Their function report sets a status that differs for each n.
+// statusReporters has an entry for each kind. start() starts a writer and returns report(), which sets a different status for each n.
 var statusReporters = map[string]struct {
 	object client.Object
 	start  func(*statusCluster, func(func(context.Context) error)) (report func(n int))
@@ -47,8 +47,9 @@ func TestAStatusThatAProgramKeepsDeletingIsCreatedWithPauses(t *testing.T) {
 				running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 					report := reporter.start(c, start)
 					for i := range 600 {
-						report(i / period) // also in place of the watch
+						report(i / period) // also simulates the watch event
 						time.Sleep(time.Second / 10)
+						synctest.Wait() // a pause of the writer can end at the same instant
 						if err := c.api.DeleteAllOf(t.Context(), reporter.object, client.InNamespace("metallb-system")); err != nil {
 							t.Fatal(err)
 						}
@@ -92,9 +93,9 @@ func wantImmediateWrites(t *testing.T, c *statusCluster, report func(n int)) {
 func TestAConfigurationStateThatIsDeletedBeforeItHasAStatusIsCreatedWithPauses(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		s := c.controllerState(start)
-		c.refuses.Store(true) // as for an object that is gone
+		c.refuses.Store(true) // status writes fail, as if the object were gone
 		for range 40 {
-			s.Report(nil) // in place of the watch
+			s.Report(nil) // simulates the watch event
 			time.Sleep(time.Second / 10)
 			if err := c.api.DeleteAllOf(t.Context(), &v1beta1.ConfigurationState{}, client.InNamespace("metallb-system")); err != nil {
 				t.Fatal(err)
