@@ -10,13 +10,15 @@ import (
 )
 
 // large returns a cluster with 100 nodes, five pools and 10,000 Services. Each Service has endpoints on three nodes, and
-// every tenth has externalTrafficPolicy Local.
-func large() (plan.View, []lb.Service, [][]lb.Endpoint) {
-	v := plan.View{Links: []lb.Link{{Name: "eth0", ARP: true, NDP: true}}}
+// every tenth Service has externalTrafficPolicy Local.
+func large() (plan.View, []plan.ServiceEndpoints) {
+	v := plan.View{Links: []lb.Link{{Name: "eth0", ARP: true, NDP: true}}, Reports: map[lb.NodeName]plan.Report{}}
 	for i := range 100 {
 		name := lb.NodeName(fmt.Sprintf("node-%03d", i))
 		v.Nodes = append(v.Nodes, lb.Node{Name: name})
 		v.Speakers = append(v.Speakers, name)
+		own := netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 255, 0, byte(i + 1)}), 8)
+		v.Reports[name] = plan.Report{Networks: []lb.Network{{Link: "eth0", Addr: own}}}
 	}
 	v.Node = v.Speakers[42]
 	for i := range 5 {
@@ -26,41 +28,39 @@ func large() (plan.View, []lb.Service, [][]lb.Endpoint) {
 		v.Config.Pools = append(v.Config.Pools, lb.Pool{Name: name, Ranges: []lb.Range{{First: first, Last: last}}})
 		v.Config.L2Advertisements = append(v.Config.L2Advertisements, lb.L2Advertisement{Name: string(name), Pools: []lb.PoolName{name}, Nodes: v.Speakers})
 	}
-	var services []lb.Service
-	var endpoints [][]lb.Endpoint
+	var services []plan.ServiceEndpoints
 	for i := range 10_000 {
-		services = append(services, lb.Service{
+		s := plan.ServiceEndpoints{Service: lb.Service{
 			Key:          lb.ServiceKey{Namespace: "default", Name: fmt.Sprintf("service-%d", i)},
 			Addresses:    []netip.Addr{netip.AddrFrom4([4]byte{10, byte(i % 5), byte(i >> 8), byte(i)})},
 			LocalTraffic: i%10 == 0,
-		})
-		var where []lb.Endpoint
+		}}
 		for j := range 3 {
-			where = append(where, lb.Endpoint{Node: v.Speakers[(i+j*7)%len(v.Speakers)], Serving: true})
+			s.Endpoints = append(s.Endpoints, lb.Endpoint{Node: v.Speakers[(i+j*7)%len(v.Speakers)], Serving: true})
 		}
-		endpoints = append(endpoints, where)
+		services = append(services, s)
 	}
-	return v, services, endpoints
+	return v, services
 }
 
-// After a change of members, nodes, links or configuration, the speaker decides for all Services.
+// After a change of members, nodes, links or configuration, the speaker plans all Services again.
 func BenchmarkPlanAllOf10000ServicesOn100Nodes(b *testing.B) {
-	view, services, endpoints := large()
+	view, services := large()
 	b.ReportAllocs()
 	for b.Loop() {
 		p := plan.New(view)
 		for i := range services {
-			layer2(p, services[i], endpoints[i])
+			p.Layer2(services[i : i+1])
 		}
 	}
 }
 
-// After a change of one Service, the speaker decides for that one.
+// After a change of one Service, the speaker plans only that Service again.
 func BenchmarkPlanOneOf10000ServicesOn100Nodes(b *testing.B) {
-	view, services, endpoints := large()
+	view, services := large()
 	p := plan.New(view)
 	b.ReportAllocs()
-	for i := 0; b.Loop(); i++ {
-		layer2(p, services[i%len(services)], endpoints[i%len(services)])
+	for i := 0; b.Loop(); i = (i + 1) % len(services) {
+		p.Layer2(services[i : i+1])
 	}
 }

@@ -17,7 +17,7 @@ func (p *Planner) ExplainNode(node lb.NodeName, s ServiceEndpoints) Unannounced 
 	}
 	ads := p.selecting(s.Service, s.Service.Addresses...)
 	switch {
-	case len(onNode(ads, node)) == 0:
+	case !selectsNode(ads, node):
 		return Unannounced{lb.NoMatchingAdvertisement, "no L2Advertisement selects the pool, the Service and this node"}
 	case !contains(p.eligible, node):
 		reason := p.blockerOf(node)
@@ -32,13 +32,13 @@ func (p *Planner) ExplainNode(node lb.NodeName, s ServiceEndpoints) Unannounced 
 	return p.explainReach(node, s)
 }
 
-// explainReach returns why other nodes are better placed than this node to announce the addresses of a Service. Its
+// explainReach returns why other nodes are better placed than the given node to announce the addresses of a Service. The
 // Reason is empty if the node is a candidate for one of the addresses.
 func (p *layer2Planner) explainReach(node lb.NodeName, s ServiceEndpoints) Unannounced {
 	var out Unannounced
 	for _, a := range s.Service.Addresses {
 		ads := p.selecting(s.Service, a)
-		if len(onNode(ads, node)) == 0 {
+		if !selectsNode(ads, node) {
 			continue
 		}
 		here := p.reach(ads, node, a)
@@ -63,7 +63,7 @@ func (p *layer2Planner) explainReach(node lb.NodeName, s ServiceEndpoints) Unann
 }
 
 // ExplainOwner rates a node as the layer 2 owner of an address. The higher the quality, the better clients reach the address on that node.
-// Quality 0 means unreachable. The problem says what is wrong with the node, or is empty. A node with unknown networks counts as connected.
+// Quality 0 means unreachable. problem describes the node's defect, if any. A node with unknown networks counts as connected.
 func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (quality int, problem string) {
 	report, r := p.view.Reports[node], onLink
 	if report.Networks != nil {

@@ -10,11 +10,13 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// layer2Planner decides about layer 2. All nodes choose the same owners.
+// layer2Planner decides which node announces each address over layer 2. All nodes choose the same owners.
 type layer2Planner struct {
 	view *View
 	// eligible are the nodes that can announce, sorted.
 	eligible []lb.NodeName
+	// metalLB are the eligible nodes whose speakers report no networks, as MetalLB's speakers do. The list is sorted.
+	metalLB []lb.NodeName
 	// cordoned are the cordoned nodes, sorted.
 	cordoned []lb.NodeName
 	// prefixes are the known networks of the eligible nodes.
@@ -37,6 +39,7 @@ func newLayer2Planner(v *View) layer2Planner {
 	}
 	slices.Sort(p.eligible)
 	slices.Sort(p.cordoned)
+	p.metalLB = slices.DeleteFunc(slices.Clone(p.eligible), func(n lb.NodeName) bool { return v.Reports[n].Networks != nil })
 	p.prefixes = knownPrefixes(v.Reports, p.eligible)
 	for _, ad := range v.Config.L2Advertisements {
 		for _, pool := range ad.Pools {
@@ -47,9 +50,9 @@ func newLayer2Planner(v *View) layer2Planner {
 }
 
 // Layer2 decides whether this node answers ARP and NDP for the addresses of some Services. The group must contain all
-// Services that share addresses with each other: see [AddressIndex.Group]. The verdicts have the order of the group.
+// Services that share addresses with each other: see [AddressIndex.Group]. The verdicts are in the same order as the group.
 //
-// Each address has one owner. The election key is the first address of the oldest Service that has the address. So one
+// Each address has one owner. The election key is the first address of the oldest Service that has the address in question. So one
 // node normally announces all addresses of a Service, and a newer Service that joins the group does not change the key.
 func (p *layer2Planner) Layer2(group []ServiceEndpoints) []lb.Layer2Verdict {
 	services := make([]eligibility, len(group))
@@ -163,9 +166,9 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []lb.L2Advertisement,
 		return candidates{}
 	}
 	serving := servingNodes(endpoints)
-	var permitted []election.Candidate
+	permitted := make([]election.Candidate, 0, len(p.eligible))
 	for _, node := range p.eligible {
-		if (!s.Service.LocalTraffic || contains(serving, node)) && len(onNode(ads, node)) > 0 {
+		if (!s.Service.LocalTraffic || contains(serving, node)) && selectsNode(ads, node) {
 			permitted = append(permitted, election.Candidate{Node: node, Score: score(ads, node)})
 		}
 	}
@@ -180,7 +183,10 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []lb.L2Advertisement,
 // withoutMetalLB keeps the election consistent with MetalLB's speakers, which ignore reach and elect among all permitted nodes.
 // If a MetalLB node wins that election, withoutMetalLB returns only that node. Otherwise, it returns the nodes that run Herald.
 func (p *layer2Planner) withoutMetalLB(permitted []election.Candidate, svc lb.Service) []election.Candidate {
-	isMetalLB := func(c election.Candidate) bool { return p.view.Reports[c.Node].Networks == nil }
+	if len(p.metalLB) == 0 {
+		return permitted
+	}
+	isMetalLB := func(c election.Candidate) bool { return contains(p.metalLB, c.Node) }
 	others := slices.DeleteFunc(slices.Clone(permitted), isMetalLB)
 	if len(others) == 0 || len(others) == len(permitted) {
 		return permitted
@@ -276,7 +282,7 @@ func (p *layer2Planner) layer2Verdict(s eligibility, owners map[netip.Addr]owner
 	}
 	here := onNode(s.ads, p.view.Node)
 	v := lb.Layer2Verdict{Links: permittedLinks(here)}
-	var busy lb.NodeName // owns an address, but cannot serve this Service
+	var busy lb.NodeName // a node that owns an address, but cannot serve this Service
 	for i, a := range s.Service.Addresses {
 		switch o := owners[a]; {
 		case o.node == "" || !o.reach.hasLink() && s.reachable():
@@ -342,8 +348,10 @@ func (p *layer2Planner) summary(v lb.Layer2Verdict, busy lb.NodeName) lb.Layer2V
 	switch others := ownersOf(v); {
 	case failed >= 0:
 		none.Reason, none.Message, none.Links = lb.AnnounceFailed, v.Skipped[failed].Message, v.Links
-	case len(others) > 0:
-		none.Message = fmt.Sprintf("node %s announces the Service", lb.JoinNames(others))
+	case len(others) > 1:
+		none.Message = fmt.Sprintf("nodes %s announce the Service", lb.JoinNames(others))
+	case len(others) == 1:
+		none.Message = fmt.Sprintf("node %s announces the Service", others[0])
 	case busy != "":
 		none.Message = cannotServe(busy)
 	}
@@ -354,7 +362,7 @@ func cannotServe(owner lb.NodeName) string {
 	return fmt.Sprintf("node %s announces the shared address, but cannot serve this Service", owner)
 }
 
-// ownersOf returns the owners of a Service's addresses, each once.
+// ownersOf returns the owners of a Service's addresses, without duplicates.
 func ownersOf(v lb.Layer2Verdict) []lb.NodeName {
 	var out []lb.NodeName
 	for _, o := range v.Owners {
@@ -365,6 +373,12 @@ func ownersOf(v lb.Layer2Verdict) []lb.NodeName {
 	return out
 }
 
+// selectsNode reports whether any of the advertisements selects a node.
+func selectsNode(ads []lb.L2Advertisement, node lb.NodeName) bool {
+	return slices.ContainsFunc(ads, func(ad lb.L2Advertisement) bool { return contains(ad.Nodes, node) })
+}
+
+// onNode returns the advertisements that select a node.
 func onNode(ads []lb.L2Advertisement, node lb.NodeName) []lb.L2Advertisement {
 	var out []lb.L2Advertisement
 	for _, ad := range ads {

@@ -34,12 +34,13 @@ const (
 func (r reach) hasLink() bool { return r >= offLink }
 
 // withBestReach returns the permitted nodes that have the best reach for an address. It lowers the score of cordoned nodes.
+// The result overwrites the given slice of candidates.
 func (p *layer2Planner) withBestReach(permitted []election.Candidate, ads []lb.L2Advertisement, a netip.Addr) (best candidates) {
 	for _, c := range permitted {
 		c.Score -= p.cordonPenalty(c.Node) // only after withoutMetalLB: MetalLB's election ignores a cordon
 		r := p.reach(ads, c.Node, a)
 		if len(best.nodes) == 0 || r > best.reach {
-			best = candidates{best.nodes[:0], r}
+			best = candidates{permitted[:0], r}
 		}
 		if r == best.reach {
 			best.nodes = append(best.nodes, c)
@@ -135,7 +136,7 @@ func networksOf(l lb.Link, family netip.Addr) []lb.Network {
 	return out
 }
 
-// permittedLinks returns the union of the advertisements' links. If an advertisement lists no links, it returns nil, which means all links.
+// permittedLinks returns the union of the advertisements' links. If an advertisement lists no links, the result is nil, which means all links.
 func permittedLinks(ads []lb.L2Advertisement) []string {
 	var out []string
 	for _, ad := range ads {

@@ -37,7 +37,7 @@ func (c *cluster) report(node lb.NodeName, l plan.Report) {
 	c.view.Reports[node] = l
 }
 
-// The Service has the address 10.0.0.1, for which the election prefers node-b, then node-a.
+// The Service has the address 10.0.0.1. For this address, the election prefers node-b, then node-a.
 func TestOnlyNodesThatClientsReachAnnounce(t *testing.T) {
 	lan, other := plan.Report{Networks: networks("eth0 10.0.0.7/24", "eth0 ::/0")}, plan.Report{Networks: networks("eth0 192.168.7.1/24", "eth0 ::/0")}
 	all := func(c *cluster, a, b, third plan.Report) {
@@ -51,18 +51,20 @@ func TestOnlyNodesThatClientsReachAnnounce(t *testing.T) {
 		{"all nodes in the network are candidates", func(c *cluster) { all(c, lan, lan, lan) }, ownedBy("node-b")},
 		{"a node in another network is no candidate", func(c *cluster) { all(c, lan, other, lan) }, ownedBy("node-a")},
 		{"one node in the network is enough", func(c *cluster) { all(c, other, other, lan) }, ownedBy("node-c")},
-		{"if no node is in the network, all with a link are candidates", func(c *cluster) { all(c, other, other, other) }, ownedBy("node-b")},
+		{"if no node is in the network, all nodes with a link are candidates", func(c *cluster) { all(c, other, other, other) }, ownedBy("node-b")},
 		{"a node without a link for the family is no candidate", func(c *cluster) {
 			all(c, other, plan.Report{Networks: networks("eth0 ::/0")}, other)
 		}, ownedBy("node-a")},
 		{"a speaker of MetalLB counts as connected", func(c *cluster) { all(c, other, plan.Report{}, lan) }, ownedBy("node-b")},
-		{"a speaker of MetalLB leaves the address to the node that ranks first", func(c *cluster) { all(c, plan.Report{}, down, lan) }, ownedBy("node-c")},
-		{"if only speakers of MetalLB are left, that node keeps the address", func(c *cluster) { all(c, plan.Report{}, down, plan.Report{}) }, ownedBy("node-b")},
+		{"a speaker of MetalLB that does not rank first is no candidate", func(c *cluster) { all(c, plan.Report{}, down, lan) }, ownedBy("node-c")},
+		{"a first-ranked node without kube-proxy keeps the address if all other nodes run MetalLB", func(c *cluster) {
+			all(c, plan.Report{}, down, plan.Report{})
+		}, ownedBy("node-b")},
 		{"the network must be on a permitted link", func(c *cluster) {
 			all(c, lan, plan.Report{Networks: networks("eth0 192.168.7.1/24", "eth1 10.0.0.7/24")}, lan)
 			c.advertise(lb.L2Advertisement{Links: []string{"eth0"}, Nodes: []lb.NodeName{"node-b"}}, lb.L2Advertisement{Nodes: []lb.NodeName{"node-a", "node-c"}})
 		}, ownedBy("node-a")},
-		{"with externalTrafficPolicy Local, the node with the endpoint announces, wherever it is", func(c *cluster) {
+		{"with externalTrafficPolicy Local, the node with the endpoint announces, even from another network", func(c *cluster) {
 			all(c, lan, lan, other)
 			c.svc.LocalTraffic = true
 		}, ownedBy("node-c")},
@@ -70,14 +72,14 @@ func TestOnlyNodesThatClientsReachAnnounce(t *testing.T) {
 			all(c, lan, other, lan)
 			c.advertise(lb.L2Advertisement{Preferences: []lb.Preference{{Weight: 9, Nodes: []lb.NodeName{"node-b"}}}})
 		}, ownedBy("node-a")},
-		{"a node without kube-proxy yields", func(c *cluster) { all(c, lan, down, lan) }, ownedBy("node-a")},
+		{"a node without kube-proxy loses the address", func(c *cluster) { all(c, lan, down, lan) }, ownedBy("node-a")},
 		{"one node with kube-proxy is enough", func(c *cluster) { all(c, lan, down, down) }, ownedBy("node-a")},
-		{"if kube-proxy works nowhere, it does not matter", func(c *cluster) { all(c, down, down, down) }, ownedBy("node-b")},
-		{"a node without kube-proxy is better than one that clients do not reach", func(c *cluster) { all(c, other, down, other) }, ownedBy("node-b")},
+		{"if kube-proxy works on no node, all nodes are candidates", func(c *cluster) { all(c, down, down, down) }, ownedBy("node-b")},
+		{"a node without kube-proxy is better than a node that clients cannot reach", func(c *cluster) { all(c, other, down, other) }, ownedBy("node-b")},
 	})
 }
 
-// A node, link or endpoint that lacks one family does not affect the other one.
+// A node, link or endpoint that lacks one family does not affect the other family.
 func TestFamiliesAreIndependent(t *testing.T) {
 	both := networks("eth0 10.0.0.7/24", "eth0 2001:db8::7/64")
 	ready4, ready6 := lb.Endpoint{Node: "node-c", Serving: true}, lb.Endpoint{Node: "node-c", Serving: true, IPv6: true}
@@ -97,7 +99,7 @@ func TestFamiliesAreIndependent(t *testing.T) {
 		}, []lb.Endpoint{ready4, ready6}, []string{
 			"node-a announces 2001:db8::1 on all links",
 			"node-b announces 10.0.0.1 on all links",
-			"node-c notOwner: node node-b, node-a announces the Service",
+			"node-c notOwner: nodes node-b, node-a announce the Service",
 		}},
 		{"the permitted link of the owner has no IPv6", func(c *cluster) {
 			c.advertise(lb.L2Advertisement{Links: []string{"eth0"}})
@@ -105,7 +107,7 @@ func TestFamiliesAreIndependent(t *testing.T) {
 		}, []lb.Endpoint{ready4, ready6}, []string{
 			"node-a announces 2001:db8::1 on eth0",
 			"node-b announces 10.0.0.1 on eth0",
-			"node-c notOwner: node node-b, node-a announces the Service",
+			"node-c notOwner: nodes node-b, node-a announce the Service",
 		}},
 		{"no node has IPv6", func(c *cluster) {
 			for _, n := range abc {
@@ -125,7 +127,7 @@ func TestFamiliesAreIndependent(t *testing.T) {
 			ready4, {Node: "node-a", Serving: true, IPv6: true},
 		}, []string{
 			"node-a announces 2001:db8::1 on all links",
-			"node-b notOwner: node node-c, node-a announces the Service",
+			"node-b notOwner: nodes node-c, node-a announce the Service",
 			"node-c announces 10.0.0.1 on all links",
 		}},
 	} {
