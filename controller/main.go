@@ -1,7 +1,7 @@
 // The controller assigns addresses to Services of type LoadBalancer.
 //
 // Each replica runs a part named "snapshots". It reads the configuration, Nodes and BGP sessions from one cache, parses the configuration, and
-// publishes an immutable snapshot. The webhook and the metrics read this snapshot, as do two writers on the leader:
+// publishes an immutable snapshot. The webhook and the metrics read this snapshot. On the leader, two writers also read it:
 //   - services is the only writer of the status of Services. The allocator decides on the addresses, without any I/O. The conditions show
 //     which nodes announce the addresses.
 //   - configStatuses is the only writer of the status of configuration objects.
@@ -45,8 +45,9 @@ func main() {
 	}
 }
 
-// run reads the settings, creates the manager with its parts, and runs it until ctx ends.
+// run reads the settings, creates the manager with its parts, and runs the manager until ctx ends.
 func run(ctx context.Context, args []string) error {
+	process.TuneGC(50)
 	o, err := parseOptions(args)
 	if err != nil {
 		return err
@@ -105,7 +106,7 @@ func run(ctx context.Context, args []string) error {
 	return nil
 }
 
-// addParts adds the parts for address assignment and statuses to the manager. The elector runs the writers only while this replica leads.
+// addParts gives the manager the parts that assign addresses and write statuses. The elector runs the writers only while this replica leads.
 func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, events *kube.Events, writer *kube.StatusWriter, snapshots *snapshots, elector *leader.Elector, logger logger, o options) error {
 	state := kube.NewConfigurationState(logger, mgr, o.Namespace, kube.ControllerReporter(o.PodName, events))
 	if err := state.Watch(ctx, mgr); err != nil {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"slices"
 	"syscall"
 
@@ -35,7 +34,7 @@ func main() {
 	}
 }
 
-// runCommand runs the speaker, or the BFD process that it starts.
+// runCommand runs either the speaker or the speaker's child process for BFD.
 func runCommand(args []string) error {
 	if slices.Equal(args, []string{bfdCommand}) {
 		return bfd.Serve(os.Stdin, os.Stdout)
@@ -45,14 +44,8 @@ func runCommand(args []string) error {
 	return run(ctx, args)
 }
 
-// gcPercent is how much the heap may grow between two garbage collections. Go's default is 100. With 10,000 Services,
-// even a value of 50 needs 20 MB more memory than this value.
-const gcPercent = 25
-
 func run(ctx context.Context, args []string) error {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-	}
+	process.TuneGC(25) // with 10,000 Services, a value of 50 would need 20 MB more memory
 	o, err := parseOptions(args)
 	if errors.Is(err, flag.ErrHelp) {
 		return nil
@@ -87,7 +80,7 @@ func run(ctx context.Context, args []string) error {
 	return runAndHandOver(ctx, mgr, e, logger)
 }
 
-// addSpeaker adds all running parts except the engines to the manager.
+// addSpeaker adds the parts of the speaker to the manager, except for the engines.
 func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e engines, d *durations) error {
 	excludes, err := readExcludes(excludesFile)
 	if err != nil {

@@ -29,7 +29,7 @@ type ControllerOptions struct {
 	Kubeconfig string
 	Args       []string  // additional arguments
 	Log        io.Writer // may be nil
-	Host       lab.Host  // default: lab.Control; each host can run one controller, because of its ports
+	Host       lab.Host  // default: lab.Control; each host can run only one controller, because the ports are fixed
 }
 
 // Controller is a running controller process.
@@ -120,7 +120,7 @@ func (c *Controller) Kill() { c.stop(syscall.SIGKILL) }
 // Freeze suspends the process.
 func (c *Controller) Freeze() error { return c.command.Process.Signal(syscall.SIGSTOP) }
 
-// Unfreeze continues the suspended process.
+// Unfreeze resumes the suspended process.
 func (c *Controller) Unfreeze() error { return c.command.Process.Signal(syscall.SIGCONT) }
 
 func (c *Controller) stop(signal syscall.Signal) {
@@ -129,7 +129,13 @@ func (c *Controller) stop(signal syscall.Signal) {
 }
 
 // Memory returns the resident memory in bytes.
-func (c *Controller) Memory() (int64, error) {
+func (c *Controller) Memory() (int64, error) { return c.bytesOf("VmRSS") }
+
+// AnonymousMemory returns the resident memory in bytes without the pages of files, such as the program. The kernel can drop those pages at any time.
+func (c *Controller) AnonymousMemory() (int64, error) { return c.bytesOf("RssAnon") }
+
+// bytesOf returns a field of proc_pid_status(5).
+func (c *Controller) bytesOf(field string) (int64, error) {
 	file := c.proc("status")
 	f, err := os.Open(file)
 	if err != nil {
@@ -137,12 +143,12 @@ func (c *Controller) Memory() (int64, error) {
 	}
 	defer f.Close()
 	for lines := bufio.NewScanner(f); lines.Scan(); {
-		if fields := strings.Fields(lines.Text()); fields[0] == "VmRSS:" {
+		if fields := strings.Fields(lines.Text()); fields[0] == field+":" {
 			kib, err := strconv.ParseInt(fields[1], 10, 64)
 			return kib << 10, err
 		}
 	}
-	return 0, fmt.Errorf("find VmRSS in %s", file)
+	return 0, fmt.Errorf("find %s in %s", field, file)
 }
 
 // CPU returns the CPU time of the process since its start.
@@ -151,7 +157,7 @@ func (c *Controller) CPU() (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	// Fields 14 and 15 of proc(5), counted after the program name. A tick is 10 ms on all Linux platforms.
+	// utime and stime are fields 14 and 15 in proc(5); the slice starts at field 3. A tick is 10 ms on all Linux platforms.
 	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 	user, err1 := strconv.ParseInt(fields[11], 10, 64)
 	system, err2 := strconv.ParseInt(fields[12], 10, 64)

@@ -44,9 +44,9 @@ var variables = table{
 	{"`METALLB_ML_BIND_ADDR`, `METALLB_ML_BIND_PORT`", "address and port for gossip between the speakers"},
 	{"`METALLB_ML_LABELS`", "labels of the speakers' pods"},
 	{"`METALLB_ML_SECRET_KEY_PATH`", "directory with the key that encrypts gossip"},
-	{"`METALLB_ML_SECRET_NAME`", "Secret with this key; the controller creates it if it is missing"},
+	{"`METALLB_ML_SECRET_NAME`", "Secret with this key; the controller creates the Secret if it is missing"},
 	{"`METALLB_DEPLOYMENT`", "name of the controller's Deployment"},
-	{"`GOGC`", "how much the memory of the speaker may grow between two garbage collections, in percent; default: 25"},
+	{"`GOGC`", "how much the heap may grow between two garbage collections, in percent; default: 25 for the speaker, 50 for the controller"},
 	{"`KUBECONFIG`", "kubeconfig file, to run outside of a cluster"},
 	{"`METALLB_BGP_TYPE`, `METALLB_BGP_DEBOUNCE_TIMEOUT`, `FRRK8S_NAMESPACE`, `FRR_LOGGING_LEVEL`, `FRR_CONFIG_FILE`, `FRR_RELOADER_PID_FILE`", "settings of MetalLB's FRR modes, which have no effect"},
 }
@@ -109,7 +109,7 @@ func metricsTable() (string, error) {
 
 // remedies says what to do about each alert.
 var remedies = map[string]string{
-	"MetalLBStaleConfig":               "Run `kubectl -n metallb-system get configurationstates`, and correct the field that it names. Until then, everything else goes on working.",
+	"MetalLBStaleConfig":               "Run `kubectl -n metallb-system get configurationstates`, and correct the field that the output names. The rest of the configuration keeps working.",
 	"MetalLBConfigNotLoaded":           "Read the log of this pod. Often, the pod cannot reach the API server.",
 	"MetalLBContestedStatus":           "Stop the program that the events name, or give the Service a `loadBalancerClass` that only one of the two programs handles. If the events name a Secret or a `caBundle`, configure your GitOps tool to ignore it. See [statusContested](../troubleshooting/reasons.md#statuscontested).",
 	"MetalLBAddressPoolExhausted":      "Add a range to the pool, or delete Services that are not needed. New Services wait until an address is free.",

@@ -59,8 +59,8 @@ func burst(ctx context.Context, b *bench, _ *allocation.Controller, r *report) e
 	return nil
 }
 
-// scale measures CPU time, memory and requests with thousands of Services: until all have addresses, when idle, and at a
-// restart.
+// scale measures CPU time, memory and requests with thousands of Services: during the assignment, while the controller is
+// idle, and after a restart.
 func scale(ctx context.Context, b *bench, c *allocation.Controller, r *report) error {
 	if _, err := b.assignBurst(ctx, 5000); err != nil {
 		return err
@@ -74,6 +74,7 @@ func scale(ctx context.Context, b *bench, c *allocation.Controller, r *report) e
 	}
 	r.add("CPU time", "≤ 5 s", seconds, u.cpu.Seconds())
 	r.add("resident memory", "≤ 60 MB", mebibytes, u.memory)
+	r.add("resident memory without the program's file", "", mebibytes, u.anonymous)
 	r.add("PATCH requests (statuses)", "5,000", count, float64(u.requests["PATCH"]))
 	r.add("POST requests (mostly events)", "", count, float64(u.requests["POST"]))
 	r.add("PUT requests (pool status)", "", count, float64(u.requests["PUT"]))
@@ -86,15 +87,17 @@ func scale(ctx context.Context, b *bench, c *allocation.Controller, r *report) e
 	r.add("idle for 60 s: writes and events", "0", count, float64(idle.writes()-u.writes()))
 	r.add("idle for 60 s: CPU time", "", seconds, (idle.cpu - u.cpu).Seconds())
 	r.add("idle for 60 s: resident memory", "", mebibytes, idle.memory)
+	r.add("idle for 60 s: the same without the program's file", "", mebibytes, idle.anonymous)
 	return restart(ctx, b, c, r)
 }
 
 // usage is what a controller process has consumed since its start.
 type usage struct {
-	cpu      time.Duration
-	memory   float64 // resident, in MiB
-	requests allocation.Requests
-	events   int // of all controller processes
+	cpu       time.Duration
+	memory    float64 // resident, in MiB
+	anonymous float64 // resident and not from a file, in MiB
+	requests  allocation.Requests
+	events    int // of all controller processes
 }
 
 func (b *bench) usage(ctx context.Context, c *allocation.Controller) (u usage, err error) {
@@ -105,7 +108,11 @@ func (b *bench) usage(ctx context.Context, c *allocation.Controller) (u usage, e
 	if err != nil {
 		return u, err
 	}
-	u.memory = float64(memory) / (1 << 20)
+	anonymous, err := c.AnonymousMemory()
+	if err != nil {
+		return u, err
+	}
+	u.memory, u.anonymous = float64(memory)/(1<<20), float64(anonymous)/(1<<20)
 	if u.requests, err = c.Requests(ctx); err != nil {
 		return u, err
 	}
@@ -132,7 +139,7 @@ func awaitIdle(ctx context.Context, c *allocation.Controller) error {
 	return nil
 }
 
-// restart kills the controller and starts a new one with the same Services. Then it repeats this and measures the time until a
+// restart kills the controller and starts a new one, while the Services stay. After a second restart, it measures the time until a
 // new Service gets an address, because a ready controller may not be leading yet.
 func restart(ctx context.Context, b *bench, c *allocation.Controller, r *report) error {
 	before, err := b.resourceVersions(ctx)
@@ -217,8 +224,8 @@ func failover(ctx context.Context, b *bench, c *allocation.Controller, r *report
 	return err
 }
 
-// longestWait creates a Service every 20 ms for six seconds, numbered from first. After half a second it calls event. It returns
-// the longest time that a Service waited for its address.
+// longestWait creates a Service every 20 ms for six seconds, starting at the given number. After half a second it calls the event function.
+// It returns the longest time that a Service waited for its address.
 func (b *bench) longestWait(ctx context.Context, first int, event func()) (time.Duration, error) {
 	done := make(chan struct{})
 	time.AfterFunc(500*time.Millisecond, func() { event(); close(done) })
@@ -230,7 +237,7 @@ func (b *bench) longestWait(ctx context.Context, first int, event func()) (time.
 	return wait.Maximum, err
 }
 
-// contest counts the writes of the controller while other programs keep changing what it writes.
+// contest counts the writes of the controller while other programs keep changing what the controller writes.
 func contest(ctx context.Context, b *bench, c *allocation.Controller, r *report) error {
 	const duration = 2 * time.Minute
 	if err := b.env.Lab.Apply(ctx, strings.NewReplacer("bench", "second", "10.200.0.0/16", "10.201.0.0/16").Replace(pool)); err != nil {
