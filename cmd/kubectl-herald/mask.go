@@ -15,18 +15,27 @@ func newMask() mask { return mask{numbers: map[netip.Addr]int{}} }
 // possibleAddress matches all IPv4 and IPv6 addresses, but also times such as 10:00:00.
 var possibleAddress = regexp.MustCompile(`[0-9]+\.[0-9]+\.[0-9]+\.[0-9]+|[0-9a-fA-F]*:[0-9a-fA-F:]*:[0-9a-fA-F]*(\.[0-9]+\.[0-9]+\.[0-9]+)?`)
 
-func (m mask) text(text string) string {
-	return possibleAddress.ReplaceAllStringFunc(text, func(match string) string {
-		// The match may include a colon before or after the address, as in "fd00::1: no answer". Try with and without these colons.
-		for _, colons := range [][2]string{{"", ""}, {"", ":"}, {":", ""}, {":", ":"}} {
-			inner, before := strings.CutPrefix(match, colons[0])
-			inner, after := strings.CutSuffix(inner, colons[1])
-			if addr, err := netip.ParseAddr(inner); before && after && err == nil {
-				return colons[0] + m.replacement(addr) + colons[1]
+// maxParts is the largest number of parts that colons separate in an address, as in "::2:3:4:5:6:7:8".
+const maxParts = 9
+
+func (m mask) text(text string) string { return possibleAddress.ReplaceAllStringFunc(text, m.match) }
+
+// match replaces the addresses in a match of possibleAddress. Colons may join an address to other text, as in "fd00::1: no answer" or
+// "2001:db8:0:1:2:3:4:5:179". So match tries each sequence of parts, the longest first.
+func (m mask) match(match string) string {
+	parts := strings.Split(match, ":")
+	var out []string
+	for len(parts) > 0 {
+		used, text := 1, parts[0]
+		for n := min(maxParts, len(parts)); n > 0; n-- {
+			if addr, err := netip.ParseAddr(strings.Join(parts[:n], ":")); err == nil {
+				used, text = n, m.replacement(addr)
+				break
 			}
 		}
-		return match
-	})
+		out, parts = append(out, text), parts[used:]
+	}
+	return strings.Join(out, ":")
 }
 
 func (m mask) replacement(addr netip.Addr) string {

@@ -49,7 +49,7 @@ involvedObject: {kind: Node, name: node2}
 message: the node is NotReady
 `
 
-// The last lines of a log are those about the problem.
+// The last lines of a log are the most likely to describe the problem.
 func TestReportHasTheEndOfALongLog(t *testing.T) {
 	var log strings.Builder
 	for i := range 100_000 {
@@ -61,11 +61,11 @@ func TestReportHasTheEndOfALongLog(t *testing.T) {
 	pod := &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{Name: "speaker"}}}}
 	got := podLogs(t.Context(), a, pod)[0].content
 	if !strings.HasSuffix(got, "99999\n") || len(got) == log.Len() {
-		t.Errorf("%d of %d bytes, which end with %q", len(got), log.Len(), got[len(got)-10:])
+		t.Errorf("got %d of %d bytes, ending with %q; want only the end of the log", len(got), log.Len(), got[len(got)-10:])
 	}
 }
 
-// readAsKubelet returns the part of a log that a request asks for: the last lines, and of these the first bytes.
+// readAsKubelet returns the requested part of a log. Like the kubelet, it applies TailLines first, and then LimitBytes.
 func readAsKubelet(log string, o corev1.PodLogOptions) string {
 	if o.TailLines != nil {
 		lines := strings.SplitAfter(log, "\n")
@@ -153,7 +153,7 @@ func readArchive(t *testing.T, name string) map[string]string {
 	}
 }
 
-// However an address is written and whatever is next to it, its text disappears. Other texts stay.
+// The mask replaces every address, whatever text surrounds it. All other text stays unchanged.
 func TestMaskReplacesEveryAddress(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 2000 {
@@ -167,15 +167,15 @@ func TestMaskReplacesEveryAddress(t *testing.T) {
 		if random.IntN(2) == 0 {
 			addr = netip.AddrFrom4([4]byte(b[:4]))
 		}
-		for _, around := range []string{"%", "at 10:00:00 %: refused", "[%]:179", "%/24", "ip=%,next", `"%"`, "%-%"} {
+		for _, around := range []string{"%", "at 10:00:00 %: refused", "[%]:179", "%:179", "%:17900", "source:%", "%/24", "ip=%,next", `"%"`, "%-%"} {
 			text := strings.ReplaceAll(around, "%", addr.String())
 			if got := newMask().text(text); strings.Contains(got, addr.String()) || strings.Contains(around, "10:00:00") && !strings.Contains(got, "10:00:00") {
-				t.Fatalf("%q is %q", text, got)
+				t.Fatalf("masking %q gives %q", text, got)
 			}
 		}
 	}
 	const other = "2026-07-20T10:00:00Z v0.2.0 02:42:ac:11:00:02 port 7946/tcp"
 	if got := newMask().text(other); got != other {
-		t.Errorf("%q is %q", other, got)
+		t.Errorf("masking %q gives %q, want no change", other, got)
 	}
 }
