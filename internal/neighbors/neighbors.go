@@ -1,7 +1,7 @@
 // Package neighbors notices within a tenth of a second that another node has failed. It also notices that this node is cut off from a
 // network although its link has carrier: the switch behind the port has failed, the port is isolated, or a bridge has lost its uplink.
 //
-// It sends ICMP echo requests (RFC 792, RFC 4443) to the other nodes. The kernel of a node answers them, even if its speaker is busy.
+// The package sends ICMP echo requests (RFC 792, RFC 4443) to the other nodes. The kernel of a node answers, even if the node's speaker is busy.
 // Unlike ARP and NDP, ICMP is the same for both IP families, and needs neither a socket on each link nor the MAC addresses of the nodes.
 // A node that has never answered cannot count as failed: a firewall may drop the requests.
 //
@@ -13,12 +13,12 @@
 // of this node, therefore do not make another node count as failed. Rounds in which this process was late do not count.
 //
 // If the suspected node answers another speaker, that speaker refutes the suspicion: only some paths to the node are broken. The speakers
-// that get no answer then leave the decision to gossip. A refutation arrives within the ten rounds, so it delays no failover.
+// without an answer from the node leave the decision to gossip. A refutation arrives within the ten rounds, so it delays no failover.
 //
-// With only two nodes, no third node can answer. Fifty rounds without an answer then count as a failure. Pings to some other hosts of the
+// With only two nodes, no third node can answer. In that case, fifty rounds without an answer count as a failure. Pings to some other hosts of the
 // network show which of the two nodes is cut off.
 //
-// A node behind a bond also gets fifty rounds. When one port of a bond fails, the bond drops packets until it notices that, usually for up to 100 ms.
+// A node behind a bond also gets fifty rounds. When one port of a bond fails, the bond drops packets until it notices, usually within 100 ms.
 //
 // Gossip corrects mistakes: if gossip still lists a failed node some seconds later, the node counts as working again.
 package neighbors
@@ -43,7 +43,7 @@ const (
 	roundsPerInterval = 10
 )
 
-// Node is another node, or a host, in a network that this node is connected to.
+// Node is another node, or a host, in a network that the local node is connected to.
 type Node struct {
 	// Network has no host bits.
 	Network netip.Prefix
@@ -53,10 +53,10 @@ type Node struct {
 	// SpeakerGone means that gossip has lost the speaker of the node, which is a first sign of a failure. If the node then stops
 	// answering pings, it has failed, even if no other node answers.
 	SpeakerGone bool
-	// Bonded means that this node reaches the node through a bond. The node then probably has a bond, too.
+	// Bonded means that the local node reaches the other node through a bond. The other node then probably has a bond, too.
 	Bonded bool
-	// Host means that this is not a node of the cluster. Hosts are needed in networks with only one other node: while a host answers,
-	// this node is not cut off.
+	// Host means that Addr does not belong to a node of the cluster. Hosts are needed in networks with only one other node: while a host
+	// answers, the local node is not cut off.
 	Host bool
 }
 
@@ -68,13 +68,13 @@ type Config struct {
 	// Heard returns when this node last heard from another node by gossip. If that was long ago, all other nodes may have failed, so
 	// this node does not consider itself cut off from any network.
 	Heard func() time.Time
-	// Suspect asks the speakers of all other nodes to check a node. They call [Watcher.Check].
+	// Suspect asks the speakers of all other nodes to check a node. Those speakers call [Watcher.Check].
 	Suspect func(netip.Addr)
-	// Refute tells the speakers of all other nodes that a suspected node works. They call [Watcher.Refute].
+	// Refute tells the speakers of all other nodes that a suspected node works. Those speakers call [Watcher.Refute].
 	Refute func(netip.Addr)
-	// Returned is called when a failed node answers again. Its speaker may not know that other nodes have taken its addresses.
+	// Returned is called when a failed node answers again. That node's speaker may not know that other nodes have taken its addresses.
 	Returned func(Node)
-	// Reconnected is called instead of Returned if a node answers again after all nodes were silent, and gossip has lost its speaker.
+	// Reconnected is called instead of Returned if a node whose speaker gossip has lost answers again after all nodes were silent.
 	// The local node was then probably cut off from the network. See [Watcher.Reconnected].
 	Reconnected func(network netip.Prefix)
 }
@@ -134,7 +134,7 @@ func (w *Watcher) CutOff(network netip.Prefix) bool {
 	return n != nil && n.cutOff
 }
 
-// memory is the time for which a Watcher remembers interruptions.
+// memory is how long a Watcher remembers interruptions.
 const memory = 10 * time.Second
 
 // Interrupted reports whether this node briefly lost contact with all other nodes of the network in the last few
@@ -175,12 +175,12 @@ func (w *Watcher) Stopped(a netip.Addr) bool {
 	return answered && !answers
 }
 
-// Check checks a node that another speaker suspects. If the node answers, Check calls refute, which must not block or call the Watcher. It also calls
-// refute if the local node had this address until recently: the other speaker pings an old address, and will soon learn the current addresses.
+// Check checks a node that another speaker suspects. If the node answers, Check calls refute, which must not block or call the Watcher. Check also
+// calls refute if the local node had this address until recently: the other speaker pings an old address, and will soon learn the current addresses.
 func (w *Watcher) Check(a netip.Addr, refute func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if _, had := w.ports.removed[a]; had {
+	if at, had := w.ports.removed[a]; had && time.Since(at) < memory {
 		refute()
 	}
 	for _, n := range w.networks {
@@ -197,7 +197,7 @@ func (w *Watcher) Check(a netip.Addr, refute func()) {
 }
 
 // Refute records that a suspected node answers another speaker. Until the node answers this speaker too, only gossip can declare it failed.
-// If this speaker has asked the others to check the node, it forwards the refutation to them, because their pings may be lost, too.
+// If this speaker has asked the others to check the node, it forwards the refutation to them: their pings may be lost, too.
 func (w *Watcher) Refute(a netip.Addr) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -229,7 +229,7 @@ func (w *Watcher) Stats() Stats {
 	return w.stats
 }
 
-// Start watches until ctx ends. It opens its sockets when there is a first node to watch.
+// Start watches until ctx ends. It opens its sockets as soon as there is a node to watch.
 func (w *Watcher) Start(ctx context.Context) error {
 	select {
 	case <-w.needed:

@@ -11,7 +11,7 @@ var (
 	elsewhere = []Node{{Network: netip.MustParsePrefix("192.168.40.0/24"), Addr: netip.MustParseAddr("192.168.40.2"), Watched: true}}
 )
 
-// With spanning tree, the port of a switch drops all packets for half a minute after its link is back. Others serve the clients meanwhile.
+// With spanning tree, a switch port drops all packets for half a minute after its link is back. Other nodes serve the clients meanwhile.
 func TestAPortIsBlockedUntilSomebodyAnswers(t *testing.T) {
 	nodes, connected := watched(b, c), map[string][]netip.Prefix{"eth0": {own}}
 	for name, tc := range map[string]struct {
@@ -36,7 +36,7 @@ func TestAPortIsBlockedUntilSomebodyAnswers(t *testing.T) {
 				w.SetLinks(nil)
 				w.Set(elsewhere)
 				time.Sleep(10 * time.Second)
-				w.SetLinks(map[string][]netip.Prefix{"eth0": nil}) // its address follows
+				w.SetLinks(map[string][]netip.Prefix{"eth0": nil}) // the link gets its address later
 				w.Set(elsewhere)
 				time.Sleep(100 * time.Millisecond)
 				w.SetLinks(connected)
@@ -47,14 +47,14 @@ func TestAPortIsBlockedUntilSomebodyAnswers(t *testing.T) {
 					t.Errorf("blocked: %t, want %t", got, tc.want)
 				}
 				if time.Sleep(forwardingTime); w.Blocked("eth0") {
-					t.Error("still blocked after the longest time")
+					t.Error("still blocked after forwardingTime")
 				}
 			})
 		})
 	}
 }
 
-// The others ping only one address of each link. If it is removed, the node still works in other networks of the link.
+// The other nodes ping only one address of each link. If that address is removed, the node still works in other networks of the link.
 func TestANodeRefutesASuspicionOfItsFormerAddress(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		refuted := false
@@ -67,10 +67,10 @@ func TestANodeRefutesASuspicionOfItsFormerAddress(t *testing.T) {
 			{map[string][]netip.Prefix{"eth0": nil}, 0, true},
 			{map[string][]netip.Prefix{"eth0": nil}, memory, false},
 			{map[string][]netip.Prefix{"eth0": {own}}, 0, false},
-			{nil, 0, false}, // without carrier, it does not work
+			{nil, 0, false}, // a link without carrier has really failed
 		} {
-			time.Sleep(step.after)
 			w.SetLinks(step.links)
+			time.Sleep(step.after)
 			refuted = false
 			if w.Check(own.Addr(), func() { refuted = true }); refuted != step.want {
 				t.Errorf("with the links %v after %s: refuted: %t", step.links, step.after, refuted)
