@@ -18,15 +18,15 @@ import (
 type adjRIBOut struct {
 	encoder encoder
 	routes  []lb.Route // sorted by prefix
-	// outdated lists the address families whose next hop has changed. The next call of set advertises their routes again.
+	// outdated lists the address families whose next hop has changed. The next call to set advertises their routes again.
 	outdated []bgp.Family
 }
 
 // updates are encoded UPDATE messages.
 type updates = iter.Seq2[[]byte, error]
 
-// set replaces the routes, and omits routes that cannot be sent. pending counts the routes that are omitted although their address family was
-// negotiated. Such a route has no next hop yet, or too many communities.
+// set replaces the routes, and omits routes that cannot be sent. The result pending counts the routes that are omitted although their address
+// family was negotiated. Such a route has no next hop yet, or too many communities.
 func (a *adjRIBOut) set(routes []lb.Route) (changes updates, pending int) {
 	unsupported := func(r lb.Route) bool { return !a.encoder.supports(r) }
 	if slices.ContainsFunc(routes, unsupported) {
@@ -47,10 +47,10 @@ func (a *adjRIBOut) set(routes []lb.Route) (changes updates, pending int) {
 
 // omittedFamily returns an IP family that has wanted routes but no advertised route, or "".
 func (a *adjRIBOut) omittedFamily(wanted []lb.Route) string {
-	for _, r := range wanted {
-		f := lb.FamilyOf(r.Prefix.Addr())
-		if !slices.ContainsFunc(a.routes, func(sent lb.Route) bool { return lb.FamilyOf(sent.Prefix.Addr()) == f }) {
-			return f
+	for _, f := range []netip.Addr{netip.IPv4Unspecified(), netip.IPv6Unspecified()} {
+		hasFamily := func(r lb.Route) bool { return r.Prefix.Addr().Is4() == f.Is4() }
+		if slices.ContainsFunc(wanted, hasFamily) && !slices.ContainsFunc(a.routes, hasFamily) {
+			return lb.FamilyOf(f)
 		}
 	}
 	return ""
@@ -77,7 +77,7 @@ func diff(before, after []lb.Route) (withdrawn []netip.Prefix, changed []lb.Rout
 }
 
 // replaceNextHops replaces each next hop that is not a stable address of this node anymore, and reports whether it replaced any. The
-// next call of set then advertises the routes again, or withdraws them if there is no other next hop.
+// next call to set then advertises the routes again, or withdraws them if there is no other next hop.
 func (a *adjRIBOut) replaceNextHops(current nextHops, isStable func(netip.Addr) bool) (replaced bool) {
 	for _, f := range a.encoder.negotiated.families {
 		hop := a.encoder.nextHops.of(f)
@@ -115,7 +115,7 @@ func (a *adjRIBOut) endOfRIB() updates {
 // refreshRequests collects the router's requests to send routes again. It limits their rate, because a small request can
 // cause a lot of traffic.
 type refreshRequests struct {
-	ready wake.Signal // signals that requests are ready for the method take
+	ready wake.Signal // signals that the method take has requests to return
 
 	mu       sync.Mutex
 	families map[bgp.Family]bool
