@@ -14,8 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// TestConnectionsStayOpenWithResilientHashing drains node1 behind a router that keeps busy hash buckets, and that gives routes with
-// GRACEFUL_SHUTDOWN the lowest weight. No connection breaks within the drain time. A withdrawal breaks only those through node1.
+// TestConnectionsStayOpenWithResilientHashing drains node1. The router does not reassign busy hash buckets, and gives GRACEFUL_SHUTDOWN
+// routes the lowest weight. No connection breaks within the drain time. A withdrawal breaks only the connections through node1.
 func TestConnectionsStayOpenWithResilientHashing(t *testing.T) {
 	ctx := testContext(t)
 	restore, err := herald.SetBGPDrainTime(ctx, cluster, time.Hour)
@@ -45,8 +45,9 @@ func TestConnectionsStayOpenWithResilientHashing(t *testing.T) {
 	must(t, groups.AwaitNodes(ctx, 2, 1))
 	time.Sleep(6 * time.Second) // longer than the default drain time
 	must(t, groups.AwaitNodes(ctx, 2, 1))
-	if through, others := open.Through("node1"); through.Opened == 0 || through.Broken+others.Broken > 0 {
-		t.Fatalf("within the drain time: through node1 %+v, through other nodes %+v", through, others)
+	broken := open.Broken()
+	if through, others := open.Through("node1"); through.Opened == 0 || len(broken) > 0 {
+		t.Fatalf("connections within the drain time: through node1 %+v, through other nodes %+v", through, others)
 	}
 
 	patch(ctx, t, "BGPAdvertisement", "resilient", "spec: {nodeSelectors: [{matchExpressions: [{key: kubernetes.io/hostname, operator: NotIn, values: [node1]}]}]}")
@@ -61,6 +62,6 @@ func TestConnectionsStayOpenWithResilientHashing(t *testing.T) {
 	must(t, groups.AwaitNodes(ctx, 3, 0))
 	open.Stop() // each connection sends a last request
 	if _, others := open.Through("node1"); others.Broken > 0 {
-		t.Errorf("after the withdrawal and the return of node1: through other nodes %+v", others)
+		t.Errorf("after the withdrawal and the return of node1, connections through other nodes are broken: %+v", others)
 	}
 }

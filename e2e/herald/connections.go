@@ -15,10 +15,15 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
+// requestPause is the time between two requests on a connection.
+const requestPause = 200 * time.Millisecond
+
 // Connections are open HTTP connections from one host. Each carries a request every 200 ms.
 type Connections struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
+	// requests is held for reading during each request, so that Broken can wait for the results.
+	requests sync.RWMutex
 
 	mu     sync.Mutex
 	broken []error
@@ -26,7 +31,7 @@ type Connections struct {
 	bySource map[netip.Addr]Count
 }
 
-// Count is a number of connections, and how many of them broke.
+// Count says how many connections were opened, and how many of them broke.
 type Count struct{ Opened, Broken int }
 
 // OpenConnections opens the given number of connections to port 80 of each address. The caller must call Stop.
@@ -54,12 +59,16 @@ func (c *Connections) use(ctx context.Context, conn net.Conn) {
 	answers := bufio.NewReader(conn)
 	source, err := request(conn, answers)
 	c.record(source, Count{Opened: 1}, nil)
-	for err == nil && ctx.Err() == nil {
-		time.Sleep(200 * time.Millisecond)
-		_, err = request(conn, answers)
-	}
 	if err != nil {
 		c.record(source, Count{Broken: 1}, err)
+	}
+	for err == nil && ctx.Err() == nil {
+		time.Sleep(requestPause)
+		c.requests.RLock()
+		if _, err = request(conn, answers); err != nil {
+			c.record(source, Count{Broken: 1}, err)
+		}
+		c.requests.RUnlock()
 	}
 }
 
@@ -98,7 +107,7 @@ func request(conn net.Conn, answers *bufio.Reader) (netip.Addr, error) {
 	return source.Addr().Unmap(), err
 }
 
-// Through counts the connections through a node, and all others. It recognizes them by the source NAT of kube-proxy. So the
+// Through counts the connections that go through a node, and separately all others. The source NAT of kube-proxy tells them apart. So the
 // externalTrafficPolicy must be Cluster, and the node must have no pod of the Service.
 func (c *Connections) Through(node lab.Host) (through, others Count) {
 	c.mu.Lock()
@@ -114,8 +123,12 @@ func (c *Connections) Through(node lab.Host) (through, others Count) {
 	return through, others
 }
 
-// Broken returns why connections broke, one error for each.
+// Broken returns one error for each broken connection. It first waits for the result of the next request on each connection, because a
+// connection whose packets are dropped fails only after a timeout.
 func (c *Connections) Broken() []error {
+	time.Sleep(2 * requestPause)
+	c.requests.Lock()
+	defer c.requests.Unlock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return append([]error(nil), c.broken...)
@@ -125,5 +138,5 @@ func (c *Connections) Broken() []error {
 func (c *Connections) Stop() []error {
 	c.stop()
 	c.running.Wait()
-	return c.Broken()
+	return c.broken
 }
