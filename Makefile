@@ -1,5 +1,5 @@
-# Requires Go, git, make and a C compiler. Other tools are Go tools with a fixed version (tools/go.mod, tools/lint/go.mod) or
-# Debian packages, which tools/setup.sh installs.
+# Requires Go, git, make and a C compiler. All other tools are either Go tools with a fixed version (tools/go.mod, tools/lint/go.mod) or
+# Debian packages that tools/setup.sh installs.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
@@ -10,7 +10,7 @@ MAKEFLAGS += --no-print-directory
 VERSION := $(shell sed -n 's/.*newTag: &version //p' config/default/kustomization.yaml)
 # The full hash, because the length of an abbreviated one depends on the clone.
 COMMIT  := $(shell git describe --always --dirty --exclude '*' --abbrev=40 2>/dev/null || echo unknown)
-# The creation time of images is that of the commit, so that the same commit always gives the same digest.
+# Images use the commit time as their creation time, so that the same commit always gives the same digest.
 EPOCH   := $(shell git log -1 --format=%ct 2>/dev/null || echo 0)
 
 IMAGES  := ghcr.io/herald-lb
@@ -27,9 +27,9 @@ BIN := build/bin
 
 # Duration of each fuzz target.
 FUZZTIME ?= 30s
-# Packages without goroutines: imports_test.go checks that. The race detector would only slow their many random cases down.
+# Packages without goroutines, as imports_test.go checks. The race detector would only slow down their many random test cases.
 PURE := ./internal/config ./internal/diagnosis ./internal/election ./internal/ipam ./internal/lb ./internal/plan
-# Packages of e2e in which no connection may fail. Nothing else runs at the same time.
+# Packages of e2e whose tests require that no connection fails. Each of them runs alone.
 ALONE := ./chaos/ ./layer2/ ./migration/ ./networks/ ./packaging/ ./suite/
 # $(call e2e-packages,MODULE,DIRS) lists the packages with tests that require root and network namespaces. test-unit runs all others.
 e2e-packages = $(addprefix ./,$(sort $(dir $(shell cd $(1) && grep -rlx '//go:build e2e' --include='*_test.go' $(2) 2>/dev/null))))
@@ -37,7 +37,7 @@ e2e-packages = $(addprefix ./,$(sort $(dir $(shell cd $(1) && grep -rlx '//go:bu
 CONTROLLER_GEN := go tool -modfile=tools/go.mod controller-gen
 KUSTOMIZE      := go tool -modfile=tools/go.mod kustomize
 TOOLS          := $(CURDIR)/tools
-# Runs tests that fail a second time, for tests that need a cluster or a browser: they can fail because the machine is busy. The summary
+# Runs tests, and retries each failed test once. Tests that need a cluster or a browser can fail because the machine is busy. The summary
 # at the end shows both results.
 TEST_AGAIN     := go tool -modfile=$(TOOLS)/go.mod gotestsum --format=pkgname-and-test-fails --format-hide-empty-pkg --hide-summary=skipped \
 	--rerun-fails=1 --rerun-fails-max-failures=5 --rerun-fails-run-root-test
@@ -67,7 +67,7 @@ image: image-archives ## Write OCI archives into build/images; also build docker
 image-archives: binaries
 	$(call write-images,build/images,build/bin)
 
-# $(call write-images,DIR,BINS) writes image archives into DIR. BINS are directories with the programs of one platform each.
+# $(call write-images,DIR,BINS) writes image archives into DIR. BINS are directories; each contains the programs for one platform.
 define write-images
 	mkdir -p $(1)
 	cd tools && go build -o ../build/bin/ ./ociimage
@@ -109,8 +109,8 @@ manifests: ## Render config/manifests from the kustomize bases
 	$(KUSTOMIZE) build config/prometheus --output config/manifests/herald-prometheus.yaml
 	$(KUSTOMIZE) build config/networkpolicies --output config/manifests/herald-networkpolicies.yaml
 
-# The chart needs copies of the CRDs, roles and other files in config/, because templates can read only files in the chart, but
-# not its values.yaml.
+# The chart needs copies of the CRDs, roles and other files in config/, because templates can read only files in the chart.
+# Templates cannot read values.yaml as a file, so it is copied, too.
 .PHONY: chart
 chart: ## Copy CRDs, roles, webhook and dashboard from config/ into the chart
 	mkdir -p $(CHART)/files/rbac $(CHART)/charts/crds/templates
@@ -227,7 +227,7 @@ lint-imports:
 lint-generated:
 	tools/fresh.sh
 
-# GitHub runs the workflows, so no test can.
+# The workflows run only on GitHub, so no test covers them.
 .PHONY: lint-workflows
 lint-workflows:
 	go tool -modfile=tools/go.mod actionlint -shellcheck= -pyflakes=

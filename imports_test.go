@@ -16,7 +16,7 @@ const module = "github.com/herald-lb/herald"
 // rule limits which other packages of Herald a package may import, besides internal/version and internal/wake.
 type rule struct {
 	mayImport []string
-	// reason is why it may not import more.
+	// reason explains why the package may not import more.
 	reason string
 	// pure means that the result of the package depends only on its arguments: no goroutine, clock, logger or client.
 	pure bool
@@ -24,11 +24,11 @@ type rule struct {
 
 const (
 	valueTypes   = "all other packages use its value types, so it can import none of them"
-	pureDecision = "it decides from values only; move the type to internal/lb instead"
+	pureDecision = "it computes its results from values only; move the type to internal/lb instead"
 	ioPackage    = "it does I/O for one purpose; only controller and speaker connect such packages"
 	program      = "the controller assigns addresses, the speaker announces them; the controller uses internal/plan to explain why a Service is not announced"
 	independent  = "many packages use it, so it must not depend on others"
-	plugin       = "it reads objects and prints answers; internal/diagnosis decides"
+	plugin       = "it only reads objects and prints results; the logic belongs in internal/diagnosis"
 	processSetup = "it sets up both programs and knows nothing about load balancing"
 )
 
@@ -54,8 +54,8 @@ var rules = map[string]rule{
 
 	"internal/diagnosis": {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/ipam", "internal/plan"})},
 
-	"internal/clusterreader": {reason: "it reads objects for internal/diagnosis, which decides", mayImport: []string{"api/v1beta1", "internal/lb", "internal/diagnosis", "internal/kube", "internal/access"}},
-	"internal/statuspage":    {reason: "it shows what internal/diagnosis decides", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/clusterreader"}},
+	"internal/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/diagnosis", "internal/kube", "internal/access"}},
+	"internal/statuspage":    {reason: "it only shows the results of internal/diagnosis", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/clusterreader"}},
 
 	"internal/kube":    {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/access"})},
 	"internal/webhook": {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/access"})},
@@ -87,10 +87,10 @@ var rules = map[string]rule{
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/clusterreader", "internal/statuspage", "internal/kube", "internal/webhook", "internal/access", "internal/arpquery"})},
 }
 
-// impure are packages that a pure one must not import, since their results depend on more than their arguments.
+// impure are packages that a pure package must not import, since their results depend on more than their arguments.
 var impure = []string{"net/http", "os", "github.com/go-kit/log", "k8s.io/client-go", "sigs.k8s.io/controller-runtime"}
 
-// wrapped modules are imported by one package only, so that they can be replaced there.
+// wrapped maps a module to the only package that may import it, so that the module is easy to replace.
 var wrapped = map[string]string{
 	"github.com/osrg/gobgp":           "internal/bgp",
 	"github.com/hashicorp/memberlist": "internal/members",
@@ -142,26 +142,26 @@ func TestForbiddenImports(t *testing.T) {
 		importer, imported string
 		forbidden          bool
 	}{
-		"internal/lb imports another package":                  {"internal/lb", module + "/internal/plan", true},
-		"an I/O package imports another one":                   {"internal/layer2", module + "/internal/link", true},
-		"the controller imports a package of the speaker":      {"controller", module + "/internal/layer2", true},
-		"a pure package uses the API server":                   {"internal/ipam", "k8s.io/client-go/kubernetes", true},
-		"a pure package uses files":                            {"internal/plan", "os", true},
-		"another package imports memberlist":                   {"speaker", "github.com/hashicorp/memberlist", true},
-		"another package imports gobgp":                        {"speaker", "github.com/osrg/gobgp/v4/pkg/server", true},
-		"a pure package imports internal/lb":                   {"internal/plan", module + "/internal/lb", false},
-		"any package imports the version":                      {"internal/metrics", module + "/internal/version", false},
-		"an I/O package imports internal/wake":                 {"internal/layer2", module + "/internal/wake", false},
-		"a pure package imports internal/wake":                 {"internal/plan", module + "/internal/wake", true},
-		"an I/O package uses the operating system":             {"internal/layer2", "os", false},
-		"internal/bgp imports gobgp":                           {"internal/bgp", "github.com/osrg/gobgp/v4/pkg/server", false},
-		"a pure package imports a package with a similar name": {"internal/plan", "osmosis", false},
+		"internal/lb imports another package":             {"internal/lb", module + "/internal/plan", true},
+		"an I/O package imports another I/O package":      {"internal/layer2", module + "/internal/link", true},
+		"the controller imports a package of the speaker": {"controller", module + "/internal/layer2", true},
+		"a pure package uses the API server":              {"internal/ipam", "k8s.io/client-go/kubernetes", true},
+		"a pure package uses files":                       {"internal/plan", "os", true},
+		"the speaker imports memberlist":                  {"speaker", "github.com/hashicorp/memberlist", true},
+		"the speaker imports gobgp":                       {"speaker", "github.com/osrg/gobgp/v4/pkg/server", true},
+		"a pure package imports internal/lb":              {"internal/plan", module + "/internal/lb", false},
+		"any package imports the version":                 {"internal/metrics", module + "/internal/version", false},
+		"an I/O package imports internal/wake":            {"internal/layer2", module + "/internal/wake", false},
+		"a pure package imports internal/wake":            {"internal/plan", module + "/internal/wake", true},
+		"an I/O package uses the operating system":        {"internal/layer2", "os", false},
+		"internal/bgp imports gobgp":                      {"internal/bgp", "github.com/osrg/gobgp/v4/pkg/server", false},
+		"a pure package imports osmosis, which is not os": {"internal/plan", "osmosis", false},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			violation := rules[test.importer].violation(test.importer, test.imported)
 			if got := violation != ""; got != test.forbidden {
-				t.Errorf("violation for %s importing %s: %q, want one: %t", test.importer, test.imported, violation, test.forbidden)
+				t.Errorf("violation for %s importing %s: %q, want a violation: %t", test.importer, test.imported, violation, test.forbidden)
 			}
 		})
 	}
@@ -177,7 +177,7 @@ func TestRulesNameExistingPackages(t *testing.T) {
 	}
 }
 
-// listed is the output of go list -json. It contains no imports of test files, which have no rules.
+// listed is the output of go list -json. It omits the imports of test files, because the rules do not apply to tests.
 type listed struct {
 	ImportPath string
 	Imports    []string

@@ -88,7 +88,7 @@ func run(t *testing.T, scenario string) string {
 	return out.String()
 }
 
-// cluster is the objects in the API server, and what Herald remembers between two steps.
+// cluster holds the objects in the API server, and what Herald remembers between two steps.
 type cluster struct {
 	t         *testing.T
 	decoder   runtime.Decoder
@@ -145,7 +145,7 @@ func all[T client.Object](c *cluster) []T {
 	return out
 }
 
-// configuration returns the input of the configuration.
+// configuration returns the objects from which the configuration is parsed.
 func (c *cluster) configuration() config.Objects {
 	var o config.Objects
 	for _, p := range all[*v1beta1.IPAddressPool](c) {
@@ -206,7 +206,7 @@ func (c *cluster) services() []*corev1.Service {
 	return slices.DeleteFunc(all[*corev1.Service](c), func(s *corev1.Service) bool { return !kube.Handled(s, "") })
 }
 
-// assign assigns all Services, as the controller does after a change of the configuration, and writes their status.
+// assign assigns addresses to all Services, as the controller does after a change of the configuration, and writes their status.
 func (c *cluster) assign(cfg lb.Config) map[lb.ServiceKey]lb.Decision {
 	services := c.services()
 	var read []lb.Service
@@ -278,7 +278,7 @@ func (c *cluster) writeVerdicts(out *strings.Builder, v plan.View, o config.Obje
 	}
 }
 
-// layer2 returns what a node decides for a Service, together with those that share its addresses.
+// layer2 returns what a node decides for a Service. The decision takes into account all Services that share its addresses.
 func (c *cluster) layer2(p *plan.Planner, of lb.ServiceKey) lb.Layer2Verdict {
 	index, services := plan.NewAddressIndex(), map[lb.ServiceKey]plan.ServiceEndpoints{}
 	for _, svc := range c.services() {

@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 )
 
-// codeBlock matches a block of code in Markdown, indented or not: its indentation, language and text.
+// codeBlock matches a code block in Markdown, indented or not. The groups are its indentation, language and text.
 var codeBlock = regexp.MustCompile("(?ms)^( *)```(yaml|sh)\n(.*?)^ *```$")
 
 // testedBy matches the parameter "tested" of a page.
@@ -52,7 +52,7 @@ func TestManifestsOfTheWebsiteAreValid(t *testing.T) {
 	}
 }
 
-// No test can apply the configuration files of other projects, such as Talos and k3s. They are at least well-formed.
+// No test can apply the configuration files of other projects, such as Talos and k3s. This test checks at least that they are well-formed.
 func TestYAMLOfTheWebsiteIsWellFormed(t *testing.T) {
 	for name, page := range websitePages(t) {
 		for _, document := range documentsOf(page, "yaml") {
@@ -63,7 +63,7 @@ func TestYAMLOfTheWebsiteIsWellFormed(t *testing.T) {
 	}
 }
 
-// documentsOf returns the blocks of a page in these languages, split at the separators of YAML.
+// documentsOf returns a page's code blocks in the given languages, split at YAML document separators.
 func documentsOf(page string, languages ...string) (documents []string) {
 	for _, block := range codeBlock.FindAllStringSubmatch(page, -1) {
 		if slices.Contains(languages, block[2]) {
@@ -80,7 +80,7 @@ func manifestsOf(page string) []string {
 
 var isObject = regexp.MustCompile(`(?m)^apiVersion: (v1|apps/v1|metallb\.io/.*)$`)
 
-// A test runs the commands of each page, or the page tells its readers that none does.
+// Either a test runs the commands of a page, or the page tells its readers that the commands are not tested.
 func TestCommandsOfTheWebsiteAreTested(t *testing.T) {
 	for name, page := range websitePages(t) {
 		if !slices.ContainsFunc(codeBlock.FindAllStringSubmatch(page, -1), func(block []string) bool { return block[2] == "sh" }) {
@@ -88,7 +88,7 @@ func TestCommandsOfTheWebsiteAreTested(t *testing.T) {
 		}
 		by := testedBy.FindStringSubmatch(page)
 		if by == nil {
-			t.Errorf("website/content/%s has commands. Add \"tested: e2e/website\" to its front matter, so that this test runs them, or the directory of another test that does, or \"tested: false\"", name)
+			t.Errorf("website/content/%s has commands. In its front matter, set \"tested\" to the directory of the test that runs them, such as e2e/website, or to false", name)
 		} else if _, err := os.Stat(by[1]); by[1] != "false" && err != nil {
 			t.Errorf("website/content/%s: the test %s does not exist", name, by[1])
 		}

@@ -16,7 +16,7 @@ func TestWorkflowsNameActionsByCommit(t *testing.T) {
 	for _, file := range files {
 		for _, action := range inSources(t, `\buses: *(\S+)`, file) {
 			if !pinned.MatchString(action) {
-				t.Errorf("%s uses %s: name the commit, and the version in a comment", file, action)
+				t.Errorf("%s uses %s: pin the action to a commit, and put the version in a comment", file, action)
 			}
 		}
 	}

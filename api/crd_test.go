@@ -28,7 +28,7 @@ import (
 
 const crdFolder = "../config/crd/bases"
 
-// TestAPIServerAcceptsCRDs runs the checks of the API server for new CRDs: the structure of the schema, the types of the
+// TestAPIServerAcceptsCRDs runs the checks that the API server applies to a new CRD: the structure of the schema, the types of the
 // CEL rules, and the limits on their estimated cost.
 func TestAPIServerAcceptsCRDs(t *testing.T) {
 	for _, crd := range loadCRDs(t) {
@@ -77,7 +77,7 @@ func loadCRDs(t testing.TB) []*apiextensionsv1.CustomResourceDefinition {
 	return crds
 }
 
-// apiServer validates objects by the CRDs, with the steps and the code of the real API server.
+// apiServer validates objects against the CRDs. It uses the same steps and the same code as the real API server.
 type apiServer map[runtimeschema.GroupVersionKind]*resource
 
 type resource struct {
@@ -153,8 +153,8 @@ func (s apiServer) update(ctx context.Context, obj, old *unstructured.Unstructur
 	return errs
 }
 
-// admit applies the defaults. It rejects unknown fields, which the real API server only drops with a warning, so that
-// tests notice misspelled names.
+// admit applies the defaults. It rejects unknown fields, so that tests notice misspelled names. The real API server
+// only drops such fields with a warning.
 func (s apiServer) admit(obj *unstructured.Unstructured) (*resource, field.ErrorList) {
 	r := s[obj.GroupVersionKind()]
 	if r == nil {

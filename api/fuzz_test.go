@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// These tests compare CEL rules for text with a few lines of Go.
+// These tests compare the CEL rules for string fields with short Go implementations of the same rules.
 
 func FuzzAddresses(f *testing.F) {
 	for _, seed := range []string{

@@ -11,8 +11,8 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 )
 
-// columns are the columns of `kubectl get`, which users' scripts parse. The number is the priority; columns above 0 need
-// -o wide.
+// columns are the columns of `kubectl get`, which users' scripts parse. The number is the priority; columns with a priority
+// above 0 appear only with -o wide.
 const columns = `
 BFDProfile v1beta1: Passive Mode boolean .spec.passiveMode 0
 BFDProfile v1beta1: Transmit Interval integer .spec.transmitInterval 0
@@ -175,7 +175,7 @@ func TestDefaults(t *testing.T) {
 }
 
 // Both versions of BGPPeer need the same fields. Otherwise, a client that reads a v1beta1 object and writes it back removes
-// the missing fields.
+// the fields that v1beta1 lacks.
 func TestVersionsOfBGPPeerHaveTheSameFields(t *testing.T) {
 	fields := map[string]map[string][]string{}
 	for _, crd := range loadCRDs(t) {

@@ -70,8 +70,8 @@ func TestInvalidObjects(t *testing.T) {
 	}
 }
 
-// TestUpdates applies the documents of each file in testdata/updates in order. Documents without a '# want:' comment are
-// valid; the next document updates them.
+// TestUpdates applies the documents of each file in testdata/updates in order. A document without a '# want:' comment is
+// valid and is stored; the next document with the same kind and name updates the stored object.
 func TestUpdates(t *testing.T) {
 	server := newAPIServer(t)
 	stored := map[string]*unstructured.Unstructured{}
@@ -93,7 +93,7 @@ func TestUpdates(t *testing.T) {
 	}
 }
 
-// neverStored matches the errors that all earlier versions of the CRDs had, too.
+// neverStored matches errors that all earlier versions of the CRDs also returned, so no stored object can have them.
 var neverStored = regexp.MustCompile(`Required value|keepaliveTime: Invalid value`)
 
 // Objects of an earlier installation may violate new rules. Users must still be able to change their valid fields.
@@ -115,7 +115,7 @@ func TestStoredInvalidObjectsCanBeChanged(t *testing.T) {
 }
 
 // The API server stores up to 1.5 MB for each object, and refuses objects whose CEL rules cost too much. MetalLB's lists have no
-// other limits, and neither may these: a stored object above a limit could not be edited anymore.
+// other limits. Herald must not add any, because a stored object that exceeds a limit could not be edited anymore.
 func TestLongLists(t *testing.T) {
 	server := newAPIServer(t)
 	names := many(1000, func(i int) any { return fmt.Sprintf("%0253d", i) })
@@ -175,7 +175,7 @@ func checkVerdict(t *testing.T, errs field.ErrorList, want string) {
 	}
 }
 
-// testCases reads the documents in a folder of testdata. Each has the name of its object.
+// testCases reads the documents in a folder of testdata. Each test case is named after its object.
 func testCases(t *testing.T, folder string) []testCase {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join("testdata", folder, "*.yaml"))

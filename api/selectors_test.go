@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// selectorFields are all label selectors in the API, by the version, kind and path.
+// selectorFields lists the version, kind and path of each label selector in the API.
 var selectorFields = []string{
 	"v1beta1 IPAddressPool serviceAllocation.namespaceSelectors[]",
 	"v1beta1 IPAddressPool serviceAllocation.serviceSelectors[]",
@@ -23,7 +23,7 @@ var selectorFields = []string{
 	"v1beta2 BGPPeer nodeSelectors[]",
 }
 
-// The webhook also checks that the values fit the operator.
+// The CRDs check only the operator. The webhook also checks that the values fit the operator.
 func TestLabelSelectors(t *testing.T) {
 	server := newAPIServer(t)
 	for _, place := range selectorFields {
@@ -47,7 +47,7 @@ func TestLabelSelectors(t *testing.T) {
 	}
 }
 
-// withSelector returns an object that is valid except perhaps for the selector.
+// withSelector returns an object with the given selector. All its other fields are valid.
 func withSelector(t *testing.T, place, selector string) *unstructured.Unstructured {
 	t.Helper()
 	parts := strings.Fields(place)

@@ -46,7 +46,7 @@ func TestRolesNameTheSecretsThatTheyGrant(t *testing.T) {
 	for _, role := range decoded[*rbacv1.Role](t) {
 		got[role.Name] = secretRules(role.Rules)
 		if role.Rules != nil && len(role.Rules) == 0 {
-			t.Errorf("Role %s has an empty list of rules, so kubectl apply would remove those that the controller writes", role.Name)
+			t.Errorf("Role %s has an empty list of rules, so kubectl apply would remove the rules that the controller writes", role.Name)
 		}
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -92,15 +92,15 @@ func checkContainer(t *testing.T, container corev1.Container) {
 		t.Errorf("%s can gain privileges", container.Name)
 	}
 	if container.TerminationMessagePolicy != corev1.TerminationMessageFallbackToLogsOnError {
-		t.Errorf("if %s exits, the status of its pod does not have the cause", container.Name)
+		t.Errorf("if %s exits, the status of its pod does not show the cause", container.Name)
 	}
 	if _, limited := container.Resources.Limits[corev1.ResourceCPU]; limited {
 		t.Errorf("%s has a CPU limit, and throttling delays failovers", container.Name)
 	}
 }
 
-// The API server adds apiVersion to a fieldRef, which is atomic. Without it in the manifest, "kubectl apply --server-side" has a
-// conflict with an earlier "kubectl apply".
+// A fieldRef is atomic, and the API server adds apiVersion to it. If the manifest omits apiVersion, "kubectl apply --server-side"
+// conflicts with an earlier "kubectl apply".
 func TestFieldReferencesHaveAnAPIVersion(t *testing.T) {
 	for _, pod := range pods(t) {
 		for _, variable := range pod.Containers[0].Env {
@@ -142,7 +142,7 @@ func TestTheMetricsPortHasTheNameOfMetalLB(t *testing.T) {
 	}
 }
 
-// Without these labels, a cluster that enforces another Pod Security Standard by default does not admit the speakers.
+// Without these labels, a cluster that enforces a stricter Pod Security Standard by default does not admit the speakers.
 func TestTheNamespaceAdmitsPrivilegedPods(t *testing.T) {
 	spaces := decoded[*corev1.Namespace](t)
 	if len(spaces) != 1 || spaces[0].Name != "metallb-system" {
@@ -242,7 +242,7 @@ func decodedFrom[T runtime.Object](t *testing.T, file string) (found []T) {
 	return found
 }
 
-// manifest decodes strictly: an unknown field is an error, like with kubectl apply --validate.
+// manifest returns the objects in a manifest file. An unknown field is an error, as with kubectl apply --validate.
 func manifest(t *testing.T, file string) (objects []runtime.Object) {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join("manifests", file))

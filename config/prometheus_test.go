@@ -113,7 +113,7 @@ func servedMetrics(t *testing.T) (names []string) {
 	return names
 }
 
-// panel has the tested fields of a Grafana panel.
+// panel holds the fields of a Grafana panel that the tests check.
 type panel struct {
 	ID      int
 	Type    string

@@ -19,7 +19,7 @@ const firstPoolsGrace = 10 * time.Second
 // allocator decides which Service has which addresses. It does no I/O: its caller reads and writes the Services.
 type allocator struct {
 	// wake is called for each Service that may need a new status. usageChanged is called when the number of used addresses may have changed.
-	// Neither may block.
+	// These functions must not block.
 	wake         func(lb.ServiceKey)
 	usageChanged func()
 	// grace is the time for which Services keep addresses that were removed from all pools.
@@ -28,10 +28,10 @@ type allocator struct {
 	mu sync.Mutex
 	// ipam holds the assignments. On a standby, it only remembers which addresses Services had until recently.
 	ipam *ipam.Allocator
-	// loaded holds the pools of the last load. It is nil before the first load, when the allocator does not know which addresses are in use.
+	// loaded holds the pools from the last call of load. Before the first call, it is nil, and the allocator does not know the used addresses.
 	loaded    *loadedPools
 	keepUntil time.Time // the end of the grace period
-	// removed holds the Services that were removed between prepare and load.
+	// removed holds the Services that were removed between the calls of prepare and load.
 	removed map[lb.ServiceKey]bool
 }
 
@@ -45,7 +45,7 @@ func newAllocator(wake func(lb.ServiceKey), usageChanged func()) *allocator {
 	return &allocator{wake: wake, usageChanged: usageChanged, ipam: ipam.NewAllocator()}
 }
 
-// reset forgets the assignments: another replica leads from now on.
+// reset forgets the assignments when this replica stops leading.
 func (a *allocator) reset() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -53,7 +53,7 @@ func (a *allocator) reset() {
 	a.loaded = nil
 }
 
-// use calls f, which reads or changes the assignments. It then wakes the Services that can now show new addresses in their status.
+// use calls f, which reads or changes the assignments. Afterwards, use wakes the Services that can now show new addresses in their status.
 func (a *allocator) use(f func(*ipam.Allocator)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -65,8 +65,8 @@ func (a *allocator) use(f func(*ipam.Allocator)) {
 	a.usageChanged()
 }
 
-// prepare begins to load a configuration. If outdated is true, the caller must list all Services and call load, which skips Services that
-// were removed meanwhile. If outdated is false, the pools are already loaded. grace is the remaining time of the grace period.
+// prepare begins to load a configuration. If outdated is true, the caller must list all Services and call load, which skips the Services
+// removed since this call. If outdated is false, the pools are already loaded. The result grace is the remaining time of the grace period.
 func (a *allocator) prepare(c lb.Config, leftovers []string) (outdated bool, grace time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -133,7 +133,7 @@ func (a *allocator) remove(key lb.ServiceKey) (held []netip.Addr) {
 	return held
 }
 
-// usage returns the usage of all pools, and the reserved addresses. until is the time when the first reservation ends, or zero.
+// usage returns the usage of all pools, and the reserved addresses. The result until is the earliest end of a reservation, or zero.
 func (a *allocator) usage() (_ map[string]v1beta1.IPAddressPoolStatus, reserved map[lb.PoolName][]lb.Reservation, until time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

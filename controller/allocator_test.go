@@ -134,7 +134,7 @@ func TestAnAddressStaysReservedWhileItsWriteFails(t *testing.T) {
 	c.change("web", annotated("metallb.io/loadBalancerIPs", "192.0.2.2"))
 	c.refuseWrites(errors.New("etcd is on fire"))
 	if _, err := c.reconcile(t.Context(), kube.Key(service("web", 0))); !errors.Is(err, c.refusal()) {
-		t.Errorf("error %v, want the error of the write, so that the queue retries it", err)
+		t.Errorf("error %v, want the error of the write, so that the queue retries the Service", err)
 	}
 	c.refuseWrites(nil)
 	c.create(service("api", 1, annotated("metallb.io/loadBalancerIPs", "192.0.2.2")))
@@ -167,7 +167,7 @@ func TestAnAddressIsWrittenToItsNextHolderAfterItWasRemovedFromTheLast(t *testin
 	)
 }
 
-// When x is deleted, mover gets the address that it requests, and next gets that of mover.
+// When the Service "x" is deleted, "mover" gets the address that it requests, and "next" gets the old address of "mover".
 func TestAnAddressThatAWaitingServiceGivesUpIsWrittenToItsNextHolderAfterwards(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.2"), service("x", 0), service("mover", 1), service("next", 2))
 	c.reconcileNamed("x", "mover", "next")
@@ -251,8 +251,7 @@ func TestEventsAreRepeatedForANewServiceOfTheSameName(t *testing.T) {
 	c.wantEvents(`Warning web: AllocationFailed: Failed to allocate IP for "default/web": unknown pool "green"`)
 }
 
-// Pools select Services by the labels of their Namespace. The informer of Namespaces may be behind the one
-// of Services.
+// Pools select Services by the labels of their Namespace. The Namespace informer may lag behind the Service informer.
 func TestAServiceWaitsUntilItsNamespaceIsKnown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		red := pool("red", "192.0.2.1/32")
@@ -287,7 +286,7 @@ func TestAnOldServiceGetsAnAddressSoonAfterItsNamespaceIsKnown(t *testing.T) {
 	})
 }
 
-// Somebody removed the finalizers of a Namespace, and a Service stayed behind.
+// Somebody removed the finalizers of a Namespace, so the Namespace is gone, but one of its Services still exists.
 func TestAServiceWithoutANamespaceDoesNotDelayOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		left := service("left", 0)
@@ -309,7 +308,7 @@ func TestAServiceThatIsDeletedWhileAllAreListedGetsNoAddress(t *testing.T) {
 	a.remove(listed.Key)
 	a.load(blue, nil, []lb.Service{listed})
 	if got := a.decide(kube.Service(service("new", 1))); len(got.Addresses) != 1 {
-		t.Errorf("the next Service gets %+v", got)
+		t.Errorf("the next Service gets %+v, want the address of the deleted Service", got)
 	}
 }
 

@@ -29,7 +29,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// cluster is an API server in memory, with a controller.
+// cluster consists of an in-memory API server and a controller.
 type cluster struct {
 	*services
 	t        *testing.T
@@ -40,15 +40,15 @@ type cluster struct {
 	events   *eventSink
 	marks    int
 	writes   atomic.Int32
-	// refuse is the error that the API server returns for writes of a status; nil accepts them.
+	// refuse is the error that the API server returns for status writes. If it is nil, the writes succeed.
 	refuse atomic.Pointer[error]
-	// lagging are old versions of Services that the cache still shows.
+	// lagging holds old versions of Services that the cache still shows.
 	lagging map[types.NamespacedName]*corev1.Service
-	// announced are the announcers of Services, by name.
+	// announced holds the announcers of each Service, by Service name.
 	announced map[string][]kube.Announcer
-	// running is set while the controller leads, in a bubble of synctest. Otherwise the test calls its functions.
+	// running is true if the controller runs in a synctest bubble. Otherwise the test calls the controller's functions directly.
 	running bool
-	// updates has the metrics of updates.
+	// updates is the registry with the metrics that count processed updates.
 	updates *prometheus.Registry
 }
 
@@ -69,7 +69,7 @@ func newCluster(t *testing.T, objects ...client.Object) *cluster {
 	return c
 }
 
-// refuseWrites makes the API server return an error for writes of a status; nil accepts them.
+// refuseWrites makes the API server return err for status writes. If err is nil, the writes succeed.
 func (c *cluster) refuseWrites(err error) { c.refuse.Store(&err) }
 
 func (c *cluster) refusal() error {
@@ -124,10 +124,10 @@ func (c apiCache) List(ctx context.Context, l client.ObjectList, opts ...client.
 	return c.api.List(ctx, l, opts...)
 }
 
-// Start makes the cluster the announcers of the controller.
+// Start implements the announcers interface.
 func (c *cluster) Start(_ context.Context, _ func(lb.ServiceKey), synced func()) { synced() }
 
-// Of returns what the test has announced.
+// Of returns the announcers that the test has set for a Service.
 func (c *cluster) Of(key lb.ServiceKey) ([]kube.Announcer, bool) { return c.announced[key.Name], true }
 
 // get reads from the cache, which may be stale.
@@ -158,7 +158,7 @@ func (c *cluster) list(ctx context.Context, api client.WithWatch, into client.Ob
 	return nil
 }
 
-// patchStatus changes annotations too, as the API server does for Services.
+// patchStatus patches the status and also the annotations, as the real API server does for Services.
 func (c *cluster) patchStatus(ctx context.Context, api client.Client, _ string, obj client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
 	c.writes.Add(1)
 	if c.refusal() != nil {
@@ -192,7 +192,7 @@ func (c *cluster) updateStatus(ctx context.Context, api client.Client, _ string,
 	return api.Update(ctx, obj)
 }
 
-// reconcileNamed reconciles these Services, and all Services that the reconciles queue.
+// reconcileNamed reconciles the named Services, and all Services that are queued as a result.
 func (c *cluster) reconcileNamed(names ...string) {
 	c.t.Helper()
 	if c.loaded.Load() == nil {
@@ -224,7 +224,7 @@ func (c *cluster) readCluster() {
 func (c *cluster) settle() {
 	c.t.Helper()
 	if c.running {
-		time.Sleep(2 * cacheWait) // a Service that is read while the pools are loaded is read again after cacheWait
+		time.Sleep(2 * cacheWait) // while the controller loads the pools, it retries a Service after cacheWait
 		synctest.Wait()
 		return
 	}
@@ -235,7 +235,7 @@ func (c *cluster) settle() {
 		if kube.IsOutdated(err) {
 			q.AddRateLimited(key)
 		} else if err != nil {
-			c.t.Fatalf("look at %q: %s", key, err)
+			c.t.Fatalf("reconcile %q: %s", key, err)
 		}
 	}
 }
@@ -286,7 +286,7 @@ func (c *cluster) service(name string) *corev1.Service {
 	return svc
 }
 
-// statuses returns addresses and pool of all Services.
+// statuses returns the addresses and the pool of each Service.
 func (c *cluster) statuses() map[string]string {
 	c.t.Helper()
 	var list corev1.ServiceList
@@ -311,7 +311,7 @@ func pool(name string, addresses ...string) *v1beta1.IPAddressPool {
 	}
 }
 
-// service returns a LoadBalancer that was created at this minute.
+// service returns a Service of type LoadBalancer that was created the given number of minutes after a fixed time.
 func service(name string, minute int, changes ...func(*corev1.Service)) *corev1.Service {
 	svc := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{

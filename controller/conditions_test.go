@@ -19,15 +19,15 @@ func TestTheConditionAddressAssigned(t *testing.T) {
 		decision lb.Decision
 		want     kube.Condition
 	}{
-		"it has an address": {
+		"the Service has an address": {
 			lb.Decision{Addresses: held, Pool: "blue", Reason: lb.IPKept},
 			kube.Condition{Status: "True", Reason: lb.IPAllocated, Message: `192.0.2.1 from pool "blue"`},
 		},
-		"it has one address but prefers two": {
+		"the Service has one address but prefers two": {
 			lb.Decision{Addresses: held, Pool: "blue", Reason: lb.AdditionalAssignFailed, Message: "no IPv6"},
 			kube.Condition{Status: "True", Reason: lb.AdditionalAssignFailed, Message: `192.0.2.1 from pool "blue"; no IPv6`},
 		},
-		"it requests another address that it cannot have": {
+		"the Service requests another address that it cannot have": {
 			lb.Decision{Addresses: held, Pool: "blue", Reason: lb.AllocationFailed, Message: "in use"},
 			kube.Condition{Status: "True", Reason: lb.AllocationFailed, Message: `192.0.2.1 from pool "blue"; in use`},
 		},
@@ -39,7 +39,7 @@ func TestTheConditionAddressAssigned(t *testing.T) {
 			lb.Decision{Reason: lb.AllocationFailed, Message: "full"},
 			kube.Condition{Status: "False", Reason: lb.AllocationFailed, Message: "full"},
 		},
-		"another Service still shows its address": {
+		"the assigned address is still in the status of another Service": {
 			lb.Decision{Reason: lb.IPKept},
 			kube.Condition{Status: "False", Reason: lb.ClearAssignment, Message: "waiting for another Service to release the address"},
 		},
@@ -58,7 +58,7 @@ type session struct {
 	peer lb.PeerName
 }
 
-// snapshotWith is a cluster of three nodes, of which node-c is NotReady, with these sessions.
+// snapshotWith returns a snapshot with the given sessions and three nodes. node-c is NotReady.
 func snapshotWith(sessions map[session]v1beta1.BGPSessionStateStatus) *snapshot {
 	s := &snapshot{
 		speakers: map[lb.NodeName]bool{"": true, "node-b": true, "node-a": true, "node-c": true},
@@ -96,12 +96,12 @@ func TestTheConditionAnnounced(t *testing.T) {
 			[]kube.Announcer{toTor("node-a"), {Node: "node-b", Peers: []lb.PeerName{"spine", "tor"}}},
 			kube.Condition{Status: "True", Reason: lb.Announced, Message: "BGP: node-a, node-b to spine, tor"},
 		},
-		"over layer 2, but only one address": {
+		"only one of two addresses is announced over layer 2": {
 			nil,
 			[]kube.Announcer{{Node: "node-a", Unannounced: missing}},
 			kube.Condition{Status: "True", Reason: lb.PartlyAnnounced, Message: "layer 2: node-a; 2001:db8::1 is not announced: no node has IPv6"},
 		},
-		"the other address is announced by another node": {
+		"one node skips an address that another node announces": {
 			nil,
 			[]kube.Announcer{{Node: "node-a", Unannounced: missing}, {Node: "node-b"}},
 			kube.Condition{Status: "True", Reason: lb.Announced, Message: "layer 2: node-a, node-b"},
@@ -158,11 +158,11 @@ func TestThePlannerStaysTheSameUntilSomethingChanges(t *testing.T) {
 	same := snapshotWith(nil)
 	slices.Reverse(same.objects.Nodes) // a cache lists in any order
 	if same.addPlanner(before); same.planner != before.planner {
-		t.Error("a new planner for the same cluster")
+		t.Error("the planner was replaced, although the cluster did not change")
 	}
 	same.ready["node-b"] = false
 	if same.addPlanner(before); same.planner == before.planner {
-		t.Error("the old planner though a node became NotReady")
+		t.Error("the planner was reused, although a node became NotReady")
 	}
 }
 
@@ -180,12 +180,12 @@ func TestEachIPFamilyNeedsASession(t *testing.T) {
 		t.Errorf("condition (-want +got):\n%s", diff)
 	}
 
-	// Each address is in another pool, with another advertisement.
+	// The two addresses are in different pools, and each pool has its own advertisement.
 	overLayer2 := kube.Announcer{Node: "node-b", Unannounced: []lb.SkippedAddress{{Address: addresses[1], Message: "no L2Advertisement selects it"}}}
 	overBGP := kube.Announcer{Node: "node-a", Peers: []lb.PeerName{"tor6"}, Unannounced: []lb.SkippedAddress{{Address: addresses[0], Message: "no BGPAdvertisement selects it"}}}
 	got = s.announcedBy([]kube.Announcer{overLayer2, overBGP}, addresses)
 	if got.Reason != lb.PartlyAnnounced || !strings.Contains(got.Message, "; 2001:db8:1::1 is not announced: ") || strings.Contains(got.Message, "198.51.100.1") {
-		t.Errorf("condition if only the address over layer 2 is announced: %+v", got)
+		t.Errorf("condition if only the layer 2 address is announced: %+v", got)
 	}
 
 	up.OmittedFamily = "IPv6"

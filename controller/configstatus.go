@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// configStatusPause is the pause between two rounds. It limits the writes of each object to one per second, even during a burst of
+	// configStatusPause is the pause between two rounds of writes. It limits each object to one write per second, even during a burst of
 	// Service changes or while a session flaps.
 	configStatusPause = time.Second
 	configStatusRetry = 5 * time.Second
@@ -60,7 +60,7 @@ func (s *configStatuses) Start(ctx context.Context) error {
 	}
 }
 
-// allocationProblems returns the problems of IPAddressPools and L2Advertisements, which the controller reports. Speakers report all other problems.
+// allocationProblems returns the problems that the controller reports: those of IPAddressPools and L2Advertisements. Speakers report the rest.
 func (s *snapshot) allocationProblems() []lb.Problem {
 	return slices.DeleteFunc(slices.Clone(s.problems), func(p lb.Problem) bool {
 		return p.Object.Kind != "IPAddressPool" && p.Object.Kind != "L2Advertisement"
@@ -80,7 +80,7 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 				pool.Status = status
 			}
 		}
-		if latest.complete { // with MetalLB's RBAC roles, the CRDs may be MetalLB's, too, and lack these fields
+		if latest.complete { // a cluster with MetalLB's RBAC roles may also have MetalLB's CRDs, which lack these fields
 			config.SetReservations(want, reserved[lb.PoolName(ref.Name)])
 			latest.setConditions(ref, want)
 			config.SetLastValid(want, latest.lastValid[ref])

@@ -36,7 +36,7 @@ func tor(change func(*v1beta2.BGPPeerSpec)) *v1beta2.BGPPeer {
 
 func unchanged(*v1beta2.BGPPeerSpec) {}
 
-// speakerOn is a ready node that runs a speaker.
+// speakerOn returns a ready Node and the ConfigurationState of its speaker.
 func speakerOn(node string) []client.Object {
 	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}}
 	n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
@@ -59,7 +59,7 @@ func (c *cluster) writeStatuses() {
 	}
 }
 
-// replace creates an object again, with its status.
+// replace deletes an object and creates it again, including its status.
 func (c *cluster) replace(o client.Object) {
 	c.t.Helper()
 	o.SetResourceVersion("")
@@ -67,7 +67,7 @@ func (c *cluster) replace(o client.Object) {
 	c.create(o)
 }
 
-// wantShown compares what the status of each configuration object shows.
+// wantShown checks the status of each configuration object.
 func (c *cluster) wantShown(when string, want map[string]string) {
 	c.t.Helper()
 	c.readCluster()
@@ -150,7 +150,7 @@ func TestTheStatusOfAPeerFollowsTheNodes(t *testing.T) {
 		"a: the node no longer exists | Valid=True")
 }
 
-// The invalid version selects other nodes, which have no session.
+// The invalid version of the peer selects no node.
 func TestTheLastValidVersionOfAPeerDecidesWhichNodesCount(t *testing.T) {
 	c := newCluster(t, append(speakerOn("a"), tor(unchanged), sessionOf("a", up))...)
 	c.writeStatuses()
@@ -198,9 +198,9 @@ func TestAStatusThatWasNotWrittenIsRetried(t *testing.T) {
 		refusal error
 		within  time.Duration
 	}{
-		"the API server was away":     {errors.New("no"), configStatusRetry + configStatusPause},
-		"the cache was behind":        {conflict, configStatusPause},
-		"the lease had to be renewed": {leader.ErrNotLeading, configStatusPause},
+		"the API server was unavailable": {errors.New("no"), configStatusRetry + configStatusPause},
+		"the cache was stale":            {conflict, configStatusPause},
+		"the lease had to be renewed":    {leader.ErrNotLeading, configStatusPause},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

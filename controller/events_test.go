@@ -10,17 +10,17 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 )
 
-// eventSink receives events instead of the API server.
+// eventSink replaces the API server as the receiver of events.
 type eventSink struct{ arrived chan string }
 
-// RoundTrip accepts a request that creates an event, and rejects one that only counts a repetition.
+// RoundTrip accepts a request that creates an event, and rejects a patch that only increases the count of an event.
 func (s *eventSink) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return nil, err
 	}
 	if r.Method == http.MethodPatch {
-		// client-go creates the event again then.
+		// After this error, client-go creates the event again.
 		return answer(r, http.StatusNotFound, "application/json", `{"kind":"Status","apiVersion":"v1","status":"Failure","reason":"NotFound","code":404}`), nil
 	}
 	var e corev1.Event
@@ -37,7 +37,7 @@ func answer(r *http.Request, status int, contentType, body string) *http.Respons
 	}
 }
 
-// newEvents returns the events since the last call. Events arrive in order, so it sends one more event and waits for that.
+// newEvents returns the events since the last call. Events arrive in order, so newEvents sends a marker event and waits for it.
 func (c *cluster) newEvents() []string {
 	c.marks++
 	mark := fmt.Sprintf("mark-%d", c.marks)

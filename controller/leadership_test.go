@@ -23,7 +23,7 @@ func TestARestartKeepsEveryAddress(t *testing.T) {
 	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		objects := []client.Object{pool("blue", "192.0.2.0/28"), service("early", 0)}
-		names := []string{"early"} // the oldest and the first in the queue, but without an address
+		names := []string{"early"} // this Service is the oldest and the first in the queue, but has no address
 		want := map[string]string{"early": ""}
 		for i, ip := range r.Perm(16) {
 			name, ip := fmt.Sprintf("web-%d", i), fmt.Sprintf("192.0.2.%d", ip)
@@ -106,7 +106,7 @@ func TestANewLeaderReportsOldProblems(t *testing.T) {
 	})
 }
 
-// slowReader takes longer to list objects than conditionsPause.
+// slowReader delays each List call by more than conditionsPause.
 type slowReader struct{ client.Reader }
 
 func (r slowReader) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {

@@ -20,11 +20,11 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// memberlistSecret creates the Secret with the key that encrypts gossip. The speakers mount the Secret, and cannot start without it. The
+// memberlistSecret creates the Secret that holds the gossip encryption key. The speakers mount the Secret, and cannot start without it. The
 // Secret must not be deleted together with the controller's Deployment.
 //
 // If somebody deletes the Secret or the key, the leader restores the same key. It backs off if a program keeps deleting the key. A leader that has
-// never seen the key creates a new one. The speakers then change to the new key without a restart: see gossipKey in the speaker.
+// never seen the key creates a new key. The speakers then switch to the new key without a restart: see gossipKey in the speaker.
 type memberlistSecret struct {
 	logger  logger
 	client  client.Client // reads Secrets from the API server
@@ -94,7 +94,7 @@ func (s *memberlistSecret) ensure(ctx context.Context) error {
 	return client.IgnoreAlreadyExists(err)
 }
 
-// newGossipKey returns 16 random bytes as text, as in MetalLB.
+// newGossipKey returns 16 random bytes in base64, the format that MetalLB uses.
 func newGossipKey() []byte {
 	random := make([]byte, 16)
 	_, _ = rand.Read(random) // documented never to return an error

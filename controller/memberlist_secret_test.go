@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
 
-// ensured returns a function that lets the controller check the Secret, and returns it.
+// ensured returns a client and a function. The function makes the controller check the Secret, and returns the stored Secret.
 func ensured(t *testing.T, objects ...client.Object) (client.Client, func() *corev1.Secret) {
 	t.Helper()
 	c := fake.NewClientBuilder().WithObjects(objects...).Build()
@@ -33,7 +33,7 @@ func ensured(t *testing.T, objects ...client.Object) (client.Client, func() *cor
 	}
 }
 
-// During a migration, speakers of MetalLB read it as well: 16 random bytes as 22 characters.
+// During a migration, MetalLB's speakers also read the Secret. MetalLB's key is 16 random bytes, encoded as 22 characters.
 func TestTheSecretHasTheFormatOfMetalLB(t *testing.T) {
 	_, ensure := ensured(t)
 	one := ensure()

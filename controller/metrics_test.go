@@ -24,10 +24,10 @@ func TestServicesWithoutAnAddressAreCountedByReason(t *testing.T) {
 	want("at first", 2, 1)
 	c.remove(service("web", 0))
 	c.reconcileNamed("web", "late")
-	want("one has got an address", 1, 1)
+	want("after a waiting Service got an address", 1, 1)
 	c.remove(service("bad", 1))
 	c.reconcileNamed("bad")
-	want("one is deleted", 1, 0)
+	want("after the malformed Service was deleted", 1, 0)
 }
 
 func TestProblemsAreCountedByKind(t *testing.T) {
@@ -62,7 +62,7 @@ func TestProcessedServicesAreCounted(t *testing.T) {
 		before := count()
 		c.reconcileNamed("web")
 		if got := count(); got != before+1 {
-			t.Errorf("%v changes after one more, before %v", got, before)
+			t.Errorf("the counter is %v after one more reconcile; it was %v", got, before)
 		}
 	})
 }

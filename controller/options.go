@@ -28,7 +28,7 @@ type options struct {
 	process.Flags
 	lease leader.Terms
 
-	// memberlistSecret names the Secret to create if it is missing. With an empty name, no Secret is created.
+	// memberlistSecret names the Secret to create if it is missing. If the name is empty, no Secret is created.
 	memberlistSecret string
 	// deployment is the name of the controller's Deployment. MetalLB makes this Deployment the owner of the memberlist Secret.
 	deployment string
@@ -51,7 +51,7 @@ func parseOptions(args []string) (options, error) {
 	fs := flag.NewFlagSet("controller", flag.ContinueOnError)
 	o.Register(fs)
 	o.lease.Register(fs)
-	fs.StringVar(&o.memberlistSecret, "ml-secret-name", os.Getenv("METALLB_ML_SECRET_NAME"), "Secret with the key for gossip encryption; the controller creates it if it is missing")
+	fs.StringVar(&o.memberlistSecret, "ml-secret-name", os.Getenv("METALLB_ML_SECRET_NAME"), "Secret with the key for gossip encryption; the controller creates the Secret if it is missing")
 	fs.StringVar(&o.deployment, "deployment", os.Getenv("METALLB_DEPLOYMENT"), "name of the controller's Deployment; the controller removes this Deployment from the owners of the gossip Secret")
 	fs.DurationVar(&o.grace, "pool-grace-period", time.Minute, "how long a Service keeps an address that is no longer in any pool, so that you can rename, split or merge pools in several steps; 0 turns this off")
 	fs.DurationVar(&o.reuseDelay, "address-reuse-delay", ipam.DefaultReuseDelay, "time for which the address of a deleted Service is reserved for a new Service with the same namespace and name; other Services get the address only if no other address is free; 0 turns this off")
@@ -62,7 +62,7 @@ func parseOptions(args []string) (options, error) {
 	fs.StringVar(&o.webhook.secret, "webhook-secret", "metallb-webhook-cert", "Secret with the webhook certificate")
 	fs.BoolVar(&o.webhook.HTTP2, "webhook-http2", false, "enable HTTP/2 for the webhook")
 	fs.StringVar(&o.webhook.ClientCA, "webhook-client-ca", "", "file with CA certificates; the webhook reviews changes only for clients with a certificate signed by one of these CAs (default: for all clients)")
-	fs.BoolVar(&o.statusPage, "status-page", false, "serve a web page with the state of Herald at /herald/ on the metrics port; clients need permission to get this path and its subpaths")
+	fs.BoolVar(&o.statusPage, "status-page", false, "serve a web page with the state of Herald at /herald/ on the metrics port; clients need the RBAC verb get for this path and its subpaths")
 	switch err := process.Parse(fs, args); {
 	case err != nil:
 		return o, err

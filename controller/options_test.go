@@ -15,7 +15,7 @@ import (
 
 var comparison = cmp.Options{cmp.AllowUnexported(options{}, webhookOptions{}), cmpopts.IgnoreFields(process.Flags{}, "TLS")}
 
-// defaults are the options without flags and environment variables.
+// defaults returns the options that apply if no flag or environment variable is set.
 func defaults() options {
 	return options{
 		Flags:       process.Flags{MetricsPort: 9120, Namespace: "metallb-system", LogLevel: "info", HealthPort: 17472},
@@ -106,7 +106,7 @@ func TestErrorsNameTheOption(t *testing.T) {
 	} {
 		_, err := parseOptions([]string{"--namespace=x", tc.arg})
 		if err == nil || !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%s: error %v, want one with %s", tc.arg, err, tc.want)
+			t.Errorf("%s: error %v, want an error that contains %s", tc.arg, err, tc.want)
 		}
 	}
 }

@@ -32,8 +32,8 @@ func (s *snapshot) reportedProblems(peer lb.PeerName) (problems, notices []strin
 	return slices.Compact(problems), slices.Compact(notices)
 }
 
-// sessionNodes returns the nodes with a speaker that should have a session with a peer. It takes the node selection from the version of
-// the peer that is in use. If no version is in use, it takes the selection from the current object.
+// sessionNodes returns the nodes that a peer selects and that run a speaker. The selection comes from the last valid version of the
+// peer. If there is no valid version, the selection comes from the current object.
 func (s *snapshot) sessionNodes(peer *v1beta2.BGPPeer) []lb.NodeName {
 	nodes := s.objects.SelectedNodes(lb.ObjectRef{Kind: "BGPPeer", Namespace: peer.Namespace, Name: peer.Name})
 	if i := slices.IndexFunc(s.config.Peers, func(p lb.Peer) bool { return string(p.Name) == peer.Name }); i >= 0 {
@@ -76,7 +76,7 @@ func (d downSession) String() string {
 
 func oneLine(text string) string { return strings.ReplaceAll(text, "\n", "; ") }
 
-// downSessions returns the sessions with a peer that do not count as established, the most informative first.
+// downSessions returns those sessions of a peer that do not count as established. The most informative session comes first.
 func (s *snapshot) downSessions(peer lb.PeerName, nodes []lb.NodeName) []downSession {
 	var down []downSession
 	for _, node := range nodes {
@@ -118,7 +118,7 @@ func summarize(problems []string, down []downSession) string {
 	case len(problems) > 0:
 		return oneLine(strings.Join(problems, "\n"))
 	case len(down) > 1:
-		return fmt.Sprintf("%s (%d more are down)", down[0], len(down)-1)
+		return fmt.Sprintf("%s (and %d more)", down[0], len(down)-1)
 	case len(down) == 1:
 		return down[0].String()
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// sessionsOfTor are the reported sessions with the peer tor.
+// sessionsOfTor holds the reported sessions with the peer "tor".
 type sessionsOfTor map[lb.NodeName]v1beta1.BGPSessionStateStatus
 
 var up = v1beta1.BGPSessionStateStatus{BGPStatus: "Established", Message: "an old error"}
@@ -32,21 +32,21 @@ func TestTheStatusOfAPeerShowsItsSessions(t *testing.T) {
 		problems    []string
 		established string
 		problem     string
-		reason      string // of the condition Established, which is True for SessionEstablished
+		reason      string // the reason of the condition Established; only SessionEstablished makes the condition True
 		message     string
 	}{
 		{
-			name: "all are up", nodes: []lb.NodeName{"a", "b"}, ready: map[lb.NodeName]bool{"a": true, "b": true}, reported: sessionsOfTor{"a": up, "b": up},
+			name: "all sessions are up", nodes: []lb.NodeName{"a", "b"}, ready: map[lb.NodeName]bool{"a": true, "b": true}, reported: sessionsOfTor{"a": up, "b": up},
 			established: "2/2", reason: "SessionEstablished", message: "2/2 sessions are established",
 		},
 		{
-			name: "one is down", nodes: []lb.NodeName{"a", "b"}, ready: map[lb.NodeName]bool{"a": true, "b": true}, reported: sessionsOfTor{"a": up, "b": refused},
+			name: "one session is down", nodes: []lb.NodeName{"a", "b"}, ready: map[lb.NodeName]bool{"a": true, "b": true}, reported: sessionsOfTor{"a": up, "b": refused},
 			established: "1/2", problem: "b: connection refused", reason: "ConnectionRefused", message: "1/2 sessions are established; b: connection refused",
 		},
 		{
 			name:  "reasons that need an action come first",
 			nodes: []lb.NodeName{"a", "b", "c", "d"}, ready: map[lb.NodeName]bool{"a": true, "b": true, "c": false, "d": true}, reported: sessionsOfTor{"b": downFor(lb.Connecting, "old"), "c": up, "d": refused},
-			established: "0/4", problem: "d: connection refused (3 more are down)", reason: "ConnectionRefused",
+			established: "0/4", problem: "d: connection refused (and 3 more)", reason: "ConnectionRefused",
 			message: "0/4 sessions are established; d: connection refused; c: the node is NotReady; " +
 				"a: the speaker has not reported this session yet; b: connecting",
 		},

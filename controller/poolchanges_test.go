@@ -57,7 +57,7 @@ func TestPoolStatusesAreWrittenOnlyOnChanges(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.9", "2001:db8::/126"), pool("bad", "nonsense"), service("web", 0))
 	c.reconcileNamed("web")
 	c.wantWrites(1)
-	c.snapshots.complete = false // without conditions
+	c.snapshots.complete = false // the controller writes no conditions
 	for range 2 {
 		c.readCluster()
 		if err := c.reporter.write(t.Context(), c.snapshots.latest.Load()); err != nil {
@@ -143,7 +143,7 @@ func TestAServiceLosesARemovedAddressAfterTheGracePeriod(t *testing.T) {
 	})
 }
 
-// The informer of pools may be behind the one of Services.
+// The pool informer may lag behind the Service informer.
 func TestAServiceThatArrivesBeforeAnOlderPoolWaitsForIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, pool("open", "192.0.2.0/24"))

@@ -17,7 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// "kubectl herald plan" predicts which addresses the controller assigns after a change. The worlds are small, so that Services compete
+// "kubectl herald plan" predicts which addresses the controller assigns after a change. The random clusters are small, so that Services compete
 // for addresses.
 func TestThePlanIsWhatTheControllerDoes(t *testing.T) {
 	const worlds, changes = 40, 5
@@ -46,7 +46,7 @@ func TestThePlanIsWhatTheControllerDoes(t *testing.T) {
 	}
 }
 
-// randomWorld is a cluster with a controller, in which a random generator changes pools and Services.
+// randomWorld is a cluster with a controller. A random generator changes its pools and Services.
 type randomWorld struct {
 	*cluster
 	*rand.Rand
@@ -71,12 +71,12 @@ func (w *randomWorld) settleAll() {
 	w.lookAtPools()
 	var names []string
 	for i := range w.created {
-		names = append(names, fmt.Sprint("svc-", i)) // also the deleted ones
+		names = append(names, fmt.Sprint("svc-", i)) // including deleted Services
 	}
 	w.reconcileNamed(names...)
 }
 
-// read returns what the plugin reads.
+// read returns the cluster as the kubectl plugin reads it.
 func (w *randomWorld) read() diagnosis.Cluster {
 	w.t.Helper()
 	objects, err := kube.Configuration(w.t.Context(), w.api, "metallb-system", "")
@@ -136,7 +136,7 @@ func (w *randomWorld) createService() {
 	w.create(svc)
 }
 
-// annotate replaces what the Service requests.
+// annotate replaces the requests in the annotations of a Service with random requests.
 func (w *randomWorld) annotate(svc *corev1.Service) {
 	requests := map[string]string{
 		"metallb.io/address-pool":    fmt.Sprint("pool-", w.IntN(3)),
@@ -157,7 +157,7 @@ func (w *randomWorld) annotate(svc *corev1.Service) {
 	svc.Annotations = annotations
 }
 
-// change changes one object, and describes that.
+// change changes one object, and returns a description of the change.
 func (w *randomWorld) change() string {
 	w.t.Helper()
 	services := w.list()

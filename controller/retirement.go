@@ -15,12 +15,12 @@ import (
 const (
 	// retirementTimeout is shorter than the part of the pod's grace period that is left after the preStop hook.
 	retirementTimeout = 5 * time.Second
-	// retirementRetry is the pause before another attempt. Services may have changed during the last attempt.
+	// retirementRetry is the pause before a retry. An attempt can fail because Services change while it runs.
 	retirementRetry = 50 * time.Millisecond
 )
 
 // retire runs after this replica has stopped. If MetalLB's controller has replaced Herald, retire removes Herald's conditions from all
-// Services, because they would become stale. A Herald replica that still runs restores the conditions, and removes them when it stops.
+// Services, because the conditions would become stale. If another Herald replica still runs, it restores them, and removes them when it stops.
 func retire(c client.Client, logger logger, o options) {
 	ctx, cancel := context.WithTimeout(context.Background(), retirementTimeout)
 	defer cancel()

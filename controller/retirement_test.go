@@ -32,7 +32,7 @@ func TestConditionsAreRemovedOnlyWhenMetalLBTakesOver(t *testing.T) {
 	herald := map[string]string{"herald-lb.io/leader-election": "lease"}
 	for name, test := range map[string]struct {
 		successor *corev1.Pod
-		want      int // conditions that the Service keeps
+		want      int // the number of conditions that the Service keeps
 	}{
 		"another replica of Herald": {controller("next", herald), 3},
 		"MetalLB's controller":      {controller("next", nil), 1},

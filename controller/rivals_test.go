@@ -19,12 +19,12 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// showing sets what another load balancer writes into the status.
+// showing sets the addresses in the status, as another load balancer would.
 func showing(ingress ...corev1.LoadBalancerIngress) func(*corev1.Service) {
 	return func(svc *corev1.Service) { svc.Status.LoadBalancer.Ingress = ingress }
 }
 
-// overwrite makes another load balancer write the status of the Service web.
+// overwrite makes another load balancer write the status of the Service "web".
 func (c *cluster) overwrite(ingress ...corev1.LoadBalancerIngress) {
 	c.t.Helper()
 	status, err := json.Marshal(map[string]any{"status": map[string]any{"loadBalancer": map[string]any{"ingress": ingress}}})
@@ -44,7 +44,7 @@ func recordRival(svc *corev1.Service) {
 	}
 }
 
-// addressMessage returns the message of the condition AddressAssigned of the Service web.
+// addressMessage returns the message of the condition AddressAssigned of the Service "web".
 func (c *cluster) addressMessage() string {
 	c.t.Helper()
 	condition := meta.FindStatusCondition(c.service("web").Status.Conditions, kube.AddressAssigned)
@@ -137,15 +137,15 @@ func TestANewLeaderKeepsAddressesThatAnotherProgramRemovedFromTheStatus(t *testi
 	c.wantStatuses(map[string]string{"web": "192.0.2.2 blue"})
 }
 
-// The record of the addresses is in a condition. If that is gone, too, the new leader knows them from the time when it was a standby.
+// A condition records the addresses. If this condition is also gone, the new leader uses the addresses that it saw as a standby.
 func TestANewLeaderKeepsAddressesAfterAnotherProgramReplacedTheWholeStatus(t *testing.T) {
-	for name, ingress := range map[string]string{"an address": `[{"ip":"203.0.113.9"}]`, "nothing": "null"} {
+	for name, ingress := range map[string]string{"the new status has an address": `[{"ip":"203.0.113.9"}]`, "the new status is empty": "null"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.2"), service("first", 1), service("web", 2))
 			c.reconcileNamed("first", "web")
 			c.create(service("waits", 0))
 			c.restart()
-			c.stored = c.client // it adds managed fields
+			c.stored = c.client // this client adds managed fields
 			c.allocator.grace = time.Minute
 			c.allocator.ipam.SetReuseDelay(5 * time.Minute)
 			replace := client.RawPatch(types.MergePatchType, []byte(`{"status":{"conditions":null,"loadBalancer":{"ingress":`+ingress+`}}}`))
@@ -165,7 +165,7 @@ func TestANewLeaderKeepsAddressesAfterAnotherProgramReplacedTheWholeStatus(t *te
 	}
 }
 
-// Users copy Services with all annotations.
+// When users copy a Service, they also copy all its annotations.
 func TestACopyOfAServiceGetsItsOwnAddress(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.9"), service("web", 0))
 	c.reconcileNamed("web")

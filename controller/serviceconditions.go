@@ -52,7 +52,7 @@ type conditions struct {
 	unannounced map[lb.ServiceKey]time.Time
 }
 
-// update updates the conditions of a Service. If the addresses in the status are out of date, it queues the Service for reconcile instead.
+// update updates the conditions of a Service. If the addresses in the status are out of date, it only adds the Service to the address queue.
 func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
 	if key == allServices {
 		s.allocator.use(func(a *ipam.Allocator) {
@@ -101,8 +101,8 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 	return again, nil
 }
 
-// announced returns the condition Announced. The condition names the nodes that announce the Service, or the reason why
-// no node does. It is empty while the state is not certain.
+// announced returns the condition Announced, which names the nodes that announce the Service, or the reason why
+// no node does. The condition is empty while the state is not certain.
 func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb.Service) (now kube.Condition, again time.Duration, err error) {
 	if len(read.Addresses) == 0 {
 		return notAnnounced(withoutAddress), 0, nil
@@ -239,8 +239,8 @@ func (s *snapshot) withoutSession(by []kube.Announcer, addresses []netip.Addr) (
 	return texts
 }
 
-// allDown lists the sessions that should advertise an address. It returns "" if any of them does, or if a node announces the address over
-// layer 2. The zero address stands for the whole Service: any established session then makes the result empty.
+// allDown lists the sessions that should advertise an address, if none of them does. It returns "" if a session advertises the address, or if a
+// node announces the address over layer 2. The zero address stands for the whole Service: one established session then makes the result empty.
 func (s *snapshot) allDown(by []kube.Announcer, address netip.Addr) string {
 	var down []string
 	for _, a := range by {

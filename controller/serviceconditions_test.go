@@ -21,8 +21,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// whileLeading runs a test in a synctest bubble, with a controller that leads. The pool blue is announced over layer 2 by
-// node-a and node-b.
+// whileLeading runs a test in a synctest bubble, with a controller that leads. node-a and node-b can announce the pool "blue"
+// over layer 2.
 func whileLeading(t *testing.T, test func(t *testing.T, c *cluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -33,14 +33,14 @@ func whileLeading(t *testing.T, test func(t *testing.T, c *cluster)) {
 	})
 }
 
-// announce makes nodes report that they announce the Service web.
+// announce makes nodes report that they announce the Service "web".
 func (c *cluster) announce(by ...kube.Announcer) {
-	synctest.Wait() // the controller does not read c.announced now
+	synctest.Wait() // after this call, the controller is idle and does not read c.announced
 	c.announced["web"] = by
 	c.enqueueConditions(lb.ServiceKey{Namespace: "default", Name: "web"})
 }
 
-// createAnnounced creates the Service web, which node-a announces.
+// createAnnounced creates the Service "web", which node-a announces.
 func (c *cluster) createAnnounced() {
 	c.create(service("web", 0))
 	c.reconcileNamed("web")
@@ -54,7 +54,7 @@ func (c *cluster) pause() {
 	synctest.Wait()
 }
 
-// wantConditions compares "status reason message" of the conditions of a service, by their types.
+// wantConditions checks the conditions AddressAssigned and Announced of a Service. Each is given as "status reason message", or "" if absent.
 func (c *cluster) wantConditions(name, address, announced string) {
 	c.t.Helper()
 	got := map[string]string{}
@@ -110,7 +110,7 @@ func TestAServiceThatNoNodeCanAnnounceShowsThatWithItsAddress(t *testing.T) {
 		const why = `no L2Advertisement or BGPAdvertisement selects pool "blue"`
 		c.wantConditions("web", fromBlue, "False NoMatchingAdvertisement "+why)
 		c.wantEvents(`Normal web: IPAllocated: Assigned IP ["192.0.2.1"]`)
-		c.pause() // until it is certain
+		c.pause() // the warning comes only after the prediction is confirmed
 		c.wantEvents("Warning web: noMatchingAdvertisement: not announced: " + why)
 		c.wantWrites(1)
 	})
@@ -134,7 +134,7 @@ func TestAnAddressThatMovesBetweenNodesStaysAnnouncedInTheStatus(t *testing.T) {
 		c.wantWrites(1)
 		c.newEvents()
 		if now := c.service("web").Status.Conditions[1].LastTransitionTime; !now.Equal(&since) {
-			t.Errorf("announced since %s, and since %s before", now, since)
+			t.Errorf("lastTransitionTime of Announced is %s, want %s", now, since)
 		}
 	})
 }
@@ -178,11 +178,11 @@ func TestTheEndpointsOfAnUnannouncedServiceAreReadWithGrowingPauses(t *testing.T
 			return count
 		}
 		if n := readsIn(time.Minute); n < 3 || n > 6 {
-			t.Errorf("they are read %d times in the first minute, want about 4 times", n)
+			t.Errorf("the endpoints are read %d times in the first minute, want about 4 times", n)
 		}
 		readsIn(time.Hour)
 		if n := readsIn(10 * time.Hour); n != 60 {
-			t.Errorf("they are read %d times in 10 hours, want 60 times", n)
+			t.Errorf("the endpoints are read %d times in 10 hours, want 60 times", n)
 		}
 	})
 }
@@ -217,7 +217,7 @@ func TestAServiceWithoutAnAddressShowsWhyInOneWrite(t *testing.T) {
 	})
 }
 
-// It keeps the address that MetalLB gave it.
+// The Service keeps the address that MetalLB assigned.
 func TestAServiceOfMetalLBGetsConditions(t *testing.T) {
 	whileLeading(t, func(_ *testing.T, c *cluster) {
 		c.create(service("web", 0, holding("192.0.2.7", "blue")))
@@ -291,7 +291,7 @@ func TestTheRateOfConditionsIsLimited(t *testing.T) {
 	})
 }
 
-// The conditions can be updated first. An event for each of the two would be one too many.
+// The update of the conditions can run before the assignment. If both reported the failure, there would be a duplicate event.
 func TestOnlyTheAssignmentReportsAFailure(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1/32"), service("web", 0))
 	c.lookAtPools()

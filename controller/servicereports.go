@@ -36,13 +36,13 @@ type serviceReport struct {
 	uid types.UID
 	// These fields hold the last warnings about a missing address, deprecated annotations, an aggregated route, and a missing announcement.
 	failure, deprecated, aggregated, unannounced string
-	// waiting holds the reason why the Service has no address at all. It is empty otherwise.
+	// waiting holds the reason why the Service has no address at all. It is empty if the Service has an address.
 	waiting lb.Reason
 	// created is the creation time of the Service. It is cleared when the Service gets its first address.
 	created time.Time
 }
 
-// predicted is stored in serviceReport.unannounced when the controller sets Announced to False in advance, together with the address. It
+// predicted is stored in serviceReport.unannounced when the controller sets Announced to False in the same write as the address. This value
 // means that no warning event has been recorded yet.
 const predicted = "predicted"
 
@@ -131,7 +131,7 @@ func (s *serviceReports) reportDeprecated(svc *corev1.Service, annotations []str
 	}
 }
 
-// reportAggregation warns about a route that brings traffic for a Service to the wrong nodes. problem is empty if there is no such route.
+// reportAggregation warns about a route that sends a Service's traffic to the wrong nodes. The argument problem is empty if there is no such route.
 func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) {
 	before := s.update(svc, func(r *serviceReport) { r.aggregated = problem })
 	if problem != "" && problem != before.aggregated && s.warnings.TryAccept() {
@@ -139,8 +139,8 @@ func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) 
 	}
 }
 
-// announced records one warning for each new problem in the condition Announced. shown is true if the status already had this condition. If
-// this leader then has no earlier report, it assumes that a previous leader has recorded the warning.
+// announced records one warning for each new problem in the condition Announced. The argument shown is true if the status already had this
+// condition. If shown is true and this leader has no earlier report, the leader assumes that a previous leader has recorded the warning.
 func (s *serviceReports) announced(svc *corev1.Service, c kube.Condition, shown bool) {
 	why := string(c.Reason) + ": " + c.Message
 	if c.Reason == lb.Announced || c.Reason == lb.NoAddress {

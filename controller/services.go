@@ -31,13 +31,13 @@ import (
 const (
 	serviceWriters = 8
 	pageSize       = 500
-	// cacheWait is the pause before the next attempt if the cache is not ready for a Service.
+	// cacheWait is the pause before a Service is retried if the pools or its Namespace are not loaded yet.
 	cacheWait = 10 * time.Millisecond
 	// poolsRecheck is how long a new Service waits before the pools are checked again. Loading changed pools ends the wait early.
 	poolsRecheck = time.Second
 )
 
-// allServices is the key for all Services in a queue.
+// allServices is the queue key that stands for all Services.
 var allServices = lb.ServiceKey{Namespace: "*", Name: "*"}
 
 // services is the only writer of the status of Services. It writes the addresses that the allocator decides on, and uses [conditions] to
@@ -82,7 +82,7 @@ func (s *services) serviceChanged(before, after client.Object) {
 	s.enqueue(kube.Key(cmp.Or(after, before)))
 }
 
-// enqueue queues one Service or all Services. It does not block. Before the first snapshot, it does nothing, because that snapshot queues
+// enqueue queues one Service or all Services. It does not block. Before the first snapshot, it does nothing, because the first snapshot queues
 // all Services.
 func (s *services) enqueue(key lb.ServiceKey) {
 	if q := s.queues.Load(); q != nil && s.snapshots.latest.Load() != nil {
@@ -124,7 +124,7 @@ func (s *services) process(ctx context.Context, key lb.ServiceKey) (time.Duratio
 	return again, err
 }
 
-// reconcile writes the addresses that the allocator decides on into the status of a Service. It returns the time after which
+// reconcile asks the allocator for the addresses of a Service, and writes them into its status. It returns the time after which
 // to reconcile the Service again, or 0 if that is not needed.
 func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
 	if key == allServices {
@@ -156,7 +156,7 @@ func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Durat
 	return wait, nil
 }
 
-// decide returns the Service converted for the allocator, the allocator's decision, and a copy of the Service with the decided addresses.
+// decide returns three values: svc converted to an lb.Service, the allocator's decision, and a copy of svc with the decided addresses.
 func (s *services) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, want *corev1.Service) {
 	read, want = kube.Service(svc), svc.DeepCopy()
 	if d = s.allocator.decide(read); !d.KeepStatus {
@@ -178,7 +178,7 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 	case loaded == nil, loaded.poolChanges != s.snapshots.poolChanges.Load(): // wait until the allocator has the current pools
 		return nil, cacheWait, nil
 	case !loaded.namespaces[svc.Namespace]:
-		// Wait for the Namespace, because pools select Services by its labels. A Namespace that was deleted by force never arrives, so the
+		// Wait for the Namespace, because pools select Services by Namespace labels. A Namespace that was deleted by force never arrives, so the
 		// pauses grow with the age of the Service.
 		return nil, min(max(cacheWait, time.Since(svc.CreationTimestamp.Time)/100), kube.MaxLag), nil
 	case kube.Handled(svc, s.class) && isNew(svc):
@@ -194,8 +194,8 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 }
 
 // awaitOlderPools returns how long a new Service has to wait for pool changes that are older than the Service. Services and pools have
-// separate watches, so the Service can arrive first. One list of the pools covers every Service with a lower resource version than the list,
-// because all resource versions come from one counter.
+// separate watches, so the Service can arrive first. All resource versions come from one counter. So one list of the pools is enough for
+// all Services whose resource version is not higher than the version of the list.
 func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (time.Duration, error) {
 	s.poolCheck.Lock()
 	defer s.poolCheck.Unlock()
@@ -239,8 +239,8 @@ func isNew(svc *corev1.Service) bool {
 	return len(kube.Held(svc)) == 0 && meta.FindStatusCondition(svc.Status.Conditions, kube.AddressAssigned) == nil
 }
 
-// write stores the status of a Service, and returns the Service as stored, or nil if the write failed or has to wait. If again is
-// not 0, the caller must reconcile the Service again after this time.
+// write stores the status of a Service, and returns the Service as stored, or nil if the write failed or has to wait. If the result
+// again is not 0, the caller must reconcile the Service again after this time.
 func (s *services) write(ctx context.Context, svc, want *corev1.Service) (_ *corev1.Service, again time.Duration, err error) {
 	result, again, err := s.writer.Write(ctx, svc, want)
 	stored, _ := result.(*corev1.Service)
@@ -262,7 +262,7 @@ func (s *services) remove(key lb.ServiceKey) {
 }
 
 // abandon removes Herald's addresses and conditions from a Service that Herald no longer handles. If the type is still LoadBalancer, another
-// load balancer may own the status. abandon then keeps the addresses, and removes the conditions only if Herald had assigned an address.
+// load balancer may own the status. In that case, abandon keeps the addresses, and removes the conditions only if Herald had assigned an address.
 func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time.Duration, err error) {
 	want := svc.DeepCopy()
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
@@ -278,7 +278,7 @@ func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time
 	return 0, nil
 }
 
-// load assigns all Services again if the pools have changed. It queues all conditions if the pools or the planner have changed.
+// load assigns addresses to all Services again if the pools have changed. If the pools or the planner have changed, it queues all conditions.
 func (s *services) load(ctx context.Context) (wait time.Duration, err error) {
 	latest, before := s.snapshots.latest.Load(), s.loaded.Load()
 	outdated, grace := s.allocator.prepare(latest.config, latest.leftovers)
@@ -314,7 +314,7 @@ func (s *services) list(ctx context.Context, namespaces map[string]bool) (out []
 			svc := &page.Items[i]
 			if !kube.Handled(svc, s.class) {
 				if !isNew(svc) {
-					s.enqueue(kube.Key(svc)) // its type may have changed while no replica led
+					s.enqueue(kube.Key(svc)) // its type may have changed while there was no leader
 				}
 				continue
 			}

@@ -39,12 +39,12 @@ type snapshot struct {
 	// poolChanges and otherChanges are the values that the counters in [snapshots] had when this snapshot was read.
 	poolChanges, otherChanges uint64
 	// complete is false with MetalLB's RBAC roles, which do not permit the controller to watch BGPPeers, Nodes and the reports
-	// of speakers. The snapshot then has none of these, and the fields below are empty.
+	// of speakers. An incomplete snapshot has none of these objects, and the fields below are empty.
 	complete bool
 	// ready is true for each Node that is ready. speakers is true for each Node that runs a speaker.
 	ready, speakers map[lb.NodeName]bool
 	sessions        map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus
-	// planner explains why no node announces a Service. It is built from view.
+	// planner explains why no node announces a Service. The field view is its input.
 	planner *plan.Planner
 	view    plan.View
 }
@@ -112,7 +112,7 @@ func (s *snapshots) Start(ctx context.Context) error {
 // watch starts to watch the kinds, and waits while a CRD is missing. There is no snapshot during the wait, and Services keep their addresses.
 func (s *snapshots) watch(ctx context.Context, kinds []client.Object) error {
 	missing := func(err error) {
-		level.Error(s.logger).Log("msg", "no addresses are assigned: a CRD is missing", "error", err)
+		level.Error(s.logger).Log("msg", "cannot assign addresses: a CRD is missing", "error", err)
 	}
 	for _, kind := range kinds {
 		if err := kube.OnChangeOnceDefined(ctx, s.cache, kind, s.note, missing); err != nil && ctx.Err() == nil {
@@ -122,7 +122,7 @@ func (s *snapshots) watch(ctx context.Context, kinds []client.Object) error {
 	if !s.cache.WaitForCacheSync(ctx) {
 		return nil // ctx has ended
 	}
-	s.keeper = config.Keeper{} // an object that was valid without BGPPeers and Nodes may be invalid with them
+	s.keeper = config.Keeper{} // an object that seemed valid may become invalid once BGPPeers and Nodes are known
 	s.otherChanges.Add(1)
 	s.changed.Notify()
 	return nil
@@ -226,7 +226,7 @@ func (s *snapshot) addPlanner(before *snapshot) {
 		return
 	}
 	// The view assumes that speakers respect the label exclude-from-external-load-balancers, although they may ignore it. A wrong assumption
-	// matters little, because the reports of speakers, not the planner, decide whether a Service counts as announced.
+	// matters little: whether a Service counts as announced depends on the reports of speakers, not on the planner.
 	s.planner = plan.New(s.view)
 }
 

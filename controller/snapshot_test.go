@@ -46,9 +46,9 @@ func TestTheControllerWaitsForMissingCRDs(t *testing.T) {
 		time.Sleep(time.Hour - time.Second)
 		select {
 		case err := <-done:
-			t.Fatalf("ended with %v", err)
+			t.Fatalf("watch returned %v while the CRDs were missing", err)
 		case <-s.changed:
-			t.Fatal("the configuration counts as read")
+			t.Fatal("a snapshot was triggered while the CRDs were missing")
 		default:
 		}
 		time.Sleep(time.Minute)

@@ -48,14 +48,14 @@ func addWebhook(ctx context.Context, mgr ctrl.Manager, direct client.Client, wri
 	return mgr.Add(server)
 }
 
-// reviewSource gives the webhook the state of the cluster, to check changes of the configuration.
+// reviewSource provides the cluster state that the webhook needs to check configuration changes.
 type reviewSource struct {
 	*snapshots
 	access.Reviews
 	options options
 }
 
-// Objects reads the configuration from the cache, which may lack a change of the last milliseconds. If fresh is true or
+// Objects reads the configuration from the cache, which may be a few milliseconds out of date. If fresh is true or
 // the cache is incomplete, Objects reads from the API server. The webhook sets fresh before it denies a change.
 func (w reviewSource) Objects(ctx context.Context, fresh bool) (config.Objects, error) {
 	if latest := w.latest.Load(); fresh || latest == nil || !latest.complete {
@@ -64,7 +64,7 @@ func (w reviewSource) Objects(ctx context.Context, fresh bool) (config.Objects, 
 	return kube.Configuration(ctx, w.cache, w.namespace, "")
 }
 
-// Losing returns the sorted list of Services that would lose an address if the configuration changed from before to after. It also returns
+// Losing returns the sorted list of Services that would lose an address if the configuration "after" replaced "before". It also returns
 // the grace period during which they keep the address.
 func (w reviewSource) Losing(ctx context.Context, before, after lb.Config) (losers []lb.ServiceKey, grace time.Duration) {
 	var list corev1.ServiceList

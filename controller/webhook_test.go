@@ -39,12 +39,12 @@ func TestLosing(t *testing.T) {
 		pools []client.Object
 		want  []string
 	}{
-		"the pools stay the same":                       {[]client.Object{pool("blue", "192.0.2.0/24")}, nil},
-		"the addresses move to another pool":            {[]client.Object{pool("blue", "192.0.2.4/32"), pool("green", "192.0.2.0-192.0.2.3")}, nil},
-		"they move from a pool that a Service asks for": {[]client.Object{pool("green", "192.0.2.0/24")}, nil},
-		"the pool shrinks":                              {[]client.Object{pool("blue", "192.0.2.2/31", "192.0.2.4/32")}, []string{"first"}},
-		"the last pool is removed":                      {nil, []string{"choosy", "first", "second"}},
-		"a pool is invalid":                             {[]client.Object{pool("blue", "nonsense")}, nil},
+		"the pools stay the same":                     {[]client.Object{pool("blue", "192.0.2.0/24")}, nil},
+		"the addresses move to another pool":          {[]client.Object{pool("blue", "192.0.2.4/32"), pool("green", "192.0.2.0-192.0.2.3")}, nil},
+		"the pool that a Service requests is renamed": {[]client.Object{pool("green", "192.0.2.0/24")}, nil},
+		"the pool shrinks":                            {[]client.Object{pool("blue", "192.0.2.2/31", "192.0.2.4/32")}, []string{"first"}},
+		"the last pool is removed":                    {nil, []string{"choosy", "first", "second"}},
+		"a pool is invalid":                           {[]client.Object{pool("blue", "nonsense")}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var o config.Objects
@@ -80,7 +80,7 @@ func TestChangesAreCheckedAgainstTheNamespaceOfHeraldAndAllNodesAndNamespaces(t 
 	}
 	counts := []int{len(got.Pools), len(got.L2Advertisements), len(got.BGPAdvertisements), len(got.Peers), len(got.BFDProfiles), len(got.Communities)}
 	if diff := cmp.Diff([]int{1, 1, 1, 1, 1, 1}, counts); diff != "" {
-		t.Errorf("how many of each kind (-want +got):\n%s", diff)
+		t.Errorf("number of objects of each kind (-want +got):\n%s", diff)
 	}
 	if diff := cmp.Diff([]lb.Node{{Name: "x", Labels: labelled.Labels}}, got.Nodes); diff != "" {
 		t.Errorf("nodes (-want +got):\n%s", diff)

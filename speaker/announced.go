@@ -22,7 +22,7 @@ type announcedService struct {
 	protocol string
 }
 
-// set replaces the addresses of a Service that a protocol announces.
+// set replaces the addresses that a protocol announces for a Service.
 func (a *announcedAddresses) set(service lb.ServiceKey, protocol string, addrs []netip.Addr) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

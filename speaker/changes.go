@@ -38,7 +38,7 @@ func (c *changes) addService(key lb.ServiceKey) {
 	})
 }
 
-// addServiceLater records a change of a Service after a pause.
+// addServiceLater waits for the pause in the background, and then records a change of a Service.
 func (c *changes) addServiceLater(key lb.ServiceKey, pause time.Duration) {
 	time.AfterFunc(pause, func() { c.addService(key) })
 }

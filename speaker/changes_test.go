@@ -38,7 +38,7 @@ func TestSeveralChangesOfAServiceAreOneEntry(t *testing.T) {
 			t.Errorf("all: %t, services (-want +got):\n%s", taken.all, diff)
 		}
 		if again := c.take(); len(again.services) > 0 || again.all {
-			t.Errorf("taken twice: %+v", again)
+			t.Errorf("the second take returns changes again: %+v", again)
 		}
 	})
 }
@@ -74,6 +74,6 @@ func TestConcurrentChangesAreNotLost(t *testing.T) {
 	}
 	take()
 	if services != 1000 || all < 1 {
-		t.Errorf("took %d services, and all of them %d times", services, all)
+		t.Errorf("took %d Services and %d batches with the field all set, want 1000 and at least 1", services, all)
 	}
 }

@@ -15,11 +15,11 @@ func TestAContestNamesTheOtherNodesOrTheKind(t *testing.T) {
 		rivals    []string
 		want      []string
 	}{
-		"none": {nil, nil, nil},
+		"no contest": {nil, nil, nil},
 		"a split ring": {
 			map[string][]string{"ServiceL2Status": {"node node-b", "node node-c"}},
 			[]string{"node-b", "node-c"},
-			[]string{"other nodes announce the same Services as this one: node-b, node-c. Allow port 7946, TCP and UDP, between all nodes"},
+			[]string{"other nodes announce the same Services as this node: node-b, node-c. Allow port 7946, TCP and UDP, between all nodes"},
 		},
 		"other programs": {
 			map[string][]string{"ServiceL2Status": {`the field manager "gitops"`}, "BGPSessionState": {"another program"}},
@@ -44,6 +44,6 @@ func TestAContestIsOneEventOnTheNode(t *testing.T) {
 		s.reporter.reportNodeProblems(lb.StatusContested, now)
 	}
 	if diff := gocmp.Diff(nodeEvents{"node-a statusContested x", "node-a statusContested y", "node-a statusContested x"}, events); diff != "" {
-		t.Errorf("one event is wanted each time a contest began (-want +got):\n%s", diff)
+		t.Errorf("want one event each time a contest begins (-want +got):\n%s", diff)
 	}
 }

@@ -24,10 +24,10 @@ type decisions struct {
 	announcements *plan.Announcements
 	routes        *plan.Routes
 	moves         *plan.Moves
-	// knowsOwners is true after learnOwners.
+	// knowsOwners is true once learnOwners has run.
 	knowsOwners bool
 	weights     *plan.Weights
-	// decideLater asks for another decision about a Service.
+	// decideLater schedules another decision about a Service after a delay.
 	decideLater func(lb.ServiceKey, time.Duration)
 	// rulesMissing reports whether kube-proxy still lacks the rules for the new endpoint of a Service on this node.
 	rulesMissing func(lb.ServiceKey) bool
@@ -79,8 +79,8 @@ func newDecisions(decideLater func(lb.ServiceKey, time.Duration), rulesMissing f
 func (d *decisions) setView(v plan.View) { d.view, d.planner = v, plan.New(v) }
 
 // learnOwners computes which node would own each address if this node were absent. Call it before the first decision, because this node may be
-// returning from an outage. Also call it when this node learns that other nodes had taken over its addresses. kept reports which addresses other
-// nodes cannot have taken.
+// returning from an outage. Also call it when this node learns that other nodes had taken over its addresses. The function kept reports which
+// addresses other nodes cannot have taken.
 func (d *decisions) learnOwners(services map[lb.ServiceKey]observed, kept func(netip.Addr) bool) {
 	view, owners := d.view, map[netip.Addr]lb.NodeName{}
 	view.Speakers = slices.DeleteFunc(slices.Clone(view.Speakers), func(n lb.NodeName) bool { return n == view.Node })
@@ -107,7 +107,7 @@ func (d *decisions) decideWith(view plan.View, services map[lb.ServiceKey]observ
 	return other, other.decide(services)
 }
 
-// ownerships returns the current owner of each address of these Services. If the changes left an address without an owner, its entry is empty.
+// ownerships returns the current owner of each address of these Services. An address that lost its owner in the changes has an empty entry.
 func (d *decisions) ownerships(services map[lb.ServiceKey]observed, changes []*change) map[netip.Addr]plan.Ownership {
 	out := map[netip.Addr]plan.Ownership{}
 	for _, c := range changes {
@@ -209,7 +209,7 @@ var (
 	deletedFromBGP = lb.BGPVerdict{Reason: lb.NotLoadBalancer, Message: whyDeleted}
 )
 
-// layer2 decides about a Service and the Services that share its addresses. If the group has several Services, it caches their verdicts in decided.
+// layer2 decides about a Service and the Services that share its addresses. If the group has several Services, the map decided caches their verdicts.
 func (d *decisions) layer2(key lb.ServiceKey, services map[lb.ServiceKey]observed, decided map[lb.ServiceKey]lb.Layer2Verdict) lb.Layer2Verdict {
 	if v, ok := decided[key]; ok {
 		return v

@@ -48,8 +48,8 @@ func TestAWeightThatChangesTooEarlyIsDecidedAgain(t *testing.T) {
 	})
 }
 
-// A speaker forgets its role when it restarts. Clients whose addresses have moved to another node may still use this one, and check whether it
-// answers. No other client may get an answer, and no answer may lead to a node that drops packets.
+// A speaker forgets its role when it restarts. After an address has moved to another node, its clients may still use this node, and check whether
+// this node answers. No other client may get an answer, and no answer may lead to a node that drops packets.
 func TestARestartedSpeakerAnswersTheClientsThatStillUseItsNode(t *testing.T) {
 	address := netip.MustParseAddr("192.0.2.1")
 	both := []lb.NodeName{"node-a", "node-b"}
@@ -69,8 +69,8 @@ func TestARestartedSpeakerAnswersTheClientsThatStillUseItsNode(t *testing.T) {
 		"the link is down": {func(v *plan.View, _ *observed) {
 			v.Nodes[0].Excluded, v.Links[0].ARP = true, false
 		}, "[]"},
-		"without drain time": {func(v *plan.View, _ *observed) { v.Nodes[0].Excluded, v.DrainTime = true, 0 }, "[]"},
-		"without gossip":     {func(v *plan.View, _ *observed) { v.Nodes[0].Excluded, v.Speakers = true, nil }, "[]"},
+		"the drain time is 0": {func(v *plan.View, _ *observed) { v.Nodes[0].Excluded, v.DrainTime = true, 0 }, "[]"},
+		"gossip is off":       {func(v *plan.View, _ *observed) { v.Nodes[0].Excluded, v.Speakers = true, nil }, "[]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			web := observed{exists: true}

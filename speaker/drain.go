@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// drain measures how long a node still advertises its BGP routes after it got the exclude label. A node
+// drain tracks the period in which a node still advertises its BGP routes after it gets the exclude label. A node
 // that had the label when the speaker started advertises no routes.
 type drain struct {
 	time     time.Duration

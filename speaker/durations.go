@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/metrics"
 )
 
-// lossReasons are the reasons for which a node loses an address to another.
+// lossReasons are the reasons for which a node loses an address to another node.
 var lossReasons = []lb.Reason{
 	lb.MemberDead, lb.MemberLeft, lb.NoUsableLink, lb.ProxyFailed, lb.NodeLabeledExcludeBalancers, lb.NodeNetworkUnavailable, lb.NoLocalEndpoints,
 }
@@ -36,7 +36,7 @@ type durations struct {
 type measurement struct {
 	duration prometheus.Observer
 	since    time.Time
-	// takeover is reported when the measurement ends, unless its service is nil.
+	// takeover is reported when the measurement ends, unless takeover.service is nil.
 	takeover takeover
 }
 
@@ -47,7 +47,7 @@ type takeover struct {
 	from      lb.NodeName
 	// reason is the cause of the takeover. It is empty if the other node can still announce, but the election prefers this node.
 	reason lb.Reason
-	// after is the time from the loss to the first frame of this node. It is 0 if the other node still serves its clients.
+	// after is the time from the loss until this node sent its first frame. It is 0 if the other node still serves its clients.
 	after time.Duration
 }
 

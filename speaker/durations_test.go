@@ -30,13 +30,13 @@ func ownedBy(node lb.NodeName) []lb.AddressOwner {
 	return []lb.AddressOwner{{Address: on().Address, Node: node}}
 }
 
-// Each step is a second after the one before: new verdicts about a Service, the loss of an owner, or a frame. What is
-// measured is in seconds.
+// A step is a pair of new verdicts about a Service, the loss of an owner, or a sent frame. The steps are one second apart.
+// The expected durations are in seconds.
 func TestMeasuredDurations(t *testing.T) {
 	const frame = "frame"
 	died := loss{lb.MemberDead, time.Time{}}
 	for name, tc := range map[string]struct {
-		existed bool // with an address, before the speaker started
+		existed bool // the Service already had an address when the speaker started
 		steps   []any
 		want    map[string]float64
 	}{
@@ -59,7 +59,7 @@ func TestMeasuredDurations(t *testing.T) {
 		"a service that is deleted before it is announced": {
 			false, []any{verdicts{layer2: deleted, bgp: deletedFromBGP}, verdicts{layer2: here}, frame}, nil,
 		},
-		"a service that existed before the speaker": {true, []any{verdicts{layer2: here}, frame}, nil},
+		"a service that is older than the speaker": {true, []any{verdicts{layer2: here}, frame}, nil},
 		"the address of a node that died": {
 			true,
 			[]any{verdicts{layer2: there}, died, verdicts{layer2: here}, frame, frame},
@@ -70,7 +70,7 @@ func TestMeasuredDurations(t *testing.T) {
 			[]any{verdicts{layer2: there}, died, verdicts{layer2: here}, verdicts{layer2: here, bgp: offering}, frame},
 			map[string]float64{"metallb_layer2_failover_duration_seconds memberDead": 3},
 		},
-		"an address that moves on before its first frame": {
+		"an address that moves again before its first frame": {
 			true, []any{verdicts{layer2: there}, died, verdicts{layer2: here}, verdicts{layer2: there}, frame}, nil,
 		},
 		"an address whose last owner is still alive": {true, []any{verdicts{layer2: there}, verdicts{layer2: here}, frame}, nil},
@@ -107,7 +107,7 @@ func TestMeasuredDurations(t *testing.T) {
 	}
 }
 
-// sums returns the sum of each histogram with samples, by its name and the value of its label.
+// sums returns the sum of each histogram that has samples. The key is the histogram's name and label value.
 func sums(t *testing.T, r *prometheus.Registry) map[string]float64 {
 	t.Helper()
 	families, err := r.Gather()
@@ -167,7 +167,7 @@ func TestAFailoverIsReported(t *testing.T) {
 	})
 }
 
-// node-a takes the address of web over from node-b, which still works.
+// node-a takes over the addresses of Service web from node-b, which still works.
 func TestAMoveIsReportedOnce(t *testing.T) {
 	second := lb.Announcement{Address: netip.MustParseAddr("2001:db8::1")}
 	there := lb.Layer2Verdict{Reason: lb.NotOwner, Owners: append(ownedBy("node-b"), lb.AddressOwner{Address: second.Address, Node: "node-b"})}
@@ -177,11 +177,11 @@ func TestAMoveIsReportedOnce(t *testing.T) {
 		drain    time.Duration
 		want     []diagnosis.Move
 	}{
-		"node-a is preferred":                     {there, false, time.Minute, []diagnosis.Move{{Service: "default/web", From: "node-b", To: "node-a"}}},
-		"without a drain time":                    {there, false, 0, []diagnosis.Move{{Service: "default/web", From: "node-b", To: "node-a"}}},
-		"node-a is back":                          {lb.Layer2Verdict{}, false, time.Minute, []diagnosis.Move{{Service: "default/web", From: "node-b", To: "node-a"}}},
-		"node-b is drained":                       {there, true, time.Minute, []diagnosis.Move{{Service: "default/web", From: "node-b", To: "node-a", Reason: "nodeLabeledExcludeBalancers"}}},
-		"durations reports it: clients are moved": {there, true, 0, []diagnosis.Move{}},
+		"node-a is preferred":                      {there, false, time.Minute, []diagnosis.Move{{Service: "default/web", From: "node-b", To: "node-a"}}},
+		"node-a is preferred, the drain time is 0": {there, false, 0, []diagnosis.Move{{Service: "default/web", From: "node-b", To: "node-a"}}},
+		"node-a is back":                           {lb.Layer2Verdict{}, false, time.Minute, []diagnosis.Move{{Service: "default/web", From: "node-b", To: "node-a"}}},
+		"node-b is drained":                        {there, true, time.Minute, []diagnosis.Move{{Service: "default/web", From: "node-b", To: "node-a", Reason: "nodeLabeledExcludeBalancers"}}},
+		"node-b is excluded, the drain time is 0: reported as a failover instead": {there, true, 0, []diagnosis.Move{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)

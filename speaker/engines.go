@@ -53,7 +53,7 @@ func newEngines(l logger, o options, d *durations) engines {
 }
 
 // handoverTime is the time for which this node still answers requests after it left the gossip ring. The next owners have
-// announced themselves by then. Two nodes that answer for a moment do no harm: kube-proxy forwards on both.
+// announced the addresses by the end of this time. It does no harm if two nodes answer for a moment: kube-proxy forwards on both.
 const handoverTime = 500 * time.Millisecond
 
 // maxOverlap limits how long this node and the next owners both answer requests. The next owners take over as soon as they get the leave message.
@@ -61,10 +61,10 @@ const handoverTime = 500 * time.Millisecond
 const maxOverlap = 750 * time.Millisecond
 
 // runAndHandOver runs until ctx ends, and then stops the engines in this order:
-//   - BGP immediately: routers choose other nodes, and packets that still arrive here are forwarded.
-//   - Layer 2 when the manager has stopped and handoverTime has passed. While the manager stops, the speaker leaves the gossip ring.
+//   - BGP stops immediately: routers choose other nodes, and packets that still arrive here are forwarded.
+//   - Layer 2 stops when the manager has stopped and handoverTime has passed. While the manager stops, the speaker leaves the gossip ring.
 //     Layer 2 stops earlier if maxOverlap has passed since the speaker began to leave.
-//   - BFD when handoverTime has passed. If BFD ends before a router has read the last BGP message, the router assumes
+//   - BFD stops when handoverTime has passed. If BFD ends before a router has read the last BGP message, the router assumes
 //     that the path is broken, and drops routes that it should keep during a restart.
 func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e engines, l logger) error {
 	ctx, stop := context.WithCancel(ctx)

@@ -19,7 +19,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// gossip knows the other speakers. It can be switched off: every Node then counts as having a speaker.
+// gossip knows the other speakers. If gossip is off, every Node counts as having a speaker.
 type gossip struct{ members *members.Members }
 
 func newGossip(l logger, pods client.Reader, o options, leaving func()) (gossip, error) {
@@ -82,7 +82,7 @@ func (g gossip) alive() []members.Member {
 }
 
 // speakers returns the nodes with a speaker that can announce, and what each speaker reports about itself. It leaves out the networks in which a node
-// has failed. The speakers in missing still count, except on the link that they use for gossip. If gossip lost a speaker while this node was cut off,
+// has failed. The speakers in the argument missing still count, except on their gossip link. If gossip lost a speaker while this node was cut off,
 // that speaker counts on all links as soon as its node answers again. Both results are nil if gossip is off.
 func (g gossip) speakers(missing []members.Member, failed, reconnected func(netip.Addr) bool) (nodes []lb.NodeName, reports map[lb.NodeName]plan.Report) {
 	if g.members == nil {
@@ -113,8 +113,8 @@ func (g gossip) speakers(missing []members.Member, failed, reconnected func(neti
 	return nodes, reports
 }
 
-// forwarding returns the nodes that still forward packets while their speakers are temporarily gone. The value is false if the
-// speaker hangs.
+// forwarding returns the nodes that still forward packets while their speakers are temporarily gone. The map value is false if the
+// node's speaker hangs.
 func (g gossip) forwarding(p pings) map[lb.NodeName]bool {
 	if g.members == nil {
 		return nil
@@ -128,7 +128,7 @@ func (g gossip) forwarding(p pings) map[lb.NodeName]bool {
 	return out
 }
 
-// pings knows which nodes answer pings. It is a neighbors.Watcher.
+// pings reports which nodes answer pings. neighbors.Watcher implements this interface.
 type pings interface {
 	Answers(netip.Addr) bool
 	Stopped(netip.Addr) bool
@@ -136,14 +136,14 @@ type pings interface {
 }
 
 // forwards reports whether a node without a speaker still forwards packets. A node that answers pings is assumed to forward. If the speaker announced
-// a restart, its node is assumed to forward even if it has never answered: a firewall may drop the pings.
+// a restart, its node is assumed to forward even if the node has never answered: a firewall may drop the pings.
 func forwards(addresses []netip.Addr, restarts bool, p pings) bool {
 	failed := func(a netip.Addr) bool { _, failed := p.Failed(a); return failed }
 	works := slices.ContainsFunc(addresses, p.Answers) || restarts && !slices.ContainsFunc(addresses, p.Stopped)
 	return works && !slices.ContainsFunc(addresses, failed)
 }
 
-// addressesOfNode returns the addresses of a member's node in the networks in which it announces. For a MetalLB
+// addressesOfNode returns the addresses that a member's node has in the networks where it announces. For a MetalLB
 // speaker, only the gossip address is known.
 func addressesOfNode(m members.Member) []netip.Addr {
 	if m.Networks == nil {
@@ -180,7 +180,7 @@ func (g gossip) addr() netip.Addr {
 	return g.members.Addr()
 }
 
-// recovering returns the networks that this node is connected to, and in which it does not announce yet.
+// recovering returns the networks in which this node is connected but does not announce yet.
 func (g gossip) recovering() []lb.Network {
 	if g.members == nil {
 		return nil
@@ -188,7 +188,7 @@ func (g gossip) recovering() []lb.Network {
 	return g.members.Recovering()
 }
 
-// lastHeard returns when another speaker was last heard.
+// lastHeard returns when this speaker last heard from another speaker.
 func (g gossip) lastHeard() time.Time {
 	if g.members == nil {
 		return time.Time{}
@@ -272,7 +272,7 @@ func (g gossip) watcherConfig(interval time.Duration) neighbors.Config {
 	return c
 }
 
-// reportInterruption tells a node that other nodes took its addresses while it was cut off.
+// reportInterruption tells a node that it was cut off, and that other nodes took over its addresses in the meantime.
 func (g gossip) reportInterruption(n neighbors.Node) {
 	for _, m := range g.alive() {
 		if addressIn(n.Network, m) == n.Addr {
@@ -296,7 +296,7 @@ func (g gossip) handleChecks(w *neighbors.Watcher) {
 	}
 }
 
-// changed signals that the other speakers have changed.
+// changed signals a change in the list or the state of the other speakers.
 func (g gossip) changed() <-chan struct{} {
 	if g.members == nil {
 		return nil
@@ -328,7 +328,7 @@ func (g gossip) setInPlace(networks []lb.Network) {
 	}
 }
 
-// completeLoss finds out why and when the owner stopped announcing, if the reason of l is MemberDead. Otherwise, it returns l unchanged.
+// completeLoss finds out why and when the owner stopped announcing, if l.reason is MemberDead. Otherwise, it returns l unchanged.
 // failedSince reports whether a node has failed, and since when.
 func (g gossip) completeLoss(node lb.NodeName, l loss, failedSince func(netip.Addr) (since time.Time, failed bool)) loss {
 	if g.members == nil || l.reason != lb.MemberDead {

@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// fakePings has what is known about each address: "answers", "stopped" or "failed".
+// fakePings holds the state of each address: "answers", "stopped" or "failed".
 type fakePings map[netip.Addr]string
 
 func (p fakePings) Answers(a netip.Addr) bool             { return p[a] == "answers" }
 func (p fakePings) Stopped(a netip.Addr) bool             { return p[a] == "stopped" || p[a] == "failed" }
 func (p fakePings) Failed(a netip.Addr) (time.Time, bool) { return time.Time{}, p[a] == "failed" }
 
-// If this is wrong, an update of the speakers breaks connections, or nobody takes the addresses of a node that has failed.
+// If the function forwards is wrong, an update of the speakers breaks connections, or no node takes over the addresses of a failed node.
 func TestWhetherANodeWithoutASpeakerForwardsPackets(t *testing.T) {
 	for name, tc := range map[string]struct {
 		restarts    bool
-		first, last string // the state of its two addresses
+		first, last string // the states of the node's two addresses
 		want        bool
 	}{
 		"crashed speaker, the node answers pings":             {false, "answers", "", true},

@@ -23,12 +23,12 @@ type gossipKey struct {
 	options options
 	members *members.Members // nil if gossip is off
 	api     client.Reader
-	// file is the last content of the key file. It may be older than the key in use.
+	// file is the last content of the key file. It may be older than the field key, which is the key in use.
 	file, key []byte
 }
 
 // keyInterval is the time between two reads of the key file. It is also the minimum time between two reads of the Secret, because anybody can trigger
-// a read with a wrongly encrypted message. It is also the timeout of that read, and is long because a new speaker is alone until a read succeeds.
+// a read with a wrongly encrypted message. As the timeout of that read, it must be long: a new speaker is alone until a read succeeds.
 const keyInterval = 10 * time.Second
 
 // Start runs until ctx ends.

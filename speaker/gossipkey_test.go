@@ -25,7 +25,7 @@ type testKey struct {
 	log    strings.Builder
 }
 
-// newTestKey returns a speaker that uses the key "old". The Secret is the one that its pod mounts.
+// newTestKey returns a testKey for a speaker that uses the key "old". The speaker's pod mounts the Secret.
 func newTestKey(t *testing.T) *testKey {
 	t.Helper()
 	k := &testKey{T: t, secret: &corev1.Secret{
@@ -75,13 +75,13 @@ func TestTheKeyFileIsReadAgain(t *testing.T) {
 	}
 }
 
-// The kubelet updates the file later.
+// The kubelet updates the key file some time after the Secret has changed.
 func TestTheKeyInTheSecretIsNewerThanThatInTheFile(t *testing.T) {
 	k := newTestKey(t)
 	k.writeFile("old")
 	k.readFile()
 	k.readSecret(t.Context())
-	k.expect("with the same key in both", "")
+	k.expect("with the same key in the file and the Secret", "")
 
 	k.secret.Data["secretkey"] = []byte("new")
 	if err := k.client.Update(t.Context(), k.secret); err != nil {
@@ -93,13 +93,13 @@ func TestTheKeyInTheSecretIsNewerThanThatInTheFile(t *testing.T) {
 	k.expect("with the old key in the file", "")
 	k.writeFile("new")
 	k.readFile()
-	k.expect("with the new key in both", "")
+	k.expect("with the new key in the file and the Secret", "")
 	k.writeFile("newer")
 	k.readFile()
 	k.expect("with a newer key in the file", "key changed")
 }
 
-// slowReader stands for an API server that answers after three seconds.
+// slowReader simulates an API server that answers after three seconds.
 type slowReader struct{ client.Reader }
 
 func (r slowReader) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {

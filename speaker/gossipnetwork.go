@@ -31,7 +31,7 @@ const (
 	lastLinkFails
 	// othersLost: the link has no carrier, or gossip has lost all other speakers.
 	othersLost
-	// addressClaimed: since the link failed, another node has claimed an address of this node in another network.
+	// addressClaimed: since the link failed, another node has claimed one of this node's Service addresses on another link.
 	addressClaimed
 	// linkWorks: the link works again, or another speaker answers.
 	linkWorks
@@ -59,7 +59,7 @@ const (
 	rejoinTime = time.Minute
 )
 
-// gossipNetwork is the network with the address that this speaker uses for gossip.
+// gossipNetwork tracks the state of the network that contains this speaker's gossip address.
 type gossipNetwork struct {
 	state gossipState
 	// link is the last link that had the gossip address. noAddress means that no link has this address now.
@@ -67,7 +67,7 @@ type gossipNetwork struct {
 	noAddress bool
 	// failedAt is zero while the link works. silentAt is the time of the last update in which no speaker answered.
 	failedAt, silentAt, worksSince time.Time
-	// known holds the speakers that were alive when the state was last connected. missing holds the known speakers that
+	// known holds the speakers that were alive when the state was last connected. missing holds those of them that
 	// gossip has lost since the link failed.
 	known, missing []members.Member
 }
@@ -83,7 +83,7 @@ type gossipView struct {
 	claims func(link string) time.Time // when another node last claimed an address
 }
 
-// update updates the state. begun means that the link has just started to work again, so that the rejoinTime timeout starts now.
+// update updates the state. begun means that the link has just started to work again, so the rejoinTime timeout starts now.
 func (g *gossipNetwork) update(v gossipView) (begun bool) {
 	missing := slices.DeleteFunc(slices.Clone(g.known), func(m members.Member) bool {
 		return slices.ContainsFunc(v.alive, func(a members.Member) bool { return a.Name == m.Name })
@@ -146,8 +146,8 @@ func (g *gossipNetwork) checkLink(v gossipView) (failed, noCarrier bool) {
 	return noCarrier || v.cutOff[g.link], noCarrier
 }
 
-// kept reports whether this node has kept an address although gossip had lost the other speakers. That is the case if the address is in
-// another network, which still worked.
+// kept reports whether this node has kept an address although gossip had lost the other speakers. That is the case if the address is not in
+// the gossip network, but in another network that still worked.
 func (g *gossipNetwork) kept(a netip.Addr, links []lb.Link, now time.Time) bool {
 	return g.state != withdrawn && !g.silentAt.IsZero() && now.Sub(g.worksSince) < rejoinTime && slices.ContainsFunc(links, func(l lb.Link) bool {
 		return l.Name != g.link && slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return p.Contains(a) })

@@ -23,14 +23,14 @@ func TestGossipTransitions(t *testing.T) {
 		want  gossipState
 	}{
 		{"the node or the switch has failed", connected, linkFails, silent},
-		{"the last speaker can lose no other one", connected, lastLinkFails, alone},
-		{"the last speaker has its link again", alone, linkWorks, incomplete},
-		{"gossip loses the others", silent, othersLost, separated},
+		{"the link of the only remaining speaker fails", connected, lastLinkFails, alone},
+		{"the link of the only remaining speaker works again", alone, linkWorks, incomplete},
+		{"gossip loses the other speakers", silent, othersLost, separated},
 		{"the link was interrupted for a moment", silent, linkWorks, incomplete},
-		{"the others are fine, and take over", separated, addressClaimed, withdrawn},
+		{"the other nodes work, and take over", separated, addressClaimed, withdrawn},
 		{"a switch that had failed for all nodes works again", separated, linkWorks, incomplete},
-		{"the node hears the others that took over", withdrawn, speakerAnswers, incomplete},
-		{"the others do not return", withdrawn, ringComplete, connected},
+		{"a speaker that took over answers", withdrawn, speakerAnswers, incomplete},
+		{"the other speakers do not return", withdrawn, ringComplete, connected},
 		{"the speakers have found each other", incomplete, ringComplete, connected},
 		{"the link fails again", incomplete, linkFails, silent},
 		{"the link fails again before another speaker answers", incomplete, lastLinkFails, alone},
@@ -49,9 +49,9 @@ func TestGossipTransitions(t *testing.T) {
 	}
 }
 
-// gossipStep is what a speaker sees at a time. Its own name is a.
+// gossipStep is what a speaker sees at one point in time. The speaker's own name is "a".
 type gossipStep struct {
-	after   time.Duration // since the last step; zero means a minute
+	after   time.Duration // the time since the last step; zero means a minute
 	links   []lb.Link
 	cutOff  bool
 	alive   string // the names of the speakers that gossip knows, one letter each
@@ -69,7 +69,7 @@ func TestStateOfTheGossipNetwork(t *testing.T) {
 	removed := []lb.Link{testLink("eth0", lb.NoCarrier), eth1}
 	for name, steps := range map[string][]gossipStep{
 		"the link works": {{links: up, alive: "abc", heard: true}, {links: up, alive: "a"}},
-		"others are alive when the link is lost": {
+		"other speakers are alive when the link is lost": {
 			{links: up, alive: "abc", heard: true},
 			{links: down, alive: "abc", heard: true, want: separated},
 			{links: down, alive: "a", want: separated, missing: 2},
@@ -102,7 +102,7 @@ func TestStateOfTheGossipNetwork(t *testing.T) {
 			{links: up, alive: "ab"},
 		},
 		"a firewall drops pings": {{links: up, alive: "ab", heard: true, cutOff: true, want: silent}, {links: up, alive: "ab", heard: true, cutOff: true}},
-		"others took the addresses, and answer again": {
+		"other nodes took the addresses, and answer again": {
 			{links: up, alive: "ab", heard: true},
 			{links: down, alive: "ab", heard: true, claimed: true, want: separated},
 			{links: down, alive: "a", claimed: true, want: withdrawn, missing: 1},
@@ -111,14 +111,14 @@ func TestStateOfTheGossipNetwork(t *testing.T) {
 			{links: up, alive: "a", heard: true, want: incomplete, missing: 1, after: 1},
 			{links: up, alive: "ab", heard: true},
 		},
-		"others took the addresses, and do not return": {
+		"other nodes took the addresses, and do not return": {
 			{links: up, alive: "ab", heard: true},
 			{links: down, alive: "ab", heard: true, want: separated},
 			{links: down, alive: "a", claimed: true, want: withdrawn, missing: 1},
 			{links: up, alive: "a", want: withdrawn, missing: 1},
 			{links: up, alive: "a"},
 		},
-		"gossip had not lost the others yet": {{links: up, alive: "ab", heard: true}, {links: down, alive: "ab", heard: true, want: separated}, {links: down, alive: "ab", claimed: true, want: withdrawn}, {links: up, alive: "ab"}},
+		"an address is claimed before gossip loses the other speakers": {{links: up, alive: "ab", heard: true}, {links: down, alive: "ab", heard: true, want: separated}, {links: down, alive: "ab", claimed: true, want: withdrawn}, {links: up, alive: "ab"}},
 	} {
 		t.Run(name, func(t *testing.T) { checkGossipStates(t, steps) })
 	}
@@ -151,7 +151,7 @@ func checkGossipStates(t *testing.T, steps []gossipStep) {
 	}
 }
 
-// In the other networks, the nodes went on answering. Their owners have not changed.
+// Outside the gossip network, the nodes kept answering, so the addresses there have not changed their owners.
 func TestANodeKeepsOnlyAddressesOfOtherNetworksWhileGossipFails(t *testing.T) {
 	now := time.Now()
 	links := []lb.Link{testLink("eth0", "", "192.0.2.1/24"), testLink("eth1", "", "198.51.100.1/24")}
@@ -161,11 +161,11 @@ func TestANodeKeepsOnlyAddressesOfOtherNetworksWhileGossipFails(t *testing.T) {
 		want    bool // for the address in the second network
 	}{
 		"gossip works again":             {gossipNetwork{link: "eth0", silentAt: now.Add(-time.Hour), worksSince: now.Add(-time.Second)}, true},
-		"others took all addresses":      {gossipNetwork{link: "eth0", silentAt: now.Add(-time.Hour), worksSince: now.Add(-time.Second), state: withdrawn}, false},
-		"the speaker stood still itself": {gossipNetwork{link: "eth0", worksSince: now}, false},
+		"other nodes took all addresses": {gossipNetwork{link: "eth0", silentAt: now.Add(-time.Hour), worksSince: now.Add(-time.Second), state: withdrawn}, false},
+		"this speaker itself hung":       {gossipNetwork{link: "eth0", worksSince: now}, false},
 	} {
 		if tc.network.kept(first, links, now) || tc.network.kept(second, links, now) != tc.want {
-			t.Errorf("%s: in the gossip network %t, want false; in the other one %t", name, tc.network.kept(first, links, now), !tc.want)
+			t.Errorf("%s: kept in the gossip network: %t, want false; kept in the second network: %t", name, tc.network.kept(first, links, now), !tc.want)
 		}
 	}
 }

@@ -45,7 +45,7 @@ func (in *inputs) watch(ctx context.Context, c cache.Cache) error {
 				if err := kube.OnChangeOnceDefined(ctx, c, kind, changed, in.reportMissingCRD); err != nil {
 					return err
 				}
-				_, err := c.GetInformer(ctx, kind) // waits until it has read all objects
+				_, err := c.GetInformer(ctx, kind) // waits until the informer has read all objects
 				return err
 			})
 		} else if err != nil {
@@ -99,7 +99,7 @@ func (in *inputs) nodeChanged(before, after client.Object) {
 	in.changes.addAll()
 }
 
-// configChanged ignores changes of the status, except for the last valid version.
+// configChanged ignores changes of the status, unless they change the last valid version that the status records.
 func (in *inputs) configChanged(before, after client.Object) {
 	if config.Changed(before, after) {
 		in.changes.addAll()

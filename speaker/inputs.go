@@ -24,7 +24,7 @@ type inputs struct {
 	secrets *kube.Secrets
 	links   *nodeLinks
 	gossip  gossip
-	// neighbors detects other nodes that fail, and networks that this node is cut off from.
+	// neighbors detects when another node fails, and when this node is cut off from a network.
 	neighbors *neighbors.Watcher
 	connectivity
 	changes *changes
@@ -63,7 +63,7 @@ type configuration struct {
 	problems []lb.Problem
 }
 
-// wait returns when links and the other speakers are known. It returns false if ctx has ended.
+// wait blocks until the links and the other speakers are known. It returns false if ctx has ended.
 func (in *inputs) wait(ctx context.Context) bool {
 	for !in.links.Ready() || !in.gossip.ready() {
 		select {
@@ -114,7 +114,7 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	return view, nil
 }
 
-// ownAddress returns an address of this node in the IP family of the argument. The result is invalid if it finds none.
+// ownAddress returns an address of this node in the IP family of the argument. The result is invalid if the node has no such address.
 func (in *inputs) ownAddress(like netip.Addr) netip.Addr {
 	host, _ := netip.ParseAddr(in.options.host)
 	if host.IsValid() && host.Is4() == like.Is4() {

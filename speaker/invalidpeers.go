@@ -37,7 +37,7 @@ func unopened(peer *v1beta2.BGPPeer, problem string) lb.SessionState {
 	}
 }
 
-// withProblems adds the invalid peers to the session states. If a valid version of a peer is in use, its session state exists already, and only the
+// withProblems adds the invalid peers to the session states. If a valid version of a peer is in use, the peer already has a session state, and only the
 // problem or the notice is added.
 func withProblems(states, problems []lb.SessionState) []lb.SessionState {
 	out := slices.Clone(states)

@@ -47,7 +47,7 @@ func (in *inputs) networks(connected []lb.Link) []lb.Network {
 	})
 }
 
-// networksByLink returns the addresses of each link that has carrier, with their networks.
+// networksByLink returns the addresses and prefix lengths of each link that has carrier.
 func networksByLink(links []lb.Link) map[string][]netip.Prefix {
 	out := map[string][]netip.Prefix{}
 	for _, l := range links {
@@ -79,7 +79,7 @@ func (in *inputs) kept(a netip.Addr) bool {
 	return in.gossipNetwork.kept(a, in.links.Links(), time.Now())
 }
 
-// isTaken reports whether another node has claimed an address in a network since this node was separated from the others.
+// isTaken reports whether another node has claimed an address in a network since this node was separated from the other nodes.
 func (in *inputs) isTaken(n lb.Network) bool {
 	return in.gossipNetwork.state == separated && in.gossipNetwork.isClaim(n.Link, in.links.announcer.Claimed(n.Link))
 }
@@ -97,8 +97,8 @@ func withPoolsFirst(networks []lb.Network, pools []lb.Pool) []lb.Network {
 	return append(with, slices.DeleteFunc(networks, hasPool)...)
 }
 
-// renewalTime is the time for which a link that lost its address still counts as connected to its last network. It is shorter than the time that
-// other nodes need to notice that the address does not answer pings.
+// renewalTime is the time for which a link that lost its address still counts as connected to its last network. Other nodes need longer than this
+// to notice that the address does not answer pings.
 const renewalTime = 50 * time.Millisecond
 
 // renewals remembers the last address of each link that has lost its address. Some DHCP clients remove the address for a moment when they renew the
@@ -110,8 +110,8 @@ type renewals struct {
 	since map[lb.Network]time.Time
 }
 
-// withLast returns the networks. For a link that lost its address less than renewalTime ago, it returns the last known
-// network. begun means that a link has just lost its address.
+// withLast returns the given networks, but substitutes the last known network for a link that lost its address less than
+// renewalTime ago. begun means that a link has just lost its address.
 func (r *renewals) withLast(networks []lb.Network, now time.Time) (out []lb.Network, begun bool) {
 	since := map[lb.Network]time.Time{}
 	for i, n := range networks {

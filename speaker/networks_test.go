@@ -84,15 +84,15 @@ func TestANodeThatFailedOnALinkHasNoNetworksThere(t *testing.T) {
 	}
 }
 
-// Its networks are unknown.
+// A MetalLB speaker does not report its networks.
 func TestASpeakerOfMetalLBIsKnownByItsGossipAddress(t *testing.T) {
 	m := members.Member{Addr: netip.MustParseAddrPort("192.0.2.1:7946")}
 	if got := addressesOfNode(m); !slices.Equal(got, []netip.Addr{m.Addr.Addr()}) {
-		t.Errorf("addresses %v", got)
+		t.Errorf("a member without networks has the addresses %v", got)
 	}
 	m.Networks = []lb.Network{{Link: "eth1", Addr: netip.MustParsePrefix("198.51.100.1/24")}}
 	if got := addressesOfNode(m); !slices.Equal(got, []netip.Addr{m.Networks[0].Addr.Addr()}) {
-		t.Errorf("addresses with a network %v", got)
+		t.Errorf("a member with a network has the addresses %v", got)
 	}
 }
 
@@ -108,7 +108,7 @@ func TestSpeakersThatAreMissingInGossipCountInOtherNetworks(t *testing.T) {
 	never := func(netip.Addr) bool { return false }
 	nodes, reports := gossip{m}.speakers([]members.Member{missing("node-b", lan, wan), missing("node-c", lan)}, never, never)
 	if got := reports["node-b"].Networks; !slices.Equal(nodes, []lb.NodeName{"node-b"}) || !slices.Equal(got, []lb.Network{wan}) {
-		t.Errorf("the nodes %v announce, node-b in %v", nodes, got)
+		t.Errorf("the announcing nodes are %v, and the networks of node-b are %v", nodes, got)
 	}
 }
 

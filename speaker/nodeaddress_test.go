@@ -14,15 +14,15 @@ func TestASpeakerUsesAnotherAddressOnlyInPlaceOfOneThatIsGone(t *testing.T) {
 		reported, present []string
 		want              string
 	}{
-		"nothing has changed":              {"10.0.0.1", []string{"10.0.0.1", "fd00::1"}, []string{"10.0.0.1", "fd00::1"}, ""},
-		"another IPv4 address":             {"10.0.0.1", []string{"fd00::1", "10.0.0.2"}, []string{"10.0.0.2", "fd00::1"}, "10.0.0.2"},
-		"another IPv6 address":             {"fd00::1", []string{"10.0.0.1", "fd00::2"}, []string{"10.0.0.1", "fd00::2"}, "fd00::2"},
-		"Kubernetes does not know it yet":  {"10.0.0.1", []string{"10.0.0.1"}, []string{"10.0.0.2"}, ""},
-		"the old address still exists":     {"10.0.0.1", []string{"10.0.0.2"}, []string{"10.0.0.1", "10.0.0.2"}, ""},
-		"only the other family is left":    {"10.0.0.1", []string{"fd00::1"}, []string{"fd00::1"}, ""},
-		"the node does not have it":        {"10.0.0.1", []string{"10.0.0.2"}, []string{"10.0.0.3"}, ""},
-		"another interface of the node":    {"10.0.0.1", []string{"10.0.0.1"}, []string{"172.16.0.1"}, ""},
-		"the address is removed, no other": {"10.0.0.1", []string{"10.0.0.1"}, nil, ""},
+		"nothing has changed":                          {"10.0.0.1", []string{"10.0.0.1", "fd00::1"}, []string{"10.0.0.1", "fd00::1"}, ""},
+		"another IPv4 address":                         {"10.0.0.1", []string{"fd00::1", "10.0.0.2"}, []string{"10.0.0.2", "fd00::1"}, "10.0.0.2"},
+		"another IPv6 address":                         {"fd00::1", []string{"10.0.0.1", "fd00::2"}, []string{"10.0.0.1", "fd00::2"}, "fd00::2"},
+		"Kubernetes does not know the new address yet": {"10.0.0.1", []string{"10.0.0.1"}, []string{"10.0.0.2"}, ""},
+		"the old address still exists":                 {"10.0.0.1", []string{"10.0.0.2"}, []string{"10.0.0.1", "10.0.0.2"}, ""},
+		"only the other family is left":                {"10.0.0.1", []string{"fd00::1"}, []string{"fd00::1"}, ""},
+		"no interface has the reported address":        {"10.0.0.1", []string{"10.0.0.2"}, []string{"10.0.0.3"}, ""},
+		"only an unreported address is left":           {"10.0.0.1", []string{"10.0.0.1"}, []string{"172.16.0.1"}, ""},
+		"the node has no address left":                 {"10.0.0.1", []string{"10.0.0.1"}, nil, ""},
 	} {
 		var reported []corev1.NodeAddress
 		for _, a := range tc.reported {

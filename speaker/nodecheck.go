@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nodeCheckInterval is the time between two checks of the node's kernel settings. The kernel does not report when they change.
+// nodeCheckInterval is the time between two checks of the node's kernel settings. The kernel does not report changes of settings.
 const nodeCheckInterval = 15 * time.Second
 
 // ipvsLink is the link to which kube-proxy in IPVS mode adds the addresses of Services.
@@ -69,7 +69,7 @@ func linksByAddress(links []lb.Link) map[netip.Addr]lb.Link {
 }
 
 // answeredByKernel returns the problems of a Service address that is also assigned to a link. The kernel then answers requests for the address, even
-// if another node announces it. For IPv4, the kernel answers on all links unless arp_ignore is set. For IPv6, it answers only on that link.
+// if another node announces it. For IPv4, the kernel answers on all links unless arp_ignore is set. For IPv6, only the link with the address answers.
 func (s nodeSettings) answeredByKernel(h serviceAddress, links []lb.Link, owners map[netip.Addr]lb.Link) []nodeProblem {
 	owner, ok := owners[h.addr]
 	if !ok {
@@ -186,7 +186,7 @@ func answeredTwice(h serviceAddress, links []lb.Link) []nodeProblem {
 	}}
 }
 
-// dropsRouted reports whether strict reverse path filtering drops packets for addr that arrive on the link from a router. That happens if the route
+// dropsRouted reports whether strict reverse path filtering drops packets that a router sends to addr on this link. That happens if the route
 // back to their source uses another link (RFC 3704, section 2.2). Only addresses in the link's own network are checked: packets for other addresses
 // may arrive on any link.
 func (s nodeSettings) dropsRouted(addr netip.Addr, l lb.Link) bool {
@@ -201,7 +201,7 @@ func notAnswering(errors []string) []nodeProblem {
 	for _, err := range errors {
 		out = append(out, nodeProblem{
 			setting: err,
-			message: err + ": this node announces no address there. If a permission is missing, give the speaker the capability NET_RAW",
+			message: err + ": this node announces no address on that link. If a permission is missing, give the speaker the capability NET_RAW",
 		})
 	}
 	return out
@@ -209,7 +209,7 @@ func notAnswering(errors []string) []nodeProblem {
 
 // nodeCheck finds problems of this node, and remembers which of them were reported.
 type nodeCheck struct {
-	root string // of /proc and /sys; "/" if empty
+	root string // the parent directory of /proc and /sys; "/" if empty
 	// present holds the problems that the last check found.
 	present []nodeProblem
 }
@@ -226,7 +226,7 @@ func (c *nodeCheck) check(links []lb.Link, addresses []serviceAddress, errors []
 	return all, added
 }
 
-// checkNode lists the problems of this node in the ConfigurationState while they last. For each new problem, it records an event on the first
+// checkNode lists the current problems of this node in the ConfigurationState. For each new problem, it records an event on the first
 // affected Service, or on the Node.
 func (s *speaker) checkNode(ctx context.Context) {
 	links := s.inputs.links.Links()

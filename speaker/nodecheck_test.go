@@ -12,7 +12,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// healthy is a node with the default route on eth0, another network on eth1, and kube-proxy's dummy link.
+// healthy returns the settings and links of a node with the default route on eth0, another network on eth1, and kube-proxy's dummy link.
 func healthy() (nodeSettings, []lb.Link) {
 	good := linkSettings{arpIgnore: 1, arpAnnounce: 2, forwarding: true}
 	settings := nodeSettings{links: map[string]linkSettings{"eth0": good, "eth1": good}, forwarding6: true, defaultRoutes: []string{"eth0"}}
@@ -31,12 +31,12 @@ func prefixes(texts ...string) []netip.Prefix {
 	return out
 }
 
-// holds is an address of a Service that this node announces on the links.
+// holds returns a Service address that this node announces on the given links.
 func holds(name, addr string, links ...string) serviceAddress {
 	return serviceAddress{service: key(name), addr: netip.MustParseAddr(addr), links: links}
 }
 
-// dropped is an address that another node announces, and for which this one drops packets.
+// dropped returns an address that another node announces. This node drops packets for the address.
 func dropped(name, addr string) serviceAddress {
 	h := holds(name, addr)
 	h.dropped = true
@@ -53,9 +53,9 @@ func TestProblemsOfANode(t *testing.T) {
 	for name, c := range map[string]struct {
 		change    func(*nodeSettings, []lb.Link)
 		addresses []serviceAddress
-		want      []string // setting: service: a part of the message
+		want      []string // each entry is "setting: service: substring of the message"
 	}{
-		"nothing": {
+		"no problem": {
 			func(*nodeSettings, []lb.Link) {},
 			[]serviceAddress{holds("web", "192.0.2.200", "eth0", "eth1"), holds("six", "2001:db8::200", "eth0"), holds("away", "192.0.2.201")},
 			nil,

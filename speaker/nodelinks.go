@@ -23,7 +23,7 @@ func (n *nodeLinks) open(links []lb.Link) []lb.Link {
 	return n.announcer.WithoutSilent(links)
 }
 
-// current reports whether usable, an earlier result of open, still matches the links on which layer 2 can answer.
+// current reports whether an earlier result of the method open still matches the links on which layer 2 can answer.
 func (n *nodeLinks) current(usable []lb.Link) bool {
 	return slices.EqualFunc(n.announcer.WithoutSilent(n.opened), usable, lb.Link.Equal)
 }

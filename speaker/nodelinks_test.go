@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// notPermitted is a kernel that lets the speaker open no socket.
+// notPermitted simulates a kernel that does not let the speaker open sockets.
 type notPermitted struct{}
 
 func (notPermitted) OpenARP(lb.Link) (layer2.Conn, error) { return nil, errors.New("not permitted") }
@@ -46,11 +46,11 @@ func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 		}
 		s.checkInPlace()
 		if s.inputs.changes.take().all {
-			t.Error("the speaker makes plans without end")
+			t.Error("the speaker makes another plan although nothing has changed")
 		}
 		s.checkNode(ctx)
 	})
-	want := `node-a nodeMisconfigured not permitted: this node announces no address there. If a permission is missing, give the speaker the capability NET_RAW`
+	want := `node-a nodeMisconfigured not permitted: this node announces no address on that link. If a permission is missing, give the speaker the capability NET_RAW`
 	if len(events) != 1 || events[0] != want {
 		t.Errorf("events %q, want %q", events, want)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// reportedProblems are the problems of this node that were reported last, by reason.
+// reportedProblems holds the most recently reported problems of this node, grouped by reason.
 type reportedProblems struct {
 	mu       sync.Mutex
 	reported map[lb.Reason][]string
@@ -43,7 +43,7 @@ func (r *reporter) reportNodeProblems(reason lb.Reason, problems []string) {
 	r.state.SetNodeProblems(reason, problems)
 }
 
-// nodeReference returns a reference to a Node for an event. Like the kubelet, it does not read the Node for this.
+// nodeReference returns a reference to a Node for an event. Like the kubelet, it uses the name as the UID, and does not read the Node.
 func nodeReference(node lb.NodeName) *corev1.ObjectReference {
 	return &corev1.ObjectReference{Kind: "Node", Name: string(node), UID: types.UID(node)}
 }

@@ -36,7 +36,7 @@ type linkSettings struct {
 // br_netfilter). Both fields are false if the link is not such a bridge.
 type bridgeSettings struct{ filters4, filters6 bool }
 
-// readNodeSettings reads the settings below root, which is "/" except in tests.
+// readNodeSettings reads the settings from /proc and /sys in the directory root, which is "/" except in tests.
 func readNodeSettings(root string, links []lb.Link) nodeSettings {
 	settings := nodeSettings{
 		links:         map[string]linkSettings{},

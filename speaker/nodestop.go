@@ -37,7 +37,7 @@ func (n *nodeStop) nodeChanged(_, after client.Object) {
 // still looks healthy during a reboot without a drain. If only the speaker stops, the kubelet still runs.
 func (n *nodeStop) hasBegun() bool { return n.leaves.Load() || n.kubeletHasEnded() }
 
-// kubeletTimeout is enough for a connection on the same node.
+// kubeletTimeout is long enough to connect to the kubelet on the same node.
 const kubeletTimeout = 200 * time.Millisecond
 
 func (n *nodeStop) kubeletHasEnded() bool {

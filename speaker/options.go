@@ -35,13 +35,13 @@ type options struct {
 	gossip gossipOptions
 	// ignoreExcludeLabel makes nodes with the exclude label announce, too.
 	ignoreExcludeLabel bool
-	// refresh is the interval at which each address is announced again. 0 turns this off.
+	// refresh is the interval at which each address is announced again. 0 turns the repetition off.
 	refresh time.Duration
-	// watchInterval is the pause between the pings that detect failed nodes. With 0, only gossip detects them.
+	// watchInterval is the pause between the pings that detect failed nodes. If it is 0, only gossip detects failures.
 	watchInterval time.Duration
 	// layer2DrainTime is the time for which the last owner of an address still serves its existing clients.
 	layer2DrainTime time.Duration
-	// restartTime is how long other nodes answer with the MAC address of a node that has lost its speaker but still forwards packets.
+	// restartTime applies when a node has lost its speaker but still forwards packets. For this time, other nodes answer with that node's MAC address.
 	restartTime time.Duration
 	// host is the address of the node.
 	host string
@@ -86,11 +86,11 @@ func parseOptions(args []string) (options, error) {
 	fs.StringVar(&o.gossip.secretKeyPath, "ml-secret-key-path", os.Getenv("METALLB_ML_SECRET_KEY_PATH"), "directory with the file secretkey, which encrypts gossip")
 	fs.BoolVar(&o.gossip.wan, "ml-wan-config", false, "use longer gossip timeouts, for nodes in different locations")
 	fs.BoolVar(&o.ignoreExcludeLabel, "ignore-exclude-lb", false, "also announce from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers")
-	fs.DurationVar(&o.refresh, "l2-refresh-interval", time.Minute, "how often to repeat the gratuitous ARP or NA of each address, so that switches do not forget it; 0 is never")
+	fs.DurationVar(&o.refresh, "l2-refresh-interval", time.Minute, "how often to repeat the gratuitous ARP or NA of each address, so that switches do not forget the node's MAC address; 0 turns this off")
 	fs.Func("gratuitous-arp-interval", "like --l2-refresh-interval, but in `seconds` (MetalLB's flag); 0 leaves --l2-refresh-interval unchanged", o.setRefreshSeconds)
-	fs.DurationVar(&o.watchInterval, "l2-watch-interval", 50*time.Millisecond, "how often to ping other nodes: 20ms to 1s. A failed node is detected within three intervals, if at least two other nodes answer pings. With 0, only gossip detects failures. With --ml-wan-config, the interval is always 0. If a file with memberlist settings exists, the default is 0")
+	fs.DurationVar(&o.watchInterval, "l2-watch-interval", 50*time.Millisecond, "how often to ping other nodes: 20ms to 1s. A failed node is detected within three intervals, if at least two other nodes answer pings. If the interval is 0, only gossip detects failures. --ml-wan-config sets the interval to 0. If a file with memberlist settings exists, the default is 0")
 	fs.DurationVar(&o.layer2DrainTime, "l2-drain-time", plan.DefaultDrainTime, "time for which a node still serves the existing clients of an address after the address has moved to another node; 0 moves all clients immediately")
-	fs.DurationVar(&o.restartTime, "l2-restart-time", 30*time.Second, "time that a speaker may need to start again, after a crash or with a new version. During this time, other nodes answer with the MAC address of the speaker's node, so that connections through that node stay open; 0 moves the addresses immediately")
+	fs.DurationVar(&o.restartTime, "l2-restart-time", 30*time.Second, "how long a speaker may take to restart after a crash or an upgrade. During this time, other nodes answer with the MAC address of the speaker's node, so that connections through that node stay open; 0 moves the addresses immediately")
 	fs.DurationVar(&o.drainTime, "bgp-drain-time", 5*time.Second, "time for which a node still advertises its BGP routes, with GRACEFUL_SHUTDOWN, after it gets the label node.kubernetes.io/exclude-from-external-load-balancers; 0 withdraws them immediately")
 	fs.StringVar(&o.host, "host", os.Getenv("METALLB_HOST"), "IP address of the node; if it is IPv4, it is also the BGP identifier")
 	fs.StringVar(&o.frr.namespace, "frrk8s-namespace", os.Getenv("FRRK8S_NAMESPACE"), "accepted for compatibility, has no effect")
@@ -101,7 +101,7 @@ func parseOptions(args []string) (options, error) {
 	}
 	watches := false
 	fs.Visit(func(f *flag.Flag) { watches = watches || f.Name == "l2-watch-interval" })
-	if _, err := os.Stat(memberlistFile); o.gossip.wan || err == nil && !watches { // answers may take longer
+	if _, err := os.Stat(memberlistFile); o.gossip.wan || err == nil && !watches { // in such networks, replies to pings may take longer
 		o.watchInterval = 0
 	}
 	return o, errors.Join(o.check(), o.Complete())
@@ -198,7 +198,7 @@ func readExcludes(path string) ([]*regexp.Regexp, error) {
 // keyFile is the name of the key in the Secret, and of the file that the kubelet writes.
 const keyFile = "secretkey"
 
-// secretKey reads the key that encrypts gossip. Without a directory, gossip is not encrypted.
+// secretKey reads the key that encrypts gossip. If secretKeyPath is empty, gossip is not encrypted.
 func (o gossipOptions) secretKey() ([]byte, error) {
 	if o.secretKeyPath == "" {
 		return nil, nil

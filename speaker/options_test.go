@@ -15,7 +15,7 @@ import (
 
 var fields = cmp.Options{cmp.AllowUnexported(options{}, gossipOptions{}, frrOptions{}), cmpopts.IgnoreFields(process.Flags{}, "TLS")}
 
-// defaults are the options without any optional flag or variable.
+// defaults returns the options that apply if no optional flag or environment variable is set.
 func defaults() options {
 	return options{
 		Flags:   process.Flags{MetricsPort: 9120, Namespace: "metallb-system", LogLevel: "info", HealthPort: 17472},
@@ -45,8 +45,8 @@ func TestOptions(t *testing.T) {
 				o.PodName, o.host, o.frr = "speaker-x", "10.0.0.1", frrOptions{namespace: "frr", debounceTimeout: 500}
 			},
 		},
-		"MetalLB's interval for gratuitous ARP":    {nil, []string{"--gratuitous-arp-interval=30"}, func(o *options) { o.refresh = 30 * time.Second }},
-		"MetalLB's default for it changes nothing": {nil, []string{"--gratuitous-arp-interval=0"}, func(*options) {}},
+		"MetalLB's interval for gratuitous ARP":     {nil, []string{"--gratuitous-arp-interval=30"}, func(o *options) { o.refresh = 30 * time.Second }},
+		"a gratuitous ARP interval of 0 is ignored": {nil, []string{"--gratuitous-arp-interval=0"}, func(*options) {}},
 		"flags take precedence over the environment": {
 			map[string]string{"METALLB_ML_BIND_PORT": "7947"},
 			[]string{"--node-name=node-b", "--ml-bindport=7948"},
@@ -109,7 +109,7 @@ func TestInvalidOptionsAreRejected(t *testing.T) {
 		"a negative restart time":              {"", "--l2-restart-time=-1s", "--l2-restart-time"},
 		"a debounce time of 0":                 {"", "--bgp-debounce-timeout=0", "--bgp-debounce-timeout"},
 		"an unknown flag":                      {"", "--announce-everything", "announce-everything"},
-		"an argument":                          {"", "stray", "stray"},
+		"a positional argument":                {"", "stray", "stray"},
 		"a port that is not a number":          {"METALLB_ML_BIND_PORT", "", "METALLB_ML_BIND_PORT"},
 		"a debounce time that is not a number": {"METALLB_BGP_DEBOUNCE_TIMEOUT", "", "METALLB_BGP_DEBOUNCE_TIMEOUT"},
 	} {
@@ -122,7 +122,7 @@ func TestInvalidOptionsAreRejected(t *testing.T) {
 				args = append(args, tc.arg)
 			}
 			if _, err := parseOptions(args); err == nil || !strings.Contains(err.Error(), tc.want) {
-				t.Errorf("error %v, want one with %s", err, tc.want)
+				t.Errorf("error %v, want an error that contains %s", err, tc.want)
 			}
 		})
 	}
@@ -193,10 +193,10 @@ func TestOptionalFilesAreRead(t *testing.T) {
 	}
 	bad := write("bad.yaml", "announcedInterfacesToExclude: [\"(\"]")
 	if _, err := readExcludes(bad); err == nil || !strings.Contains(err.Error(), bad) {
-		t.Errorf("error %v, want one with %s", err, bad)
+		t.Errorf("error %v, want an error that contains %s", err, bad)
 	}
 	write("secretkey", "key\n")
 	if key, err := (gossipOptions{secretKeyPath: dir}).secretKey(); err != nil || string(key) != "key\n" {
-		t.Errorf("the key is %q, %v, want the file as it is", key, err)
+		t.Errorf("the key is %q, %v, want the unchanged content of the file", key, err)
 	}
 }

@@ -16,8 +16,8 @@ type pathListener interface {
 	PathUp(peer lb.PeerName)
 }
 
-// paths connects BFD with BGP. When BFD detects that the path to a router is broken, paths closes the BGP sessions over
-// this path immediately. The sessions may connect again when the path works (RFC 5882, section 4.3).
+// paths connects BFD with BGP. When BFD detects that the path to a router is broken, the BGP sessions over
+// this path are closed immediately. The sessions may connect again when the path works (RFC 5882, section 4.3).
 type paths struct {
 	bgp pathListener
 
@@ -100,7 +100,7 @@ func (p *paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.
 		for i := range out {
 			if slices.Contains(peers, out[i].Peer) {
 				out[i].BFD = &state
-				if out[i].DownReason == lb.BFDSessionDown { // BGP may be waiting for BFD without a call of PathDown
+				if out[i].DownReason == lb.BFDSessionDown { // BGP may be waiting for BFD although PathDown was never called
 					p.down[out[i].Peer] = key
 				}
 			}
@@ -135,7 +135,7 @@ func pathTo(peer lb.Peer, states []lb.SessionState, links []lb.Link) (lb.BFDSess
 	return path, path.Peer.IsValid()
 }
 
-// multiHop reports whether routers may be on the path to the peer. For an external peer, the BGPPeer sets this. For an internal peer, the result is
+// multiHop reports whether routers may be on the path to the peer. For an external peer, ebgpMultiHop decides. For an internal peer, the result is
 // true if the peer is in none of this node's networks. Routers use the same rule, which matters because both ends of a BFD session must agree.
 func multiHop(peer lb.Peer, links []lb.Link) bool {
 	if peer.Interface != "" {

@@ -34,17 +34,17 @@ func TestSessionsFollowTheirBFDSession(t *testing.T) {
 			p.set(sessionsWith(peer("a", unchanged), peer("b", func(p *lb.Peer) { p.BFD = nil })), nil, nil)
 		}, []string{"up b"}},
 		{"the path works again", func() { p.changed(key, lb.BFDState{Status: lb.BFDUp}) }, []string{"up a"}},
-		{"the router takes its end out of service", func() {
+		{"the router reports AdminDown", func() {
 			p.changed(key, lb.BFDState{Status: lb.BFDDown, RemoteStatus: lb.BFDAdminDown})
 		}, nil},
 		{"the path breaks again", func() { p.changed(key, lb.BFDState{Status: lb.BFDDown}) }, []string{"down a: "}},
-		{"the router takes its end out of service only then", func() {
+		{"the router reports AdminDown after the path has broken", func() {
 			report(lb.BFDState{Status: lb.BFDDown, RemoteStatus: lb.BFDAdminDown})
 		}, []string{"up a"}},
 		{"a peer with bfdStrict is added", func() { p.set(sessionsWith(strict), nil, nil) }, nil},
 		{"BFD is not up yet", func() { report(lb.BFDState{Status: lb.BFDDown}) }, nil},
-		{"BFD was up before", func() { report(lb.BFDState{Status: lb.BFDUp}) }, []string{"up strict"}},
-		{"the path of that peer breaks", func() { p.changed(key, lb.BFDState{Status: lb.BFDDown}) }, []string{"down strict: "}},
+		{"BFD was up before the BGP session was configured", func() { report(lb.BFDState{Status: lb.BFDUp}) }, []string{"up strict"}},
+		{"the path of the peer with bfdStrict breaks", func() { p.changed(key, lb.BFDState{Status: lb.BFDDown}) }, []string{"down strict: "}},
 		{"BFD is up again, but BGP still waits", func() {
 			p.changed(key, lb.BFDState{Status: lb.BFDUp})
 			p.addBFD([]lb.SessionState{{Peer: "strict", DownReason: lb.BFDSessionDown}}, func() map[lb.BFDKey]lb.BFDState {
@@ -78,11 +78,11 @@ func TestBFDSessionOfAPeer(t *testing.T) {
 		"an internal router in another network":        {peer("a", func(p *lb.Peer) { p.ASN, p.Address = p.MyASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
 		"a router with a dynamic internal ASN":         {peer("a", func(p *lb.Peer) { p.ASN, p.DynamicASN, p.Address = 0, lb.InternalASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
 		"a router with a dynamic external ASN":         {peer("a", func(p *lb.Peer) { p.ASN, p.DynamicASN, p.Address = 0, lb.ExternalASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1")}},
-		"a router that is internal by localASN":        {peer("a", func(p *lb.Peer) { p.LocalASN, p.Address = p.ASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
-		"a router that is external by localASN":        {peer("a", func(p *lb.Peer) { p.LocalASN, p.ASN, p.Address = p.ASN, p.MyASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1")}},
+		"localASN makes the router internal":           {peer("a", func(p *lb.Peer) { p.LocalASN, p.Address = p.ASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
+		"localASN makes the router external":           {peer("a", func(p *lb.Peer) { p.LocalASN, p.ASN, p.Address = p.ASN, p.MyASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1")}},
 		"an unnumbered peer with a known router":       {peer("unnumbered", func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "eth1" }), &lb.BFDSession{Peer: learned, Interface: "eth1"}},
 		"an unnumbered peer with a source address":     {peer("unnumbered", func(p *lb.Peer) { p.Address, p.Interface, p.SourceAddress = netip.Addr{}, "eth1", addr("fd00::9") }), &lb.BFDSession{Peer: learned, Interface: "eth1"}},
-		"an unnumbered peer without one":               {peer("silent", func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "eth1" }), nil},
+		"an unnumbered peer without a known router":    {peer("silent", func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "eth1" }), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := newPaths(&fakeBGP{}).set(sessionsWith(tc.peer), []lb.SessionState{{Peer: "unnumbered", Address: learned}, {Peer: "silent"}}, links)

@@ -58,7 +58,7 @@ func TestThePlanIsWhatTheSpeakerDoes(t *testing.T) {
 	}
 }
 
-// randomNetwork is the speaker of node-a in a cluster of four nodes, in which a random generator changes nodes and advertisements.
+// randomNetwork is the speaker of node-a in a cluster of four nodes. A random generator changes nodes, advertisements and Services.
 type randomNetwork struct {
 	*testSpeaker
 	*rand.Rand
@@ -99,7 +99,7 @@ func (w *randomNetwork) node(name string) *corev1.Node {
 	return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
 }
 
-// rack selects the nodes of one rack, or all.
+// rack selects the nodes of one rack, or all nodes.
 func (w *randomNetwork) rack() []v1beta1.LabelSelector {
 	if w.IntN(2) == 0 {
 		return nil
@@ -135,7 +135,7 @@ func (w *randomNetwork) service(i int) *corev1.Service {
 	return svc
 }
 
-// endpoints returns a slice with pods on some nodes.
+// endpoints returns an EndpointSlice with pods on some nodes.
 func (w *randomNetwork) endpoints(of string) *discoveryv1.EndpointSlice {
 	slice := endpoints(of)
 	slice.AddressType, slice.Endpoints = discoveryv1.AddressTypeIPv4, nil
@@ -147,7 +147,7 @@ func (w *randomNetwork) endpoints(of string) *discoveryv1.EndpointSlice {
 	return slice
 }
 
-// change replaces one object, and describes that.
+// change replaces one object, and returns a description of the new object.
 func (w *randomNetwork) change() string {
 	w.t.Helper()
 	var next client.Object
@@ -172,7 +172,7 @@ func (w *randomNetwork) change() string {
 	return fmt.Sprintf("%T %+v", next, next)
 }
 
-// read returns what the plugin reads. Without Pods, it assumes a speaker on each node.
+// read returns what the plugin reads. If the plugin cannot read Pods, it assumes a speaker on each node.
 func (w *randomNetwork) read() diagnosis.Cluster {
 	w.t.Helper()
 	objects, err := kube.Configuration(w.t.Context(), w.api, "metallb-system", "")
@@ -197,7 +197,7 @@ func (w *randomNetwork) read() diagnosis.Cluster {
 	return out
 }
 
-// owners returns who the speaker thinks owns the addresses.
+// owners returns the owner of each address according to the speaker.
 func (w *randomNetwork) owners() map[netip.Addr]lb.NodeName {
 	out := map[netip.Addr]lb.NodeName{}
 	for _, v := range w.decisions.verdicts {

@@ -21,7 +21,7 @@ const (
 	proxyFailures = 3
 	// proxyRefusals is the number of refused connections in a row (10 minutes) after which kube-proxy counts as removed.
 	proxyRefusals = 60
-	// refused is the status if nobody listens on the port.
+	// refused is the status of a check if no process listens on the port.
 	refused = -1
 )
 
@@ -31,7 +31,7 @@ type proxyCheck struct {
 	gossip gossip
 	url    string
 
-	// answered is true if kube-proxy has answered, with whatever status, and was not removed since.
+	// answered is true if kube-proxy has answered with any status, and has not been removed since.
 	answered           bool
 	failures, refusals int
 }
@@ -65,8 +65,8 @@ func (p *proxyCheck) record(status int) {
 }
 
 // down reports whether kube-proxy has failed. A kube-proxy that never answered does not count as failed, because it may use another port. A removed
-// kube-proxy does not count as failed either, because its replacement may use another port. If it did, all running speakers would report a failure,
-// and a restarted speaker, which reports none, could get all their addresses.
+// kube-proxy does not count as failed either, because its replacement may use another port. Otherwise, all running speakers would report a failure.
+// A restarted speaker would report no failure, and could get all their addresses.
 func (p *proxyCheck) down() bool { return p.answered && p.failures >= proxyFailures }
 
 // askHealth returns the HTTP status of a health endpoint, the constant refused, or 0 for no answer.

@@ -13,14 +13,14 @@ func TestKubeProxyHasFailedAfterSomeChecks(t *testing.T) {
 		answers []int
 		want    bool
 	}{
-		"it works":                   {[]int{ok, ok, ok}, false},
-		"it restarts":                {[]int{ok, none, none, ok, none, none}, false},
-		"it fails":                   {[]int{ok, none, none, none}, true},
-		"it works again":             {[]int{ok, none, none, none, none, ok}, false},
-		"it never worked":            {[]int{bad, bad, bad}, true},
-		"it listens on another port": {[]int{refused, refused, refused, refused}, false},
-		"it was removed":             {append([]int{ok}, slices.Repeat([]int{refused}, proxyRefusals)...), false},
-		"it hangs for a long time":   {append([]int{ok}, slices.Repeat([]int{none}, 2*proxyRefusals)...), true},
+		"kube-proxy works":                   {[]int{ok, ok, ok}, false},
+		"kube-proxy restarts":                {[]int{ok, none, none, ok, none, none}, false},
+		"kube-proxy fails":                   {[]int{ok, none, none, none}, true},
+		"kube-proxy works again":             {[]int{ok, none, none, none, none, ok}, false},
+		"kube-proxy never worked":            {[]int{bad, bad, bad}, true},
+		"kube-proxy listens on another port": {[]int{refused, refused, refused, refused}, false},
+		"kube-proxy was removed":             {append([]int{ok}, slices.Repeat([]int{refused}, proxyRefusals)...), false},
+		"kube-proxy hangs for a long time":   {append([]int{ok}, slices.Repeat([]int{none}, 2*proxyRefusals)...), true},
 	} {
 		p := &proxyCheck{}
 		for _, status := range tc.answers {

@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// localService has local traffic, and ready endpoints on these nodes.
+// localService returns a Service with externalTrafficPolicy Local and ready endpoints on these nodes.
 func localService(nodes ...lb.NodeName) plan.ServiceEndpoints {
 	s := plan.ServiceEndpoints{Service: lb.Service{Key: key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, LocalTraffic: true}}
 	for _, n := range nodes {
@@ -38,22 +38,22 @@ func TestRulesAreMissingUntilKubeProxyForwards(t *testing.T) {
 	web.HealthCheckPort = address.Port()
 	r.add(web, false) // the speaker has just started
 	if got := <-changed; got != web.Key || !r.isMissing(web.Key) {
-		t.Errorf("the rules of %s count as written although kube-proxy denies that", got)
+		t.Errorf("the rules of %s count as written although kube-proxy answers 503", got)
 	}
 	r.add(web, true)
 	for range 3 {
 		if <-asked; !r.isMissing(web.Key) {
-			t.Fatal("the rules count as written although kube-proxy denies that")
+			t.Fatal("the rules count as written although kube-proxy answers 503")
 		}
 	}
 	status.Store(http.StatusOK)
 	if got := <-changed; got != web.Key || r.isMissing(web.Key) {
 		t.Errorf("the rules of %s are missing although kube-proxy forwards", got)
 	}
-	proxy.Close() // as with a replacement of kube-proxy that has no such port
+	proxy.Close() // simulates a kube-proxy replacement that has no health check port
 	r.add(web, true)
 	if <-changed; r.isMissing(web.Key) {
-		t.Error("the rules count as missing although nobody knows")
+		t.Error("the rules count as missing although no process listens on the health check port")
 	}
 }
 
@@ -71,14 +71,14 @@ func TestEndpointsAreNewOnlyWhileOthersServe(t *testing.T) {
 		before, now plan.ServiceEndpoints
 		want        bool
 	}{
-		"a second node":                 {localService("node2"), localService("node1", "node2"), true},
-		"a second node for IPv6":        {withIPv6("node2"), withIPv6("node1", "node2"), true},
-		"the first node for IPv6":       {localService("node1", "node2"), withIPv6("node1", "node2"), false},
-		"a second pod":                  {localService("node1"), localService("node1", "node1"), false},
-		"the Service is new":            {plan.ServiceEndpoints{}, localService("node1"), false},
-		"the Service was created again": {recreated, localService("node1", "node2"), false},
-		"no other node serves it now":   {localService("node2"), localService("node1"), false},
-		"all nodes forward":             {localService("node2"), cluster, false},
+		"a second node":                        {localService("node2"), localService("node1", "node2"), true},
+		"a second node for IPv6":               {withIPv6("node2"), withIPv6("node1", "node2"), true},
+		"the first node for IPv6":              {localService("node1", "node2"), withIPv6("node1", "node2"), false},
+		"a second pod":                         {localService("node1"), localService("node1", "node1"), false},
+		"the Service is new":                   {plan.ServiceEndpoints{}, localService("node1"), false},
+		"the Service was created again":        {recreated, localService("node1", "node2"), false},
+		"no other node serves the Service now": {localService("node2"), localService("node1"), false},
+		"externalTrafficPolicy is Cluster":     {localService("node2"), cluster, false},
 	} {
 		if got := markNew(tc.before, tc.now, "node1"); got != tc.want || got != tc.now.Endpoints[0].New {
 			t.Errorf("%s: the endpoint on node1 is new: %t, want %t; marked: %t", name, got, tc.want, tc.now.Endpoints[0].New)

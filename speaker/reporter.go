@@ -67,8 +67,8 @@ func (r *reporter) addTo(ctx context.Context, mgr manager.Manager) error {
 	return nil
 }
 
-// reportProblems reports the problems of the configuration. All speakers see the problems of a BGP object, but only one records the events: the first
-// live speaker on the nodes that the object selects. The controller records the events for pools and L2Advertisements.
+// reportProblems reports the problems of the configuration. All speakers see the problems of a BGP object, but only one speaker records the events:
+// the first live speaker on the nodes that the object selects. The controller records the events for pools and L2Advertisements.
 func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem, hasSpeaker func(lb.NodeName) bool) {
 	r.metrics.Loaded(len(problems) > 0)
 	r.problems.Report(o, problems, func(ref lb.ObjectRef) bool {
@@ -128,8 +128,8 @@ func (r *reporter) reportBGP(c change, before, now lb.BGPVerdict) {
 	}
 }
 
-// reportAnnouncement logs which addresses or prefixes are announced by a protocol. When the node begins to
-// announce them, it records an event, too.
+// reportAnnouncement logs which addresses or prefixes a protocol announces. It also records an event when the node
+// begins to announce them.
 func reportAnnouncement[T any](r *reporter, c change, protocol string, before, now []T, reason lb.Reason, why string) {
 	switch {
 	case len(now) > 0 && len(before) == 0:

@@ -100,7 +100,7 @@ func (r *ringMonitor) reportSelf(alive []members.Member) {
 	}
 }
 
-// unreachableNodes returns the nodes of unreachable speakers by reason, sorted. It leaves out nodes that are not Ready:
+// unreachableNodes returns the sorted names of the nodes with unreachable speakers, grouped by reason. It leaves out nodes that are not Ready:
 // Kubernetes already reports these nodes.
 func unreachableNodes(unreachable []members.Unreachable, nodes []corev1.Node) map[members.Obstacle][]string {
 	names := map[members.Obstacle][]string{}
@@ -135,7 +135,7 @@ func reachProblems(unreachable map[members.Obstacle][]string, port int) []string
 	return out
 }
 
-// nodeOf returns the name of the node with an address, and whether it is Ready. A deleted node counts as not Ready.
+// nodeOf returns the name of the node that has the given address, and whether that node is Ready. A deleted node counts as not Ready.
 func nodeOf(addr netip.Addr, nodes []corev1.Node) (name string, ready bool) {
 	for i := range nodes {
 		if slices.ContainsFunc(nodes[i].Status.Addresses, func(a corev1.NodeAddress) bool { return a.Address == addr.String() }) {

@@ -43,7 +43,7 @@ func TestAMessageNamesTheNodesTheProtocolAndThePort(t *testing.T) {
 		want        []string
 	}{
 		"all reachable": {nil, nil},
-		"both protocols closed, and UDP alone": {
+		"TCP and UDP are blocked to one node, only UDP to another node": {
 			[]members.Unreachable{unreachable("fd00::3", members.UDP), unreachable("10.0.0.2", members.TCP, members.UDP)},
 			[]string{
 				"no answer on port 7946/TCP from the speakers on b: check their pods, and allow this port between all nodes",
@@ -54,10 +54,10 @@ func TestAMessageNamesTheNodesTheProtocolAndThePort(t *testing.T) {
 			[]members.Unreachable{unreachable("10.0.0.2", members.OtherKey)},
 			[]string{"the speakers on b encrypt gossip (port 7946, TCP and UDP) with another key: restart them"},
 		},
-		"two speakers on one node":             {[]members.Unreachable{unreachable("10.0.0.2", members.TCP), unreachable("10.0.0.2", members.TCP)}, []string{"no answer on port 7946/TCP from the speakers on b: check their pods, and allow this port between all nodes"}},
-		"a node that is down":                  {[]members.Unreachable{unreachable("10.0.0.4", members.TCP, members.UDP)}, nil},
-		"an address that no Node object names": {[]members.Unreachable{unreachable("10.9.9.9", members.TCP)}, nil},
-		"too many for one event": {many, []string{
+		"two speakers on one node":           {[]members.Unreachable{unreachable("10.0.0.2", members.TCP), unreachable("10.0.0.2", members.TCP)}, []string{"no answer on port 7946/TCP from the speakers on b: check their pods, and allow this port between all nodes"}},
+		"a node that is down":                {[]members.Unreachable{unreachable("10.0.0.4", members.TCP, members.UDP)}, nil},
+		"an address that belongs to no Node": {[]members.Unreachable{unreachable("10.9.9.9", members.TCP)}, nil},
+		"too many nodes for one event": {many, []string{
 			"no answer on port 7946/UDP from the speakers on 10.1.0.0, 10.1.0.1, 10.1.0.10, 10.1.0.100, 10.1.0.101 and " +
 				"295 more: check their pods, and allow this port between all nodes",
 		}},
@@ -92,7 +92,7 @@ func TestAnUnreachableSpeakerIsOneEventOnTheNode(t *testing.T) {
 	}
 	event := "node-a speakersUnreachable no answer on port 7946/UDP from the speakers on node-b: check their pods, and allow this port between all nodes"
 	if diff := gocmp.Diff(nodeEvents{event, event}, events); diff != "" {
-		t.Errorf("one event is wanted each time the port was closed (-want +got):\n%s", diff)
+		t.Errorf("want one event each time the port becomes unreachable (-want +got):\n%s", diff)
 	}
 	if got := r.metrics(); !maps.EqualFunc(got.Unreachable, map[string][]string{"UDP": {"node-b"}}, slices.Equal) || got.Port != 7946 {
 		t.Errorf("metrics are %+v", got)
@@ -113,7 +113,7 @@ func TestNetworksThatGossipOmitsAreOneEventOnTheNode(t *testing.T) {
 		r.reportOmitted(r.members.Omitted())
 	}
 	if len(events) != 1 || !strings.Contains(events[0], "node-a tooManyNetworks") || !strings.Contains(events[0], "10.0.24.0/24 (bond0.124)") {
-		t.Errorf("events are %q, want one that names the last network", events)
+		t.Errorf("events are %q, want one event that names the last network", events)
 	}
 }
 

@@ -103,7 +103,7 @@ func (s *services) one(ctx context.Context, key lb.ServiceKey) (observed, error)
 }
 
 // withLostAddresses converts a Service. If another program has replaced the whole status, the result keeps the last known addresses. The controller
-// restores the status, but may do so late: it backs off while that program keeps overwriting the status.
+// restores the status, but may do so late, because it backs off while that program keeps overwriting the status.
 func (s *services) withLostAddresses(svc *corev1.Service) lb.Service {
 	now, before := kube.Service(svc), s.known[kube.Key(svc)].Service
 	if now.StatusReplaced && len(before.Addresses) > 0 && before.UID == now.UID && !before.Foreign {
@@ -131,7 +131,7 @@ func (s *services) all(ctx context.Context) (map[lb.ServiceKey]observed, error) 
 	return out, nil
 }
 
-// endpoints lists all endpoints by their Service.
+// endpoints returns all endpoints, grouped by Service.
 func (s *services) endpoints(ctx context.Context) (map[lb.ServiceKey][]lb.Endpoint, error) {
 	var list discoveryv1.EndpointSliceList
 	if err := s.cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {

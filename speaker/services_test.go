@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A program that knows no conditions removes the record of the addresses. The controller restores it with pauses of up to 30 seconds.
+// A program that replaces the whole status also removes the condition that records the addresses. The controller may need 30 seconds to restore it.
 func TestAddressesStayWhileAnotherProgramReplacesTheWholeStatus(t *testing.T) {
 	scheme, err := kube.Scheme()
 	if err != nil {
@@ -31,13 +31,13 @@ func TestAddressesStayWhileAnotherProgramReplacesTheWholeStatus(t *testing.T) {
 		change func(*corev1.Service)
 		want   string
 	}{
-		"another address":                         {theirs, "192.0.2.1"},
-		"no address":                              {func(svc *corev1.Service) { svc.Status = corev1.ServiceStatus{} }, "192.0.2.1"},
+		"another program writes another address":  {theirs, "192.0.2.1"},
+		"another program clears the status":       {func(svc *corev1.Service) { svc.Status = corev1.ServiceStatus{} }, "192.0.2.1"},
 		"Herald has given up the address":         {decided, "203.0.113.9"},
 		"Herald has released the Service":         {func(svc *corev1.Service) { svc.Annotations = nil; theirs(svc) }, "203.0.113.9"},
 		"the Service was created again":           {func(svc *corev1.Service) { svc.UID = "new"; theirs(svc) }, "203.0.113.9"},
 		"the Service is for another class":        {func(svc *corev1.Service) { svc.Spec.LoadBalancerClass = new("cloud"); theirs(svc) }, ""},
-		"the Service no longer is a LoadBalancer": {func(svc *corev1.Service) { svc.Spec.Type = corev1.ServiceTypeClusterIP; theirs(svc) }, ""},
+		"the Service is no longer a LoadBalancer": {func(svc *corev1.Service) { svc.Spec.Type = corev1.ServiceTypeClusterIP; theirs(svc) }, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			api := fake.NewClientBuilder().WithScheme(scheme).WithReturnManagedFields().
@@ -60,7 +60,7 @@ func TestAddressesStayWhileAnotherProgramReplacesTheWholeStatus(t *testing.T) {
 			if got := read(); got != "192.0.2.1" {
 				t.Fatalf("at first, the Service has %q", got)
 			}
-			for range 2 { // the second time, the speaker knows only what it has kept
+			for range 2 { // in the second pass, the speaker knows the address only from its own memory
 				tc.change(web)
 				status := web.Status
 				err := api.Update(t.Context(), web)

@@ -32,7 +32,7 @@ func newSessionReporter(l logger, o options, cache client.Reader, events kube.Re
 	return &sessionReporter{logger: l, node: o.node, namespace: o.Namespace, cache: cache, events: events, objects: s, reported: map[lb.PeerName]*reportedSession{}}
 }
 
-// report reports the changes of the sessions. problems describes the BGPPeers with a problem or a notice.
+// report reports the changes of the sessions. The argument problems describes the BGPPeers that have a problem or a notice.
 func (r *sessionReporter) report(ctx context.Context, states, problems []lb.SessionState) {
 	for i, state := range states {
 		if r.reported[state.Peer] == nil {
@@ -66,7 +66,7 @@ func (r *sessionReporter) recordEvents(ctx context.Context, state lb.SessionStat
 		return
 	}
 	if bfdProblem != "" {
-		r.events.Warning(&peer, lb.BFDProblem, fmt.Sprintf("BFD of node %q with %s has a problem: %s", r.node, routerOf(state), bfdProblem))
+		r.events.Warning(&peer, lb.BFDProblem, fmt.Sprintf("BFD session of node %q with %s has a problem: %s", r.node, routerOf(state), bfdProblem))
 	}
 	if listenProblem != "" {
 		r.events.Warning(&peer, lb.ListenProblem, fmt.Sprintf("node %q cannot accept connections from %s: %s", r.node, routerOf(state), listenProblem))
@@ -85,7 +85,7 @@ func (r *sessionReporter) recordEvents(ctx context.Context, state lb.SessionStat
 	}
 }
 
-// routerOf names the router of a session: its address or, until that is known, the interface to it.
+// routerOf names the router of a session: by its address or, while the address is unknown, by the interface that leads to the router.
 func routerOf(state lb.SessionState) string {
 	if !state.Address.IsValid() {
 		return state.Interface
@@ -93,7 +93,7 @@ func routerOf(state lb.SessionState) string {
 	return state.Address.String()
 }
 
-// reportedSession holds what was reported about one session, so that it is not repeated.
+// reportedSession holds what was reported about one session, so that no report is repeated.
 type reportedSession struct {
 	state       lb.SessionState
 	established bool
@@ -157,7 +157,7 @@ func problemOfBFD(state lb.SessionState) string {
 	return state.BFD.Problem
 }
 
-// changed returns the problem if it differs from *last, and stores it there. Otherwise, it returns "".
+// changed stores the problem in *last. It returns the problem if *last had a different value, and "" otherwise.
 func changed(last *string, problem string) string {
 	if problem == *last {
 		return ""

@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// bgpSpeaker keeps BGP sessions.
+// bgpSpeaker maintains BGP sessions.
 type bgpSpeaker interface {
 	// Set replaces all sessions. It does not block, and keeps the slice.
 	Set([]lb.Session)
@@ -24,7 +24,7 @@ type bgpSpeaker interface {
 	Changed() <-chan struct{}
 }
 
-// bfdSpeaker keeps BFD sessions.
+// bfdSpeaker maintains BFD sessions.
 type bfdSpeaker interface {
 	// Set replaces all sessions. It does not block.
 	Set([]lb.BFDSession)
@@ -34,7 +34,7 @@ type bfdSpeaker interface {
 	Changed() <-chan struct{}
 }
 
-// sessions keeps the BGP sessions of this node, and the BFD sessions that monitor the paths to their routers.
+// sessions maintains the BGP sessions of this node, and the BFD sessions that monitor the paths to their routers.
 type sessions struct {
 	bgp      bgpSpeaker
 	bfd      bfdSpeaker
@@ -54,7 +54,7 @@ func newSessions(bgp bgpSpeaker, bfd bfdSpeaker, p *paths, r *sessionReporter) *
 	return &sessions{bgp: bgp, bfd: bfd, paths: p, reporter: r, changed: wake.New()}
 }
 
-// set replaces the sessions that this node keeps, and its links.
+// set replaces the wanted sessions and the links of this node.
 func (s *sessions) set(wanted []lb.Session, links []lb.Link) {
 	s.bgp.Set(wanted)
 	s.mu.Lock()

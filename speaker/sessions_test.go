@@ -55,7 +55,7 @@ func (r *fakeBGP) call(text string) {
 	r.calls = append(r.calls, text)
 }
 
-// takeCalls returns the calls since the last call of itself.
+// takeCalls returns the recorded calls and clears the list.
 func (r *fakeBGP) takeCalls() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -183,7 +183,7 @@ func TestEventsAboutSessions(t *testing.T) {
 		},
 		{
 			lb.SessionState{Interface: "eth1", Status: lb.Idle, DownReason: lb.NoRouterLearned, LastError: "no router", BFD: &lb.BFDState{Problem: "port 3784 is taken"}},
-			`Warning bfdProblem BFD of node "node-a" with eth1 has a problem: port 3784 is taken`,
+			`Warning bfdProblem BFD session of node "node-a" with eth1 has a problem: port 3784 is taken`,
 		},
 		{
 			lb.SessionState{Interface: "eth1", Status: lb.Idle, DownReason: lb.NoRouterLearned, LastError: "no router", ListenProblem: "port 179 is taken"},
@@ -200,7 +200,7 @@ func TestEventsAboutSessions(t *testing.T) {
 	}
 }
 
-// routed are the ordinary objects and a router to which all addresses are advertised.
+// routed returns the ordinary objects, a BGPPeer, and a BGPAdvertisement for all addresses.
 func routed() []client.Object {
 	return append(ordinary(),
 		&v1beta2.BGPPeer{
@@ -240,7 +240,7 @@ func TestRoundsOfferRoutes(t *testing.T) {
 	for _, step := range []struct {
 		name    string
 		do      func()
-		changed []string // Services, or everything
+		changed []string // the changed Services; nil means that everything changed
 		want    []string
 		events  []string
 	}{
@@ -261,7 +261,7 @@ func TestRoundsOfferRoutes(t *testing.T) {
 				n.Labels = map[string]string{corev1.LabelNodeExcludeBalancers: ""}
 			})
 		}, nil, []string{"192.0.2.1/32 to be withdrawn"}, nil},
-		{"after it has drained", func() { s.inputs.drain.until = time.Time{} }, nil, []string{}, nil},
+		{"after the drain time has ended", func() { s.inputs.drain.until = time.Time{} }, nil, []string{}, nil},
 		{"after the exclude label was removed", func() {
 			update(func(n *corev1.Node) { n.Labels = nil })
 		}, nil, []string{"192.0.2.1/32"}, []string{nodeAssigned}},
@@ -295,7 +295,7 @@ func TestBGPMetricsNameTheRouter(t *testing.T) {
 	}
 }
 
-// The CRD, or the permission to use it, can come long after the sessions.
+// The CRD, or the permission to use it, may be added long after the sessions are established.
 func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newTestSpeaker(t, interceptor.Funcs{})
@@ -318,7 +318,7 @@ func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 				}
 			}()
 		}
-		for _, part := range []manager.Runnable{s.sessions, s.reporter.layer2Statuses, s.reporter.bgpStatuses} { // all of them, so that they end
+		for _, part := range []manager.Runnable{s.sessions, s.reporter.layer2Statuses, s.reporter.bgpStatuses} { // start all, so that all end with ctx
 			start(part)
 		}
 		s.sessions.set(sessionsWith(peer("tor", func(p *lb.Peer) { p.BFD = nil })), nil)

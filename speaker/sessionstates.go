@@ -55,7 +55,7 @@ func (s *sessionStates) contestedBy() map[string][]string {
 	return nil
 }
 
-// sessionStatesRetry is the pause after the objects could not be watched.
+// sessionStatesRetry is the pause after a failed attempt to watch the BGPSessionStates.
 const sessionStatesRetry = 5 * time.Second
 
 // Start writes the objects until ctx ends.

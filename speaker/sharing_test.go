@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A change of one Service also changes the verdicts of those that share its address.
+// A change of one Service also changes the verdicts of the Services that share its address.
 func TestServicesThatShareAnAddressAreDecidedTogether(t *testing.T) {
 	sharing := func(name string, addresses ...string) *corev1.Service {
 		svc := service(name, addresses...)
@@ -35,23 +35,23 @@ func TestServicesThatShareAnAddressAreDecidedTogether(t *testing.T) {
 	s.mustRound(t)
 	first := s.reasons()
 	if first["tcp"] != lb.NotOwner && first["udp"] != lb.NotOwner {
-		t.Fatalf("this node owns both: %v", first)
+		t.Fatalf("this node is the owner for both Services: %v", first)
 	}
 
 	elsewhere.Endpoints[0].NodeName = &thisNode
 	if err := s.api.Update(t.Context(), elsewhere); err != nil {
 		t.Fatal(err)
 	}
-	round("with endpoints of both on this node", "udp", map[string]lb.Reason{"tcp": lb.AnnounceFailed, "udp": lb.AnnounceFailed})
+	round("when both Services have endpoints on this node", "udp", map[string]lb.Reason{"tcp": lb.AnnounceFailed, "udp": lb.AnnounceFailed})
 
 	elsewhere.Endpoints[0].NodeName = &otherNode
 	if err := s.api.Update(t.Context(), elsewhere); err != nil {
 		t.Fatal(err)
 	}
-	round("after the endpoint of one moved away", "udp", first)
+	round("after the endpoint of the UDP Service moved away", "udp", first)
 
 	if err := s.api.Delete(t.Context(), udp); err != nil {
 		t.Fatal(err)
 	}
-	round("after the other was deleted", "udp", map[string]lb.Reason{"tcp": lb.AnnounceFailed})
+	round("after the UDP Service was deleted", "udp", map[string]lb.Reason{"tcp": lb.AnnounceFailed})
 }

@@ -33,9 +33,9 @@ type speaker struct {
 	// holdsBack means that this node does not answer for all of its addresses yet: see decisions.answered.
 	holdsBack bool
 	started   time.Time
-	// opening is the time at which the speaker could first open its BGP sessions: it had a plan, and permission to read the passwords.
+	// opening is the time when the speaker first had what it needs to open its BGP sessions: a plan, and permission to read the passwords.
 	opening atomic.Pointer[time.Time]
-	// nextRole is the time of the round that scheduleRound scheduled last.
+	// nextRole is the time of the next change of a layer 2 role. scheduleRound has scheduled a round for that time.
 	nextRole time.Time
 }
 
@@ -71,7 +71,7 @@ func (s *speaker) sessionsReady() error {
 	now := time.Now()
 	if now.Sub(s.started) < permissionWait && s.inputs.secrets.Denied() {
 		s.opening.Store(nil)
-		return errors.New("the controller has not permitted this speaker to read a BGP password yet")
+		return errors.New("waiting for the controller to grant permission to read a BGP password")
 	}
 	since := s.opening.Load()
 	if since == nil {
@@ -161,7 +161,7 @@ func (s *speaker) round(ctx context.Context) error {
 	return nil
 }
 
-// wasReplaced reports whether other nodes have taken over the addresses of this node since the last call, because this speaker did not answer.
+// wasReplaced reports whether, since the last call, other nodes have taken over the addresses of this node because this speaker did not answer.
 func (s *speaker) wasReplaced() bool {
 	m := s.inputs.gossip.members
 	return m != nil && m.Replaced()
@@ -217,7 +217,7 @@ func (s *speaker) apply(verdicts []*change, ended []plan.EndedMove, changed batc
 	}
 }
 
-// scheduleRound plans a round for the time when this node has to answer for an address in another role.
+// scheduleRound schedules a round for the time when the role of this node changes for an address.
 func (s *speaker) scheduleRound(at time.Time) {
 	if !at.IsZero() && !at.Equal(s.nextRole) {
 		s.nextRole = at

@@ -37,7 +37,7 @@ import (
 	"github.com/herald-lb/herald/internal/metrics"
 )
 
-// on is an announcement of 192.0.2.1 on these links, or on all if there are none.
+// on returns an announcement of 192.0.2.1 on the given links, or on all links if none is given.
 func on(links ...string) lb.Announcement {
 	return lb.Announcement{Address: netip.MustParseAddr("192.0.2.1"), Links: links}
 }
@@ -51,7 +51,7 @@ type clients struct {
 func (m clients) GetClient() client.Client    { return m.client }
 func (m clients) GetAPIReader() client.Reader { return m.client }
 
-// newTestSpeaker returns the speaker of node-a with an API server in memory. The test makes the rounds
+// newTestSpeaker returns the speaker of node-a with an in-memory API server. The test runs the rounds
 // itself: Start is not called.
 func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Object) *testSpeaker {
 	t.Helper()
@@ -78,7 +78,7 @@ type testSpeaker struct {
 	api    client.Client
 	bgp    *fakeBGP
 	events recorder
-	// registry has the metrics of updates.
+	// registry has the metrics that count the processed updates.
 	registry prometheus.Gatherer
 }
 
@@ -110,7 +110,7 @@ func (r recorder) take(name string) []string {
 	return out
 }
 
-// mustRound makes a round after changes of these Services, or of everything if there are none.
+// mustRound marks the given Services as changed and runs a round. If no Service is given, it marks everything as changed.
 func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 	t.Helper()
 	for _, name := range services {
@@ -126,7 +126,7 @@ func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 	}
 }
 
-// reasons are the reasons of the layer 2 verdicts by Service.
+// reasons returns the reasons of the layer 2 verdicts, by Service name.
 func (s *testSpeaker) reasons() map[string]lb.Reason {
 	out := map[string]lb.Reason{}
 	for key, v := range s.decisions.verdicts {
@@ -167,7 +167,7 @@ func TestProcessedServicesAreCounted(t *testing.T) {
 	s.mustRound(t)
 	s.mustRound(t, "web")
 	const name = "metallb_k8s_client_updates_total"
-	want := "# HELP " + name + " Number of changes of Services that were processed.\n# TYPE " + name + " counter\n" + name + " 4\n" // one of three again
+	want := "# HELP " + name + " Number of processed Service changes.\n# TYPE " + name + " counter\n" + name + " 4\n" // 3 Services, web twice
 	if err := testutil.GatherAndCompare(s.registry, strings.NewReader(want), name); err != nil {
 		t.Error(err)
 	}
@@ -210,7 +210,7 @@ func TestOtherSpeakersLeaveAddressesToThisNodeOnceItAnswers(t *testing.T) {
 				s.checkInPlace()
 			case <-time.After(10 * time.Millisecond):
 			case <-ctx.Done():
-				t.Fatal("never: " + what)
+				t.Fatal("timeout while waiting until " + what)
 			}
 		}
 	}
@@ -254,7 +254,7 @@ func TestARoundDecidesAboutTheChangedServices(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.mustRound(t)
-	want("of all Services, after another was deleted", map[string]lb.Reason{"web": lb.AnnounceFailed})
+	want("of all Services, after a second Service was deleted", map[string]lb.Reason{"web": lb.AnnounceFailed})
 }
 
 // Only the first round lists all Services.
@@ -312,7 +312,7 @@ func TestTheExcludeLabelCanBeIgnored(t *testing.T) {
 	}
 }
 
-// Only one of the speakers that see a problem records an event, on the object with the problem, and only once.
+// If several speakers see a problem, only one speaker records an event. It records the event once, on the object that has the problem.
 func TestConfigurationProblemsAreRecordedOnTheirObjects(t *testing.T) {
 	in := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Namespace: "metallb-system", Name: name}
@@ -355,7 +355,7 @@ func TestConfigurationProblemsAreRecordedOnTheirObjects(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	check("with other problems", map[string][]string{
+	check("after more invalid objects were created", map[string][]string{
 		"fast":  {"Warning ConfigurationError spec.detectMultiplier: 1 is not between 2 and 255"},
 		"names": {"Warning ConfigurationError spec.communities[0].value: invalid community format: 1"},
 	})
@@ -372,7 +372,7 @@ func TestASpeakerIsReadyOnceItsFirstPlanIsInPlace(t *testing.T) {
 	}
 }
 
-// Otherwise an update could restart the speakers of several nodes before the first one has its sessions back.
+// If a speaker were ready earlier, a rolling update could restart more speakers before the first speaker has its sessions back.
 func TestASpeakerIsReadyAfterTheFirstAttemptToOpenItsSessions(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
 	s.mustRound(t)
@@ -401,8 +401,8 @@ func TestASpeakerIsReadyAfterTheFirstAttemptToOpenItsSessions(t *testing.T) {
 	}
 }
 
-// During an upgrade, only the new controller permits the speakers to read the passwords. If it starts late, the update has to wait, or all
-// nodes lose their sessions.
+// During an upgrade, only the new controller permits the speakers to read the passwords. If that controller starts late, the rolling update has
+// to wait. Otherwise, all nodes lose their sessions.
 func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 	for name, tc := range map[string]struct{ permitted, ready time.Duration }{
 		"a controller that starts late": {3 * time.Minute, 3*time.Minute + 20*time.Second},
@@ -447,7 +447,7 @@ func TestARoundThatCannotReadNamesTheCause(t *testing.T) {
 	s := newTestSpeaker(t, refuse, ordinary()[:5]...)
 	s.inputs.changes.addAll()
 	if err := s.round(t.Context()); err == nil || err.Error() != "list EndpointSlices: no" {
-		t.Errorf("error %v, want the failed list", err)
+		t.Errorf("error %v, want the error from listing the EndpointSlices", err)
 	}
 }
 
@@ -471,7 +471,7 @@ func TestSharedAddressesAreAnnouncedOnceAndCountedForEachService(t *testing.T) {
 		t.Errorf("announced (-want +got):\n%s", diff)
 	}
 	if stats := s.announcer.Stats(); len(stats.Addresses) != 1 {
-		t.Errorf("the announcer has %v, want the one address", stats.Addresses)
+		t.Errorf("the announcer has %v, want exactly one address", stats.Addresses)
 	}
 }
 
@@ -509,7 +509,7 @@ func TestSpeakersAreFoundByTheLabelsOfTheirPods(t *testing.T) {
 	}
 }
 
-// While the chart replaces the manifest, or the other way round, both kinds of speakers are one ring.
+// While the chart replaces the manifest, or the other way round, the speakers of both installers form one ring.
 func TestSpeakersOfAnotherInstallerAreFound(t *testing.T) {
 	pod := func(name, ip string, of labels.Set) *corev1.Pod {
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: name, Labels: of}, Status: corev1.PodStatus{PodIP: ip}}
@@ -529,7 +529,7 @@ func TestSpeakersOfAnotherInstallerAreFound(t *testing.T) {
 			t.Errorf("a speaker with labels %s finds (-want +got):\n%s%v", own, diff, err)
 		}
 	}
-	if want := 2 + 3; lists != want { // the first speaker has the labels of an installer
-		t.Errorf("%d lists, want %d", lists, want)
+	if want := 2 + 3; lists != want { // the first speaker needs only two lists, because its selector equals the selector of an installer
+		t.Errorf("%d List calls, want %d", lists, want)
 	}
 }

@@ -45,8 +45,8 @@ func (s speakerPods) addresses(ctx context.Context) ([]string, error) {
 	return slices.Compact(out), nil
 }
 
-// list reads from the cache of the API server, and not from etcd. This limits the load when a speaker is missing,
-// because all other speakers then list the pods.
+// list reads from the cache of the API server, and not from etcd. This limits the load: while a speaker is missing,
+// all other speakers list the pods.
 func (s speakerPods) list(ctx context.Context, selector labels.Selector) ([]string, error) {
 	var list corev1.PodList
 	err := s.api.List(ctx, &list, client.InNamespace(s.namespace), client.MatchingLabelsSelector{Selector: selector},

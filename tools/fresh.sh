@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks that all generated files are up to date: generates them again in a copy of the tree, and compares.
+# Checks that all generated files are up to date: generates them again in a copy of the tree, and compares the two trees.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -7,8 +7,8 @@ fuzztime=$1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# fuzz runs one target of the package in the current directory. Before Go 1.27, it can fail with this message when the time is
-# over, although no input has failed: https://go.dev/issue/75804
+# fuzz runs one target of the package in the current directory. Before Go 1.27, a target can fail with "context deadline exceeded"
+# when the time is over, although no input has failed: https://go.dev/issue/75804
 fuzz() {
 	echo "fuzz $2 in $1 for $fuzztime"
 	"$work/fuzz.test" -test.run '^$' -test.fuzz "^$2\$" -test.fuzztime "$fuzztime" -test.fuzzcachedir "$cache/$1" </dev/null 2>&1 | tee "$work/log" && return

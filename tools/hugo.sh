@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs Hugo: the installed one, else that of conda-forge if micromamba is there, else one that Go builds from source, which takes
-# minutes the first time.
+# Runs Hugo. If Hugo is not installed, the script gets it from conda-forge with micromamba. If that is not possible, Go builds Hugo from
+# source, which takes minutes the first time.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -8,7 +8,7 @@ if command -v hugo >/dev/null; then
 	exec hugo "$@"
 fi
 if [ ! -x build/hugo/bin/hugo ] && command -v micromamba >/dev/null; then
-	micromamba create --yes --quiet --prefix build/hugo --channel conda-forge hugo >&2 || echo "Hugo is built from source instead." >&2
+	micromamba create --yes --quiet --prefix build/hugo --channel conda-forge hugo >&2 || echo "Cannot install Hugo from conda-forge; building it from source." >&2
 fi
 if [ -x build/hugo/bin/hugo ]; then
 	exec build/hugo/bin/hugo "$@"

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# release.sh REPOSITORY VERSION EPOCH: adds manifests, Helm chart, kubectl plugin with its SBOM, and checksums to the images in dist/. Manifests and
-# chart name the images by their digests. The same commit gives the same files.
+# release.sh REPOSITORY VERSION EPOCH: writes the manifests, the Helm chart, the kubectl plugin with its SBOM, and checksums to dist/, next to
+# the images. The manifests and the chart name the images by their digests. The same commit gives the same files.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 repository=$1 version=$2 epoch=$3
 
-# digest NAME prints the digest of an image archive, which is in the only entry of its index.
+# digest NAME prints the digest of an image. It reads the digest from the only entry in the index of the image archive.
 digest() { tar -xOf "dist/$1.tar" index.json | grep -o 'sha256:[0-9a-f]*'; }
 controller=$(digest controller)
 speaker=$(digest speaker)
@@ -46,7 +46,7 @@ spec:
   homepage: https://github.com/herald-lb/herald
   shortDescription: See why a LoadBalancer Service cannot be reached
   description: |
-    Says whether Herald or MetalLB works, why clients cannot reach a Service, and what a change of the
+    Shows whether Herald or MetalLB works, why clients cannot reach a Service, and what a change of the
     configuration would do.
   platforms:
 END

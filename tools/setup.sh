@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # setup.sh: installs missing Debian packages for the end-to-end tests. The lab itself installs the programs of its cluster.
-# setup.sh COMMAND:PACKAGE...: installs the packages of those commands that are missing.
+# setup.sh COMMAND:PACKAGE...: installs each PACKAGE whose COMMAND is missing.
 set -euo pipefail
 
 missing=()

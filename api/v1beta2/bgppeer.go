@@ -30,8 +30,8 @@ type BGPPeer struct {
 
 // BGPPeerSpec contains the parameters of the sessions.
 //
-// +kubebuilder:validation:XValidation:rule=`(has(self.peerASN) && self.peerASN != 0) != has(self.dynamicASN)`,message="one of peerASN and dynamicASN must be set, and not both"
-// +kubebuilder:validation:XValidation:rule=`(has(self.peerAddress) && self.peerAddress != "") != (has(self.interface) && self.interface != "")`,message="one of peerAddress and interface must be set, and not both"
+// +kubebuilder:validation:XValidation:rule=`(has(self.peerASN) && self.peerASN != 0) != has(self.dynamicASN)`,message="exactly one of peerASN and dynamicASN must be set"
+// +kubebuilder:validation:XValidation:rule=`(has(self.peerAddress) && self.peerAddress != "") != (has(self.interface) && self.interface != "")`,message="exactly one of peerAddress and interface must be set"
 // +kubebuilder:validation:XValidation:rule=`!has(self.ebgpMultiHop) || !self.ebgpMultiHop || !has(self.peerASN) || self.peerASN != (has(self.localASN) ? self.localASN : self.myASN)`,message="ebgpMultiHop is for external peers: peerASN must differ from myASN, or from localASN if that is set"
 // +kubebuilder:validation:XValidation:rule=`!has(self.ttlSecurity) || !self.ttlSecurity || !has(self.ebgpMultiHop) || !self.ebgpMultiHop`,message="ttlSecurity and ebgpMultiHop are mutually exclusive: ttlSecurity is for a router that is one hop away"
 // +kubebuilder:validation:XValidation:rule=`!has(self.password) || self.password == "" || !has(self.passwordSecret) || !has(self.passwordSecret.name) || self.passwordSecret.name == ""`,message="password and passwordSecret are mutually exclusive"
@@ -154,7 +154,7 @@ type BGPPeerSpec struct {
 
 	// PasswordSecret is the Secret with the TCP MD5 password. Its type must be kubernetes.io/basic-auth, with the password in the
 	// key "password". It must be in Herald's namespace; the field namespace is ignored. An empty password means no signatures.
-	// Do not set it together with password.
+	// Do not set both password and passwordSecret.
 	//
 	// +optional
 	PasswordSecret corev1.SecretReference `json:"passwordSecret,omitempty,omitzero"`

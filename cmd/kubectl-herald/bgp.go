@@ -19,12 +19,12 @@ func bgpCommand(a *app) *cobra.Command {
 		sessions := diagnosis.New(r.Cluster).BGPSessions()
 		return printAnswer(a, sessions, printSessions, sessions.Established < sessions.Total)
 	}
-	command := &cobra.Command{Use: "bgp", Short: "The BGP sessions of all nodes, and the routes in them", Args: cobra.NoArgs, RunE: sessions}
+	command := &cobra.Command{Use: "bgp", Short: "Show the BGP sessions of all nodes, and the routes in them", Args: cobra.NoArgs, RunE: sessions}
 	command.AddCommand(
-		&cobra.Command{Use: "sessions", Short: "The BGP sessions of all nodes, and why some are down", Args: cobra.NoArgs, RunE: sessions},
+		&cobra.Command{Use: "sessions", Short: "Show the BGP sessions of all nodes, and why some are down", Args: cobra.NoArgs, RunE: sessions},
 		&cobra.Command{
-			Use: "routes", Short: "The routes that each router gets", Args: cobra.NoArgs,
-			Long: "The routes that each router gets. The command also lists the nodes that send no routes because their session with the router is down.",
+			Use: "routes", Short: "Show the routes that each router gets", Args: cobra.NoArgs,
+			Long: "Show the routes that each router gets. The command also lists the nodes that send no routes because their session with the router is down.",
 			RunE: func(cmd *cobra.Command, _ []string) error {
 				r, err := a.read(cmd.Context())
 				if err != nil {

@@ -52,7 +52,7 @@ func TestPagesInABrowser(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%s: %s", err, output)
 	}
-	// The measurements are next to the screenshots.
+	// The output contains the measurements. Save it next to the screenshots.
 	if err := os.WriteFile("../../build/screenshots/status.txt", output, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func serveUI(t *testing.T, c client.WithWatch) string {
 	return "http://" + u.host + u.path
 }
 
-// memory is an API server that has only lists.
+// memory is a fake API server that serves fixed lists.
 type memory struct {
 	client.WithWatch
 	lists map[reflect.Type]client.ObjectList
@@ -96,12 +96,12 @@ func (m memory) List(_ context.Context, into client.ObjectList, options ...clien
 	return nil
 }
 
-// Watch returns a watch without any change.
+// Watch returns a watch that never reports a change.
 func (m memory) Watch(context.Context, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
 	return watch.NewFake(), nil
 }
 
-// largeCluster has Services in two pools. node-7 failed half an hour ago, and one router is down on each tenth node.
+// largeCluster returns a cluster with two pools. node-7 failed half an hour ago, and one BGP session is down on every tenth node.
 func largeCluster(services, nodes int) client.WithWatch {
 	var (
 		nodeList     corev1.NodeList
@@ -176,7 +176,7 @@ func largeCluster(services, nodes int) client.WithWatch {
 	return out
 }
 
-// Most of the time, "status" and "why" wait for the API server. This is the rest.
+// "status" and "why" spend most of their time waiting for the API server. This benchmark measures the remaining time.
 func BenchmarkLargeCluster(b *testing.B) {
 	b.Setenv("KUBECONFIG", os.DevNull)
 	c := largeCluster(10_000, 100)

@@ -41,11 +41,11 @@ func doctorCommand(a *app) *cobra.Command {
 			return printAnswer(a, checkup, printCheckup, problem)
 		},
 	}
-	command.Flags().StringVar(&link, "from-lan", "", "interface of this machine, such as eth0; the command sends ARP and NDP requests on it to see who answers for each address (needs root)")
+	command.Flags().StringVar(&link, "from-lan", "", "send ARP and NDP requests on this local interface, such as eth0, to see who answers for each address (needs root)")
 	return command
 }
 
-// askLAN sends ARP and NDP requests for each Service address and node address that is in a network of the given interface.
+// askLAN sends ARP and NDP requests for all Service and node addresses in the networks of the given interface.
 func askLAN(link string, c diagnosis.Cluster) (map[netip.Addr][]string, error) {
 	networks, err := arpquery.Networks(link)
 	if err != nil {

@@ -25,8 +25,8 @@ func drainCommand(a *app) *cobra.Command {
 	var timeout time.Duration
 	command := &cobra.Command{
 		Use:   "drain NODE",
-		Short: "Where the addresses of a node would move; with --wait, move them",
-		Long: "Where the addresses of a node would move. With --wait, the command moves them: it sets the label " + corev1.LabelNodeExcludeBalancers + ",\n" +
+		Short: "Show where the addresses of a node would move; with --wait, move them",
+		Long: "Show where the addresses of a node would move. With --wait, the command moves them: it sets the label " + corev1.LabelNodeExcludeBalancers + ",\n" +
 			"waits until the node announces nothing any more, and says when you can power it off. Over BGP, open connections through the node break.\n" +
 			"The pods of the node stay: to evict them, use kubectl drain afterwards.",
 		Example: "  kubectl herald drain node2\n  kubectl herald drain node2 --wait\n  kubectl herald drain node2 --undo",
@@ -59,7 +59,7 @@ func drainCommand(a *app) *cobra.Command {
 			if err := drain(ctx, r, node); err != nil {
 				return err
 			}
-			// The node may still serve open connections for addresses that moved away earlier. The events show when they moved.
+			// The node may still serve open connections for addresses that moved away earlier. The events show when the addresses moved.
 			if r.Cluster.Events, err = r.MoveEvents(ctx); err != nil {
 				return err
 			}
@@ -91,7 +91,7 @@ func predictDrain(c diagnosis.Cluster, node lb.NodeName) (diagnosis.Prediction, 
 	}
 	i := slices.IndexFunc(c.Objects.Nodes, func(n lb.Node) bool { return n.Name == node })
 	if i < 0 {
-		return diagnosis.Prediction{}, fmt.Errorf("there is no node %s, or you may not read it", node)
+		return diagnosis.Prediction{}, fmt.Errorf("node %s does not exist, or you have no permission to read it", node)
 	}
 	if c.IgnoresExcludeLabel() {
 		return diagnosis.Prediction{}, fmt.Errorf("the speakers run with --ignore-exclude-lb, so the label %s has no effect", corev1.LabelNodeExcludeBalancers)
@@ -132,7 +132,7 @@ func undrain(ctx context.Context, a *app, node lb.NodeName) error {
 	return nil
 }
 
-// setExcluded sets the exclude label of a node to a JSON value; null removes it.
+// setExcluded sets the exclude label of a node to a JSON value; null removes the label.
 func setExcluded(ctx context.Context, c client.Client, node lb.NodeName, value string) error {
 	o := &corev1.Node{}
 	o.Name = string(node)

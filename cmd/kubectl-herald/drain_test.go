@@ -22,6 +22,6 @@ func TestDrainCountsAServiceOnceIfBothProtocolsAnnounceIt(t *testing.T) {
 	layer2.Status.ServiceName, bgp.Status.ServiceName, other.Status.ServiceName = "web", "web", "mail"
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(layer2, bgp, other).Build()
 	if count, err := countAnnounced(t.Context(), c, "herald", "node1"); count != 2 || err != nil {
-		t.Errorf("%d Services, error %v, want 2", count, err)
+		t.Errorf("got %d Services and error %v, want 2 Services", count, err)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 func failoversCommand(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: "failovers", Short: "Which Services moved to another node in the last hour, and which BGP sessions went down", Args: cobra.NoArgs,
+		Use: "failovers", Short: "Show which Services moved to another node in the last hour, and which BGP sessions went down", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := a.readAll(cmd.Context())
 			if err != nil {
@@ -32,7 +32,7 @@ func printMoves(p printer, all diagnosis.Moves) {
 		}
 		rows = append(rows, []string{p.age(m.Time.Time), m.Service, string(m.From), string(m.To), outage, m.Reason, m.Why})
 	}
-	p.table([]string{"AGO", "SERVICE", "FROM", "TO", "OUTAGE", "REASON", "WHY NOT THERE NOW"}, rows)
+	p.table([]string{"AGO", "SERVICE", "FROM", "TO", "OUTAGE", "REASON", "STATE OF OLD NODE"}, rows)
 	rows = nil
 	for _, s := range all.Sessions {
 		outage := "still down"

@@ -37,21 +37,21 @@ import (
 
 var update = flag.Bool("update", false, "write the output of the commands to testdata/*.txt")
 
-// testdata/cluster.yaml is a cluster in which all is well, together with the real CRD. Each other YAML file contains what differs from it: fields to change,
-// new objects, and objects with a deletionTimestamp, which are deleted. These comments limit what the user can read:
+// testdata/cluster.yaml describes a healthy cluster; the test adds the real CRD of IPAddressPools. Every other YAML file contains changes to that
+// cluster: changed fields, new objects, and deleted objects (marked by a deletionTimestamp). Comments in the file limit what the user can read:
 //
 //	# forbidden: Pod Node
 //	# missing: BGPSessionState
 //	# unreachable: dial tcp 192.0.2.1:6443: connect: connection refused
 //	# denied: nodes secrets
 //
-// The last one limits what the service accounts of Herald may use. The webhook refuses invalid objects, unless a comment says what the
-// API server answers instead: "# webhook: failed calling webhook", or nothing if it accepts them.
+// "# denied:" is different: it lists resources that Herald's service accounts may not use. By default, the webhook refuses invalid objects.
+// With "# webhook: failed calling webhook", the API server returns that error instead. With an empty "# webhook:", it accepts invalid objects.
 //
-// The text file of the same name contains commands and their output in that cluster. To add a command, write only its line and run
+// For each YAML file, a text file of the same name contains commands and their output in that cluster. To add a command, write only its line and run
 // the test with -update.
 //
-// The tests in e2e/plugin show the output in a real cluster. Add a case here if it needs minutes there, or something that the cluster lacks.
+// The tests in e2e/plugin check the output in a real cluster. Add a case to this test if it would take minutes in a real cluster, or cannot be set up there.
 func TestCommands(t *testing.T) {
 	t.Setenv("KUBECONFIG", os.DevNull)
 	files, err := filepath.Glob("testdata/*.txt")
@@ -77,7 +77,7 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// Whatever the state of a cluster is, a change of nothing has no effect.
+// If nothing changes, the prediction is empty, whatever the state of the cluster is.
 func TestPredictionWithoutAChangeIsEmpty(t *testing.T) {
 	t.Setenv("KUBECONFIG", os.DevNull)
 	files, err := filepath.Glob("testdata/*.yaml")
@@ -98,7 +98,7 @@ func TestPredictionWithoutAChangeIsEmpty(t *testing.T) {
 			}
 			p := diagnosis.Predict(r.Cluster, r.Cluster)
 			if p.Lost || len(p.Services)+len(p.Owners)+len(p.Routes) > 0 {
-				t.Errorf("prediction %+v", p)
+				t.Errorf("got prediction %+v, want an empty prediction", p)
 			}
 		})
 	}
@@ -138,7 +138,7 @@ func session(t *testing.T, c client.WithWatch, text string) string {
 	return out.String()
 }
 
-// newWorld returns an API server with the objects of a healthy cluster and these changes.
+// newWorld returns an API server that contains the objects of a healthy cluster, after the given changes.
 func newWorld(t *testing.T, healthy, changes string) client.WithWatch {
 	t.Helper()
 	scheme, err := kube.Scheme()
@@ -207,7 +207,7 @@ func newWorld(t *testing.T, healthy, changes string) client.WithWatch {
 	}).Build()
 }
 
-// answerReview answers like the API server to a SubjectAccessReview, and to an invalid object.
+// answerReview simulates the API server's response when a client creates a SubjectAccessReview or an invalid object.
 func answerReview(changes string, o client.Object) error {
 	if review, ok := o.(*authorizationv1.SubjectAccessReview); ok {
 		review.Status.Allowed = !slices.Contains(commented(changes)["denied"], review.Spec.ResourceAttributes.Resource)
@@ -225,7 +225,7 @@ func answerReview(changes string, o client.Object) error {
 
 var limit = regexp.MustCompile(`(?m)^# (forbidden|missing|unreachable|denied|webhook):(.*)$`)
 
-// commented returns the words after each of these comments.
+// commented returns the words of each comment that matches limit, indexed by the keyword of the comment.
 func commented(changes string) map[string][]string {
 	out := map[string][]string{}
 	for _, match := range limit.FindAllStringSubmatch(changes, -1) {
@@ -234,7 +234,7 @@ func commented(changes string) map[string][]string {
 	return out
 }
 
-// limits returns a function that fails as the comments in a YAML file say.
+// limits returns a function that gives the error for a list request, as specified by the comments in a YAML file.
 func limits(changes string) func(client.ObjectList, []client.ListOption) error {
 	kinds := commented(changes)
 	return func(list client.ObjectList, options []client.ListOption) error {

@@ -19,8 +19,8 @@ func planCommand(a *app) *cobra.Command {
 	var deletes bool
 	command := &cobra.Command{
 		Use:   "plan -f FILE",
-		Short: "What a change of the configuration, of nodes or of Services would do, without applying it",
-		Long: "What a change of the configuration, of nodes or of Services would do, without applying it.\n\n" +
+		Short: "Predict the effect of a change to the configuration, nodes or Services, without applying the change",
+		Long: "Predict the effect of a change to the configuration, nodes or Services, without applying the change.\n\n" +
 			"The prediction uses the code of the controller and the speakers. It assumes that the pods of new Services are ready. The exit status is 2\n" +
 			"if the change would harm a Service, or if the webhook would deny the change.",
 		Example: "  kubectl herald plan -f pools.yaml\n  kustomize build | kubectl herald plan -f -\n  kubectl herald plan --delete -f old-pool.yaml",

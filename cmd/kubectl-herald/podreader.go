@@ -26,7 +26,7 @@ const (
 	tokenLifetime = 600
 )
 
-// podReader reads logs and metrics of pods, with the kubeconfig of the user.
+// podReader uses the kubeconfig of the user to read logs and metrics of pods.
 type podReader struct {
 	flags *genericclioptions.ConfigFlags
 }

@@ -12,7 +12,7 @@ import (
 
 func poolsCommand(a *app) *cobra.Command {
 	command := &cobra.Command{
-		Use: "pools", Short: "How full the pools are, and which Services may use them", Args: cobra.NoArgs,
+		Use: "pools", Short: "Show how full the pools are, and which Services may use them", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := a.read(cmd.Context())
 			if err != nil {
@@ -22,7 +22,7 @@ func poolsCommand(a *app) *cobra.Command {
 		},
 	}
 	command.AddCommand(&cobra.Command{
-		Use: "find ADDRESS", Short: "Which pool an address is in, and which Service has it", Args: cobra.ExactArgs(1),
+		Use: "find ADDRESS", Short: "Show which pool an address is in, and which Service has it", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			addr, err := netip.ParseAddr(args[0])
 			if err != nil {

@@ -29,7 +29,7 @@ func isTerminal(out io.Writer) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// showsColors follows https://no-color.org.
+// showsColors reports whether to print colors. It respects NO_COLOR (https://no-color.org).
 func showsColors(out io.Writer) bool { return isTerminal(out) && os.Getenv("NO_COLOR") == "" }
 
 // verdict prints the first line of an answer.
@@ -70,7 +70,7 @@ func (p printer) advice(problem diagnosis.Problem, indent string) {
 	}
 }
 
-// table prints rows below a header, after an empty line. It leaves out columns without any text.
+// table prints an empty line, the header and the rows. It leaves out columns without any text.
 func (p printer) table(header []string, rows [][]string) {
 	if len(rows) == 0 {
 		return
@@ -114,7 +114,7 @@ func (p printer) unreadable(kinds []diagnosis.Unreadable) {
 	}
 }
 
-// age returns the time since a moment, as kubectl prints it.
+// age returns how long ago a time was, in the format that kubectl uses.
 func (p printer) age(since time.Time) string { return duration.HumanDuration(p.now.Sub(since)) }
 
 func join[T ~string](names []T) string {

@@ -57,7 +57,7 @@ func reportCommand(a *app) *cobra.Command {
 // reportFile is a file in the archive.
 type reportFile struct{ name, content string }
 
-// reportFiles returns the answers of other commands, the objects that they are based on, the logs and the metrics.
+// reportFiles returns the answers of other commands, the objects that these answers are based on, the logs and the metrics.
 func reportFiles(ctx context.Context, a *app) ([]reportFile, error) {
 	r, err := readForOverview(ctx, a)
 	if err != nil {
@@ -89,7 +89,7 @@ func reportFiles(ctx context.Context, a *app) ([]reportFile, error) {
 	return files, nil
 }
 
-// reportObjects returns one file for each kind of objects.
+// reportObjects returns one file for each kind of object.
 func reportObjects(ctx context.Context, r *clusterreader.Reader) ([]reportFile, error) {
 	inHerald := []client.ListOption{client.InNamespace(r.Cluster.Namespace)}
 	eventsAbout := func(kind string) []client.ListOption {
@@ -131,8 +131,8 @@ func reportObjects(ctx context.Context, r *clusterreader.Reader) ([]reportFile, 
 }
 
 // encodeWithoutSecrets returns a list as YAML, without passwords and environment variables of pods. It also removes managedFields,
-// the last-applied-configuration annotation, which may repeat a password, and the label metallb.io/peer. This label holds a router's
-// address with dashes instead of colons, which --mask-addresses would miss.
+// the last-applied-configuration annotation (it may contain a password), and the label metallb.io/peer. That label holds a router's
+// address with dashes instead of colons, so --mask-addresses would not recognize the address.
 func encodeWithoutSecrets(list client.ObjectList) (string, error) {
 	if peers, ok := list.(*v1beta2.BGPPeerList); ok {
 		for i := range peers.Items {

@@ -15,7 +15,7 @@ import (
 
 func statusCommand(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: "status", Short: "Whether Herald works, and what to do about each problem", Args: cobra.NoArgs,
+		Use: "status", Short: "Show whether Herald works, and what to do about each problem", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := readForOverview(cmd.Context(), a)
 			if err != nil {
@@ -103,7 +103,7 @@ type versions struct {
 func versionCommand(a *app) *cobra.Command {
 	var onlyClient bool
 	command := &cobra.Command{
-		Use: "version", Short: "The versions of this plugin, the controllers and the speakers", Args: cobra.NoArgs,
+		Use: "version", Short: "Show the versions of this plugin, the controllers and the speakers", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			v := versions{Client: version.String()}
 			if !onlyClient {

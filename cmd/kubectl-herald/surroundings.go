@@ -23,7 +23,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// The webhook configuration and the webhook's Service have the same names in the manifests and in the chart.
+// The manifests and the chart use the same names for the webhook configuration and for the webhook's Service.
 const (
 	webhookConfiguration = "metallb-webhook-configuration"
 	webhookService       = "metallb-webhook-service"
@@ -112,7 +112,7 @@ var permissions = []permission{
 	{"speaker", "create", v1beta1.GroupVersion.Group, "bgpsessionstates", "", ""},
 }
 
-// permissionsFor returns the permissions that Herald needs in a cluster. It adds one for each password Secret of a BGPPeer.
+// permissionsFor returns the permissions that Herald needs in a cluster. It adds a permission for each password Secret of a BGPPeer.
 func permissionsFor(c diagnosis.Cluster) []permission {
 	out := slices.Clone(permissions)
 	for _, p := range c.Objects.Peers {

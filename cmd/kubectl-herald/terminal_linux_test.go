@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// openTerminal returns a terminal, and what it shows: https://man7.org/linux/man-pages/man7/pty.7.html
+// openTerminal returns a pseudoterminal and a reader for its output: https://man7.org/linux/man-pages/man7/pty.7.html
 func openTerminal(t *testing.T) (terminal *os.File, screen *bufio.Reader) {
 	t.Helper()
 	main, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -39,7 +39,7 @@ func openTerminal(t *testing.T) (terminal *os.File, screen *bufio.Reader) {
 	return terminal, bufio.NewReader(main)
 }
 
-// healthyApp returns the plugin for a healthy cluster.
+// healthyApp returns an app that is connected to a healthy cluster.
 func healthyApp(t *testing.T, out *os.File) *app {
 	t.Helper()
 	t.Setenv("KUBECONFIG", os.DevNull)
@@ -71,7 +71,7 @@ func TestOnlyTerminalsShowColors(t *testing.T) {
 	}
 }
 
-// Other users of the machine can read the command line of the browser. The address in it therefore works only once.
+// Other users of the machine can read the command line of the browser. The URL on that command line therefore works only once.
 func TestThePageOpensInTheBrowser(t *testing.T) {
 	bin := t.TempDir()
 	opened := filepath.Join(bin, "opened")

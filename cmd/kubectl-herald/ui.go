@@ -22,8 +22,8 @@ func uiCommand(a *app) *cobra.Command {
 	var port int
 	var open bool
 	command := &cobra.Command{
-		Use: "ui", Short: "A page for the browser with the state of Herald", Args: cobra.NoArgs,
-		Long: "A page for the browser with the state of Herald. The command serves it on this machine only, with your permissions, until you press Ctrl-C.",
+		Use: "ui", Short: "Show the state of Herald in a browser", Args: cobra.NoArgs,
+		Long: "Show the state of Herald in a browser. The command serves it on this machine only, with your permissions, until you press Ctrl-C.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			listener, err := new(net.ListenConfig).Listen(cmd.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", port))
 			if err != nil {
@@ -33,7 +33,7 @@ func uiCommand(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := ui.pages.Refresh(cmd.Context()); err != nil { // the first page then opens immediately
+			if err := ui.pages.Refresh(cmd.Context()); err != nil { // read now, so that the first page opens immediately
 				return err
 			}
 			fmt.Fprintf(a.Out, "http://%s%s\n", ui.host, ui.path)
@@ -58,7 +58,7 @@ func serve(ctx context.Context, listener net.Listener, handler http.Handler) err
 	return nil
 }
 
-// openBrowser opens a page if it finds a browser. The user can also open the printed address.
+// openBrowser opens a URL in the browser, if there is a browser. The user can also open the printed URL.
 func openBrowser(url string) {
 	line := []string{"setsid", "xdg-open", url} // in its own session, so that Ctrl-C does not end the browser
 	switch runtime.GOOS {
@@ -77,8 +77,8 @@ func openBrowser(url string) {
 // ui serves the status pages to the user. Other users of this machine can connect, too, so the path contains a secret.
 type ui struct {
 	host, path string
-	// link is a one-time URL that redirects to path. Other users can see it in the browser's command line. If it is used twice, it may have
-	// been stolen, so the server refuses all further requests.
+	// link is a one-time URL that redirects to path. Other users can see it in the browser's command line. A second use means that the link
+	// may have been stolen, so the server refuses all further requests.
 	link  string
 	used  atomic.Int32
 	pages *statuspage.Server

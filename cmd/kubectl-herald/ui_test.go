@@ -26,7 +26,7 @@ func keepChanging(ctx context.Context, c client.Client) {
 	}
 }
 
-// An open page learns of changes until the server ends.
+// An open page is notified of changes until the server stops.
 func TestAnOpenPageLearnsOfChanges(t *testing.T) {
 	t.Setenv("KUBECONFIG", os.DevNull)
 	ctx, stop := context.WithCancel(t.Context())
@@ -61,7 +61,7 @@ func TestAnOpenPageLearnsOfChanges(t *testing.T) {
 	first := next()
 	go keepChanging(ctx, c)
 	if second := next(); first == 0 || second <= first {
-		t.Errorf("the states have the numbers %d and %d, want two increasing ones", first, second)
+		t.Errorf("got the state numbers %d and %d, want increasing numbers above 0", first, second)
 	}
 	stop()
 	for next() != 0 { // until the server closes the connection
@@ -83,7 +83,7 @@ func newTestUI(t *testing.T, c client.WithWatch, host string) *ui {
 	return u
 }
 
-// changedUI serves the pages about a healthy cluster with these changes.
+// changedUI returns a ui for a healthy cluster to which the given changes were applied.
 func changedUI(t *testing.T, changes string) *ui {
 	t.Helper()
 	t.Setenv("KUBECONFIG", os.DevNull)
@@ -101,7 +101,7 @@ func TestPagesShowTheState(t *testing.T) {
 	for name, test := range map[string]struct{ file, path, want string }{
 		"a healthy cluster":        {"healthy", "", "Herald works."},
 		"a problem":                {"no-endpoints", "", "default/web is not announced: the Service has no ready endpoint"},
-		"the remedy":               {"no-endpoints", "", "Check the Pods and the selector of the Service."},
+		"a problem's remedy":       {"no-endpoints", "", "Check the Pods and the selector of the Service."},
 		"a pool":                   {"pools", "", `aria-label="IPv4 addresses of pool manual, from the first to the last"`},
 		"reserved addresses":       {"reserved", "", "IPv4: 1 of 51 in use, 3 reserved"},
 		"a reserved address":       {"reserved", "", `class="reserved"`},
@@ -115,10 +115,10 @@ func TestPagesShowTheState(t *testing.T) {
 		"a lost BGP session":       {"session-lost", "", "<td>12.345s</td><td>holdTimerExpired</td>"},
 		"unknown advertisements":   {"no-advertisements", "", `<td><span class="unknown">unknown</span></td>`},
 		"an unknown announcement":  {"no-states", "why?service=default/web", `<h1 class="unknown">`},
-		"a session":                {"bgp", "", "<td>node3</td><td>192.168.10.2</td>"},
+		"a BGP session":            {"bgp", "", "<td>node3</td><td>192.168.10.2</td>"},
 		"a router in the map":      {"bgp", "", "Router tor"},
 		"missing permissions":      {"developer", "", "RBAC does not allow it"},
-		"the explanation":          {"pools", "why?service=shop/api", "autoAssign is false, and the Service does not request this pool"},
+		"a Service's explanation":  {"pools", "why?service=shop/api", "autoAssign is false, and the Service does not request this pool"},
 		"a search without results": {"healthy", "?search=nothing", "No Service found."},
 		"a search by address":      {"healthy", "?search=10.200", "default/web"},
 		"a search by node":         {"healthy", "?search=node2", "default/web"},
@@ -126,13 +126,13 @@ func TestPagesShowTheState(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			u := changedUI(t, read(t, "testdata/"+test.file+".yaml"))
 			if page := u.request(http.MethodGet, u.host, u.path+test.path); page.Code != http.StatusOK || !strings.Contains(page.Body.String(), test.want) {
-				t.Errorf("status %d, page without %q:\n%s", page.Code, test.want, page.Body)
+				t.Errorf("got status %d, want 200 and a page that contains %q:\n%s", page.Code, test.want, page.Body)
 			}
 		})
 	}
 }
 
-// The controller serves the pages to several people.
+// The controller serves the pages to several users at the same time.
 func TestPagesAreMadeForSeveralBrowsers(t *testing.T) {
 	u := changedUI(t, "")
 	var browsers sync.WaitGroup
@@ -146,7 +146,7 @@ func TestPagesAreMadeForSeveralBrowsers(t *testing.T) {
 	browsers.Wait()
 }
 
-// Everybody who can create a Service or an event chooses texts on the page.
+// Anyone who can create a Service or an event controls some of the text on the page.
 func TestPagesEscapeTexts(t *testing.T) {
 	u := changedUI(t, `apiVersion: v1
 kind: Event
@@ -168,8 +168,8 @@ func TestOtherRequestsAreRefused(t *testing.T) {
 		want               int
 	}{
 		"without the secret path":      {http.MethodGet, u.host, "/", http.StatusNotFound},
-		"with a name of another site":  {http.MethodGet, "attacker.example:8080", u.path, http.StatusForbidden},
-		"with another method":          {http.MethodPost, u.host, u.path, http.StatusMethodNotAllowed},
+		"with a foreign Host header":   {http.MethodGet, "attacker.example:8080", u.path, http.StatusForbidden},
+		"with the method POST":         {http.MethodPost, u.host, u.path, http.StatusMethodNotAllowed},
 		"about a Service that is gone": {http.MethodGet, u.host, u.path + "why?service=default/none", http.StatusNotFound},
 	} {
 		if got := u.request(test.method, test.host, test.path).Code; got != test.want {

@@ -13,7 +13,7 @@ import (
 func whoCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "who [ADDRESS|NODE]",
-		Short: "Which node announces which address",
+		Short: "Show which node announces which address",
 		Args:  cobra.MaximumNArgs(1), ValidArgsFunction: completeNodes(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r, err := a.read(cmd.Context())

@@ -20,7 +20,7 @@ import (
 func whyCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "why SERVICE|ADDRESS",
-		Short: "Why clients can reach a Service, or why they cannot",
+		Short: "Show why clients can reach a Service, or why they cannot",
 		Example: "  kubectl herald why web\n" +
 			"  kubectl herald why shop/web\n" +
 			"  kubectl herald why 192.168.10.200",

@@ -289,7 +289,7 @@ spec:
                 type: integer
               communities:
                 description: |-
-                  Communities are added to the routes, at most 63. Each is one of:
+                  Communities lists up to 63 communities to add to the routes. Each is one of:
                   a standard community such as "64512:100" (RFC 1997, two numbers from 0 to 65535);
                   a large community such as "large:64512:1:2" (RFC 8092, three numbers from 0 to 4294967295);
                   an alias from a Community object;
@@ -883,9 +883,9 @@ spec:
             - peerAddress
             type: object
             x-kubernetes-validations:
-            - message: one of peerASN and dynamicASN must be set, and not both
+            - message: exactly one of peerASN and dynamicASN must be set
               rule: (has(self.peerASN) && self.peerASN != 0) != has(self.dynamicASN)
-            - message: one of peerAddress and interface must be set, and not both
+            - message: exactly one of peerAddress and interface must be set
               rule: (has(self.peerAddress) && self.peerAddress != "") != (has(self.interface)
                 && self.interface != "")
             - message: 'ebgpMultiHop is for external peers: peerASN must differ from
@@ -1218,7 +1218,7 @@ spec:
                 description: |-
                   PasswordSecret is the Secret with the TCP MD5 password. Its type must be kubernetes.io/basic-auth, with the password in the
                   key "password". It must be in Herald's namespace; the field namespace is ignored. An empty password means no signatures.
-                  Do not set it together with password.
+                  Do not set both password and passwordSecret.
                 properties:
                   name:
                     description: name is unique within a namespace to reference a
@@ -1287,9 +1287,9 @@ spec:
             - myASN
             type: object
             x-kubernetes-validations:
-            - message: one of peerASN and dynamicASN must be set, and not both
+            - message: exactly one of peerASN and dynamicASN must be set
               rule: (has(self.peerASN) && self.peerASN != 0) != has(self.dynamicASN)
-            - message: one of peerAddress and interface must be set, and not both
+            - message: exactly one of peerAddress and interface must be set
               rule: (has(self.peerAddress) && self.peerAddress != "") != (has(self.interface)
                 && self.interface != "")
             - message: 'ebgpMultiHop is for external peers: peerASN must differ from

@@ -16,29 +16,30 @@ import (
 func TestDenials(t *testing.T) {
 	ctx := testContext(t)
 	for name, c := range map[string]struct{ verb, object, want string }{
-		"a pool that overlaps with another one":             {"create", "IPAddressPool p metallb-system {addresses: [10.1.0.9/32]}", `overlaps with already defined CIDR "10.1.0.0/24" in pool "blue"`},
-		"a pool that grows into another one":                {"apply", "IPAddressPool blue metallb-system {addresses: [10.1.0.0/24, 10.2.0.7-10.2.0.9]}", "overlaps with already defined CIDR"},
-		"a pool that becomes smaller than an aggregation":   {"apply", "IPAddressPool blue metallb-system {addresses: [10.1.0.0/28]}", "invalid aggregation length 24: prefix 28 in this pool is more specific than the aggregation length for addresses 10.1.0.0/28"},
-		"an aggregation that is wider than a pool":          {"create", "BGPAdvertisement a metallb-system {aggregationLength: 16}", "invalid aggregation length 16: prefix 24 in this pool is more specific than the aggregation length"},
-		"advertisements with different local preferences":   {"create", "BGPAdvertisement a metallb-system {aggregationLength: 24, localPref: 200}", "localPref 200 contradicts localPref 100"},
-		"an invalid community":                              {"create", "BGPAdvertisement a metallb-system {communities: ['1:2:3:4:5:6:7']}", "community"},
-		"a community alias that exists already":             {"create", "Community c metallb-system {communities: [{name: here, value: '1:2'}]}", "duplicate definition of community"},
-		"a peer that exists already":                        {"create", "BGPPeer p metallb-system {myASN: 64512, peerASN: 64513, peerAddress: 192.168.10.1}", "already exists"},
-		"a peer in version v1beta1 that exists already":     {"create", "BGPPeer/v1beta1 p metallb-system {myASN: 64512, peerASN: 64513, peerAddress: 192.168.10.1}", "already exists"},
-		"a peer that exists already with another local ASN": {"create", "BGPPeer p metallb-system {myASN: 64514, peerASN: 64513, peerAddress: 192.168.10.1}", "already exists"},
-		"the deletion of a BFDProfile in use":               {"delete", "BFDProfile fast metallb-system {}", "failed to delete BFDProfile fast, used by BGPPeer tor"},
-		"an IPAddressPool in another namespace":             {"create", "IPAddressPool p default {addresses: [10.9.0.0/24]}", "resource must be created in metallb-system namespace"},
-		"a BGPAdvertisement in another namespace":           {"create", "BGPAdvertisement a default {}", "resource must be created in metallb-system namespace"},
-		"a BGPPeer in another namespace":                    {"create", "BGPPeer p default {myASN: 1, peerASN: 2, peerAddress: 192.168.10.1}", "resource must be created in metallb-system namespace"},
-		"a BFDProfile in another namespace":                 {"create", "BFDProfile b default {}", "resource must be created in metallb-system namespace"},
-		"a Community in another namespace":                  {"create", "Community c default {communities: []}", "resource must be created in metallb-system namespace"},
-		"an L2Advertisement in another namespace":           {"create", "L2Advertisement l default {}", "resource must be created in metallb-system namespace"},
+		"a pool that overlaps with another pool":          {"create", "IPAddressPool p metallb-system {addresses: [10.1.0.9/32]}", `overlaps with already defined CIDR "10.1.0.0/24" in pool "blue"`},
+		"a pool that grows into another pool":             {"apply", "IPAddressPool blue metallb-system {addresses: [10.1.0.0/24, 10.2.0.7-10.2.0.9]}", "overlaps with already defined CIDR"},
+		"a pool that becomes smaller than an aggregation": {"apply", "IPAddressPool blue metallb-system {addresses: [10.1.0.0/28]}", "invalid aggregation length 24: prefix 28 in this pool is more specific than the aggregation length for addresses 10.1.0.0/28"},
+		"an aggregation that is wider than a pool":        {"create", "BGPAdvertisement a metallb-system {aggregationLength: 16}", "invalid aggregation length 16: prefix 24 in this pool is more specific than the aggregation length"},
+		"advertisements with different local preferences": {"create", "BGPAdvertisement a metallb-system {aggregationLength: 24, localPref: 200}", "localPref 200 contradicts localPref 100"},
+		"an invalid community":                            {"create", "BGPAdvertisement a metallb-system {communities: ['1:2:3:4:5:6:7']}", "community"},
+		"a community alias that exists already":           {"create", "Community c metallb-system {communities: [{name: here, value: '1:2'}]}", "duplicate definition of community"},
+		"a peer that exists already":                      {"create", "BGPPeer p metallb-system {myASN: 64512, peerASN: 64513, peerAddress: 192.168.10.1}", "already exists"},
+		"a duplicate peer in API version v1beta1":         {"create", "BGPPeer/v1beta1 p metallb-system {myASN: 64512, peerASN: 64513, peerAddress: 192.168.10.1}", "already exists"},
+		"a duplicate peer that has another local ASN":     {"create", "BGPPeer p metallb-system {myASN: 64514, peerASN: 64513, peerAddress: 192.168.10.1}", "already exists"},
+		"the deletion of a BFDProfile in use":             {"delete", "BFDProfile fast metallb-system {}", "failed to delete BFDProfile fast, used by BGPPeer tor"},
+		"an IPAddressPool in another namespace":           {"create", "IPAddressPool p default {addresses: [10.9.0.0/24]}", "resource must be created in metallb-system namespace"},
+		"a BGPAdvertisement in another namespace":         {"create", "BGPAdvertisement a default {}", "resource must be created in metallb-system namespace"},
+		"a BGPPeer in another namespace":                  {"create", "BGPPeer p default {myASN: 1, peerASN: 2, peerAddress: 192.168.10.1}", "resource must be created in metallb-system namespace"},
+		"a BFDProfile in another namespace":               {"create", "BFDProfile b default {}", "resource must be created in metallb-system namespace"},
+		"a Community in another namespace":                {"create", "Community c default {communities: []}", "resource must be created in metallb-system namespace"},
+		"an L2Advertisement in another namespace":         {"create", "L2Advertisement l default {}", "resource must be created in metallb-system namespace"},
 	} {
 		t.Run(name, func(t *testing.T) { awaitDenial(ctx, t, c.verb, c.object, c.want) })
 	}
 }
 
-// One file moves a range to a new pool, which comes first. The second "kubectl apply" succeeds, and the Service keeps its address.
+// One file moves a range to a new pool. The new pool comes first in the file, so the first "kubectl apply" fails. The second attempt succeeds,
+// and the Service keeps its address.
 func TestOneFileMovesARange(t *testing.T) {
 	ctx := testContext(t)
 	const added = "{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: a-new, namespace: metallb-system}, spec: {addresses: [10.2.0.0/25]}}"
@@ -96,7 +97,7 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-// services have the first two addresses of the pool green.
+// services defines two Services that request the first two addresses of the pool "green".
 const services = `
 apiVersion: v1
 kind: Service
@@ -130,7 +131,7 @@ func TestValidChanges(t *testing.T) {
 	}
 }
 
-// awaitDenial waits until the webhook denies a change with a message that contains the given text. The API server and the webhook may
+// awaitDenial waits until the webhook denies a change, and the denial contains the given message. The API server and the webhook may
 // notice earlier changes a little later than the test.
 func awaitDenial(ctx context.Context, t *testing.T, verb, object, message string) {
 	t.Helper()

@@ -28,7 +28,7 @@ func TestTheWebhookIsAlwaysAvailable(t *testing.T) {
 
 	check := func(name string, replicas int, change func(*testing.T, *attempts)) {
 		t.Run(name, func(t *testing.T) {
-			// If Kubernetes stands still for two seconds, the API server calls a replica that has stopped.
+			// Repeat is needed on a busy machine: if Kubernetes stalls for two seconds, the API server calls a replica that has stopped.
 			must(t, herald.Repeat(t.Logf, func() error {
 				scale(ctx, t, replicas)
 				attempts := startAttempts(ctx, clients)
@@ -63,16 +63,16 @@ func restart(ctx context.Context, t *testing.T) {
 	scale(ctx, t, 2)
 }
 
-// attempts creates a pool that overlaps with another one, repeatedly.
+// attempts repeatedly tries to create a pool that overlaps with an existing pool.
 type attempts struct {
 	stop     context.CancelFunc
 	stopped  chan struct{}
 	denials  atomic.Int64
-	accepted []time.Duration // since the first denial
-	errors   []error         // other than denials
+	accepted []time.Duration // when each accepted attempt happened, counted from the first denial
+	errors   []error         // errors other than denials
 }
 
-// startAttempts starts the attempts. end has to end them.
+// startAttempts starts the attempts. The caller must call the method end.
 func startAttempts(ctx context.Context, clients dynamic.Interface) *attempts {
 	ctx, stop := context.WithCancel(ctx)
 	t := &attempts{stop: stop, stopped: make(chan struct{})}
@@ -108,12 +108,12 @@ func (t *attempts) run(ctx context.Context, pools dynamic.ResourceInterface) {
 	}
 }
 
-// end ends the attempts. It returns an error if one was accepted after the first denial.
+// end stops the attempts. It returns an error if an attempt was accepted after the first denial or failed unexpectedly, or if none was denied.
 func (t *attempts) end() error {
 	t.stop()
 	<-t.stopped
 	if denials := t.denials.Load(); len(t.accepted) > 0 || len(t.errors) > 0 || denials == 0 {
-		return fmt.Errorf("%d denied, %d accepted after that, at %v after the first denial; errors: %v", denials, len(t.accepted), t.accepted, t.errors)
+		return fmt.Errorf("%d attempts denied; %d accepted, at %v after the first denial; errors: %v", denials, len(t.accepted), t.accepted, t.errors)
 	}
 	return nil
 }

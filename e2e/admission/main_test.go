@@ -18,16 +18,16 @@ import (
 // root is the root directory of the repository.
 const root = "../.."
 
-// cluster is the lab, with two replicas of the controller and the configuration.
+// cluster is the lab. It runs two replicas of the controller, and has the objects of testdata/configuration.yaml.
 var cluster *lab.Lab
 
-// configuration has the existing objects.
+// configuration holds the objects that exist before each test.
 //
 //go:embed testdata/configuration.yaml
 var configuration string
 
 func TestMain(m *testing.M) {
-	// The tests do not need speakers: their pods run no program.
+	// The tests do not need speakers, so the speaker pods run no program.
 	programs := herald.Programs(root)
 	delete(programs, "ghcr.io/herald-lb/speaker")
 	herald.Fixture{Lab: lab.Options{Name: "admission", Nodes: 2, Light: true, Programs: programs}, SetUp: setUp, BeforeTests: enter}.Run(m)
@@ -57,7 +57,7 @@ func awaitWebhook(ctx context.Context) error {
 	})
 }
 
-// kubectl calls kubectl with an object, "KIND NAME NAMESPACE SPEC", and returns its output.
+// kubectl runs kubectl on an object that is given as "KIND NAME NAMESPACE SPEC", and returns the output.
 func kubectl(ctx context.Context, object string, args ...string) (string, error) {
 	part := strings.SplitN(object, " ", 4)
 	version := "v1beta1"
@@ -76,7 +76,7 @@ func run(command *exec.Cmd, input string) (string, error) {
 	return string(output), err
 }
 
-// testContext returns a context with a timeout that only ends tests that hang.
+// testContext returns a context with a long timeout, which only a hanging test reaches.
 func testContext(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)

@@ -27,7 +27,7 @@ const (
 	secretName           = "metallb-webhook-cert"
 )
 
-// caBundle returns the caBundle of all webhooks, or nil while they differ.
+// caBundle returns the caBundle that all webhooks share, or nil while their caBundles differ.
 func caBundle(ctx context.Context, t *testing.T) []byte {
 	t.Helper()
 	configuration, err := cluster.Client().AdmissionregistrationV1().ValidatingWebhookConfigurations().Get(ctx, webhookConfiguration, metav1.GetOptions{})
@@ -40,7 +40,7 @@ func caBundle(ctx context.Context, t *testing.T) []byte {
 	return configuration.Webhooks[0].ClientConfig.CABundle
 }
 
-// callWebhook sends a review to a pod like the API server does, and returns the answer. It trusts only the given CA certificates.
+// callWebhook sends an AdmissionReview to a pod, as the API server does, and returns the answer. It trusts only the given CA certificates.
 func callWebhook(ctx context.Context, pod corev1.Pod, ca []byte) (string, error) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
@@ -65,7 +65,7 @@ func callWebhook(ctx context.Context, pod corev1.Pod, ca []byte) (string, error)
 	return string(answer), err
 }
 
-// awaitReplicas waits until both replicas answer with a certificate of the given CA.
+// awaitReplicas waits until both replicas answer with a certificate signed by the given CA.
 func awaitReplicas(ctx context.Context, t *testing.T, ca []byte) {
 	t.Helper()
 	must(t, herald.Await(ctx, "both replicas to answer", func(ctx context.Context) error {
@@ -166,8 +166,8 @@ func TestCertificates(t *testing.T) {
 		awaitBundle(ctx, t, func(b []byte) bool { return bytes.Equal(b, before) })
 	})
 
-	// GitOps tools compare them for as long as Herald runs.
-	t.Run("after all that, no object differs from its manifest", func(t *testing.T) {
+	// GitOps tools keep comparing the objects with their manifests while Herald runs.
+	t.Run("no object differs from its manifest after certificates and caBundles were replaced", func(t *testing.T) {
 		for _, flags := range [][]string{
 			{"--filename=" + herald.Manifest(root)},
 			{"--filename=" + herald.Manifest(root), "--server-side", "--field-manager=gitops"},
@@ -180,7 +180,7 @@ func TestCertificates(t *testing.T) {
 	})
 }
 
-// awaitBundle waits until the caBundle meets a condition, and returns it.
+// awaitBundle waits until the caBundle meets a condition, and returns the caBundle.
 func awaitBundle(ctx context.Context, t *testing.T, wanted func([]byte) bool) (now []byte) {
 	t.Helper()
 	must(t, herald.Await(ctx, "the caBundle", func(ctx context.Context) error {
@@ -218,7 +218,7 @@ func TestScaling(t *testing.T) {
 		}))
 	})
 
-	t.Run("to no replica: changes are accepted, and problems are reported later", func(t *testing.T) {
+	t.Run("to zero replicas: changes are accepted, and problems are reported later", func(t *testing.T) {
 		scale(ctx, t, 0)
 		output, err := kubectl(ctx, overlapping, "create")
 		if err != nil {
@@ -258,13 +258,13 @@ func scale(ctx context.Context, t *testing.T, replicas int) {
 	}))
 }
 
-// awaitState waits until the ConfigurationState of the controller has a result and a text in its error summary.
+// awaitState waits until the ConfigurationState of the controller has the given result, and its error summary contains the given text.
 func awaitState(ctx context.Context, t *testing.T, result, summary string) {
 	t.Helper()
 	must(t, herald.Await(ctx, "ConfigurationState controller to be "+result, func(ctx context.Context) error {
 		output, err := run(cluster.Kubectl(ctx, "get", "configurationstate", "controller", "--namespace", herald.Namespace, "--output", "jsonpath={.status.result}: {.status.errorSummary}"), "")
 		if err == nil && (!strings.HasPrefix(output, result+": ") || !strings.Contains(output, summary)) {
-			err = fmt.Errorf("it has %q", output)
+			err = fmt.Errorf("its status is %q", output)
 		}
 		return err
 	}))

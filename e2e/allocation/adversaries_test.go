@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// contestTime is how long the adversaries go on.
+	// contestTime is how long the adversaries keep changing fields.
 	contestTime = 5 * time.Second
-	// maxWrites is how often the controller may write an object in this time.
+	// maxWrites is how often the controller may write an object during contestTime.
 	maxWrites = 20
 )
 
@@ -22,7 +22,7 @@ func TestFieldsThatSomebodyKeepsChanging(t *testing.T) {
 	checkContests(t, contestTime, maxWrites, func(*fixture) {})
 }
 
-// The new controller does not know what the last one has written.
+// The new controller does not know what the previous controller has written.
 func TestControllerRestartsWhileSomebodyChangesFields(t *testing.T) {
 	checkContests(t, 2*contestTime, 2*maxWrites, func(f *fixture) {
 		time.Sleep(contestTime)

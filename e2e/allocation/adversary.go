@@ -19,19 +19,20 @@ import (
 
 // Adversary is a program that keeps changing a field that the controller writes.
 type Adversary struct {
-	What    string // what it does
+	What    string // describes what the adversary does
 	objects dynamic.ResourceInterface
 	name    string
-	// field is the path of the field. patch is a merge patch or a JSON patch, which the adversary sends to subresource.
+	// field is the path of the field. patch is a merge patch or a JSON patch, which the adversary sends to the given subresource.
 	field       []string
 	patch       string
 	subresource []string
 }
 
-// allocatedFrom is the annotation with the pool of a Service.
+// allocatedFrom is the annotation that names the pool of a Service.
 const allocatedFrom = "metallb.io/ip-allocated-from-pool"
 
-// Adversaries returns an adversary for each field that the controller writes. They need four Services in the namespace default, and two pools.
+// Adversaries returns an adversary for each field that the controller writes. The adversaries need four Services in the namespace "default",
+// and two pools.
 func (e *Environment) Adversaries(services [4]string, pools [2]string) []Adversary {
 	service := e.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default")
 	ofHerald := func(plural string) dynamic.ResourceInterface {
@@ -55,7 +56,7 @@ func (e *Environment) Adversaries(services [4]string, pools [2]string) []Adversa
 	}
 }
 
-// Contest changes the field again whenever the controller has restored it, for the given duration. Then it waits until the field is
+// Contest runs for the given duration, and changes the field again whenever the controller has restored it. Contest then waits until the field is
 // restored, and returns how often the controller wrote the object.
 func (a Adversary) Contest(ctx context.Context, duration time.Duration) (writes int, err error) {
 	var want any
@@ -90,7 +91,7 @@ func (a Adversary) Contest(ctx context.Context, duration time.Duration) (writes 
 	})
 }
 
-// OtherLoadBalancer acts as another load balancer that changes the address of its own Service ten times a second. It returns how often
+// OtherLoadBalancer acts as another load balancer: it changes the address of its own Service ten times a second. It returns how often
 // the controller wrote the Service.
 func (e *Environment) OtherLoadBalancer(ctx context.Context, service string, duration time.Duration) (writes int, err error) {
 	objects := e.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default")
@@ -106,7 +107,7 @@ func (e *Environment) OtherLoadBalancer(ctx context.Context, service string, dur
 	})
 }
 
-// countWrites returns how often others wrote an object while act ran. act returns how often it wrote the object itself.
+// countWrites returns how often other programs wrote an object while the function act ran. act returns the number of its own writes.
 func countWrites(ctx context.Context, objects dynamic.ResourceInterface, name string, act func() (int, error)) (count int, err error) {
 	first, err := objects.Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
@@ -152,10 +153,10 @@ func (a Adversary) value(ctx context.Context) (any, error) {
 // same compares two values of the field. Some fields only have to exist.
 func (a Adversary) same(x, y any) bool {
 	switch a.field[len(a.field)-1] {
-	case "conditions": // their times differ, and the controller writes the second condition later
+	case "conditions": // the timestamps differ, and the controller writes the second condition later
 		all, _ := x.([]any)
 		return len(all) > 0
-	case "secretkey": // a controller that starts while the key is missing creates another one
+	case "secretkey": // a controller that starts while the key is missing creates a new key
 		return x != ""
 	}
 	return reflect.DeepEqual(x, y)

@@ -2,8 +2,8 @@ package allocation
 
 import "golang.org/x/sync/errgroup"
 
-// Concurrently calls run for each number below count, with a limited number of calls at the same time, and returns the first
-// error.
+// Concurrently calls run for each number below count, and returns the first error. The argument limit is the maximum number of
+// concurrent calls.
 func Concurrently(limit, count int, run func(int) error) error {
 	var group errgroup.Group
 	group.SetLimit(limit)

@@ -1,4 +1,4 @@
-// Package allocation tests the controller process alone with a real API server and the RBAC roles of the manifest. The tests
+// Package allocation tests the controller process alone, against a real API server and with the RBAC roles of the manifest. The tests
 // check the objects that the API server stores and the requests that the controller sends.
 package allocation
 
@@ -56,8 +56,7 @@ func NewEnvironment(ctx context.Context, o lab.Options, root string) (*Environme
 // Down removes the lab.
 func (e *Environment) Down(ctx context.Context) error { return lab.Down(ctx, e.Lab.Name) }
 
-// removePods removes everything from the manifest that starts pods or calls them. The Deployment stays, with 0 replicas,
-// because it is the owner of objects that the controller creates.
+// removePods returns the manifest without the parts that start pods or call them. The Deployment stays, with 0 replicas.
 func removePods(manifest string) (string, error) {
 	var kept []string
 	for document := range strings.SplitSeq(manifest, "\n---\n") {

@@ -24,8 +24,8 @@ func TestFamilies(t *testing.T) {
 		{"SingleStack IPv4", []option{ipv4}, "a-v4", []string{"10.5.0.0"}},
 		{"SingleStack IPv6", []option{ipv6}, "b-v6", []string{"fd05::"}},
 		{"RequireDualStack uses the first pool with both families", []option{dualStack}, "c-dual", []string{"10.5.1.0", "fd05:1::"}},
-		{"PreferDualStack uses a later pool if only that one has both families", []option{preferDualStack}, "c-dual", []string{"10.5.1.0", "fd05:1::"}},
-		{"IPv4 comes first, also if IPv6 is the Service's first family", []option{families(corev1.IPFamilyPolicyRequireDualStack, corev1.IPv6Protocol, corev1.IPv4Protocol)}, "c-dual", []string{"10.5.1.0", "fd05:1::"}},
+		{"PreferDualStack uses a later pool if no earlier pool has both families", []option{preferDualStack}, "c-dual", []string{"10.5.1.0", "fd05:1::"}},
+		{"IPv4 comes first, even if IPv6 is the Service's first family", []option{families(corev1.IPFamilyPolicyRequireDualStack, corev1.IPv6Protocol, corev1.IPv4Protocol)}, "c-dual", []string{"10.5.1.0", "fd05:1::"}},
 		{"PreferDualStack with a pool of the first family", []option{preferDualStack, fromPool("a-v4")}, "a-v4", []string{"10.5.0.0"}},
 		{"PreferDualStack with a pool of the second family", []option{preferDualStack, fromPool("b-v6")}, "b-v6", []string{"fd05::"}},
 	} {
@@ -63,7 +63,7 @@ func TestFamilyChanges(t *testing.T) {
 		f.awaitAddresses(svc, "a-dual", "10.6.0.0", "fd06::")
 		f.checkHistory(svc, "", "10.6.0.0", "10.6.0.0,fd06::")
 	})
-	f.subtest("the second address comes from the same pool, as soon as the pool has this family", func(f *fixture) {
+	f.subtest("the second address comes from the same pool, as soon as the pool has the second family", func(f *fixture) {
 		svc := f.createService("completed", preferDualStack, fromPool("b-v4"))
 		f.awaitAddresses(svc, "b-v4", "10.6.1.0")
 		f.checkHistory(svc, "", "10.6.1.0")

@@ -62,7 +62,7 @@ func (f *fixture) noError(err error) {
 	}
 }
 
-// await calls check until it succeeds. Its timeout is shorter than that of the test.
+// await calls check until it succeeds. It times out before the test does.
 func (f *fixture) await(what string, check func() error) {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.ctx, 5*time.Minute)
@@ -134,7 +134,7 @@ func (f *fixture) deletePool(name string) {
 
 // Services
 
-// createService creates a Service. At the end of the test it checks for repeated events and deletes the Service.
+// createService creates a Service. At the end of the test, the fixture checks for repeated events and deletes the Service.
 func (f *fixture) createService(name string, options ...option) *corev1.Service {
 	f.Helper()
 	svc, err := env.Client.CoreV1().Services(newService(name, options...).Namespace).Create(f.ctx, newService(name, options...), metav1.CreateOptions{})
@@ -146,7 +146,7 @@ func (f *fixture) createService(name string, options ...option) *corev1.Service 
 	return svc
 }
 
-// deleteService deletes a Service, but not a later one with the same name.
+// deleteService deletes a Service, but not a newer Service with the same name.
 func (f *fixture) deleteService(svc *corev1.Service) {
 	f.Helper()
 	err := env.Client.CoreV1().Services(svc.Namespace).Delete(context.WithoutCancel(f.ctx), svc.Name, metav1.DeleteOptions{
@@ -182,7 +182,7 @@ func (f *fixture) get(svc *corev1.Service) *corev1.Service {
 	return now
 }
 
-// awaitAddresses waits until a Service has exactly these addresses from the pool, in this order.
+// awaitAddresses waits until a Service has exactly the given addresses, in the given order, from the given pool.
 func (f *fixture) awaitAddresses(svc *corev1.Service, pool string, want ...string) {
 	f.Helper()
 	f.await(fmt.Sprintf("addresses %v of pool %q for Service %s", want, pool, svc.Name), func() error {
@@ -203,7 +203,7 @@ func (f *fixture) awaitAddresses(svc *corev1.Service, pool string, want ...strin
 	}
 }
 
-// awaitFailure waits until a Service has no address and a warning event with this reason and message.
+// awaitFailure waits until a Service has a warning event with the given reason and message, and has no address.
 func (f *fixture) awaitFailure(svc *corev1.Service, reason, message string) {
 	f.Helper()
 	f.awaitEvent(svc, corev1.EventTypeWarning, reason, message)
@@ -251,7 +251,7 @@ func (f *fixture) awaitEvent(svc *corev1.Service, kind, reason, message string) 
 // checkNoRepeatedEvents checks that events of a Service were repeated only after changes.
 func (f *fixture) checkNoRepeatedEvents(svc *corev1.Service) {
 	f.Helper()
-	// The observer may see a change after its event.
+	// The observer may see a change only after the event about this change was recorded.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(f.ctx), time.Minute)
 	defer cancel()
 	err := herald.Await(ctx, "a change of Service "+svc.Name+" for each repeated event", func(context.Context) error {
@@ -262,8 +262,8 @@ func (f *fixture) checkNoRepeatedEvents(svc *corev1.Service) {
 	}
 }
 
-// checkRepeatedEvents returns an error if an event was repeated more often than the Service changed, plus the number of events
-// with the same reason and another message. A restarted controller creates new events.
+// checkRepeatedEvents returns an error if an event was repeated too often. One repetition is allowed for each change of the Service, and one
+// for each event with the same reason but another message. A restarted controller creates new events.
 func checkRepeatedEvents(events []corev1.Event, changes int) error {
 	byReason := map[string]int{}
 	for _, e := range events {
@@ -298,8 +298,8 @@ metadata: {name: canary, namespace: metallb-system}
 spec: {addresses: [10.255.0.0/24], autoAssign: false}
 `
 
-// awaitProcessed waits until the controller has processed all changes of Services and is idle. It creates a Service: when this
-// one has an address, the controller has seen all earlier events of the same watch.
+// awaitProcessed waits until the controller has processed all changes of Services and is idle. It creates a canary Service. When
+// the canary has an address, the controller has seen all earlier changes, because they arrive over the same watch.
 func (f *fixture) awaitProcessed() {
 	f.Helper()
 	canary, err := env.Client.CoreV1().Services("default").Create(f.ctx, newService("", fromPool("canary"), withGenerateName("canary-")), metav1.CreateOptions{})

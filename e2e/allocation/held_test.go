@@ -16,7 +16,7 @@ import (
 // change is something that a user does.
 type change func(*fixture, *corev1.Service)
 
-// pool creates or changes a pool. Without ranges, it deletes the pool.
+// pool creates or changes a pool. If no addresses are given, it deletes the pool.
 func pool(name string, addresses ...string) change {
 	return func(f *fixture, _ *corev1.Service) {
 		if len(addresses) == 0 {
@@ -45,14 +45,14 @@ func TestARecreatedServiceGetsItsAddressBack(t *testing.T) {
 	f.awaitAddresses(f.createService("returning"), "reserving", "10.41.0.5")
 }
 
-// Each Service has addresses while a user changes pools or requests in two steps. The controller is restarted after each step.
+// Each Service must keep addresses while a user changes its pools or its request in two steps. The controller is restarted after each step.
 func TestServicesKeepTheirAddressesDuringChangesAndRestarts(t *testing.T) {
 	cases := []struct {
 		service string
 		before  []change
 		steps   [2]change
-		pool    string   // in the end
-		history []string // the addresses that the Service requests and gets, and those after the changes, if they differ
+		pool    string   // the pool of the Service after both steps
+		history []string // the addresses that the Service requests at first, followed by its final addresses if they differ
 	}{
 		{
 			"renamed-pool",

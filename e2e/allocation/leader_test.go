@@ -28,7 +28,7 @@ func (f *fixture) awaitLeader(host lab.Host) {
 	})
 }
 
-// countWrites returns the number of writes of a controller.
+// countWrites returns the number of write requests that a controller has sent.
 func (f *fixture) countWrites(c *Controller) int {
 	f.Helper()
 	requests, err := c.Requests(f.ctx)
@@ -88,8 +88,8 @@ func TestFailover(t *testing.T) {
 	f.checkNoConflicts()
 }
 
-// A leader that is suspended and continues when another controller leads must not assign the addresses that the other one has
-// assigned.
+// The leader is suspended, and resumes after another controller has become the leader. The old leader must not assign addresses that the
+// new leader has assigned.
 func TestFrozenLeader(t *testing.T) {
 	const count = 400
 	f := newFixture(t)
@@ -120,7 +120,7 @@ func TestFrozenLeader(t *testing.T) {
 	before := f.countWrites(frozen)
 	f.awaitProcessed()
 	if after := f.countWrites(frozen); after != before {
-		f.Errorf("the old leader has written %d times since it continued", after-before)
+		f.Errorf("the old leader has written %d times since it resumed", after-before)
 	}
 	f.checkAssignedOnce(created[:])
 	f.checkNoConflicts()
@@ -129,7 +129,7 @@ func TestFrozenLeader(t *testing.T) {
 	f.awaitProcessed()
 }
 
-// checkAssignedOnce checks that each Service received exactly one address, and all addresses differ.
+// checkAssignedOnce checks that each Service received exactly one address, and that all addresses differ.
 func (f *fixture) checkAssignedOnce(services []*corev1.Service) {
 	f.Helper()
 	holders := map[string]string{}

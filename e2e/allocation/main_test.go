@@ -71,7 +71,7 @@ func setUp(ctx context.Context, o lab.Options) error {
 	return err
 }
 
-// convertWithoutWebhook makes the API server convert BGPPeers itself. The webhook, which does the same, does not run here.
+// convertWithoutWebhook makes the API server convert BGPPeers itself. The API server cannot call the conversion webhook in this lab.
 func convertWithoutWebhook(ctx context.Context) error {
 	const patch = `[{"op": "replace", "path": "/spec/conversion", "value": {"strategy": "None"}}]`
 	output, err := env.Lab.Kubectl(ctx, "patch", "crd", "bgppeers.metallb.io", "--type=json", "--patch="+patch).CombinedOutput()
@@ -94,7 +94,7 @@ func convertWithoutWebhook(ctx context.Context) error {
 	}
 }
 
-// tearDown removes what setUp has created, also if setUp failed.
+// tearDown removes what setUp has created, even if setUp failed.
 func tearDown(ctx context.Context) error {
 	if controller != nil {
 		controller.Stop()
@@ -123,7 +123,7 @@ func useSeparateEnvironment(t *testing.T, o lab.Options) {
 	}
 }
 
-// likeMetalLB makes Services lose addresses that are in no pool immediately, and others get them immediately.
+// likeMetalLB turns off two delays. A Service immediately loses an address that is in no pool, and a released address is immediately free.
 var likeMetalLB = []string{"--pool-grace-period=0s", "--address-reuse-delay=0s"}
 
 // startController starts a controller and waits until it is ready.
@@ -144,7 +144,7 @@ func startSecondController(ctx context.Context, t *testing.T) *Controller {
 	return startSecond(ctx, t, ControllerOptions{Kubeconfig: controllerKubeconfig})
 }
 
-// startSecond starts an additional replica with other options. It runs on another host.
+// startSecond starts an additional replica with the given options, on the host lab.Client.
 func startSecond(ctx context.Context, t *testing.T, s ControllerOptions) *Controller {
 	t.Helper()
 	s.Binary, s.Log, s.Host = Binary(root), controllerLog, lab.Client
@@ -166,7 +166,7 @@ func restartController(ctx context.Context, t *testing.T, stop func(*Controller)
 	replaceController(ctx, t, stop, betweenRuns, controllerKubeconfig)
 }
 
-// useController replaces the controller by one with other arguments for the duration of a test.
+// useController restarts the controller with other arguments, and restores the defaults at the end of the test.
 func useController(ctx context.Context, t *testing.T, kubeconfig string, args ...string) {
 	t.Helper()
 	replaceController(ctx, t, (*Controller).Stop, func() {}, kubeconfig, args...)
@@ -186,7 +186,7 @@ func replaceController(ctx context.Context, t *testing.T, stop func(*Controller)
 	controller = c
 }
 
-// begin returns a context that ends hanging tests. If the test fails, it prints the controller's log.
+// begin returns a context whose timeout ends a hanging test. If the test fails, the controller's log is printed.
 func begin(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)

@@ -98,7 +98,7 @@ func (o *serviceObserver) isDeleted(uid types.UID) bool {
 	return h != nil && h.deleted
 }
 
-// checkGain records a conflict if another Service has an address that a Service has just received.
+// checkGain records a conflict if svc has just received an address that another Service has, and the two may not share it.
 func (o *serviceObserver) checkGain(svc *corev1.Service, address string) {
 	for uid, h := range o.services {
 		other := h.versions[len(h.versions)-1].svc
@@ -141,7 +141,7 @@ func (o *serviceObserver) allConflicts() []string {
 	return slices.Clone(o.conflicts)
 }
 
-// addressHistory returns the addresses that a Service has had, in order. "" means none.
+// addressHistory returns the addresses that a Service has had, in order. An empty string means that it had no address.
 func (o *serviceObserver) addressHistory(uid types.UID) []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -173,7 +173,7 @@ func (o *serviceObserver) changes(uid types.UID) int {
 	return reassignments + requests
 }
 
-// countWithAddress returns the number of Services that have an address and a name with this prefix.
+// countWithAddress returns the number of Services whose name starts with prefix and that have an address.
 func (o *serviceObserver) countWithAddress(prefix string) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -202,8 +202,8 @@ func (o *serviceObserver) losses() map[types.UID][]time.Time {
 	return all
 }
 
-// lostWithoutRequest reports whether the last version lacks an address of the previous one, although the request has not changed since
-// the address was assigned. The controller may answer a change that is already undone.
+// lostWithoutRequest reports whether the last version lacks an address of the previous version, although the request has not changed since
+// the address was assigned. A reverted change also counts as a change, because the controller may still react to it.
 func lostWithoutRequest(versions []version) bool {
 	now, before := versions[len(versions)-1].svc, versions[len(versions)-2].svc
 	for _, a := range addresses(before) {
@@ -226,7 +226,7 @@ func requestAnnotations(svc *corev1.Service) map[string]string {
 	return all
 }
 
-// resourceVersions returns the resource versions of all existing Services, which change with every write.
+// resourceVersions returns the resource version of each existing Service. Every write changes the resource version.
 func (o *serviceObserver) resourceVersions() map[types.UID]string {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// setNamespace creates a namespace or updates its labels. It is not deleted after the test, because that is slow.
+// setNamespace creates a namespace or updates its labels. The namespace is not deleted after the test, because deletion is slow.
 func (f *fixture) setNamespace(name string, labels map[string]string) {
 	f.Helper()
 	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
@@ -35,14 +35,14 @@ func TestPoolSelection(t *testing.T) {
 	f.setNamespace("blue", map[string]string{"colour": "blue"})
 	f.setNamespace("green", map[string]string{"colour": "green"})
 
-	f.subtest("the first pool by name", func(f *fixture) {
+	f.subtest("the first pool in alphabetical order is used", func(f *fixture) {
 		f.setPool("b", ranges("10.7.1.0/24"))
 		f.setPool("a", ranges("10.7.0.0/24"))
 		f.setPool("0-manual", ranges("10.7.2.0/24").with(`{"autoAssign": false}`))
 		svc := f.createService("by-name")
 		f.awaitAddresses(svc, "a", "10.7.0.0")
 	})
-	f.subtest("pools with serviceAllocation first, by ascending priority, 0 last", func(f *fixture) {
+	f.subtest("pools with serviceAllocation are used first, in ascending order of priority, with priority 0 last", func(f *fixture) {
 		f.setPool("a-open", ranges("10.7.0.0/24"))
 		f.setPool("b-zero", ranges("10.7.1.0/32").with(`{"serviceAllocation": {}}`))
 		f.setPool("c-twenty", ranges("10.7.2.0/32").with(`{"serviceAllocation": {"priority": 20}}`))
@@ -54,7 +54,7 @@ func TestPoolSelection(t *testing.T) {
 			f.awaitAddresses(svc, want.pool, want.address)
 		}
 	})
-	f.subtest("pools for namespaces, selected by name or by labels", func(f *fixture) {
+	f.subtest("a pool selects namespaces by name or by labels", func(f *fixture) {
 		f.setPool("named", ranges("10.7.0.0/24").with(`{"serviceAllocation": {"namespaces": ["blue"]}}`))
 		f.setPool("selected", ranges("10.7.1.0/24").with(`{"serviceAllocation": {"namespaceSelectors": [{"matchLabels": {"colour": "green"}}]}}`))
 		blue := f.createService("in-blue", inNamespace("blue"))
@@ -64,7 +64,7 @@ func TestPoolSelection(t *testing.T) {
 		other := f.createService("elsewhere")
 		f.awaitFailure(other, "AllocationFailed", "no pool with autoAssign")
 	})
-	f.subtest("pools for Services, selected by namespace and labels", func(f *fixture) {
+	f.subtest("a pool selects Services by namespace and labels", func(f *fixture) {
 		f.setPool("pinned", ranges("10.7.0.0/24").with(`{"serviceAllocation": {"namespaces": ["blue"], "serviceSelectors": [
 			{"matchLabels": {"tier": "front"}}, {"matchExpressions": [{"key": "tier", "operator": "In", "values": ["edge"]}]}]}}`))
 		for _, c := range []struct {
@@ -107,7 +107,7 @@ func TestPoolSelection(t *testing.T) {
 
 func TestAddressSelection(t *testing.T) {
 	f := newFixture(t)
-	f.subtest("the lowest free address of the first range", func(f *fixture) {
+	f.subtest("a Service gets the lowest free address of the first range", func(f *fixture) {
 		f.setPool("ordered", ranges("10.8.1.5-10.8.1.6", "10.8.0.0/31"))
 		var all []*corev1.Service
 		for i, want := range []string{"10.8.1.5", "10.8.1.6", "10.8.0.0", "10.8.0.1"} {
@@ -120,7 +120,7 @@ func TestAddressSelection(t *testing.T) {
 		f.deleteService(all[2])
 		f.awaitAddresses(waiting, "ordered", "10.8.0.0")
 	})
-	f.subtest("the oldest waiting Service first", func(f *fixture) {
+	f.subtest("the oldest waiting Service gets an address first", func(f *fixture) {
 		f.setPool("tiny", ranges("10.8.2.1/32"))
 		holder := f.createService("holder")
 		f.awaitAddresses(holder, "tiny", "10.8.2.1")
@@ -139,7 +139,7 @@ func TestAddressSelection(t *testing.T) {
 		f.deleteService(older)
 		f.awaitAddresses(younger, "tiny", "10.8.2.1")
 	})
-	f.subtest("with avoidBuggyIPs no address that ends in .0 or .255, even on request", func(f *fixture) {
+	f.subtest("with avoidBuggyIPs, no Service gets an address that ends in .0 or .255, even on request", func(f *fixture) {
 		f.setPool("avoiding", ranges("10.8.3.254-10.8.4.2", "fd08::/64").with(`{"avoidBuggyIPs": true}`))
 		for i, want := range []string{"10.8.3.254", "10.8.4.1", "10.8.4.2"} {
 			svc := f.createService(fmt.Sprintf("avoiding-%d", i))
@@ -176,7 +176,7 @@ func TestPoolChanges(t *testing.T) {
 		f.awaitEvent(outside, corev1.EventTypeNormal, "ClearAssignment", "released 10.9.0.4: 10.9.0.4 is in no pool")
 		f.checkHistory(inside, "", "10.9.0.1")
 	})
-	f.subtest("Services lose their addresses when the pool is deleted, and get them back when it is recreated", func(f *fixture) {
+	f.subtest("Services lose their addresses when the pool is deleted, and get them back when the pool is recreated", func(f *fixture) {
 		f.setPool("deleted", ranges("10.9.1.0/24"))
 		svc := f.createService("orphan", requestAddresses("10.9.1.7"))
 		f.awaitAddresses(svc, "deleted", "10.9.1.7")
@@ -229,7 +229,7 @@ func TestPoolChanges(t *testing.T) {
 		f.setPool("late", ranges("10.9.7.0/24"))
 		f.awaitAddresses(svc, "late", "10.9.7.0")
 	})
-	f.subtest("Services keep their addresses while there is no pool, also after a restart", func(f *fixture) {
+	f.subtest("Services keep their addresses while there is no pool, even after a controller restart", func(f *fixture) {
 		f.setPool("last", ranges("10.9.8.0/24"))
 		svc := f.createService("faithful", requestAddresses("10.9.8.7"))
 		f.awaitAddresses(svc, "last", "10.9.8.7")
@@ -279,13 +279,13 @@ func TestPoolStatus(t *testing.T) {
 		f.patchPoolStatus("counted", `{"status": {"assignedIPv4": 99, "availableIPv6": 0}}`)
 		f.awaitPoolStatus("counted", 0, 3, 0, 4)
 	})
-	f.subtest("the number of available addresses is limited", func(f *fixture) {
+	f.subtest("the number of available addresses is capped", func(f *fixture) {
 		f.setPool("vast", ranges("fd0a:1::/48"))
 		f.awaitPoolStatus("vast", 0, 0, 0, maxAvailable)
 	})
 }
 
-// maxAvailable is the value in the status for IPv6 ranges with 2⁶² or more addresses.
+// maxAvailable is the number of available addresses that the pool status shows for IPv6 ranges with 2⁶² or more addresses.
 const maxAvailable = math.MaxInt64
 
 func (f *fixture) patchPoolStatus(pool, patch string) {

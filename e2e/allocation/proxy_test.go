@@ -26,13 +26,13 @@ type proxy struct {
 	server *http.Server
 	url    string
 
-	// watchDelay delays the watch of Services. failurePercent is the share of writes to the status of Services that fail.
+	// watchDelay delays the watch of Services. failurePercent is the percentage of Service status writes that fail.
 	watchDelay     atomic.Int64
 	failurePercent atomic.Int64
 	failedWrites   atomic.Int64 // number of failed writes
 }
 
-// startProxy starts a proxy on the host control.
+// startProxy starts a proxy on the control host.
 func startProxy(ctx context.Context, e *Environment) (*proxy, error) {
 	config := rest.AnonymousClientConfig(e.Lab.RESTConfig())
 	var err error
@@ -81,7 +81,7 @@ func (p *proxy) serve(forward http.Handler, w http.ResponseWriter, r *http.Reque
 	p.fail(forward, w, r)
 }
 
-// fail answers a write with one of three errors, or executes it and closes the connection without an answer.
+// fail answers a write with one of three errors, or forwards the write and closes the connection without an answer.
 func (p *proxy) fail(forward http.Handler, w http.ResponseWriter, r *http.Request) {
 	switch rand.IntN(4) {
 	case 0:

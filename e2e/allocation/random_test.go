@@ -157,7 +157,7 @@ func checkSharing(services []corev1.Service) error {
 	return nil
 }
 
-// checkLossesExplained checks that there is an event for each address that a Service lost without a change of its request. It
+// checkLossesExplained checks that a Service has an event if it lost an address although its request had not changed. The check
 // ignores losses before the last restart, because the killed controller may have written the status but not yet the event.
 func (f *fixture) checkLossesExplained(restarted time.Time) {
 	f.Helper()

@@ -17,10 +17,10 @@ import (
 type Requests map[string]int
 
 // Writes returns the number of requests that change objects. It does not include POST: most POST requests create events, and
-// others authenticate the client that reads these metrics.
+// the others authenticate the client that reads these metrics.
 func (r Requests) Writes() int { return r["PUT"] + r["PATCH"] + r["DELETE"] }
 
-// Since returns the requests after an earlier measurement.
+// Since returns the requests that were sent since an earlier measurement.
 func (r Requests) Since(earlier Requests) Requests {
 	out := Requests{}
 	for method, count := range r {
@@ -37,10 +37,10 @@ const leaseWrites = "metallb_controller_lease_writes_total "
 // leaseRenewals is the key for the value of leaseWrites in Requests.
 const leaseRenewals = "renewals"
 
-// The pattern excludes requests without an answer, which have the code <error>. Most of them were never sent.
+// The pattern excludes requests without an answer, which have the code <error>. Most of those requests were never sent.
 var requestMetric = regexp.MustCompile(`^rest_client_requests_total\{code="\d+",.*method="([A-Z]+)".*\} (.+)$`)
 
-// Requests reads client-go's counters from the metrics of the controller, without renewals of the Lease. The Lease may be renewed while
+// Requests reads client-go's counters from the controller's metrics, and subtracts the Lease renewals. The Lease may be renewed while
 // the counters are read, so Requests reads them again until two results are equal.
 func (c *Controller) Requests(ctx context.Context) (Requests, error) {
 	before, err := c.requests(ctx)
@@ -77,7 +77,7 @@ func (c *Controller) requests(ctx context.Context) (Requests, error) {
 	return all, nil
 }
 
-// addLine adds the value of a metric, if it counts requests.
+// addLine adds the value in one line of the metrics, if that metric counts requests.
 func (r Requests) addLine(line string) error {
 	method, value := leaseRenewals, ""
 	if m := requestMetric.FindStringSubmatch(line); m != nil {

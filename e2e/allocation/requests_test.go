@@ -34,7 +34,7 @@ func TestHandledServices(t *testing.T) {
 		next := f.createService("next")
 		f.awaitAddresses(next, "handled", "10.1.0.0")
 	})
-	f.subtest("with --lb-class only Services of that class get addresses", func(f *fixture) {
+	f.subtest("with --lb-class, only Services of that class get addresses", func(f *fixture) {
 		useController(f.ctx, f.T, controllerKubeconfig, "--lb-class=example.com/ours")
 		ours := f.createService("our-class", withClass("example.com/ours"))
 		none := f.createService("no-class")
@@ -67,7 +67,7 @@ func TestRequestedAddresses(t *testing.T) {
 		{"address in spec.loadBalancerIP", []option{requestLoadBalancerIP("10.2.0.9")}, "requested-v4", []string{"10.2.0.9"}},
 		{"address in the deprecated annotation", []option{withAnnotation("metallb.universe.tf/loadBalancerIPs", "10.2.0.10")}, "requested-v4", []string{"10.2.0.10"}},
 		{"address of a pool with autoAssign: false", []option{requestAddresses("10.2.2.7")}, "requested-manual", []string{"10.2.2.7"}},
-		{"address and pool", []option{requestAddresses("10.2.0.11"), fromPool("requested-v4")}, "requested-v4", []string{"10.2.0.11"}},
+		{"address and pool requested together", []option{requestAddresses("10.2.0.11"), fromPool("requested-v4")}, "requested-v4", []string{"10.2.0.11"}},
 	} {
 		f.subtest(c.name, func(f *fixture) {
 			svc := f.createService("requesting", c.options...)
@@ -95,7 +95,7 @@ func TestRequestedAddresses(t *testing.T) {
 		})
 	}
 
-	f.subtest("a Service gets another address when it requests another one", func(f *fixture) {
+	f.subtest("a Service gets a new address when its request changes", func(f *fixture) {
 		svc := f.createService("moved", requestAddresses("10.2.0.20"))
 		f.awaitAddresses(svc, "requested-v4", "10.2.0.20")
 		f.updateService(svc, requestAddresses("10.2.0.21"))
@@ -103,7 +103,7 @@ func TestRequestedAddresses(t *testing.T) {
 		f.awaitEvent(svc, corev1.EventTypeNormal, "ClearAssignment", "10.2.0.20")
 		f.awaitEvent(svc, corev1.EventTypeNormal, "IPAllocated", "10.2.0.21")
 	})
-	f.subtest("the same request in another order changes nothing", func(f *fixture) {
+	f.subtest("reordering the requested addresses changes nothing", func(f *fixture) {
 		svc := f.createService("reordered", requestAddresses("10.2.1.30,fd02:1::30"), dualStack)
 		f.awaitAddresses(svc, "requested-dual", "10.2.1.30", "fd02:1::30")
 		f.updateService(svc, requestAddresses("fd02:1::30,10.2.1.30"))
@@ -122,7 +122,7 @@ func TestRequestedAddresses(t *testing.T) {
 		f.awaitEvent(svc, corev1.EventTypeWarning, "LoadBalancerFailed", "10.2.0.two")
 		f.checkHistory(svc, "", "10.2.0.23")
 	})
-	f.subtest("an address in use is assigned when it is released", func(f *fixture) {
+	f.subtest("a waiting Service gets the requested address when the holder releases it", func(f *fixture) {
 		holder := f.createService("holder", requestAddresses("10.2.0.24"))
 		f.awaitAddresses(holder, "requested-v4", "10.2.0.24")
 		waiting := f.createService("waiting", requestAddresses("10.2.0.24"))
@@ -155,7 +155,7 @@ func TestRequestedPools(t *testing.T) {
 			f.updateService(svc, touch)
 			f.awaitProcessed()
 		}
-		// Events are written in order, so when this one exists, all earlier ones exist too.
+		// Events are written in order, so when the event of a later Service exists, all earlier events exist too.
 		later := f.createService("after-deprecated", fromPool("second"))
 		f.awaitEvent(later, corev1.EventTypeNormal, "IPAllocated", "10.3.1.1")
 		if n := f.countEvents(svc, "deprecatedAnnotation"); n != 1 {
@@ -185,7 +185,7 @@ func TestRequestedPools(t *testing.T) {
 		svc := f.createService("from-first", fromPool("first"), ipv6)
 		f.awaitFailure(svc, "AllocationFailed", "first")
 	})
-	f.subtest("a Service gets an address of another pool when it requests that pool, and keeps it when the request is removed", func(f *fixture) {
+	f.subtest("a Service moves to the pool that it requests, and keeps the new address when the request is removed", func(f *fixture) {
 		svc := f.createService("mover", fromPool("first"))
 		f.awaitAddresses(svc, "first", "10.3.0.0")
 		f.updateService(svc, fromPool("second"))

@@ -50,7 +50,7 @@ func TestRestartWritesNothing(t *testing.T) {
 	}
 }
 
-// awaitNoRequests waits until the controller sends no more writes. It writes the status of pools a second after that of Services.
+// awaitNoRequests waits until the controller sends no more writes. The controller writes pool statuses one second after Service statuses.
 func (f *fixture) awaitNoRequests() {
 	f.Helper()
 	last := -1
@@ -97,7 +97,7 @@ func TestKillDuringBurst(t *testing.T) {
 	f.checkNoConflicts()
 }
 
-// checkCountWithAddress returns an error if fewer Services with a prefix have an address.
+// checkCountWithAddress returns an error if fewer than count Services with this name prefix have an address.
 func checkCountWithAddress(count int, prefix string) error {
 	if served := observer.countWithAddress(prefix); served < count {
 		return fmt.Errorf("%d Services have an address", served)
@@ -105,7 +105,7 @@ func checkCountWithAddress(count int, prefix string) error {
 	return nil
 }
 
-// writeStatus writes addresses into the status of a Service, like an earlier controller.
+// writeStatus writes addresses into the status of a Service, as an earlier controller would have done.
 func (f *fixture) writeStatus(svc *corev1.Service, pool string, ips ...string) {
 	f.Helper()
 	now := f.get(svc)

@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// metallbRoles are the roles of MetalLB's controller. They allow update of statuses, but not patch.
+// metallbRoles are the roles of MetalLB's controller. For the status of Services and pools, they allow the verb update, but not patch.
 const metallbRoles = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -48,7 +48,7 @@ func TestWithRolesOfMetalLB(t *testing.T) {
 	f.Cleanup(func() {
 		ctx := context.WithoutCancel(f.ctx)
 		f.noError(env.Lab.Apply(ctx, heraldRoles))
-		f.noError(convertWithoutWebhook(ctx)) // the CRDs were applied, too
+		f.noError(convertWithoutWebhook(ctx)) // heraldRoles also contains the CRDs
 	})
 
 	f.noError(env.Client.CoreV1().Secrets(herald.Namespace).Delete(f.ctx, "memberlist", metav1.DeleteOptions{}))

@@ -12,7 +12,7 @@ import (
 	"k8s.io/client-go/util/retry"
 )
 
-// The test is the other load balancer.
+// The test itself acts as the other load balancer.
 func TestAnotherLoadBalancerWritesTheStatus(t *testing.T) {
 	f := newFixture(t)
 	f.setPool("contested", ranges("10.20.0.0/24"))

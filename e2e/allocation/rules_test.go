@@ -28,8 +28,8 @@ type apiTestCase struct {
 	object *unstructured.Unstructured
 }
 
-// TestSchemaValidation runs the test cases of package api with a real API server. It is in this package because no webhook runs
-// here: Herald's webhook rejects objects outside Herald's namespace.
+// TestSchemaValidation runs the test cases of package api against a real API server. The test is in this package because no webhook runs
+// here. Herald's webhook rejects objects outside Herald's namespace.
 func TestSchemaValidation(t *testing.T) {
 	ctx := begin(t)
 	if err := env.Lab.Apply(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+rulesNamespace+"}}"); err != nil {

@@ -16,7 +16,7 @@ func TestSharedAddresses(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		first, second []option
-		message       string // event of the second Service; empty if it may share the address
+		message       string // text in the event of the second Service; empty if the Services may share the address
 	}{
 		{"policy Cluster, different pods", []option{sharing("k"), port(80)}, []option{sharing("k"), port(443), withSelector("other")}, ""},
 		{"same port with TCP and UDP", []option{sharing("k"), port(53)}, []option{sharing("k"), port(53), udp}, ""},
@@ -25,7 +25,7 @@ func TestSharedAddresses(t *testing.T) {
 		{"policies Local and Cluster", []option{sharing("k"), local, port(80)}, []option{sharing("k"), port(443)}, "need the same selector"},
 		{"same port", []option{sharing("k"), port(80)}, []option{sharing("k"), port(80)}, "TCP/80"},
 		{"different keys", []option{sharing("k"), port(80)}, []option{sharing("l"), port(443)}, "keys differ"},
-		{"only one has a key", []option{sharing("k"), port(80)}, []option{port(443)}, "not shared"},
+		{"only one Service has a key", []option{sharing("k"), port(80)}, []option{port(443)}, "not shared"},
 		{"empty keys", []option{sharing(""), port(80)}, []option{sharing(""), port(443)}, "not shared"},
 		{"key in the deprecated annotation", []option{withAnnotation("metallb.universe.tf/allow-shared-ip", "k"), port(80)}, []option{sharing("k"), port(443)}, ""},
 	} {
@@ -50,7 +50,7 @@ func TestSharedAddresses(t *testing.T) {
 		third := f.createService("third", sharing("k"), port(80), dualStack)
 		f.awaitAddresses(third, "shared", "10.4.0.1", "fd04::1")
 	})
-	f.subtest("a Service that sets its key keeps its address, and a waiting Service can share it", func(f *fixture) {
+	f.subtest("a Service that sets its key keeps its address, and a waiting Service can share that address", func(f *fixture) {
 		holder := f.createService("holder", requestAddresses("10.4.0.7"), port(80))
 		f.awaitAddresses(holder, "shared", "10.4.0.7")
 		waiting := f.createService("waiting", requestAddresses("10.4.0.7"), port(443), sharing("k"))
@@ -78,7 +78,7 @@ func TestSharedAddresses(t *testing.T) {
 		f.awaitAddresses(leaves, "shared", "10.4.0.1")
 		f.checkHistory(stays, "", "10.4.0.0")
 	})
-	f.subtest("a Service gets another address when its port becomes the same", func(f *fixture) {
+	f.subtest("a Service gets another address when its new port conflicts with the other Service", func(f *fixture) {
 		stays := f.createService("stays", sharing("k"), port(80))
 		f.awaitAddresses(stays, "shared", "10.4.0.0")
 		leaves := f.createService("leaves", sharing("k"), port(443))

@@ -14,7 +14,7 @@ import (
 )
 
 // useProxy connects the controller to the API server through a proxy for the duration of a test. The proxy delays the watch of
-// Services and lets a percentage of the writes fail.
+// Services and makes a percentage of the status writes fail.
 func (f *fixture) useProxy(watchDelay time.Duration, failurePercent int64) *proxy {
 	f.Helper()
 	p, err := startProxy(f.ctx, env)
@@ -42,7 +42,7 @@ func TestDelayedWatch(t *testing.T) {
 	waiting := f.createService("waiting")
 	f.awaitFailure(waiting, "AllocationFailed", "lagging")
 
-	// Changes that the controller processes before the watch shows the assignment.
+	// The controller processes these changes before the watch shows the assignment.
 	changed := f.updateService(all[3], withLabel("touched", "yes"), port(8080))
 	f.updateService(all[4], ipv4)
 	f.deleteService(all[5])

@@ -15,11 +15,11 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// These flags are used in existing Deployments.
+// TestWebhookFlags checks the webhook flags that existing Deployments use.
 func TestWebhookFlags(t *testing.T) {
 	const (
 		defaultName = "metallb-webhook-service.metallb-system.svc"
-		// The role of the controller allows only the Secret with the default name.
+		// The role of the controller allows only the Secret with the default name, so another name needs admin permissions.
 		admin = true
 	)
 	f := newFixture(t)
@@ -36,7 +36,7 @@ func TestWebhookFlags(t *testing.T) {
 		{"disabled", []string{"--webhook-mode=disabled"}, !admin, "", ""},
 		{"webhook only", []string{"--webhook-mode=onlywebhook"}, !admin, defaultName, "http/1.1"},
 		{"existing certificate", []string{"--disable-cert-rotation", "--cert-dir=" + dir}, !admin, "given.example.com", "http/1.1"},
-		{"other names of Service and Secret", []string{"--cert-service-name=hook", "--webhook-secret=hook-cert"}, admin, "hook.metallb-system.svc", "http/1.1"},
+		{"custom Service and Secret names", []string{"--cert-service-name=hook", "--webhook-secret=hook-cert"}, admin, "hook.metallb-system.svc", "http/1.1"},
 	} {
 		f.subtest(c.name, func(f *fixture) {
 			start := ControllerOptions{Kubeconfig: controllerKubeconfig, Args: c.args}

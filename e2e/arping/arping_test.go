@@ -31,14 +31,14 @@ func TestLatenciesByTargetAndSender(t *testing.T) {
 	m.pending[1][0].Store(int64(3 * time.Second))
 	m.record(from(8, 1), 4*time.Second)
 	m.record(from(8, 1), 5*time.Second) // a second reply does not count
-	m.record(from(7, 1), 5*time.Second) // nor does a reply for another target
-	m.sending(1, 0)                     // the request before this one had no reply
+	m.record(from(7, 1), 5*time.Second) // a reply for another target does not count
+	m.sending(1, 0)                     // the previous request had no reply
 	got := m.latencies()
 	if len(got[0].Took) != 1 || got[0].Took[0] != 3*time.Second || got[0].Lost != 1 {
-		t.Errorf("first target: %+v, want one reply after 3 s and one lost", got[0])
+		t.Errorf("first target: %+v, want one reply after 3 s and one lost request", got[0])
 	}
 	if len(got[1].Took) != 0 || got[1].Lost != 2 {
-		t.Errorf("second target: %+v, want two lost", got[1])
+		t.Errorf("second target: %+v, want two lost requests", got[1])
 	}
 }
 
@@ -52,12 +52,12 @@ func TestOverlap(t *testing.T) {
 		requests int
 		want     time.Duration
 	}{
-		"no host":                         {nil, 0, 0},
-		"one host":                        {[]Reply{from(1, "a"), from(2, "a"), from(2, "a")}, 0, 0},
-		"two hosts, one at a time":        {[]Reply{from(1, "a"), from(2, "b")}, 0, 0},
-		"two hosts for one request":       {[]Reply{from(1, "a"), from(1, "b"), from(2, "b")}, 1, 0},
-		"a host that replies again later": {[]Reply{from(1, "a"), from(1, "b"), from(2, "a"), from(2, "b"), from(9, "b"), from(9, "a")}, 2, time.Second},
-		"two hosts that both reply":       {[]Reply{from(1, "a"), from(2, "a"), from(2, "b"), from(3, "b"), from(4, "b"), from(4, "a"), from(5, "b")}, 3, 2 * time.Second},
+		"no host":                           {nil, 0, 0},
+		"one host":                          {[]Reply{from(1, "a"), from(2, "a"), from(2, "a")}, 0, 0},
+		"two hosts, one at a time":          {[]Reply{from(1, "a"), from(2, "b")}, 0, 0},
+		"two hosts reply to one request":    {[]Reply{from(1, "a"), from(1, "b"), from(2, "b")}, 1, 0},
+		"a second overlap after a long gap": {[]Reply{from(1, "a"), from(1, "b"), from(2, "a"), from(2, "b"), from(9, "b"), from(9, "a")}, 2, time.Second},
+		"an overlap with a short gap":       {[]Reply{from(1, "a"), from(2, "a"), from(2, "b"), from(3, "b"), from(4, "b"), from(4, "a"), from(5, "b")}, 3, 2 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := Overlap(c.replies); got != c.want {

@@ -14,7 +14,7 @@ type Flood struct {
 	PerSecond int
 }
 
-// SendFlood sends requests until the context ends, and returns their number.
+// SendFlood sends requests until the context ends, and returns how many it sent.
 func SendFlood(ctx context.Context, f Flood) (sent int, err error) {
 	s, err := open(f.Link, 0, 0)
 	if err != nil {

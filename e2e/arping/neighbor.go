@@ -26,7 +26,7 @@ type ndpSocket struct {
 	link *net.Interface
 }
 
-// openNDP opens a socket. Its read returns after the timeout.
+// openNDP opens a socket. A read on the socket waits no longer than the timeout.
 func openNDP(link string, timeout time.Duration) (*ndpSocket, error) {
 	ifi, err := net.InterfaceByName(link)
 	if err != nil {
@@ -51,7 +51,7 @@ func openNDP(link string, timeout time.Duration) (*ndpSocket, error) {
 
 func (s *ndpSocket) close() { _ = unix.Close(s.fd) }
 
-// send sends a neighbor solicitation. The kernel chooses the sender, and writes the checksum.
+// send sends a neighbor solicitation. The kernel chooses the source address, and writes the checksum.
 func (s *ndpSocket) send(_, target netip.Addr) error {
 	to := &unix.SockaddrInet6{ZoneId: uint32(s.link.Index), Addr: solicitedNode(target)}
 	if err := unix.Sendto(s.fd, solicitation(target, s.link.HardwareAddr), 0, to); err != nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// OwnerWatch describes repeated requests for one address, to see which hosts answer at which time.
+// OwnerWatch describes repeated requests for one address, to see which hosts answer and when.
 type OwnerWatch struct {
 	Link     string
 	Sender   netip.Addr // not used for IPv6
@@ -62,7 +62,7 @@ func openFor(w OwnerWatch) (asker, error) {
 	return open(w.Link, opReply, w.Interval)
 }
 
-// maxGap is how many requests in a row may lack the second reply within a series, because a host may reply too late.
+// maxGap is how many consecutive requests may lack a second reply without ending a series. A gap is allowed because a host may reply too late.
 const maxGap = 2
 
 // Overlap returns the duration of the longest series of requests to which several hosts replied.
@@ -71,7 +71,7 @@ func Overlap(replies []Reply) time.Duration {
 	return last.Sent.Sub(first.Sent)
 }
 
-// OverlapRequests returns the number of requests in the longest series to which several hosts replied. Unlike the duration, it does not
+// OverlapRequests returns the length of the longest series of requests to which several hosts replied. Unlike the duration, this count does not
 // grow when the machine is too busy to send requests.
 func OverlapRequests(replies []Reply) int {
 	first, last := longestOverlap(replies)

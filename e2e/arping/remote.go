@@ -14,7 +14,7 @@ import (
 	"syscall"
 )
 
-// Host returns a command that runs on a host, such as lab.Lab's Command for one of its hosts.
+// Host returns a command that runs on a host, for example by calling lab.Lab.Command.
 type Host func(ctx context.Context, args ...string) (*exec.Cmd, error)
 
 // job describes the work that the program does on a host.
@@ -28,7 +28,7 @@ type job struct {
 const jobVariable = "HERALD_ARPING"
 
 // RunJob must be the first call in programs that use the functions below. These functions start the program again on
-// a host, with a job. In this second process, RunJob runs the job and exits. Otherwise it returns.
+// a host, with a job. In this second process, RunJob runs the job and exits. In the original process, RunJob returns.
 func RunJob() {
 	if os.Getenv(jobVariable) == "" {
 		return
@@ -66,25 +66,28 @@ func run(input io.Reader) error {
 
 // MeasureLatenciesFrom runs MeasureLatencies on a host.
 func MeasureLatenciesFrom(ctx context.Context, host Host, r Requests) (latencies []Latencies, err error) {
-	return latencies, runOn(ctx, host, job{Requests: &r}, &latencies, nil)
+	err = runOn(ctx, host, job{Requests: &r}, &latencies, nil)
+	return latencies, err
 }
 
-// WatchOwnersFrom runs WatchOwners on a host. It calls started when the program runs there.
+// WatchOwnersFrom runs WatchOwners on a host. It calls the function started as soon as the program is running on the host.
 func WatchOwnersFrom(ctx context.Context, host Host, w OwnerWatch, started func()) (replies []Reply, err error) {
 	started = sync.OnceFunc(started)
-	defer started() // after an error
-	return replies, runOn(ctx, host, job{Owners: &w}, &replies, started)
+	defer started() // in case the program fails to start
+	err = runOn(ctx, host, job{Owners: &w}, &replies, started)
+	return replies, err
 }
 
 // SendFloodFrom runs SendFlood on a host.
 func SendFloodFrom(ctx context.Context, host Host, f Flood) (sent int, err error) {
-	return sent, runOn(ctx, host, job{Flood: &f}, &sent, nil)
+	err = runOn(ctx, host, job{Flood: &f}, &sent, nil)
+	return sent, err
 }
 
 // messages collects the messages that a program prints.
 type messages struct {
 	text  bytes.Buffer // not embedded: io.Copy would call its ReadFrom instead of Write
-	first func()       // is called before the first message; may be nil
+	first func()       // called before the first message; may be nil
 }
 
 func (m *messages) Write(text []byte) (int, error) {
@@ -94,8 +97,8 @@ func (m *messages) Write(text []byte) (int, error) {
 	return m.text.Write(text)
 }
 
-// runOn starts this program on a host with a job, and calls written when the program prints its first message. When the context ends, the
-// program stops and still returns its result.
+// runOn starts this program on a host with a job, and calls the function written when the program prints its first message. When the
+// context ends, the program stops and still returns its result.
 func runOn(ctx context.Context, host Host, j job, result any, written func()) error {
 	text, err := json.Marshal(j)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Responder answers ARP requests for addresses that no interface has, like a load balancer.
+// Responder acts like a load balancer: it answers ARP requests for addresses that no interface has.
 type Responder struct{ socket *socket }
 
 // NewResponder opens a Responder on a link.
@@ -20,7 +20,7 @@ func NewResponder(link string) (*Responder, error) {
 	return &Responder{s}, nil
 }
 
-// Run answers the requests for which owns returns true, until the context ends.
+// Run answers the requests for which the function owns returns true, until the context ends.
 func (r *Responder) Run(ctx context.Context, owns func(netip.Addr) bool) error {
 	defer r.socket.close()
 	for ctx.Err() == nil {
@@ -39,5 +39,5 @@ func (r *Responder) Run(ctx context.Context, owns func(netip.Addr) bool) error {
 	return nil
 }
 
-// Announce sends a gratuitous ARP request: this host has the address now.
+// Announce sends a gratuitous ARP request, which says that this host now has the address.
 func (r *Responder) Announce(address netip.Addr) error { return r.socket.send(address, address) }

@@ -1,5 +1,5 @@
 // Package arping sends ARP requests at a steady pace. It measures how long replies take, shows which hosts
-// answer for an address, also for an IPv6 one, and floods a network with requests. Its sockets belong to the network
+// answer for an IPv4 or IPv6 address, and floods a network with requests. Its sockets belong to the network
 // namespace of the process.
 package arping
 
@@ -25,11 +25,11 @@ const (
 type socket struct {
 	fd      int
 	mac     [6]byte
-	receive uint32 // the operation that it receives
+	receive uint32 // the ARP operation that the socket receives
 }
 
-// open opens a socket that sends. If receive is not 0, it also receives ARP packets with this operation, and read returns after
-// the timeout.
+// open opens a socket for sending. If the parameter receive is not 0, the socket also receives ARP packets with that operation. A read
+// waits no longer than the timeout.
 func open(link string, receive uint32, timeout time.Duration) (*socket, error) {
 	ifi, err := net.InterfaceByName(link)
 	if err != nil {
@@ -58,11 +58,11 @@ func open(link string, receive uint32, timeout time.Duration) (*socket, error) {
 	return s, nil
 }
 
-// only returns a filter that drops all ARP packets with another operation.
+// only returns a filter that accepts only ARP packets with the given operation.
 func only(operation uint32) []unix.SockFilter {
 	return []unix.SockFilter{
-		{Code: unix.BPF_LD | unix.BPF_H | unix.BPF_ABS, K: 20},                       // the operation
-		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, Jt: 0, Jf: 1, K: operation}, // or skip one
+		{Code: unix.BPF_LD | unix.BPF_H | unix.BPF_ABS, K: 20},                       // load the operation
+		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, Jt: 0, Jf: 1, K: operation}, // if it differs, skip the next instruction
 		{Code: unix.BPF_RET | unix.BPF_K, K: 1 << 16},
 		{Code: unix.BPF_RET | unix.BPF_K, K: 0},
 	}
@@ -101,7 +101,7 @@ func request(mac [6]byte, sender, target netip.Addr) []byte {
 	return frame(opRequest, broadcast, packet{mac: mac, address: sender, receiver: target})
 }
 
-// frame returns an Ethernet frame with a packet. The target hardware address of a reply is that of its receiver.
+// frame returns an Ethernet frame with a packet. In a reply, the target hardware address is the destination MAC address.
 func frame(operation byte, to [6]byte, p packet) []byte {
 	frame := make([]byte, frameLength)
 	copy(frame, to[:])
@@ -117,7 +117,7 @@ func frame(operation byte, to [6]byte, p packet) []byte {
 	return frame
 }
 
-// packet is an ARP packet to receiver, sent by the host with the MAC address mac and the IP address address.
+// packet is an ARP packet. The fields mac and address identify the sender, and the field receiver is the target IP address.
 type packet struct {
 	mac      [6]byte
 	address  netip.Addr

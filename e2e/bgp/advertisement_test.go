@@ -107,14 +107,14 @@ func checkCommunities(got, wanted []string) error {
 }
 
 func checkMED(r router.Route, wanted *uint32) error {
-	// Without a MED, FRR and BIRD show none.
+	// If a route has no MED, FRR and BIRD do not show a default value.
 	if (r.MED == nil) != (wanted == nil) || (wanted != nil && *r.MED != *wanted) {
 		return fmt.Errorf("the MED is %v, want %v", r.MED, wanted)
 	}
 	return nil
 }
 
-// checkPrepended expects the nodes' ASN this many times in the path over an external session, and an empty path over an internal one.
+// checkPrepended checks the AS path. Over an external session it must repeat the nodes' ASN as often as given; over an internal one it must be empty.
 func checkPrepended(r router.Route, external bool, times int) error {
 	var wanted []uint32
 	if external {
@@ -137,8 +137,8 @@ func TestAggregateRemainsUntilTheLastServiceIsDeleted(t *testing.T) {
 	awaitRoutes(ctx, t, frr, aggregate, nil, anyRoute)
 }
 
-// checkRouteRemains checks that an earlier change does not remove the route. It waits until another route was added and
-// removed, because the speakers process changes in order.
+// checkRouteRemains checks that an earlier change does not remove the route. It adds and removes a marker route. The speakers process
+// changes in order, so the marker shows that they have processed the earlier change.
 func checkRouteRemains(ctx context.Context, t *testing.T, r bgpRouter, prefix netip.Prefix) {
 	t.Helper()
 	marker := service(ctx, t, "marker")
@@ -160,7 +160,7 @@ func TestAdvertisementSelectors(t *testing.T) {
 		{"some peers", []string{"peers: [bird]"}, nil, nodeAddresses()},
 		{"some nodes", []string{onNode("node2")}, []netip.Addr{node2.V4}, []netip.Addr{node2.V4}},
 		{"pools by label", []string{"ipAddressPoolSelectors: [{matchLabels: {kind: routed}}]"}, nodeAddresses(), nodeAddresses()},
-		{"no pool by label", []string{"ipAddressPoolSelectors: [{matchLabels: {kind: other}}]"}, nil, nil},
+		{"a label that matches no pool", []string{"ipAddressPoolSelectors: [{matchLabels: {kind: other}}]"}, nil, nil},
 		{"another pool", []string{"ipAddressPools: [other]"}, nil, nil},
 		{"Services by label", []string{"serviceSelectors: [{matchLabels: {tier: gold}}]"}, nodeAddresses(), nodeAddresses()},
 		{"other Services by label", []string{"serviceSelectors: [{matchLabels: {tier: tin}}]"}, nil, nil},
@@ -174,7 +174,7 @@ func TestAdvertisementSelectors(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			ctx := testContext(t)
 			create(ctx, t, bgpAdvertisement("selected", row.spec...))
-			// The speakers advertise both routes at the same time, so this one shows when to check the other.
+			// The speakers advertise both routes at the same time, so the marker route shows when to check the selected route.
 			create(ctx, t, bgpAdvertisement("marker", "serviceSelectors: [{matchLabels: {tier: marker}}]"))
 			for r, from := range map[bgpRouter][]netip.Addr{frr: row.frr, bird: row.bird} {
 				awaitRoutes(ctx, t, r, hostPrefix(marker[0]), nodeAddresses(), anyRoute)

@@ -14,12 +14,12 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// bfdProfile returns a BFDProfile with intervals of 100 ms, a multiplier of 3, and more options.
+// bfdProfile returns a BFDProfile with intervals of 100 ms, a multiplier of 3, and the given options.
 func bfdProfile(name, options string) string {
 	return fmt.Sprintf("apiVersion: metallb.io/v1beta1\nkind: BFDProfile\nmetadata: {name: %s}\nspec: {transmitInterval: 100, receiveInterval: 100, detectMultiplier: 3, %s}\n", name, options)
 }
 
-// fastBFD has the same intervals, for a router.
+// fastBFD configures a router with the same intervals as bfdProfile.
 var fastBFD = router.BFD{Interval: 100 * time.Millisecond}
 
 // isEstablishedWithBFD checks that the BGP and BFD sessions are up.
@@ -27,7 +27,7 @@ func isEstablishedWithBFD(s sessionState) error {
 	return errors.Join(isEstablished(s), checkEqual("BFD state", s.BFDStatus, "Up"))
 }
 
-// isDownByBFD checks that BFD has closed the session, with this diagnostic.
+// isDownByBFD checks that BFD has closed the BGP session, with this diagnostic.
 func isDownByBFD(diagnostic string) func(sessionState) error {
 	return func(s sessionState) error {
 		return errors.Join(isDown("bfdDown", "BFD", diagnostic)(s), checkEqual("diagnostic", s.BFDDiagnostic, diagnostic))
@@ -65,7 +65,7 @@ func TestBFDProfile(t *testing.T) {
 	}
 }
 
-// unplugRouter unplugs the router's cable, and plugs it in again.
+// unplugRouter unplugs the router's cable, waits until BFD detects the failure, and plugs the cable in again.
 func unplugRouter(ctx context.Context, t *testing.T, r lab.Host, peer string) {
 	t.Helper()
 	t.Cleanup(func() { must(t, cluster.CableIn(context.Background(), r)) })
@@ -76,7 +76,7 @@ func unplugRouter(ctx context.Context, t *testing.T, r lab.Host, peer string) {
 	awaitState(ctx, t, "node1", peer, isEstablishedWithBFD)
 }
 
-// TestBFDDaemonDies checks that the session ends although the router's BGP daemon still works.
+// TestBFDDaemonDies checks that the BGP session ends when the router's BFD daemon dies, although its BGP daemon still works.
 func TestBFDDaemonDies(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bfdProfile("fast", ""))
@@ -103,12 +103,12 @@ func TestBFDStrict(t *testing.T) {
 	configure(ctx, t, frr, router.Neighbour{Address: node1.V4, ASN: nodesASN})
 	own := lab.AddressesOf(lab.Router).V4
 	create(ctx, t, externalPeer("strict", own, "bfdProfile: fast", "bfdStrict: true", onNode("node1")))
-	awaitColumns(ctx, t, "strict", "0/1", "node1: BFD is not up yet, and the BGPPeer has bfdStrict")
+	awaitColumns(ctx, t, "strict", "0/1", "node1: waiting for BFD to come up, because the BGPPeer sets bfdStrict")
 	configure(ctx, t, frr, router.Neighbour{Address: node1.V4, ASN: nodesASN, BFD: &fastBFD})
 	awaitState(ctx, t, "node1", "strict", isEstablishedWithBFD)
 }
 
-// TestBFDAdminDown checks that the session remains, because AdminDown does not mean that the path is down (RFC 5882, section
+// TestBFDAdminDown checks that the BGP session stays up, because AdminDown does not mean that the path is down (RFC 5882, section
 // 3.2).
 func TestBFDAdminDown(t *testing.T) {
 	ctx := testContext(t)
@@ -151,7 +151,7 @@ func TestBFDEcho(t *testing.T) {
 	awaitState(ctx, t, "node1", "echo", isEstablishedWithBFD)
 }
 
-// TestBFDMultiHop has routers behind other routers (RFC 5883). BIRD sends packets with a TTL of 64, which arrive with 63. The
+// TestBFDMultiHop uses routers behind other routers (RFC 5883). BIRD sends packets with a TTL of 64, which arrive with 63. The
 // default of minimumTtl is 254, so the BFDProfile for BIRD needs another value.
 func TestBFDMultiHop(t *testing.T) {
 	farFRR, farBIRD := router.NewFRR(cluster, lab.Far), router.NewBIRD(cluster, lab.Far2)

@@ -16,7 +16,7 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// TestServiceCondition checks the condition metallb.io/Announced of a Service, as its router stops and starts.
+// TestServiceCondition checks the condition metallb.io/Announced of a Service while the router stops and starts again.
 func TestServiceCondition(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bgpAdvertisement("conditions"))
@@ -50,7 +50,7 @@ func awaitCondition(ctx context.Context, t *testing.T, prefix string, texts ...s
 	awaitConditionOf(ctx, t, "conditions", "metallb.io/Announced", prefix, texts...)
 }
 
-// awaitConditionOf waits until a condition of a Service, as "status reason message", has this prefix and all other texts.
+// awaitConditionOf waits until a condition of a Service, formatted as "status reason message", starts with the prefix and contains all texts.
 func awaitConditionOf(ctx context.Context, t *testing.T, service, condition, prefix string, texts ...string) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("the condition %q", prefix), func(ctx context.Context) error {

@@ -14,8 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// TestConflictingAdvertisements has two advertisements with different localPrefs. A Service that both select is not
-// advertised, and other Services are.
+// TestConflictingAdvertisements creates two advertisements with different localPrefs. A Service that is selected by both is not
+// advertised. Other Services are still advertised.
 func TestConflictingAdvertisements(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "frr")
@@ -39,7 +39,7 @@ func TestConflictingAdvertisements(t *testing.T) {
 	awaitBGPStatuses(ctx, t, "both", []string{"frr"}, 3)
 }
 
-// awaitLog waits until the speaker on the node has logged a line with all texts.
+// awaitLog waits until the speaker on the node has logged a line that contains all texts.
 func awaitLog(ctx context.Context, t *testing.T, node lab.Host, texts ...string) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("a line with %q in the log of the speaker on %s", texts, node), func(ctx context.Context) error {

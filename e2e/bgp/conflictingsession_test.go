@@ -14,8 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// TestConflictingSession has an FRR on node1 with a session to the router. Herald reports it, and connects when this FRR has
-// stopped. The router always has a route through the other nodes. With graceful restart, it also keeps the one through node1.
+// TestConflictingSession runs an FRR on node1 that has a session with the router. Herald reports the conflict, and connects when this FRR has
+// stopped. The router always has a route through the other nodes. With graceful restart, the router also keeps the route through node1.
 func TestConflictingSession(t *testing.T) {
 	stop := func(ctx context.Context, f *router.FRR) error { return f.Stop(ctx) }
 	kill := func(_ context.Context, f *router.FRR) error { return f.Kill() }
@@ -58,7 +58,7 @@ func TestConflictingSession(t *testing.T) {
 	}
 }
 
-// startLeftoverFRR runs an FRR on a node that advertises a prefix to the router, like frr-k8s.
+// startLeftoverFRR runs FRR on a node. Like frr-k8s, this FRR advertises a prefix to the router.
 func startLeftoverFRR(ctx context.Context, t *testing.T, node lab.Host, prefix netip.Prefix, graceful bool) *router.FRR {
 	t.Helper()
 	routerAddress := lab.AddressesOf(lab.Router).V4

@@ -53,7 +53,7 @@ func TestFaultyRouters(t *testing.T) {
 	}
 	await(ctx, t, "connections to each router", func(context.Context) error {
 		for i, p := range peers {
-			// The first three keep a connection until a timeout in the speaker.
+			// The first three routers keep their connection open until the speaker times out.
 			if seen := len(p.Connections()); seen < 1 || (i > 2 && seen < 3) {
 				return fmt.Errorf("%s: %d", scripts[i].name, seen)
 			}
@@ -67,16 +67,16 @@ func checkUnaffected(ctx context.Context, t *testing.T, before router.Session, r
 	t.Helper()
 	after := awaitSession(ctx, t, frr, node1.V4, established)
 	if after.Ups != before.Ups || after.Downs != before.Downs {
-		t.Errorf("the session with FRR was reset: %+v, before %+v", after, before)
+		t.Errorf("the session with FRR was reset: it is now %+v, and was %+v", after, before)
 	}
 	now, err := herald.Restarts(ctx, cluster)
 	must(t, err)
 	if now != restarts {
-		t.Errorf("%d restarts of containers, before %d", now, restarts)
+		t.Errorf("the number of container restarts is now %d, and was %d", now, restarts)
 	}
 }
 
-// TestMillionRoutesReceived checks that the speaker does not keep the routes of a router.
+// TestMillionRoutesReceived checks that the speaker does not store the routes that it receives from a router.
 func TestMillionRoutesReceived(t *testing.T) {
 	ctx := testContext(t)
 	configure(ctx, t, frr, router.Neighbour{Address: node1.V4, ASN: nodesASN})

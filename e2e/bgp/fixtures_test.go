@@ -34,8 +34,8 @@ const (
 	nodesASN  = 64512
 )
 
-// testContext returns a context with a timeout, which only ends tests that hang. If the test fails, it logs the state of the
-// cluster.
+// testContext returns a context with a long timeout, meant only for tests that hang. If the test fails, the state of the cluster is
+// logged.
 func testContext(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
@@ -66,7 +66,7 @@ func logState(t *testing.T, since time.Time) {
 	}
 }
 
-// linesSince returns the log lines with a timestamp after the start, at most 80.
+// linesSince returns the log lines that were written since the given time, but only the last 80.
 func linesSince(logs string, since time.Time) string {
 	var kept []string
 	for line := range strings.Lines(logs) {
@@ -80,7 +80,7 @@ func linesSince(logs string, since time.Time) string {
 
 var dynamicClient dynamic.Interface
 
-// plurals are the resource names of the kinds.
+// plurals maps each kind to its resource name.
 var plurals = map[string]string{
 	"BGPPeer": "bgppeers", "BGPAdvertisement": "bgpadvertisements", "Community": "communities", "BFDProfile": "bfdprofiles",
 	"IPAddressPool": "ipaddresspools", "L2Advertisement": "l2advertisements", "Secret": "secrets", "ConfigMap": "configmaps", "BGPSessionState": "bgpsessionstates", "ServiceBGPStatus": "servicebgpstatuses",
@@ -143,7 +143,7 @@ func bgpPeer(name string, address netip.Addr, options ...string) string {
 	return fmt.Sprintf("apiVersion: metallb.io/v1beta2\nkind: BGPPeer\nmetadata: {name: %s}\nspec:\n  %s\n", name, strings.Join(options, "\n  "))
 }
 
-// external are the options of an external peer.
+// external lists the options of an external (eBGP) peer.
 var external = []string{"myASN: 64512", "peerASN: 64513"}
 
 func externalPeer(name string, address netip.Addr, options ...string) string {
@@ -155,7 +155,7 @@ func onNode(node lab.Host) string {
 	return fmt.Sprintf("nodeSelectors: [{matchLabels: {kubernetes.io/hostname: %s}}]", node)
 }
 
-// bgpAdvertisement returns a BGPAdvertisement. The options are lines of its spec. By default it selects the pool "routed".
+// bgpAdvertisement returns a BGPAdvertisement. The options are lines of its spec. By default the advertisement selects the pool "routed".
 func bgpAdvertisement(name string, options ...string) string {
 	if !slices.ContainsFunc(options, func(o string) bool { return strings.HasPrefix(o, "ipAddressPool") }) {
 		options = append([]string{"ipAddressPools: [routed]"}, options...)
@@ -213,7 +213,7 @@ type bgpRouter interface {
 	Routes(context.Context) ([]router.Route, error)
 }
 
-// forEachRouter runs a test with both routers in parallel. The name is for the objects of the test.
+// forEachRouter runs a test with both routers in parallel. The test can use the router's name to name its objects.
 func forEachRouter(t *testing.T, test func(ctx context.Context, t *testing.T, r bgpRouter, name string)) {
 	for name, r := range map[string]bgpRouter{"frr": frr, "bird": bird} {
 		t.Run(name, func(t *testing.T) {
@@ -284,11 +284,11 @@ func awaitRoutes(ctx context.Context, t *testing.T, r bgpRouter, prefix netip.Pr
 	})
 }
 
-// scriptedAddress returns an address on the client for a scripted router. Each needs its own, because the sessions of a node
-// must have different addresses.
+// scriptedAddress returns an address on the client for a scripted router. Each router needs its own address, because the sessions of a node
+// must have different peer addresses.
 func scriptedAddress(n int) netip.Addr { return netip.AddrFrom4([4]byte{192, 168, 10, byte(100 + n)}) }
 
-// addScriptedAddresses adds these addresses to the client.
+// addScriptedAddresses adds the addresses of the scripted routers to the client.
 func addScriptedAddresses(ctx context.Context) error {
 	for n := range 20 {
 		if _, err := cluster.Exec(ctx, lab.Client, "ip", "address", "replace", scriptedAddress(n).String()+"/24", "dev", "eth0"); err != nil {
@@ -346,7 +346,7 @@ func awaitState(ctx context.Context, t *testing.T, node lab.Host, peer string, c
 	})
 }
 
-// isDown checks that a session is down with this reason, and with all texts in the message.
+// isDown checks that a session is down with this reason, and that its message contains all texts.
 func isDown(reason string, texts ...string) func(sessionState) error {
 	return func(s sessionState) error {
 		missing := func(text string) bool { return !strings.Contains(s.Message, text) }
@@ -384,7 +384,7 @@ func readStatuses[S any](ctx context.Context, kind string) (all []S, err error) 
 	return all, nil
 }
 
-// awaitAnswers waits until a host has received answers from this number of nodes.
+// awaitAnswers waits until a host has received answers from the given number of different nodes.
 func awaitAnswers(ctx context.Context, t *testing.T, from lab.Host, address netip.Addr, nodes int) {
 	t.Helper()
 	seen := map[string]bool{}

@@ -18,12 +18,12 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// frrK8s is a DaemonSet with FRR on all nodes, which advertises a prefix to the router.
+// frrK8s is a DaemonSet that runs FRR on all nodes. Each FRR advertises a prefix to the router.
 //
 //go:embed testdata/frr-k8s.yaml
 var frrK8s string
 
-// TestRetireFRRK8s runs the commands from the page Migrate, and checks that no route and no connection is lost.
+// TestRetireFRRK8s runs the commands from the website's migration page, and checks that no route and no connection is lost.
 func TestRetireFRRK8s(t *testing.T) {
 	ctx := testContext(t)
 	configure(ctx, t, frr, router.NodeNeighbours(cluster, router.Neighbour{ASN: nodesASN, DualStack: true})...)

@@ -18,7 +18,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// TestRestartsWithInvalidObjects checks that the last valid version of each object survives all processes: a Service keeps its
+// TestRestartsWithInvalidObjects checks that the last valid version of each object survives a restart of all processes. A Service keeps its
 // addresses, its owner and its routes while a pool, both advertisements and the peer are invalid.
 func TestRestartsWithInvalidObjects(t *testing.T) {
 	ctx := testContext(t)
@@ -48,7 +48,7 @@ func TestRestartsWithInvalidObjects(t *testing.T) {
 			return nil
 		})
 	}
-	check("before")
+	check("before the objects become invalid")
 
 	withoutWebhook(ctx, t, func() {
 		patch(ctx, t, "IPAddressPool", "kept", `spec: {addresses: [198.51.100.0/30]}`) // overlaps the pool "routed"
@@ -68,7 +68,7 @@ func TestRestartsWithInvalidObjects(t *testing.T) {
 		check("after a restart of " + pod.Name)
 	}
 	restartAll(ctx, t)
-	check("after a restart of all")
+	check("after a restart of all pods")
 }
 
 const (
@@ -77,7 +77,7 @@ const (
 		"spec: {autoAssign: false, addresses: [203.0.113.0/30, \"2001:db8:113::/126\"]}"
 )
 
-// restartAll deletes all controllers and speakers at once, and waits until others run in their place.
+// restartAll deletes all controllers and speakers at once, and waits until their replacements are ready.
 func restartAll(ctx context.Context, t *testing.T) {
 	t.Helper()
 	pods, err := cluster.Client().CoreV1().Pods(herald.Namespace).List(ctx, metav1.ListOptions{})
@@ -89,7 +89,7 @@ func restartAll(ctx context.Context, t *testing.T) {
 	restart(ctx, t, all...)
 }
 
-// restart deletes pods, and waits until others run in their place.
+// restart deletes pods, and waits until their replacements are ready.
 func restart(ctx context.Context, t *testing.T, pods ...string) {
 	t.Helper()
 	for _, name := range pods {
@@ -106,7 +106,7 @@ func restart(ctx context.Context, t *testing.T, pods ...string) {
 	must(t, herald.AwaitReady(ctx, cluster))
 }
 
-// withoutWebhook makes changes while the API server cannot reach the webhook, so that it accepts invalid objects.
+// withoutWebhook makes changes while the API server cannot reach the webhook, so that the API server accepts invalid objects.
 func withoutWebhook(ctx context.Context, t *testing.T, change func()) {
 	t.Helper()
 	const remove = "nft delete table inet webhook 2>/dev/null || true"

@@ -31,7 +31,7 @@ func TestPeerFields(t *testing.T) {
 		neighbour          router.Neighbour
 		session            func(router.Session) error // checks the session in the router
 		path               []uint32                   // AS path of the routes
-		v4Routes, v6Routes bool                       // which routes the router receives
+		v4Routes, v6Routes bool                       // which routes the router must receive
 	}
 	rows := []row{
 		{
@@ -154,7 +154,7 @@ func TestSourceAddress(t *testing.T) {
 	awaitState(ctx, t, "node2", "source", isDown("sourceAddressMissing", source.String()))
 }
 
-// TestPassive has a router that only connects: it does not listen on port 179.
+// TestPassive uses a router that only opens connections: it does not listen on port 179.
 func TestPassive(t *testing.T) {
 	ctx := testContext(t)
 	own := lab.AddressesOf(lab.Client).V4
@@ -169,7 +169,7 @@ func TestPassive(t *testing.T) {
 	awaitState(ctx, t, "node1", "passive", isEstablished)
 }
 
-// TestMultiHop has a router behind another router, which drops the packets of a session without ebgpMultiHop.
+// TestMultiHop uses a router behind another router. The router in between drops the session's packets unless ebgpMultiHop is set.
 func TestMultiHop(t *testing.T) {
 	ctx := testContext(t)
 	far := lab.AddressesOf(lab.Far).V4
@@ -226,7 +226,7 @@ func TestPeerPort(t *testing.T) {
 }
 
 // TestVRF checks that the socket is bound to the device with the name of the VRF. The lab's kernel does not support VRFs, so
-// the test uses another device.
+// the test uses an ordinary device.
 func TestVRF(t *testing.T) {
 	ctx := testContext(t)
 	configure(ctx, t, frr, router.Neighbour{Address: node1.V4, ASN: nodesASN})

@@ -17,8 +17,8 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// The test renames a pool: it deletes the old one, and creates one with the same ranges. The router keeps the routes. In between, all
-// processes restart. They have never seen the old pool, and the advertisement selects this by its label.
+// The test renames a pool: it deletes the pool, restarts all processes, and creates a new pool with the same ranges. The router keeps the routes,
+// although the new processes have never seen the old pool, and the advertisement selects that pool by its label.
 func TestRoutesOfARenamedPoolRemain(t *testing.T) {
 	ctx := testContext(t)
 	pool := func(name string) string {
@@ -37,8 +37,8 @@ func TestRoutesOfARenamedPoolRemain(t *testing.T) {
 	awaitRoutes(ctx, t, frr, hostPrefix(addresses[0]), nodeAddresses(), anyRoute)
 }
 
-// While another load balancer writes its own address into the status of a Service, and while an operator renumbers one family of its pool,
-// all processes restart. The router has the routes to the addresses that Herald assigned.
+// All processes restart twice: while another load balancer writes its own address into the status of a Service, and while an operator
+// renumbers the IPv6 range of the Service's pool. Each time, the router has the routes to the addresses that Herald assigned.
 func TestRestartsDuringAContestAndARenumbering(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "kept")
@@ -71,8 +71,8 @@ func TestRestartsDuringAContestAndARenumbering(t *testing.T) {
 	awaitRoutes(ctx, t, frr, hostPrefix(addresses[1]), nil, anyRoute)
 }
 
-// A user deletes all pools, and all processes restart. The Service has endpoints of one family only, and keeps its addresses and the routes of
-// this family.
+// A user deletes all pools, and all processes restart. The Service has endpoints of one family only. It keeps both addresses, and the router
+// keeps the routes of that family.
 func TestRestartsWithoutPools(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "frr")
@@ -90,7 +90,7 @@ func TestRestartsWithoutPools(t *testing.T) {
 	must(t, herald.SetEndpoints(ctx, cluster, onlyIPv4, endpoint))
 	awaitRoutes(ctx, t, frr, hostPrefix(addresses[0]), nodeAddresses(), anyRoute)
 
-	create(ctx, t, `{apiVersion: v1, kind: ConfigMap, metadata: {name: config}, data: {config: "address-pools: []"}}`) // of MetalLB 0.12
+	create(ctx, t, `{apiVersion: v1, kind: ConfigMap, metadata: {name: config}, data: {config: "address-pools: []"}}`) // MetalLB 0.12's format
 	t.Cleanup(func() { must(t, cluster.Apply(context.Background(), pool)) })
 	must(t, resource(heraldKind("IPAddressPool")).DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}))
 	awaitConditionOf(ctx, t, "without-pools", "metallb.io/AddressAssigned", "True IPAllocated", "there is no IPAddressPool: replace ConfigMap config")
@@ -107,7 +107,7 @@ func TestRestartsWithoutPools(t *testing.T) {
 	}
 }
 
-// keepWriting writes an address into the status of a Service whenever it has another one, until stop is called.
+// keepWriting writes an address into the status of a Service whenever the status has a different address, until stop is called.
 func keepWriting(ctx context.Context, t *testing.T, service string, address netip.Addr) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)

@@ -53,8 +53,8 @@ func TestGracefulRestart(t *testing.T) {
 	}
 }
 
-// TestGracefulRestartWhenTheNodeShutsDown checks that the router removes the routes at once. The kubelet ends before the speaker; light
-// nodes have none, so a listener on its port takes its place.
+// TestGracefulRestartWhenTheNodeShutsDown checks that the router removes the routes at once. At shutdown, the kubelet stops before the
+// speaker. Light nodes have no real kubelet, so a listener on the kubelet's port stands in for it.
 func TestGracefulRestartWhenTheNodeShutsDown(t *testing.T) {
 	ctx := testContext(t)
 	const port = 10250
@@ -122,8 +122,8 @@ func TestShutdown(t *testing.T) {
 	awaitState(ctx, t, "node1", "shutdown", isEstablished)
 }
 
-// TestDrain excludes node1, which first marks its routes with GRACEFUL_SHUTDOWN (RFC 8326), and then withdraws them. A scripted router
-// records that, since the mark is there only for seconds.
+// TestDrain sets the exclude label on node1. Its speaker first marks its routes with GRACEFUL_SHUTDOWN (RFC 8326) and then withdraws them.
+// A scripted router records both steps, because the mark lasts only a few seconds.
 func TestDrain(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "frr")
@@ -173,7 +173,7 @@ func historyOf(t *testing.T, c *router.Connection, prefix netip.Prefix) (history
 	return history
 }
 
-// setExcludeLabel sets the label on node1. The value null removes it.
+// setExcludeLabel sets the label exclude-from-external-load-balancers on node1. The value null removes the label.
 func setExcludeLabel(ctx context.Context, t *testing.T, value string) {
 	t.Helper()
 	patch := fmt.Sprintf(`{"metadata":{"labels":{"node.kubernetes.io/exclude-from-external-load-balancers":%s}}}`, value)

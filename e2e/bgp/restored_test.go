@@ -21,14 +21,14 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// ownObject is an object that Herald creates once.
+// ownObject is an object that Herald creates once and must restore.
 type ownObject struct {
 	resource schema.GroupVersionResource
-	labels   string // that select the object, or else:
+	labels   string // selects the object if name is empty
 	name     string
 	// change is a merge patch with a value that Herald must replace.
 	change string
-	// field is the path of that value. The value of Herald starts with want.
+	// field is the path of the changed value. want is a prefix of the value that Herald writes.
 	field []string
 	want  string
 }
@@ -42,7 +42,7 @@ func statusObject(plural, labels, name, change, want string, field ...string) ow
 	}
 }
 
-// The test deletes, changes and replaces each object that Herald creates once, and deletes the pods that own them. Herald restores the
+// The test deletes, changes and replaces each object that Herald creates once, and deletes the pods that own these objects. Herald restores the
 // objects, and the router keeps all routes.
 func TestObjectsOfHeraldAreRestored(t *testing.T) {
 	ctx := testContext(t)
@@ -67,7 +67,7 @@ func TestObjectsOfHeraldAreRestored(t *testing.T) {
 			resource: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, name: "metallb-webhook-cert",
 			change: `{"data": {"tls.crt": "aW52YWxpZA=="}}`, field: []string{"data", "tls.crt"}, want: `"LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS`,
 		},
-		{ // Any key is right: the test also changes the leader, and a leader that does not know the last key creates another.
+		{ // Any key is accepted: the test also changes the leader, and a leader that does not know the previous key creates a new key.
 			resource: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, name: "memberlist",
 			change: `{"data": {"secretkey": null}}`, field: []string{"data", "secretkey"}, want: `"`,
 		},
@@ -101,7 +101,7 @@ func TestObjectsOfHeraldAreRestored(t *testing.T) {
 	awaitRoutes(ctx, t, frr, hostPrefix(addresses[0]), nodeAddresses(), anyRoute)
 }
 
-// disturb deletes and changes the object, and waits each time until Herald has restored it.
+// disturb deletes, changes and replaces the object, and waits each time until Herald has restored it.
 func (o *ownObject) disturb(ctx context.Context) error {
 	client := dynamicClient.Resource(o.resource).Namespace(herald.Namespace)
 	if err := o.awaitRestored(ctx); err != nil {
@@ -151,7 +151,7 @@ func (o *ownObject) disturb(ctx context.Context) error {
 }
 
 func (o *ownObject) awaitRestored(ctx context.Context) error {
-	return herald.Await(ctx, "the content of Herald", func(ctx context.Context) error {
+	return herald.Await(ctx, "the value that Herald writes", func(ctx context.Context) error {
 		object, err := o.get(ctx)
 		if err != nil {
 			return err
@@ -168,7 +168,7 @@ func (o *ownObject) awaitRestored(ctx context.Context) error {
 	})
 }
 
-// get returns the object. There must not be a second one.
+// get returns the object. It fails unless exactly one object matches.
 func (o *ownObject) get(ctx context.Context) (*unstructured.Unstructured, error) {
 	client := dynamicClient.Resource(o.resource).Namespace(herald.Namespace)
 	if o.name != "" {

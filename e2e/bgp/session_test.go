@@ -37,7 +37,7 @@ func TestReasonOfDownSession(t *testing.T) {
 		address netip.Addr    // default: scriptedAddress
 		spec    []string
 		reason  string
-		texts   []string // in the message
+		texts   []string // expected in the message
 	}{
 		{name: "no router listens", reason: "connectionRefused"},
 		{name: "no route", address: netip.MustParseAddr("203.0.113.1"), spec: []string{"ebgpMultiHop: true"}, reason: "noRoute"},
@@ -65,7 +65,7 @@ func TestReasonOfDownSession(t *testing.T) {
 	}
 }
 
-// awaitEvent waits for an event of a BGPPeer with all texts.
+// awaitEvent waits for an event of a BGPPeer that has this reason and contains all texts.
 func awaitEvent(ctx context.Context, t *testing.T, peer, reason string, texts ...string) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("event %s on BGPPeer %s", reason, peer), func(ctx context.Context) error {
@@ -87,7 +87,7 @@ func awaitEvent(ctx context.Context, t *testing.T, peer, reason string, texts ..
 	})
 }
 
-// TestHoldTimer checks that the speaker sends its holdTime, and closes the session with a router that hangs.
+// TestHoldTimer checks that the speaker sends its holdTime, and closes the session when the router hangs.
 func TestHoldTimer(t *testing.T) {
 	ctx := testContext(t)
 	peer := startScriptedPeer(ctx, t, lab.Client, scriptedAddress(0), router.Hanging(openFrom(scriptedAddress(0))))
@@ -118,7 +118,7 @@ func TestPauseBetweenConnectionAttempts(t *testing.T) {
 	create(ctx, t, externalPeer("connect-time", scriptedAddress(1), "connectTime: 2s", onNode("node1")))
 	for name, c := range map[string]struct {
 		peer     *router.Peer
-		shortest time.Duration // the pause, minus the jitter of a quarter (RFC 4271, section 10)
+		shortest time.Duration // the pause, minus 25% jitter (RFC 4271, section 10)
 	}{
 		"without connectTime": {withoutConnectTime, 187 * time.Millisecond}, "with connectTime": {withConnectTime, 1500 * time.Millisecond},
 	} {
@@ -134,7 +134,7 @@ func TestPauseBetweenConnectionAttempts(t *testing.T) {
 	}
 }
 
-// TestChangedAttributes checks that a change of attributes only sends UPDATEs for the affected prefixes, and no other message.
+// TestChangedAttributes checks that when attributes change, the speaker sends UPDATEs only for the affected prefixes, and keeps the session.
 func TestChangedAttributes(t *testing.T) {
 	ctx := testContext(t)
 	peer := startScriptedPeer(ctx, t, lab.Client, scriptedAddress(0), router.WellBehaved(openFrom(scriptedAddress(0))))
@@ -177,8 +177,8 @@ func countAnnouncements(t *testing.T, c *router.Connection, prefix netip.Prefix)
 	return times
 }
 
-// TestDefaultLocalPref checks that internal routers receive a LOCAL_PREF of 100 without a configured localPref, because it is
-// required (RFC 4271, section 5.1.5).
+// TestDefaultLocalPref checks that internal routers receive a LOCAL_PREF of 100 if no localPref is configured, because the
+// attribute is required (RFC 4271, section 5.1.5).
 func TestDefaultLocalPref(t *testing.T) {
 	ctx := testContext(t)
 	internal := openFrom(scriptedAddress(0))

@@ -28,7 +28,7 @@ func TestProblemInPeerStatus(t *testing.T) {
 		script      router.Script // nil: no router listens
 		spec        []string
 		established string
-		problem     []string // texts in the column Problem
+		problem     []string // texts in the Problem column
 		reason      string   // of the condition Established
 	}{
 		{name: "wrong ASN", script: router.WellBehaved(wrongASN), established: "0/1", problem: []string{"node1: ", "64999", "64513"}, reason: "WrongASN"},
@@ -51,7 +51,7 @@ func TestProblemInPeerStatus(t *testing.T) {
 	}
 }
 
-// awaitColumns waits for the columns Established and Problem of a BGPPeer in kubectl. Without texts, Problem must be empty.
+// awaitColumns waits for the columns Established and Problem of a BGPPeer in kubectl. If no problem texts are given, Problem must be empty.
 func awaitColumns(ctx context.Context, t *testing.T, peer, established string, problem ...string) {
 	t.Helper()
 	await(ctx, t, "the columns of BGPPeer "+peer, func(ctx context.Context) error {

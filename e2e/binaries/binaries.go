@@ -19,7 +19,7 @@ import (
 
 // Set contains the paths of everything that was built.
 type Set struct {
-	Cache  string   // the cache directory, which contains all others
+	Cache  string   // the cache directory, which contains all the paths below
 	Path   []string // directories with programs, for PATH
 	CNI    string   // directory with CNI plugins
 	Images []string // image archives for new nodes
@@ -47,7 +47,7 @@ type module struct {
 
 const kubernetesVersion = "k8s.io/component-base/version"
 
-// modules are built in this order. kubernetes takes minutes.
+// modules are built in this order. Building kubernetes takes minutes.
 var modules = []module{
 	{name: "etcd"},
 	{name: "cni"},
@@ -56,7 +56,7 @@ var modules = []module{
 	{name: "kubernetes"},
 }
 
-// Ensure builds everything that is not in the cache. It reports slow steps with printf.
+// Ensure builds everything that is not in the cache. It calls printf to report slow steps.
 func Ensure(ctx context.Context, printf func(format string, args ...any)) (Set, error) {
 	cache, err := cacheDir()
 	if err != nil {
@@ -89,7 +89,7 @@ func Ensure(ctx context.Context, printf func(format string, args ...any)) (Set, 
 	return set, errors.Join(os.MkdirAll(lightKubelet, 0o755), set.ensureImages(ctx, printf))
 }
 
-// EnsureLightKubelet builds the kubelet of light nodes. It runs go build each time, because its source changes often.
+// EnsureLightKubelet builds the kubelet of light nodes. It runs go build each time, because that kubelet's source changes often.
 func (s Set) EnsureLightKubelet(ctx context.Context) error {
 	file := filepath.Join(s.Cache, "light-kubelet", "light-kubelet")
 	if err := goCommand(ctx, s.source, nil, "build", "-o", file, "./cmd/light-kubelet"); err != nil {
@@ -98,7 +98,7 @@ func (s Set) EnsureLightKubelet(ctx context.Context) error {
 	return nil
 }
 
-// cacheDir creates and returns ~/.cache/herald-lab, or its equivalent by the XDG Base Directory Specification.
+// cacheDir creates and returns ~/.cache/herald-lab, or its equivalent according to the XDG Base Directory Specification.
 func cacheDir() (string, error) {
 	base, err := os.UserCacheDir()
 	if err != nil {
@@ -147,7 +147,7 @@ func (m module) ensure(ctx context.Context, source, cache string, printf func(st
 	return dir, buildInto(dir, func(staging string) error { return m.build(ctx, source, staging) })
 }
 
-// key returns a hash of everything that affects the built programs.
+// key returns a hash of the module, its build settings and the Go version.
 func (m module) key(source string) (string, error) {
 	sum := sha256.New()
 	fmt.Fprintln(sum, m.args, m.env, runtime.Version(), runtime.GOARCH)
@@ -180,7 +180,7 @@ func (m module) build(ctx context.Context, source, staging string) error {
 	return nil
 }
 
-// stampKubernetes returns linker flags for the version that nodes report. The build of Kubernetes itself takes it from git.
+// stampKubernetes returns linker flags for the version that nodes report. The official Kubernetes build takes the version from git.
 func stampKubernetes(version string) string {
 	parts := strings.SplitN(strings.TrimPrefix(version, "v"), ".", 3)
 	var flags string

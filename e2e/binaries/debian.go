@@ -41,10 +41,10 @@ func EnsurePackages(ctx context.Context, printf func(format string, args ...any)
 	}
 	list := strings.Join(missing, " ")
 	if os.Geteuid() != 0 {
-		return fmt.Errorf("packages are missing, install them as root: apt-get install %s", list)
+		return fmt.Errorf("packages are missing; run as root: apt-get install %s", list)
 	}
 	if _, err := exec.LookPath("apt-get"); err != nil {
-		return fmt.Errorf("packages are missing and this machine has no apt-get, install them (Debian names): %s", list)
+		return fmt.Errorf("packages are missing and apt-get is not available; install the equivalents of these Debian packages: %s", list)
 	}
 	printf("installing %s", list)
 	return installPackages(ctx, missing)
@@ -85,7 +85,7 @@ func installPackages(ctx context.Context, packages []string) error {
 // policyFile decides whether a package may start its service. Exit status 101 forbids it (Debian's invoke-rc.d(8)).
 const policyFile = "/usr/sbin/policy-rc.d"
 
-// preventServiceStart prevents packages from starting routers on the machine itself. It does not change an existing policy.
+// preventServiceStart prevents packages from starting routing daemons on the machine itself. It does not change an existing policy.
 func preventServiceStart() (restore func(), err error) {
 	policy, err := os.OpenFile(policyFile, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o755)
 	if errors.Is(err, fs.ErrExist) {
@@ -95,5 +95,8 @@ func preventServiceStart() (restore func(), err error) {
 		return nil, fmt.Errorf("prevent services from starting: %w", err)
 	}
 	_, err = policy.WriteString("#!/bin/sh\nexit 101\n")
-	return func() { os.Remove(policyFile) }, errors.Join(err, policy.Close())
+	if err := errors.Join(err, policy.Close()); err != nil {
+		return nil, errors.Join(err, os.Remove(policyFile))
+	}
+	return func() { os.Remove(policyFile) }, nil
 }

@@ -25,11 +25,11 @@ func TestAddressStaysOnABondUntilAllPortsFail(t *testing.T) {
 		t.Run(c.mode, func(t *testing.T) {
 			ctx, mac := begin(t), macOf(c.owner, "bond0")
 			addresses := service(ctx, t, 40, 100, c.owner, "node3", c.last)
-			// One of the two ports is the active one.
+			// Unplug each port in turn, because either port may be the active one.
 			for _, port := range []string{"eth1", "eth2"} {
 				must(t, herald.Repeat(t.Logf, func() error {
 					awaitAnswer(ctx, t, "eth1", addresses, mac)
-					awaitPorts(ctx, t, c.owner, c.ready) // not earlier: a port that has just returned still shows its old LACP state
+					awaitPorts(ctx, t, c.owner, c.ready) // must come second: a port that has just returned still shows its old LACP state
 					r := record(t)
 					defer unplug(ctx, t, c.owner, port)()
 					awaitAnswer(ctx, t, "eth1", addresses, mac)
@@ -41,7 +41,7 @@ func TestAddressStaysOnABondUntilAllPortsFail(t *testing.T) {
 	}
 }
 
-// awaitPorts waits until both ports of a node's bond are in a state.
+// awaitPorts waits until both ports of a node's bond are in the given state.
 func awaitPorts(ctx context.Context, t *testing.T, node lab.Host, state string) {
 	t.Helper()
 	must(t, herald.Await(ctx, "both ports of the bond", func(ctx context.Context) error {
@@ -53,7 +53,7 @@ func awaitPorts(ctx context.Context, t *testing.T, node lab.Host, state string) 
 	}))
 }
 
-// failOver checks that a fault moves addresses from one MAC address to another, and that they return after the repair.
+// failOver checks that a fault moves addresses from one MAC address to another, and that the addresses move back after the repair.
 func failOver(ctx context.Context, t *testing.T, link string, addresses []netip.Addr, from, to string, fault func() (repair func())) {
 	t.Helper()
 	awaitAnswer(ctx, t, link, addresses, from)
@@ -65,7 +65,7 @@ func failOver(ctx context.Context, t *testing.T, link string, addresses []netip.
 	awaitAnswer(ctx, t, link, addresses, from)
 }
 
-// The kernel delivers a tagged request to the sockets of the physical link, too. An answer from there would have no tag.
+// The kernel delivers a tagged request to the sockets of the physical link, too. An answer from such a socket would have no tag.
 func TestParentDoesNotAnswerTaggedRequests(t *testing.T) {
 	ctx, mac := begin(t), macOf("node1", "eth3")
 	addresses := service(ctx, t, 102, 230, "node1", "node2", "node3")

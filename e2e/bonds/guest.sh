@@ -1,4 +1,4 @@
-# The first process of the guest. Its root file system is that of the machine, read-only. It creates three nodes and a client, each in a
+# The first process of the guest. The guest mounts the machine's root file system read-only. This script creates three nodes and a client, each in a
 # network namespace, and three switches:
 #
 #   switch    link of the nodes                     network                       link of the client
@@ -10,7 +10,7 @@
 #   switch2   eth3, without an address              -                             eth2
 #             eth3.102                              192.168.102.0, fd00:102::     eth2.102
 #
-# The bond of node2 uses LACP, the others are active-backup. The switch port of eth1 on node1 has the name node1-eth1.
+# The bond of node2 uses LACP; the other bonds are active-backup. The switch port of eth1 on node1 has the name node1-eth1.
 #
 # DIR    directory for logs; the guest sees it as /run/lab
 # TESTS  the test program, which runs commands for the tests
@@ -27,7 +27,7 @@ mount -t hostfs lab /run/lab -o "$DIR"
 ln -s /usr/lib/uml/modules /run/lib/modules
 modprobe --dirname /run --all bonding 8021q bridge veth
 
-# on HOST runs the ip commands of its input.
+# on HOST reads ip commands from standard input and runs them on HOST.
 on() { ip -netns "$1" -batch -; }
 
 # add_host HOST
@@ -44,7 +44,7 @@ cable() {
 	echo "link set $1-$2 up"
 }
 
-# addresses LINK NETWORK HOST prints the commands that enable a link in a network.
+# addresses LINK NETWORK HOST prints the commands that bring a link up and give it addresses in a network.
 addresses() {
 	echo "link set $1 up"
 	echo "address add 192.168.$2.$3/24 dev $1"

@@ -88,7 +88,7 @@ func addTap(ctx context.Context, l *lab.Lab) error {
 	return err
 }
 
-// startGuest boots the guest, and waits until it accepts commands. It replaces the guest of a lab that an earlier run has kept.
+// startGuest boots the guest, and waits until it accepts commands. If an earlier run has kept the lab, the old guest is replaced.
 func startGuest(ctx context.Context) error {
 	tests, err := os.Executable()
 	if err != nil {
@@ -106,7 +106,7 @@ func startGuest(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Each system call in the guest switches between two processes of the machine. That is much faster if both use the same CPU, and do not
+	// Each system call in the guest switches between two processes of the machine. The switch is much faster if both use the same CPU, and do not
 	// wait for other processes. With autogroups, a nice value counts only within a session: sched(7).
 	err = cluster.Start(ctx, lab.Control, "guest", "sh", "-c", `echo -15 >/proc/self/autogroup; exec nice -n -15 taskset --cpu-list "$@"`, "sh", lastCPU(),
 		kernel, "mem=768M", "root=/dev/root", "rootfstype=hostfs", "rootflags=/", "ro", "quiet",
@@ -153,8 +153,8 @@ func awaitBoot(ctx context.Context) error {
 	return nil
 }
 
-// startSpeakers starts the speakers in the guest, and waits until they have joined. Each has the node, the pod and the IP address of a
-// speaker of the lab.
+// startSpeakers starts the speakers in the guest, and waits until they have joined each other. Each speaker uses the node name, pod name
+// and IP address of a speaker pod in the lab.
 func startSpeakers(ctx context.Context) error {
 	program, err := filepath.Abs(herald.Programs(root)[speakerImage])
 	if err != nil {

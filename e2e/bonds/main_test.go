@@ -21,7 +21,7 @@ const (
 )
 
 // cluster has three light nodes, the controller, three web pods, and the pools below. Its speaker pods have no processes: the speakers
-// run in the guest. All tests share it. Each test repairs what it breaks.
+// run in the guest. All tests share the cluster. Each test repairs what it breaks.
 var cluster *lab.Lab
 
 // skipReason is set if this machine cannot run the guest.
@@ -62,7 +62,7 @@ func enter(ctx context.Context, l *lab.Lab) error {
 	return startSpeakers(ctx)
 }
 
-// pools has addresses in each network of the nodes. For the addresses from 230 on, the advertisements list interfaces.
+// pools has addresses in each network of the nodes. The advertisements for addresses that end in 230 or higher list specific interfaces.
 const pools = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool

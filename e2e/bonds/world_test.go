@@ -21,7 +21,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// begin returns the context of a test, with a generous timeout. If the test fails, it prints the last lines of the logs.
+// begin returns the context of a test, with a generous timeout. If the test fails, the last lines of the logs are printed.
 func begin(t *testing.T) context.Context {
 	t.Helper()
 	if skipReason != "" {
@@ -38,7 +38,7 @@ func begin(t *testing.T) context.Context {
 	return ctx
 }
 
-// rankedAs returns the first address from start on for which the nodes have this rank, the best first.
+// rankedAs returns the first address, counting up from start, for which the nodes rank in the given order, best first.
 func rankedAs(start string, nodes []lab.Host) netip.Addr {
 	for address := netip.MustParseAddr(start); ; address = address.Next() {
 		if slices.Equal(herald.Ranking(address, nodes), nodes) {
@@ -47,8 +47,8 @@ func rankedAs(start string, nodes []lab.Host) netip.Addr {
 	}
 }
 
-// service creates a Service with an IPv4 and an IPv6 address in a network. The addresses are the first ones from start on for which the
-// nodes have the given rank. The Service is deleted after the test.
+// service creates a Service with an IPv4 and an IPv6 address in a network. It picks the first addresses, counting up from start, for which the
+// nodes rank in the given order. The Service is deleted after the test.
 func service(ctx context.Context, t *testing.T, network, start int, nodes ...lab.Host) []netip.Addr {
 	t.Helper()
 	v4, v6 := rankedAs(fmt.Sprintf("192.168.%d.%d", network, start), nodes), rankedAs(fmt.Sprintf("fd00:%d::%d", network, start), nodes)
@@ -63,7 +63,7 @@ func service(ctx context.Context, t *testing.T, network, start int, nodes ...lab
 	return addresses
 }
 
-// inject runs a command in the guest. The returned function runs the command repair. If the test ends earlier, it runs then.
+// inject runs the fault command in the guest. The returned function runs the repair command, which otherwise runs when the test ends.
 func inject(ctx context.Context, t *testing.T, fault, repair string) func() {
 	t.Helper()
 	once := sync.OnceValue(func() error { _, err := inGuest(context.Background(), repair); return err })
@@ -73,7 +73,7 @@ func inject(ctx context.Context, t *testing.T, fault, repair string) func() {
 	return func() { t.Helper(); must(t, once()) }
 }
 
-// unplug disables switch ports, so that the links of a node lose their carrier. The returned function enables them again.
+// unplug disables switch ports, so that the links of a node lose their carrier. The returned function enables the ports again.
 func unplug(ctx context.Context, t *testing.T, node lab.Host, links ...string) func() {
 	t.Helper()
 	loop := fmt.Sprintf("for link in %s; do ip link set %s-$link", strings.Join(links, " "), node)
@@ -82,12 +82,12 @@ func unplug(ctx context.Context, t *testing.T, node lab.Host, links ...string) f
 
 // claim is an ARP packet or a neighbor advertisement that the client has received for an address.
 type claim struct {
-	link       string // of the client, for example eth1.100 for a frame on eth1 with the tag 100
+	link       string // the client's link, for example eth1.100 for a frame on eth1 with the tag 100
 	mac        string
 	gratuitous bool
 }
 
-// macOf returns the MAC address of a link of a node. A VLAN interface has that of its parent.
+// macOf returns the MAC address of a link of a node. A VLAN interface has the MAC address of its parent.
 func macOf(node lab.Host, link string) string {
 	return "02:00:00:00:" + map[string]string{"bond0": "00", "br0": "01", "eth3": "03"}[link] + ":0" + strings.TrimPrefix(string(node), "node")
 }
@@ -124,7 +124,7 @@ func (r recording) claims(t *testing.T, address netip.Addr) (claims []claim) {
 			if m := claimed.FindStringSubmatch(frame); m == nil || m[1] != address.String() {
 				continue
 			}
-			macs := macAddress.FindAllString(frame, -1) // source, destination, and those in the packet
+			macs := macAddress.FindAllString(frame, -1) // source, destination, and the MAC addresses in the payload
 			c := claim{link: link, mac: macs[len(macs)-1]}
 			if strings.HasPrefix(macs[1], "ff:") || strings.HasPrefix(macs[1], "33:33:") {
 				c.mac, c.gratuitous = macs[0], true
@@ -138,11 +138,11 @@ func (r recording) claims(t *testing.T, address netip.Addr) (claims []claim) {
 	return claims
 }
 
-// answerTime is how long ask waits for further answers.
+// answerTime is how long the function ask waits for further answers.
 const answerTime = 500 * time.Millisecond
 
 // ask sends one request for each address from a link of the client. For each address, the client must receive
-// exactly the wanted answers, on all its links together.
+// exactly the wanted answers, counted over all its links.
 func ask(ctx context.Context, t *testing.T, link string, addresses []netip.Addr, wanted ...claim) error {
 	t.Helper()
 	r := record(t)
@@ -153,7 +153,7 @@ func ask(ctx context.Context, t *testing.T, link string, addresses []netip.Addr,
 			request = fmt.Sprintf("ndisc6 -1 -r 1 -w 1 %s %s", a, link)
 		}
 		all.Go(func() error {
-			// Both programs also fail if there is no answer.
+			// Both programs exit with an error if there is no answer, which is not an error here.
 			output, err := inGuest(ctx, "exec nsenter --net=/run/netns/client "+request)
 			if strings.Contains(output, "Sent 1 probes") || strings.Contains(output, "No response") {
 				return nil
@@ -192,7 +192,7 @@ func (r recording) awaitGratuitous(ctx context.Context, t *testing.T, link strin
 	}
 }
 
-// check returns an error if the recording has a claim for one of the addresses that permitted does not accept.
+// check returns an error if the function permitted rejects any recorded claim for these addresses.
 func (r recording) check(t *testing.T, addresses []netip.Addr, permitted func(claim) bool) error {
 	t.Helper()
 	for _, a := range addresses {

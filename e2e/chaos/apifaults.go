@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Faults of the API server and of the connections to it. The connections of this program start on the API server's host, so
+// This file injects faults into the API server and the connections to it. This program's own connections start on the API server's host, so
 // that network faults do not affect them.
 
 // cutAPIConnections resets all connections between nodes and API server. It has no effect on kernels in which "ss --kill"
@@ -38,7 +38,7 @@ func cutAPIConnections(ctx context.Context, c *cluster, _ fault) error {
 	return nil
 }
 
-// parseConnections returns both endpoints of each connection in the output of ss. A new connection has another port.
+// parseConnections returns both endpoints of each connection in the output of ss. A reconnect uses a different port, so it looks different.
 func parseConnections(output string) (all []string) {
 	for line := range strings.Lines(output) {
 		if words := strings.Fields(line); len(words) >= 4 {
@@ -48,7 +48,7 @@ func parseConnections(output string) (all []string) {
 	return all
 }
 
-// removed returns the connections that do not remain.
+// removed returns the connections that are in the first list but not in the second.
 func removed(before, remaining []string) []string {
 	return slices.DeleteFunc(before, func(c string) bool { return slices.Contains(remaining, c) })
 }
@@ -63,7 +63,7 @@ func slowDownAPI(ctx context.Context, c *cluster, f fault) error {
 	return c.shell(ctx, lab.Control, "tc qdisc delete dev eth0 root && nft delete table inet api")
 }
 
-// blockAPI drops all packets, so that clients only notice timeouts.
+// blockAPI drops all packets between the nodes and the API server, so that clients see only timeouts.
 func blockAPI(ctx context.Context, c *cluster, f fault) error {
 	if err := c.shell(ctx, lab.Control, filterAPIPackets("drop")); err != nil {
 		return err
@@ -94,7 +94,7 @@ func stopAPI(ctx context.Context, c *cluster, f fault) error {
 	return c.withoutAPI(ctx, f, func() error { return nil })
 }
 
-// stopAPIAndDisconnectNode disconnects a node during the outage, until other nodes have taken over its addresses.
+// stopAPIAndDisconnectNode disconnects a node during an API server outage, until other nodes have taken over the node's addresses.
 func stopAPIAndDisconnectNode(ctx context.Context, c *cluster, f fault) error {
 	return c.withoutAPI(ctx, f, func() error {
 		sleep(ctx, f.duration/4)
@@ -105,7 +105,7 @@ func stopAPIAndDisconnectNode(ctx context.Context, c *cluster, f fault) error {
 	})
 }
 
-// stopAPIAndKillSpeaker kills a speaker during the outage. The new process cannot read its configuration, so other speakers
+// stopAPIAndKillSpeaker kills a speaker during an API server outage. The new process cannot read its configuration, so other speakers
 // must take over.
 func stopAPIAndKillSpeaker(ctx context.Context, c *cluster, f fault) error {
 	pod, err := c.speaker(ctx, f.node)
@@ -118,7 +118,7 @@ func stopAPIAndKillSpeaker(ctx context.Context, c *cluster, f fault) error {
 	})
 }
 
-// withoutAPI kills the API server and calls a function. It starts the API server again when the duration of the fault has passed and each
+// withoutAPI kills the API server and calls the given function. It starts the API server again when the duration of the fault has passed and each
 // address has exactly one responder.
 func (c *cluster) withoutAPI(ctx context.Context, f fault, during func() error) error {
 	end := time.Now().Add(f.duration)
@@ -149,7 +149,7 @@ func (c *cluster) awaitSingleResponders(ctx context.Context, cutOff ...lab.Host)
 	})
 }
 
-// startAPI starts etcd and the API server. It waits until a Service can be created, which is possible only some time after /readyz
+// startAPI starts etcd and the API server. It waits until a Service can be created, which becomes possible some time after /readyz
 // succeeds. It retries the start, because the port may still be in use.
 func (c *cluster) startAPI(ctx context.Context) error {
 	return herald.Await(ctx, "the API server to accept Services", func(ctx context.Context) error {

@@ -60,7 +60,7 @@ func (c *cluster) awaitStable(ctx context.Context) (violations []string, err err
 	}
 }
 
-// check runs all checks and returns the violations. It stops early where later checks need the earlier ones to pass.
+// check runs all checks and returns the violations. It skips the checks that depend on a failed check.
 func (c *cluster) check(ctx context.Context) ([]string, error) {
 	if violations, err := c.checkPods(ctx); err != nil || len(violations) > 0 {
 		return violations, err
@@ -162,7 +162,7 @@ func (c *cluster) checkResponders(s snapshot) (violations []string, err error) {
 	return violations, err
 }
 
-// isExpected reports whether exactly one of the wanted hosts answers, or none if none is wanted.
+// isExpected reports whether exactly one host answers and is among the wanted hosts. If no host is wanted, no host may answer.
 func isExpected(responders, want []lab.Host) bool {
 	if len(want) == 0 {
 		return len(responders) == 0
@@ -251,7 +251,7 @@ func (c *cluster) objects(resource string) dynamic.ResourceInterface {
 // eventDelay is much longer than an event needs to arrive. After an outage of the API server, client-go retries only after ten seconds.
 const eventDelay = 2 * time.Minute
 
-// unexplainedLosses reports losses without an event that explains them. Losses in the pool "changing" need no explanation.
+// unexplainedLosses reports the address losses that no event explains. Losses in the pool "changing" need no explanation.
 func (c *cluster) unexplainedLosses(ctx context.Context, losses []addressLoss) (violations []string, err error) {
 	end := time.Now().Add(eventDelay)
 	for _, l := range losses {

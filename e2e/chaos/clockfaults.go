@@ -23,7 +23,7 @@ import (
 
 // Faults in which the wall clock of one pod jumps, and jumps back at the repair. Each fault thus has a jump in both directions.
 
-// clockJumps are longer than a BGP hold time and a Lease. After the longest jump back, the webhook's certificate is not valid yet.
+// clockJumps are longer than a BGP hold time and a Lease. The longest backward jump ends before the webhook's certificate is valid.
 var clockJumps = []time.Duration{20 * time.Second, 10 * time.Minute, 3 * time.Hour}
 
 func jumpSpeakerClock(ctx context.Context, c *cluster, f fault) error {
@@ -48,7 +48,7 @@ func jumpControllerClock(leading bool) func(context.Context, *cluster, fault) er
 func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error {
 	random := f.rand()
 	offset := choose(random, clockJumps...) * choose[time.Duration](random, 1, -1)
-	var violation error // not repeated: a busy machine can move an address or end a session, but cannot violate a guarantee
+	var violation error // causes no retry: a busy machine can explain a moved address or an ended session, but not a violated guarantee
 	err := herald.Repeat(c.log.infof, func() error {
 		start := time.Now()
 		before, err := c.describeContinuity(ctx)
@@ -103,7 +103,7 @@ func (c *cluster) shiftClock(ctx context.Context, pod *corev1.Pod, offset time.D
 	return err
 }
 
-// requireClockOffset checks the clock of a pod by the Date header of its metrics server.
+// requireClockOffset uses the Date header of a pod's metrics server to check the pod's clock.
 func (c *cluster) requireClockOffset(ctx context.Context, pod *corev1.Pod, offset time.Duration) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodHead, "https://"+net.JoinHostPort(pod.Status.PodIP, "9120"), http.NoBody)
 	if err != nil {
@@ -142,10 +142,10 @@ func (c *cluster) describeContinuity(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%s leads since %v, %d restarts, %d ended BGP sessions", leader.Name, lease.Spec.AcquireTime, restarts, downs), errors.Join(err1, err2)
 }
 
-// maxUnanswered is the longest gap in the answers that a busy machine explains.
+// maxUnanswered is the longest time without an answer that a busy machine can cause.
 const maxUnanswered = 3 * time.Second
 
-// requireSameResponders checks that one and the same node has answered for each address of a static Service since a time.
+// requireSameResponders checks that no address of a static Service has changed its responder or had an outage since the given time.
 func (c *cluster) requireSameResponders(since time.Time) (err error) {
 	static := c.services.staticOnLAN()
 	failed := c.responders.read(func(t *timeline) {

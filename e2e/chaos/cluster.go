@@ -22,7 +22,7 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// cluster is the lab under test: light nodes with Herald, FRR on the host router, and the monitors that the checks use.
+// cluster is the lab under test: light nodes with Herald, FRR on the host "router", and the monitors that the checks use.
 type cluster struct {
 	lab     *lab.Lab
 	client  kubernetes.Interface
@@ -34,7 +34,7 @@ type cluster struct {
 	services   *serviceHistory
 	endpoints  *endpointHistory
 
-	// userAccess is read-locked by users during each request, and locked while they must pause.
+	// Each user read-locks userAccess during a request. Locking it for writing pauses the users.
 	userAccess sync.RWMutex
 
 	// protectedController is the pod that no fault restarts; nil before the leak check.
@@ -114,8 +114,8 @@ func (c *cluster) routerConfig() router.Config {
 	})}
 }
 
-// staticServices are never changed, except for the addresses that "renumbered" requests. They must keep their addresses. The outages of
-// these addresses show the effect of each fault.
+// staticServices are never changed, except for the addresses that "renumbered" requests. Static Services must keep their addresses.
+// The outages of these addresses show the effect of each fault.
 var staticServices = []struct {
 	name      string
 	count     int

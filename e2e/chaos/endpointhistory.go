@@ -70,7 +70,7 @@ func (h *endpointHistory) update(s discoveryv1.EndpointSlice, exists bool, now t
 	h.checkService(s.Labels[discoveryv1.LabelServiceName], now)
 }
 
-// checkService starts an interval when the Service loses its last endpoint, and ends it when the Service has an endpoint again.
+// checkService starts an interval when the Service loses its last endpoint, and ends the interval when an endpoint returns.
 func (h *endpointHistory) checkService(service string, now time.Time) {
 	var all []discoveryv1.EndpointSlice
 	for _, s := range h.slices {
@@ -96,7 +96,7 @@ func (h *endpointHistory) noEndpointIntervals(service string) []interval {
 	return slices.Clone(h.noEndpoints[service])
 }
 
-// discard removes intervals that ended before a time.
+// discard removes intervals that ended before the given time.
 func (h *endpointHistory) discard(before time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -18,14 +18,14 @@ func TestSubtractIntervals(t *testing.T) {
 		others []interval
 		want   []interval
 	}{
-		{"none", nil, []interval{between(100, 900)}},
-		{"before and after", []interval{between(0, 50), between(20, 100), between(900, 950)}, []interval{between(100, 900)}},
-		{"one inside", []interval{between(200, 300)}, []interval{between(100, 200), between(300, 900)}},
-		{"two adjacent ones inside", []interval{between(200, 300), between(300, 400)}, []interval{between(100, 200), between(400, 900)}},
-		{"start", []interval{between(0, 300)}, []interval{between(300, 900)}},
-		{"end", []interval{between(300, 1000)}, []interval{between(100, 300)}},
-		{"one without an end", []interval{between(200, 300), open}, []interval{between(100, 200), between(300, 600)}},
-		{"the same interval", []interval{between(100, 900)}, nil},
+		{"no other interval", nil, []interval{between(100, 900)}},
+		{"intervals before and after", []interval{between(0, 50), between(20, 100), between(900, 950)}, []interval{between(100, 900)}},
+		{"one interval inside", []interval{between(200, 300)}, []interval{between(100, 200), between(300, 900)}},
+		{"two adjacent intervals inside", []interval{between(200, 300), between(300, 400)}, []interval{between(100, 200), between(400, 900)}},
+		{"overlap at the start", []interval{between(0, 300)}, []interval{between(300, 900)}},
+		{"overlap at the end", []interval{between(300, 1000)}, []interval{between(100, 300)}},
+		{"an interval without an end", []interval{between(200, 300), open}, []interval{between(100, 200), between(300, 600)}},
+		{"an identical interval", []interval{between(100, 900)}, nil},
 		{"a longer interval", []interval{between(0, 1000)}, nil},
 	} {
 		if got := between(100, 900).subtract(c.others); !slices.Equal(got, c.want) {
@@ -70,9 +70,9 @@ func TestLongestUnansweredExcludesIntervals(t *testing.T) {
 		want     time.Duration
 	}{
 		{"no overlap", []interval{between(0, 1000)}, ms(400)},
-		{"whole outage", []interval{between(900, 1500)}, 0},
-		{"both ends of the outage", []interval{between(950, 1100), between(1300, 1600)}, ms(200)},
-		{"all but the tolerance", []interval{between(1020, 1500)}, 0},
+		{"the whole outage is excluded", []interval{between(900, 1500)}, 0},
+		{"both ends of the outage are excluded", []interval{between(950, 1100), between(1300, 1600)}, ms(200)},
+		{"the remaining outage is within the tolerance", []interval{between(1020, 1500)}, 0},
 	} {
 		if got := takeovers().longestUnanswered(address, at(0), c.excluded); got != c.want {
 			t.Errorf("%s: got %v, want %v", c.name, got, c.want)

@@ -89,7 +89,7 @@ func TestInvalidObjectIsReported(t *testing.T) {
 		t.Error("the reported problem was not found")
 	}
 	if invalid.isReported([]unstructured.Unstructured{state("something else"), {Object: map[string]any{"status": map[string]any{"result": "Unknown"}}}}) {
-		t.Error("another problem was accepted")
+		t.Error("an unrelated problem was mistaken for the expected problem")
 	}
 }
 

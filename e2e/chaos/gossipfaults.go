@@ -15,9 +15,9 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Faults of the connections between speakers, and of their common key.
+// Faults of the connections between speakers, and of their shared key.
 
-// The packets of gossip, as expressions of nftables. Connections need both directions.
+// These nftables expressions match gossip packets. For TCP, they match both directions of a connection.
 var (
 	gossipUDP = []string{"udp dport"}
 	gossipTCP = []string{"tcp dport", "tcp sport"}
@@ -43,7 +43,7 @@ func partitionGossip(packets ...string) func(context.Context, *cluster, fault) e
 	}
 }
 
-// gossipGroups assigns nodes to two random groups, or in a third of the cases each node to its own group.
+// gossipGroups splits the nodes into two random groups. In a third of the cases, each node gets its own group instead.
 func (f fault) gossipGroups(nodes []lab.Host) map[lab.Host]int {
 	random := f.rand()
 	order := random.Perm(len(nodes))
@@ -62,7 +62,7 @@ func (f fault) gossipGroups(nodes []lab.Host) map[lab.Host]int {
 	return group
 }
 
-// blockGossip drops gossip packets from other nodes.
+// blockGossip makes a node drop the gossip packets of the nodes that the filter function selects.
 func (c *cluster) blockGossip(ctx context.Context, node lab.Host, packets []string, from func(lab.Host) bool) error {
 	rules := "add table inet gossip\nadd chain inet gossip in { type filter hook input priority -300; }\n"
 	for _, other := range c.lab.NodeNames() {
@@ -76,7 +76,7 @@ func (c *cluster) blockGossip(ctx context.Context, node lab.Host, packets []stri
 	return c.shell(ctx, node, "nft -f - <<'END'\n"+rules+"END")
 }
 
-// gossipSecret is the name of the Secret with the key, and of the volume with which the speakers mount it.
+// gossipSecret is the name of the Secret with the key, and also the name of the Secret's volume in the speaker pods.
 const gossipSecret = "memberlist"
 
 // changeGossipKey replaces the key.
@@ -97,7 +97,7 @@ func changeGossipKey(ctx context.Context, c *cluster, f fault) error {
 	return errors.Join(err, c.distributeGossipKey(ctx, f))
 }
 
-// deleteGossipSecret deletes the Secret and kills the leading controller. The next leader does not know the key, and creates another.
+// deleteGossipSecret deletes the Secret and kills the leading controller. The next leader does not know the key, and creates a new key.
 func deleteGossipSecret(ctx context.Context, c *cluster, f fault) error {
 	if err := c.kubectl(ctx, "delete", "secret", "--namespace", herald.Namespace, gossipSecret, "--ignore-not-found"); err != nil {
 		return err

@@ -49,14 +49,14 @@ func (c *cluster) checkLogs(ctx context.Context) (violations []string, err error
 
 const pemKeyType = "PRIVATE KEY"
 
-// privateKeys returns the texts to search for in logs, to find a private key of a Secret.
+// privateKeys returns the texts that would reveal a Secret's private keys in a log.
 func privateKeys(data map[string][]byte) (texts []string, err error) {
 	for _, text := range data {
 		key, _ := pem.Decode(text)
 		if key == nil || !strings.HasSuffix(key.Type, pemKeyType) {
 			continue
 		}
-		// Only the encoded forms: the plain form contains line feeds, which separate the patterns of grep.
+		// Use only the encoded forms: the plain form contains line feeds, and grep would treat each line as a separate pattern.
 		texts = slices.Concat(texts, encodings(string(text))[1:], encodings(string(key.Bytes))[1:])
 	}
 	if texts == nil {

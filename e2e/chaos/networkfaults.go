@@ -14,12 +14,12 @@ import (
 // networkLoss is a way in which a node loses a network.
 type networkLoss struct {
 	name         string
-	lost         []lab.Network // on which the node cannot announce
+	lost         []lab.Network // the networks on which the node cannot announce
 	cut, restore func(*lab.Lab, context.Context, lab.Host) error
 }
 
 // networkLosses are the ways in which a node can lose one of its networks. A node without the first network cannot reach the other
-// speakers, so they take over all of its addresses.
+// speakers, so those speakers take over all of the node's addresses.
 var networkLosses = []networkLoss{
 	{"the first cable is out", []lab.Network{lab.LAN, lab.LAN2}, (*lab.Lab).CableOut, (*lab.Lab).CableIn},
 	{
@@ -60,7 +60,7 @@ func (c *cluster) awaitRespondersWithout(ctx context.Context, node lab.Host, los
 	defer c.userAccess.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, stableTimeout/2)
 	defer cancel()
-	return herald.Await(ctx, fmt.Sprintf("the responders while on %s %s", node, loss.name), func(ctx context.Context) error {
+	return herald.Await(ctx, fmt.Sprintf("the expected responders (%s: %s)", node, loss.name), func(ctx context.Context) error {
 		s, err := c.takeSnapshot(ctx)
 		if err != nil {
 			return err
@@ -86,7 +86,7 @@ func duplicating() []time.Duration { return []time.Duration{0, rand.N(10 * time.
 
 func reordering() []time.Duration { return []time.Duration{rand.N(10 * time.Millisecond)} }
 
-// disturbLink disturbs the link of a node to a random network. Other nodes may take over its addresses, but each address must have
+// disturbLink disturbs the link of a node to a random network. Other nodes may take over the node's addresses, but each address must have
 // exactly one responder while the link is disturbed.
 func disturbLink(deliver lab.Delivery) func(context.Context, *cluster, fault) error {
 	return func(ctx context.Context, c *cluster, f fault) error {

@@ -192,7 +192,7 @@ func (c *cluster) speaker(ctx context.Context, node lab.Host) (pod *corev1.Pod, 
 	return pod, err
 }
 
-// freeze stops the process of a pod and continues it after a while.
+// freeze suspends the process of a pod and resumes it after the given duration.
 func (c *cluster) freeze(ctx context.Context, pod *corev1.Pod, duration time.Duration) error {
 	pid, err := herald.PID(ctx, c.lab, pod)
 	if err != nil {
@@ -239,8 +239,8 @@ func freezeProcess(ctx context.Context, p *os.Process) error {
 	return errors.Join(err, p.Signal(syscall.SIGCONT))
 }
 
-// starveProcess lets a process run for a tenth of the time, like a container that uses up its CPU limit. It still answers each ARP
-// request before the next one, so that the checks see its answers.
+// starveProcess lets a process run for a tenth of the time, like a container that uses up its CPU limit. The process still answers each ARP
+// request before the next request arrives, so that the checks see its answers.
 func starveProcess(ctx context.Context, p *os.Process) (err error) {
 	for err == nil && ctx.Err() == nil {
 		err = p.Signal(syscall.SIGSTOP)
@@ -253,7 +253,7 @@ func starveProcess(ctx context.Context, p *os.Process) (err error) {
 
 func killProcess(_ context.Context, p *os.Process) error { return p.Kill() }
 
-// starveSpeaker gives a speaker little CPU time. Addresses may move, but each must have exactly one responder while the speaker is starved.
+// starveSpeaker gives a speaker little CPU time. Addresses may move, but each must have exactly one responder during the fault.
 func starveSpeaker(ctx context.Context, c *cluster, f fault) error {
 	return c.disturbSpeakers(ctx, starveProcess, []lab.Host{f.node}, func() error {
 		sleep(ctx, f.duration)
@@ -275,7 +275,7 @@ func cutOffWithWatchers(disturb disturbance) func(context.Context, *cluster, fau
 	}
 }
 
-// watchers returns the two nodes whose speakers watch a node: the two before it by name. The first node follows the last one.
+// watchers returns the two nodes whose speakers watch a node: the node's two predecessors in the order of names, which wraps around.
 func watchers(nodes []lab.Host, node lab.Host) []lab.Host {
 	i, n := slices.Index(nodes, node), len(nodes)
 	return []lab.Host{nodes[(i+n-1)%n], nodes[(i+n-2)%n]}

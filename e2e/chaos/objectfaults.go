@@ -18,7 +18,7 @@ import (
 // the API server rejects them.
 type invalidObject struct {
 	manifest string
-	// message is a part of the reported problem. The problem may name this object or the conflicting object.
+	// message is a part of the reported error. The error may name this object or the conflicting object.
 	message string
 }
 

@@ -16,15 +16,15 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// Faults of an operator who moves and renumbers addresses of Services, in the steps that the documentation describes. They count
-// as faults of the API server, because each step must reach it within the grace period for changes of pools.
+// Faults in which an operator moves and renumbers addresses of Services, following the documented steps. These faults count as
+// faults of the API server, because each step must reach the API server within the grace period for pool changes.
 
 const (
 	editedPools     = 3
 	editedAddresses = 6 // of each family
 )
 
-// poolLayout has the number of the pool for each address. The first layout has all addresses in pool 0, see configuration.yaml.
+// poolLayout maps each address to the number of its pool. The first layout has all addresses in pool 0, see configuration.yaml.
 type poolLayout [editedAddresses]int
 
 // editPools moves addresses to other pools and back. This renames, splits and merges pools.
@@ -46,7 +46,7 @@ func randomLayout(random *rand.Rand) (l poolLayout) {
 	return l
 }
 
-// changeTo removes the addresses from their old pools, and adds them to the new ones. In between, nodes must go on announcing them.
+// changeTo removes the addresses from their old pools, and adds them to their new pools. In between, the addresses must stay announced.
 func (l poolLayout) changeTo(ctx context.Context, c *cluster, next poolLayout) error {
 	c.log.debugf("moving addresses from pools %v to %v", l, next)
 	err := l.each(next, func(pool int, now, remaining, _ []int) error {
@@ -69,7 +69,7 @@ func (l poolLayout) changeTo(ctx context.Context, c *cluster, next poolLayout) e
 	})
 }
 
-// each calls edit for each pool with three lists: its current addresses, the addresses that stay in it, and its addresses in the next layout.
+// each calls edit once per pool. It passes the pool's current addresses, the addresses that stay, and the pool's addresses in the next layout.
 func (l poolLayout) each(next poolLayout, edit func(pool int, now, remaining, after []int) error) error {
 	for pool := range editedPools {
 		var now, remaining, after []int
@@ -104,7 +104,7 @@ func poolManifest(pool int, numbers []int) string {
 		poolName(pool), herald.Namespace, strings.Join(ranges, `", "`))
 }
 
-// renumbering has the two IPv6 ranges of the pool "renumbered", and the request of the static Service for each of them.
+// renumbering lists the two versions of the pool "renumbered". Each entry also has the addresses that the static Service requests.
 var renumbering = []struct{ ranges, request string }{
 	{`["192.168.14.0/28", "fd00:14::/124"]`, "192.168.14.1,fd00:14::1"},
 	{`["192.168.14.0/28", "fd00:14:1::/124"]`, "192.168.14.1,fd00:14:1::1"},
@@ -151,7 +151,7 @@ func (c *cluster) awaitRequested(ctx context.Context, service string) error {
 			return err
 		}
 		if got := addresses(svc); !slices.Equal(got, requestedAddresses(svc)) {
-			return fmt.Errorf("it has %v, and requests %v", got, requestedAddresses(svc))
+			return fmt.Errorf("the Service has %v, but requests %v", got, requestedAddresses(svc))
 		}
 		return nil
 	})

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// The webhook rejects pools that have the same address, so an edit must remove it from one pool before it adds it to another.
+// The webhook rejects pools that have the same address, so an edit must remove an address from its old pool first.
 func TestEditedPoolsNeverOverlap(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
 	for range 1000 {
@@ -17,7 +17,7 @@ func TestEditedPoolsNeverOverlap(t *testing.T) {
 		_ = before.each(next, func(pool int, now, remaining, after []int) error {
 			for _, address := range remaining {
 				if !slices.Contains(now, address) || !slices.Contains(after, address) {
-					t.Errorf("%v to %v: address %d remains in pool %d, which does not have it before and after", before, next, address, pool)
+					t.Errorf("%v to %v: address %d is listed as remaining in pool %d, but is not in that pool in both layouts", before, next, address, pool)
 				}
 			}
 			for _, address := range after {
@@ -29,12 +29,12 @@ func TestEditedPoolsNeverOverlap(t *testing.T) {
 			return nil
 		})
 		if stays+added != editedAddresses {
-			t.Errorf("%v to %v: %d addresses stay and %d move, want %d together", before, next, stays, added, editedAddresses)
+			t.Errorf("%v to %v: %d addresses stay and %d move, want %d in total", before, next, stays, added, editedAddresses)
 		}
 	}
 }
 
-// The Service requests another IPv6 address, and the same IPv4 address.
+// The Service requests a different IPv6 address, but the same IPv4 address.
 func TestRenumberedServiceKeepsIPv4(t *testing.T) {
 	before := versionOf("a", renumberedService, "192.168.14.1 fd00:14::1", requesting(renumbering[0].request))
 	for addresses, violations := range map[string]int{"192.168.14.1 fd00:14:1::1": 0, "fd00:14:1::1": 1, "192.168.14.2 fd00:14:1::1": 1} {

@@ -82,7 +82,7 @@ func (c *cluster) measureProcess(ctx context.Context, pod *corev1.Pod) (s proces
 	}, err
 }
 
-// parseMetrics returns the metrics without labels.
+// parseMetrics returns the metrics that have no labels.
 func parseMetrics(text string) (map[string]float64, error) {
 	all := map[string]float64{}
 	lines := bufio.NewScanner(strings.NewReader(text))
@@ -107,8 +107,8 @@ func (g growth) isSameProcess() bool {
 	return g.before.Pod == g.after.Pod && g.before.Started == g.after.Started
 }
 
-// compareStats compares each process with the process that had its role before. Another standby may have led meanwhile, and still have
-// the caches of a leader. It is therefore compared with the earlier leader.
+// compareStats compares each process with the process that had the same role in the earlier measurement. If the standby is a different
+// process now, it may have been the leader and still have a leader's caches. Such a standby is compared with the earlier leader.
 func compareStats(before, after []processStats) (all []growth) {
 	byRole := map[string]processStats{}
 	for _, b := range before {
@@ -124,7 +124,7 @@ func compareStats(before, after []processStats) (all []growth) {
 	return all
 }
 
-// Larger growth counts as a leak. Smaller growth is normal variation.
+// Growth above these limits counts as a leak. Smaller growth is normal variation.
 const (
 	maxGoroutineGrowth = 15
 	maxFileGrowth      = 15

@@ -26,8 +26,8 @@ type roundResult struct {
 	violations []string
 }
 
-// measurements are the results of a round: the longest time without an answer for an address of a static Service, the longest time with
-// several responders for such an address, and the time from the last repair until the cluster was stable.
+// measurements are the results of a round. The first two are the longest times for which an address of a static Service had no responder,
+// or several responders. The third is the time from the last repair until the cluster was stable.
 type measurements struct{ unanswered, duplicate, stableAfter time.Duration }
 
 func (r *Report) add(injected round, m measurements, violations []string) {
@@ -57,7 +57,7 @@ func (r *Report) Err() error {
 // Write prints the results as tables.
 func (r *Report) Write(out io.Writer) error {
 	fmt.Fprintf(out, "\nseed %d: %d faults in %d rounds, %v; violations: %d\n\n", r.seed, r.countFaults(""), len(r.rounds), r.duration.Round(time.Second), r.violations())
-	fmt.Fprintln(out, "The longest time in each round for which an address had no responder, or several. The table shows the median and the maximum.")
+	fmt.Fprintln(out, "Longest time per round in which an address had no responder or several responders. The table shows the median and the maximum.")
 	faults := r.faultTable()
 	if err := faults.Write(out, ""); err != nil {
 		return err

@@ -30,7 +30,7 @@ type networkProbe struct {
 	targets arpprobe.Targets
 }
 
-// watchResponders starts a probe for each network on the host client. setHeld adds addresses.
+// watchResponders starts one probe per network. The probes run on the host "client". Call setHeld to add addresses.
 func watchResponders(ctx context.Context, l *lab.Lab) (*responderMonitor, error) {
 	m := &responderMonitor{nodes: map[string]lab.Host{}, timeline: newTimeline()}
 	command := func(ctx context.Context, args ...string) (*exec.Cmd, error) {
@@ -76,7 +76,7 @@ func (m *responderMonitor) readResults(p *networkProbe) {
 	}
 }
 
-// nodesWithMACs returns the nodes with these MAC addresses. An unknown MAC address is returned as the name of the host.
+// nodesWithMACs returns the nodes with these MAC addresses. If a MAC address is unknown, it serves as the host name.
 func (m *responderMonitor) nodesWithMACs(macs []string) (hosts []lab.Host) {
 	for _, mac := range macs {
 		hosts = append(hosts, cmp.Or(m.nodes[mac], lab.Host(mac)))
@@ -106,8 +106,8 @@ func (m *responderMonitor) setHeld(address netip.Addr, held bool) {
 	}
 }
 
-// read calls a function with the timeline, which is valid only during the call. The function must not read the Services, or it could
-// deadlock: the watch of the Services holds its own lock while it calls setHeld.
+// read passes the timeline to a function. The timeline is valid only during the call. The function must not read the Services,
+// or it could deadlock: the watch of the Services holds its own lock while it calls setHeld.
 func (m *responderMonitor) read(view func(*timeline)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -115,7 +115,7 @@ func (m *responderMonitor) read(view func(*timeline)) error {
 	return m.err
 }
 
-// discard removes what happened before a time.
+// discard removes what happened before the given time.
 func (m *responderMonitor) discard(before time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Faults of programs that keep changing what Herald writes.
+// Faults in which a rival, that is, another program, keeps changing what Herald writes.
 
 const (
 	// rivalInterval is how often a rival checks whether Herald has restored an object.
@@ -26,8 +26,8 @@ const (
 	maxRestored = 20
 )
 
-// compete changes an object again each time that Herald has restored it, until the fault ends. change reports whether the object
-// had to be changed.
+// compete changes an object again whenever Herald has restored it, until the fault ends. The change function reports whether it
+// had to change the object.
 func compete(ctx context.Context, c *cluster, f fault, change func(context.Context) (changed bool, err error)) error {
 	count := 0
 	for end := time.Now().Add(f.duration); time.Now().Before(end) && ctx.Err() == nil; sleep(ctx, rivalInterval) {
@@ -73,7 +73,7 @@ func isOverwritten(svc *corev1.Service) bool {
 	})
 }
 
-// overwriteAddresses writes other addresses into the status of a Service, like a second load balancer. The nodes must go on
+// overwriteAddresses writes other addresses into the status of a Service, like a second load balancer. The nodes must keep
 // announcing the addresses that Herald assigned.
 func overwriteAddresses(ctx context.Context, c *cluster, f fault) error {
 	name, random := c.chooseStatic(f), f.rand()
@@ -110,7 +110,7 @@ func removeConditions(ctx context.Context, c *cluster, f fault) error {
 	})
 }
 
-// changeStatus writes the status and metadata of a Service unless change returns false.
+// changeStatus writes the status and metadata of a Service unless the change function returns false.
 func (c *cluster) changeStatus(ctx context.Context, name string, change func(*corev1.Service) bool) (changed bool, err error) {
 	services := c.client.CoreV1().Services("default")
 	svc, err := services.Get(ctx, name, metav1.GetOptions{})
@@ -129,7 +129,7 @@ func (c *cluster) chooseStatic(f fault) string {
 	return choose(f.rand(), slices.Sorted(maps.Keys(c.services.staticOnLAN()))...)
 }
 
-// deleteStatusObjects deletes one of the objects in which speakers and controller report.
+// deleteStatusObjects repeatedly deletes one status object of a speaker or of the controller.
 func deleteStatusObjects(ctx context.Context, c *cluster, f fault) error {
 	objects := c.objects(choose(f.rand(), "servicel2statuses", "servicebgpstatuses", "configurationstates", "bgpsessionstates"))
 	name := ""

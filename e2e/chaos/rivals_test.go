@@ -15,13 +15,13 @@ import (
 func TestTooManyRestoresAreAViolation(t *testing.T) {
 	for _, test := range []struct {
 		name     string
-		pause    time.Duration // of Herald before it restores the object
-		restored int           // how often it restores the object at once
+		pause    time.Duration // how long Herald waits before it restores the object
+		restored int           // how many times Herald restores the object without a pause
 		noEffect bool
 		failure  bool
 	}{
-		{name: "without a pause", restored: 1 << 30, failure: true},
-		{name: "a few times, then with a pause", restored: 3, pause: 10 * time.Second},
+		{name: "Herald never pauses", restored: 1 << 30, failure: true},
+		{name: "Herald restores a few times, then pauses", restored: 3, pause: 10 * time.Second},
 		{name: "nothing to change", noEffect: true, failure: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -43,7 +43,7 @@ func TestTooManyRestoresAreAViolation(t *testing.T) {
 	}
 }
 
-// The status shows other addresses for a while. Herald must write the old ones again.
+// The status shows other addresses for a while. Herald must restore the original addresses.
 func TestOverwrittenAddressesAreNotLost(t *testing.T) {
 	const own = "10.0.0.1"
 	for n, overwrite := range rivalStatuses {

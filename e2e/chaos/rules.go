@@ -38,7 +38,7 @@ func sameRequest(a, b *corev1.Service) bool {
 	return equality.Semantic.DeepEqual(addressRequest(a), addressRequest(b))
 }
 
-// addressRequest returns a copy of a Service with only the fields that affect its addresses. Ports and pods matter only for a
+// addressRequest copies only those fields of a Service that affect its addresses. Ports and pods matter only for a
 // Service that may share an address. Namespace and labels do not matter, because users do not change them.
 func addressRequest(svc *corev1.Service) *corev1.Service {
 	request := &corev1.Service{Spec: corev1.ServiceSpec{
@@ -63,7 +63,7 @@ func addressRequest(svc *corev1.Service) *corev1.Service {
 }
 
 const (
-	// eventTolerance is how much older an event may appear than the change that it explains. Event times have whole seconds,
+	// eventTolerance is how far an event's time may precede the change that the event explains. Event times have whole seconds,
 	// and a watch shows changes with a delay.
 	eventTolerance = 5 * time.Second
 	// maxEvents is the number of events that a program can record for one object in a burst. client-go drops most further events:
@@ -71,7 +71,7 @@ const (
 	maxEvents = 25
 )
 
-// isExplained reports whether an event explains the loss, or may have been dropped by client-go.
+// isExplained reports whether an event explains the loss, or whether client-go may have dropped that event.
 func (l addressLoss) isExplained(events []corev1.Event) bool {
 	written := 0
 	for i := range events {
@@ -151,7 +151,7 @@ func (s snapshot) candidatesOfAny(services []*corev1.Service) (nodes []lab.Host)
 	return slices.Compact(nodes)
 }
 
-// holders returns the Services of each address.
+// holders returns, for each address, the Services that have it.
 func (s snapshot) holders() map[netip.Addr][]*corev1.Service {
 	all := map[netip.Addr][]*corev1.Service{}
 	for i := range s.services {
@@ -226,7 +226,7 @@ func (s snapshot) wrongAddressCount() (violations []string) {
 		}
 		got, least := addresses(svc), want
 		if policy := svc.Spec.IPFamilyPolicy; policy != nil && *policy == corev1.IPFamilyPolicyPreferDualStack {
-			least = min(want, 1) // it does not give up its address to get two from another pool
+			least = min(want, 1) // the Service does not give up its address to get two addresses from another pool
 		}
 		if len(got) < least || len(got) > want {
 			violations = append(violations, fmt.Sprintf("Service %s has the addresses %v, want %d (families %v)", svc.Name, got, want, svc.Spec.IPFamilies))

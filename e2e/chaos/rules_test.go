@@ -84,7 +84,7 @@ func TestAddressViolations(t *testing.T) {
 	s.services[2].Spec.ClusterIPs = append(s.services[2].Spec.ClusterIPs, "fd00::1")
 	s.services[0].Spec.Type = corev1.ServiceTypeClusterIP
 	if got := s.wrongAddressCount(); len(got) != 2 {
-		t.Errorf("got %q, want violations for a with too many and c with too few addresses", got)
+		t.Errorf("got %q, want two violations: Service a has too many addresses, and Service c too few", got)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestEventsThatExplainALoss(t *testing.T) {
 		{"event at the same time", []corev1.Event{cleared(0, 0)}, true},
 		{"event in the previous second", []corev1.Event{cleared(-10*time.Millisecond, -10*time.Millisecond)}, true},
 		{"event a minute later, because the watch was interrupted", []corev1.Event{cleared(time.Minute, time.Minute)}, true},
-		{"event a minute before", []corev1.Event{cleared(-time.Minute, -time.Minute)}, false},
+		{"event a minute earlier", []corev1.Event{cleared(-time.Minute, -time.Minute)}, false},
 		{"old event that was repeated", []corev1.Event{cleared(-time.Minute, 0)}, true},
 		{"event series", []corev1.Event{{Reason: "ClearAssignment", Series: &corev1.EventSeries{LastObservedTime: metav1.MicroTime{Time: seen}}}}, true},
 		{"event with another reason", []corev1.Event{allocated(1)}, false},
@@ -124,16 +124,16 @@ func TestSameRequest(t *testing.T) {
 		before, after []mutation
 		want          bool
 	}{
-		{"other port", []mutation{}, []mutation{port(81)}, true},
-		{"other port of a Service that may share", []mutation{sharing("k")}, []mutation{sharing("k"), port(81)}, false},
+		{"different port", []mutation{}, []mutation{port(81)}, true},
+		{"different port, with a sharing key", []mutation{sharing("k")}, []mutation{sharing("k"), port(81)}, false},
 		{"local traffic", []mutation{}, []mutation{localTraffic}, true},
-		{"local traffic of a Service that may share", []mutation{sharing("k")}, []mutation{sharing("k"), localTraffic}, false},
+		{"local traffic, with a sharing key", []mutation{sharing("k")}, []mutation{sharing("k"), localTraffic}, false},
 		{"unrelated annotation", []mutation{}, []mutation{annotation("example.com/a", "b")}, true},
-		{"pool", []mutation{}, []mutation{fromPool("p")}, false},
-		{"sharing key", []mutation{sharing("k")}, []mutation{sharing("l")}, false},
+		{"different pool", []mutation{}, []mutation{fromPool("p")}, false},
+		{"different sharing key", []mutation{sharing("k")}, []mutation{sharing("l")}, false},
 		{"requested address", []mutation{}, []mutation{annotation("metallb.io/loadBalancerIPs", "10.0.0.1")}, false},
-		{"families", []mutation{ipv4}, []mutation{dualStack}, false},
-		{"type", []mutation{}, []mutation{toClusterIP}, false},
+		{"different IP families", []mutation{ipv4}, []mutation{dualStack}, false},
+		{"different type", []mutation{}, []mutation{toClusterIP}, false},
 	} {
 		if got := sameRequest(newService("a", c.before...), newService("a", c.after...)); got != c.want {
 			t.Errorf("%s: got %t, want %t", c.name, got, c.want)

@@ -20,7 +20,7 @@ type Options struct {
 	Seed      uint64
 	Faults    int           // number of faults; each kind occurs at least once
 	Kinds     string        // regular expression for the names of the kinds; empty: all kinds
-	Duration  time.Duration // start no round after this time; 0: no limit
+	Duration  time.Duration // do not start new rounds after this duration; 0 means no limit
 	APIOutage time.Duration // length of the long outages of the API server
 	Keep      bool          // keep the lab after the run
 	Out       io.Writer
@@ -31,7 +31,7 @@ type Options struct {
 const maxViolations = 10
 
 // Run creates a lab, runs all rounds and removes the lab. The report contains the violations that the checks found. An error
-// means that the run itself failed; there is still a report of the rounds before it.
+// means that the run itself failed; the report then covers the rounds before the failure.
 func Run(ctx context.Context, o Options) (report *Report, err error) {
 	if !o.Keep {
 		// Remove the lab even if ctx was cancelled.
@@ -56,7 +56,7 @@ type runner struct {
 	*cluster
 	options  Options
 	report   *Report
-	baseline []processStats // at the beginning of the leak check; before that, at the beginning of the run
+	baseline []processStats // measured at the start of the run, and again at the start of the leak check
 }
 
 func (r *runner) run(ctx context.Context) (err error) {
@@ -126,7 +126,7 @@ func (r *runner) runRound(ctx context.Context, current round) error {
 }
 
 // injectFaults injects all faults of a round at the same time and returns when all are repaired. The returned round has only
-// the faults that had an effect. A fault that fails is a violation.
+// the faults that had an effect. If a fault returns an error, that is a violation.
 func (r *runner) injectFaults(ctx context.Context, planned round) (injected round, violations []string) {
 	results := make([]error, len(planned.faults))
 	done := make(chan struct{})
@@ -166,14 +166,14 @@ func (r *runner) injectFault(ctx context.Context, f fault) error {
 	return nil
 }
 
-// longestOutages returns, over all addresses of static Services on the LAN, the longest time without an answer although the
-// Service had endpoints, and the longest time with several responders.
+// longestOutages looks at all LAN addresses of static Services. It returns the longest time without an answer, and the longest time
+// with several responders. A missing answer counts only while the Service has endpoints.
 func (c *cluster) longestOutages(t *timeline, static map[string][]netip.Addr, since time.Time) (unanswered, duplicate time.Duration) {
 	for service, addresses := range static {
 		excluded := c.endpoints.noEndpointIntervals(service)
 		for _, a := range addresses {
 			if service == renumberedService && a.Is6() {
-				continue // the Service has it only for a part of the time
+				continue // the Service has this address only part of the time
 			}
 			unanswered = max(unanswered, t.longestUnanswered(a, since, excluded))
 			duplicate = max(duplicate, t.timeWithDuplicates(a, since))
@@ -192,7 +192,7 @@ func (r *runner) logResult(current round, m measurements, violations []string) {
 
 func rounded(d time.Duration) time.Duration { return d.Round(10 * time.Millisecond) }
 
-// startLeakCheck chooses the controller that is not restarted any more, and measures all processes.
+// startLeakCheck chooses the controller that no later fault may restart, and measures all processes.
 func (r *runner) startLeakCheck(ctx context.Context) error {
 	pods, err := herald.Pods(ctx, r.lab, "controller")
 	if err != nil {

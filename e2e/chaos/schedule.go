@@ -71,7 +71,7 @@ type fault struct {
 	node       lab.Host      // empty unless the target is a node
 	startAfter time.Duration // after the start of the round
 	duration   time.Duration
-	random     uint64 // for further random choices of inject
+	random     uint64 // seed for the random choices of the inject function
 }
 
 func (f fault) String() string {
@@ -112,8 +112,8 @@ func (r round) row() string {
 // schedule contains all rounds of a run.
 type schedule struct {
 	rounds []round
-	// leakCheckFrom is the index of the first round of the leak check. From this round on, no fault restarts the speaker on protectedNode or
-	// the protected controller, so that leaks have time to show.
+	// leakCheckFrom is the index of the first round of the leak check. From this round on, no fault restarts the protected controller or
+	// the speaker on protectedNode, so that leaks have time to show.
 	leakCheckFrom int
 }
 
@@ -122,7 +122,7 @@ func (s schedule) skips(index int, elapsed, limit time.Duration) bool {
 	return limit > 0 && elapsed > limit/3 && index < s.leakCheckFrom && s.leakCheckFrom < len(s.rounds)
 }
 
-// protectedNode is the node with the speaker that is not restarted during the leak check.
+// protectedNode is the node whose speaker is not restarted during the leak check.
 const protectedNode lab.Host = "node1"
 
 // newSchedule creates a random schedule with the given number of faults and at least one of each kind. The first third of the
@@ -176,7 +176,7 @@ func (g generator) shuffle(kinds []faultKind) {
 	g.random.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 }
 
-// rounds distributes the faults to rounds. About half of the rounds have several faults.
+// rounds groups the faults into rounds. About half of the rounds have several faults.
 func (g generator) rounds(kinds []faultKind) (all []round) {
 	remaining := slices.Clone(kinds)
 	for len(remaining) > 0 {
@@ -195,10 +195,10 @@ func (g generator) rounds(kinds []faultKind) (all []round) {
 	return all
 }
 
-// maxNodes limits the affected nodes of a round, so that enough nodes are left to take over.
+// maxNodes limits the number of nodes that a round affects, so that enough nodes are left to take over.
 const maxNodes = 3
 
-// newFault creates a fault for a round. ok is false if the round already has a fault with the same target.
+// newFault creates a fault for a round. The second result is false if the fault does not fit, for example because its target is taken.
 func (g generator) newFault(k faultKind, r round) (f fault, ok bool) {
 	affected := map[lab.Host]bool{}
 	for _, other := range r.faults {

@@ -22,7 +22,7 @@ func TestSameSeedGivesSameSchedule(t *testing.T) {
 	a, b := newSchedule(faultKinds(time.Minute), 7, 200, fiveNodes), newSchedule(faultKinds(time.Minute), 7, 200, fiveNodes)
 	for i := range a.rounds {
 		if a.rounds[i].String() != b.rounds[i].String() {
-			t.Fatalf("round %d is %q and %q", i+1, a.rounds[i], b.rounds[i])
+			t.Fatalf("round %d differs between the schedules: %q and %q", i+1, a.rounds[i], b.rounds[i])
 		}
 	}
 }

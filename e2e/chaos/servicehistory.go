@@ -75,8 +75,8 @@ func watchServices(ctx context.Context, client kubernetes.Interface, setHeld fun
 	return h
 }
 
-// watchObjects calls list, then changed for each later change. When the watch ends or fails, it starts again immediately. An
-// informer would wait up to a minute.
+// watchObjects calls the list function, and then the callback for each later change. When the watch ends or fails, watchObjects starts
+// again immediately. An informer would wait up to a minute.
 func watchObjects[T runtime.Object](ctx context.Context, startWatch func(context.Context, metav1.ListOptions) (watch.Interface, error), list func() (version string, err error), changed func(object T, exists bool)) {
 	for ; ctx.Err() == nil; sleep(ctx, 100*time.Millisecond) {
 		version, err := list()
@@ -198,19 +198,19 @@ func (r *serviceRecord) addresses() []netip.Addr {
 	return addresses(r.latest())
 }
 
-// checkGain checks that no other Service has an address that a Service has just received, unless they may share it.
+// checkGain checks an address that a Service has just received. No other Service may have this address, unless the two may share it.
 func (h *serviceHistory) checkGain(r *serviceRecord, address netip.Addr) {
 	for _, other := range h.services {
 		if other == r || other.deleted || !slices.Contains(other.addresses(), address) {
 			continue
 		}
 		if !mayHaveShared(r.recent(), other.recent()) {
-			h.violations = append(h.violations, fmt.Sprintf("Service %s received %s, which Service %s has and may not share", r.latest().Name, address, other.latest().Name))
+			h.violations = append(h.violations, fmt.Sprintf("Service %s received %s, but Service %s has this address and the two may not share it", r.latest().Name, address, other.latest().Name))
 		}
 	}
 }
 
-// controllerDelay is the longest time until the controller sees a user's change, while there are faults.
+// controllerDelay is the longest time that the controller needs to see a user's change during faults.
 const controllerDelay = 15 * time.Second
 
 // recent returns the versions that the controller may have known when it made its last decision.
@@ -259,7 +259,7 @@ func (h *serviceHistory) collect() (violations []string, losses []addressLoss) {
 	return violations, losses
 }
 
-// discardOld removes deleted Services and versions that later checks do not need.
+// discardOld removes deleted Services, and also the versions that later checks do not need.
 func (h *serviceHistory) discardOld() {
 	for uid, r := range h.services {
 		if r.deleted {

@@ -15,7 +15,7 @@ func emptyHistory() *serviceHistory {
 	return newServiceHistory(func(netip.Addr, bool) {}, newRunLog(io.Discard, io.Discard))
 }
 
-// versionOf returns a version of the Service with the UID uid.
+// versionOf returns a version of the Service with the given UID.
 func versionOf(uid, name, address string, mutations ...mutation) corev1.Service {
 	svc := serviceWith(name, address, mutations...)
 	svc.UID = types.UID(uid)
@@ -70,7 +70,7 @@ func TestServiceHistory(t *testing.T) {
 			0, 0,
 		},
 		{
-			"address assigned that could be shared a moment before",
+			"address assigned twice, but sharing was allowed a moment earlier",
 			[]corev1.Service{
 				versionOf("a", "a", "10.0.0.1", sharing("k")), versionOf("a", "a", "10.0.0.1"),
 				versionOf("b", "b", "10.0.0.1", sharing("k"), port(81)),
@@ -95,7 +95,7 @@ func TestRequestExplainsALossOnlyForAWhile(t *testing.T) {
 		beforeCollect, afterCollect time.Duration
 		losses                      int
 	}{
-		{"request directly before the cluster was stable", time.Second, time.Minute, 0},
+		{"request just before the cluster was stable", time.Second, time.Minute, 0},
 		{"request long before the cluster was stable", time.Minute, time.Second, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {

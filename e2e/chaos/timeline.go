@@ -33,7 +33,7 @@ func (t *timeline) add(at time.Time, changes map[netip.Addr][]lab.Host) {
 	}
 }
 
-// discard removes the spans that ended before a time.
+// discard removes the spans that ended before the given time.
 func (t *timeline) discard(before time.Time) {
 	for address, spans := range t.spans {
 		for len(spans) > 1 && !spans[1].start.After(before) {
@@ -64,11 +64,11 @@ func (t *timeline) currentOfAny(addresses []netip.Addr) (all []lab.Host) {
 	return slices.Compact(all)
 }
 
-// tolerance is the longest gap that does not count as an outage. Such a gap is a late answer, which the next probe receives.
+// tolerance is the longest gap that does not count as an outage. Such a gap comes from a late answer, which the next probe receives.
 const tolerance = arpprobe.Interval + arpprobe.Interval/2
 
-// longestUnanswered returns the longest period after since in which no host answered for an address. Excluded intervals do not
-// count.
+// longestUnanswered returns the longest period in which no host answered for an address. It ignores the excluded intervals and
+// everything before the given time.
 func (t *timeline) longestUnanswered(address netip.Addr, since time.Time, excluded []interval) (longest time.Duration) {
 	t.each(address, since, func(hosts []lab.Host, i interval) {
 		if len(hosts) > 0 {
@@ -83,7 +83,7 @@ func (t *timeline) longestUnanswered(address netip.Addr, since time.Time, exclud
 	return longest
 }
 
-// timeWithDuplicates returns the total time after since in which several hosts answered for an address.
+// timeWithDuplicates returns how long, in total, several hosts have answered for an address since the given time.
 func (t *timeline) timeWithDuplicates(address netip.Addr, since time.Time) (total time.Duration) {
 	t.each(address, since, func(hosts []lab.Host, i interval) {
 		if len(hosts) > 1 {

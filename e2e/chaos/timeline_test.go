@@ -66,7 +66,7 @@ func TestOutagesAndDuplicates(t *testing.T) {
 func TestCurrentResponders(t *testing.T) {
 	line := takeovers()
 	if hosts, since := line.current(address); len(hosts) != 1 || hosts[0] != "a" || since != at(3050) {
-		t.Errorf("got %v since %v, want a since 3.05s", hosts, since.Sub(origin))
+		t.Errorf("got %v since %v, want host a since 3.05s", hosts, since.Sub(origin))
 	}
 	if hosts, since := line.current(netip.MustParseAddr("192.0.2.2")); hosts != nil || since != at(4000) {
 		t.Errorf("address without probes: got %v since %v", hosts, since)

@@ -49,7 +49,7 @@ func (u user) run(ctx context.Context) {
 	}
 }
 
-// asUser makes one request unless users must pause, and logs its description and result. Requests may fail while the API
+// asUser waits while the users are paused, makes one request, and logs its description and result. Requests may fail while the API
 // server is down. A rejected request is a bug in this program.
 func (c *cluster) asUser(ctx context.Context, request func(context.Context) (description string, err error)) {
 	c.userAccess.RLock()

@@ -13,7 +13,7 @@ import (
 	"syscall"
 )
 
-// Experiment is a group of measurements with a name for the flag -only. Each program has its own type Measure.
+// Experiment is a group of measurements. The flag -only selects it by name. Each program chooses its own type for Measure.
 type Experiment[Measure any] struct {
 	Name, What string
 	Measure    Measure
@@ -37,7 +37,7 @@ func runUntilSignal(run func(context.Context) error) error {
 	return run(ctx)
 }
 
-// Choose returns the experiments with the given names, separated by commas, or all if names is empty.
+// Choose returns the experiments that a comma-separated list names. If the list is empty, it returns all experiments.
 func Choose[Measure any](all []Experiment[Measure], names string) (chosen []Experiment[Measure], err error) {
 	if names == "" {
 		return all, nil
@@ -61,7 +61,7 @@ func Names[Measure any](all []Experiment[Measure]) string {
 	return strings.Join(names, ",")
 }
 
-// Run runs the experiments in order and stops at the first error. The caller can still print the results up to then.
+// Run runs the experiments in order and stops at the first error. The caller can still print the results collected so far.
 func Run[Measure any](chosen []Experiment[Measure], measure func(Measure) error) error {
 	for _, e := range chosen {
 		fmt.Printf("\n%s\n", e.What)

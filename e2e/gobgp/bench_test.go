@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// implementations are the compared implementations of BGP sessions. The package comment of internal/bgp has the figures.
+// implementations are the BGP implementations that the benchmarks compare. The package comment of internal/bgp has the results.
 // Each function establishes a session with every router, and returns a function that counts the UPDATEs received.
 var implementations = []struct {
 	name      string
@@ -127,10 +127,10 @@ func BenchmarkIdleSession(b *testing.B) {
 	}
 }
 
-// BenchmarkMillionRoutesReceived measures the cost of a router that sends a full table.
+// BenchmarkMillionRoutesReceived measures the cost of receiving a full table from a router.
 func BenchmarkMillionRoutesReceived(b *testing.B) {
 	const routes, perUpdate = 1_000_000, 1000
-	for _, implementation := range implementations[:2] { // for one session, the third is the same as the second
+	for _, implementation := range implementations[:2] { // with one session, both GoBGP variants are the same
 		b.Run(implementation.name, func(b *testing.B) {
 			for b.Loop() {
 				address := serve(b, "127.0.1.1", router.SendingRoutes(routerOpen, routes))
@@ -156,7 +156,7 @@ func tenThousandRoutes(a lb.Attributes) []lb.Route {
 }
 
 // BenchmarkTenThousandRoutes measures the time until two routers have all routes, and the time until both have received
-// another community for each route.
+// a new community for each route.
 func BenchmarkTenThousandRoutes(b *testing.B) {
 	for b.Loop() {
 		routers := []*testRouter{

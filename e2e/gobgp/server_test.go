@@ -58,7 +58,7 @@ func startServer(t testing.TB, global *api.Global, neighbors ...*api.Peer) *serv
 
 var ipv4Unicast = &api.Family{Afi: api.Family_AFI_IP, Safi: api.Family_SAFI_UNICAST}
 
-// neighbor is a router's configuration for a session with a speaker that connects from the address.
+// neighbor returns a router's configuration for a speaker that connects from the given address.
 func neighbor(address string, asn uint32) *api.Peer {
 	return &api.Peer{
 		Conf:      &api.PeerConf{NeighborAddress: address, PeerAsn: asn},
@@ -78,7 +78,7 @@ func freePort(t testing.TB, address string) uint16 {
 	return l.Addr().(*net.TCPAddr).AddrPort().Port()
 }
 
-// peer is the speaker's configuration for a session with the router.
+// peer returns the speaker's configuration for a session with the router.
 func (r *testRouter) peer(name lb.PeerName) lb.Peer {
 	return lb.Peer{
 		Name: name, MyASN: speakerASN, ASN: r.asn, Address: r.address.Addr(), Port: r.address.Port(), HoldTime: 90 * time.Second,

@@ -100,10 +100,10 @@ func TestOnlyChangedRoutesAreSent(t *testing.T) {
 		routes  []lb.Route
 		updates uint64
 	}{
-		{"the same routes", []lb.Route{a, b}, 0},
-		{"the same routes in another order", []lb.Route{b, a}, 0},
-		{"a community on one route", []lb.Route{a, bWithCommunity}, 1},
-		{"a third route", []lb.Route{a, bWithCommunity, c}, 1},
+		{"unchanged routes", []lb.Route{a, b}, 0},
+		{"unchanged routes in a different order", []lb.Route{b, a}, 0},
+		{"a community added to one route", []lb.Route{a, bWithCommunity}, 1},
+		{"a third route added", []lb.Route{a, bWithCommunity, c}, 1},
 		{"the first route removed", []lb.Route{bWithCommunity, c}, 1},
 		{"all routes removed", nil, 1},
 		{"three new routes", []lb.Route{a, b, c}, 1},
@@ -134,7 +134,7 @@ func TestRouteWithTooManyCommunitiesDoesNotAffectOthers(t *testing.T) {
 		}
 		return all
 	}
-	// A message has 4096 bytes, and a large community 12.
+	// A message has at most 4096 bytes, and a large community takes 12 bytes.
 	fits := lb.Attributes{Prepend: 10, LargeCommunities: communities(298)}
 	tooMany := lb.Attributes{LargeCommunities: communities(340)}
 	s := startSpeaker(t, lb.Session{Peer: r.peer("tor"), Routes: []lb.Route{
@@ -153,7 +153,7 @@ func TestChangedTimersDoNotResetTheSession(t *testing.T) {
 	first := awaitState(t, s, "tor", established(0))
 	p.Nodes, p.BFD, p.ConnectTime, p.KeepaliveTime = []lb.NodeName{"node1"}, &lb.BFDProfile{}, 5*time.Second, 100*time.Millisecond
 	s.Set([]lb.Session{{Peer: p}})
-	// With a keepalive time of 30 s, this would take longer than the timeout.
+	// If the keepalive time were still 30 s, this wait would time out.
 	checkSameSession(t, first, awaitState(t, s, "tor", func(st lb.SessionState) bool { return st.Messages.KeepalivesSent > 10 }))
 
 	p.RouterID = netip.MustParseAddr("192.0.2.98")

@@ -26,7 +26,7 @@ type AssignmentWatch struct {
 	ended    chan struct{}
 	watches  atomic.Int32 // number of watch requests
 
-	mu       sync.Mutex // guards what is below
+	mu       sync.Mutex // guards the fields below
 	created  map[string]Assignment
 	seen     map[string]time.Time // first event of each Service
 	assigned map[string]time.Time // first event with addresses
@@ -62,7 +62,7 @@ func WatchAssignments(ctx context.Context, l *lab.Lab, namespace string) (*Assig
 		services: l.Client().CoreV1().Services(namespace), ended: make(chan struct{}),
 		created: map[string]Assignment{}, seen: map[string]time.Time{}, assigned: map[string]time.Time{},
 	}
-	// The API server ends the watch of a slow client. RetryWatcher continues it after a second.
+	// The API server ends the watch of a slow client. RetryWatcher resumes the watch after a second.
 	w.watch, err = watchtools.NewRetryWatcherWithContext(ctx, list.ResourceVersion, &cache.ListWatch{
 		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
 			w.watches.Add(1)
@@ -152,8 +152,8 @@ func (w *AssignmentWatch) Stop() {
 	<-w.ended
 }
 
-// CreateServices creates a Service every 100 ms, NAME-0, NAME-1 and so on, with addresses from a pool. stop ends this, and waits until
-// all of them have addresses.
+// CreateServices creates a Service every 100 ms, NAME-0, NAME-1 and so on, with addresses from a pool. The returned function stops
+// creating Services, and waits until all of them have addresses.
 func CreateServices(ctx context.Context, l *lab.Lab, name, pool string) (stop func() ([]Assignment, error), err error) {
 	watch, err := WatchAssignments(ctx, l, "default")
 	if err != nil {

@@ -10,11 +10,11 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// defaultTimeout limits Await if the context has no deadline. It only ends tests that hang.
+// defaultTimeout limits Await if the context has no deadline. Its only purpose is to end tests that hang.
 const defaultTimeout = 10 * time.Minute
 
 // Await calls check until it succeeds. On timeout it returns the last error of check. The error starts with "wait for", followed by the
-// argument what.
+// text in the parameter "what".
 func Await(ctx context.Context, what string, check func(context.Context) error) error {
 	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
@@ -53,7 +53,7 @@ func Repeat(log func(format string, args ...any), attempt func() error) (err err
 	return err
 }
 
-// AwaitDenial waits until Herald's webhook denies the creation of an object with a message that contains the given text. The
+// AwaitDenial waits until Herald's webhook denies the creation of an object. The denial must contain the given message. The
 // object is not stored.
 func AwaitDenial(ctx context.Context, l *lab.Lab, object, message string) error {
 	return Await(ctx, "the webhook to deny the object", func(ctx context.Context) error {

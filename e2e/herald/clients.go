@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/e2e/probe"
 )
 
-// Clients open a new connection to port 80 every 10 ms, one client per address, from one host.
+// Clients run on one host, one client per address. Each client opens a new connection to port 80 every 10 ms.
 type Clients []*probe.Probe
 
 // StartClients starts clients and returns when each address has answered. The caller must call Stop.
@@ -42,7 +42,7 @@ func startClients(ctx context.Context, l *lab.Lab, from lab.Host, addresses []ne
 	return clients, nil
 }
 
-// awaitAnswers waits until each address has accepted a connection. kube-proxy may not know a new Service yet when its owner answers.
+// awaitAnswers waits until each address has accepted a connection. A node may announce a new Service before kube-proxy knows it.
 func awaitAnswers(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr) error {
 	for _, a := range addresses {
 		err := Await(ctx, fmt.Sprintf("%s to accept a connection from %s", a, from), func(ctx context.Context) error {
@@ -61,8 +61,8 @@ func awaitAnswers(ctx context.Context, l *lab.Lab, from lab.Host, addresses []ne
 	return nil
 }
 
-// steadyTime is how long all connections must succeed before an outage counts as over. It is longer than the timeout of
-// StartClients, because a failure is known only after the timeout.
+// steadyTime is how long all connections must succeed before an outage counts as over. It is longer than the connection timeout of
+// StartClients, because a failure is known only after that timeout.
 const steadyTime = 1500 * time.Millisecond
 
 // AwaitSteady waits until all connections to each address have succeeded for 1.5 s after the given time.

@@ -13,8 +13,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// SetEndpoints creates or replaces the endpoints of a Service without a selector. Their addresses are set here, and no pod has
-// them. Kubernetes deletes the EndpointSlices with the Service.
+// SetEndpoints creates or replaces the endpoints of a Service that has no selector. It gives the endpoints addresses that belong to
+// no pod. Kubernetes deletes the EndpointSlices when the Service is deleted.
 func SetEndpoints(ctx context.Context, l *lab.Lab, svc *corev1.Service, endpoints ...discoveryv1.Endpoint) error {
 	all := l.Client().DiscoveryV1().EndpointSlices(svc.Namespace)
 	for _, slice := range endpointSlices(svc, endpoints) {

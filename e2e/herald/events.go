@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// FindEvent looks for an event with this type and reason whose message contains the text. If none matches, the error lists all events.
+// FindEvent looks for an event that has this type and reason and contains this message. If none matches, the error lists all events.
 func FindEvent(events []corev1.Event, eventType, reason, message string) error {
 	var seen []string
 	for _, e := range events {
@@ -16,5 +16,5 @@ func FindEvent(events []corev1.Event, eventType, reason, message string) error {
 		}
 		seen = append(seen, fmt.Sprintf("%s %s: %s", e.Type, e.Reason, e.Message))
 	}
-	return fmt.Errorf("its events are %q", seen)
+	return fmt.Errorf("no matching event among %q", seen)
 }

@@ -15,7 +15,7 @@ type Fixture struct {
 	Lab lab.Options
 	// SetUp runs once, in a new lab.
 	SetUp func(context.Context, *lab.Lab) error
-	// BeforeTests runs before the tests, also in a lab that an earlier run has kept.
+	// BeforeTests runs before the tests, even if the lab was kept from an earlier run.
 	BeforeTests func(context.Context, *lab.Lab) error
 }
 
@@ -55,7 +55,7 @@ func (f Fixture) open(ctx context.Context, reuse bool) (*lab.Lab, error) {
 	return cluster, f.SetUp(ctx, cluster)
 }
 
-// RunTestMain is the body of TestMain for tests that require root. It calls run and exits with the code that it returns.
+// RunTestMain is the body of TestMain for tests that require root. It exits with the code that the function run returns.
 func RunTestMain(run func(context.Context) (code int, err error)) {
 	flag.Parse()
 	if os.Geteuid() != 0 {

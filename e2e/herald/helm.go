@@ -40,7 +40,7 @@ func (h Helm) Run(ctx context.Context, l *lab.Lab, args ...string) (output strin
 	return l.Exec(ctx, lab.Control, append(h.command(), args...)...)
 }
 
-// AddTo creates the command helm on a host.
+// AddTo makes the command helm available on a host.
 func (h Helm) AddTo(l *lab.Lab, host lab.Host) error {
 	return l.AddCommand(host, "helm", h.command()...)
 }

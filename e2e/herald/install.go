@@ -29,7 +29,7 @@ func Install(ctx context.Context, l *lab.Lab, root string) error {
 	return InstallLight(ctx, l, root)
 }
 
-// InstallLight installs Herald on light nodes. They need no images. The lab must have the option Programs (see Programs).
+// InstallLight installs Herald on light nodes. They need no images, but the lab's option Programs must be set (see the function Programs).
 func InstallLight(ctx context.Context, l *lab.Lab, root string) error {
 	if err := l.ApplyFile(ctx, Manifest(root)); err != nil {
 		return err
@@ -65,7 +65,7 @@ func AwaitReady(ctx context.Context, l *lab.Lab) error {
 	return AwaitRollouts(ctx, l, "deployment/controller", "daemonset/speaker")
 }
 
-// AwaitRollouts waits until the rollouts of workloads in Herald's namespace are complete, and the pods that they replace have ended.
+// AwaitRollouts waits until the rollouts of workloads in Herald's namespace are complete, and the replaced pods have terminated.
 func AwaitRollouts(ctx context.Context, l *lab.Lab, workloads ...string) error {
 	for _, workload := range workloads {
 		if err := l.AwaitRollout(ctx, Namespace, workload); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// LeadingController waits until a controller leads, and returns its pod.
+// LeadingController waits until a controller is the leader, and returns its pod.
 func LeadingController(ctx context.Context, l *lab.Lab) (leader *corev1.Pod, err error) {
 	err = Await(ctx, "a leading controller", func(ctx context.Context) error {
 		leader, err = holderOfLease(ctx, l)
@@ -48,7 +48,7 @@ func findPod(ctx context.Context, l *lab.Lab, component string, match func(corev
 			return &p, nil
 		}
 	}
-	return nil, fmt.Errorf("find the %s pod: none of %d pods matches and runs", component, len(pods))
+	return nil, fmt.Errorf("find the %s pod: no running pod matches (%d pods checked)", component, len(pods))
 }
 
 // Pods returns all pods of a component: controller or speaker.
@@ -80,7 +80,7 @@ func Restarts(ctx context.Context, l *lab.Lab) (int, error) {
 // Kill sends SIGKILL to the process of a pod's first container. The kubelet restarts the container.
 func Kill(ctx context.Context, l *lab.Lab, p *corev1.Pod) error { return Signal(ctx, l, p, "KILL") }
 
-// Signal sends a signal, such as STOP, to the process of a pod's first container, as soon as it runs.
+// Signal sends a signal, such as STOP, to the process of a pod's first container, as soon as that process runs.
 func Signal(ctx context.Context, l *lab.Lab, p *corev1.Pod, signal string) error {
 	return Await(ctx, "a process of pod "+p.Name, func(ctx context.Context) error {
 		pid, err := PID(ctx, l, p)
@@ -113,7 +113,7 @@ func PID(ctx context.Context, l *lab.Lab, p *corev1.Pod) (string, error) {
 	return "", fmt.Errorf("find the process of pod %s: container %s is not running", p.Name, id)
 }
 
-// lightPID returns the process ID on a light node, which has no container runtime. It searches for the variable
+// lightPID returns the process ID on a light node, which has no container runtime. It searches for the environment variable
 // METALLB_POD_NAME. Child processes inherit the variable but have a higher PID.
 func lightPID(ctx context.Context, l *lab.Lab, p *corev1.Pod) (string, error) {
 	script := "grep --files-with-matches --no-messages METALLB_POD_NAME=" + p.Name + " /proc/[0-9]*/environ | sort --field-separator=/ --key=3 --numeric-sort"
@@ -137,7 +137,7 @@ func ReadProcFile(ctx context.Context, l *lab.Lab, p *corev1.Pod, name string) (
 	return l.Exec(ctx, lab.Host(p.Spec.NodeName), "cat", "/proc/"+pid+"/"+name)
 }
 
-// Drain evicts the pods with a label from a node and cordons the node. Tests drain a node before they cut it off, because Kubernetes
+// Drain cordons a node and evicts its pods that have the given label. Tests drain a node before they disconnect it, because Kubernetes
 // needs about 50 seconds to notice dead pods. Connections to these pods would fail for that time, whatever Herald does. A cordoned node
 // gives up its layer 2 addresses: call Uncordon when the pods run again.
 func Drain(ctx context.Context, l *lab.Lab, node lab.Host, label string) error {

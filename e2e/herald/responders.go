@@ -17,7 +17,7 @@ import (
 )
 
 // Responders returns the hosts that answer ARP requests or neighbour solicitations for an address within a second. Normally
-// this is one host. The requests come from the client in the network of the address, and do not use its neighbour cache.
+// only one host answers. The requests come from the client in the network of the address, and do not use its neighbour cache.
 func Responders(ctx context.Context, l *lab.Lab, address netip.Addr) ([]lab.Host, error) {
 	return ask(ctx, l, address, []string{"-c", "2"}, []string{"-m"})
 }
@@ -65,7 +65,7 @@ func respondersIn(output string, all []lab.Host) (responders []lab.Host) {
 	return slices.Compact(responders)
 }
 
-// hostWithMAC finds a host by the last byte of its MAC address, which in the lab is the last byte of its IPv4 address. It
+// hostWithMAC finds a host by the last byte of its MAC address. In the lab, the IPv4 address ends with the same byte. hostWithMAC
 // returns the MAC address itself if there is no such host.
 func hostWithMAC(address string, all []lab.Host) lab.Host {
 	mac, err := net.ParseMAC(address)
@@ -80,7 +80,7 @@ func hostWithMAC(address string, all []lab.Host) lab.Host {
 	return lab.Host(address)
 }
 
-// AwaitOwner waits until exactly one host answers for an address and is accepted by wanted, and returns that host.
+// AwaitOwner waits until exactly one host answers for an address, and the function wanted accepts that host. It returns the host.
 func AwaitOwner(ctx context.Context, l *lab.Lab, address netip.Addr, wanted func(lab.Host) bool) (lab.Host, error) {
 	var hosts []lab.Host
 	err := Await(ctx, fmt.Sprintf("one owner of %s", address), func(ctx context.Context) (err error) {
@@ -88,7 +88,7 @@ func AwaitOwner(ctx context.Context, l *lab.Lab, address netip.Addr, wanted func
 		for _, find := range []func(context.Context, *lab.Lab, netip.Addr) ([]lab.Host, error){firstResponder, Responders} {
 			hosts, err = find(ctx, l, address)
 			if err == nil && (len(hosts) != 1 || !wanted(hosts[0])) {
-				err = fmt.Errorf("%v answer", hosts)
+				err = fmt.Errorf("the hosts that answer are %v", hosts)
 			}
 			if err != nil {
 				return err
@@ -115,20 +115,20 @@ func AwaitOwners(ctx context.Context, l *lab.Lab, addresses []netip.Addr, wanted
 	return owners, all.Wait()
 }
 
-// AnyHost accepts every host, for AwaitOwner.
+// AnyHost is a filter for AwaitOwner that accepts every host.
 func AnyHost(lab.Host) bool { return true }
 
-// OtherThan accepts every host except one, for AwaitOwner.
+// OtherThan returns a filter for AwaitOwner that accepts every host except the given host.
 func OtherThan(host lab.Host) func(lab.Host) bool {
 	return func(h lab.Host) bool { return h != host }
 }
 
-// Only accepts one host, for AwaitOwner.
+// Only returns a filter for AwaitOwner that accepts only the given host.
 func Only(host lab.Host) func(lab.Host) bool {
 	return func(h lab.Host) bool { return h == host }
 }
 
-// Ranking sorts nodes as the election for an address ranks them, the winner first. As in MetalLB, the order is that of the SHA-256 of node#address.
+// Ranking returns the nodes in election order for an address, the winner first. Like MetalLB, it sorts by the SHA-256 of node#address.
 func Ranking(address netip.Addr, nodes []lab.Host) []lab.Host {
 	sum := func(h lab.Host) []byte { s := sha256.Sum256([]byte(string(h) + "#" + address.String())); return s[:] }
 	return slices.SortedFunc(slices.Values(nodes), func(a, b lab.Host) int { return bytes.Compare(sum(a), sum(b)) })

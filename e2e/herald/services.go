@@ -17,7 +17,7 @@ import (
 )
 
 // WebService returns a Service of type LoadBalancer in the namespace default, for port 80 of the pods with the label app=web. If addresses are
-// given, it requests them.
+// given, the Service requests them.
 func WebService(name string, addresses ...netip.Addr) *corev1.Service {
 	svc := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "default", Annotations: map[string]string{}},
@@ -59,14 +59,14 @@ func AwaitAddresses(ctx context.Context, l *lab.Lab, namespace, name string, cou
 		}
 		addresses, err = AddressesOf(svc)
 		if err == nil && len(addresses) != count {
-			err = fmt.Errorf("it has %v", addresses)
+			err = fmt.Errorf("the Service has the addresses %v", addresses)
 		}
 		return err
 	})
 	return addresses, err
 }
 
-// CountL2Statuses returns the number of ServiceL2Statuses. It reads only one of them.
+// CountL2Statuses returns the number of ServiceL2Statuses. It fetches only one object and takes the count from the list metadata.
 func CountL2Statuses(ctx context.Context, l *lab.Lab) (int, error) {
 	request := l.Client().Discovery().RESTClient().Get().AbsPath("/apis/metallb.io/v1beta1/servicel2statuses").Param("limit", "1")
 	text, err := request.Do(ctx).Raw()
@@ -85,8 +85,8 @@ func CountL2Statuses(ctx context.Context, l *lab.Lab) (int, error) {
 }
 
 // CreateBulkServices creates many IPv4 Services, each with an endpoint on the first node, and returns their addresses. The
-// Services are announced, but no pod answers. They have no node ports, because the range is too small, and kube-proxy
-// ignores them, because its work would disturb measurements.
+// Services are announced, but no pod answers. They have no node ports, because the node port range is too small. A label makes
+// kube-proxy ignore the Services, because its work would disturb measurements.
 func CreateBulkServices(ctx context.Context, l *lab.Lab, namespace string, count int) (addresses []netip.Addr, err error) {
 	var creates errgroup.Group
 	creates.SetLimit(8)

@@ -10,8 +10,8 @@ import (
 // SharingAnnotation contains the sharing key of a Service.
 const SharingAnnotation = "metallb.io/allow-shared-ip"
 
-// MayShare reports whether two Services may have the same address: they need the same sharing key and different ports, and
-// with externalTrafficPolicy Local the same pods.
+// MayShare reports whether two Services may have the same address. They need the same sharing key and different ports.
+// If either has externalTrafficPolicy Local, both must have it and select the same pods.
 func MayShare(a, b *corev1.Service) bool {
 	key := a.Annotations[SharingAnnotation]
 	return key != "" && key == b.Annotations[SharingAnnotation] && localPods(a) == localPods(b) && !portsOverlap(a.Spec.Ports, b.Spec.Ports)

@@ -29,8 +29,8 @@ func TestMayShare(t *testing.T) {
 		{"no key", service("", 80, cluster), service("", 81, cluster), false},
 		{"different keys", service("k", 80, cluster), service("l", 81, cluster), false},
 		{"same port", service("k", 80, cluster), service("k", 80, cluster), false},
-		{"one with local traffic", service("k", 80, cluster), service("k", 81, local), false},
-		{"both with local traffic and the same pods", service("k", 80, local), service("k", 81, local), true},
+		{"only one Service has the policy Local", service("k", 80, cluster), service("k", 81, local), false},
+		{"both Services have the policy Local and the same pods", service("k", 80, local), service("k", 81, local), true},
 	} {
 		if got := MayShare(c.a, c.b); got != c.want {
 			t.Errorf("%s: got %t, want %t", c.name, got, c.want)

@@ -23,14 +23,14 @@ import (
 
 var update = flag.Bool("update", false, "write the result into the documentation")
 
-// page is the page of the documentation with the matrix.
+// page is the documentation page that shows the matrix.
 const page = "../../website/content/docs/how-to/routers/tested.md"
 
 const (
 	nodeASN   = 64512
 	longASN   = 4200000000
 	routerASN = 64513
-	// routerHost is not a neighbour of the host far, which connects over two hops.
+	// routerHost runs the router under test. It is two hops away from the host far.
 	routerHost = lab.Router2
 )
 
@@ -48,7 +48,7 @@ type target interface {
 var implementations = []struct {
 	name   string
 	router func(*testing.T, *lab.Lab) target
-	// lacks are the capabilities that the router does not have. The page gives the reasons.
+	// lacks lists the capabilities that the router does not have. The page gives the reasons.
 	lacks []string
 }{
 	{"FRR", func(_ *testing.T, l *lab.Lab) target { return router.NewFRR(l, routerHost) }, nil},
@@ -68,15 +68,15 @@ const (
 	restartWithBFD  = "graceful restart, with BFD"
 )
 
-// capability is a row of the matrix. It has a session of its own, from its own address of the node, and its own prefixes.
+// capability is a row of the matrix. Each capability has its own session, source address and prefixes.
 type capability struct {
 	name       string
 	overIPv6   bool
 	configure  func(*lb.Peer, *router.Neighbour) // both ends of the session
 	attributes lb.Attributes                     // of the routes
-	// ownSpeaker runs this session in another process than the others, on this host.
+	// ownSpeaker, if set, is the host on which this session runs in a separate speaker process.
 	ownSpeaker lab.Host
-	// check is for more than the arrival of the routes.
+	// check, if set, runs further checks after the routes have arrived.
 	check func(*session)
 }
 
@@ -171,7 +171,7 @@ func testRouter(t *testing.T, l *lab.Lab, r target, lacks []string, works map[st
 // session is one capability with one router.
 type session struct {
 	capability
-	t         *testing.T // the current one
+	t         *testing.T // the current subtest
 	router    target
 	speaker   *group
 	source    netip.Addr
@@ -180,7 +180,7 @@ type session struct {
 	routes    []lb.Route
 }
 
-// group is a speaker with its sessions. It runs until the end of the test t.
+// group is a speaker with its sessions. The speaker runs until the test t ends.
 type group struct {
 	*speaker
 	t        *testing.T
@@ -222,7 +222,7 @@ func configuration(sessions []*session) router.Config {
 	return c
 }
 
-// newSession returns the session with a number, for which it adds an address to the host of the speaker.
+// newSession returns the session with the given number. It adds the session's source address to the host of the speaker.
 func newSession(t *testing.T, l *lab.Lab, r target, c capability, g *group, number int) *session {
 	t.Helper()
 	own, remote := lab.AddressesOf(g.host), lab.AddressesOf(routerHost)
@@ -285,7 +285,7 @@ func (s *session) path() lb.BFDSession {
 	return lb.BFDSession{Peer: s.peer.Address, Local: s.source, Profile: *s.peer.BFD}
 }
 
-// state returns the state in the speaker.
+// state returns the speaker's state of this session, and the speaker's whole state.
 func (s *session) state() (lb.SessionState, current) {
 	s.t.Helper()
 	all, err := s.speaker.ask(s.speaker.wanted())
@@ -369,7 +369,7 @@ func (s *session) checkBFD() {
 	await(s.t, "the BFD session", func(context.Context) error {
 		_, all := s.state()
 		if state := all.BFD[s.path().Key()]; state.Status != lb.BFDUp {
-			return fmt.Errorf("it is %+v", state)
+			return fmt.Errorf("the BFD state is %+v", state)
 		}
 		return nil
 	})
@@ -408,20 +408,20 @@ func (s *session) checkWithdrawal() {
 	s.awaitRoutes(s.routes)
 }
 
-// checkGracefulRestart checks that the router keeps the routes while the speaker does not run, and removes those that it no
-// longer has after that.
+// checkGracefulRestart checks that the router keeps the routes while the speaker is down. After the restart, the router must remove
+// the routes that the speaker no longer advertises.
 func (s *session) checkGracefulRestart() {
 	s.speaker.end(syscall.SIGTERM)
 	await(s.t, "the end of the session", func(ctx context.Context) error {
 		sessions, err := s.router.Sessions(ctx)
 		if router.SessionWith(sessions, s.source).Established {
-			err = errors.New("it is established")
+			err = errors.New("the session is still established")
 		}
 		return err
 	})
 	for range 10 {
 		if got, err := s.received(s.t.Context()); err != nil || len(got) != len(s.routes) {
-			s.t.Fatalf("without the speaker, the router has %q, error %v", got, err)
+			s.t.Fatalf("while the speaker is down, the router has %q, error %v", got, err)
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
@@ -472,6 +472,6 @@ func checkPage(t *testing.T, result string) {
 	case *update:
 		must(t, os.WriteFile(page, []byte(want), 0o644))
 	case want != string(text):
-		t.Errorf("%s has another result. To accept this one, run: make interop", page)
+		t.Errorf("%s shows a different result. To write the new result to the page, run: make interop", page)
 	}
 }

@@ -29,13 +29,13 @@ var (
 	service6 = netip.MustParseAddr("2001:db8:51::1")
 )
 
-// TestPages runs the configurations in the documentation: Herald's objects on the page "Routers", and that of each router. It also
-// runs the commands with which the pages check the result.
+// TestPages runs the configurations in the documentation: Herald's objects on the page "Routers", and the configuration of each
+// router. It also runs the commands that the pages give for checking the result.
 func TestPages(t *testing.T) {
 	for _, p := range []struct {
 		page   string
 		router func(*lab.Lab) target
-		// forwards is true if the router adds routes to the kernel of Linux. Those that do also have BFD.
+		// forwards is true if the router adds routes to the Linux kernel. These routers also support BFD.
 		forwards bool
 	}{
 		{"frr", func(l *lab.Lab) target { return router.NewFRR(l, lab.Router) }, true},
@@ -65,7 +65,7 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// codeBlocks returns the blocks of a language on a page about a router.
+// codeBlocks returns the code blocks in the given language from a router's documentation page.
 func codeBlocks(t *testing.T, page, language string) (blocks []string) {
 	t.Helper()
 	text, err := os.ReadFile("../../website/content/docs/how-to/routers/" + page + ".md")
@@ -74,12 +74,12 @@ func codeBlocks(t *testing.T, page, language string) (blocks []string) {
 		blocks = append(blocks, found[1])
 	}
 	if blocks == nil {
-		t.Fatalf("page %s has no block of %s", page, language)
+		t.Fatalf("page %s has no code block in the language %s", page, language)
 	}
 	return blocks
 }
 
-// startNodes starts a speaker on each node, with the objects on the page "Routers". It advertises the Service with a weight.
+// startNodes starts a speaker on each node, with the objects on the page "Routers". Each speaker advertises the Service with its own weight.
 func startNodes(t *testing.T, l *lab.Lab, weights []int) (speakers []*speaker) {
 	t.Helper()
 	for _, node := range l.NodeNames() {
@@ -105,7 +105,7 @@ func setWeights(t *testing.T, speakers []*speaker, weights []int) {
 	}
 }
 
-// documentedPeer returns the router that the objects on the page "Routers" describe. Another test compares the page with this file.
+// documentedPeer returns the router that the objects on the page "Routers" describe. Another test compares the page with bgp.yaml.
 func documentedPeer(t *testing.T) lb.Peer {
 	t.Helper()
 	text, err := os.ReadFile("../manifests/bgp.yaml")
@@ -150,14 +150,14 @@ func awaitMultipath(t *testing.T, l *lab.Lab, weights []int) {
 		for _, a := range []netip.Addr{service4, service6} {
 			i := slices.IndexFunc(routes, func(r router.KernelRoute) bool { return r.Prefix.Addr() == a })
 			if i < 0 || !hasShares(routes[i], weights) {
-				return fmt.Errorf("they are %+v, want weights in the proportion %v, %w", routes, weights, err)
+				return fmt.Errorf("the routes are %+v, want weights in the proportion %v, %w", routes, weights, err)
 			}
 		}
 		return err
 	})
 }
 
-// hasShares reports whether the next hops are the nodes, with these weights. FRR rounds them to percent.
+// hasShares reports whether the next hops are the nodes, with these weights. FRR rounds the weights to whole percentages.
 func hasShares(r router.KernelRoute, weights []int) bool {
 	var got []int
 	for i := range weights {

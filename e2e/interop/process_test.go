@@ -67,7 +67,7 @@ type process[Request, Reply any] struct {
 	ended    sync.Once
 }
 
-// start starts a program on a host. It runs until end, or until the test ends, which may be a parent of the current one.
+// start starts a program on a host. The program runs until end is called or the test t ends. t may be a parent of the current test.
 func start[Request, Reply any](t *testing.T, l *lab.Lab, host lab.Host, program string) (*process[Request, Reply], error) {
 	command, err := l.Command(context.Background(), host, programCommand(program)...)
 	if err != nil {
@@ -104,7 +104,7 @@ func (p *process[Request, Reply]) end(s syscall.Signal) {
 	})
 }
 
-// serve answers the requests on standard input until it ends.
+// serve answers the requests on standard input until EOF.
 func serve[Request, Reply any](answer func(Request) Reply) error {
 	requests, replies := gob.NewDecoder(os.Stdin), gob.NewEncoder(os.Stdout)
 	for {
@@ -132,10 +132,10 @@ type current struct {
 	BFD      map[lb.BFDKey]lb.BFDState
 }
 
-// speaker is the part of Herald's speaker that keeps sessions.
+// speaker is the part of Herald's speaker that maintains the sessions.
 type speaker = process[wanted, current]
 
-// handoverTime is how long BFD runs after the end of BGP, as in Herald's speaker.
+// handoverTime is how long BFD keeps running after BGP has stopped, as in Herald's speaker.
 const handoverTime = 500 * time.Millisecond
 
 // runSpeaker runs until it gets SIGTERM. Requests that do not change anything only read the state.
@@ -165,7 +165,7 @@ func runSpeaker() error {
 	return nil
 }
 
-// await waits until there is no error.
+// await waits until check returns no error.
 func await(t *testing.T, what string, check func(context.Context) error) {
 	t.Helper()
 	must(t, herald.Await(t.Context(), what, check))

@@ -50,7 +50,7 @@ const (
 )
 
 // service receives packets to the same address on all nodes. Each connection is one UDP packet: the router chooses the node by the
-// addresses and ports alone. For TCP, the kernel would reuse a random number of the client's socket, because all hosts share it.
+// addresses and ports alone. With TCP, the router would reuse the random hash of the client's socket, because all hosts share one kernel.
 type service struct {
 	lab *lab.Lab
 
@@ -90,8 +90,8 @@ func (s *service) receive(conn *net.UDPConn, node lab.Host) {
 	}
 }
 
-// connect sends a packet from each port of a client behind the router, each time from the same ports. It returns the node that
-// received each of them.
+// connect sends one packet per source port from a client behind the router. Every call uses the same ports. It returns the node that
+// received each packet.
 func (s *service) connect(t *testing.T) map[int]lab.Host {
 	t.Helper()
 	s.mu.Lock()
@@ -128,7 +128,7 @@ func sendFromOtherPorts(received map[int]lab.Host) error {
 	return nil
 }
 
-// checkSpread checks that the share of each node differs by at most 5 percent of all connections from its weight.
+// checkSpread checks that each node gets the share that its weight gives it. The tolerance is 5 percent of all connections.
 func checkSpread(t *testing.T, nodes map[int]lab.Host, weights []int) {
 	t.Helper()
 	counts := map[lab.Host]int{}

@@ -67,7 +67,7 @@ func numberOf(host Host) int {
 	return 10 + n
 }
 
-// firstServiceAddresses returns the cluster IPs of the Service "kubernetes", which are the first ones of their ranges.
+// firstServiceAddresses returns the cluster IPs of the Service "kubernetes". They are the first addresses of their ranges.
 func firstServiceAddresses() Addresses {
 	return Addresses{
 		V4: netip.MustParsePrefix(ServicesV4).Addr().Next(),

@@ -115,7 +115,7 @@ func labGroups(lab string) ([]string, error) {
 }
 
 // delegated returns the nearest group, from this process's group upwards, that can enable controllers for its children. A group that
-// contains processes cannot do this, unless it is the root (cgroups(7), "no internal processes").
+// contains processes cannot enable them, unless it is the root (cgroups(7), "no internal processes").
 func delegated(h hierarchy) (string, error) {
 	for dir := h.dir; ; dir = filepath.Dir(dir) {
 		err := enableControllers(dir)
@@ -171,7 +171,7 @@ func prepareGroup(top, group string) error {
 	return errors.Join(inheritCPUs(top), inheritCPUs(group))
 }
 
-// prepareV2 enables the controllers for the node's group. The node enables them for its pods, which is possible only if the node's own
+// prepareV2 enables the controllers for the node's group. The node in turn enables them for its pods. That works only if the node's own
 // processes are in a leaf group.
 func prepareV2(top, group string) error {
 	if err := enableControllers(top); err != nil {

@@ -31,7 +31,7 @@ func TestHierarchies(t *testing.T) {
 		{"cgroup v2", "0::/user.slice/session-1.scope\n", unifiedMounts, []hierarchy{
 			{dir: "/sys/fs/cgroup/user.slice/session-1.scope", top: "/sys/fs/cgroup", unified: true},
 		}},
-		{"container in which the mount starts at its own group", "4:memory:/docker/abc\n", containerMounts, []hierarchy{
+		{"the root of the mount is the container's own group", "4:memory:/docker/abc\n", containerMounts, []hierarchy{
 			{dir: "/sys/fs/cgroup/memory", top: "/sys/fs/cgroup/memory"},
 		}},
 		{"a controller that is not mounted is ignored", "5:pids:/\n4:memory:/\n", hybridMounts, []hierarchy{
@@ -47,7 +47,7 @@ func TestHierarchies(t *testing.T) {
 	}
 }
 
-// Plain files replace those of the cgroup v1 controller cpuset.
+// Plain files stand in for the files of the cgroup v1 controller cpuset.
 func TestNodeGroupInheritsCPUs(t *testing.T) {
 	top := filepath.Join(t.TempDir(), "herald-lab-x")
 	for _, dir := range []string{filepath.Dir(top), top, filepath.Join(top, "node1")} {
@@ -89,7 +89,7 @@ func TestNodeGroupInCgroupV2(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, _ := os.ReadFile(subtree); string(got) != "+cpu +memory +pids" {
-		t.Errorf("enabled controllers: got %q, want those that a kubelet uses", got)
+		t.Errorf("enabled controllers: got %q, want the controllers that a kubelet uses", got)
 	}
 	if _, err := os.Stat(filepath.Join(groups[0], leaf)); err != nil {
 		t.Error(err)

@@ -14,13 +14,13 @@ import (
 	"time"
 )
 
-// ShiftClock makes the wall clock of a running Go program differ from the clock of the machine by an offset, in whole seconds. The offset 0
-// ends this. The monotonic clock does not jump, as when NTP sets the time. Other processes and timestamps of the kernel are not affected.
-// The error is errors.ErrUnsupported on other processors than amd64.
+// ShiftClock shifts the wall clock of a running Go program by an offset, in whole seconds. The offset 0 restores the clock of the machine.
+// As when NTP sets the time, the monotonic clock is unchanged. Kernel timestamps and other processes are not affected.
+// On processors other than amd64, ShiftClock returns errors.ErrUnsupported.
 //
 // Linux has no namespace for the wall clock, and libfaketime needs libc. Go calls clock_gettime in the vDSO through a pointer, so
-// ShiftClock points it to a wrapper. The wrapper is in the unused end of the vDSO, of which the process gets a private copy.
-// No instruction changes while it may run, so the process does not have to stop.
+// ShiftClock redirects that pointer to a wrapper. The wrapper is in the unused end of the process's private copy of the vDSO.
+// ShiftClock changes no instruction that may be running, so the process does not have to stop.
 func ShiftClock(pid int, offset time.Duration) error {
 	if err := shiftClock(pid, offset); err != nil {
 		return fmt.Errorf("shift the clock of process %d: %w", pid, err)
@@ -113,7 +113,7 @@ func findVDSO(pid int) (start, end int64, err error) {
 	return 0, 0, fmt.Errorf("%w: the process has no vDSO", errors.ErrUnsupported)
 }
 
-// findPointer returns the address of runtime.vdsoClockgettimeSym, which has one of the values. Herald's programs have no symbol table.
+// findPointer returns the address of runtime.vdsoClockgettimeSym, by searching for the given values. Herald's programs have no symbol table.
 func findPointer(pid int, memory io.ReaderAt, values ...int64) (int64, error) {
 	program, err := elf.Open(fmt.Sprintf("/proc/%d/exe", pid))
 	if err != nil {

@@ -135,7 +135,7 @@ func tokenFile(users []user) []byte {
 	return []byte(lines.String())
 }
 
-// writeKubeconfig writes a kubeconfig file for a user. It includes the CA certificate, so the file can be moved.
+// writeKubeconfig writes a kubeconfig file for a user. The file embeds the CA certificate, so the file can be moved.
 func writeKubeconfig(file, server string, u user, caFile string) error {
 	ca, err := os.ReadFile(caFile)
 	if err != nil {

@@ -38,7 +38,7 @@ func (f Families) list(v4, v6 string) string { return strings.Join(f.choose(v4, 
 // addresses returns the addresses of the families, the primary one first.
 func (f Families) addresses(a Addresses) []string { return f.choose(a.V4.String(), a.V6.String()) }
 
-// commands leaves out the ip commands with an address of a family that the cluster does not have.
+// commands removes each ip command that contains an address whose family the cluster does not have.
 func (f Families) commands(all []string) []string {
 	return slices.DeleteFunc(all, func(c string) bool {
 		return f == IPv4Only && strings.Contains(c, ":") || f == IPv6Only && strings.Contains(c, ".")

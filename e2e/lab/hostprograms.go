@@ -9,14 +9,14 @@ import (
 	"syscall"
 )
 
-// HostDir returns a directory for files of programs on a host. It is removed with the lab.
+// HostDir returns a directory in which the programs of a host keep their files. It is removed together with the lab.
 func (l *Lab) HostDir(host Host) string { return filepath.Join(l.dir(), "hosts", string(host)) }
 
-// hostBin contains the commands of AddCommand. It comes first in the PATH of the host.
+// hostBin returns the directory for the commands that AddCommand creates. It comes first in the PATH of the host.
 func (l *Lab) hostBin(host Host) string { return filepath.Join(l.HostDir(host), "bin") }
 
-// Start starts a background program on a host. It runs until Stop or until the lab is taken down. LogFile contains its
-// output.
+// Start starts a background program on a host. The program runs until Stop is called or the lab is taken down. LogFile returns the file
+// with its output.
 func (l *Lab) Start(ctx context.Context, host Host, name string, args ...string) error {
 	command, err := l.Command(context.WithoutCancel(ctx), host, args...)
 	if err != nil {
@@ -32,7 +32,7 @@ func (l *Lab) Start(ctx context.Context, host Host, name string, args ...string)
 // LogFile returns the file with the output of a program started by Start.
 func (l *Lab) LogFile(host Host, name string) string { return l.log(string(host) + "-" + name) }
 
-// AddCommand creates a command on a host. It runs the given command line and appends its own arguments.
+// AddCommand creates a command on a host. The new command runs the given command line, followed by the arguments that it receives.
 func (l *Lab) AddCommand(host Host, name string, line ...string) error {
 	if err := os.MkdirAll(l.hostBin(host), 0o755); err != nil {
 		return err
@@ -49,7 +49,7 @@ func (l *Lab) AddCommand(host Host, name string, line ...string) error {
 }
 
 // Stop sends a signal to a program started by Start. It waits until all processes of the program's process group have exited, because any
-// of them may hold its ports. It succeeds if the program is not running.
+// of them may hold the program's ports. Stop succeeds if the program is not running.
 func (l *Lab) Stop(host Host, name string, signal syscall.Signal) error {
 	process, err := l.program(host, name)
 	if err != nil || !process.Alive() {
@@ -70,7 +70,7 @@ func (l *Lab) Stop(host Host, name string, signal syscall.Signal) error {
 	return nil
 }
 
-// program returns the process of a program started by Start, or a zero Process, which is not alive.
+// program returns the process of a program started by Start. For an unknown program it returns a zero Process, which is not alive.
 func (l *Lab) program(host Host, name string) (Process, error) {
 	st, err := l.store().load()
 	return st.Processes[programKey(host, name)], err

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Host is the name of a host: node1 to nodeN, node101 and so on behind router, or one of the constants below.
+// Host is the name of a host: node1 to nodeN on the LAN, node101 and higher behind the host router, or one of the constants below.
 type Host string
 
 // Hosts that are not nodes.
@@ -22,7 +22,7 @@ const (
 	Far2    Host = "far2"    // a client behind router2
 )
 
-// DefaultName is the name of a lab if none is given.
+// DefaultName is the name of a lab if no name is given.
 const DefaultName = "herald"
 
 // The lab's name is part of the names of network namespaces, directories and control groups.
@@ -76,7 +76,7 @@ func nodeNames(onLAN, far int) (names []Host) {
 	return names
 }
 
-// HostAt returns the host with an address from the address plan, or with this IPv6 link-local address.
+// HostAt returns the host that has the given address: an address from the address plan, or an IPv6 link-local address.
 func (l *Lab) HostAt(address netip.Addr) (Host, bool) {
 	for _, host := range l.Hosts() {
 		own := AddressesOf(host)
@@ -98,5 +98,5 @@ func namespace(lab string, host Host) string { return lab + "-" + string(host) }
 // lanHost is the name of the namespace with the bridges.
 const lanHost Host = "lan"
 
-// lanNamespace contains only the bridges that are the switches of the networks.
+// lanNamespace returns the name of the namespace that contains only the bridges. Each bridge is the switch of one network.
 func lanNamespace(lab string) string { return namespace(lab, lanHost) }

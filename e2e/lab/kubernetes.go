@@ -38,7 +38,7 @@ func (l *Lab) Kubeconfig() string { return l.kubeconfig("admin") }
 // RESTConfig returns the administrator's configuration for clients in this process.
 func (l *Lab) RESTConfig() *rest.Config { return rest.CopyConfig(l.rest) }
 
-// Client returns a client with administrator rights.
+// Client returns a client with administrator permissions.
 func (l *Lab) Client() kubernetes.Interface { return l.client }
 
 // Kubectl prepares a kubectl command.
@@ -122,8 +122,8 @@ func notReady(hosts []Host, nodes []corev1.Node, since time.Time) (waiting []str
 	return waiting
 }
 
-// nodeIsReady also requires that the node has no taint that keeps pods off new nodes. A heartbeat in the same second as since
-// counts: heartbeat times have whole seconds, and an idle kubelet sends the next heartbeat only after five minutes.
+// nodeIsReady requires a Ready heartbeat after the given time, and no not-ready or unreachable taint. A heartbeat in the same second as that
+// time counts: heartbeat times have whole seconds, and an idle kubelet sends the next heartbeat only after five minutes.
 func nodeIsReady(n corev1.Node, since time.Time) bool {
 	for _, t := range n.Spec.Taints {
 		if t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable {

@@ -16,11 +16,11 @@ func TestNodeIsReady(t *testing.T) {
 		taint     string
 		want      bool
 	}{
-		"heartbeat before the start":          {started.Add(-10 * time.Second), corev1.ConditionTrue, "", false},
-		"heartbeat in the same second":        {started.Truncate(time.Second), corev1.ConditionTrue, "", true},
-		"later heartbeat":                     {started.Add(3 * time.Second), corev1.ConditionTrue, "", true},
-		"later heartbeat with Ready=False":    {started.Add(3 * time.Second), corev1.ConditionFalse, "", false},
-		"Ready node that still has the taint": {started.Add(3 * time.Second), corev1.ConditionTrue, corev1.TaintNodeNotReady, false},
+		"heartbeat before the start":                {started.Add(-10 * time.Second), corev1.ConditionTrue, "", false},
+		"heartbeat in the same second as the start": {started.Truncate(time.Second), corev1.ConditionTrue, "", true},
+		"heartbeat after the start":                 {started.Add(3 * time.Second), corev1.ConditionTrue, "", true},
+		"heartbeat after the start, Ready=False":    {started.Add(3 * time.Second), corev1.ConditionFalse, "", false},
+		"Ready node with the not-ready taint":       {started.Add(3 * time.Second), corev1.ConditionTrue, corev1.TaintNodeNotReady, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var n corev1.Node

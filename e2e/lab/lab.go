@@ -9,8 +9,8 @@
 //	far ─ router                    node1 … nodeN
 //	far2 ─ router2
 //
-// With the option Networks: 2, the nodes and client also have a link eth1 to a second LAN. With the option FarNodes, there are
-// also nodes behind router, in the network of far.
+// With the option Networks: 2, the nodes and the host client also have a link eth1 to a second LAN. With the option FarNodes, there are
+// also nodes behind the host router, in the network of the host far.
 //
 // Everything that a lab creates on the machine carries the lab's name, so several labs can run side by side. The state of
 // a lab is on disk: any program can use a lab and take it down, even if the program that created it has crashed.
@@ -44,8 +44,8 @@ type Options struct {
 	Families  Families // default: IPv4First
 	ProxyMode string   // of kube-proxy: nftables (default) or iptables
 
-	// Light nodes have no kubelet and no containers: package lightkubelet runs images as plain processes. They make labs
-	// of many nodes possible.
+	// Light nodes have no kubelet and no containers: package lightkubelet runs images as plain processes. Light nodes allow labs
+	// with many nodes.
 	Light    bool
 	Programs map[string]string // for light nodes: image without tag → program file
 
@@ -75,7 +75,7 @@ type Lab struct {
 var ErrDown = errors.New("the lab is not running")
 
 // Up creates a lab and returns when all its nodes are Ready. It first removes any lab with the same name, including the
-// remains of a crashed one.
+// remains of a crashed lab.
 func Up(ctx context.Context, o Options) (*Lab, error) {
 	if err := o.setDefaults(); err != nil {
 		return nil, err
@@ -332,7 +332,7 @@ func (l *Lab) saveProcess(name string, p Process) error {
 	return l.store().change(func(st *state) { st.Processes[name] = p })
 }
 
-// NetnsOnly returns the same lab, but its commands on nodes enter only the network namespace of the node. They see the file
+// NetnsOnly returns the same lab, but its commands on a node enter only the node's network namespace. These commands see the file
 // system and the processes of this machine, and run outside the PID namespace of the node.
 func (l *Lab) NetnsOnly() *Lab {
 	other := *l
@@ -340,8 +340,8 @@ func (l *Lab) NetnsOnly() *Lab {
 	return &other
 }
 
-// Command prepares a command that runs in the network namespace of a host, and in all namespaces of a running node. The
-// programs of the lab are on its PATH, and kubectl uses this lab.
+// Command prepares a command that runs in the network namespace of a host. On a running node, it enters all namespaces of the node. The
+// programs of the lab are on the command's PATH, and kubectl uses this lab.
 func (l *Lab) Command(ctx context.Context, host Host, args ...string) (*exec.Cmd, error) {
 	if !slices.Contains(l.Hosts(), host) {
 		return nil, fmt.Errorf("lab %s has no host %q; it has %s", l.Name, host, join(l.Hosts()))

@@ -61,7 +61,7 @@ func up(t *testing.T, options lab.Options) *lab.Lab {
 	return l
 }
 
-// deployWeb deploys web and waits until client and far can connect to the node port on each node.
+// deployWeb deploys web and waits until the hosts client and far can connect to the node port on each node.
 func deployWeb(t *testing.T, l *lab.Lab) {
 	t.Helper()
 	must(t, l.Apply(t.Context(), web))
@@ -103,7 +103,7 @@ func TestLab(t *testing.T) {
 		awaitAnswer(t, l, lab.Client, lab.AddressesOf("node1").V4)
 	})
 	t.Run("a killed node does not answer, and works again after power on", func(t *testing.T) { killAndPowerOn(t, l) })
-	t.Run("a node starts its programs again when they exit", func(t *testing.T) {
+	t.Run("a node restarts its programs when they exit", func(t *testing.T) {
 		for _, program := range []string{"kubelet", "containerd", "kube-proxy"} {
 			before := awaitProgram(t, l, program, "")
 			_, err := l.Exec(t.Context(), "node1", "kill", "-KILL", before)
@@ -133,7 +133,7 @@ func TestLab(t *testing.T) {
 			}
 		}
 	})
-	t.Run("down removes everything, also after a crash", func(t *testing.T) {
+	t.Run("Down removes everything, even after a crash", func(t *testing.T) {
 		must(t, lab.Down(t.Context(), "labtest"))
 		checkGone(t, "labtest")
 		if _, err := lab.Open(t.Context(), "labtest"); !errors.Is(err, lab.ErrDown) {
@@ -145,8 +145,8 @@ func TestLab(t *testing.T) {
 	})
 }
 
-// awaitProgram waits until a program runs on node1 that is not the process before, and returns its PID. A child process has the name of
-// its parent for a moment, but a higher PID.
+// awaitProgram waits until a program runs on node1 with a PID other than the given one, and returns the new PID. It takes the lowest PID,
+// because a child process has the name of its parent for a moment.
 func awaitProgram(t *testing.T, l *lab.Lab, program, before string) (pid string) {
 	t.Helper()
 	for pid == "" || pid == before {

@@ -15,7 +15,7 @@ import (
 )
 
 // inNamespace runs a function on a thread in a network namespace. Sockets that the function opens stay in that namespace,
-// also when other threads use them later. The function must not start goroutines that open sockets.
+// even if other threads use them later. The function must not start goroutines that open sockets.
 func inNamespace(ns string, run func() error) error {
 	target, err := os.Open(netnsFile(ns))
 	if err != nil {
@@ -27,8 +27,8 @@ func inNamespace(ns string, run func() error) error {
 	return <-done
 }
 
-// runInNamespace must run on a new goroutine. If the thread cannot return to its old namespace it stays locked, and the Go
-// runtime ends it together with the goroutine.
+// runInNamespace must run on a new goroutine. If the thread cannot return to its old namespace, the thread stays locked, and the Go
+// runtime ends the thread together with the goroutine.
 func runInNamespace(target *os.File, run func() error) error {
 	runtime.LockOSThread()
 	original, err := os.Open("/proc/thread-self/ns/net")
@@ -86,7 +86,7 @@ func reuseAddress(_, _ string, socket syscall.RawConn) (err error) {
 	return errors.Join(failure, err)
 }
 
-// DialFrom returns Dial for one host, for http.Transport and probes.
+// DialFrom returns a function that dials from the given host. http.Transport and probes use it.
 func (l *Lab) DialFrom(host Host) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		return l.Dial(ctx, host, network, address)

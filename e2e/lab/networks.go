@@ -14,7 +14,7 @@ const (
 	// LAN connects eth0 of all hosts that are not behind a router. The InternalIPs of the nodes are in this network, and so are
 	// the API server and the gossip of speakers.
 	LAN Network = iota
-	// LAN2 connects eth1 of client and of the nodes on LAN. Only labs with the option Networks: 2 have it.
+	// LAN2 connects eth1 of the host client and of the nodes on LAN. Only labs with the option Networks: 2 have it.
 	LAN2
 	// FarLAN connects eth0 of the host far and of the nodes that the option FarNodes adds. Router connects it to LAN.
 	FarLAN
@@ -28,10 +28,10 @@ const MaxNetworks = 2
 // segments are the properties of each Network.
 var segments = [...]struct {
 	bridge string // the switch
-	link   string // of the hosts
+	link   string // the name of the link on each host
 	number int    // 192.168.NUMBER.0/24 and fd00:NUMBER::/64
-	client Host   // is neither a node nor a router
-	router Host   // connects the network to LAN by its link far0
+	client Host   // the host that is neither a node nor a router
+	router Host   // connects the network to LAN; its link to the network is far0
 }{
 	LAN:     {bridge: "lan", link: "eth0", number: 10, client: Client},
 	LAN2:    {bridge: "lan2", link: "eth1", number: 40, client: Client},
@@ -59,8 +59,8 @@ func Home(host Host) Network {
 	return LAN
 }
 
-// NetworkOf returns the network that contains an address. It returns LAN for an address in no network, because LAN has the
-// routers.
+// NetworkOf returns the network that contains an address. If no network contains the address, it returns LAN, because the routers
+// are on LAN.
 func NetworkOf(address netip.Addr) Network {
 	for _, n := range []Network{LAN2, FarLAN, Far2LAN} {
 		v4, v6 := n.prefixes()
@@ -71,7 +71,7 @@ func NetworkOf(address netip.Addr) Network {
 	return LAN
 }
 
-// Link returns the name of the link that hosts have to the network.
+// Link returns the name of the link that connects each host to the network.
 func (n Network) Link() string { return segments[n].link }
 
 // Client returns the host of the network that is neither a node nor a router.
@@ -118,7 +118,7 @@ func (n Network) port(host Host) string {
 }
 
 // addBridge returns the ip commands for the switch and its ports. Multicast snooping is off, because no router sends the
-// queries that it needs.
+// queries that snooping needs.
 func (n Network) addBridge(lab string, nodes []Host) []string {
 	bridge := segments[n].bridge
 	commands := []string{
@@ -146,7 +146,7 @@ func (n Network) addPort(lab string, host Host) []string {
 	}
 }
 
-// AddInterface creates the link of a host to LAN2 again after DeleteInterface.
+// AddInterface recreates a host's link to LAN2 after DeleteInterface.
 func (l *Lab) AddInterface(ctx context.Context, host Host) error {
 	if err := l.setPort(ctx, LAN2, host, LAN2.addPort(l.Name, host)...); err != nil {
 		return err
@@ -154,7 +154,7 @@ func (l *Lab) AddInterface(ctx context.Context, host Host) error {
 	return ip(ctx, namespace(l.Name, host), setUpLink(LAN2.Link(), LAN2.AddressesOf(host)))
 }
 
-// DeleteInterface deletes the link of a host to LAN2, as if the host had no network card for it.
+// DeleteInterface deletes a host's link to LAN2, as if the host had no network card for LAN2.
 func (l *Lab) DeleteInterface(ctx context.Context, host Host) error {
 	return l.setPort(ctx, LAN2, host, "link delete "+LAN2.port(host))
 }

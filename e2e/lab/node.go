@@ -122,7 +122,7 @@ func (l *Lab) nodePath() string {
 	return strings.Join(append(dirs, "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"), ":")
 }
 
-// firstProcess returns the PID, outside the node, of the process with PID 1 in the node. It is the only child of unshare.
+// firstProcess finds the process that has PID 1 in the node, and returns its PID on the machine. That process is the only child of unshare.
 // ok is false if the node is not running.
 func (l *Lab) firstProcess(node Host) (pid int, ok bool) {
 	st, err := l.store().load()
@@ -138,7 +138,7 @@ func (l *Lab) firstProcess(node Host) (pid int, ok bool) {
 	return pid, err == nil
 }
 
-// register tells the node that its Node object exists, so that its programs can join the cluster.
+// register tells the node that its Node object exists, so that the node's programs can join the cluster.
 func (l *Lab) register(node Host) error {
 	return os.WriteFile(filepath.Join(l.nodeDir(node), "registered"), nil, 0o644)
 }

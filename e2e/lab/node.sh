@@ -1,5 +1,5 @@
 # The first process of a node. It runs in the node's own network, mount, UTS, IPC, PID and cgroup namespaces, and sets up
-# file systems and control groups so that a kubelet finds a normal machine. When it exits, the kernel kills the whole node.
+# file systems and control groups so that a kubelet finds a normal machine. When this script exits, the kernel kills the whole node.
 #
 # NODE      name of the node
 # DIR       directory of the node
@@ -58,8 +58,8 @@ END
 # Volumes that the kubelet mounts later must appear in running containers.
 mount --make-rshared /
 
-# Delete the links of pods that ran before a power cut. The kernel would do that a moment later, and delete their routes with them. A new
-# pod that has got the address of an old one would then have no route.
+# Delete the links of pods that ran before a power cut. Otherwise the kernel deletes these links and their routes a moment later. A new
+# pod that reuses the address of an old pod would lose its route.
 for link in $(ip -oneline link show type veth | sed -n 's/^[0-9]*: \(veth[^@:]*\).*/\1/p'); do
 	ip link delete "$link" 2>/dev/null || true
 done
@@ -91,7 +91,7 @@ light_kubelet() {
 	exec light-kubelet --node="$NODE" --node-ip-file=/etc/kubernetes/node-ip --api-service="$API_SERVICE" --cni="$CNI" --programs=/run/lab/programs/list
 }
 
-# Start a program again when it exits, as systemd does. The kubelet exits if containerd is still loading the containers that ran
+# Restart a program when it exits, as systemd does. The kubelet exits if containerd is still loading the containers that ran
 # before a power cut.
 keep_running() {
 	while :; do

@@ -16,11 +16,11 @@ import (
 // Packets with different delays can change their order.
 type Delivery func() []time.Duration
 
-// DisturbPackets calls during. While during runs, deliver decides what happens to each packet from and to a host in a network. Not all
-// kernels have tc-netem(8), so this process forwards the packets between the port of the host and the switch.
+// DisturbPackets calls the function "during". While that function runs, the Delivery decides what happens to each packet from and to a host.
+// Not all kernels have tc-netem(8), so this process forwards the packets between the port of the host and the switch.
 func (l *Lab) DisturbPackets(ctx context.Context, network Network, host Host, deliver Delivery, during func() error) (err error) {
 	port, bridge := network.port(host), segments[network].bridge
-	own, other := port+"-a", port+"-b" // a link with one end for this process, and the other one for the switch
+	own, other := port+"-a", port+"-b" // a veth pair: one end for this process, one end for the switch
 	err = l.setPort(ctx, network, host, fmt.Sprintf("link add %s type veth peer name %s", own, other), "link set "+own+" up", "link set "+other+" up")
 	if err != nil {
 		return err
@@ -47,8 +47,8 @@ func (l *Lab) DisturbPackets(ctx context.Context, network Network, host Host, de
 	return during()
 }
 
-// openPacketSocket opens a socket that receives what arrives on a link, and sends on it. Each packet begins with a header that says
-// whether its checksum is complete and whether it is still to be segmented (packet(7), PACKET_VNET_HDR).
+// openPacketSocket opens a socket that receives and sends packets on a link. Each packet begins with a header that says whether
+// the checksum is complete and whether the packet still needs segmentation (packet(7), PACKET_VNET_HDR).
 func openPacketSocket(name string) (*os.File, error) {
 	link, err := net.InterfaceByName(name)
 	if err != nil {
@@ -70,7 +70,7 @@ func openPacketSocket(name string) (*os.File, error) {
 	return socket, nil
 }
 
-// forward forwards packets until from is closed.
+// forward forwards packets until the source socket is closed.
 func forward(from, to *os.File, deliver Delivery) {
 	for buffer := make([]byte, 1<<17); ; {
 		n, err := from.Read(buffer)

@@ -16,12 +16,12 @@ func TestDisturbPackets(t *testing.T) {
 	l := up(t, lab.Options{Name: "labpackets", Networks: 2, NetworkOnly: true})
 	for _, network := range []lab.Network{lab.LAN, lab.LAN2} {
 		checkPing := func(packets, want string) {
-			output, _ := l.Exec(t.Context(), lab.Client, "ping", "-c2", "-i0.2", "-W3", network.AddressesOf("node1").V4.String()) // fails without an answer
+			output, _ := l.Exec(t.Context(), lab.Client, "ping", "-c2", "-i0.2", "-W3", network.AddressesOf("node1").V4.String()) // no reply is an error
 			if !strings.Contains(output, want) || strings.Contains(output, "duplicates") != (packets == "duplicated") {
 				t.Errorf("%s, packets %s: ping printed %q", network.Link(), packets, output)
 			}
 		}
-		checkPing("undisturbed", "2 received") // the client then knows the MAC address
+		checkPing("undisturbed", "2 received") // this ping also makes the client learn the MAC address
 		for _, c := range []struct {
 			packets string
 			delays  []time.Duration
@@ -70,7 +70,7 @@ func TestDisturbPacketsForwardsLargeTransfers(t *testing.T) {
 			go func() { _, _ = conn.Write(sent) }()
 			received := make([]byte, len(sent))
 			if _, err := io.ReadFull(conn, received); err != nil || !bytes.Equal(received, sent) {
-				t.Errorf("%s: the data has changed, or %v", address, err)
+				t.Errorf("%s: the echoed data is incomplete or differs; read error: %v", address, err)
 			}
 		}
 		return nil

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Kill simulates a power cut: it disconnects all cables and kills all processes of a node. Without the first step the kernel
+// Kill simulates a power cut: it disconnects all cables and kills all processes of a node. With a cable connected, the kernel
 // would still answer ARP requests and forward packets.
 func (l *Lab) Kill(ctx context.Context, node Host) error {
 	if err := l.checkNode(node); err != nil {
@@ -52,7 +52,7 @@ func (l *Lab) awaitPodsGone(node Host, limit time.Duration) {
 	}
 }
 
-// runsPods checks the control groups of pods. On a light node it checks light-kubelet, which exits after its pods.
+// runsPods reports whether the control groups of the node's pods have a process. On a light node it looks for light-kubelet, which exits last.
 func (st state) runsPods(node Host) bool {
 	for _, top := range st.Cgroups {
 		group := filepath.Join(top, string(node))

@@ -65,7 +65,7 @@ func (p Process) Alive() bool {
 	return err == nil && s.start == p.Start && s.state != "Z" && s.state != "X"
 }
 
-// group lists the processes of the process group that this process leads, including itself.
+// group lists the members of the process group that p leads, including p.
 func (p Process) group() (found []Process, err error) {
 	directories, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil {
@@ -76,7 +76,7 @@ func (p Process) group() (found []Process, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if s, err := readStatus(pid); err == nil && s.group == p.PID { // an error: it has exited
+		if s, err := readStatus(pid); err == nil && s.group == p.PID { // an error means that the process has exited
 			found = append(found, Process{PID: pid, Start: s.start})
 		}
 	}
@@ -102,7 +102,7 @@ func (p Process) Signal(signal syscall.Signal) error {
 	return nil
 }
 
-// runs reports whether the process has this program name.
+// runs reports whether the process runs the named program.
 func (p Process) runs(program string) bool {
 	name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", p.PID))
 	return err == nil && strings.TrimSpace(string(name)) == program
@@ -141,7 +141,7 @@ func start(command *exec.Cmd, logFile string) (Process, error) {
 	return process, err
 }
 
-// members lists the processes in a network namespace. It leaves out this process, which may have threads there.
+// members lists the processes in a network namespace. It leaves out the calling process, which may have threads there.
 func members(namespaceFile string) ([]Process, error) {
 	wanted, err := os.Stat(namespaceFile)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// steps prints the steps of a start and their duration.
+// steps prints the steps of a lab's startup and the duration of each.
 type steps struct {
 	out         io.Writer
 	first, last time.Time

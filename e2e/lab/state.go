@@ -36,7 +36,7 @@ type state struct {
 	Ready      bool               `json:"ready"`     // Up has completed
 }
 
-// store reads and writes the state of one lab. A file lock protects changes against other programs.
+// store reads and writes the state of one lab. A file lock prevents concurrent changes by other programs.
 type store struct {
 	dir string
 }

@@ -15,7 +15,7 @@ type HostStatus struct {
 	Host      Host
 	Addresses []string // of eth0
 	On        bool     // running
-	Cables    []bool   // connected, for each network of the host
+	Cables    []bool   // for each network of the host: whether its cable is connected
 	Ready     bool     // condition Ready of a node
 }
 

@@ -46,7 +46,7 @@ func TestConditionsShowWhetherAServiceIsAnnounced(t *testing.T) {
 		exclude(ctx, t, owner)
 		awaitCondition(ctx, t, "conditions", announced, "True Announced layer 2: "+string(first(addresses[0], others(owner)...)))
 		if now := conditionOf(ctx, t, "conditions", announced).LastTransitionTime; !now.Equal(&since) {
-			return fmt.Errorf("the transition time changed to %s from %s", now, since)
+			return fmt.Errorf("the transition time is %s, want the unchanged time %s", now, since)
 		}
 		return nil
 	}))
@@ -60,7 +60,7 @@ func TestConditionsShowWhetherAServiceIsAnnounced(t *testing.T) {
 
 	t.Log("the Service changes to type ClusterIP")
 	kubectl(ctx, t, "patch", "service", "conditions", "--patch", `{"spec":{"type":"ClusterIP"}}`)
-	await(ctx, t, "the conditions of Herald to be removed, and others to stay", func(ctx context.Context) error {
+	await(ctx, t, "the conditions of Herald to be removed, and the other condition to stay", func(ctx context.Context) error {
 		svc, err := cluster.Client().CoreV1().Services("default").Get(ctx, "conditions", metav1.GetOptions{})
 		if err == nil && (len(svc.Status.Conditions) != 1 || svc.Status.Conditions[0].Type != "example.com/Theirs") {
 			err = fmt.Errorf("the conditions are %v", svc.Status.Conditions)
@@ -78,8 +78,8 @@ func TestConditionOfAServiceWithoutEndpoints(t *testing.T) {
 	awaitCondition(ctx, t, "no-endpoints", announced, "False NoEndpoints the Service has no ready endpoint")
 	setEndpoints(ctx, t, "no-endpoints", ready(all()[1]))
 	kubectl(ctx, t, "label", "service", "no-endpoints", "looked-at=again")
-	awaitCondition(ctx, t, "no-endpoints", announced, fmt.Sprintf("False NoLocalEndpoints externalTrafficPolicy is Local, and no ready endpoint is on %s", here))
-	awaitDescription(ctx, t, "no-endpoints", "noLocalEndpoints", "no ready endpoint is on "+string(here))
+	awaitCondition(ctx, t, "no-endpoints", announced, fmt.Sprintf("False NoLocalEndpoints externalTrafficPolicy is Local, and there is no ready endpoint on %s", here))
+	awaitDescription(ctx, t, "no-endpoints", "noLocalEndpoints", "there is no ready endpoint on "+string(here))
 	setEndpoints(ctx, t, "no-endpoints", ready(here))
 	waitFor(ctx, t, "no-endpoints", announced)
 }
@@ -128,7 +128,7 @@ func conditionOf(ctx context.Context, t *testing.T, service, kind string) metav1
 	return metav1.Condition{}
 }
 
-// awaitCondition waits until a condition of a Service is "status reason message".
+// awaitCondition waits until a condition of a Service equals want, which has the form "status reason message".
 func awaitCondition(ctx context.Context, t *testing.T, service, kind, want string) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("condition %s of Service %s to be %q", kind, service, want), func(ctx context.Context) error {

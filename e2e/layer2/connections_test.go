@@ -19,13 +19,13 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// Connections stay open when their address moves between nodes that work: to drain a node, and when it is used again. With
-// drainTime 0s, all clients change to the new owner at once.
+// Connections stay open when their address moves between healthy nodes: when a node is drained, and when it returns to service. With
+// drainTime 0s, all clients switch to the new owner at once.
 func TestConnectionsStayOpenWhenAddressesMove(t *testing.T) {
 	ctx := begin(t)
 	const count = 50
 	addresses, owner, next := announce(ctx, t, "connections", dualStack)
-	// Not from the client: awaitOwner asks from there, and its kernel learns from the answers.
+	// Connect from the router, not from the client: awaitOwner sends its requests from the client, whose kernel learns from the replies.
 	open, err := herald.OpenConnections(ctx, cluster, lab.Router, addresses, count)
 	must(t, err)
 	defer open.Stop()
@@ -96,7 +96,7 @@ func checkOpen(t *testing.T, open *herald.Connections, count int) {
 	}
 }
 
-// A node whose port is isolated for some seconds cannot tell that from a failure of all others. When it is back, it must not draw their clients to itself.
+// A node cannot tell a short isolation of its port from a failure of all other nodes. Once back, it must not take the clients of the others.
 func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 	ctx := begin(t)
 	const count = 20
@@ -108,7 +108,7 @@ func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 	takeovers := func(node lab.Host) string { // an isolated node cannot write a status
 		return onNode(ctx, t, node, "cat /var/log/"+herald.Namespace+`_speaker-*.log | grep 'service announced.*default/isolation' | wc -l`)
 	}
-	// The port works again between two gratuitous frames. The node needs some milliseconds to notice that, so a frame at that moment would get out.
+	// End each isolation between two gratuitous frames. The node notices the end only after a few milliseconds, and might still send a frame.
 	for _, isolation := range []struct {
 		node          lab.Host
 		afterTakeover time.Duration
@@ -117,19 +117,19 @@ func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 		must(t, cluster.Isolate(ctx, lab.LAN, isolation.node))
 		await(ctx, t, "the isolated node to take the addresses", func(context.Context) error {
 			if takeovers(isolation.node) == before {
-				return errors.New("its log does not say so")
+				return errors.New("its log shows no new takeover")
 			}
 			return nil
 		})
 		time.Sleep(isolation.afterTakeover)
 		must(t, cluster.Unisolate(ctx, lab.LAN, isolation.node))
 		awaitOwner(ctx, t, addresses, owner)
-		time.Sleep(3 * time.Second) // until gossip has recovered, and the node counts again
+		time.Sleep(3 * time.Second) // until gossip has recovered, and the node is a candidate again
 	}
 	checkOpen(t, open, 2*count)
 }
 
-// The metrics of a speaker show how it noticed the failures of others.
+// The metrics of a speaker show how it noticed the failures of other speakers.
 func TestMetricsCountFailuresByKind(t *testing.T) {
 	ctx := begin(t)
 	addresses, owner, next := announce(ctx, t, "detection")
@@ -152,11 +152,11 @@ func TestMetricsCountFailuresByKind(t *testing.T) {
 	})
 	must(t, cluster.CableIn(ctx, owner))
 	awaitOwner(ctx, t, addresses, owner)
-	time.Sleep(8 * time.Second) // until the other speakers have connected to this one again
+	time.Sleep(8 * time.Second) // until the other speakers have reconnected to the owner
 	counts("crash", func() { crashSpeaker(ctx, t, owner, func() {}) })
 }
 
-// metric returns the value of a series of the speaker on a node.
+// metric returns the value of a time series, read from the speaker on a node.
 func metric(ctx context.Context, t *testing.T, node lab.Host, series string) string {
 	t.Helper()
 	address := netip.AddrPortFrom(lab.AddressesOf(node).V4, 9120).String()
@@ -171,8 +171,8 @@ func metric(ctx context.Context, t *testing.T, node lab.Host, series string) str
 	return ""
 }
 
-// With spanning tree, the port of a switch drops all packets for some time after a cable is plugged in. Traffic is local, so that no connection
-// needs the node without a network.
+// With spanning tree, the port of a switch drops all packets for some time after a cable is plugged in. externalTrafficPolicy is Local, so
+// that no connection depends on the disconnected node.
 func TestConnectionsStayOpenWhenAPortForwardsLate(t *testing.T) {
 	ctx := begin(t)
 	const count = 20
@@ -191,10 +191,10 @@ func TestConnectionsStayOpenWhenAPortForwardsLate(t *testing.T) {
 	checkOpen(t, open, 2*count)
 }
 
-// The clients are behind a router, and all their connections go to one node, home. Traffic is local, so that no other node takes part.
+// The clients are behind a router, and all their connections go to one node, called home. externalTrafficPolicy is Local, so no other node takes part.
 //
-// The kernel of the router first asks home whether it still has an address. If home does not answer, it asks all hosts. The test makes the router do
-// that after each step.
+// The kernel of the router first asks home whether it still has an address. If home does not answer, the router asks all hosts. The test triggers
+// this check after each step.
 func TestConnectionsStayOpenWhileNodesAndSpeakersRestart(t *testing.T) {
 	ctx := begin(t)
 	const count = 20
@@ -220,7 +220,7 @@ func TestConnectionsStayOpenWhileNodesAndSpeakersRestart(t *testing.T) {
 				if entry := onNode(ctx, t, lab.Router, "ip neigh show "+a.String()); !strings.Contains(entry, "REACHABLE") {
 					return fmt.Errorf("its entry is %q", entry)
 				} else if !strings.Contains(entry, mac(home).String()) {
-					t.Fatalf("%s: the router uses another node than %s: %s", what, home, entry)
+					t.Fatalf("%s: the router uses a node other than %s: %s", what, home, entry)
 				}
 				return nil
 			})
@@ -243,8 +243,8 @@ func TestConnectionsStayOpenWhileNodesAndSpeakersRestart(t *testing.T) {
 		change func()
 		owner  lab.Host
 	}{
-		{"the first node is back", func() { must(t, cluster.CableIn(ctx, owner)) }, owner},
-		{"the speaker of the last owner crashed", crash, owner},
+		{"the original owner is back", func() { must(t, cluster.CableIn(ctx, owner)) }, owner},
+		{"the speaker of the previous owner crashed", crash, owner},
 		{"all speakers were restarted", func() { restartSpeakers(ctx, t) }, owner},
 		{"home is preferred", func() {
 			advertise(ctx, t, "maintenance", "preferredNodeSelectors: [{weight: 1, preference: {matchLabels: {kubernetes.io/hostname: "+string(home)+"}}}]")
@@ -260,7 +260,7 @@ func TestConnectionsStayOpenWhileNodesAndSpeakersRestart(t *testing.T) {
 	}
 }
 
-// crashSpeaker kills the speaker of a node, and calls a function before it starts again.
+// crashSpeaker kills the speaker of a node, and calls the given function before the speaker restarts.
 func crashSpeaker(ctx context.Context, t *testing.T, node lab.Host, meanwhile func()) {
 	t.Helper()
 	pod, err := herald.Speaker(ctx, cluster, node)

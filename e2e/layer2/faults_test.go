@@ -41,7 +41,7 @@ func watchOwners(ctx context.Context, t *testing.T, address netip.Addr) (stop fu
 	}
 }
 
-// ownersOf returns the hosts that answered, in order of time. It returns "both" for requests that two hosts answered.
+// ownersOf returns the hosts that answered, in order of time. The entry is "both" where two hosts answered the same request.
 func ownersOf(replies []arping.Reply) (owners []string) {
 	byRequest := map[int]string{}
 	last := 0
@@ -65,8 +65,8 @@ func ownersOf(replies []arping.Reply) (owners []string) {
 	return owners
 }
 
-// While a speaker process is stopped, another one answers with the MAC address of its node, and takes over after a while. When the process
-// continues, it takes its addresses back once.
+// While a speaker process is stopped, another speaker answers with the MAC address of the frozen speaker's node, and later takes over. When the
+// frozen speaker continues, its addresses move back exactly once.
 func TestFrozenSpeaker(t *testing.T) {
 	ctx := begin(t)
 	addresses, owner, next := announce(ctx, t, "frozen", dualStack)
@@ -88,7 +88,7 @@ func TestFrozenSpeaker(t *testing.T) {
 		replies := stop()
 		owners := ownersOf(replies)
 		t.Logf("owners: %v; both answered for %v", owners, arping.Overlap(replies))
-		// Both may answer for a moment: requests have waited in the queue of the stopped process.
+		// Both nodes may answer for a moment: requests have waited in the queue of the stopped process.
 		if !endsWith(owners, owner) || !changedOnce(owners, string(next), string(owner)) {
 			return fmt.Errorf("owners: %v, want %s and then %s", owners, next, owner)
 		}
@@ -138,9 +138,9 @@ func TestPartition(t *testing.T) {
 	}
 	awaitMACs(ctx, t, addresses, string(owner), string(next))
 	awaitUnreachable(ctx, t, owner, true)
-	await(ctx, t, "a speaker that reports the contest for the Service", func(ctx context.Context) error {
+	await(ctx, t, "a speaker to report that another node also announces the Service", func(ctx context.Context) error {
 		conditions, err := cluster.Kubectl(ctx, "get", "configurationstates", "--namespace", herald.Namespace, "--output", "jsonpath={..conditions}").Output()
-		if err == nil && !strings.Contains(string(conditions), "other nodes announce the same Services as this one") {
+		if err == nil && !strings.Contains(string(conditions), "other nodes announce the same Services as this node") {
 			err = fmt.Errorf("the conditions are %s", conditions)
 		}
 		return err
@@ -158,7 +158,7 @@ func TestPartition(t *testing.T) {
 	}
 	t.Logf("both nodes answered for %v after gossip was restored", both.Round(time.Millisecond))
 	if both > healTimeout {
-		t.Errorf("that is longer than %v", healTimeout)
+		t.Errorf("both nodes answered for longer than %v", healTimeout)
 	}
 	if owners := ownersOf(replies); !endsWith(owners, owner) {
 		t.Errorf("owners: %v, want %s at the end", owners, owner)
@@ -166,8 +166,8 @@ func TestPartition(t *testing.T) {
 	awaitUnreachable(ctx, t, owner, false)
 }
 
-// awaitUnreachable waits until the speaker of a node reports the port on which it cannot reach others, or no longer does. All Pods are Ready in
-// both cases.
+// awaitUnreachable waits until the speaker of a node reports (want is true) or no longer reports (want is false) that other speakers do not
+// answer on the gossip port. All Pods are Ready in both cases.
 func awaitUnreachable(ctx context.Context, t *testing.T, node lab.Host, want bool) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("the condition speakersUnreachable of %s: %t", node, want), func(ctx context.Context) error {
@@ -202,7 +202,7 @@ func TestFailoverOfAThousandAddresses(t *testing.T) {
 	const count = 1000
 	advertiseAs(ctx, t, "bulk", "ipAddressPools: [bulk]")
 	must(t, cluster.Apply(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: bulk}}"))
-	// Waits, because the deletion of so many Services keeps the speakers busy, which the next tests would notice.
+	// The cleanup waits for the deletion: deleting so many Services keeps the speakers busy, which would disturb the next tests.
 	t.Cleanup(func() { kubectl(context.Background(), t, "delete", "namespace", "bulk", "--timeout=5m") })
 	addresses, err := herald.CreateBulkServices(ctx, cluster, "bulk", count)
 	must(t, err)
@@ -236,5 +236,5 @@ func TestFailoverOfAThousandAddresses(t *testing.T) {
 	must(t, cluster.CableOut(ctx, all()[0]))
 	awaitReplies("replies for all addresses without " + string(all()[0]))
 	must(t, cluster.CableIn(ctx, all()[0]))
-	awaitReplies("replies for all addresses after it is back")
+	awaitReplies("replies for all addresses after the node is back")
 }

@@ -15,8 +15,9 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// When a node fails, its clients go on sending packets of their old connections to the new owner, which forwards those that kube-proxy
-// does not know. If its kernel knew another node as neighbor for the address, it would redirect the clients there, for new connections, too.
+// When a node fails, its clients go on sending packets of their old connections to the new owner, which forwards the packets that kube-proxy
+// does not know. If the new owner's kernel had another node as the neighbor for the address, it would redirect the clients to that node,
+// even for new connections.
 func TestNoKernelLearnsWhichNodeHasAnAddress(t *testing.T) {
 	ctx := begin(t)
 	address := service(ctx, t, "forwarding", families["IPv6"])[0]
@@ -31,13 +32,13 @@ func TestNoKernelLearnsWhichNodeHasAnAddress(t *testing.T) {
 	state := ""
 	for deadline := time.Now().Add(5 * time.Minute); !strings.Contains(state, "INCOMPLETE") && !strings.Contains(state, "FAILED"); {
 		if time.Now().After(deadline) {
-			t.Fatalf("%s knows %s: %s", other, address, state)
+			t.Fatalf("%s has resolved %s: %s", other, address, state)
 		}
 		state = forward(t, address, other)
 	}
 }
 
-// forward lets a node forward a packet to an address, and returns what its kernel then knows about the address.
+// forward makes a node forward a packet to an address, and returns the node's resulting neighbor entry for the address.
 func forward(t *testing.T, address netip.Addr, node lab.Host) string {
 	t.Helper()
 	run := func(host lab.Host, line string) string {

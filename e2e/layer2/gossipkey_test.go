@@ -12,8 +12,8 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// The Secret with the gossip key is deleted while no controller runs. The next controller cannot know the old key. A speaker that starts has only
-// the new one, and the key files of the others never change on light nodes. If the speakers did not find each other, two nodes would answer.
+// The Secret with the gossip key is deleted while no controller runs. The next controller cannot know the old key. A restarted speaker has only the
+// new key. The other speakers' key files never change on light nodes. If the speakers did not find each other, two nodes would answer.
 func TestANewGossipKeyDoesNotSplitTheSpeakers(t *testing.T) {
 	ctx := begin(t)
 	addresses := service(ctx, t, "new-key", dualStack)
@@ -30,10 +30,10 @@ func TestANewGossipKeyDoesNotSplitTheSpeakers(t *testing.T) {
 	}
 	t.Cleanup(func() { scale(context.Background(), "2") })
 	scale(ctx, "0")
-	await(ctx, t, "the controllers to end", func(ctx context.Context) error {
+	await(ctx, t, "the controllers to exit", func(ctx context.Context) error {
 		pods, err := cluster.Client().CoreV1().Pods(herald.Namespace).List(ctx, metav1.ListOptions{LabelSelector: "component=controller"})
 		if err == nil && len(pods.Items) > 0 {
-			err = errors.New("they exist")
+			err = errors.New("their pods still exist")
 		}
 		return err
 	})

@@ -17,7 +17,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// addLink adds a second link to the LAN to a node, and returns its MAC. The link is deleted after the test.
+// addLink gives a node a second link on the LAN, and returns the link's MAC. The link is deleted after the test.
 func addLink(ctx context.Context, t *testing.T, node lab.Host, name string) (mac string) {
 	t.Helper()
 	mac = fmt.Sprintf("02:4c:41:42:01:%02x", lab.AddressesOf(node).V4.As4()[3]+0x80)
@@ -85,32 +85,32 @@ func TestLinksThatChange(t *testing.T) {
 	answers := func(t *testing.T, want ...string) { t.Helper(); awaitMACs(ctx, t, addresses, want...) }
 	answers(t, mac)
 
-	t.Run("down and up", func(t *testing.T) {
+	t.Run("link goes down and up", func(t *testing.T) {
 		onNode(ctx, t, owner, "ip link set lan2 down")
 		answers(t)
 		onNode(ctx, t, owner, "ip link set lan2 up")
 		answers(t, mac)
 	})
-	t.Run("renamed", func(t *testing.T) {
+	t.Run("link is renamed", func(t *testing.T) {
 		onNode(ctx, t, owner, "ip link set lan2 down && ip link set lan2 name lan3 && ip link set lan3 up")
 		answers(t, mac)
 		onNode(ctx, t, owner, "ip link set lan3 down && ip link set lan3 name lan4 && ip link set lan4 up")
-		answers(t) // not permitted
+		answers(t) // the advertisement does not permit lan4
 		onNode(ctx, t, owner, "ip link set lan4 down && ip link set lan4 name lan2 && ip link set lan2 up")
 		answers(t, mac)
 	})
-	t.Run("new MAC while it is up", func(t *testing.T) {
+	t.Run("link gets a new MAC while it is up", func(t *testing.T) {
 		other := strings.Replace(mac, "02:4c:41:42:01", "02:4c:41:42:02", 1)
 		onNode(ctx, t, owner, "ip link set lan2 address "+other)
 		answers(t, other)
 		onNode(ctx, t, owner, "ip link set lan2 address "+mac)
 		answers(t, mac)
 	})
-	t.Run("new IP addresses", func(t *testing.T) {
+	t.Run("link gets new IP addresses", func(t *testing.T) {
 		onNode(ctx, t, owner, "ip address add 172.31.9.1/24 dev lan2 && ip address flush dev lan2 scope link && ip address add fe80::99/64 dev lan2")
 		answers(t, mac)
 	})
-	t.Run("port of a bridge", func(t *testing.T) {
+	t.Run("link becomes a port of a bridge", func(t *testing.T) {
 		t.Cleanup(func() { onNode(context.Background(), t, owner, "ip link delete lan9 2>/dev/null || true") })
 		onNode(ctx, t, owner, "ip link add lan9 type bridge && ip link set lan9 up && ip link set lan2 master lan9")
 		answers(t)

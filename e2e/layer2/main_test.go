@@ -17,7 +17,7 @@ import (
 // root is the root directory of the repository.
 const root = "../.."
 
-// All tests share a lab with three light nodes, Herald, three web pods and pools without advertisements. Each test creates
+// All tests share a lab with three light nodes, Herald, three web pods and the pools below. Each test creates
 // its own advertisements and Services.
 var (
 	cluster *lab.Lab
@@ -46,7 +46,7 @@ func enter(_ context.Context, l *lab.Lab) (err error) {
 	return err
 }
 
-// pools has the pool lan for most Services, and the pool shared for those that request shared addresses.
+// pools has the pool lan for most Services, and the pool shared for Services that request shared addresses.
 const pools = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool

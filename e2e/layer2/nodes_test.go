@@ -52,7 +52,7 @@ func setNetworkUnavailable(ctx context.Context, t *testing.T, node lab.Host, sta
 	must(t, err)
 }
 
-// Events on the Service report node settings that make its address unreachable.
+// If a node setting makes the address of a Service unreachable, an event on the Service reports the setting.
 func TestMisconfiguredNodes(t *testing.T) {
 	ctx := begin(t)
 	addresses := service(ctx, t, "misconfigured")
@@ -60,7 +60,7 @@ func TestMisconfiguredNodes(t *testing.T) {
 	owner := first(addresses[0], all()...)
 	awaitOwner(ctx, t, addresses, owner)
 
-	t.Run("the owner does not forward", func(t *testing.T) {
+	t.Run("IP forwarding is off on the owner", func(t *testing.T) {
 		t.Cleanup(func() { onNode(context.Background(), t, owner, "sysctl -qw net.ipv4.conf.eth0.forwarding=1") })
 		onNode(ctx, t, owner, "sysctl -qw net.ipv4.conf.eth0.forwarding=0")
 		awaitEvent(ctx, t, "misconfigured", "nodeMisconfigured", "net.ipv4.conf.eth0.forwarding is 0: packets for "+addresses[0].String()+" are not forwarded to pods")

@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// The test renames a pool: it deletes the old one, and creates one with the same address. Nobody may notice.
+// The test renames a pool: it deletes the old pool, and creates a new pool with the same address. The announcement must not be interrupted.
 func TestARenamedPoolStaysAnnounced(t *testing.T) {
 	t.Parallel()
 	ctx := begin(t)
@@ -43,7 +43,7 @@ func TestARenamedPoolStaysAnnounced(t *testing.T) {
 	}
 }
 
-// When a pool is split, its Services keep both addresses. The advertisements of its own pool then apply to each.
+// When a pool is split, its Services keep both addresses. Each address then follows the advertisements of its own pool.
 func TestASplitPoolIsAnnouncedInPart(t *testing.T) {
 	t.Parallel()
 	ctx := begin(t)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Another load balancer replaces the whole status, with the condition that records the addresses. Nobody may notice.
+// Another load balancer replaces the whole status, including the condition that records the addresses. The announcement must not be interrupted.
 func TestAServiceStaysAnnouncedWhileItsStatusIsReplaced(t *testing.T) {
 	t.Parallel()
 	ctx := begin(t)

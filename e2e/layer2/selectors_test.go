@@ -18,7 +18,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// forFamilies runs a test for each family in parallel. name is valid as the name of a Service.
+// forFamilies runs a test for each family in parallel. The test receives a name that is valid for a Service.
 func forFamilies(t *testing.T, prefix string, test func(ctx context.Context, t *testing.T, name string, family func(*corev1.Service))) {
 	t.Parallel()
 	for family, option := range families {
@@ -42,8 +42,8 @@ func TestElectionWithoutSelectors(t *testing.T) {
 	})
 }
 
-// awaitStatus waits until the only ServiceL2Status of a Service has this node and these links. It has no links if all are
-// permitted.
+// awaitStatus waits until the only ServiceL2Status of a Service has this node and these links. The status lists no links if all
+// links are permitted.
 func awaitStatus(ctx context.Context, t *testing.T, service string, node lab.Host, links ...string) {
 	t.Helper()
 	statuses := advertisements
@@ -143,7 +143,7 @@ func TestEndpointsOfLocalTraffic(t *testing.T) {
 func TestANodeWaitsForItsKubeProxy(t *testing.T) {
 	t.Parallel()
 	ctx := begin(t)
-	ignored := func(svc *corev1.Service) { svc.Labels["service.kubernetes.io/service-proxy-name"] = "none" } // the test answers instead
+	ignored := func(svc *corev1.Service) { svc.Labels["service.kubernetes.io/service-proxy-name"] = "none" } // the test answers the health checks
 	port := create(ctx, t, "slow-proxy", dualStack, local, manualEndpoints, ignored).Spec.HealthCheckNodePort
 	addresses, err := herald.AwaitAddresses(ctx, cluster, "default", "slow-proxy", 2)
 	must(t, err)
@@ -199,9 +199,9 @@ func TestSharedAddresses(t *testing.T) {
 			func(svc *corev1.Service) { svc.Spec.Ports[0].Port = port })
 		service(ctx, t, name, options...)
 	}
-	// Without the shared Services, the two addresses have different owners.
+	// The test needs two addresses that have different owners when each is elected on its own.
 	if first(pair[0], all()...) == first(pair[1], all()...) {
-		t.Fatalf("%v have the same owner: choose others", pair)
+		t.Fatalf("%v have the same owner: choose other addresses", pair)
 	}
 	share("six", 81, pair[1].String(), families["IPv6"])
 	awaitOwner(ctx, t, pair[1:], first(pair[1], all()...))

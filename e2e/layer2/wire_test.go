@@ -37,7 +37,7 @@ func (r *recording) Write(text []byte) (int, error) {
 	return r.file.Write(text)
 }
 
-// capture starts a recording. stop has to end it.
+// capture starts a recording. The caller must end it with stop.
 func capture(ctx context.Context, t *testing.T) *recording {
 	t.Helper()
 	command, err := cluster.Command(ctx, lab.Client, "tcpdump", "--immediate-mode", "-i", "eth0", "-U", "-w", "-", "arp or icmp6")
@@ -65,8 +65,8 @@ func (r *recording) frames() [][]byte {
 // recordings is the number of recordings that have ended.
 var recordings atomic.Int32
 
-// stop ends the recording, and returns all frames until now. tcpdump records them in order, so it sends a request for an unused address,
-// and waits until this is recorded.
+// stop ends the recording, and returns all frames sent so far. tcpdump records frames in order, so stop sends a request for an unused
+// address, and waits until that request is recorded.
 func (r *recording) stop(ctx context.Context, t *testing.T) [][]byte {
 	t.Helper()
 	last := netip.AddrFrom4([4]byte{192, 0, 2, byte(recordings.Add(1))})
@@ -97,7 +97,7 @@ func framesIn(file []byte) (frames [][]byte) {
 	return frames
 }
 
-// describe returns an ARP or NDP frame from a host about an address as text, or "" for other frames.
+// describe returns the text form of an ARP or NDP frame about the address, or "" for other frames. The host's name replaces its MAC address.
 func describe(frame []byte, address netip.Addr, host lab.Host) string {
 	own := mac(host)
 	sender := func(at int) string {
@@ -132,7 +132,7 @@ func protocol(address []byte) string {
 	return a.String()
 }
 
-// countFrames counts the frames from a host about an address, by their description.
+// countFrames counts the frames about an address, grouped by the text that describe returns.
 func countFrames(frames [][]byte, address netip.Addr, host lab.Host) map[string]int {
 	counts := map[string]int{}
 	for _, f := range frames {
@@ -166,10 +166,10 @@ func TestBursts(t *testing.T) {
 	time.Sleep(1500 * time.Millisecond)
 	frames := recorded.stop(ctx, t)
 
-	// The periodic refresh can add a request and an advertisement in each minute, less a quarter.
+	// The periodic refresh can add a request and an advertisement every 45 seconds: one minute minus 25 % jitter.
 	refreshes := 1 + int(time.Since(began)/(45*time.Second))
 	if sent := countBurst(frames, addresses, owner); sent[0] > burstLength+refreshes || sent[1] > burstLength || sent[2] > burstLength+refreshes {
-		t.Errorf("%v frames of each kind are sent, want %d, and up to %d of the refresh", sent, burstLength, refreshes)
+		t.Errorf("%v frames of each kind are sent, want %d, plus up to %d from the periodic refresh", sent, burstLength, refreshes)
 	}
 	v4, v6 := addresses[0], addresses[1]
 	request, reply, advertisement := gratuitous(addresses, owner)
@@ -187,7 +187,7 @@ func TestBursts(t *testing.T) {
 	}
 }
 
-// burstLength is the number of frames of each kind.
+// burstLength is the number of frames of each kind in a burst.
 const burstLength = 6
 
 // countBurst returns the number of gratuitous requests, replies and advertisements.
@@ -206,7 +206,7 @@ func gratuitous(addresses []netip.Addr, owner lab.Host) (request, reply, adverti
 	return request, reply, advertisement
 }
 
-// The owner that is back draws no clients away from the last one.
+// An owner that returns does not draw clients away from the previous owner.
 func TestNoBurstAfterTheCableIsBack(t *testing.T) {
 	ctx := begin(t)
 	addresses := service(ctx, t, "again", dualStack)
@@ -214,7 +214,7 @@ func TestNoBurstAfterTheCableIsBack(t *testing.T) {
 	owner := first(addresses[0], all()...)
 	awaitOwner(ctx, t, addresses, owner)
 	t.Cleanup(func() { must(t, cluster.CableIn(context.Background(), owner)) })
-	must(t, herald.Repeat(t.Logf, func() error { // a node that stands still for a moment counts as failed
+	must(t, herald.Repeat(t.Logf, func() error { // a node that stalls for a moment counts as failed
 		must(t, cluster.CableOut(ctx, owner))
 		awaitOwner(ctx, t, addresses, first(addresses[0], others(owner)...))
 		recorded := capture(ctx, t)

@@ -74,8 +74,8 @@ func annotated(key, value string) func(*corev1.Service) {
 // manualEndpoints lets the test set the endpoints.
 func manualEndpoints(svc *corev1.Service) { svc.Spec.Selector = nil }
 
-// service creates a Service for the web pods, with its name in the label test, and returns its addresses, IPv4 first. The
-// options change it before it is created. It is deleted after the test.
+// service creates a Service for the web pods, labeled test=<name>, and returns its addresses, IPv4 first. The
+// options change the Service before it is created. The Service is deleted after the test.
 func service(ctx context.Context, t *testing.T, name string, options ...func(*corev1.Service)) []netip.Addr {
 	t.Helper()
 	svc := create(ctx, t, name, options...)
@@ -109,7 +109,7 @@ func removeService(t *testing.T, name string) {
 
 var advertisements = schema.GroupVersionResource{Group: "metallb.io", Version: "v1beta1", Resource: "l2advertisements"}
 
-// advertise creates an L2Advertisement for the Service with that name. The lines are added to its spec.
+// advertise creates an L2Advertisement for the named Service. The lines are added to the spec of the advertisement.
 func advertise(ctx context.Context, t *testing.T, service string, lines ...string) {
 	t.Helper()
 	lines = append(lines, fmt.Sprintf("serviceSelectors: [{matchLabels: {test: %s}}]", service), "ipAddressPools: [lan]")
@@ -189,7 +189,7 @@ type endpoint struct {
 
 func ready(node lab.Host) endpoint { return endpoint{node: node, ready: true, serving: true} }
 
-// setEndpoints creates or replaces the endpoints of a Service with manualEndpoints.
+// setEndpoints creates or replaces the endpoints of a Service that has the option manualEndpoints.
 func setEndpoints(ctx context.Context, t *testing.T, service string, endpoints ...endpoint) {
 	t.Helper()
 	svc, err := cluster.Client().CoreV1().Services("default").Get(ctx, service, metav1.GetOptions{})
@@ -204,7 +204,7 @@ func setEndpoints(ctx context.Context, t *testing.T, service string, endpoints .
 	must(t, herald.SetEndpoints(ctx, cluster, svc, all...))
 }
 
-// awaitEvent waits for an event on a Service with this text in its message.
+// awaitEvent waits until a Service has an event whose message contains the given text.
 func awaitEvent(ctx context.Context, t *testing.T, service, reason, message string) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("event %s on Service %s: %s", reason, service, message), func(ctx context.Context) error {

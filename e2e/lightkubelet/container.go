@@ -81,7 +81,7 @@ func (c *container) startScript(volumes []volume) string {
 	return s.String()
 }
 
-// run keeps the program running until the context ends, then terminates it like a kubelet.
+// run keeps the program running until the context ends, then terminates the program as a kubelet does.
 func (c *container) run(ctx context.Context) {
 	if c.program == "" {
 		<-ctx.Done()
@@ -181,7 +181,7 @@ func (c *container) runReadinessProbe(ctx context.Context) {
 }
 
 // recordProbe updates whether the container is ready, and reports whether that has changed. A ready container becomes unready only
-// after several failures in a row, as with a kubelet.
+// after several failures in a row, as on a real node.
 func (c *container) recordProbe(succeeded bool, failureThreshold int32) (changed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -244,7 +244,7 @@ func (c *container) status() corev1.ContainerStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := corev1.ContainerStatus{
-		Name: c.spec.Name, Image: c.spec.Image, ImageID: c.spec.Image, RestartCount: c.restarts, Ready: c.ready, Started: &c.running,
+		Name: c.spec.Name, Image: c.spec.Image, ImageID: c.spec.Image, RestartCount: c.restarts, Ready: c.ready, Started: new(c.running),
 		ContainerID: fmt.Sprintf("light://%s-%s-%d", c.worker.pod.UID, c.spec.Name, c.restarts),
 	}
 	if c.running {
@@ -255,7 +255,5 @@ func (c *container) status() corev1.ContainerStatus {
 	if c.lastTermination != nil {
 		s.LastTerminationState.Terminated = c.lastTermination
 	}
-	running := c.running
-	s.Started = &running
 	return s
 }

@@ -18,7 +18,7 @@ var probeClient = &http.Client{Transport: &http.Transport{
 	TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
 }}
 
-// environment returns the variables of the container and the address of the API server.
+// environment returns the environment variables of the container, including the address of the API server.
 func (r *podWorker) environment(ctx context.Context, spec *corev1.Container) ([]string, error) {
 	env := []string{"KUBERNETES_SERVICE_HOST=" + r.node.APIService, "KUBERNETES_SERVICE_PORT=443", "HOSTNAME=" + r.pod.Name}
 	for _, v := range spec.Env {

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// networkConfig is the CNI configuration that containerd reads on other nodes.
+// networkConfig is the CNI configuration that containerd reads on nodes that are not light nodes.
 const networkConfig = "/etc/cni/net.d/10-lab.conflist"
 
 // addNetwork creates the network namespace of a pod and returns the pod IPs.
@@ -28,7 +28,7 @@ func (n *Node) addNetwork(ctx context.Context, pod string) ([]string, error) {
 	if output, err := exec.CommandContext(ctx, "ip", "netns", "exec", pod, "sh", "-c", setUp).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("configure network namespace: %w: %s", err, output)
 	}
-	if _, err := n.runPlugin(ctx, "DEL", pod); err != nil { // remains of an earlier attempt
+	if _, err := n.runPlugin(ctx, "DEL", pod); err != nil { // remove what an earlier attempt left behind
 		return nil, err
 	}
 	output, err := n.runPlugin(ctx, "ADD", pod)
@@ -60,7 +60,7 @@ func (n *Node) runPlugin(ctx context.Context, verb, pod string) ([]byte, error) 
 	return output, nil
 }
 
-// pluginConfig returns type and configuration of the first plugin in the list (CNI specification 1.0.0, section 3).
+// pluginConfig returns the type and the configuration of the first plugin in the list (CNI specification 1.0.0, section 3).
 func pluginConfig() (kind string, config []byte, err error) {
 	data, err := os.ReadFile(networkConfig)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package lightkubelet replaces kubelet and container runtime on light nodes, so that one machine can run a lab of many
+// Package lightkubelet replaces the kubelet and the container runtime on light nodes, so that one machine can run a lab of many
 // nodes. It keeps the Node Ready, configures pod networks, runs the programs of known images as plain processes, and writes
 // pod status like a kubelet.
 //
@@ -31,14 +31,14 @@ import (
 // Node is a light node. Set the exported fields before Start.
 type Node struct {
 	Name       string
-	Addresses  func() []string   // the result may change, as with a kubelet without the flag --node-ip
+	Addresses  func() []string   // the result may change, as it does for a kubelet that has no --node-ip flag
 	APIService string            // cluster IP of the Service "kubernetes"
 	CNI        string            // directory with CNI plugins
 	Dir        string            // directory for files of pods
 	Programs   map[string]string // image without tag → program file
 	Client     kubernetes.Interface
 
-	mu      sync.Mutex // guards runners
+	mu      sync.Mutex // guards workers
 	workers map[types.UID]*podWorker
 	running sync.WaitGroup
 }
@@ -106,7 +106,7 @@ func (n *Node) handleUpdate(ctx context.Context, pod *corev1.Pod) {
 	if pod.DeletionTimestamp != nil {
 		r.stop()
 	}
-	r.notify() // others also write the pod status, for example the node controller while the node is unreachable
+	r.notify() // other components also write the pod status, for example the node controller while the node is unreachable
 }
 
 func (n *Node) handleDelete(object any) {

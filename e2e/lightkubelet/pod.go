@@ -19,7 +19,7 @@ import (
 type podWorker struct {
 	node *Node
 	pod  *corev1.Pod // the first version; the relevant fields of its spec are immutable
-	ips  []string    // in its own network
+	ips  []string    // the pod IPs; empty with the host network
 
 	stopped  chan struct{} // closed by stop
 	stopOnce sync.Once
@@ -37,7 +37,7 @@ func (r *podWorker) stop() { r.stopOnce.Do(func() { close(r.stopped) }) }
 
 func (r *podWorker) dir() string { return filepath.Join(r.node.Dir, string(r.pod.UID)) }
 
-// run starts the pod, writes its status until it is stopped, and removes it.
+// run starts the pod, writes the pod status until the worker is stopped, and removes the pod.
 func (r *podWorker) run(ctx context.Context) {
 	for r.setUp(ctx) != nil { // for example, a Secret does not exist yet
 		select {
@@ -112,7 +112,7 @@ func (r *podWorker) syncStatus(ctx context.Context) {
 	}
 }
 
-// preStop waits for as long as the containers' preStop hooks sleep, as a kubelet does before it stops them.
+// preStop waits for as long as the containers' preStop hooks sleep, as a kubelet does before it stops the containers.
 func (r *podWorker) preStop(ctx context.Context) {
 	var sleep time.Duration
 	for _, c := range r.pod.Spec.Containers {
@@ -139,7 +139,7 @@ func (r *podWorker) tearDown(ctx context.Context) {
 		log.Printf("release network and files of pod %s/%s: %v", r.pod.Namespace, r.pod.Name, err)
 	}
 	if ctx.Err() != nil {
-		return // the node is stopping, the pod is not deleted
+		return // the node is stopping, so the Pod object stays
 	}
 	now := int64(0)
 	err := r.node.Client.CoreV1().Pods(r.pod.Namespace).Delete(ctx, r.pod.Name, metav1.DeleteOptions{

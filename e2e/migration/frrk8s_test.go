@@ -63,7 +63,7 @@ func upgradeWithFRRK8s(ctx context.Context, t *testing.T, helmVersion int) {
 	runAsUser(ctx, t, remove)
 }
 
-// frrK8sCommands returns the commands for users of Helm from the page Migrate: to keep frr-k8s, and to delete its CRDs.
+// frrK8sCommands returns two commands that the page "Migrate" gives to Helm users: one keeps frr-k8s, the other deletes its CRDs.
 func frrK8sCommands(t *testing.T) (keep, remove string) {
 	t.Helper()
 	page, err := os.ReadFile(root + "/website/content/docs/migrate.md")

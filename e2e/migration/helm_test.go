@@ -17,7 +17,7 @@ import (
 	"github.com/herald-lb/herald/e2e/manifests"
 )
 
-// settings are values for a cluster without the Prometheus operator, and for a short test. The stand-in for MetalLB's controller
+// settings are Helm values for a cluster without the Prometheus operator, and for a short test. The stand-in for MetalLB's controller
 // has no webhook.
 const settings = "prometheus.serviceMonitor.enabled=false,prometheus.prometheusRule.enabled=false,prometheus.serviceAccount=,prometheus.namespace=," +
 	"controller.readinessProbe.periodSeconds=1,speaker.readinessProbe.periodSeconds=1,crds.validationFailurePolicy=Ignore"
@@ -49,7 +49,7 @@ func newHelm(ctx context.Context, t *testing.T, version int) func(args ...string
 	}
 }
 
-// upgradeAndRollBack installs MetalLB, replaces it by Herald, and returns to it, while clients connect.
+// upgradeAndRollBack installs MetalLB, upgrades to Herald, and rolls back to MetalLB, while clients connect.
 func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 	t.Helper()
 	helm := newHelm(ctx, t, helmVersion)
@@ -82,7 +82,7 @@ func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 	helm("uninstall", "metallb", "--wait")
 }
 
-// awaitOnly waits until the installation has no other objects than the given ones.
+// awaitOnly waits until the installation has only the given objects.
 func awaitOnly(ctx context.Context, t *testing.T, objects []string) {
 	t.Helper()
 	must(t, herald.Await(ctx, "Herald's last speaker to delete its objects", func(ctx context.Context) error {
@@ -111,12 +111,12 @@ func installed(ctx context.Context, t *testing.T) []string {
 	return slices.DeleteFunc(strings.Fields(names), func(name string) bool { return strings.HasPrefix(name, "secret/sh.helm.") })
 }
 
-// gossipSecret is in the document of the Secret with the key for gossip encryption.
+// gossipSecret is a substring that identifies the YAML document of the Secret that holds the gossip key.
 const gossipSecret = "{name: metallb-memberlist, namespace"
 
 func documents() []string { return strings.Split(asChart(installation), "\n---\n") }
 
-// metallbChart writes a chart with the objects and values of MetalLB's chart. It returns its directory.
+// metallbChart writes a chart with the objects and values of MetalLB's chart. It returns the directory of the new chart.
 func metallbChart(ctx context.Context, t *testing.T) string {
 	t.Helper()
 	var templates []string
@@ -140,7 +140,7 @@ func metallbChart(ctx context.Context, t *testing.T) string {
 	return chart
 }
 
-// asChart replaces the names, labels and settings of MetalLB's manifest by those of its chart.
+// asChart replaces the names, labels and settings of MetalLB's manifest with those of MetalLB's chart.
 func asChart(manifest string) string {
 	for _, change := range [][2]string{
 		{`name: (controller|speaker|pod-lister|memberlist)([,}])`, "name: metallb-$1$2"},

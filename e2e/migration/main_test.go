@@ -80,7 +80,7 @@ func setUp(ctx context.Context, l *lab.Lab) error {
 	return nil
 }
 
-// installMetalLB applies MetalLB's manifest, and creates the objects of a user.
+// installMetalLB applies MetalLB's manifest, and creates the configuration objects that a user would create.
 func installMetalLB(ctx context.Context, l *lab.Lab) error {
 	crds, err := l.Kubectl(ctx, "kustomize", root+"/config/crd").Output()
 	if err != nil {
@@ -114,7 +114,7 @@ spec: {type: LoadBalancer, selector: {app: web}, ports: [{port: 80, targetPort: 
 
 func lanService(n int) string { return fmt.Sprintf("lan-%d", n) }
 
-// writeCABundles writes the CA certificate for MetalLB's webhooks, like its controller. The field manager is not that of the manifest, so
+// writeCABundles writes the CA certificate for MetalLB's webhooks, as MetalLB's controller does. The field manager differs from the manifest's, so
 // server-side apply does not remove the caBundle.
 func writeCABundles(ctx context.Context, l *lab.Lab) error {
 	ca := base64.StdEncoding.EncodeToString(l.RESTConfig().CAData)

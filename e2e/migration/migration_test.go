@@ -107,7 +107,7 @@ func withHeraldImages(t *testing.T) string {
 	return regexp.MustCompile(`quay\.io/metallb/(\w+):\S+`).ReplaceAllString(installation, "ghcr.io/herald-lb/$1:"+string(tag[1]))
 }
 
-// Services and the hosts of their clients.
+// These maps give, for each Service, the host that its clients run on.
 var (
 	onLAN      = map[string]lab.Host{"lan-0": lab.Client, "lan-1": lab.Client, "lan-2": lab.Client, "lan-3": lab.Client}
 	everywhere = map[string]lab.Host{"lan-0": lab.Client, "lan-1": lab.Client, "routed": lab.Far, "legacy": lab.Far}
@@ -133,9 +133,9 @@ func transition(ctx context.Context, t *testing.T, services map[string]lab.Host,
 	must(t, clients.AwaitSteady(ctx, time.Now()))
 	t.Logf("the change took %v", took.Round(time.Millisecond))
 	for service, replies := range repliesOf() {
-		// The test counts requests, not time. While the machine stalls, nobody sends requests, and while a speaker stalls, it does not answer.
+		// The test counts requests, not time. A stalled machine sends no requests, and a stalled speaker does not answer.
 		requests := arping.OverlapRequests(replies)
-		t.Logf("two nodes answered for %s to at most %d requests in a row, in %v", service, requests, arping.Overlap(replies).Round(time.Millisecond))
+		t.Logf("%s: two nodes answered at most %d requests in a row, over %v", service, requests, arping.Overlap(replies).Round(time.Millisecond))
 		if requests > requestsPerSecond {
 			t.Errorf("two nodes answered for %s for more than a second, which is %d requests", service, requestsPerSecond)
 		}
@@ -156,7 +156,7 @@ func transition(ctx context.Context, t *testing.T, services map[string]lab.Host,
 
 const requestsPerSecond = 20
 
-// watchOwners sends ARP requests for the addresses of the Services on the LAN. The function that it returns ends this, and returns the
+// watchOwners sends ARP requests for the addresses of the Services on the LAN. The returned function stops the requests, and returns the
 // replies for each Service.
 func watchOwners(ctx context.Context, t *testing.T, services map[string]lab.Host, assigned map[string][]netip.Addr) (stop func() map[string][]arping.Reply) {
 	t.Helper()
@@ -217,8 +217,8 @@ func objects(ctx context.Context, t *testing.T) string {
 		kubectl(ctx, t, "get", "deployments,daemonsets", "--namespace", herald.Namespace, "--no-headers", "--output", "custom-columns=:kind,:metadata.uid")
 }
 
-// settle waits until each address on the LAN has one owner, and the router has a route through each node to the other addresses,
-// with the configured community.
+// settle waits until each address on the LAN has one owner. For each other address, it waits until the router has a route through
+// each node, with the configured community.
 func settle(ctx context.Context, t *testing.T, services map[string]lab.Host) {
 	t.Helper()
 	var onLAN []netip.Addr
@@ -305,7 +305,7 @@ func checkNothingIsLeft(ctx context.Context, t *testing.T) {
 	}
 }
 
-// awaitNoConditions waits until Herald's controller has ended. It removes its conditions from Services last.
+// awaitNoConditions waits until Herald's controller has exited. The controller's last step is to remove its conditions from Services.
 func awaitNoConditions(ctx context.Context, t *testing.T) {
 	t.Helper()
 	must(t, herald.Await(ctx, "no conditions on Services", func(ctx context.Context) error {
@@ -325,7 +325,7 @@ func kubectl(ctx context.Context, t *testing.T, args ...string) string {
 	return string(output)
 }
 
-// step runs a subtest that the following ones depend on.
+// step runs a subtest that later subtests depend on.
 func step(t *testing.T, name string, test func(*testing.T)) {
 	t.Helper()
 	if !t.Run(name, test) {

@@ -12,7 +12,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// The speaker starts again as soon as Kubernetes knows the new address, and finds the others.
+// As soon as Kubernetes knows the new address, the speaker restarts and finds the other speakers.
 func TestNodeGetsAnotherAddress(t *testing.T) {
 	const node, other = lab.Host("node3"), "192.168.10.190"
 	ctx := begin(t)
@@ -24,18 +24,18 @@ func TestNodeGetsAnotherAddress(t *testing.T) {
 	must(t, herald.Await(ctx, "a restart of the speaker", func(ctx context.Context) error {
 		now, err := herald.Speaker(ctx, cluster, node)
 		if err == nil && now.Status.ContainerStatuses[0].RestartCount == speaker.Status.ContainerStatuses[0].RestartCount {
-			err = errors.New("the same process runs")
+			err = errors.New("the speaker has not restarted")
 		}
 		return err
 	}))
 	awaitOwners(ctx, t, addresses, herald.Only(node))
 	restore()
-	must(t, herald.Kill(ctx, cluster, speaker)) // saves the time until it notices the old address
+	must(t, herald.Kill(ctx, cluster, speaker)) // faster than waiting until the speaker notices that the old address is back
 	awaitOwners(ctx, t, addresses, herald.Only(node))
 }
 
-// replaceAddress returns a function that replaces an address of a node, as a DHCP client does. It also closes the connections of the old
-// address: programs on the node notice only after a minute that these no longer work.
+// replaceAddress returns a function that replaces an address of a node, as a DHCP client does. The function also closes the connections of the
+// old address: programs on the node would need a minute to notice that these connections are dead.
 func replaceAddress(old, other string) func(context.Context, lab.Host) error {
 	script := strings.NewReplacer("OLD", old, "NEW", other).Replace(`set -e
 sysctl -q -w net.ipv4.conf.eth0.promote_secondaries=1

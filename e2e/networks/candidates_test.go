@@ -26,7 +26,7 @@ func TestNodeThatMayNotAnnounceInTheNetwork(t *testing.T) {
 	awaitNewOwners(ctx, t, create(ctx, t, "not-permitted", restricted, "192.168.40.225", "fd00:40::225"), restricted)
 }
 
-// All nodes are candidates for an address that is in no network of a node.
+// All nodes are candidates for an address that is outside the networks of all nodes.
 func TestAddressInNoNetwork(t *testing.T) {
 	ctx := begin(t)
 	service(ctx, t, "elsewhere", "node2", "198.51.100.1", "2001:db8:51::1")

@@ -36,7 +36,7 @@ func enter(_ context.Context, l *lab.Lab) error {
 	return nil
 }
 
-// useCluster replaces the cluster for one test. The new one has Herald, three web pods and the given pools.
+// useCluster replaces the cluster for one test. The new cluster has Herald, three web pods and the given pools.
 func useCluster(t *testing.T, options lab.Options, pools string) {
 	t.Helper()
 	shared := cluster
@@ -51,10 +51,10 @@ func useCluster(t *testing.T, options lab.Options, pools string) {
 	cluster = l
 }
 
-// restricted is the node that announces addresses of the pool restricted only on its first network.
+// restricted is the node that announces addresses of the pool "restricted" only on its first network.
 const restricted lab.Host = "node3"
 
-// pools has a pool in each network, one in no network, and the pool restricted. The advertisement of the first three permits
+// pools has a pool in each network, a pool outside both networks, and the pool "restricted". The advertisement of the first three pools permits
 // all interfaces.
 const pools = `
 apiVersion: metallb.io/v1beta1

@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// The node is still in the gossip ring, because only the cable of the address's network is out.
+// The node is still in the gossip ring, because only its cable to the second network is unplugged.
 func TestCableOfTheSecondNetwork(t *testing.T) {
 	checkTakeover(t, "cable", "node1", onSecond(cluster.Unplug), onSecond(cluster.PlugIn))
 }
@@ -43,14 +43,14 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// The bridge has carrier as long as a virtual machine uses it. Only the other nodes are gone.
+// The bridge has carrier as long as a virtual machine uses it. The only sign of the fault is that the other nodes do not answer.
 func TestBridgeWithoutItsCable(t *testing.T) {
 	inject(t.Context(), t, "node1", replaceWithBridge, removeBridge)
 	checkTakeover(t, "bridge", "node1", onSecond(cluster.Unplug), onSecond(cluster.PlugIn))
 }
 
-// Gossip uses the first network. The node answers in the second one until the others take over. Clients may notice the fault until
-// Kubernetes does: they are sent to the pod of that node, too.
+// Gossip uses the first network. The node answers in the second network until the other nodes take over. Clients may see errors until
+// Kubernetes notices the fault, because some connections still go to the pod on that node.
 func TestCableOfTheFirstNetwork(t *testing.T) {
 	ctx := begin(t)
 	addresses := service(ctx, t, "first-cable", "node1", "192.168.40.200", "fd00:40::200")
@@ -137,7 +137,7 @@ func checkSwitchFailure(t *testing.T, fault, repair func(context.Context, lab.Ho
 	for _, node := range cluster.NodeNames() {
 		restore = append(restore, inject(ctx, t, node, fault, repair))
 	}
-	for range 3 { // the nodes lose sight of each other after two seconds
+	for range 3 { // the nodes lose contact with each other after two seconds
 		awaitOwners(ctx, t, addresses, herald.Only("node1"))
 		awaitOwners(ctx, t, others, herald.Only("node2"))
 	}
@@ -155,30 +155,30 @@ func TestTheOnlyNodeInTheNetworkLosesTheFirstOne(t *testing.T) {
 	inject(ctx, t, "node1", cluster.DeleteInterface, cluster.AddInterface)
 	inject(ctx, t, "node2", cluster.DeleteInterface, cluster.AddInterface)
 	inject(ctx, t, "node3", cluster.CableOut, cluster.CableIn)
-	for range 5 { // the others lose sight of the node after two seconds
+	for range 5 { // the other nodes lose contact with the node after two seconds
 		awaitOwners(ctx, t, addresses, herald.Only("node3"))
 	}
 }
 
-// Gossip runs over the first network, so both nodes know that the other one works. Only the hosts in the second network can tell which of them is
-// isolated.
+// Gossip runs over the first network, so both nodes know that the other one works. Only the hosts in the second network can tell which node
+// is isolated.
 func TestIsolatedPortInANetworkWithTwoNodes(t *testing.T) {
 	ctx := begin(t)
 	inject(ctx, t, "node3", cluster.DeleteInterface, cluster.AddInterface)
 	addresses := service(ctx, t, "pair", "node1", "192.168.40.200", "fd00:40::200")
-	// At first, another node may have answered: in the test before, all nodes had lost this network.
+	// At first, another node may have answered: in the previous test, all nodes had lost this network.
 	err := herald.Await(ctx, "the node to know the client", func(ctx context.Context) error {
 		_, err := cluster.Exec(ctx, lab.Client, "ip", "neighbor", "flush", "dev", "eth1")
 		must(t, err)
 		awaitAnswers(ctx, t, lab.Client, addresses)
 		known, err := cluster.Exec(ctx, "node1", "ip", "neighbor", "show", "to", lab.LAN2.AddressesOf(lab.Client).V4.String())
 		if err == nil && !strings.Contains(known, "lladdr") {
-			err = errors.New("it does not")
+			err = errors.New("the node has no neighbor entry for the client")
 		}
 		return err
 	})
 	must(t, err)
-	// The node soon pings the client.
+	// Wait until the client has answered a ping from the node.
 	_, err = cluster.Exec(ctx, lab.Client, "tcpdump", "--immediate-mode", "-c", "1", "-i", "eth1", "icmp[icmptype] == icmp-echoreply and dst host 192.168.40.11")
 	must(t, err)
 	inject(ctx, t, "node1", onSecond(cluster.Isolate), onSecond(cluster.Unisolate))
@@ -187,7 +187,7 @@ func TestIsolatedPortInANetworkWithTwoNodes(t *testing.T) {
 	}
 }
 
-// The port of the first network has carrier. The node loses sight of the others, but not of their addresses.
+// The port of the first network has carrier. The node loses contact with the other speakers, but must not take over their addresses.
 func TestIsolatedPortOfTheFirstNetwork(t *testing.T) {
 	ctx := begin(t)
 	first := service(ctx, t, "first", "node1", "192.168.10.200", "fd00:10::200")

@@ -40,7 +40,7 @@ func winner(address netip.Addr) lab.Host {
 	return herald.Ranking(address, candidates)[0]
 }
 
-// wonBy returns the first address from start on that a node announces if all nodes in its network are candidates.
+// wonBy returns the first address, counting up from start, whose winner is the given node.
 func wonBy(node lab.Host, start string) netip.Addr {
 	address := netip.MustParseAddr(start)
 	for winner(address) != node {
@@ -49,8 +49,8 @@ func wonBy(node lab.Host, start string) netip.Addr {
 	return address
 }
 
-// service creates a Service for the web pods, and waits until the node announces it. For each start it has the first address from
-// there on that the node wins. The Service is deleted after the test.
+// service creates a Service for the web pods, and waits until the node announces it. For each element of starts, the Service gets the
+// address that wonBy returns. The Service is deleted after the test.
 func service(ctx context.Context, t *testing.T, name string, node lab.Host, starts ...string) []netip.Addr {
 	t.Helper()
 	addresses := create(ctx, t, name, node, starts...)
@@ -73,7 +73,7 @@ func create(ctx context.Context, t *testing.T, name string, node lab.Host, start
 	return addresses
 }
 
-// awaitOwners waits until exactly one host answers for each address and is accepted by wanted. It returns the hosts.
+// awaitOwners waits until exactly one host answers for each address, and the function wanted accepts that host. It returns the hosts.
 func awaitOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, wanted func(lab.Host) bool) []lab.Host {
 	t.Helper()
 	owners, err := herald.AwaitOwners(ctx, cluster, addresses, wanted)
@@ -82,10 +82,10 @@ func awaitOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, want
 }
 
 // awaitNewOwners waits until another node announces each address, and checks that no second host answers in the next seconds. On a
-// busy machine, an answer can take longer than a call.
+// busy machine, an answer can arrive after a call of herald.Responders has returned.
 //
-// The first other MAC address need not be that of the new owner, so the check is repeated. If an address has just moved to the old owner, and that
-// node then loses the other speakers, it answers for a moment with the MAC address of the node that had the address before.
+// The check is repeated, because the first new MAC address may not be the new owner's. Suppose that the old owner has just gained the address and
+// then loses contact with the other speakers. For a moment, it answers with the MAC address of its own predecessor.
 func awaitNewOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, old lab.Host) {
 	t.Helper()
 	must(t, herald.Repeat(t.Logf, func() error {
@@ -117,7 +117,7 @@ func awaitAnswers(ctx context.Context, t *testing.T, from lab.Host, addresses []
 	clients.Stop()
 }
 
-// inject injects a fault. The returned function repairs it. If the test ends earlier, the fault is repaired then.
+// inject injects a fault. The returned function repairs it. If the test does not call that function, the cleanup repairs the fault.
 func inject(ctx context.Context, t *testing.T, node lab.Host, fault, repair func(context.Context, lab.Host) error) func() {
 	t.Helper()
 	once := sync.OnceValue(func() error { return repair(context.Background(), node) })

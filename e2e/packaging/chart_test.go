@@ -21,7 +21,7 @@ import (
 	"github.com/herald-lb/herald/e2e/manifests"
 )
 
-// operatorCRD is the CRD of a kind of the Prometheus operator. It accepts all fields; the tests of the chart check them.
+// operatorCRD is a template for the CRDs of the Prometheus operator. It accepts all fields; the chart's tests check the fields.
 const operatorCRD = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -33,7 +33,7 @@ spec:
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
 ---`
 
-// monitoring has the CRDs of the Prometheus operator and service accounts for Prometheus: for the chart and for the manifest.
+// monitoring has the CRDs of the Prometheus operator and two service accounts for Prometheus: one for the chart, one for the manifest.
 var monitoring = fmt.Sprintf(operatorCRD, "ServiceMonitor", "servicemonitors") +
 	fmt.Sprintf(operatorCRD, "PodMonitor", "podmonitors") +
 	fmt.Sprintf(operatorCRD, "PrometheusRule", "prometheusrules") + `
@@ -51,7 +51,7 @@ metadata: {name: prometheus-k8s, namespace: monitoring}
 ---
 `
 
-// monitored are values that enable monitoring and the status page.
+// monitored are Helm values that enable monitoring and the status page.
 var monitored = []string{
 	"--set", "prometheus.serviceAccount=prometheus,prometheus.namespace=monitoring",
 	"--set", "prometheus.serviceMonitor.enabled=true,prometheus.prometheusRule.enabled=true,prometheus.grafanaDashboard.enabled=true",
@@ -137,7 +137,7 @@ func TestChart(t *testing.T) {
 			t.Errorf("not deleted:\n%s", left)
 		}
 	})
-	t.Run("the webhook works after that", func(t *testing.T) { wantDenial(ctx, t, i) })
+	t.Run("the webhook works after the return to the chart", func(t *testing.T) { wantDenial(ctx, t, i) })
 }
 
 // wantDenial checks that the webhook denies a pool that overlaps with the pool of the LAN.
@@ -155,7 +155,7 @@ func wantHeld(ctx context.Context, t *testing.T, i *installation, held []netip.A
 	}
 }
 
-// admission returns the denial of a workload's pod in a namespace that enforces a Pod Security Standard, or "".
+// admission tries to create a workload's pod in a namespace that enforces a Pod Security Standard. It returns the denial, or "".
 // https://kubernetes.io/docs/concepts/security/pod-security-standards/
 func admission(ctx context.Context, t *testing.T, i *installation, workload, standard string) string {
 	t.Helper()

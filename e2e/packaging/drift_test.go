@@ -24,8 +24,8 @@ metadata: {name: router, namespace: metallb-system}
 spec: {myASN: 64512, peerASN: 64513, peerAddress: 192.0.2.1, passwordSecret: {name: %s}, nodeSelectors: [{matchLabels: {rack: none}}]}
 `
 
-// checkNoDrift compares the cluster with a file again and again, like a GitOps tool. After half of the time, it restarts the controller, whose
-// pods have the given label.
+// checkNoDrift compares the cluster with a file again and again, like a GitOps tool. Halfway through, it restarts the controller. The last
+// parameter is the label selector for the controller's pods.
 func checkNoDrift(ctx context.Context, t *testing.T, i *installation, file, controller string) {
 	t.Helper()
 	awaitControllerWrites(ctx, t, i, "before-restart")
@@ -62,7 +62,7 @@ func wantNoDiff(ctx context.Context, t *testing.T, i *installation, file string,
 	}
 }
 
-// render writes the output of "helm template", which Argo CD compares with the cluster, into a file.
+// render writes the output of "helm template" to a file. Argo CD compares this output with the cluster.
 func render(ctx context.Context, t *testing.T, i *installation, args []string) (file string) {
 	t.Helper()
 	objects := must(i.helm.Run(ctx, i.Lab, append([]string{"template"}, args...)...))(t)

@@ -49,7 +49,7 @@ func changeInstaller(ctx context.Context, t *testing.T, i *installation, section
 
 var commandBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
-// commandsOf returns the commands in a section of the page, with the chart and the manifest of this repository.
+// commandsOf returns the commands in a section of the page "Manifest and chart", changed to use the chart and the manifest of this repository.
 func commandsOf(t *testing.T, section string) string {
 	t.Helper()
 	page := string(must(os.ReadFile(root + "/website/content/docs/how-to/change-installer.md"))(t))

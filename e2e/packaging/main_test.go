@@ -47,7 +47,7 @@ func newInstallation(ctx context.Context, t *testing.T) *installation {
 	return i
 }
 
-// run calls helm in Herald's namespace. If it fails, so does the test.
+// run calls helm in Herald's namespace. If helm fails, so does the test.
 func (i *installation) run(ctx context.Context, t *testing.T, args ...string) {
 	t.Helper()
 	must(i.helm.Run(ctx, i.Lab, args...))(t)
@@ -93,7 +93,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// step runs a subtest that the following ones depend on.
+// step runs a subtest that later subtests depend on.
 func step(t *testing.T, name string, test func(*testing.T)) {
 	t.Helper()
 	if !t.Run(name, test) {

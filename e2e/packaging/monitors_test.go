@@ -40,7 +40,8 @@ type target struct {
 	Labels    map[string]string `json:"labels"`
 }
 
-// monitor is a ServiceMonitor or a PodMonitor. The test fails if it has other fields. https://prometheus-operator.dev/docs/api-reference/api/#monitoring.coreos.com/v1.ServiceMonitor
+// monitor is a ServiceMonitor or a PodMonitor. The test fails if a monitor has a field that is not listed here.
+// https://prometheus-operator.dev/docs/api-reference/api/#monitoring.coreos.com/v1.ServiceMonitor
 type monitor struct {
 	metav1.TypeMeta `json:",inline"`
 	Metadata        metav1.ObjectMeta `json:"metadata"`
@@ -122,7 +123,7 @@ func (o operator) job(ctx context.Context, t *testing.T, name string, e endpoint
 	return j
 }
 
-// endpoints returns the endpoints with the port name of the Services that a ServiceMonitor selects.
+// endpoints finds the Services that a ServiceMonitor selects, and returns their endpoints for the named port.
 func (o operator) endpoints(ctx context.Context, t *testing.T, m monitor, port string) (found []target) {
 	t.Helper()
 	for _, namespace := range m.Spec.NamespaceSelector.MatchNames {
@@ -154,7 +155,7 @@ func endpointsOf(service corev1.Service, jobLabel string, slice discoveryv1.Endp
 	return found
 }
 
-// pods returns the pods that a PodMonitor selects and that have a port with the name.
+// pods returns the pods that a PodMonitor selects and that have the named port.
 func (o operator) pods(ctx context.Context, t *testing.T, m monitor, port string) (found []target) {
 	t.Helper()
 	for _, namespace := range m.Spec.NamespaceSelector.MatchNames {

@@ -69,8 +69,8 @@ func checkScraping(ctx context.Context, t *testing.T, i *installation, account, 
 // prometheus is a Prometheus server on the control-plane host.
 type prometheus struct{ client *http.Client }
 
-// startPrometheus starts Prometheus with all existing monitors and one PrometheusRule. It uses a service account in the namespace
-// monitoring, and ends with the test.
+// startPrometheus starts Prometheus with all existing monitors and one PrometheusRule. Prometheus uses a service account in the namespace
+// "monitoring", and stops when the test ends.
 func startPrometheus(ctx context.Context, t *testing.T, i *installation, account, ruleName string) prometheus {
 	t.Helper()
 	if _, err := exec.LookPath("prometheus"); err != nil {
@@ -106,7 +106,7 @@ func serviceAccountToken(ctx context.Context, t *testing.T, i *installation, acc
 	return answer.Status.Token
 }
 
-// query reads the data of a response: https://prometheus.io/docs/prometheus/latest/querying/api/
+// query calls the HTTP API and decodes the data of the response: https://prometheus.io/docs/prometheus/latest/querying/api/
 func (p prometheus) query(ctx context.Context, path string, data any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/api/v1/"+path, http.NoBody)
 	if err != nil {

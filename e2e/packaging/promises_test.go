@@ -19,7 +19,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// promises watches all Services and speakers while the installation changes. No Service may lose an address or get that of another one,
+// promises watches all Services and speakers while the installation changes. No Service may lose an address or get another Service's address,
 // and at most one node may be without a ready speaker.
 type promises struct {
 	nodes int
@@ -28,11 +28,11 @@ type promises struct {
 	assigned map[string]string // addresses by Service
 	holders  map[string]string // Services by address
 	ready    map[string]string // nodes by ready speaker pod
-	fewest   int               // fewest nodes that had a ready speaker at the same time; 0 before all had one
+	fewest   int               // fewest nodes that had a ready speaker at the same time; 0 until counting begins
 	broken   []string
 }
 
-// watchPromises begins to watch. stop ends this, and reports what was broken.
+// watchPromises starts the watch. stop ends the watch, and reports the broken promises.
 func watchPromises(ctx context.Context, t *testing.T, l *lab.Lab) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
@@ -75,7 +75,7 @@ func (p *promises) begin() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n := p.withSpeaker(); n < p.nodes {
-		return fmt.Errorf("%d nodes have one", n)
+		return fmt.Errorf("only %d nodes have a ready speaker", n)
 	}
 	p.fewest = p.nodes
 	return nil

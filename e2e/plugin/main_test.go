@@ -19,7 +19,7 @@ import (
 // root is the root directory of the repository.
 const root = "../.."
 
-// All tests share a lab with three light nodes, Herald, a web server on each node with the Service default/web, and two routers.
+// All tests share a lab with three light nodes, Herald, a web server on each node, the Service default/web, and two routers.
 var (
 	cluster *lab.Lab
 	frr     *router.FRR
@@ -30,13 +30,13 @@ func TestMain(m *testing.M) {
 	herald.Fixture{Lab: lab.Options{Name: "plugin", Light: true, Programs: herald.Programs(root)}, SetUp: setUp, BeforeTests: enter}.Run(m)
 }
 
-// setUp turns off the times for which addresses stay assigned or reserved. A state would otherwise depend on those before it.
+// setUp sets the pool grace period and the address reuse delay to zero. Otherwise, each state under test would depend on earlier states.
 func setUp(ctx context.Context, l *lab.Lab) error {
 	manifest, err := os.ReadFile(herald.Manifest(root))
 	if err != nil {
 		return err
 	}
-	const first = "- --log-level=info\n" // of the controller
+	const first = "- --log-level=info\n" // the first match is an argument of the controller
 	times := "        - --pool-grace-period=0s\n        - --address-reuse-delay=0s\n"
 	if err := l.Apply(ctx, strings.Replace(string(manifest), first, first+times, 1)); err != nil {
 		return err
@@ -60,7 +60,7 @@ func enter(ctx context.Context, l *lab.Lab) error {
 	)
 }
 
-// startRouters starts a router that all nodes can use, and one with mistakes in the configuration of two nodes.
+// startRouters starts a router that all nodes can use, and a second router whose neighbor settings for two nodes are wrong.
 func startRouters(ctx context.Context) error {
 	healthy := router.NodeNeighbours(cluster, router.Neighbour{ASN: 64512})
 	for _, node := range cluster.NodeNames() {

@@ -31,10 +31,10 @@ var (
 	seed    = flag.Uint64("seed", 1, "seed of the first world")
 )
 
-// changesPerWorld is after how many changes TestPlanIsTrue begins again with other objects, from the next seed.
+// changesPerWorld is the number of changes after which TestPlanIsTrue starts over with new objects, generated from the next seed.
 const changesPerWorld = 25
 
-// "kubectl herald plan" predicts what each change of the configuration, of nodes and of Services does: which addresses the Services have
+// "kubectl herald plan" predicts the effect of each change to the configuration, nodes or Services: which addresses the Services have
 // afterwards, which nodes answer for them, and which routes the router gets.
 func TestPlanIsTrue(t *testing.T) {
 	const usual = " -f ../manifests/service.yaml -f ../manifests/pool.yaml"
@@ -55,10 +55,10 @@ func TestPlanIsTrue(t *testing.T) {
 			}
 		})
 	}
-	t.Logf("%d of %d changes were as the plan says; %d of them had an effect", right, *changes, effective)
+	t.Logf("%d of %d changes matched the plan; %d of them had an effect", right, *changes, effective)
 }
 
-// newWorld creates all objects but the pools, so that no Service has an address.
+// newWorld creates all objects except the pools, so that no Service has an address.
 func newWorld(t *testing.T, seed uint64) world {
 	w := world{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), file: filepath.Join(t.TempDir(), "change.yaml")}
 	for n := range w.families {
@@ -76,7 +76,7 @@ func newWorld(t *testing.T, seed uint64) world {
 	return w
 }
 
-// setReuseDelay restarts the controller if it has another delay.
+// setReuseDelay sets the controller's --address-reuse-delay. The controller restarts if the value changes.
 func setReuseDelay(t *testing.T, delay string) {
 	t.Helper()
 	const controller = "kubectl --namespace metallb-system %s deployment controller"
@@ -100,7 +100,7 @@ func (w world) step(n int, now state) (after state, hasEffect bool) {
 	if err := awaitState(w.Context(), want); err != nil {
 		w.Fatalf("change %d: kubectl %s %s\nbefore:\n%s\n%v", n, verb, change, strings.Join(now.lines(), "\n"), err)
 	}
-	w.Logf("change %d is as the plan says, and affects %d Services, %d owners and %d routes", n, len(p.Services), len(p.Owners), len(p.Routes))
+	w.Logf("change %d matches the plan, and affects %d Services, %d owners and %d routes", n, len(p.Services), len(p.Owners), len(p.Routes))
 	return want, len(p.Services)+len(p.Owners)+len(p.Routes) > 0
 }
 
@@ -122,7 +122,7 @@ func awaitState(ctx context.Context, want state) error {
 
 // state is what clients and the router see.
 type state struct {
-	addresses map[string][]string // of each Service that has one
+	addresses map[string][]string // by Service; Services without an address are left out
 	owners    map[holding]string  // the nodes that answer for the addresses
 	routes    map[string]bool     // each with its node, peer and attributes
 }
@@ -191,7 +191,7 @@ func (s state) after(p prediction) state {
 	maps.DeleteFunc(out.owners, func(h holding, owner string) bool {
 		return owner == "" || !slices.Contains(out.addresses[h.service], h.address)
 	})
-	for _, r := range p.Routes { // of a changed route, the new version comes last
+	for _, r := range p.Routes { // if a route has changed, its new version comes last
 		for _, node := range r.Nodes {
 			if key := route(node, r.Peer, r.Prefix, r.Attributes); r.Withdrawn {
 				delete(out.routes, key)
@@ -257,12 +257,12 @@ func findOwners(ctx context.Context, addresses []string) (map[holding]string, er
 	return owners, err
 }
 
-// world creates random objects. There are few of each kind, so that changes replace them, and few addresses, so that Services compete.
+// world creates random objects. There are few of each kind, so that changes often replace an object. There are few addresses, so that Services compete.
 type world struct {
 	*testing.T
 	*rand.Rand
 	file string
-	// families are the IP families of each Service, as indexes of a list.
+	// families has the IP families of each Service, as an index into the list in world.service.
 	families [services]int
 }
 
@@ -271,10 +271,10 @@ func (w world) write(object string) {
 	must(w.T, os.WriteFile(w.file, []byte(object), 0o600))
 }
 
-// The first Services have endpoints on all nodes, as the plan assumes for new Services. The others have IPv4 endpoints on some nodes.
+// The first onAllNodes Services have endpoints on all nodes, as the plan assumes for new Services. The others have IPv4 endpoints on some nodes.
 const services, onAllNodes = 8, 6
 
-// initial returns all objects but the pools.
+// initial returns all objects except the pools.
 func (w world) initial() (out []string) {
 	for n := range services {
 		out = append(out, w.service(n))
@@ -296,7 +296,7 @@ endpoints: [{addresses: [10.244.%[2]d.250], nodeName: node%[2]d}]
 	return out
 }
 
-// The changes are commands of kubectl.
+// These kubectl subcommands make the changes.
 const apply, deletion = "apply", "delete --ignore-not-found"
 
 // change returns the new version of an object, or an object to delete.
@@ -327,7 +327,7 @@ func (w world) some(fields ...string) string {
 	return strings.Join(slices.DeleteFunc(fields, func(string) bool { return w.IntN(4) > 0 }), ", ")
 }
 
-// object returns an object of Herald.
+// object returns the YAML of a Herald custom resource.
 func object(kind, name, spec string) string {
 	version := map[bool]string{true: "v1beta2", false: "v1beta1"}[kind == "BGPPeer"]
 	return fmt.Sprintf("apiVersion: metallb.io/%s\nkind: %s\nmetadata: {name: %s, namespace: metallb-system, labels: {test: plan}}\nspec: {%s}\n", version, kind, name, strings.Trim(spec, ", "))
@@ -367,7 +367,7 @@ func (w world) node(n int) string {
 		w.some(`node.kubernetes.io/exclude-from-external-load-balancers: ""`))
 }
 
-// service returns a Service with other requests, or sometimes with another type. Its families stay the same.
+// service returns a Service with random address requests, and sometimes with type ClusterIP. Its IP families never change.
 func (w world) service(n int) string {
 	families := []string{"ipFamilies: [IPv4]", "ipFamilies: [IPv6]", "ipFamilyPolicy: PreferDualStack", "ipFamilyPolicy: RequireDualStack"}
 	family := w.families[n]

@@ -25,8 +25,8 @@ import (
 var update = flag.Bool("update", false, "write the output of the commands to testdata/*.txt")
 
 // Each text file in testdata is a session in a shell on a machine in the LAN, or on another host that the prompt names. The objects in the
-// YAML file of the same name, if there is one, exist during the session. The output of "kubectl herald" must become that in the file. Other
-// commands cause the state, or end it.
+// YAML file of the same name, if there is one, exist during the session. The output of "kubectl herald" must eventually match the text
+// file. The other commands set up or clean up the state under test.
 //
 // To add a command, write only its line, and run this test with -update.
 func TestSessions(t *testing.T) {
@@ -54,7 +54,7 @@ func TestSessions(t *testing.T) {
 // prompt matches a line with a command, and the host that runs it.
 var prompt = regexp.MustCompile(`(?m)^(\w*)\$ (.+)\n`)
 
-// acts matches the commands that change something. They print something else the second time.
+// acts matches the commands that change something. Their output differs when they run a second time.
 var acts = regexp.MustCompile(`^kubectl herald drain .*--(wait|undo)`)
 
 // replay runs the commands of a session again, and returns the session with their output.
@@ -91,7 +91,7 @@ func replay(t *testing.T, session string) string {
 	return strings.TrimSpace(out.String()) + "\n"
 }
 
-// run runs a command that causes or ends a state.
+// run runs a command that sets up or cleans up a state.
 func run(t *testing.T, host lab.Host, command string) {
 	t.Helper()
 	if text, status := output(context.Background(), t, host, command); status != 0 {
@@ -104,7 +104,7 @@ func awaitOutput(t *testing.T, host lab.Host, command, want string) {
 	t.Helper()
 	limit := 3 * time.Minute // speakers report a firewall after a minute
 	if t.Failed() {
-		limit = 10 * time.Second // the state has had enough time
+		limit = 10 * time.Second // the cluster has already had enough time to settle
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
@@ -145,14 +145,14 @@ var varying = []struct {
 	{regexp.MustCompile(`commit [\w-]+`), "commit xxxxx"},
 	{regexp.MustCompile(`\d\d:\d\d:\d\d`), "10:00:00"},
 	{regexp.MustCompile(`\b10\.96\.\d+\.\d+,fd00:96::\w+`), "10.96.0.10,fd00:96::10"},
-	// Which events there are depends on how fast the nodes notice each change.
+	// The list of events depends on how fast the nodes notice each change.
 	{regexp.MustCompile(`\n\nLAST SEEN .*(\n\d.*)*`), ""},
 }
 
 // duration matches a cell of a table that contains only a duration.
 var duration = regexp.MustCompile(`(?m)(^|  )\d[\dhms.]*[hms]  `)
 
-// answer returns the output and the exit status of "kubectl herald", without what differs between two runs.
+// answer returns the output and the exit status of "kubectl herald", with placeholders for the parts that differ between runs.
 func answer(ctx context.Context, t *testing.T, host lab.Host, command string) string {
 	t.Helper()
 	text, status := output(ctx, t, host, command)

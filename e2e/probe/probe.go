@@ -1,5 +1,5 @@
 // Package probe measures outages as a client sees them. It opens connections at a steady pace, with a short timeout and
-// without waiting for earlier ones, and reports how long they failed.
+// without waiting for earlier connections, and reports for how long connections failed.
 package probe
 
 import (
@@ -34,12 +34,12 @@ type Options struct {
 	AllowSlow bool
 }
 
-// Attempt is the attempt to open a connection.
+// Attempt is one attempt to open a connection.
 type Attempt struct {
 	Start  time.Time
 	Took   time.Duration
 	Err    error  // nil if it succeeded
-	Answer string // the body of the response, with a Path
+	Answer string // the body of the response, if Options.Path is set
 }
 
 // Probe is a running series of attempts.
@@ -152,7 +152,7 @@ func (p *Probe) Attempts() []Attempt {
 	return attempts
 }
 
-// AwaitSuccess waits until an attempt succeeds that started after the given time.
+// AwaitSuccess waits until an attempt that started after the given time succeeds.
 func (p *Probe) AwaitSuccess(ctx context.Context, after time.Time) error {
 	for {
 		for _, a := range p.Attempts() {

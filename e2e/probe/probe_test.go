@@ -64,9 +64,9 @@ func TestProbeReportsAnOutage(t *testing.T) {
 	}
 }
 
-// The server is slow, and first drops all packets, until a client has repeated one.
+// The server is slow. At first it also drops all packets, until a client has retransmitted a packet.
 func TestSlowConnectionsFailOnlyIfAPacketIsLost(t *testing.T) {
-	t.Setenv("GODEBUG", "multipathtcp=0") // a listener of Multipath TCP has no filters
+	t.Setenv("GODEBUG", "multipathtcp=0") // a Multipath TCP listener does not support socket filters
 	f := newFlaky(t, func(http.ResponseWriter, *http.Request) { time.Sleep(time.Second / 2) })
 	server, err := f.server.Listener.(*net.TCPListener).SyscallConn()
 	if err != nil {

@@ -16,14 +16,14 @@ type Report struct {
 	Attempts int
 	Failed   int
 	Reset    int // see Attempt.Reset; these do not count as failed
-	// Outage is the time from the start of the first failed attempt to the start of the first successful one after the last
+	// Outage is the time from the start of the first failed attempt to the start of the first successful attempt after the last
 	// failure. It is zero if no attempt failed.
 	Outage time.Duration
 	// Over is false if no attempt succeeded after the last failure. Outage then ends with the last failed attempt.
 	Over bool
 	// First is the start of the first failed attempt.
 	First time.Time
-	// FirstErr is its error.
+	// FirstErr is the error of the first failed attempt.
 	FirstErr error
 }
 

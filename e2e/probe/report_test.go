@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/e2e/probe"
 )
 
-// series returns attempts 10 ms apart: a dot succeeded, an x failed, an r was reset.
+// series returns attempts 10 ms apart: "." is a success, "x" a failure, and "r" a reset.
 func series(outcomes string) []probe.Attempt {
 	var attempts []probe.Attempt
 	for i, outcome := range outcomes {
@@ -36,7 +36,7 @@ func TestSummarize(t *testing.T) {
 		{"a success between failures does not end the outage", "..x.xx..", "an outage of 40 ms, 3 of 8 probes failed"},
 		{"no success after the failures", "..xxx", "an outage of 20 ms so far, 3 of 5 probes failed"},
 		{"a single failure lasts until the next success", ".x.", "an outage of 10 ms, 1 of 3 probes failed"},
-		{"a reset connection is no outage", "..r..", "no outage in 5 probes, 1 reset at the takeover"},
+		{"a reset connection is not an outage", "..r..", "no outage in 5 probes, 1 reset at the takeover"},
 		{"a reset connection does not prolong an outage", ".xx....r.", "an outage of 20 ms, 2 of 9 probes failed, 1 reset at the takeover"},
 		{"a reset connection does not end an outage", ".xrx..", "an outage of 30 ms, 2 of 6 probes failed, 1 reset at the takeover"},
 		{"a reset connection does not start an outage", "r.x.", "an outage of 10 ms, 1 of 4 probes failed, 1 reset at the takeover"},

@@ -44,7 +44,7 @@ func platforms() []string {
 }
 
 // The files of a release must not depend on the directory or the time of the build. The builds share Go's cache of compiled packages, but each
-// links its own programs.
+// build links its own programs.
 func TestTheSameCommitGivesTheSameRelease(t *testing.T) {
 	var builds [2]string
 	for n := range builds {
@@ -87,7 +87,7 @@ func TestImagesHaveTheFullCommitHash(t *testing.T) {
 	plan.Dir = root
 	argument := "-commit " + strings.TrimSpace(string(head))
 	if output := string(must(plan.Output())(t)); strings.Count(output, argument) != 2 {
-		t.Errorf("not both images are built with %s:\n%s", argument, output)
+		t.Errorf("want both images to be built with %s:\n%s", argument, output)
 	}
 }
 

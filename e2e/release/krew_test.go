@@ -14,7 +14,7 @@ import (
 // checkKrew installs the plugin like a user, but with the archive of this build instead of a download.
 func checkKrew(t *testing.T, dir string) {
 	dist, home := filepath.Join(dir, "dist"), t.TempDir()
-	// The module of krew requires an old client-go, so it cannot be a tool of ours.
+	// krew requires an old client-go, so it cannot be a tool dependency in our go.mod.
 	install := exec.CommandContext(t.Context(), "go", "run", "sigs.k8s.io/krew/cmd/krew@v0.4.3", "install",
 		"--manifest="+filepath.Join(dist, "krew.yaml"), "--archive="+filepath.Join(dist, "kubectl-herald-linux-"+runtime.GOARCH+".tar.gz"))
 	install.Env = append(os.Environ(), "KREW_ROOT="+home, "KREW_NO_UPGRADE_CHECK=1")

@@ -117,7 +117,7 @@ func parseBIRDNeighbours(output string) map[string]string {
 	return neighbours
 }
 
-// birdPath matches the first line of a path: the prefix if it differs from the path above, the protocol in brackets, and an
+// birdPath matches the first line of a path: the prefix (omitted if the path above has the same prefix), the protocol in brackets, and an
 // asterisk for the best path.
 //
 //	192.168.10.200/32    unicast [with_192_168_10_11 16:15:34.309] * (100) [AS64500i]
@@ -187,7 +187,7 @@ func (r *Route) readBIRD(line string) (err error) {
 	return err
 }
 
-// birdBandwidth returns the bandwidth in extended communities. BIRD has no name for this kind: (unknown 0x4, 64512, 1207182336).
+// birdBandwidth returns the link bandwidth from a list of extended communities. BIRD prints it as (unknown 0x4, 64512, 1207182336).
 func birdBandwidth(communities string) float64 {
 	for _, c := range tuples(communities) {
 		var kind, asn, value uint32

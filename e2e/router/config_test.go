@@ -12,7 +12,7 @@ import (
 
 var update = flag.Bool("update", false, "write the rendered templates to testdata")
 
-// allFields uses each field.
+// allFields is a configuration that uses most fields of Config and Neighbour.
 var allFields = Config{
 	ASN: 64513, Port: 1179, Extra: "# the end",
 	Neighbours: []Neighbour{

@@ -21,13 +21,13 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// ExaBGP is an instance of ExaBGP on a host of the lab. It has no table of routes, but reports each message.
+// ExaBGP is an instance of ExaBGP on a host of the lab. It has no routing table, but reports each message that it receives.
 type ExaBGP struct {
 	lab  *lab.Lab
 	host lab.Host
 }
 
-// NewExaBGP returns the instance on a host. If it is not running there, the caller must call Start.
+// NewExaBGP returns the instance on a host. If ExaBGP is not running there, the caller must call Start.
 func NewExaBGP(l *lab.Lab, host lab.Host) *ExaBGP { return &ExaBGP{l, host} }
 
 const exabgp = "exabgp"
@@ -77,7 +77,7 @@ func (e *ExaBGP) prepare(text string) error {
 }
 
 func (e *ExaBGP) command(command string) error {
-	pipe, err := os.OpenFile(e.dir("commands"), os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails if the script does not run
+	pipe, err := os.OpenFile(e.dir("commands"), os.O_WRONLY|syscall.O_NONBLOCK, 0) // fails if the script is not running
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (e *ExaBGP) Stop(context.Context) error { return e.lab.Stop(e.host, exabgp,
 // Kill kills ExaBGP, which simulates a crash.
 func (e *ExaBGP) Kill() error { return e.lab.Stop(e.host, exabgp, syscall.SIGKILL) }
 
-// Sessions returns the sessions that have changed their state since the start.
+// Sessions returns the sessions whose state has changed since ExaBGP started.
 func (e *ExaBGP) Sessions(context.Context) ([]Session, error) {
 	sessions, _, err := e.read()
 	return sessions, err
@@ -122,7 +122,7 @@ func (e *ExaBGP) read() ([]Session, []Route, error) {
 	return parseExaBGP(string(text))
 }
 
-// exabgpMessage has some fields of a message.
+// exabgpMessage holds the fields that we use from a JSON message of ExaBGP.
 type exabgpMessage struct {
 	Type     string `json:"type"`
 	Neighbor struct {
@@ -201,7 +201,7 @@ func printable(r rune) rune {
 	return r
 }
 
-// nextHopsByPrefix returns the next hops of all announced prefixes. An IPv6 route can have a global and a link-local one.
+// nextHopsByPrefix returns the next hops of all announced prefixes. An IPv6 route can have a global and a link-local next hop.
 func nextHopsByPrefix(announced map[string]map[netip.Addr][]exabgpRoute) map[netip.Prefix][]netip.Addr {
 	out := map[netip.Prefix][]netip.Addr{}
 	for _, family := range announced {
@@ -225,7 +225,7 @@ func (a exabgpAttributes) route(prefix netip.Prefix, from string, hops []netip.A
 	return r
 }
 
-// joinNumbers returns communities as 64512:100, sorted.
+// joinNumbers returns the sorted communities in the form 64512:100.
 func joinNumbers(communities [][]uint32) (all []string) {
 	for _, c := range communities {
 		all = append(all, strings.ReplaceAll(strings.Trim(fmt.Sprint(c), "[]"), " ", ":"))

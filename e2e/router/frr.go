@@ -19,7 +19,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// FRR is an instance of FRRouting (zebra, bgpd and bfdd) on a host of the lab. The command vtysh on this host connects to it.
+// FRR is an instance of FRRouting (zebra, bgpd and bfdd) on a host of the lab. On that host, the command vtysh connects to this instance.
 type FRR struct {
 	lab  *lab.Lab
 	host lab.Host
@@ -34,10 +34,10 @@ const (
 	bgpd  = "bgpd"
 )
 
-// frrPrograms are in the order in which they start.
+// frrPrograms lists FRR's daemons in start order.
 var frrPrograms = []string{zebra, bfdd, bgpd}
 
-// frrDir is the directory in which Debian installs these programs.
+// frrDir is the directory in which Debian installs FRR's daemons.
 const frrDir = "/usr/lib/frr"
 
 // Host returns the host on which FRR runs.
@@ -58,7 +58,7 @@ func (f *FRR) Start(ctx context.Context, c Config) error {
 	return f.load(ctx, c)
 }
 
-// prepare creates the directory for the sockets, owned by the user frr, and the command vtysh.
+// prepare creates the directory for the sockets, which the user frr owns. It also adds the command vtysh to the host.
 func (f *FRR) prepare() error {
 	if err := os.MkdirAll(f.dir(""), 0o755); err != nil {
 		return err
@@ -140,7 +140,7 @@ func (f *FRR) load(ctx context.Context, c Config) error {
 }
 
 // awaitAccepting waits until FRR accepts connections. FRR refuses connections from a new neighbour for about a second. It never accepts
-// connections from a neighbour without a route, so the wait is limited.
+// connections from a neighbour to which it has no route, so the wait ends after 3 seconds.
 func (f *FRR) awaitAccepting(ctx context.Context) error {
 	for end := time.Now().Add(3 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		sessions, err := f.Sessions(ctx)
@@ -154,7 +154,7 @@ func (f *FRR) awaitAccepting(ctx context.Context) error {
 	return nil
 }
 
-// Command runs commands of vtysh in this order.
+// Command runs vtysh commands in the given order.
 func (f *FRR) Command(ctx context.Context, commands ...string) error {
 	output, err := f.vtysh(ctx, commands...)
 	if err != nil {
@@ -194,7 +194,7 @@ func (f *FRR) Kill() error {
 // KillBFD kills only the BFD daemon.
 func (f *FRR) KillBFD() error { return f.signal(bfdd, syscall.SIGKILL) }
 
-// StartBFD starts the BFD daemon again. It has no sessions before the next Configure.
+// StartBFD starts the BFD daemon again. The daemon has no sessions until the next call of Configure.
 func (f *FRR) StartBFD(ctx context.Context) error { return f.start(ctx, bfdd, Config{}) }
 
 func (f *FRR) signal(program string, s syscall.Signal) error {

@@ -31,7 +31,7 @@ func (f *FRR) Sessions(ctx context.Context) ([]Session, error) {
 	return parseFRRSessions(output)
 }
 
-// frrSession has some fields of "show bgp neighbors json".
+// frrSession holds the fields that we use from "show bgp neighbors json".
 type frrSession struct {
 	RemoteAS         uint32 `json:"remoteAs"`
 	RemoteRouterID   string `json:"remoteRouterId"`
@@ -115,7 +115,7 @@ func (f *FRR) Routes(ctx context.Context) ([]Route, error) {
 	return all, nil
 }
 
-// frrPath has some fields of a path in "show bgp json detail".
+// frrPath holds the fields that we use from a path in "show bgp json detail".
 type frrPath struct {
 	Path struct {
 		Segments []struct {
@@ -195,7 +195,7 @@ func (p frrPath) route(prefix netip.Prefix) Route {
 	return r
 }
 
-// frrBandwidth returns the bandwidth in extended communities such as "LB:64500:125000 (1.000 Mbps)".
+// frrBandwidth returns the link bandwidth from extended communities such as "LB:64500:125000 (1.000 Mbps)".
 func frrBandwidth(communities string) float64 {
 	for _, c := range strings.Fields(communities) {
 		var asn uint32
@@ -207,7 +207,7 @@ func frrBandwidth(communities string) float64 {
 	return 0
 }
 
-// communityNumbers replaces the name that FRR prints for a well-known community.
+// communityNumbers returns a community in numeric form. FRR prints well-known communities by name.
 func communityNumbers(community string) string {
 	number, known := map[string]string{
 		"graceful-shutdown": "65535:0", "accept-own": "65535:1", "llgr-stale": "65535:6", "no-llgr": "65535:7", "blackhole": "65535:666",

@@ -22,11 +22,11 @@ import (
 type KernelRoute struct {
 	Prefix   netip.Prefix
 	NextHops []netip.Addr // sorted; more than one for ECMP
-	// Weights are the shares of the next hops if there are several.
+	// Weights holds the weight of each next hop if the route has several next hops.
 	Weights map[netip.Addr]int
 }
 
-// Hosts returns the hosts with the addresses of the next hops.
+// Hosts returns the hosts that own the next-hop addresses.
 func (r KernelRoute) Hosts(l *lab.Lab) (hosts []lab.Host) {
 	for _, hop := range r.NextHops {
 		if host, ok := l.HostAt(hop); ok {
@@ -58,7 +58,7 @@ func KernelRoutes(ctx context.Context, l *lab.Lab, host lab.Host) (all []KernelR
 
 type nextHop struct {
 	Gateway netip.Addr `json:"gateway"`
-	Via     struct {   // with another address family
+	Via     struct {   // set if the next hop has another address family than the route
 		Host netip.Addr `json:"host"`
 	} `json:"via"`
 	Weight int `json:"weight"` // only with several next hops
@@ -119,7 +119,7 @@ func parseDestination(text string) (netip.Prefix, error) {
 // KernelRouteWatch records the changes of the routes in a host's kernel.
 type KernelRouteWatch struct {
 	stopped chan struct{}
-	changed wake.Signal // events has grown
+	changed wake.Signal // signals a new event
 
 	mu     sync.Mutex // guards events
 	events []KernelRouteEvent
@@ -156,7 +156,7 @@ func (w *KernelRouteWatch) read(updates <-chan netlink.RouteUpdate) {
 	}
 }
 
-// kernelEvent returns the event of a route. It reports whether the route is from FRR or BIRD.
+// kernelEvent converts a route update to an event. It also reports whether the route is from FRR or BIRD.
 func kernelEvent(u netlink.RouteUpdate, at time.Time) (KernelRouteEvent, bool) {
 	if u.Dst == nil || u.Protocol != unix.RTPROT_BGP && u.Protocol != unix.RTPROT_BIRD {
 		return KernelRouteEvent{}, false
@@ -173,7 +173,7 @@ func (w *KernelRouteWatch) Events() []KernelRouteEvent {
 	return slices.Clone(w.events)
 }
 
-// Await waits until the route to a prefix is added or deleted after the given time, and returns when that was.
+// Await waits until the route to a prefix is added or deleted after the given time, and returns the time of that change.
 func (w *KernelRouteWatch) Await(ctx context.Context, prefix netip.Prefix, deleted bool, after time.Time) (time.Time, error) {
 	for {
 		for _, e := range w.Events() {

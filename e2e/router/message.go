@@ -59,13 +59,13 @@ type Open struct {
 	Capabilities map[byte][]byte // by code (RFC 5492)
 }
 
-// fourOctetASN is the code of the capability with the ASN in four bytes (RFC 6793).
+// fourOctetASN is the code of the capability for four-byte ASNs (RFC 6793).
 const fourOctetASN = 65
 
 // asTrans replaces an ASN that needs four bytes (RFC 6793).
 const asTrans = 23456
 
-// encode returns an OPEN with both address families and the ASN in four bytes.
+// encode returns an OPEN with the capabilities for both address families and for four-byte ASNs.
 func (o Open) encode() []byte {
 	body := []byte{4}
 	short := o.ASN
@@ -190,7 +190,7 @@ func (m Message) Update() (u Update, err error) {
 	return u, u.readMultiprotocol()
 }
 
-// cutField returns a field that starts with its length in two bytes, and the bytes after it.
+// cutField returns the content of a field with a two-byte length prefix, and the bytes after that field.
 func cutField(text []byte) (part, rest []byte, err error) {
 	if len(text) < 2 || len(text) < 2+int(binary.BigEndian.Uint16(text)) {
 		return nil, nil, errShort
@@ -232,7 +232,7 @@ func readAttributes(text []byte) (map[byte][]byte, error) {
 }
 
 // readMultiprotocol reads the prefixes in the attributes of RFC 4760. MP_UNREACH_NLRI has three bytes for the address family
-// before them. MP_REACH_NLRI also has the next hop with its length, and one reserved byte.
+// before the prefixes. MP_REACH_NLRI also has the next hop with its length, and one reserved byte.
 func (u *Update) readMultiprotocol() error {
 	if text := u.Attributes[mpReachable]; len(text) > 4 && len(text) >= 5+int(text[3]) {
 		found, err := readPrefixes(text[5+int(text[3]):], familySize(text))
@@ -251,7 +251,7 @@ func (u *Update) readMultiprotocol() error {
 	return nil
 }
 
-// familySize returns the length of the addresses. The address family is 1 for IPv4 and 2 for IPv6.
+// familySize returns the address length in bytes. The attribute starts with the address family: 1 for IPv4 and 2 for IPv6.
 func familySize(text []byte) int {
 	if binary.BigEndian.Uint16(text) == 1 {
 		return 4

@@ -18,19 +18,19 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// OpenBGPD is an instance of OpenBGPD on a host of the lab. The command bgpctl on this host connects to it. On Linux, it does not
-// add routes to the kernel.
+// OpenBGPD is an instance of OpenBGPD on a host of the lab. On that host, the command bgpctl connects to this instance. On Linux,
+// OpenBGPD does not add routes to the kernel.
 type OpenBGPD struct {
 	lab  *lab.Lab
 	host lab.Host
 }
 
-// NewOpenBGPD returns the instance on a host. If it is not running there, the caller must call Start.
+// NewOpenBGPD returns the instance on a host. If OpenBGPD is not running there, the caller must call Start.
 func NewOpenBGPD(l *lab.Lab, host lab.Host) *OpenBGPD { return &OpenBGPD{l, host} }
 
 const openbgpd = "openbgpd"
 
-// openbgpdHome is the home directory of OpenBGPD's user, to which its processes restrict themselves.
+// openbgpdHome is the home directory of OpenBGPD's user. OpenBGPD's processes chroot into this directory.
 const openbgpdHome = "/run/openbgpd"
 
 func (o *OpenBGPD) dir(name string) string {
@@ -47,7 +47,7 @@ func (o *OpenBGPD) Start(ctx context.Context, c Config) error {
 		return err
 	}
 	text = fmt.Sprintf("socket %q\n%s", o.dir("socket"), text)
-	if err := os.WriteFile(o.dir("bgpd.conf"), []byte(text), 0o600); err != nil { // it refuses a file that others can read
+	if err := os.WriteFile(o.dir("bgpd.conf"), []byte(text), 0o600); err != nil { // OpenBGPD refuses a file that others can read
 		return err
 	}
 	if err := o.lab.AddCommand(o.host, "bgpctl", "bgpctl", "-s", o.dir("socket")); err != nil {
@@ -81,8 +81,8 @@ func (o *OpenBGPD) Reset(ctx context.Context, neighbour netip.Addr) error {
 // Stop stops OpenBGPD, which sends a NOTIFICATION to its neighbours.
 func (o *OpenBGPD) Stop(context.Context) error { return o.lab.Stop(o.host, openbgpd, syscall.SIGTERM) }
 
-// Kill kills OpenBGPD's main process, which simulates a crash. It waits until the other processes have ended by themselves, since a
-// new instance exits if they still listen.
+// Kill kills OpenBGPD's main process, which simulates a crash. It waits until the other processes have exited by themselves, because a
+// new instance cannot start while the old processes still listen.
 func (o *OpenBGPD) Kill() error { return o.lab.Stop(o.host, openbgpd, syscall.SIGKILL) }
 
 // Sessions returns all sessions, including those that are down.
@@ -141,7 +141,7 @@ func (o *OpenBGPD) Routes(ctx context.Context) ([]Route, error) {
 	return parseOpenBGPDRoutes(output)
 }
 
-// openbgpdPath has some fields of a path in "show rib detail".
+// openbgpdPath holds the fields that we use from a path in "show rib detail".
 type openbgpdPath struct {
 	Prefix   netip.Prefix `json:"prefix"`
 	Path     string       `json:"aspath"`
@@ -150,7 +150,7 @@ type openbgpdPath struct {
 		Address string `json:"remote_addr"`
 	} `json:"neighbor"`
 	Best        bool     `json:"best"`
-	MED         uint32   `json:"metric"` // 0 if there is none
+	MED         uint32   `json:"metric"` // 0 if the path has no MED
 	LocalPref   uint32   `json:"localpref"`
 	Communities []string `json:"communities"`
 	Extended    []string `json:"extended_communities"`
@@ -190,7 +190,7 @@ func (p openbgpdPath) route() (Route, error) {
 		}
 		r.Path = append(r.Path, uint32(asn))
 	}
-	for _, c := range p.Extended { // OpenBGPD has no name for this subtype: "[4] 64512:1207182336"
+	for _, c := range p.Extended { // OpenBGPD prints a link bandwidth as "[4] 64512:1207182336"
 		var asn, value uint32
 		if _, err := fmt.Sscanf(c, "[4] %d:%d", &asn, &value); err == nil {
 			r.LinkBandwidth = linkBandwidth(transitiveLinkBandwidth, value)

@@ -36,7 +36,7 @@ type Connection struct {
 	idle     bool
 }
 
-// Listen starts a Peer on a host of the lab. The caller has to close it.
+// Listen starts a Peer on a host of the lab. The caller has to close the Peer.
 func Listen(ctx context.Context, l *lab.Lab, host lab.Host, at netip.AddrPort, script Script) (*Peer, error) {
 	listener, err := l.Listen(ctx, host, "tcp", at.String())
 	if err != nil {
@@ -45,7 +45,7 @@ func Listen(ctx context.Context, l *lab.Lab, host lab.Host, at netip.AddrPort, s
 	return Serve(listener, script), nil
 }
 
-// Connect opens a connection from a host to a neighbour, and returns when the session is established. The caller has to end it with Reset.
+// Connect opens a connection from a host to a neighbour, and returns when the session is established. The caller has to end the session with Reset.
 func Connect(ctx context.Context, l *lab.Lab, host lab.Host, neighbour netip.AddrPort, o Open) (*Connection, error) {
 	conn, err := l.Dial(ctx, host, "tcp", neighbour.String())
 	if err != nil {
@@ -221,7 +221,7 @@ func (c *Connection) KeepAlive() {
 			case <-closed:
 				return
 			case <-tick.C:
-				_ = c.Send(keepalive) // ReadAll returns if this fails
+				_ = c.Send(keepalive) // if the connection is broken, ReadAll returns
 			}
 		}
 	}()

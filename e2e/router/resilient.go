@@ -20,7 +20,7 @@ const (
 	resilientProtocol = 100
 	// firstNextHopID is above the IDs that FRR uses.
 	firstNextHopID = 4_000_000_000
-	// resilientOptions never move a busy bucket to rebalance a group. A bucket is busy for a minute after its last packet.
+	// resilientOptions tell the kernel never to move a busy bucket to rebalance a group. A bucket is busy for a minute after its last packet.
 	resilientOptions = "type resilient buckets 4096 idle_timer 60 unbalanced_timer 0"
 	// fullWeight and drainWeight are the highest and the lowest weight of a next hop.
 	fullWeight, drainWeight = 256, 1
@@ -28,12 +28,12 @@ const (
 	gracefulShutdown = "65535:0"
 )
 
-// Resilient makes the host of FRR forward packets for some addresses by resilient next-hop groups of its kernel. FRR cannot create such
+// Resilient makes the kernel of FRR's host forward packets for some addresses through resilient next-hop groups. FRR cannot create such
 // groups for BGP routes, so Resilient copies the next hops from FRR twice a second. All next hops must be on eth0.
 type Resilient struct {
 	frr       *FRR
 	addresses []netip.Addr
-	// drainByWeight keeps routes with GRACEFUL_SHUTDOWN in the group, with the lowest weight. The kernel then moves only their idle buckets.
+	// drainByWeight gives routes with GRACEFUL_SHUTDOWN the lowest weight instead of removing them. The kernel then moves only their idle buckets.
 	drainByWeight bool
 	// ids has the ID of the group for each of the addresses, and the ID of each next hop.
 	ids map[netip.Addr]uint32
@@ -48,15 +48,18 @@ type member struct {
 	weight int
 }
 
-// StartResilient returns when the host uses the groups. With drainByWeight, a node with GRACEFUL_SHUTDOWN stays in the groups with the lowest
-// weight until it withdraws its routes. The caller must call Stop.
+// StartResilient creates the groups, and returns when the host uses them. If drainByWeight is set, a node that advertises GRACEFUL_SHUTDOWN
+// gets the lowest weight, and stays in the groups until it withdraws its routes. The caller must call Stop.
 func (f *FRR) StartResilient(ctx context.Context, addresses []netip.Addr, drainByWeight bool) (*Resilient, error) {
 	r := &Resilient{
 		frr: f, addresses: addresses, drainByWeight: drainByWeight,
 		ids: map[netip.Addr]uint32{}, stop: make(chan struct{}), ended: make(chan error, 1),
 	}
 	r.groups.Store(&map[netip.Addr][]member{})
-	if err := errors.Join(r.update(ctx), r.run(ctx, rules("add"))); err != nil {
+	if err := r.update(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.run(ctx, rules("add")); err != nil {
 		return nil, err
 	}
 	go func() { r.ended <- r.follow(context.WithoutCancel(ctx)) }()
@@ -130,7 +133,7 @@ func (r *Resilient) run(ctx context.Context, commands []string) error {
 	return err
 }
 
-// AwaitNodes waits until each group has this number of nodes with the full weight, and this number with the lowest weight.
+// AwaitNodes waits until each group has the given numbers of nodes with the full weight and of draining nodes, which have the lowest weight.
 func (r *Resilient) AwaitNodes(ctx context.Context, full, draining int) error {
 	return herald.Await(ctx, fmt.Sprintf("resilient groups with %d nodes and %d draining nodes", full, draining), func(context.Context) error {
 		for _, address := range r.addresses {
@@ -146,7 +149,7 @@ func (r *Resilient) AwaitNodes(ctx context.Context, full, draining int) error {
 	})
 }
 
-// Stop removes the groups, so that the host uses FRR's routes again. It also returns any error of an update.
+// Stop removes the groups, so that the host uses FRR's routes again. If an earlier update failed, Stop also returns that error.
 func (r *Resilient) Stop(ctx context.Context) error {
 	close(r.stop)
 	return errors.Join(<-r.ended, r.run(ctx, append(rules("delete"), fmt.Sprint("ip nexthop flush protocol ", resilientProtocol))))

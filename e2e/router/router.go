@@ -32,15 +32,15 @@ type Neighbour struct {
 	Address   netip.Addr
 	Interface string // for an unnumbered session, instead of Address
 
-	ASN             uint32 // 0 accepts each external ASN
-	Password        string // of TCP MD5 signatures (RFC 2385)
+	ASN             uint32 // 0 accepts any external ASN
+	Password        string // for TCP MD5 signatures (RFC 2385)
 	HoldTime        time.Duration
 	MultiHop        bool
 	TTLSecurity     bool // RFC 5082
 	DualStack       bool // both address families over one session
 	ExtendedNextHop bool // IPv4 routes with IPv6 next hops (RFC 8950)
 	BFD             *BFD
-	MaxPrefixes     int // for each address family; the session ends if there are more
+	MaxPrefixes     int // for each address family; the router ends the session if it receives more prefixes
 }
 
 // BFD is the configuration of BFD for a session. The defaults are those of FRR: 300 ms and 3 packets.
@@ -48,11 +48,11 @@ type BFD struct {
 	Interval   time.Duration
 	Multiplier int
 	Passive    bool
-	Echo       bool // only FRR
-	KeepRoutes bool // makes BIRD keep the routes when a graceful restart ends BFD, too; other routers always keep them
+	Echo       bool // FRR only
+	KeepRoutes bool // makes BIRD keep the routes if BFD goes down during a graceful restart; other routers always keep them
 }
 
-// NodeNeighbours returns a neighbour for each node of the lab, with its IPv4 address and the common configuration.
+// NodeNeighbours returns a neighbour for each node of the lab. Each neighbour has the shared configuration and the node's IPv4 address.
 func NodeNeighbours(l *lab.Lab, common Neighbour) (all []Neighbour) {
 	for _, node := range l.NodeNames() {
 		common.Address = lab.AddressesOf(node).V4
@@ -70,9 +70,9 @@ type Session struct {
 	RouterID     netip.Addr    // of the neighbour; invalid before its OPEN
 	HoldTime     time.Duration // negotiated
 	Keepalive    time.Duration
-	LastError    string   // in the words of FRR or BIRD
+	LastError    string   // as FRR or BIRD prints it
 	Capabilities []string // of the neighbour: GracefulRestart and ExtendedNextHop
-	Ups, Downs   int      // how often the session was established, and how often it ended; only FRR
+	Ups, Downs   int      // how often the session was established, and how often it ended; FRR only
 	Received     int      // accepted prefixes
 }
 
@@ -93,11 +93,11 @@ type Route struct {
 	Path             []uint32     // AS numbers
 	LocalPref        *uint32
 	MED              *uint32
-	Communities      []string // as 64512:100, sorted; also the well-known ones
-	LargeCommunities []string // as 64512:1:2, sorted
-	LinkBandwidth    float64  // in bytes per second, of the transitive extended community (RFC 10005)
+	Communities      []string // sorted, in the form 64512:100; well-known communities are numeric, too
+	LargeCommunities []string // sorted, in the form 64512:1:2
+	LinkBandwidth    float64  // in bytes per second, from the transitive extended community (RFC 10005)
 	Best             bool     // the best path, or part of its multipath group
-	Stale            bool     // kept during the graceful restart of the neighbour (RFC 4724); only FRR and GoBGP
+	Stale            bool     // kept during the graceful restart of the neighbour (RFC 4724); FRR and GoBGP only
 }
 
 // transitiveLinkBandwidth is the type and subtype of the extended community with a link bandwidth (RFC 10005).

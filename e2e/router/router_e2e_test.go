@@ -22,8 +22,8 @@ var (
 	l       *lab.Lab
 )
 
-// TestMain creates a lab without a cluster. FRR on one router and BIRD on the other have a session with each other. Neither
-// connects by default, so the tests add a line to the configuration of FRR.
+// TestMain creates a lab without a cluster. FRR runs on one router and peers with BIRD on the other router. Both are
+// passive by default, so the tests configure FRR to connect.
 func TestMain(m *testing.M) {
 	herald.RunTestMain(func(ctx context.Context) (code int, err error) {
 		defer func() { err = errors.Join(err, lab.Down(ctx, *labName)) }()
@@ -134,7 +134,7 @@ func TestSessionBetweenFRRAndBIRD(t *testing.T) {
 			for _, sessionsOf := range []func(context.Context) ([]router.BFDSession, error){frr.BFD, bird.BFD} {
 				sessions, err := sessionsOf(ctx)
 				if err != nil || len(sessions) != 1 || !sessions[0].Up {
-					return fmt.Errorf("it is %+v, %w", sessions, err)
+					return fmt.Errorf("the sessions are %+v, %w", sessions, err)
 				}
 			}
 			return nil
@@ -167,7 +167,7 @@ func TestConfigure(t *testing.T) {
 	await(t, "the session with another hold time", func(ctx context.Context) error {
 		sessions, err := frr.Sessions(ctx)
 		if s := router.SessionWith(sessions, lab.AddressesOf(lab.Router2).V4); !s.Established || s.HoldTime != 30*time.Second {
-			return fmt.Errorf("it is %+v, %w", s, err)
+			return fmt.Errorf("the session is %+v, %w", s, err)
 		}
 		return nil
 	})
@@ -200,7 +200,7 @@ protocol bgp calls { local as %d; neighbor %s as %d; connect delay time 1; ipv4 
 	await(t, "5,000 routes", func(ctx context.Context) error {
 		sessions, err := bird.Sessions(ctx)
 		if s := router.SessionWith(sessions, client); s.Received != 5000 {
-			return fmt.Errorf("it has %d, %w", s.Received, err)
+			return fmt.Errorf("BIRD has %d routes, %w", s.Received, err)
 		}
 		return nil
 	})
@@ -215,7 +215,7 @@ protocol bgp calls { local as %d; neighbor %s as %d; connect delay time 1; ipv4 
 		if !slices.ContainsFunc(updates, func(u router.Update) bool {
 			return slices.Equal(u.Announced, []netip.Prefix{netip.MustParsePrefix("10.99.0.1/32")})
 		}) {
-			return fmt.Errorf("it has %v, %w", updates, err)
+			return fmt.Errorf("the peer received the updates %v, %w", updates, err)
 		}
 		return nil
 	})
@@ -223,7 +223,7 @@ protocol bgp calls { local as %d; neighbor %s as %d; connect delay time 1; ipv4 
 	await(t, "BIRD's notification", func(context.Context) error {
 		n, err := c.Notification()
 		if err == nil && n.Code != router.Cease {
-			err = fmt.Errorf("it is %+v", n)
+			err = fmt.Errorf("the notification is %+v", n)
 		}
 		return err
 	})
@@ -247,14 +247,14 @@ func awaitSession(t *testing.T, r interface {
 	await(t, "a session with "+string(with), func(ctx context.Context) error {
 		sessions, err := r.Sessions(ctx)
 		if s = router.SessionWith(sessions, lab.AddressesOf(with).V4); !s.Established {
-			return fmt.Errorf("they are %+v, %w", sessions, err)
+			return fmt.Errorf("the sessions are %+v, %w", sessions, err)
 		}
 		return nil
 	})
 	return s
 }
 
-// awaitRoute waits until the only route to a prefix is the best one. A router lists a route before it selects it.
+// awaitRoute waits until a prefix has exactly one route, and that route is marked as best. A router lists a route before it selects the best path.
 func awaitRoute(t *testing.T, r interface {
 	Routes(context.Context) ([]router.Route, error)
 }, prefix string,
@@ -264,7 +264,7 @@ func awaitRoute(t *testing.T, r interface {
 		routes, err := r.Routes(ctx)
 		found := router.RoutesTo(routes, netip.MustParsePrefix(prefix))
 		if len(found) != 1 || !found[0].Best {
-			return fmt.Errorf("they are %+v, %w", routes, err)
+			return fmt.Errorf("the routes are %+v, %w", routes, err)
 		}
 		route = found[0]
 		return nil
@@ -281,7 +281,7 @@ func awaitKernel(t *testing.T, on lab.Host, prefix string, via lab.Host) {
 				return nil
 			}
 		}
-		return fmt.Errorf("they are %+v, %w", routes, err)
+		return fmt.Errorf("the routes are %+v, %w", routes, err)
 	})
 }
 

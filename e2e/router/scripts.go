@@ -103,7 +103,7 @@ func randomBytes(seed uint64, length int) []byte {
 	return out
 }
 
-// SendingRoutes establishes the session, announces a number of routes, and keeps the session established.
+// SendingRoutes establishes the session, announces the given number of routes, and keeps the session established.
 func SendingRoutes(o Open, routes int) Script {
 	return func(c *Connection) {
 		if c.Establish(o) != nil {

@@ -17,7 +17,7 @@ var templateFiles embed.FS
 
 var templates = template.Must(template.ParseFS(templateFiles, "*.conf"))
 
-// render returns the configuration of a router on the host. The template has the name of its file.
+// render returns the configuration of a router on the host. The argument file names the template.
 func render(file string, host lab.Host, c Config) (string, error) {
 	if c.Text != "" {
 		return c.Text, nil
@@ -29,7 +29,7 @@ func render(file string, host lab.Host, c Config) (string, error) {
 	return out.String(), err
 }
 
-// values are the values for the templates.
+// values holds the data that the templates use.
 type values struct {
 	Config
 	Host     lab.Host
@@ -61,7 +61,7 @@ func (n Neighbour) Name() string {
 	return n.Address.String()
 }
 
-// Protocol returns the name of the session in BIRD, which may have letters, digits and underscores.
+// Protocol returns the name of the session in BIRD. BIRD allows only letters, digits and underscores in a name.
 func (n Neighbour) Protocol() string {
 	return "with_" + strings.NewReplacer(".", "_", ":", "_", "-", "_").Replace(n.Name())
 }
@@ -101,7 +101,7 @@ func (b BFD) Milliseconds() int {
 // Times returns the detection multiplier.
 func (b BFD) Times() int { return cmp.Or(b.Multiplier, 3) }
 
-// Profile returns the name of the BFD profile in FRR. Neighbours with equal values share one.
+// Profile returns the name of the BFD profile in FRR. Neighbours with equal values share a profile.
 func (b BFD) Profile() string {
 	return fmt.Sprintf("every-%d-times-%d-passive-%v-echo-%v", b.Milliseconds(), b.Times(), b.Passive, b.Echo)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // vty is a connection to the socket of an FRR daemon, for frequent commands: starting vtysh takes longer than the command
-// itself. In vtysh's protocol, a command ends with a zero byte, and its output with three zero bytes and a status.
+// itself. In vtysh's protocol, a command ends with a zero byte, and its output ends with three zero bytes and a status.
 type vty struct {
 	conn   net.Conn
 	reader *bufio.Reader
@@ -56,8 +56,8 @@ func (v *vty) run(command string) ([]byte, error) {
 	return output[:len(output)-3], err
 }
 
-// AwaitPath waits until bgpd has a path to a prefix, or has none, and returns the time. It checks every millisecond. The
-// route reaches the kernel at least 50 ms later, because FRR batches changes.
+// AwaitPath waits until bgpd has a path to a prefix (if wanted is false: no path), and returns the time of that change. It checks every
+// millisecond. The route reaches the kernel at least 50 ms later, because FRR batches changes.
 func (f *FRR) AwaitPath(ctx context.Context, prefix netip.Prefix, wanted bool) (time.Time, error) {
 	v, err := f.dial(ctx, bgpd)
 	if err != nil {

@@ -11,7 +11,7 @@ type Summary[T cmp.Ordered] struct {
 	Minimum, Median, P99, Maximum T
 }
 
-// Summarize returns zeros if there are no values.
+// Summarize returns the statistics of the values, or zeros if there are no values.
 func Summarize[T cmp.Ordered](values []T) Summary[T] {
 	if len(values) == 0 {
 		return Summary[T]{}

@@ -11,7 +11,7 @@ func TestSummarize(t *testing.T) {
 		{"no values", nil, Summary[int]{}},
 		{"one value", []int{7}, Summary[int]{7, 7, 7, 7}},
 		{"unsorted values", []int{3, 1, 2}, Summary[int]{1, 2, 3, 3}},
-		{"the median of an even number of values is the lower one", []int{1, 2, 3, 4}, Summary[int]{1, 2, 4, 4}},
+		{"the median of an even number of values is the lower middle value", []int{1, 2, 3, 4}, Summary[int]{1, 2, 4, 4}},
 		{"1 % of the values exceed the 99th percentile", upTo(200), Summary[int]{1, 100, 198, 200}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -24,7 +24,7 @@ func TestAssignment(t *testing.T) {
 		{"one IPv6 address", families(corev1.IPFamilyPolicySingleStack, corev1.IPv6Protocol), []string{"IPv6"}},
 		{"one address of each family with RequireDualStack", families(corev1.IPFamilyPolicyRequireDualStack), []string{"IPv4", "IPv6"}},
 		{"one address of each family with PreferDualStack", families(corev1.IPFamilyPolicyPreferDualStack), []string{"IPv4", "IPv6"}},
-		{"IPv4 first, also if IPv6 is the Service's first family", families(corev1.IPFamilyPolicyRequireDualStack, corev1.IPv6Protocol, corev1.IPv4Protocol), []string{"IPv4", "IPv6"}},
+		{"IPv4 first, even if IPv6 is the Service's first family", families(corev1.IPFamilyPolicyRequireDualStack, corev1.IPv6Protocol, corev1.IPv4Protocol), []string{"IPv4", "IPv6"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			svc := service(ctx, t, "assigned", c.families)
@@ -41,7 +41,7 @@ func TestAssignment(t *testing.T) {
 		})
 	}
 
-	t.Run("the requested address, with ipMode VIP and an annotation with the pool", func(t *testing.T) {
+	t.Run("a Service gets the requested address, ipMode VIP and an annotation that names the pool", func(t *testing.T) {
 		svc := service(ctx, t, "requested", annotation("metallb.io/loadBalancerIPs", "192.168.10.222"))
 		awaitAddresses(ctx, t, svc, 1)
 		svc = must(cluster.Client().CoreV1().Services("default").Get(ctx, svc.Name, metav1.GetOptions{}))(t)

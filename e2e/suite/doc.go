@@ -1,5 +1,5 @@
 // Package suite contains end-to-end tests on nodes with real kubelets. Herald is installed only with the manifest that users
-// apply, and is observed as users and their clients see it. The tests require root:
+// apply, and the tests see only what users and their clients see. The tests require root:
 //
 //	go test -tags e2e ./suite
 //	go test -tags e2e ./suite -keep -run TestSpeaker    # keep the lab, or reuse the lab of an earlier run with -keep

@@ -50,7 +50,7 @@ func TestControllerFaults(t *testing.T) {
 	}
 }
 
-// checkKept checks that a Service has had the same addresses and annotations in all versions since the given one. Conditions may change.
+// checkKept checks that the addresses and annotations of a Service are the same in all resource versions since svc was read. Conditions may change.
 func checkKept(ctx context.Context, t *testing.T, svc *corev1.Service) {
 	t.Helper()
 	services := cluster.Client().CoreV1().Services(svc.Namespace)
@@ -145,12 +145,12 @@ func TestSpeakerFaults(t *testing.T) {
 	})
 }
 
-// freezeKubelet stops the kubelet of a node. The returned function continues it.
+// freezeKubelet suspends the kubelet of a node. The returned function resumes the kubelet.
 func freezeKubelet(ctx context.Context, t *testing.T, node lab.Host) (continueKubelet func(context.Context, *testing.T)) {
 	t.Helper()
 	send := func(ctx context.Context, t *testing.T, signal string) {
 		t.Helper()
-		// A child process has the name of its parent for a moment, but a higher PID.
+		// Use the lowest PID: a child process of the kubelet has the same name for a moment.
 		must(cluster.Exec(ctx, node, "sh", "-c", "kill -"+signal+" $(pidof kubelet | tr ' ' '\\n' | sort -n | head -n 1)"))(t)
 	}
 	continueKubelet = func(ctx context.Context, t *testing.T) { t.Helper(); send(ctx, t, "CONT") }
@@ -159,7 +159,7 @@ func freezeKubelet(ctx context.Context, t *testing.T, node lab.Host) (continueKu
 	return continueKubelet
 }
 
-// withoutFailures opens connections all the time while it calls a function, and reports those that fail. Connections may be
+// withoutFailures calls run, keeps opening connections meanwhile, and reports the connections that fail. Connections may be
 // reset when an address moves to another node (see Clients.Failures).
 func withoutFailures(ctx context.Context, t *testing.T, addresses []netip.Addr, run func()) {
 	t.Helper()
@@ -175,7 +175,7 @@ func withoutFailures(ctx context.Context, t *testing.T, addresses []netip.Addr, 
 	}
 }
 
-// awaitReachable waits until exactly one node answers for the addresses, wanted accepts this node, and the client can connect.
+// awaitReachable waits until exactly one node answers for the addresses, and the client can connect. wanted must return true for that node.
 func awaitReachable(ctx context.Context, t *testing.T, addresses []netip.Addr, wanted func(lab.Host) bool) {
 	t.Helper()
 	owner(ctx, t, addresses, wanted)
@@ -263,13 +263,13 @@ func TestAPIServerOutage(t *testing.T) {
 		awaitAPIServer(ctx, t)
 		reachableService(ctx, t, "after-outage")
 		if now := must(herald.Restarts(ctx, cluster))(t); now != before {
-			t.Errorf("got %d restarts, %d before the outage", now, before)
+			t.Errorf("got %d restarts, want %d as before the outage", now, before)
 		}
 	})
 }
 
-// awaitAPIServer waits until a Service can be created. This works some time after the API server is ready, when it has read
-// the used cluster IPs.
+// awaitAPIServer waits until a Service can be created. After the API server is ready, it still needs some time to read
+// which cluster IPs are in use.
 func awaitAPIServer(ctx context.Context, t *testing.T) {
 	t.Helper()
 	err := herald.Await(ctx, "the API server to accept Services", func(ctx context.Context) error {

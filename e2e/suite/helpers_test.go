@@ -20,7 +20,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// begin returns a context that ends hanging tests. If the test fails, it prints the state of the cluster and Herald's logs.
+// begin returns a context with a timeout, so that a hanging test ends. If the test fails, begin prints the cluster's state and Herald's logs.
 func begin(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
@@ -61,7 +61,7 @@ func last(text string, lines int) string {
 	return strings.Join(all[max(0, len(all)-lines):], "")
 }
 
-// service creates a Service of type LoadBalancer for the web pods. It is deleted at the end of the test.
+// service creates a Service of type LoadBalancer for the web pods. The Service is deleted at the end of the test.
 func service(ctx context.Context, t *testing.T, name string, options ...func(*corev1.Service)) *corev1.Service {
 	t.Helper()
 	svc := &corev1.Service{
@@ -136,21 +136,21 @@ func awaitAnswer(ctx context.Context, t *testing.T, address netip.Addr) {
 // get repeats an HTTP request until it succeeds.
 func get(ctx context.Context, from lab.Host, address netip.Addr, path string) (answer string, err error) {
 	url := "http://" + netip.AddrPortFrom(address, 80).String() + path
-	err = herald.Await(ctx, fmt.Sprintf("an answer to %s from %s", from, url), func(ctx context.Context) error {
+	err = herald.Await(ctx, fmt.Sprintf("an answer to a request from %s to %s", from, url), func(ctx context.Context) error {
 		answer, err = cluster.Exec(ctx, from, "curl", "--silent", "--show-error", "--fail", "--max-time", "1", url)
 		return err
 	})
 	return strings.TrimSpace(answer), err
 }
 
-// owner waits until exactly one node answers for all addresses and is accepted by wanted, and returns this node.
+// owner waits until exactly one node answers for all addresses, and returns that node. wanted must return true for the node.
 func owner(ctx context.Context, t *testing.T, addresses []netip.Addr, wanted func(lab.Host) bool) lab.Host {
 	t.Helper()
 	var node lab.Host
-	err := herald.Await(ctx, fmt.Sprintf("one owner of all of %v", addresses), func(ctx context.Context) error {
+	err := herald.Await(ctx, fmt.Sprintf("a single owner for all of %v", addresses), func(ctx context.Context) error {
 		owners, err := herald.AwaitOwners(ctx, cluster, addresses, wanted)
 		if node = owners[0]; err == nil && len(slices.Compact(owners)) != 1 {
-			err = fmt.Errorf("%v answer", owners)
+			err = fmt.Errorf("the nodes %v answer", owners)
 		}
 		return err
 	})

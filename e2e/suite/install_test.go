@@ -59,7 +59,7 @@ func TestInstallation(t *testing.T) {
 			t.Errorf("the key has %d bytes, want 22", len(secret.Data["secretkey"]))
 		}
 		if len(secret.OwnerReferences) > 0 {
-			t.Errorf("its owners are %v; it would be deleted together with them", secret.OwnerReferences)
+			t.Errorf("the Secret has the owners %v and would be deleted together with them", secret.OwnerReferences)
 		}
 	})
 
@@ -102,8 +102,8 @@ func checkProcess(ctx context.Context, t *testing.T, p *corev1.Pod, want map[str
 	}
 }
 
-// fingerprint returns all objects in the manifest without their statuses, which change by themselves, and the names and restarts of
-// Herald's pods.
+// fingerprint returns all objects of the manifest, and the names and restart counts of Herald's pods. It omits the statuses of the
+// objects, because statuses change by themselves.
 func fingerprint(ctx context.Context, t *testing.T) string {
 	t.Helper()
 	var list unstructured.UnstructuredList

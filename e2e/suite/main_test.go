@@ -21,7 +21,7 @@ const root = "../.."
 // test creates its own Services.
 var cluster *lab.Lab
 
-// installed contains Herald's pods directly after the installation. It is empty if an earlier run has installed Herald.
+// installed contains Herald's pods as they were right after the installation. It is empty if an earlier run has installed Herald.
 var installed []corev1.Pod
 
 func TestMain(m *testing.M) {

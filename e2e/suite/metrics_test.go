@@ -16,7 +16,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// scrapers are a service account with the role for metrics, and one without.
+// scrapers defines two service accounts. Only "prometheus" has the role that allows reading metrics.
 const scrapers = `
 apiVersion: v1
 kind: ServiceAccount
@@ -67,7 +67,7 @@ func endpoints(ctx context.Context, t *testing.T) map[string]string {
 	}
 }
 
-// awaitMetric retries, because a new role binding takes effect after a moment.
+// awaitMetric waits until an endpoint serves a metric. It retries, because a new role binding takes a moment to become effective.
 func awaitMetric(ctx context.Context, t *testing.T, endpoint, metric string) {
 	t.Helper()
 	err := herald.Await(ctx, metric+" at "+endpoint, func(ctx context.Context) error {

@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// other is the version that the test of updates downgrades to.
+// other is the version that TestDowngradeAndUpgrade downgrades to.
 const other = "v0.0.0-other"
 
 var images = regexp.MustCompile(`(image: ghcr\.io/herald-lb/\w+):(\S+)`)

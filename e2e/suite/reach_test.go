@@ -50,7 +50,7 @@ func TestReachability(t *testing.T) {
 func awaitNodes(ctx context.Context, t *testing.T, from lab.Host, address netip.Addr) {
 	t.Helper()
 	seen := map[string]bool{}
-	err := herald.Await(ctx, fmt.Sprintf("answers from all nodes to %s at %s", from, address), func(ctx context.Context) error {
+	err := herald.Await(ctx, fmt.Sprintf("all nodes to answer requests from %s to %s", from, address), func(ctx context.Context) error {
 		answer, err := get(ctx, from, address, "/node")
 		seen[answer] = true
 		if err == nil && len(seen) < len(cluster.NodeNames()) {
@@ -69,7 +69,7 @@ func awaitNoResponder(ctx context.Context, t *testing.T, address netip.Addr) {
 	err := herald.Await(ctx, "no responder for "+address.String(), func(ctx context.Context) error {
 		hosts, err := herald.Responders(ctx, cluster, address)
 		if err == nil && len(hosts) > 0 {
-			err = fmt.Errorf("%v answer", hosts)
+			err = fmt.Errorf("the hosts %v answer", hosts)
 		}
 		return err
 	})

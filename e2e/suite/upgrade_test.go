@@ -19,7 +19,7 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// announcedByBGP has the pool of the Service "routed", and a pool without an advertisement for new Services.
+// announcedByBGP has two pools: one for the Service "routed", and one for new Services. The second pool has no advertisement.
 var announcedByBGP = withSlowBFD.Replace(manifests.BGP) + `---
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
@@ -31,7 +31,7 @@ spec: {addresses: [10.200.0.0/16], autoAssign: false}
 // longer than 300 ms, and then all nodes lose their routes at once.
 var withSlowBFD = strings.NewReplacer("bfdProfile: fast\n", "bfdProfile: fast\n  enableGracefulRestart: true\n", "detectMultiplier: 3\n", "detectMultiplier: 30\n")
 
-// Clients on the LAN and behind a router open connections while another version replaces this one, and the reverse.
+// Clients on the LAN and behind a router open connections while Herald is downgraded to another version and upgraded again.
 func TestDowngradeAndUpgrade(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
@@ -57,7 +57,7 @@ func replace(ctx context.Context, t *testing.T, version string) {
 	for on, service := range map[lab.Host]string{lab.Client: "web", lab.Far: "routed"} {
 		clients = append(clients, must(herald.StartSlowClients(ctx, cluster, on, before["default/"+service]))(t)...)
 	}
-	check(t, clients.AwaitSteady(ctx, time.Now())) // kube-proxy may not know the Services on all nodes yet
+	check(t, clients.AwaitSteady(ctx, time.Now())) // on some nodes, kube-proxy may not know the Services yet
 	steady := time.Now()
 	stopCreating := must(herald.CreateServices(ctx, cluster, fmt.Sprintf("new-%d", time.Now().Unix()), "new"))(t)
 
@@ -85,7 +85,7 @@ func replace(ctx context.Context, t *testing.T, version string) {
 	t.Logf("update took %v; %d new Services, longest wait for an address %v", took, len(created), slices.MaxFunc(created, longer).Took())
 }
 
-// explain prints what happened to nodes and pods if the test failed. On a busy machine, Kubernetes may take pods for dead.
+// explain prints events, nodes and pods if the test has failed. On a busy machine, Kubernetes may wrongly consider pods dead.
 func explain(ctx context.Context, t *testing.T) {
 	if !t.Failed() {
 		return

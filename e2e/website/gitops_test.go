@@ -32,7 +32,7 @@ var gitOpsTools = []gitOpsTool{
 	},
 }
 
-// define creates the namespace and the CRD of the tool, so that the API server validates its objects. The tool itself does not run.
+// define creates the namespace and the CRD of the tool, so that the API server validates the tool's objects. The tool itself does not run.
 func (g gitOpsTool) define(ctx context.Context, l *lab.Lab) error {
 	dir, err := g.download(ctx)
 	if err != nil {

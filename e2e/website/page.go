@@ -28,7 +28,7 @@ type step struct {
 // The pages that must run first and last, because they install and remove Herald.
 const first, last = "start/_index.md", "upgrade.md"
 
-// readPages returns the pages below a directory that this package tests.
+// readPages returns the pages that this package tests, from a directory and its subdirectories.
 func readPages(directory string) (pages []page, err error) {
 	err = filepath.WalkDir(directory, func(file string, _ fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(file) != ".md" {
@@ -64,7 +64,7 @@ var block = regexp.MustCompile("(?ms)^( *)```(yaml|sh)\n(.*?)^ *```$")
 // testedBy matches the parameter "tested" in the front matter of a page.
 var testedBy = regexp.MustCompile(`(?m)^tested: (\S+)$`)
 
-// parse returns the steps of a page. It returns no steps if the front matter says that another test, or no test, runs them.
+// parse returns the steps of a page. It returns no steps if the front matter says that another test, or no test, covers the page.
 func parse(text string) (steps []step) {
 	if by := testedBy.FindStringSubmatch(text); by != nil && by[1] != "e2e/website" {
 		return nil

@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 	herald.Fixture{Lab: lab.Options{Name: "website", Light: true, Programs: herald.Programs(root)}, SetUp: setUp, BeforeTests: enter}.Run(m)
 }
 
-// setUp creates what readers of some pages have: sudo, and the definitions of Argo CD, Flux and the Prometheus operator.
+// setUp creates the prerequisites of some pages: sudo, and the CRDs of Argo CD, Flux and the Prometheus operator.
 func setUp(ctx context.Context, l *lab.Lab) error {
 	if err := l.AddCommand(lab.Client, "sudo", "env"); err != nil {
 		return err
@@ -59,7 +59,7 @@ spec:
 `, name, kind)
 }
 
-// enter serves the manifests in the place of GitHub, which the lab cannot reach. A test of releases checks that they have these files.
+// enter serves the manifests in place of GitHub, which the lab cannot reach. A test in e2e/release checks that a release has these files.
 func enter(ctx context.Context, l *lab.Lab) error {
 	cluster = l
 	listener, err := l.Listen(ctx, lab.Client, "tcp", "127.0.0.1:0")
@@ -74,7 +74,7 @@ func enter(ctx context.Context, l *lab.Lab) error {
 	return err
 }
 
-// Herald does not run yet in a new lab, so nothing restores its conditions.
+// Herald does not run yet in a new lab, so nothing restores the conditions that this test removes.
 func TestUsersCanRemoveTheConditionsOfHerald(t *testing.T) {
 	ctx := t.Context()
 	const service = `{apiVersion: v1, kind: Service, metadata: {name: left}, spec: {type: LoadBalancer, ports: [{port: 80}]}}`
@@ -134,7 +134,7 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// run does what a reader does on a machine in the network of the nodes.
+// run performs the step as a reader would, on a machine in the nodes' network.
 func (s step) run(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()

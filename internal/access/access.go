@@ -27,9 +27,9 @@ func Denied(err error) bool {
 	return apierrors.IsForbidden(err) || meta.IsNoMatchError(err)
 }
 
-// Await repeats request until it succeeds, and then returns true. It returns false if ctx ends first. If access is denied, it calls denied
-// once, and then retries every minute. NotFound also counts as a denial, because a list request returns NotFound if the cluster does not
-// serve the kind.
+// Await repeats the request until it succeeds, and then returns true. Await returns false if ctx ends first. If access is denied, Await calls
+// the callback denied once, and then retries every minute. NotFound also counts as a denial, because a list request returns NotFound if the
+// cluster does not serve the kind.
 func Await(ctx context.Context, request func(context.Context) error, denied func()) bool {
 	for count := 0; ctx.Err() == nil; {
 		err := request(ctx)

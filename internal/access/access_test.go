@@ -24,10 +24,10 @@ var (
 
 func TestAwait(t *testing.T) {
 	for name, tc := range map[string]struct {
-		answers []error // the last one is repeated
+		answers []error // the last answer is repeated
 		within  time.Duration
 		granted bool
-		denials int // calls of denied
+		denials int // how often the callback is called
 	}{
 		"granted":                            {[]error{nil}, 0, true, 0},
 		"the role is applied after the pod":  {[]error{forbidden, forbidden, nil}, 2 * time.Second, true, 0},
@@ -38,7 +38,7 @@ func TestAwait(t *testing.T) {
 		"the API server does not answer":     {[]error{errUnreachable}, time.Hour, false, 0},
 		"denied while the API server starts": {[]error{errUnreachable, forbidden, forbidden, errUnreachable, forbidden, nil}, 5 * time.Second, true, 0},
 		"no answer after access was denied":  {[]error{forbidden, forbidden, forbidden, errUnreachable, forbidden, nil}, 4 * time.Minute, true, 1},
-		"no answer first and then access":    {[]error{errUnreachable, errUnreachable, nil}, 2 * time.Second, true, 0},
+		"no answer at first, then granted":   {[]error{errUnreachable, errUnreachable, nil}, 2 * time.Second, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -38,7 +38,7 @@ type Reviews struct {
 	answers *cache.LRUExpireCache
 }
 
-// NewReviews returns Reviews that ask the API server.
+// NewReviews returns a Reviews that sends its requests to the API server.
 func NewReviews(c authorization.SubjectAccessReviewsGetter) Reviews {
 	return Reviews{c.SubjectAccessReviews(), rate.NewLimiter(reviewPace, reviewBurst), cache.NewLRUExpireCache(maxAnswers)}
 }

@@ -11,7 +11,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 )
 
-// Without an answer, a denial does not say what is wrong, so many changes in a short time must not use up the requests.
+// If an access review exceeds the rate limit, the webhook hides why it denies a change. So a burst of changes must not use up that limit.
 func TestManyReviewsForAUserNeedOneRequest(t *testing.T) {
 	api, requests, refuses := fake.NewClientset(), 0, false
 	api.PrependReactor("create", "subjectaccessreviews", func(a clienttesting.Action) (bool, runtime.Object, error) {
@@ -36,6 +36,6 @@ func TestManyReviewsForAUserNeedOneRequest(t *testing.T) {
 	}
 	refuses = true
 	if !reviews.MayRead(t.Context(), authenticationv1.UserInfo{Username: "other"}, "", "services", "") {
-		t.Error("with MetalLB's roles, denials do not say what is wrong")
+		t.Error("MayRead is false with MetalLB's roles, so the webhook would hide why it denies a change")
 	}
 }

@@ -25,7 +25,7 @@ const (
 	wait = 300 * time.Millisecond
 )
 
-// Networks returns the networks of a link, without link-local ones.
+// Networks returns the networks of a link, except link-local networks.
 func Networks(link string) ([]netip.Prefix, error) {
 	i, err := net.InterfaceByName(link)
 	if err != nil {

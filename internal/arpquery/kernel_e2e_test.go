@@ -55,7 +55,7 @@ func TestAsk(t *testing.T) {
 	}
 }
 
-// awaitAnswers asks until exactly these machines answer. On a busy machine, an answer may be late.
+// awaitAnswers repeats Ask until it returns exactly the wanted answers. On a busy test machine, an answer may be late.
 func awaitAnswers(t *testing.T, link string, want map[netip.Addr][]string) {
 	t.Helper()
 	diff := "not asked"
@@ -71,7 +71,7 @@ func awaitAnswers(t *testing.T, link string, want map[netip.Addr][]string) {
 	}
 }
 
-// answer answers requests until the test ends.
+// answer replies to ARP requests until the test ends.
 func answer(t *testing.T, machines map[netip.Addr][]string) {
 	t.Helper()
 	link, err := net.InterfaceByName("there")
@@ -102,7 +102,7 @@ func answer(t *testing.T, machines map[netip.Addr][]string) {
 	}()
 }
 
-// The kernel at the other end of a cable has an IPv6 address, and no other machine has the second one.
+// The kernel at the other end of a cable answers for its own IPv6 address. No machine answers for an unused address.
 func TestAskForIPv6(t *testing.T) {
 	cable := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "here6"}, PeerName: "there6"}
 	if err := netlink.LinkAdd(cable); err != nil {

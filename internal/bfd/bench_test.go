@@ -44,7 +44,7 @@ func (nullTransport) link() int                                 { return 0 }
 func (nullTransport) reflect([]byte, netip.AddrPort, int) error { return nil }
 func (nullTransport) close()                                    {}
 
-// speakerWithSessions returns a speaker with sessions that are up, and a packet for one of them.
+// speakerWithSessions returns a speaker with sessions that are up, and one of these sessions with a packet for it.
 func speakerWithSessions(count int) (*speaker, *session, *arrival) {
 	s := newSpeaker(nullTransport{}, rand.New(rand.NewPCG(1, 1)))
 	s.now = time.Now()
@@ -128,7 +128,7 @@ func FuzzHandle(f *testing.F) {
 		before := handled(s)
 		s.handle(a)
 		if handled(s) != before+1 {
-			t.Error("the packet is not counted once")
+			t.Error("the packet is not counted exactly once")
 		}
 	})
 }

@@ -11,13 +11,13 @@
 //   - session.go adds the sockets and counters of one session.
 //   - speaker.go runs all sessions in one goroutine, and receive.go assigns packets to them.
 //   - kernel.go, socket.go and echo.go send and receive packets.
-//   - process.go runs all of this in a child process. That process executes serve.go.
+//   - process.go runs all of this in a child process. serve.go has the code of that process.
 //
 // # Why a child process
 //
 // A session with 50 ms × 3 goes down if the speaker cannot send for 150 ms. While all CPUs of a node are busy, ordinary threads of a pod with
 // a small CPU request wait longer than that. BFD therefore needs real-time priority (SCHED_RR). One real-time thread in the speaker is not
-// enough: the Go runtime makes it wait for ordinary threads, both during garbage collection and when they hold all Ps (GOMAXPROCS). A
+// enough: the Go runtime makes that thread wait for ordinary threads during garbage collection, and when they hold all Ps (GOMAXPROCS). A
 // separate process does so little work that all its threads can have real-time priority without slowing other workloads.
 //
 // We measured this on 2 CPUs under full load. The speaker's heap was as large as with 5,000 Services. Its CPU weight matched a CPU request of

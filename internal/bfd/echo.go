@@ -17,18 +17,18 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The peer's kernel has to forward our echo packets back to us (RFC 5881 section 4). So they are
-// addressed to ourselves and sent to the peer's MAC address. With a UDP socket, our kernel would deliver the packet
-// locally. It would also drop the returned packet, because its source is our own address. A packet socket
-// avoids both problems.
-// The source address is ours, too. RFC 5881 prefers an address from another subnet, which avoids ICMP redirects, but
-// routers with reverse path filtering drop such packets.
-//
-// A peer that runs FRR sends its echo packets to our address, and expects this process to return them with a TTL of 254. All versions of FRR
-// do this over IPv6, and versions before 9 also over IPv4. We receive these packets on a UDP socket.
+// reflectedTTL is the TTL with which this process returns a peer's echo packets. FRR sends its echo packets to our address, and expects
+// them back with this TTL. All versions of FRR do this over IPv6, and versions before 9 also over IPv4. We receive these packets on a UDP socket.
 const reflectedTTL = 254
 
 // echoSender is the echo socket of one session.
+//
+// The peer's kernel has to forward our echo packets back to us (RFC 5881 section 4). So we address them to our own IP address, and
+// send them to the peer's MAC address. With a UDP socket, our kernel would deliver the packet locally. Our kernel would also drop the
+// returned packet, because the source is our own address. A packet socket avoids both problems.
+//
+// RFC 5881 prefers a source address from another subnet, which avoids ICMP redirects. We use our own address, because
+// routers with reverse path filtering drop packets from another subnet.
 type echoSender struct {
 	kernel   *kernel
 	own      *listener // receives our echo packets; nil without echoMode
@@ -67,14 +67,14 @@ func (e *echoSender) openOwn(s lb.BFDSession, bound int) error {
 	return err
 }
 
-// echoRoute returns the link that the peer is on, and our address there.
+// echoRoute returns the link that the peer is on, and our address on that link.
 func echoRoute(s lb.BFDSession, bound int) (*net.Interface, netip.Addr, error) {
 	routes, err := netlink.RouteGetWithOptions(s.Peer.AsSlice(), &netlink.RouteGetOptions{OifIndex: bound, VrfName: s.VRF})
 	switch {
 	case err != nil:
 		return nil, netip.Addr{}, err
 	case len(routes) == 0 || routes[0].Gw != nil:
-		return nil, netip.Addr{}, errors.New("it is not directly connected")
+		return nil, netip.Addr{}, errors.New("the peer is not directly connected")
 	}
 	local := s.Local
 	if !local.IsValid() {
@@ -166,7 +166,7 @@ func appendEchoPacket(b []byte, own netip.Addr, payload []byte) []byte {
 	return b
 }
 
-// checksum returns the Internet checksum of b (RFC 1071). For UDP, sum is the protocol number plus the length from the pseudo-header.
+// checksum returns the Internet checksum of b (RFC 1071). For UDP, pass the pseudo-header's protocol number plus its length field as sum.
 func checksum(sum uint32, b []byte) uint16 {
 	for i := 0; i < len(b); i += 2 {
 		sum += uint32(binary.BigEndian.Uint16(b[i:]))

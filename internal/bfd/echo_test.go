@@ -39,20 +39,20 @@ func TestEchoFilter(t *testing.T) {
 		want      bool
 	}{
 		{"our own echo packet", "192.0.2.1", 0, 4<<4 | 5, true},
-		{"our own, forwarded", "192.0.2.1", 8, 254, true},
-		{"our own, with Don't Fragment", "192.0.2.1", 6, 0x40, true},
+		{"our own echo packet, forwarded", "192.0.2.1", 8, 254, true},
+		{"our own echo packet with Don't Fragment", "192.0.2.1", 6, 0x40, true},
 		{"IPv4 options", "192.0.2.1", 0, 4<<4 | 6, false},
 		{"first fragment", "192.0.2.1", 6, 0x20, false},
 		{"later fragment", "192.0.2.1", 7, 1, false},
 		{"TCP", "192.0.2.1", 9, 6, false},
 		{"another port", "192.0.2.1", 23, 0xca, false},
 		{"another source address", "192.0.2.1", 15, 2, false},
-		{"our own over IPv6, forwarded", "2001:db8::1", 7, 254, true},
-		{"our own over IPv6, with another traffic class", "2001:db8::1", 1, 0, true},
-		{"IPv6 extension", "2001:db8::1", 6, 44, false},
+		{"our own IPv6 echo packet, forwarded", "2001:db8::1", 7, 254, true},
+		{"our own IPv6 echo packet with another traffic class", "2001:db8::1", 1, 0, true},
+		{"IPv6 extension header", "2001:db8::1", 6, 44, false},
 		{"another port over IPv6", "2001:db8::1", 43, 0xca, false},
-		{"another IPv6 network", "2001:db8::1", 8, 0x30, false},
-		{"another IPv6 address", "2001:db8::1", 23, 2, false},
+		{"IPv6 source in another network", "2001:db8::1", 8, 0x30, false},
+		{"another IPv6 source address", "2001:db8::1", 23, 2, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			vm, err := bpf.NewVM(echoFilter(netip.MustParseAddr(tt.own).Is6()))

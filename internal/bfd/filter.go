@@ -16,7 +16,7 @@ const maxFiltered = 255
 //   - Single-hop packets with a TTL (IPv6: hop limit) below 255, because they may come from another network (RFC 5881 section 5).
 //     The socket options IP_MINTTL and IPV6_MINHOPCOUNT cannot do this: they have no effect on UDP.
 //   - Packets whose source is not one of the routers. For IPv6, the filter compares only the last four bytes. With more than
-//     maxFiltered routers, it accepts all addresses; the sessions check them again.
+//     maxFiltered routers, the filter accepts all sources. The sessions check the source again.
 func receiveFilter(key listenerKey, routers []netip.Addr) []bpf.Instruction {
 	const ipHeader = 0xfff00000 // SKF_NET_OFF in linux/filter.h
 	ttl, source := uint32(ipHeader+8), uint32(ipHeader+12)

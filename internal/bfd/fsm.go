@@ -28,7 +28,7 @@ type fsm struct {
 	echo    echo
 }
 
-// transmission schedules our packets of one kind.
+// transmission is the schedule of our control packets.
 type transmission struct {
 	interval   time.Duration // before jitter
 	last, next time.Time

@@ -38,7 +38,7 @@ func (h *harness) receive(st state, changes ...func(*packet)) action {
 	return h.send(h.f.receive(&p, h.now))
 }
 
-// send schedules the next packet after each one that the state machine asks for.
+// send schedules the next packet whenever the state machine asks to send a packet.
 func (h *harness) send(do action) action {
 	if do&transmit != 0 {
 		h.f.controlSent(h.now)
@@ -64,7 +64,7 @@ func (h *harness) advance(d time.Duration) {
 	}
 }
 
-// tick advances the time until the session does something, and returns that.
+// tick advances the time until the session does something, and returns that action.
 func (h *harness) tick(atMost time.Duration) action {
 	end := h.now.Add(atMost)
 	for due := h.f.due(); reached(due, end); due = h.f.due() {
@@ -91,14 +91,14 @@ func withDemand(p *packet) { p.demand = true }
 func TestThreeWayHandshake(t *testing.T) { // RFC 5880 section 6.2
 	h := newHarness(t, normal)
 	if do := h.tick(0); do != transmit {
-		t.Errorf("after the start got action %b, want a packet", do)
+		t.Errorf("after the start: got action %b, want a packet", do)
 	}
 	if do := h.receive(stateDown); do != transmit {
-		t.Errorf("after Down got action %b, want a packet", do)
+		t.Errorf("after Down: got action %b, want a packet", do)
 	}
 	h.expect(stateInit, diagNone)
 	if do := h.receive(stateUp); do != transmit {
-		t.Errorf("after Up got action %b, want a packet", do)
+		t.Errorf("after Up: got action %b, want a packet", do)
 	}
 	h.expect(stateUp, diagNone)
 }
@@ -106,15 +106,15 @@ func TestThreeWayHandshake(t *testing.T) { // RFC 5880 section 6.2
 func TestSlowIntervalUntilUp(t *testing.T) { // section 6.8.3
 	h := newHarness(t, normal)
 	if p := h.f.packet(false); p.desiredMinTx != time.Second || p.requiredMinRx != 300*ms || p.poll {
-		t.Errorf("while down got packet %+v", p)
+		t.Errorf("while down: got packet %+v", p)
 	}
 	h.receive(stateInit)
 	if p := h.f.packet(false); p.desiredMinTx != 300*ms || !p.poll {
-		t.Errorf("when up got packet %+v, want the configured interval and a poll", p)
+		t.Errorf("when up: got packet %+v, want the configured interval and a poll", p)
 	}
 	h.advance(4 * time.Second)
 	if p := h.f.packet(false); p.desiredMinTx != time.Second || p.poll {
-		t.Errorf("when down again got packet %+v", p)
+		t.Errorf("when down again: got packet %+v", p)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestPeerWithoutPeriodicPackets(t *testing.T) { // section 6.8.7
 			}
 			h.receive(stateUp)
 			if do := h.tick(300 * ms); do != transmit {
-				t.Errorf("when the peer wants packets again got action %b", do)
+				t.Errorf("when the peer wants packets again: got action %b", do)
 			}
 		})
 	}
@@ -224,18 +224,18 @@ func TestPassiveSessionWaitsForThePeer(t *testing.T) { // section 6.1
 	profile.PassiveMode = true
 	h := newHarness(t, profile)
 	if do := h.tick(time.Hour); do != 0 {
-		t.Errorf("before the first packet of the peer got action %b", do)
+		t.Errorf("before the peer's first packet: got action %b", do)
 	}
 	if do := h.receive(stateDown); do != transmit {
-		t.Errorf("after the first packet of the peer got action %b", do)
+		t.Errorf("after the peer's first packet: got action %b", do)
 	}
 	if do := h.tick(time.Second); do != transmit {
-		t.Errorf("after a second got action %b", do)
+		t.Errorf("after a second: got action %b", do)
 	}
 	h.advance(time.Second)
 	h.expect(stateDown, diagExpired)
 	if do := h.tick(time.Hour); do != 0 {
-		t.Errorf("after the peer became silent got action %b", do)
+		t.Errorf("after the peer became silent: got action %b", do)
 	}
 }
 
@@ -333,7 +333,7 @@ func TestEcho(t *testing.T) { // sections 6.8.5, 6.8.8 and 6.8.9
 		}
 		h.expect(stateUp, diagNone)
 	})
-	t.Run("stops when the peer no longer supports it", func(t *testing.T) {
+	t.Run("the Echo function stops when the peer no longer supports it", func(t *testing.T) {
 		h := start()
 		h.receive(stateUp)
 		if h.f.echo.active {
@@ -343,14 +343,14 @@ func TestEcho(t *testing.T) { // sections 6.8.5, 6.8.8 and 6.8.9
 			t.Errorf("got action %b", do)
 		}
 	})
-	t.Run("is offered while the socket for it is open, also without echoMode", func(t *testing.T) {
+	t.Run("the Echo function is offered while its socket is open, even without echoMode", func(t *testing.T) {
 		h := newUpHarness(t, normal)
 		if got := h.f.packet(false).requiredMinEchoRx; got != 50*ms {
 			t.Errorf("got Required Min Echo RX Interval %s, want 50ms", got)
 		}
 		h.f.echo.returning = false
 		if got := h.f.packet(false).requiredMinEchoRx; got != 0 {
-			t.Errorf("without sockets got Required Min Echo RX Interval %s", got)
+			t.Errorf("without sockets: got Required Min Echo RX Interval %s", got)
 		}
 	})
 }

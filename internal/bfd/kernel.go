@@ -72,8 +72,8 @@ func (k *kernel) filtered() uint64 {
 	return drops
 }
 
-// listenerKey identifies a listener. There is one listener for each kind, IP family and device. The device is the VRF, except for our own
-// echo packets, where it is the link.
+// listenerKey identifies a listener. There is one listener for each kind, IP family and device. The device is the link for our own
+// echo packets, and the VRF for all other packets.
 type listenerKey struct {
 	kind   kind
 	ipv6   bool
@@ -84,7 +84,7 @@ func (k listenerKey) port() uint16 {
 	return [...]uint16{singleHop: singleHopPort, multiHop: multiHopPort, returnedEcho: echoPort, peerEcho: echoPort}[k.kind]
 }
 
-// listener is a socket that receives the packets of all sessions with its key.
+// listener is a socket that receives the packets of all sessions that have the same listenerKey.
 type listener struct {
 	listenerKey
 	fd int

@@ -18,7 +18,7 @@ func is(status lb.BFDStatus) func(lb.BFDState) bool {
 	return func(s lb.BFDState) bool { return s.Status == status }
 }
 
-// singleHopSessions returns the sessions of both ends for each way to configure them.
+// singleHopSessions returns a pair of sessions, one for each end, for each way to configure a single-hop session.
 func singleHopSessions(w *world) map[string][2]lb.BFDSession {
 	leftLocal, rightLocal := w.linkLocal(0, "r0"), w.linkLocal(1, "l0")
 	profile := profileOf(100*ms, 3)
@@ -63,7 +63,7 @@ func TestSingleHopSessions(t *testing.T) {
 			w.in(1, "ip link set l0 down")
 			got := left.awaitStatus(sessions[0].Peer, lb.BFDDown)
 			if got.Diagnostic != "Control Detection Time Expired" && got.Diagnostic != "Echo Function Failed" {
-				t.Errorf("after the link went down got %+v", got)
+				t.Errorf("after the link went down: got %+v", got)
 			}
 			w.in(1, "ip link set l0 up")
 			w.in(1, fmt.Sprintf("ip address replace %s/64 dev l0 nodad", address6(0, 2)))
@@ -72,7 +72,7 @@ func TestSingleHopSessions(t *testing.T) {
 			right.Set(nil)
 			got = left.await(sessions[0].Peer, "AdminDown at the peer", func(s lb.BFDState) bool { return s.RemoteStatus == lb.BFDAdminDown })
 			if got.Status != lb.BFDDown || got.RemoteDiagnostic != "Administratively Down" {
-				t.Errorf("after the peer removed its session got %+v", got)
+				t.Errorf("after the peer removed its session: got %+v", got)
 			}
 		})
 	}
@@ -130,14 +130,14 @@ func TestChildProcessIsRestarted(t *testing.T) {
 	w.run("kill -KILL " + pids[0])
 	got := left.awaitStatus(address(0, 2), lb.BFDDown)
 	if got.Problem == "" || len(left.newChanges()) > 0 {
-		t.Errorf("after the child process was killed got %+v", got)
+		t.Errorf("after the child process was killed: got %+v", got)
 	}
 	left.awaitStatus(address(0, 2), lb.BFDUp)
 
 	left.stop()
 	got = right.await(address(0, 1), "AdminDown at the peer", func(s lb.BFDState) bool { return s.RemoteStatus == lb.BFDAdminDown })
 	if got.Status != lb.BFDDown {
-		t.Errorf("after the stop the peer has %+v", got)
+		t.Errorf("after the local process stopped, the peer has %+v", got)
 	}
 }
 
@@ -168,7 +168,7 @@ func TestLocalAddressIsAddedLater(t *testing.T) {
 	left.awaitStatus(address(0, 2), lb.BFDUp)
 }
 
-// The kernel does not connect sockets of a deleted link to a new one with the same name.
+// The kernel does not connect sockets of a deleted link to a new link with the same name.
 func TestLinkIsDeletedAndCreated(t *testing.T) {
 	w := newWorld(t, 2)
 	left, right := w.start(0), w.start(1)
@@ -185,7 +185,7 @@ func TestLinkIsDeletedAndCreated(t *testing.T) {
 	right.awaitStatus(address(0, 1), lb.BFDUp)
 }
 
-// Sessions in one VRF share the sockets that receive. Any link can stand for a VRF device here.
+// Sessions in one VRF share the receiving sockets. Any link can stand for a VRF device here.
 func TestVRFIsDeletedAndCreated(t *testing.T) {
 	w := newWorld(t, 2)
 	left, right := w.start(0), w.start(1)
@@ -242,7 +242,7 @@ func (h *host) up() (n int) {
 	return n
 }
 
-// startMany starts two hosts with many sessions between them, each for another pair of addresses. More than 25 addresses
+// startMany starts two hosts with many sessions between them. Each session has its own pair of addresses. More than 25 addresses
 // on each side could exceed the neighbor table (net.ipv4.neigh.default.gc_thresh3).
 func (w *world) startMany(count int, profile lb.BFDProfile) (left, right *host) {
 	w.t.Helper()

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A packet with a TTL below 255 came from behind a router, so it may be forged. Only routers send packets that a session can use. This
-// test uses free ports on the loopback link, and needs no privileges.
+// A packet with a TTL below 255 came from behind a router, so it may be forged. A session can use only packets from the configured routers.
+// This test uses free ports on the loopback link, and needs no privileges.
 func TestKernelDropsPacketsThatNoSessionCanUse(t *testing.T) {
 	for name, tt := range map[string]struct {
 		local       netip.Addr
@@ -50,10 +50,10 @@ func TestKernelDropsPacketsThatNoSessionCanUse(t *testing.T) {
 				{"from behind a router", []netip.Addr{tt.local}, 254, false},
 				{"from the router", []netip.Addr{tt.local}, 255, true},
 				{"from far away", []netip.Addr{tt.local}, 1, false},
-				{"from another host", others[:1], 255, false},
-				{"from another host than many routers", others, 255, false},
+				{"from a host that is not the router", others[:1], 255, false},
+				{"from a host that is not one of many routers", others, 255, false},
 				{"from one of many routers", append(others[:maxFiltered-1:maxFiltered-1], tt.local), 255, true},
-				{"from one of more routers than the filter can contain", append(slices.Clone(others), tt.local), 255, true},
+				{"from a router when there are too many routers for the filter", append(slices.Clone(others), tt.local), 255, true},
 			} {
 				l.routers = c.routers
 				if err := l.updateFilter(); err != nil {

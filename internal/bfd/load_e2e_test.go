@@ -29,7 +29,7 @@ func BenchmarkFiveHundredSessions(b *testing.B) {
 }
 
 // Other processes keep all CPUs busy, and the test process, which reads the reports, produces garbage. The ordinary threads
-// of the BFD processes get nearly no CPU time, like those of a pod with a small request: sessions must not depend on them.
+// of the BFD processes get nearly no CPU time, as in a pod with a small CPU request. Sessions must not depend on these threads.
 func BenchmarkFastSessionsOnABusyNode(b *testing.B) {
 	w := newWorld(b, 2)
 	left, right := w.startMany(20, profileOf(50*ms, 3))
@@ -77,7 +77,7 @@ func allocate(done <-chan struct{}) {
 	}
 }
 
-// measure reports how often sessions went down, and the resources of a BFD process.
+// measure reports how often sessions went down, and the CPU and memory usage of a BFD process.
 func measure(b *testing.B, w *world, hosts ...*host) {
 	b.Helper()
 	for _, h := range hosts {

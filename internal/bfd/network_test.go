@@ -26,7 +26,7 @@ type network struct {
 	// loss is the share of lost packets. At most maxBurst packets in a row are lost in one direction.
 	loss     float64
 	maxBurst int
-	// granularity of all timers.
+	// granularity is the resolution of all timers.
 	granularity time.Duration
 
 	mu            sync.Mutex // guards everything below, and the nodes
@@ -94,13 +94,13 @@ type node struct {
 
 	queue     []arrival
 	sockets   int           // open control sockets
-	openError error         // of openControl
-	echoError error         // of openEcho
-	opened    int           // control sockets so far
+	openError error         // returned by openControl
+	echoError error         // returned by openEcho
+	opened    int           // control sockets opened so far
 	links     int           // how often the link was replaced
-	listening int           // the value of links when a control socket was opened last
-	sendError error         // of sockets from before the link was replaced
-	noRoute   error         // of all sockets
+	listening int           // the value of node.links when the latest control socket was opened
+	sendError error         // returned by sockets that were opened before the link was replaced
+	noRoute   error         // returned by all sockets
 	suspend   time.Duration // how long the next wait oversleeps
 }
 
@@ -165,7 +165,7 @@ func (n *node) set(change func(*node)) {
 	change(n)
 }
 
-// errorOfSocket returns why a socket cannot send, or nil. It was opened when links had this value.
+// errorOfSocket returns why a socket cannot send, or nil. The argument is the value of n.links when the socket was opened.
 func (n *node) errorOfSocket(opened int) error {
 	n.network.mu.Lock()
 	defer n.network.mu.Unlock()
@@ -179,7 +179,7 @@ type nodeSocket struct {
 	node    *node
 	session lb.BFDSession
 	echo    bool
-	opened  int // the value of links when the socket was opened
+	opened  int // the value of node.links when the socket was opened
 }
 
 func (s *nodeSocket) send(b []byte) error {
@@ -210,7 +210,7 @@ func (s *nodeSocket) close() {
 	}
 }
 
-// runner is a running speaker. The Process receives its reports, without a child process between.
+// runner is a running speaker. The Process receives the speaker's reports directly, without a child process.
 type runner struct {
 	*Process
 	speaker *speaker

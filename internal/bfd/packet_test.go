@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// valid is a packet with a different value in each field, validBytes its encoding after RFC 5880 section 4.1.
+// valid is a packet with a different value in each field. validBytes is its encoding according to RFC 5880 section 4.1.
 var (
 	valid = packet{
 		diagnostic: diagNeighborDown, state: stateInit, poll: true, demand: true, multiplier: 5,
@@ -38,7 +38,7 @@ func TestPacketEncoding(t *testing.T) {
 	}
 }
 
-// The checks of RFC 5880 section 6.8.6 that do not depend on a session, in its order.
+// The checks of RFC 5880 section 6.8.6 that do not depend on a session, in the order of the RFC.
 func TestInvalidPacketsAreDropped(t *testing.T) {
 	with := func(i int, v byte) func([]byte) []byte {
 		return func(b []byte) []byte { b[i] = v; return b }
@@ -51,7 +51,7 @@ func TestInvalidPacketsAreDropped(t *testing.T) {
 		change func([]byte) []byte
 		want   drop
 	}{
-		{"unchanged", func(b []byte) []byte { return b }, accepted},
+		{"valid packet", func(b []byte) []byte { return b }, accepted},
 		{"version 0", with(0, 3), dropMalformed},
 		{"version 2", with(0, 2<<5|3), dropMalformed},
 		{"length field below the minimum of 24", with(3, 23), dropMalformed},

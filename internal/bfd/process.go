@@ -37,8 +37,8 @@ type Process struct {
 	drops    map[string]uint64
 }
 
-// NewProcess returns a Process. command starts the child process, which must call [Serve]. The Process calls onChange when a session comes up
-// or goes down. States shows the change before onChange is called. The Process handles the next change only after onChange returns.
+// NewProcess returns a Process. The given command starts the child process, which must call [Serve]. The Process calls onChange when a session
+// comes up or goes down. [Process.States] shows the change before that call. The Process handles the next change only after onChange returns.
 func NewProcess(logger log.Logger, command []string, onChange func(lb.BFDKey, lb.BFDState)) *Process {
 	return &Process{
 		logger:        logger,
@@ -56,7 +56,7 @@ func (p *Process) Set(sessions []lb.BFDSession) {
 	p.wantedChanged.Notify()
 }
 
-// Changed signals that States has changed.
+// Changed signals that the result of [Process.States] has changed.
 func (p *Process) Changed() <-chan struct{} { return p.statesChanged }
 
 // States returns the state of every session.
@@ -108,7 +108,7 @@ func (p *Process) Start(ctx context.Context) error {
 	}
 }
 
-// forget removes the sessions of a child process that has ended. Start calls it when no session is wanted, because no new child will replace them.
+// forget removes the sessions of a child process that has ended. Start calls forget if no session is wanted, because then no new child starts.
 func (p *Process) forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -118,8 +118,8 @@ func (p *Process) forget() {
 	}
 }
 
-// run starts the child process and exchanges sessions and reports with it until it ends. Closing the child's
-// standard input asks it to shut down. If it does not exit in time, it is killed.
+// run starts the child process and exchanges sessions and reports with it until the child ends. To shut the child down, run closes
+// the child's standard input. A child that does not exit in time is killed.
 func (p *Process) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -147,7 +147,7 @@ func (p *Process) run(ctx context.Context) error {
 }
 
 // startRealtime starts a process with real-time priority (SCHED_RR, see sched(7)), which needs
-// CAP_SYS_NICE. All threads of the process inherit the priority from the thread that starts it. A
+// CAP_SYS_NICE. All threads of the process inherit the priority from the thread that starts the process. A
 // nice value would not help: it applies only within the container's own control group. SCHED_FIFO is unsuitable because it has
 // no time slices: one thread of Go's garbage collector could wait forever for another thread.
 func (p *Process) startRealtime(cmd *exec.Cmd) error {
@@ -174,7 +174,7 @@ func (p *Process) writeSessions(ctx context.Context, in io.Writer) {
 	}
 }
 
-// readReports reads the reports of the child process until it ends.
+// readReports reads the reports of the child process until the child ends.
 func (p *Process) readReports(out io.Reader) error {
 	decoder := json.NewDecoder(out)
 	for {

@@ -43,7 +43,7 @@ func (s *speaker) handleControl(a *arrival) drop {
 
 // find returns the session of a packet. It looks up our discriminator, or the addresses if the peer does not know the discriminator yet (RFC
 // 5880 section 6.8.6, RFC 5881 section 3, RFC 5883 section 4). The addresses have to match in both cases. The RFCs do not require this, but
-// it stops an attacker at another address who has guessed the discriminator.
+// the check stops an attacker who has guessed the discriminator but sends from another address.
 func (s *speaker) find(discriminator uint32, a *arrival) (*session, drop) {
 	if discriminator != 0 {
 		session := s.byDiscriminator[discriminator]

@@ -28,7 +28,7 @@ type router struct {
 	kill func()
 }
 
-// frr starts FRR's zebra and bfdd, with a configuration for the node "bfd".
+// frr starts FRR's zebra and bfdd, and adds the lines to the configuration section "bfd".
 func (w *world) frr(host int, lines string) *router {
 	w.t.Helper()
 	r := &router{w: w, host: host, dir: w.t.TempDir()}
@@ -70,7 +70,7 @@ func (r *router) setOwner(name string) {
 	}
 }
 
-// accepts reports whether a daemon accepts connections. The file of its socket exists a little earlier.
+// accepts returns a function that reports whether a daemon accepts connections. The socket file appears a little before the daemon is ready.
 func (r *router) accepts(socket string) func() bool {
 	return func() bool {
 		conn, err := net.Dial("unix", filepath.Join(r.dir, socket))
@@ -81,7 +81,7 @@ func (r *router) accepts(socket string) func() bool {
 	}
 }
 
-// configure sends configuration lines for the node "bfd" to bfdd.
+// configure adds lines to the section "bfd" of bfdd's configuration.
 func (r *router) configure(lines string) {
 	r.w.t.Helper()
 	args := []string{"netns", "exec", r.w.hosts[r.host], "vtysh", "--vty_socket", r.dir, "-d", "bfdd", "-c", "configure terminal", "-c", "bfd"}
@@ -191,7 +191,7 @@ func TestFRR(t *testing.T) {
 			h := w.start(0)
 			h.Set([]lb.BFDSession{session})
 			h.awaitStatus(session.Peer, lb.BFDUp)
-			// We send at the slower of our 120 ms and its 100; it sends at the slower of its 200 and our 150.
+			// The longer interval wins. Herald sends every max(120, FRR's 100) ms, and FRR sends every max(200, Herald's 150) ms.
 			h.await(session.Peer, "negotiated", func(s lb.BFDState) bool {
 				return s.TransmitInterval == 120*ms && s.DetectionTime == 5*200*ms
 			})
@@ -223,7 +223,7 @@ func testChangesWithFRR(t *testing.T, h *host, r *router, session lb.BFDSession,
 	r.configure(peer + "\nshutdown")
 	got := h.awaitStatus(session.Peer, lb.BFDDown)
 	if got.Diagnostic != "Neighbor Signaled Session Down" || got.RemoteStatus != lb.BFDAdminDown {
-		t.Errorf("after the router's shutdown got %+v", got)
+		t.Errorf("after the router's shutdown, got %+v", got)
 	}
 	r.configure(peer + "\nno shutdown")
 	h.awaitStatus(session.Peer, lb.BFDUp)
@@ -233,7 +233,7 @@ func testChangesWithFRR(t *testing.T, h *host, r *router, session lb.BFDSession,
 	r.w.in(r.host, "ip link set "+link+" down")
 	got = h.awaitStatus(session.Peer, lb.BFDDown)
 	if got.Diagnostic != "Control Detection Time Expired" {
-		t.Errorf("after the link went down got %+v", got)
+		t.Errorf("after the link went down, got %+v", got)
 	}
 	r.w.in(r.host, "ip link set "+link+" up")
 	r.w.in(r.host, fmt.Sprintf("ip address replace %s/64 dev %s nodad", address6(r.host-1, 2), link))
@@ -244,7 +244,7 @@ func testChangesWithFRR(t *testing.T, h *host, r *router, session lb.BFDSession,
 	h.Set(nil)
 	gone := r.awaitPeer("down", func(p frrPeer) bool { return p.Status == "down" })
 	if gone.RemoteDiagnostic != "administratively down" && gone.Diagnostic != "neighbor signaled session down" {
-		t.Errorf("after the removal the router has %+v", gone)
+		t.Errorf("after the removal, the router has %+v", gone)
 	}
 	h.Set([]lb.BFDSession{session})
 	h.awaitStatus(session.Peer, lb.BFDUp)
@@ -257,13 +257,13 @@ func testChangesWithFRR(t *testing.T, h *host, r *router, session lb.BFDSession,
 	killed := time.Now()
 	got = h.awaitStatus(session.Peer, lb.BFDDown)
 	if got.Diagnostic != "Control Detection Time Expired" {
-		t.Errorf("after the router was killed got %+v", got)
+		t.Errorf("after the router was killed, got %+v", got)
 	}
 	t.Logf("detected after %s, with a Detection Time of %s", h.newChanges()[0].at.Sub(killed), detection)
 }
 
-// Herald has to return the echo packets of FRR, also without echoMode: over IPv4 before version 9, over IPv6 always. FRR's kernel
-// forwards those of Herald.
+// Herald has to return FRR's echo packets, even without echoMode. FRR always needs this over IPv6, and before version 9 also over IPv4.
+// Herald's own echo packets are forwarded by the router's kernel.
 func TestFRREcho(t *testing.T) {
 	for name, tt := range map[string]struct {
 		peer       string
@@ -278,7 +278,7 @@ func TestFRREcho(t *testing.T) {
 			w := newWorld(t, 2)
 			r := w.frr(1, tt.peer+"detect-multiplier 10\nreceive-interval 300\ntransmit-interval 300\necho-mode\necho transmit-interval 200\necho receive-interval 200\nno shutdown\n")
 			h := w.start(0)
-			session := lb.BFDSession{Peer: tt.router, Profile: profileOf(300*ms, 10)} // a busy machine delays FRR for a second
+			session := lb.BFDSession{Peer: tt.router, Profile: profileOf(300*ms, 10)} // a busy machine can delay FRR by a second
 			session.Profile.EchoInterval = 200 * ms
 			h.Set([]lb.BFDSession{session})
 			h.awaitStatus(session.Peer, lb.BFDUp)
@@ -294,7 +294,7 @@ func TestFRREcho(t *testing.T) {
 				t.Fatalf("the session went down: %v", changes)
 			}
 
-			// Without forwarding, control packets still arrive, but no echo packets.
+			// Without forwarding, control packets still arrive, but echo packets do not.
 			w.in(1, "sysctl -qw "+tt.forwarding+"=0")
 			broken := time.Now()
 			eventually(t, "the loss of echo packets is reported", func() bool {
@@ -310,7 +310,7 @@ func TestFRREcho(t *testing.T) {
 	}
 }
 
-// bird starts BIRD with a protocol bfd.
+// bird starts BIRD with the lines in its section "protocol bfd".
 func (w *world) bird(host int, lines string) *router {
 	w.t.Helper()
 	r := &router{w: w, host: host, dir: w.t.TempDir()}
@@ -395,7 +395,7 @@ func testChangesWithBIRD(t *testing.T, h *host, r *router, session lb.BFDSession
 	r.kill()
 	killed := time.Now()
 	if got := h.awaitStatus(session.Peer, lb.BFDDown); got.Diagnostic != "Control Detection Time Expired" {
-		t.Errorf("after the router was killed got %+v", got)
+		t.Errorf("after the router was killed, got %+v", got)
 	}
 	t.Logf("detected after %s, with a Detection Time of %s", h.newChanges()[0].at.Sub(killed), detection)
 }

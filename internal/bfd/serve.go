@@ -8,7 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// report holds the state of all sessions. The child process writes it to the parent.
+// report holds the state of all sessions. The child process writes reports to the parent.
 type report struct {
 	Sessions []sessionReport
 	Drops    map[string]uint64

@@ -15,20 +15,20 @@ type session struct {
 	config lb.BFDSession
 	fsm    fsm
 
-	control    controlSocket // nil while it cannot be opened
-	controlErr error         // the error of the last attempt to open control or to send on it
+	control    controlSocket // nil while the socket cannot be opened
+	controlErr error         // the error of the last attempt to open the control socket or to send on it
 	echo       echoSocket    // nil if the session cannot return the peer's echo packets
 	echoErr    error
 	cookie     uint64    // identifies our own echo packets
 	opened     time.Time // when the sockets were last opened
-	openAt     time.Time // when to open or replace sockets; zero if all of them work
+	openAt     time.Time // when to open or replace sockets; zero if all sockets work
 
 	ttlProblem string // set while all of the peer's packets are dropped because their TTL is too low
 
 	// removeAt is zero while the session is wanted. A session that is no longer wanted sends AdminDown to the peer until removeAt.
 	removeAt time.Time
 
-	due   time.Time // when to call serve next; zero means never
+	due   time.Time // when to call speaker.serve next; zero means never
 	state lb.BFDState
 	stats SessionStats
 
@@ -36,7 +36,7 @@ type session struct {
 }
 
 const (
-	// reopenAfter is the shortest time between two attempts to open sockets. After a link comes back, its session may wait this long.
+	// reopenAfter is the shortest time between two attempts to open sockets. After a link comes back, a session may have to wait this long.
 	reopenAfter = 250 * time.Millisecond
 	// renewAfter is the interval at which a session replaces its sockets while it is not up.
 	renewAfter = 10 * time.Second
@@ -184,7 +184,7 @@ func (s *session) checkTTL(ttl int) bool {
 	return false
 }
 
-// update must be called after every change of the session. It reports whether the state for users changed.
+// update must be called after every change of the session. It reports whether the user-visible state changed.
 func (s *session) update() (changed bool) {
 	s.due = earliest(s.fsm.due(), s.openTime(), s.removeAt)
 	problem := s.ttlProblem
@@ -208,8 +208,8 @@ func (s *session) update() (changed bool) {
 	return true
 }
 
-// RFC 5880 section 5 lets the sender choose the payload of its echo packets. We send our discriminator, and a random number that protects
-// against forged packets.
+// echoLength is the length of the payload of our echo packets. The sender may choose the payload (RFC 5880 section 5). We send our
+// discriminator, and a random number that protects against forged packets.
 const echoLength = 12
 
 func (s *session) appendEcho(b []byte) []byte {
@@ -228,7 +228,7 @@ func echoDiscriminator(payload []byte) uint32 {
 	return binary.BigEndian.Uint32(payload)
 }
 
-// returnEcho sends an echo packet of the peer back to it.
+// returnEcho sends an echo packet of the peer back to the peer.
 func (s *session) returnEcho(a *arrival) error {
 	return s.echo.reflect(a.payload, netip.AddrPortFrom(a.source, a.sourcePort), a.link)
 }

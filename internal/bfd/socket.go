@@ -104,7 +104,7 @@ func receiverOptions(ipv6 bool) []option {
 	}
 }
 
-// openReceiver opens the socket of a listener for the packets of these routers. It does not bind the socket, so that no packet arrives
+// openReceiver opens a listener's socket, which accepts packets from the given routers. It leaves the socket unbound, so that no packet arrives
 // before the filter is attached.
 func openReceiver(key listenerKey, routers []netip.Addr) (int, error) {
 	fd, err := openUDP(key.ipv6)
@@ -118,7 +118,7 @@ func openReceiver(key listenerKey, routers []netip.Addr) (int, error) {
 	return fd, nil
 }
 
-// receiveBuffer is the size of the receive buffer in bytes. It can hold the packets of thousands of sessions while this process is delayed.
+// receiveBuffer is the size of the receive buffer in bytes. The buffer holds the packets of thousands of sessions if this process stalls.
 const receiveBuffer = 4 << 20
 
 func openUDP(ipv6 bool) (int, error) {

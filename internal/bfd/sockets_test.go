@@ -25,7 +25,7 @@ func TestSocketsAreRetriedUntilTheyOpen(t *testing.T) {
 		left.node.set(func(n *node) { n.openError = nil })
 		time.Sleep(5 * time.Second)
 		if got := left.state(t); got.Problem != "" || got.Status != lb.BFDUp {
-			t.Errorf("after the port became free got %+v", got)
+			t.Errorf("after the port became free, got %+v", got)
 		}
 	})
 }
@@ -41,13 +41,13 @@ func TestSocketsOfADeletedLinkAreReplaced(t *testing.T) {
 				left.node.set(func(n *node) { n.links, n.sendError, n.openError = 1, errno, errors.New("no such link") })
 				time.Sleep(500 * ms)
 				if got := left.state(t); got.Status != lb.BFDDown || got.Problem == "" {
-					t.Errorf("after the link was deleted got %+v", got)
+					t.Errorf("after the link was deleted, got %+v", got)
 				}
 				left.node.set(func(n *node) { n.openError = nil })
 				time.Sleep(5 * time.Second)
 				for _, r := range []*runner{left, right} {
 					if got := r.state(t); got.Status != lb.BFDUp || got.Problem != "" {
-						t.Errorf("after the link was created again got %+v", got)
+						t.Errorf("after the link was created again, got %+v", got)
 					}
 				}
 			})
@@ -55,7 +55,7 @@ func TestSocketsOfADeletedLinkAreReplaced(t *testing.T) {
 	}
 }
 
-// The socket that receives for a VRF has no error after the VRF was deleted and created again.
+// After a VRF was deleted and created again, its old receiving socket gets no packets, but returns no error.
 func TestSocketsThatReceiveNothingAreReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		left, right := startUpPair(t, newNetwork(1), profileOf(100*ms, 3), profileOf(100*ms, 3))
@@ -72,7 +72,7 @@ func TestSocketsThatReceiveNothingAreReplaced(t *testing.T) {
 	})
 }
 
-// Each change is logged and written to Kubernetes.
+// A lasting problem must not cause repeated state changes, because each change is logged and written to Kubernetes.
 func TestProblemThatRemainsIsReportedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		left, _ := startUpPair(t, newNetwork(1), profileOf(100*ms, 3), profileOf(100*ms, 3))
@@ -93,7 +93,7 @@ func TestProblemThatRemainsIsReportedOnce(t *testing.T) {
 		left.node.set(func(n *node) { n.noRoute = nil })
 		time.Sleep(5 * time.Second)
 		if got := left.state(t); got.Problem != "" || got.Status != lb.BFDUp {
-			t.Errorf("when there is a route again got %+v", got)
+			t.Errorf("after the route came back, got %+v", got)
 		}
 	})
 }
@@ -102,7 +102,7 @@ func TestSessionWithoutEchoSocketsKeepsItsControlSocket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(1)
 		left, right := n.start(t, "192.0.2.1", 1), n.start(t, "192.0.2.2", 2)
-		left.node.set(func(n *node) { n.echoError = errors.New("it is not directly connected") })
+		left.node.set(func(n *node) { n.echoError = errors.New("the peer is not directly connected") })
 		echo := profileOf(100*ms, 3)
 		echo.EchoMode = true
 		left.Set(sessionTo(right.node, echo))

@@ -22,7 +22,7 @@ type speaker struct {
 
 	wanted atomic.Pointer[[]lb.BFDSession]
 
-	// Only the goroutine of run uses the following fields.
+	// Only the goroutine that calls run uses the following fields.
 	applied         *[]lb.BFDSession
 	sessions        map[lb.BFDKey]*session
 	byDiscriminator map[uint32]*session
@@ -57,7 +57,7 @@ func (s *speaker) set(sessions []lb.BFDSession) {
 	s.transport.wake()
 }
 
-// shutdownTimeout limits how long run waits at shutdown for all peers to confirm AdminDown. Peers that are alive answer immediately.
+// shutdownTimeout limits the wait at shutdown for all peers to confirm AdminDown. Peers that are alive answer immediately.
 const shutdownTimeout = time.Second
 
 // run runs the sessions until ctx ends. Then it tells all peers that their sessions are AdminDown, so that
@@ -77,7 +77,7 @@ func (s *speaker) run(ctx context.Context) {
 	}
 }
 
-// round does everything that can be done now, and returns when the next timer expires.
+// round does everything that can be done now, and returns the time at which the next timer expires.
 func (s *speaker) round(wanted *[]lb.BFDSession) (next time.Time) {
 	s.now = time.Now()
 	if wanted != nil && wanted != s.applied {
@@ -95,7 +95,7 @@ func (s *speaker) round(wanted *[]lb.BFDSession) (next time.Time) {
 	return next
 }
 
-// apply makes the sessions match wanted. If two entries have the same key, it uses the first.
+// apply makes the sessions match the wanted list. If two entries have the same key, the first entry wins.
 func (s *speaker) apply(wanted []lb.BFDSession) {
 	keys := make(map[lb.BFDKey]bool, len(wanted))
 	for _, config := range wanted {

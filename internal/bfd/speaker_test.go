@@ -27,7 +27,7 @@ func startPair(t *testing.T, n *network, a, b lb.BFDProfile) (left, right *runne
 	return left, right
 }
 
-// startUpPair also waits until the session is up.
+// startUpPair calls startPair, and waits until the session is up.
 func startUpPair(t *testing.T, n *network, a, b lb.BFDProfile) (left, right *runner) {
 	t.Helper()
 	left, right = startPair(t, n, a, b)
@@ -54,8 +54,8 @@ func TestSessionComesUpAndNegotiates(t *testing.T) {
 	})
 }
 
-// On networks with different delay, reordering and loss, a session comes up, stays up while fewer packets in a
-// row are lost than the multiplier, goes down within the Detection Time after the path is cut, and comes up again.
+// The networks differ in delay, reordering and loss. A session must come up, and stay up while the number of consecutive lost packets is below
+// the multiplier. After the path is cut, the session must go down within the Detection Time. After the repair, it must come up again.
 func TestSessionOverBadNetworks(t *testing.T) {
 	const interval = 100 * ms
 	for seed := range uint64(24) {
@@ -102,7 +102,7 @@ func TestSessionOverBadNetworks(t *testing.T) {
 	}
 }
 
-// If only one direction fails, the end that receives nothing tells the other, and both are down.
+// If only one direction fails, the side that receives nothing notifies the other side, and both go down.
 func TestFailureOfOneDirection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(1)
@@ -141,7 +141,7 @@ func TestPassiveMode(t *testing.T) {
 	})
 }
 
-// The nodes find out by themselves whether an internal router is in their network, so that no webhook can warn.
+// Only the node knows whether an internal router is in its network, so a webhook cannot warn that echoMode has no effect.
 func TestIgnoredEchoModeIsReported(t *testing.T) {
 	for multiHop, want := range map[bool]string{true: "echoMode has no effect: the router may be several hops away", false: ""} {
 		synctest.Test(t, func(t *testing.T) {
@@ -183,12 +183,12 @@ func TestMinimumTTLOfMultihopSessions(t *testing.T) {
 			left.Set([]lb.BFDSession{{Peer: right.node.addr, MultiHop: true, Profile: profile}})
 			time.Sleep(10 * time.Second)
 			if got := left.state(t); got.Status != lb.BFDUp || got.Problem != "" {
-				t.Errorf("after changing the minimum from %d got %+v", minimum, got)
+				t.Errorf("after changing the minimum from %d, got %+v", minimum, got)
 			}
 			n.deliver(left.node.addr, tooFar)
 			synctest.Wait()
 			if got := left.state(t); got.Status != lb.BFDUp || got.Problem != "" {
-				t.Errorf("after a packet with a low TTL got %+v", got)
+				t.Errorf("after a packet with a low TTL, got %+v", got)
 			}
 		})
 	}
@@ -289,7 +289,7 @@ func TestSessionWantedAgainDuringRemoval(t *testing.T) {
 }
 
 func TestStopIsAdminDownForAllPeers(t *testing.T) {
-	for name, lost := range map[string]bool{"that answer": false, "that do not answer": true} {
+	for name, lost := range map[string]bool{"the peer answers": false, "the peer does not answer": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n := newNetwork(1)
@@ -308,10 +308,10 @@ func TestStopIsAdminDownForAllPeers(t *testing.T) {
 	}
 }
 
-// A speaker that was suspended must not take the peer for dead.
+// A speaker that was suspended must not conclude that the peer is dead.
 func TestSuspendedSpeakerKeepsSessionUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		// Right tolerates 200 missing packets, so that only left could go down.
+		// The right speaker tolerates 200 missing packets, so only the left speaker can time out.
 		left, right := startUpPair(t, newNetwork(1), profileOf(50*ms, 200), profileOf(50*ms, 3))
 		for range 20 {
 			left.node.network.mu.Lock()
@@ -325,7 +325,7 @@ func TestSuspendedSpeakerKeepsSessionUp(t *testing.T) {
 	})
 }
 
-// A packet with any fault only increments the counter of its reason.
+// An invalid packet increments the counter of its drop reason, and has no other effect.
 func TestInvalidPacketsAreCountedAndDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(1)
@@ -384,7 +384,7 @@ func TestChangedSignalsNewStates(t *testing.T) {
 		time.Sleep(time.Minute)
 		select {
 		case <-left.Changed():
-			t.Error("a signal although no state changed")
+			t.Error("got a signal although no state changed")
 		default:
 		}
 	})
@@ -399,7 +399,7 @@ func TestStats(t *testing.T) {
 			if got.Up || got.UpEvents != 1 || got.DownEvents != 1 {
 				t.Errorf("got %+v", got)
 			}
-			// Nine seconds up at 75 to 100 ms.
+			// The session was up for nine seconds, with a packet every 75 to 100 ms.
 			if got.ControlPacketsSent < 90 || got.ControlPacketsSent > 140 || got.ControlPacketsReceived < 90 {
 				t.Errorf("got %d packets sent and %d received", got.ControlPacketsSent, got.ControlPacketsReceived)
 			}

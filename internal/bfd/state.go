@@ -81,8 +81,8 @@ const (
 	diagAdministratively
 	diagReverseConcatenatedDown
 
-	// diagKeep is never sent. A transition with diagKeep keeps the previous diagnostic. While the session comes up again, the peer can then
-	// still read why it went down.
+	// diagKeep is never sent. A transition with diagKeep keeps the previous diagnostic, so the peer can still read why the session went
+	// down while it is coming up again.
 	diagKeep diagnostic = 0xff
 )
 

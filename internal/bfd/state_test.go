@@ -6,8 +6,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The diagram of RFC 5880 section 6.2 and the rules of 6.8.4 to 6.8.6 and 6.8.16: a row for every state,
-// a column for every event. The number is the diagnostic that is sent from then on.
+// The table follows the diagram of RFC 5880 section 6.2 and the rules of 6.8.4 to 6.8.6 and 6.8.16. It has a row for every state
+// and a column for every event. A cell holds the next state and the diagnostic that is sent in that state.
 func TestStateMachine(t *testing.T) {
 	events := []event{receivedAdminDown, receivedDown, receivedInit, receivedUp, detectionExpired, echoLost, disable, enable}
 	want := map[state][]string{
@@ -40,7 +40,7 @@ func describe(from state, e event) string {
 
 func TestEveryDiagnosticHasAText(t *testing.T) {
 	if got := diagNone.String(); got != "" {
-		t.Errorf("the text of no diagnostic is %q", got)
+		t.Errorf("the text of diagNone is %q", got)
 	}
 	for d := diagExpired; d <= diagReverseConcatenatedDown; d++ {
 		if d.String() == "" || d.String() == "Reserved" {

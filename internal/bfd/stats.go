@@ -40,8 +40,8 @@ const (
 func (d drop) String() string {
 	return [dropReasons]string{
 		accepted:                 "",
-		dropAuthentication:       "authentication",       // authenticated, which we do not support
-		dropFiltered:             "filtered",             // the kernel dropped it: TTL below 255, or no session for its source
+		dropAuthentication:       "authentication",       // uses authentication, which we do not support
+		dropFiltered:             "filtered",             // dropped by the kernel: TTL below 255, or no session for the source
 		dropMalformed:            "malformed",            // fails the checks of RFC 5880 section 6.8.6
 		dropSendError:            "sendError",            // an echo packet that could not be sent back
 		dropTTL:                  "ttl",                  // from further away than the session allows

@@ -31,7 +31,7 @@ func jitter(interval time.Duration, multiplier int, random float64) time.Duratio
 }
 
 // nextTransmission returns when to send the next packet. The interval starts when the last packet
-// was due, not when it was sent, so that one delay does not lower the rate. Two packets are never
+// was due, not when it was sent, so that a late packet does not lower the rate. Two packets are never
 // closer than the shortest interval that jitter allows.
 func nextTransmission(due, sent time.Time, interval time.Duration, multiplier int, random float64) time.Time {
 	next, earliest := due.Add(jitter(interval, multiplier, random)), sent.Add(jitter(interval, multiplier, 0))

@@ -37,7 +37,7 @@ func TestDetectionTime(t *testing.T) { // RFC 5880 section 6.8.4
 		{255, time.Minute, 10 * ms, 255 * time.Minute},
 	} {
 		if got := detectionTime(tt.multiplier, tt.required, tt.remote); got != tt.want {
-			t.Errorf("%d of %s and %s: got %s, want %s", tt.multiplier, tt.required, tt.remote, got, tt.want)
+			t.Errorf("multiplier %d, intervals %s and %s: got %s, want %s", tt.multiplier, tt.required, tt.remote, got, tt.want)
 		}
 	}
 }
@@ -65,13 +65,13 @@ func TestNextTransmission(t *testing.T) {
 	due := time.Unix(1000, 0)
 	for _, tt := range []struct {
 		name       string
-		late, want time.Duration // from when the packet was due to when it was sent, and to the next one
+		late, want time.Duration // when the packet was sent, and when the next packet is due; both relative to the due time
 		random     float64
 	}{
-		{name: "the packet was sent in time", want: 900 * ms, random: 0.6},
+		{name: "the packet was sent on time", want: 900 * ms, random: 0.6},
 		{name: "a short delay does not move the next packet", late: 100 * ms, want: 900 * ms, random: 0.6},
-		{name: "a longer delay moves the next packet, to keep the shortest interval", late: 200 * ms, want: 950 * ms, random: 0.6},
-		{name: "a delay longer than the interval is not made up for", late: 5 * time.Second, want: 5750 * ms, random: 0.6},
+		{name: "a long delay moves the next packet, to keep the minimum interval", late: 200 * ms, want: 950 * ms, random: 0.6},
+		{name: "a delay longer than the interval causes no burst of packets", late: 5 * time.Second, want: 5750 * ms, random: 0.6},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := nextTransmission(due, due.Add(tt.late), time.Second, 3, tt.random).Sub(due).Round(time.Microsecond)
@@ -83,11 +83,11 @@ func TestNextTransmission(t *testing.T) {
 }
 
 // RFC 5880 section 6.5: after a change during a Poll Sequence, the next Final may answer a packet from before the
-// change. It confirms nothing, and a second sequence follows.
+// change. That Final confirms nothing, and a second sequence follows.
 func TestPollSequence(t *testing.T) {
 	var p poll
 	if p.receivedFinal() {
-		t.Error("a Final without a Poll confirms something")
+		t.Error("a Final without a Poll confirms the intervals")
 	}
 	p.start()
 	if !p.receivedFinal() || p.active {
@@ -96,9 +96,9 @@ func TestPollSequence(t *testing.T) {
 	p.start()
 	p.start()
 	if p.receivedFinal() || !p.active {
-		t.Error("the first Final after a change confirms it")
+		t.Error("the first Final after a change confirms the new intervals")
 	}
 	if !p.receivedFinal() || p.active {
-		t.Error("the second Final after a change does not confirm it")
+		t.Error("the second Final after a change does not confirm the new intervals")
 	}
 }

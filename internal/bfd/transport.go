@@ -27,7 +27,7 @@ type transport interface {
 
 // controlSocket sends the control packets of one session.
 type controlSocket interface {
-	// send sends a packet with a TTL of 255. It does not block or keep the packet.
+	// send sends a packet with a TTL of 255. It does not block, and does not retain the slice.
 	send([]byte) error
 	// link returns the index of the link that the session's packets arrive on; 0 means any link.
 	link() int
@@ -38,7 +38,7 @@ type controlSocket interface {
 type echoSocket interface {
 	// send sends a packet that the peer forwards back to us.
 	send([]byte) error
-	// reflect sends an echo packet of the peer back to it, over the link with this index.
+	// reflect sends the peer's echo packet back, over the link with the given index.
 	reflect(payload []byte, to netip.AddrPort, link int) error
 	close()
 }

@@ -33,7 +33,7 @@ func (i interfaceAddresses) equal(other interfaceAddresses) bool {
 	return i.index == other.index && i.running == other.running && slices.Equal(i.prefixes, other.prefixes) && slices.Equal(i.unstable, other.unstable)
 }
 
-// kernelAddresses lists interfaces and addresses with two requests to the kernel; package net would need one for each interface. If an
+// kernelAddresses lists interfaces and addresses with two requests to the kernel; package net needs a request per interface. If an
 // interface changes during a request, the kernel's list may be incomplete. The lists are then read again.
 func kernelAddresses() (interfaces []interfaceAddresses, err error) {
 	for range 5 {

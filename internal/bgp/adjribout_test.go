@@ -122,7 +122,7 @@ func TestRoutesWithEqualAttributesShareMessages(t *testing.T) {
 	}
 }
 
-// Routers prefer the link-local next hop, so that they need the new one.
+// Routers prefer the link-local next hop, so they must learn its new address.
 func TestRoutesAreAdvertisedAgainWithANewLinkLocalNextHop(t *testing.T) {
 	rib := dualStackRIB()
 	current := rib.encoder.nextHops
@@ -131,11 +131,11 @@ func TestRoutesAreAdvertisedAgainWithANewLinkLocalNextHop(t *testing.T) {
 	rib.set(routes)
 	for _, c := range []struct {
 		name, linkLocal string
-		stable          bool // the old one
+		stable          bool // whether the old link-local address is still stable
 		want            []string
 	}{
-		{"a second address", "fe80::2", true, nil},
-		{"another address", "fe80::2", false, []string{"+2001:db8:51::1/128"}},
+		{"a second link-local address is added", "fe80::2", true, nil},
+		{"the link-local address is replaced", "fe80::2", false, []string{"+2001:db8:51::1/128"}},
 		{"no change", "fe80::2", false, nil},
 	} {
 		current.linkLocal = netip.MustParseAddr(c.linkLocal)
@@ -212,7 +212,7 @@ func TestWeights(t *testing.T) {
 	}{
 		{64500, 1, "0004 fbf4 47f42400"},      // 125,000 bytes per second
 		{64500, 3, "0004 fbf4 48b71b00"},      // 375,000
-		{4200000000, 2, "0004 5ba0 48742400"}, // from AS_TRANS
+		{4200000000, 2, "0004 5ba0 48742400"}, // the AS number is AS_TRANS
 	} {
 		e := encoder{asn: c.asn}
 		b, err := e.linkBandwidth(c.weight).Serialize()
@@ -232,7 +232,7 @@ func TestLocalPref(t *testing.T) {
 	}{
 		{"default", lb.Attributes{}, 100},
 		{"configured", lb.Attributes{LocalPref: 200}, 200},
-		{"of a node that is being drained", lb.Attributes{LocalPref: 200, Communities: draining}, 0},
+		{"the node is being drained", lb.Attributes{LocalPref: 200, Communities: draining}, 0},
 	} {
 		e := encoder{negotiated: negotiated{internal: true}}
 		i := slices.IndexFunc(e.attributes(c.attributes), func(a bgp.PathAttributeInterface) bool {
@@ -245,7 +245,7 @@ func TestLocalPref(t *testing.T) {
 	}
 }
 
-// A router can ask for each of the many possible address families.
+// A router can request a refresh for any of the many possible address families. The speaker must not store all these requests.
 func TestRefreshIsLimitedToNegotiatedFamilies(t *testing.T) {
 	speakerEnd, routerEnd := net.Pipe()
 	go func() {

@@ -20,14 +20,14 @@ import (
 const conflictInterval = 500 * time.Millisecond
 
 // awaitConflictingSession waits while another program on this node has a session with the router, for example an frr-k8s
-// that remained after a migration from MetalLB. A router accepts only one session from each address. It would refuse our session, or the
-// two sessions would keep replacing each other (RFC 4724, section 5).
+// that remained after a migration from MetalLB. A router accepts only one session from each address. The router would refuse our session, or
+// the two sessions would keep replacing each other (RFC 4724, section 5).
 func (c *connector) awaitConflictingSession(ctx context.Context, p lb.Peer, router netip.AddrPort) *sessionError {
 	s := c.session
 	switch s.status.snapshot().DownReason {
 	case lb.Connecting, lb.ConnectionLost, lb.NotificationReceived, lb.ConflictingSession:
 	default:
-		return nil // the last failure was not of a kind that a conflict causes
+		return nil // a conflict cannot have caused the last failure
 	}
 	for len(s.incoming) == 0 {
 		from, err := s.speaker.kernel.findConflict(p, router)
@@ -38,7 +38,7 @@ func (c *connector) awaitConflictingSession(ctx context.Context, p lb.Peer, rout
 			return nil
 		}
 		s.status.wait(lb.ConflictingSession, fmt.Sprintf("another program on this node has a session with the router, from %s. "+
-			"If it is frr-k8s from an installation of MetalLB, remove it: see the page Migrate in the documentation", from))
+			"If the program is MetalLB's frr-k8s, remove it: see the Migrate page of the documentation", from))
 		if !wake.Pause(ctx, conflictInterval) {
 			return cause(ctx)
 		}
@@ -83,8 +83,8 @@ func isSession(s *netlink.Socket, local netip.Addr, router netip.AddrPort) bool 
 		s.ID.Destination.Equal(router.Addr().AsSlice()) && s.ID.DestinationPort == router.Port()
 }
 
-// localAddressTo returns this node's address for a connection to the router: the configured one, or the one that the kernel
-// chooses.
+// localAddressTo returns this node's address for a connection to the router: the configured source address, or else the address that
+// the kernel chooses.
 func localAddressTo(p lb.Peer, router netip.Addr) (netip.Addr, error) {
 	if p.SourceAddress.IsValid() && p.Interface == "" {
 		return p.SourceAddress, nil

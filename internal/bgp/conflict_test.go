@@ -23,14 +23,14 @@ func TestIsSession(t *testing.T) {
 		want          bool
 	}{
 		{"connection to the router", router, "10.0.0.9:40000", "10.0.0.1:179", true},
-		{"connection to a router with another port", otherPort, "10.0.0.9:40000", "10.0.0.1:1790", true},
+		{"connection to a router on its configured port 1790", otherPort, "10.0.0.9:40000", "10.0.0.1:1790", true},
 		{"connection from a BGP program on the router", router, "10.0.0.9:179", "10.0.0.1:40000", false},
 		{"connection to another BGP program on the router", router, "10.0.0.9:40000", "10.0.0.1:1790", false},
 		{"connection to an unnumbered router", unnumbered, "[fe80::9]:40000", "[fe80::1]:179", true},
 		{"connection from another address of the node", router, "10.0.0.8:40000", "10.0.0.1:179", false},
 		{"connection to another router", router, "10.0.0.9:40000", "10.0.0.2:179", false},
 		{"connection to another service of the router", router, "10.0.0.9:40000", "10.0.0.1:443", false},
-		{"connection to another port than the configured one", otherPort, "10.0.0.9:40000", "10.0.0.1:179", false},
+		{"connection to port 179 when port 1790 is configured", otherPort, "10.0.0.9:40000", "10.0.0.1:179", false},
 	} {
 		own := netip.MustParseAddr("10.0.0.9")
 		if c.router == unnumbered {
@@ -89,20 +89,20 @@ func TestFindConflict(t *testing.T) {
 		return from
 	}
 	if from := find(lb.Peer{}); from.IsValid() {
-		t.Errorf("without a connection: found one from %s", from)
+		t.Errorf("without a connection: found a conflict from %s", from)
 	}
 	conn, err := net.Dial("tcp", router.String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if from := find(lb.Peer{}); from != netip.MustParseAddr("127.0.0.1") {
-		t.Errorf("with a connection: found one from %s", from)
+		t.Errorf("with a connection: found a conflict from %s", from)
 	}
 	if from := find(lb.Peer{VRF: "lo"}); from.IsValid() {
-		t.Errorf("with a connection that is not bound to the device: found one from %s", from)
+		t.Errorf("with a connection that is not bound to the device: found a conflict from %s", from)
 	}
 	conn.Close()
 	if from := find(lb.Peer{}); from.IsValid() {
-		t.Errorf("with a closed connection: found one from %s", from)
+		t.Errorf("with a closed connection: found a conflict from %s", from)
 	}
 }

@@ -55,7 +55,7 @@ func localAddress(p lb.Peer, conn net.Conn) netip.Addr {
 	return local
 }
 
-// run uses the connection until an error or the end of ctx, and returns why it ended.
+// run uses the connection until an error occurs or ctx ends, and returns why the connection ended.
 func (c *connection) run(ctx context.Context) *sessionError {
 	ctx, end := context.WithCancelCause(ctx)
 	interrupted := c.transport.interruptAfter(ctx)
@@ -220,8 +220,8 @@ func (c *connection) receive(ctx context.Context) (err *sessionError) {
 	}
 }
 
-// nextHopInterval is how often the session checks the next hops other than the connection's local address. The node may get
-// these addresses after the session is established, for example while it boots.
+// nextHopInterval is how often the session checks those next hops that differ from the connection's local address. The node may get
+// such addresses after the session is established, for example while it boots.
 const nextHopInterval = 10 * time.Second
 
 // probeTime is how long a probe waits for a TCP acknowledgment or reset. A probe is a KEEPALIVE that tests whether the router still has the
@@ -281,7 +281,7 @@ func (c *connection) send(ctx context.Context) (err *sessionError) {
 	return err
 }
 
-// after is time.After, but never fires for 0.
+// after is like time.After, but never fires if d is 0.
 func after(d time.Duration) <-chan time.Time {
 	if d == 0 {
 		return nil
@@ -322,7 +322,7 @@ func (c *connection) advertise(ctx context.Context) *sessionError {
 	return nil
 }
 
-// logTooManyCommunities logs the first route that does not fit into a message, once for each connection.
+// logTooManyCommunities logs the first route that does not fit into a message. It logs at most once per connection.
 func (c *connection) logTooManyCommunities(routes []lb.Route) {
 	i := slices.IndexFunc(routes, func(r lb.Route) bool { return !fitsMessage(r.Attributes) })
 	if i < 0 || c.loggedTooMany {

@@ -17,8 +17,8 @@ import (
 // section 8. The type connection implements the other states. Only one goroutine uses a connector.
 type connector struct {
 	session *session
-	cut     net.Conn // the last connection, if it is kept open because its link went down; else nil
-	refused [][]byte // capabilities that the router refused, which the next OPEN omits
+	cut     net.Conn // the last connection, kept open while its link is down; otherwise nil
+	refused [][]byte // capabilities that the router refused; the next OPEN omits them
 }
 
 func newConnector(s *session) *connector { return &connector{session: s} }
@@ -74,7 +74,7 @@ const flapTime = 3 * time.Second
 // BGP is established (RFC 5882, section 4.1). For comparison, FRR does not wait for BFD at all.
 const maxPathWait = 10 * time.Second
 
-// routerTrialTime is how long BFD tries to reach a router before the session switches to another router that has advertised itself. BFD
+// routerTrialTime is how long BFD tries to reach a router before an unnumbered session switches to another discovered router. BFD
 // needs 1 to 3 s to come up.
 const routerTrialTime = 5 * time.Second
 
@@ -117,7 +117,7 @@ func (c *connector) changeRouter() {
 	}
 }
 
-// connect opens a connection, and returns why it ended or could not be opened.
+// connect opens a connection and uses it. It returns why the connection ended or could not be opened.
 func (c *connector) connect() *sessionError {
 	s := c.session
 	ctx, disconnect := context.WithCancelCause(s.ctx)
@@ -129,7 +129,7 @@ func (c *connector) connect() *sessionError {
 	s.attempt = attempt{disconnect: disconnect, links: links}
 	s.mu.Unlock()
 	if down := s.status.pathError(); down != nil {
-		return down // BFD may have reported the failure before disconnect was set
+		return down // BFD may have reported the failure before s.attempt.disconnect was set
 	}
 
 	if slices.ContainsFunc(links, isRunning) {
@@ -143,7 +143,7 @@ func (c *connector) connect() *sessionError {
 	conn, dialErr := c.open(ctx, p, router)
 	switch {
 	case dialErr == nil:
-		c.closeCut() // the old connection is still open if the links are unknown
+		c.closeCut() // if the links are unknown, the old connection has not been closed yet
 		return c.runConnection(ctx, p, conn)
 	case ctx.Err() != nil:
 		return cause(ctx)
@@ -155,7 +155,7 @@ func (c *connector) connect() *sessionError {
 	return dialError(dialErr, p, interfacesErr != nil || len(links) > 0)
 }
 
-// awaitRouter waits until the router's address is known and no other program has a session with the router. It returns that address.
+// awaitRouter waits until the router's address is known and no other program has a session with the router. It returns the address.
 func (c *connector) awaitRouter(ctx context.Context, p lb.Peer) (netip.AddrPort, *sessionError) {
 	s := c.session
 	router := netip.AddrPortFrom(p.Address.Unmap(), p.Port)
@@ -260,7 +260,7 @@ func (c *connector) openParams(p lb.Peer) openParams {
 	return open
 }
 
-// pause waits before the next attempt. It returns false if it ended early, for example because of a new router or the signal retryNow.
+// pause waits before the next attempt. It returns false if the pause ended early, for example because of a new router or the signal retryNow.
 func (c *connector) pause(d time.Duration, retryNow <-chan struct{}) (expired bool) {
 	if retryNow != nil && len(c.session.incoming) > 0 {
 		return false
@@ -278,8 +278,8 @@ func (c *connector) pause(d time.Duration, retryNow <-chan struct{}) (expired bo
 const (
 	minRetryInterval = time.Second
 	maxRetryInterval = 16 * time.Second
-	// After a link is back, a router needs a moment until it accepts sessions. IPv6 duplicate address detection alone takes up to 2 s (RFC
-	// 4862, section 5.4).
+	// Quick retries follow a change: after a link is back, a router needs a moment before it accepts sessions. IPv6 duplicate address
+	// detection alone takes up to 2 s (RFC 4862, section 5.4).
 	quickRetries       = 12
 	quickRetryInterval = 250 * time.Millisecond
 )

@@ -17,8 +17,8 @@ import (
 // dialTimeout is enough for three SYNs, which the kernel sends after 0, 1 and 3 s.
 const dialTimeout = 5 * time.Second
 
-// dial opens a connection with the peer's socket options. It sets them before the first packet, because the router would refuse a SYN
-// without MD5 signature or from the wrong device.
+// dial opens a connection with the peer's socket options. It sets the options before the first packet, because the router would refuse
+// a SYN that has no MD5 signature or comes from the wrong device.
 func dial(ctx context.Context, p lb.Peer, router netip.AddrPort) (net.Conn, error) {
 	d := net.Dialer{
 		Timeout:   dialTimeout,
@@ -105,7 +105,7 @@ func ttl(p lb.Peer) int {
 	return maxTTL
 }
 
-// minTTL returns the lowest TTL that packets of the router may have.
+// minTTL returns the lowest TTL that is accepted in packets from the router.
 func minTTL(p lb.Peer) int {
 	if p.TTLSecurity {
 		return maxTTL
@@ -113,7 +113,7 @@ func minTTL(p lb.Peer) int {
 	return 0
 }
 
-// singleHop reports whether the session sends with a TTL of 1, so that the router must be in the same network. This is the default for eBGP.
+// singleHop reports whether the session sends with a TTL of 1, the default for eBGP. The router must then be in the same network.
 func singleHop(p lb.Peer) bool {
 	return !p.Internal() && !p.MultiHop && !p.TTLSecurity
 }

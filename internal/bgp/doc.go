@@ -1,8 +1,8 @@
-// Package bgp keeps this node's BGP sessions (RFC 4271). It advertises routes to the routers, and reports the state of each
+// Package bgp runs this node's BGP sessions (RFC 4271). It advertises routes to the routers, and reports the state of each
 // session.
 //
 //   - speaker.go: [Speaker] compares the desired sessions with the current ones.
-//   - session.go: the desired state of a session, and the events that it receives. status.go has its observed state.
+//   - session.go: the desired state of a session, and the events that it receives. status.go has the observed state.
 //   - connector.go: connects a session, and connects it again after a failure.
 //   - connection.go: the state machine for one TCP connection, from the OPEN to the NOTIFICATION.
 //   - open.go: the content of the OPEN, and what both sides negotiate. identifier.go has the BGP identifier.
@@ -11,7 +11,7 @@
 //   - transport.go: messages, timeouts and the end of a TCP connection. dial.go sets the options of its socket.
 //   - listener.go: accepts connections that routers open, and passes them to their sessions.
 //   - routerdiscovery.go: finds the router of an unnumbered session.
-//   - links.go: ends sessions when their link fails, and reconnects them when it is back. addresses.go reads links and addresses.
+//   - links.go: ends sessions when their link fails, and reconnects them when the link is back. addresses.go reads links and addresses.
 //   - conflict.go: detects another program on this node that has a session with the same router.
 //
 // # Why GoBGP's codec, but not its server
@@ -27,7 +27,7 @@
 //     prefix limit, which ends the session. This package does not even decode an UPDATE.
 //   - Identity: a server has one router ID for all peers, but each BGPPeer can have its own. (A server does allow a local ASN for each peer.)
 //
-// Figures, for GoBGP v4.8.0 in November 2026, on two cores with other load (the benchmarks are in e2e/gobgp):
+// These figures were measured with GoBGP v4.8.0 in November 2026, on two cores with other load (the benchmarks are in e2e/gobgp):
 //
 //	                                   this package   one server   one server for each session
 //	memory of an idle session          53 KiB         440 KiB      10 MiB

@@ -20,11 +20,11 @@ type sessionError struct {
 	reason lb.Reason
 	text   string
 	notify *notification // the NOTIFICATION to send to the router, or nil
-	// withdraws is true if the router must remove the routes, even if it keeps them after other notifications.
+	// withdraws is true if the router must remove the routes, even if graceful restart keeps them after other NOTIFICATIONs.
 	withdraws bool
 	// linkDown is true if no packet can reach the router, because the link to the router is down or has lost the local address.
 	linkDown bool
-	// vague is true if the error does not show the cause: it might be just a consequence of an earlier error.
+	// vague is true if the error does not show the root cause, and may be only a consequence of an earlier error.
 	vague bool
 }
 
@@ -50,7 +50,7 @@ var (
 )
 
 // errAwaitingBFD is the state of a session with bfdStrict until BFD has reported that the path is up.
-var errAwaitingBFD = &sessionError{reason: lb.BFDSessionDown, text: "BFD is not up yet, and the BGPPeer has bfdStrict"}
+var errAwaitingBFD = &sessionError{reason: lb.BFDSessionDown, text: "waiting for BFD to come up, because the BGPPeer sets bfdStrict"}
 
 // initialPathError returns why a session has to wait for the first report of BFD, or nil if it need not wait.
 func initialPathError(p lb.Peer) *sessionError {
@@ -131,7 +131,7 @@ func dialError(err error, p lb.Peer, onLink bool) *sessionError {
 		e.text += "; the router may expect a TCP MD5 password"
 	}
 	if p.Passive {
-		e.text = "the router has not connected, and the node cannot connect to it: " + e.text
+		e.text = "the router has not connected, and the node cannot connect to the router: " + e.text
 	}
 	if singleHop(p) && !onLink && (isTimeout(err) || errors.Is(err, syscall.EHOSTUNREACH)) {
 		e.text += "; the router is not in a network of this node, so the BGPPeer needs ebgpMultiHop"

@@ -27,7 +27,7 @@ func TestDialErrorSuggestsMultiHop(t *testing.T) {
 		{"timeout to an external router in another network", "198.51.100.1", external, os.ErrDeadlineExceeded, true},
 		{"no route to an external router in another network", "198.51.100.1", external, syscall.EHOSTUNREACH, true},
 		{"router in the same network", "192.0.2.2", external, os.ErrDeadlineExceeded, false},
-		{"router that has a route without a gateway", "203.0.113.2", external, os.ErrDeadlineExceeded, false},
+		{"the route to the router has no gateway", "203.0.113.2", external, os.ErrDeadlineExceeded, false},
 		{"peer with ebgpMultiHop", "198.51.100.1", multiHop, os.ErrDeadlineExceeded, false},
 		{"refused connection", "198.51.100.1", external, syscall.ECONNREFUSED, false},
 		{"internal router", "198.51.100.1", lb.Peer{MyASN: 64500, ASN: 64500}, os.ErrDeadlineExceeded, false},

@@ -95,7 +95,7 @@ func readMessage(from io.Reader) (kind uint8, body []byte, err error) {
 	return header[18], body, err
 }
 
-// readOnly establishes a session, and reads until it ends.
+// readOnly establishes a session, and reads until the session ends.
 func readOnly(conn net.Conn) {
 	if from, err := establish(conn, routerOpen); err == nil {
 		_, _ = io.Copy(io.Discard, from)
@@ -113,7 +113,7 @@ func sends(messages ...[]byte) func(net.Conn) {
 	}
 }
 
-// rawMessage returns a message with n bytes of body. The rest of the body after the given bytes is zero.
+// rawMessage returns a message with a body of n bytes: the given bytes, padded with zeros.
 func rawMessage(kind uint8, n int, body ...byte) []byte {
 	m := append(slices.Repeat([]byte{0xff}, 16), byte((headerLength+n)>>8), byte(headerLength+n), kind)
 	return append(append(m, body...), make([]byte, n-len(body))...)

@@ -24,13 +24,13 @@ func TestFRRKeepsRoutesDuringGracefulRestart(t *testing.T) {
 
 	restarted, _ := start(t, lb.Session{Peer: p, Routes: []lb.Route{rich4}})
 	awaitState(t, restarted, "tor", established(1))
-	await(t, "the end of the removed route", func() bool {
+	await(t, "the router to delete the stale route", func() bool {
 		table := f.vtysh("show bgp ipv4 unicast")
 		return !strings.Contains(table, "198.51.100.1/32") && strings.Contains(table, "198.51.100.2/32") && !strings.Contains(table, "S>")
 	})
 }
 
-// A node that shuts down does not come back soon, and neither does a route that was deleted.
+// A node that shuts down does not come back soon, so the router must not keep its routes.
 func TestFRRRemovesRoutesWhenTheNodeShutsDown(t *testing.T) {
 	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n bgp graceful-restart\n")
 	p := routerPeer("192.0.2.2")
@@ -57,7 +57,7 @@ func TestFRRKeepsRoutesWhenThePeerChanges(t *testing.T) {
 	f.await("show bgp ipv4 unicast", "S>", "198.51.100.1/32")
 }
 
-// RFC 8538: the routes stay when the hold timer expires, and go after a hard reset.
+// RFC 8538: the router keeps the routes when the hold timer expires, and removes them after a hard reset.
 func TestFRRKeepsRoutesAfterANotification(t *testing.T) {
 	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n bgp graceful-restart\n bgp graceful-restart notification\n")
 	addSwitch(t)
@@ -74,7 +74,7 @@ func TestFRRKeepsRoutesAfterANotification(t *testing.T) {
 	f.await("show bgp ipv4 unicast", "No BGP prefixes displayed")
 }
 
-// This is why RFC 8538 is off by default: with it, the router keeps the routes of a dead node for the restart time.
+// RFC 8538 is off by default, because it would make the router keep the routes of a dead node for the whole restart time.
 func TestFRRRemovesTheRoutesOfADeadNodeAfterTheHoldTime(t *testing.T) {
 	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n bgp graceful-restart\n bgp graceful-restart notification\n")
 	addSwitch(t)
@@ -101,7 +101,7 @@ protocol bgp node { local 2001:db8::2 as 64512; neighbor 2001:db8::1 as 64512; p
 	b.await("show route", "198.51.100.1/32", "2001:db8:100::2/128")
 	restarted, _ := start(t, lb.Session{Peer: p, Routes: []lb.Route{rich6}})
 	awaitState(t, restarted, "tor", established(1))
-	await(t, "the end of the removed route", func() bool {
+	await(t, "the router to delete the stale route", func() bool {
 		table := b.birdc("show route")
 		return !strings.Contains(table, "198.51.100.1/32") && strings.Contains(table, "2001:db8:100::2/128")
 	})

@@ -33,7 +33,7 @@ func routerID(p lb.Peer, speaker netip.Addr) netip.Addr {
 	return speaker
 }
 
-// isRouterID reports whether routers accept the address as BGP identifier: it has to be a unicast address of a host (RFC 4271,
+// isRouterID reports whether routers accept the address as a BGP identifier, which has to be a unicast host address (RFC 4271,
 // section 4.2).
 func isRouterID(a netip.Addr) bool {
 	return a.Is4() && a.As4()[0] != 0 && a.As4()[0] < 224 && !a.IsLoopback()

@@ -13,7 +13,7 @@ func TestRouterID(t *testing.T) {
 		{"configured", "192.0.2.50", "192.0.2.1", "192.0.2.50"},
 		{"the address of the node", "", "192.0.2.1", "192.0.2.1"},
 		{"a node without IPv4", "", "2001:db8::1", "15.78.40.117"},
-		{"configured address is not a host", "0.0.0.0", "192.0.2.1", "192.0.2.1"},
+		{"the configured address is not a host address", "0.0.0.0", "192.0.2.1", "192.0.2.1"},
 		{"invalid configuration", "2001:db8::9", "192.0.2.1", "192.0.2.1"},
 	} {
 		var p lb.Peer

@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// routerPeer is the configuration for the router in its namespace.
+// routerPeer returns the speaker's configuration for the router in routerNamespace.
 func routerPeer(address string) lb.Peer {
 	return lb.Peer{Name: "tor", MyASN: 64500, ASN: 64512, Address: netip.MustParseAddr(address), Port: 179, HoldTime: 90 * time.Second}
 }
@@ -152,7 +152,7 @@ func TestFRRWithUnnumberedSession(t *testing.T) {
 	f.await("show ip route bgp", "198.51.100.2/32", "via fe80::")
 }
 
-// The new router has another MAC address, and so another link-local address.
+// The new router has a different MAC address, and therefore a different link-local address.
 func TestFRRThatIsReplacedInAnUnnumberedSession(t *testing.T) {
 	f := startFRR(t, unnumberedFRR)
 	p := routerPeer("::")
@@ -164,8 +164,8 @@ func TestFRRThatIsReplacedInAnUnnumberedSession(t *testing.T) {
 	awaitState(t, s, "tor", func(st lb.SessionState) bool { return established(1)(st) && st.Address != before.Address })
 }
 
-// There is a switch between the node and the router, so that the router does not notice when the link of the node is down or deleted. It
-// accepts a new session only after it has learned of the end of the old one.
+// There is a switch between the node and the router, so the router does not notice when the node's link is down or deleted. The router
+// accepts a new session only after it has learned that the old session has ended.
 func TestSessionWithFRRFollowsItsLink(t *testing.T) {
 	for node, router := range map[string]string{"192.0.2.1": "192.0.2.2", "2001:db8::1": "2001:db8::2"} {
 		f := startFRR(t, fmt.Sprintf(" neighbor %[1]s remote-as 64500\n address-family ipv6 unicast\n neighbor %[1]s activate\n", node))
@@ -189,7 +189,7 @@ func TestSessionWithFRRFollowsItsLink(t *testing.T) {
 			if link.name == "down" && st.LastError != "the link is down: lan0" {
 				t.Errorf("the last error is %q", st.LastError)
 			}
-			time.Sleep(time.Second) // the kernel would send a packet that was lost meanwhile again only after some time
+			time.Sleep(time.Second) // a packet that is lost during this outage would be retransmitted only after a backoff
 			changed = time.Now()
 			link.up()
 			st = awaitState(t, s, "tor", established(0))
@@ -220,7 +220,7 @@ func TestSessionFromAnAddressWithoutNetworkFollowsItsLink(t *testing.T) {
 	}
 }
 
-// addSwitch makes lan1 a port of a switch, to which the router is connected.
+// addSwitch puts a switch between the node and the router. The link lan1 becomes a port of the switch.
 func addSwitch(t *testing.T) {
 	t.Helper()
 	for _, command := range []string{
@@ -238,7 +238,7 @@ func addSwitch(t *testing.T) {
 	}
 }
 
-// configureLink runs a command of ip in the router's namespace.
+// configureLink runs an "ip" command in the router's namespace.
 func configureLink(t testing.TB, command string) {
 	t.Helper()
 	if out, err := exec.Command("ip", append([]string{"-n", routerNamespace}, strings.Fields(command)...)...).CombinedOutput(); err != nil {
@@ -250,7 +250,7 @@ func TestFRRReceivesShutdown(t *testing.T) {
 	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n")
 	s, stop := start(t, lb.Session{Peer: routerPeer("192.0.2.2"), Routes: []lb.Route{plain4}})
 	awaitState(t, s, "tor", established(1))
-	// Without this, FRR may not read the NOTIFICATION of a connection that ends right after it was established.
+	// Wait for the route first: FRR may miss the NOTIFICATION if the session ends right after it was established.
 	f.await("show bgp ipv4 unicast", "198.51.100.1/32")
 	stop()
 	f.await("show bgp neighbors 192.0.2.1", "Cease/Administrative Shutdown")

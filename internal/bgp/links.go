@@ -47,7 +47,7 @@ func (s *Speaker) watchLinks(ctx context.Context) {
 }
 
 const (
-	// linkCheckInterval is the shortest interval between two checks. It limits their rate, because each new pod causes many link changes.
+	// linkCheckInterval is the shortest interval between two checks. The limit is needed because each new pod causes many link changes.
 	linkCheckInterval = 10 * time.Millisecond
 	// linkRetryInterval is the pause after a netlink error.
 	linkRetryInterval = 100 * time.Millisecond
@@ -126,8 +126,8 @@ func (s *Speaker) checkPaths(before map[*session]path) map[*session]path {
 	return now
 }
 
-// pathChanged connects immediately over the new path to the router. An established session sends a KEEPALIVE instead, to check that it
-// still reaches the same router.
+// pathChanged makes the session connect immediately over the new path to the router. An established session sends a KEEPALIVE instead, to
+// check that it still reaches the same router.
 func (s *session) pathChanged(now path) {
 	if s.status.snapshot().Status == lb.Established {
 		s.probe.Notify()
@@ -144,7 +144,7 @@ type attempt struct {
 	links []interfaceAddresses
 	// local is the local address of the connection; invalid until the router has answered.
 	local netip.Addr
-	// removal is a timer that ends the connection unless this node gets the local address back in time. It is nil while the node has the address.
+	// removal is a timer that ends the connection unless the lost local address returns in time. It is nil while the node has the address.
 	removal *time.Timer
 }
 
@@ -234,8 +234,8 @@ var errLinkChanged = &sessionError{reason: lb.Connecting, text: "a link to the r
 // errRouterReplaced ends an attempt to connect to the old router of an unnumbered session.
 var errRouterReplaced = &sessionError{reason: lb.Connecting, text: "another router has advertised itself"}
 
-// checkLinks ends the connection if its link is down, as routers do ("fast external failover"). If the session is down, checkLinks makes it
-// connect immediately when a link to the router comes back or gets a different address.
+// checkLinks ends the connection if its link is down, as routers do ("fast external failover"). A session that is down
+// connects immediately when a link to the router comes back or gets a different address.
 func (s *session) checkLinks(interfaces []interfaceAddresses) {
 	s.mu.Lock()
 	s.attempt.checkAddress(s.desired.Peer, interfaces)
@@ -259,7 +259,7 @@ func (s *session) checkLinks(interfaces []interfaceAddresses) {
 		return
 	}
 	if initialPathError(p) == nil {
-		s.status.setPathDown(nil) // the last report of BFD is older than the link change
+		s.status.setPathDown(nil) // BFD's last report is older than the link change
 	}
 	s.retryNow.Notify()
 	if status == lb.Connect {

@@ -68,13 +68,13 @@ func TestSessionFollowsItsLink(t *testing.T) {
 	}
 }
 
-// A packet that is sent while the link is down reaches the router much later, when the kernel sends it again.
+// A packet that is sent while the link is down reaches the router much later, when the kernel retransmits the packet.
 func TestConnectionIsClosedWhenItsLinkIsBack(t *testing.T) {
 	up := []interfaceAddresses{{name: "lan0", index: 2, running: true, prefixes: prefixes("192.0.2.1/24")}}
 	for name, down := range map[string][]interfaceAddresses{
-		"no carrier":           {{name: "lan0", index: 2, prefixes: prefixes("192.0.2.1/24")}},
-		"set down, as in IPv6": {{name: "lan0", index: 2}}, // the kernel removes the addresses
-		"deleted":              nil,
+		"no carrier":                  {{name: "lan0", index: 2, prefixes: prefixes("192.0.2.1/24")}},
+		"set down, without addresses": {{name: "lan0", index: 2}}, // the kernel removes IPv6 addresses
+		"deleted":                     nil,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var links atomic.Pointer[[]interfaceAddresses]
@@ -99,7 +99,7 @@ func TestConnectionIsClosedWhenItsLinkIsBack(t *testing.T) {
 				synctest.Wait()
 				r.mu.Lock()
 				if r.current != 1 || r.most != 1 || len(r.connected) == 2 != (now == &up) {
-					t.Errorf("%s: with the links %+v, %d open connections, at most %d, %d in all", name, *now, r.current, r.most, len(r.connected))
+					t.Errorf("%s: with the links %+v, %d open connections, at most %d at the same time, %d in total", name, *now, r.current, r.most, len(r.connected))
 				}
 				r.mu.Unlock()
 			}
@@ -107,7 +107,7 @@ func TestConnectionIsClosedWhenItsLinkIsBack(t *testing.T) {
 	}
 }
 
-// Routers send the traffic of Services to this address.
+// The session's local address is the next hop: routers send the traffic of Services to it.
 func TestSessionEndsWhenItsAddressIsRemoved(t *testing.T) {
 	lan := func(addresses ...string) interfaceAddresses {
 		return interfaceAddresses{name: "lan0", index: 2, running: true, prefixes: prefixes(addresses...)}
@@ -207,13 +207,13 @@ func TestLossOfALink(t *testing.T) {
 	}{
 		{"no change", external, []interfaceAddresses{lan, other}, ""},
 		{"external router", external, []interfaceAddresses{down, other}, isDown},
-		{"another link to the same network", external, []interfaceAddresses{lan}, ""},
+		{"an unused link to the same network is deleted", external, []interfaceAddresses{lan}, ""},
 		{"router with ttlSecurity", with(func(p *lb.Peer) { p.TTLSecurity = true }), []interfaceAddresses{down}, isDown},
 		{"unnumbered session", with(func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "lan0" }), []interfaceAddresses{down}, isDown},
 		{"router that may be several hops away", with(func(p *lb.Peer) { p.MultiHop = true }), []interfaceAddresses{down}, ""},
 		{"internal router in the same network", with(func(p *lb.Peer) { p.ASN = p.MyASN }), []interfaceAddresses{down}, isDown},
 		{"internal router in another network", with(func(p *lb.Peer) { p.ASN, p.Address = p.MyASN, distant }), []interfaceAddresses{down}, ""},
-		{"router that has a route without a gateway", with(func(p *lb.Peer) { p.Address = onLink }), []interfaceAddresses{down, other}, isDown},
+		{"the route to the router has no gateway", with(func(p *lb.Peer) { p.Address = onLink }), []interfaceAddresses{down, other}, isDown},
 		{"a link that was replaced", external, []interfaceAddresses{second}, isDown},
 	} {
 		last := attempt{links: k.linksTo(c.peer, []interfaceAddresses{lan, other}), local: netip.MustParseAddr("192.0.2.1")}
@@ -227,7 +227,7 @@ func TestLossOfALink(t *testing.T) {
 	}
 }
 
-// The kernel reports its changes to everybody.
+// Any process may subscribe to the kernel's link changes, so this test needs no privileges.
 func TestKernelReportsLinkChanges(t *testing.T) {
 	s := newSpeaker(t)
 	checked := make(chan struct{}, 1)
@@ -280,7 +280,7 @@ func TestSessionWithADistantRouterFollowsTheRoute(t *testing.T) {
 		synctest.Wait()
 		after := s.States()[0]
 		if sent := after.Messages.KeepalivesSent - before.Messages.KeepalivesSent; sent != 1 || after.Since != before.Since {
-			t.Errorf("after another route has replaced it, the node has sent %d messages, and the state is %+v", sent, after)
+			t.Errorf("after the route to the router has changed, the node has sent %d messages, and the state is %+v", sent, after)
 		}
 	})
 }

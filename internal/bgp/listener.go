@@ -19,7 +19,7 @@ import (
 // bgpPort is the TCP port on which BGP speakers listen (RFC 4271, section 8.2.1).
 const bgpPort = 179
 
-// listenerKey identifies a listener: one for each address family and VRF. A recreated VRF has a new index.
+// listenerKey identifies a listener. Each address family and VRF has its own listener. A recreated VRF has a new interface index.
 type listenerKey struct {
 	ipv6  bool
 	vrf   string
@@ -178,7 +178,7 @@ func setListenerOptions(fd int, key listenerKey, callers []caller) error {
 	return setHopOptions(fd, !key.ipv6, maxTTL, lowestTTL(callers))
 }
 
-// lowestTTL returns the lowest minTTL of all callers, for the listener. setAcceptedOptions later sets the peer's own minTTL on each connection.
+// lowestTTL returns the listener's minimum TTL: the lowest minTTL of all callers. setAcceptedOptions later sets each connection's own minimum.
 func lowestTTL(callers []caller) int {
 	lowest := maxTTL
 	for _, c := range callers {

@@ -79,7 +79,7 @@ func TestOtherHostsAreDisconnected(t *testing.T) {
 		_, err = conn.Read(make([]byte, 1))
 	}
 	if !errors.Is(err, syscall.ECONNRESET) {
-		t.Errorf("another host receives data or the error %v", err)
+		t.Errorf("an unknown host got the error %v, want a reset", err)
 	}
 	stop()
 	if l, err := net.Listen("tcp4", ":179"); err != nil {
@@ -149,7 +149,7 @@ func TestRouterThatLostPower(t *testing.T) {
 	}
 }
 
-// forget removes a connection from the kernel without a packet to the other side: see TCP_REPAIR in linux/tcp.h.
+// forget removes a connection from the kernel without sending a packet to the other side: see TCP_REPAIR in linux/tcp.h.
 func forget(t *testing.T, conn *net.TCPConn) {
 	t.Helper()
 	socket, err := conn.SyscallConn()

@@ -100,8 +100,8 @@ func TestCollisionOfConnections(t *testing.T) {
 	}
 }
 
-// A router that lost power connects again before the hold timer of the old connection expires. It resets the old connection only
-// when it receives something on it.
+// A router that lost power connects again before the hold timer of the old connection expires. The router resets the old connection
+// only when a packet of that connection arrives.
 func TestNewConnectionDuringAnEstablishedSession(t *testing.T) {
 	for _, restarted := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -143,8 +143,8 @@ func TestNewConnectionDuringAnEstablishedSession(t *testing.T) {
 	}
 }
 
-// Some routers do not sign the resets of old connections, so that the node's kernel ignores them. Here, the router reads nothing: its
-// kernel acknowledges only what fits into the small buffer.
+// Some routers do not sign the resets of old connections, so the node's kernel ignores these resets. In this test, the router reads nothing, so
+// its kernel acknowledges only what fits into the small buffer.
 func TestRouterReconnectsAndDoesNotAnswerOnTheOldConnection(t *testing.T) {
 	small := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
 		return c.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF, 1) })
@@ -156,7 +156,7 @@ func TestRouterReconnectsAndDoesNotAnswerOnTheOldConnection(t *testing.T) {
 	defer listener.Close()
 	p := peerAt("tor", listener.Addr().(*net.TCPAddr).AddrPort())
 	var routes []lb.Route
-	for i := range uint32(300) { // about 18 KB: each route has another MED, and therefore its own message
+	for i := range uint32(300) { // about 18 KB: each route has a different MED, and therefore its own message
 		prefix := netip.PrefixFrom(netip.AddrFrom4([4]byte{198, 18, byte(i >> 8), byte(i)}), 32)
 		routes = append(routes, lb.Route{Prefix: prefix, Attributes: lb.Attributes{MED: &i}})
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 // nextHops holds this node's next hop for each address family. An address is invalid if its family has no next hop. With extended next hop
-// encoding (RFC 8950), the IPv4 next hop may be an IPv6 address. A router in the same IPv6 network also receives the link-local address (RFC
-// 2545, section 3).
+// encoding (RFC 8950), the IPv4 next hop may be an IPv6 address. A router in the same IPv6 network also receives this node's link-local address
+// (RFC 2545, section 3).
 type nextHops struct{ ipv4, ipv6, linkLocal netip.Addr }
 
 func (n *nextHops) of(f bgp.Family) *netip.Addr {
@@ -68,7 +68,7 @@ func linkLocalBeside(interfaces []interfaceAddresses, local, router netip.Addr) 
 	return addressBeside(shared, local, isLinkLocalIPv6)
 }
 
-// isStable reports whether this node has the address, and the address can remain a next hop.
+// isStable reports whether the address is a stable address of this node, and so can remain a next hop.
 func isStable(interfaces []interfaceAddresses, a netip.Addr) bool {
 	return slices.ContainsFunc(interfaces, func(i interfaceAddresses) bool {
 		return i.has(a) && !slices.Contains(i.unstable, a.WithZone(""))

@@ -47,9 +47,9 @@ func TestRoutersInTheSameNetworkReceiveTheLinkLocalNextHop(t *testing.T) {
 		name, local, router string
 		want                string // the next hops of an IPv6 route
 	}{
-		{"same network", "2001:db8::1", "2001:db8::9", "[2001:db8::1 fe80::1]"},
-		{"another network of the node", "2001:db8::1", "2001:db8:2::9", "[2001:db8::1]"},
-		{"far away", "2001:db8::1", "2001:db8:3::9", "[2001:db8::1]"},
+		{"router in the same network", "2001:db8::1", "2001:db8::9", "[2001:db8::1 fe80::1]"},
+		{"router in another network of the node", "2001:db8::1", "2001:db8:2::9", "[2001:db8::1]"},
+		{"router several hops away", "2001:db8::1", "2001:db8:3::9", "[2001:db8::1]"},
 		{"connection over IPv4", "192.0.2.1", "192.0.2.9", "[2001:db8::1]"},
 	} {
 		hops := findNextHops(interfaces, lb.Peer{Address: netip.MustParseAddr(c.router)}, netip.MustParseAddr(c.local), false)

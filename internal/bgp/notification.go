@@ -67,7 +67,7 @@ func (n *notification) hasMessage() bool {
 		(n.subcode == bgp.BGP_ERROR_SUB_ADMINISTRATIVE_SHUTDOWN || n.subcode == bgp.BGP_ERROR_SUB_ADMINISTRATIVE_RESET)
 }
 
-// String returns the names and the numbers of the codes, because the manuals of routers list the numbers.
+// String returns the names and the numbers of the codes, because router manuals list the numbers.
 func (n *notification) String() string {
 	s := fmt.Sprintf("%s (code %d, subcode %d)", n.name(), n.code, n.subcode)
 	if m := n.message(); m != "" {

@@ -42,17 +42,17 @@ func TestAHardResetShowsItsReason(t *testing.T) {
 
 func TestOnlyARouterThatKeepsRoutesAfterNotificationsGetsAHardReset(t *testing.T) {
 	for name, c := range map[string]struct {
-		node, router bool // sets the N bit
+		node, router bool // whether that side sets the N bit
 		err          *sessionError
 		want         []byte
 	}{
-		"the peer is removed":       {true, true, errRemoved, []byte{6, 9, 6, 3}},
-		"BFD goes down":             {true, true, errPathDown(""), []byte{6, 9, 6, 10}},
-		"the node shuts down":       {true, true, errNodeStopped, []byte("\x06\x09\x06\x02\x19the node is shutting down")},
-		"the hold timer expires":    {true, true, errHoldTimer(time.Second), []byte{4, 0}},
-		"the speaker restarts":      {true, true, errStopped, nil},
-		"only the node has the bit": {true, false, errRemoved, []byte{6, 3}},
-		"only the router has it":    {false, true, errRemoved, []byte{6, 3}},
+		"the peer is removed":            {true, true, errRemoved, []byte{6, 9, 6, 3}},
+		"BFD goes down":                  {true, true, errPathDown(""), []byte{6, 9, 6, 10}},
+		"the node shuts down":            {true, true, errNodeStopped, []byte("\x06\x09\x06\x02\x19the node is shutting down")},
+		"the hold timer expires":         {true, true, errHoldTimer(time.Second), []byte{4, 0}},
+		"the speaker restarts":           {true, true, errStopped, nil},
+		"only the node sets the N bit":   {true, false, errRemoved, []byte{6, 3}},
+		"only the router sets the N bit": {false, true, errRemoved, []byte{6, 3}},
 	} {
 		node := openParams{asn: 64500, families: routerOpen.families, gracefulRestart: true, restartNotification: c.node}
 		router := routerOpenWith(func(o *openParams) { o.gracefulRestart, o.restartNotification = true, c.router })

@@ -83,7 +83,7 @@ func (o openParams) bytes() ([]byte, error) {
 	return m.Serialize()
 }
 
-// restartCapability sets the forwarding state bit, because the kernel forwards packets while the speaker restarts.
+// restartCapability returns the graceful restart capability. Its Forwarding State bit is set: the kernel forwards while the speaker restarts.
 func (o openParams) restartCapability() bgp.ParameterCapabilityInterface {
 	tuples := []*bgp.CapGracefulRestartTuple{}
 	for _, f := range o.families {
@@ -92,7 +92,7 @@ func (o openParams) restartCapability() bgp.ParameterCapabilityInterface {
 	return bgp.NewCapGracefulRestart(o.restarting, o.restartNotification, uint16(o.restartTime/time.Second), tuples)
 }
 
-// omit removes an encoded capability (RFC 5492, section 4). It returns false if the OPEN does not have the capability, or cannot do without it.
+// omit removes an encoded capability (RFC 5492, section 4). It returns false if the capability is not in the OPEN, or is mandatory.
 func (o *openParams) omit(capability []byte) bool {
 	before := *o
 	switch bgp.BGPCapabilityCode(capability[0]) {
@@ -207,7 +207,7 @@ func (o openParams) check(n negotiated, open *bgp.BGPOpen, p lb.Peer) *sessionEr
 	}
 	// BGP identifiers have to be unique only within an autonomous system (RFC 6286, section 2.2).
 	if open.ID.IsUnspecified() || n.internal && open.ID == o.routerID {
-		return errProtocol(code, bgp.BGP_ERROR_SUB_BAD_BGP_IDENTIFIER, nil, "the BGP identifier %s; this node's is %s", open.ID, o.routerID)
+		return errProtocol(code, bgp.BGP_ERROR_SUB_BAD_BGP_IDENTIFIER, nil, "the BGP identifier %s, which is zero or the same as this node's (%s)", open.ID, o.routerID)
 	}
 	if len(n.families) == 0 {
 		var missing []byte // RFC 5492, section 5

@@ -119,14 +119,14 @@ func TestUnsupportedCapabilityNotificationListsTheCapability(t *testing.T) {
 	}
 }
 
-// FuzzOpen checks that the speaker refuses an OPEN, or negotiates only what both sides support.
+// FuzzOpen checks that the speaker either refuses an OPEN or negotiates only what both sides support.
 func FuzzOpen(f *testing.F) {
 	f.Add(encodeOpen(routerOpen)[headerLength:])
 	f.Add(encodeOpen(routerOpenWith(func(o *openParams) { o.families, o.extendedNextHop, o.gracefulRestart = bothFamilies, true, true }))[headerLength:])
 	speaker := openParams{asn: 64500, routerID: netip.MustParseAddr("192.0.2.99"), holdTime: 90 * time.Second, families: bothFamilies, gracefulRestart: true}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if len(b) < 10 {
-			return // the transport refuses those
+			return // the transport refuses such short messages
 		}
 		got, err := speaker.negotiate(b, lb.Peer{MyASN: 64500, DynamicASN: lb.ExternalASN})
 		if err != nil {

@@ -25,7 +25,7 @@ import (
 // 0, because this node is not a default router.
 type routerDiscovery struct {
 	link string
-	// searching reports whether the session is down. Router solicitations are sent only while it is down.
+	// searching reports whether the session is down. Router solicitations are sent only while the session is down.
 	searching func() bool
 	updated   wake.Signal // signals a change of d.routers or d.problem
 
@@ -36,7 +36,7 @@ type routerDiscovery struct {
 }
 
 const (
-	// advertiseInterval is also FRR's default for unnumbered sessions.
+	// advertiseInterval is the interval between router advertisements. FRR has the same default for unnumbered sessions.
 	advertiseInterval = 10 * time.Second
 	// solicitInterval is the interval between router solicitations while the session is down. It equals MIN_DELAY_BETWEEN_RAS (RFC 4861, section 10).
 	solicitInterval = 3 * time.Second
@@ -52,7 +52,7 @@ func newRouterDiscovery(link string, searching func() bool) *routerDiscovery {
 	return &routerDiscovery{link: link, searching: searching, updated: wake.New()}
 }
 
-// updates returns a channel that signals that the router may have changed. For a numbered session, d is nil, and so is the channel.
+// updates returns a channel that signals that the router may have changed. For a numbered session, d is nil, and the result is nil.
 func (d *routerDiscovery) updates() <-chan struct{} {
 	if d == nil {
 		return nil
@@ -60,7 +60,7 @@ func (d *routerDiscovery) updates() <-chan struct{} {
 	return d.updated
 }
 
-// await waits for the router's address and returns it. While no router is known, it calls report with the reason.
+// await waits for the router's address and returns it. While no router is known, it calls the function report with the reason.
 func (d *routerDiscovery) await(ctx context.Context, report func(why string)) (netip.Addr, *sessionError) {
 	for {
 		router, problem := d.current()
@@ -104,8 +104,8 @@ func (d *routerDiscovery) add(router netip.Addr) bool {
 	return true
 }
 
-// acknowledge clears the signal d.updated, unless a second router is known. The second router may have replaced the first. The signal then
-// aborts the attempt to connect to the first router, which could waste seconds.
+// acknowledge clears the signal d.updated, unless a second router is known. The second router may have replaced the first, and dialing
+// the first could waste seconds. So the signal stays set, and aborts that attempt.
 func (d *routerDiscovery) acknowledge() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -118,8 +118,8 @@ func (d *routerDiscovery) acknowledge() {
 	}
 }
 
-// next forgets the router in use if another router is known, and returns the router to use now. Call it while the session is down. A
-// forgotten router is added again with its next advertisement.
+// next forgets the router in use if another router is known, and returns the router to use now. Call this method while the session is down.
+// A forgotten router is added again with its next advertisement.
 func (d *routerDiscovery) next() netip.Addr {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -208,8 +208,8 @@ func (d *routerDiscovery) readNeighborTable(link *net.Interface) {
 	}
 }
 
-// exchange sends advertisements at intervals and after solicitations, solicits routers while the session is down, and receives
-// their advertisements.
+// exchange sends advertisements, both at intervals and in answer to solicitations. It also solicits routers while the session is down, and
+// receives their advertisements.
 func (d *routerDiscovery) exchange(ctx context.Context, conn *ndp.Conn, link *net.Interface, own netip.Addr) error {
 	var advertised, solicited time.Time
 	for next := time.Now(); ; {
@@ -229,7 +229,7 @@ func (d *routerDiscovery) exchange(ctx context.Context, conn *ndp.Conn, link *ne
 		if err := conn.SetReadDeadline(earlier(next, now.Add(solicitInterval))); err != nil {
 			return err
 		}
-		if ctx.Err() != nil { // SetReadDeadline may have overwritten the past deadline that open sets when ctx ends
+		if ctx.Err() != nil { // SetReadDeadline may have overwritten the expired deadline that d.open sets when ctx ends
 			return context.Cause(ctx)
 		}
 		unaware, err := d.receive(conn, own)
@@ -270,7 +270,7 @@ func (d *routerDiscovery) advertise(conn *ndp.Conn, link *net.Interface) error {
 	return nil
 }
 
-// receive reads one message. unaware is true if the sender may not know this node yet, because it sent a solicitation or is a new router.
+// receive reads one message. The result unaware is true if the sender may not know this node yet: it sent a solicitation, or is a new router.
 func (d *routerDiscovery) receive(conn *ndp.Conn, own netip.Addr) (unaware bool, err error) {
 	packet := make([]byte, 64)
 	n, control, from, err := conn.ReadRaw(packet)

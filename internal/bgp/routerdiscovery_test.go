@@ -48,13 +48,13 @@ func TestRouterIsReplacedOnlyByOneThatAdvertisedItselfSince(t *testing.T) {
 		want      netip.Addr
 	}{
 		{"no router", nil, netip.Addr{}},
-		{"the first router", []netip.Addr{first}, first},
+		{"the first router advertises itself", []netip.Addr{first}, first},
 		{"the first router fails", nil, first},
-		{"a second router", []netip.Addr{first, second}, second},
-		{"the second fails, and the first is there again", []netip.Addr{first}, first},
-		{"two others", []netip.Addr{second, third}, second},
-		{"the next of them", nil, third},
-		{"none is left", nil, third},
+		{"a second router advertises itself", []netip.Addr{first, second}, second},
+		{"the second router fails, and the first is back", []netip.Addr{first}, first},
+		{"the second and the third router advertise themselves", []netip.Addr{second, third}, second},
+		{"the second router fails, and the third is known", nil, third},
+		{"the third router fails, and no other is known", nil, third},
 	} {
 		for _, router := range step.advertise {
 			d.add(router)
@@ -84,7 +84,7 @@ func TestAnswersToSolicitationsArePaced(t *testing.T) {
 	}
 }
 
-// The new router may advertise itself just before the session connects to the old one, which no longer answers.
+// The new router may advertise itself just before the session dials the old router, which no longer answers.
 func TestAnAttemptToConnectToAReplacedRouterEndsImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		speaker, peer := newPipeSpeaker(t, func(ctx context.Context, _ lb.Peer, _ netip.AddrPort) (net.Conn, error) {

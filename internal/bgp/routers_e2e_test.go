@@ -18,7 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/nstest"
 )
 
-// The tests with the build tag e2e need root, iproute2, frr and bird2. Each has a new router in its own network namespace:
+// The tests with the build tag e2e need root, iproute2, frr and bird2. Each test starts a new router in a separate network namespace:
 //
 //	namespace of the test process            namespace bgp-PID
 //	lan0 192.0.2.1, 2001:db8::1   ── veth ──   lan1 192.0.2.2, 2001:db8::2, FRR or BIRD
@@ -42,7 +42,7 @@ func deleteRouterNamespace() { _ = exec.Command("ip", "netns", "delete", routerN
 func createRouterNamespace(t testing.TB) {
 	t.Helper()
 	deleteRouterNamespace()
-	_ = exec.Command("ip", "link", "delete", "lan0").Run() // the kernel deletes a namespace later
+	_ = exec.Command("ip", "link", "delete", "lan0").Run() // the kernel deletes a namespace and its links asynchronously
 	runAll(t, "ip netns add "+routerNamespace, "ip -n "+routerNamespace+" link set lo up")
 	createLink(t)
 	configureLink(t, "address add 192.0.2.2/24 dev lan1")
@@ -79,7 +79,7 @@ type daemon struct {
 	output bytes.Buffer
 }
 
-// Write receives the output.
+// Write collects the daemon's output.
 func (d *daemon) Write(p []byte) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -127,7 +127,7 @@ type frr struct {
 // startFRR starts FRR with the lines in its section "router bgp 64512".
 func startFRR(t testing.TB, lines string) *frr { return startFRROnPort(t, "179", lines) }
 
-// startFRROnPort starts FRR with another port for BGP; 0 means that FRR only opens connections.
+// startFRROnPort starts FRR with the given BGP port. With port 0, FRR does not listen, and only opens connections.
 func startFRROnPort(t testing.TB, port, lines string) *frr {
 	t.Helper()
 	createRouterNamespace(t)
@@ -226,7 +226,7 @@ func awaitOutput(t testing.TB, run func() string, texts []string) {
 	}, &output)
 }
 
-// await waits until the condition is true. If it fails, it prints the outputs.
+// await waits until the condition is true. On a timeout, it logs the outputs and fails the test.
 func await(t testing.TB, what string, condition func() bool, outputs ...*string) {
 	t.Helper()
 	for deadline := time.Now().Add(timeout); !condition(); time.Sleep(50 * time.Millisecond) {

@@ -22,11 +22,11 @@ type session struct {
 	stop  context.CancelCauseFunc
 	ended chan struct{} // closed after the last connection has ended
 
-	updated  wake.Signal      // desired has changed
+	updated  wake.Signal      // the field desired has changed
 	retryNow wake.Signal      // connect without a pause
-	probe    wake.Signal      // check whether the router still knows the established connection
+	probe    wake.Signal      // check whether the router still has the established connection
 	incoming chan net.Conn    // the last connection that the router has opened, until the session uses or refuses it
-	routers  *routerDiscovery // finds the router of an unnumbered session; else nil
+	routers  *routerDiscovery // finds the router of an unnumbered session; nil for other sessions
 
 	mu      sync.Mutex
 	desired lb.Session
@@ -58,7 +58,7 @@ func (s *session) inherit(previous *session) {
 	s.status.inherit(previous.status, sameRouter(before, now), initialPathError(before) == initialPathError(now))
 }
 
-// set updates the routes, and the peer options that can change without a new connection.
+// set updates the routes, and those peer options that can change without a new connection.
 func (s *session) set(desired lb.Session) {
 	s.mu.Lock()
 	changed := !s.desired.Equal(desired)
@@ -82,7 +82,7 @@ func (s *session) routes() []lb.Route {
 	return s.desired.Routes
 }
 
-// router returns the address of the router. It is invalid while the router of an unnumbered session is unknown.
+// router returns the address of the router. The address is invalid while the router of an unnumbered session is unknown.
 func (s *session) router() netip.Addr { return s.status.snapshot().Address.Unmap() }
 
 func (s *session) setRouter(address netip.Addr) {

@@ -25,7 +25,7 @@ type pipeRouter struct {
 	open openParams
 
 	mu             sync.Mutex
-	current, most  int // open connections, now and at most
+	current, most  int // the current and the highest number of open connections
 	connected      []time.Time
 	lastConnection net.Conn // the router's end
 }
@@ -76,7 +76,7 @@ func (c *pipeConn) Close() error {
 	return c.Conn.Close()
 }
 
-// newPipeSpeaker returns a speaker that uses the dial function, and a peer without hold time.
+// newPipeSpeaker returns a peer with a hold time of 0, and a speaker that uses the dial function.
 func newPipeSpeaker(t *testing.T, dial func(context.Context, lb.Peer, netip.AddrPort) (net.Conn, error)) (*Speaker, lb.Peer) {
 	s := newSpeaker(t)
 	s.kernel.dial = dial
@@ -140,7 +140,7 @@ func TestNextHopsFollowTheAddressesOfTheInterface(t *testing.T) {
 	})
 }
 
-// BFD usually comes up just after the session, which must not skip the pause after a later failure.
+// BFD usually comes up just after the BGP session. This event must not make the session skip the pause after a later failure.
 func TestPathUpDuringASessionDoesNotSkipALaterPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, r, _ := establishPipe(t)
@@ -156,7 +156,7 @@ func TestPathUpDuringASessionDoesNotSkipALaterPause(t *testing.T) {
 	})
 }
 
-// The router may have stopped to run BFD (RFC 5882, section 4.1).
+// The router may have stopped running BFD (RFC 5882, section 4.1).
 func TestBFDKeepsTheSessionDownForALimitedTime(t *testing.T) {
 	for strict, want := range map[bool]int{false: 2, true: 1} {
 		synctest.Test(t, func(t *testing.T) {
@@ -229,7 +229,7 @@ func TestBFDStrictOfAnExistingPeer(t *testing.T) {
 	})
 }
 
-// A router that was replaced has another link-local address. BFD has reported only that the path to the old one is down.
+// The new router has a different link-local address. BFD has reported only that the path to the old router is down.
 func TestUnnumberedSessionFollowsAReplacedRouter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &pipeRouter{open: routerOpenWith(func(o *openParams) { o.families = bothFamilies })}
@@ -255,7 +255,7 @@ func TestUnnumberedSessionFollowsAReplacedRouter(t *testing.T) {
 	})
 }
 
-// Another host on the link may advertise itself, too, for example a second router without BGP. BFD needs seconds to reach the right one.
+// Another host on the link may advertise itself, too, for example a second router without BGP. BFD needs seconds to reach the right router.
 func TestStrictUnnumberedSessionWithTwoAdvertisingRouters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &pipeRouter{open: routerOpenWith(func(o *openParams) { o.families = bothFamilies })}
@@ -319,7 +319,7 @@ func TestAttemptToConnectToAReplacedRouterEnds(t *testing.T) {
 	})
 }
 
-// A router that answers BFD but does not forward makes echo packets fail each time that BFD comes up.
+// If a router answers BFD control packets but does not forward, the Echo function fails every time BFD comes up.
 func TestASessionThatBFDEndsAgainAndAgainIsRetriedSlowly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, r, _ := establishPipe(t)
@@ -329,8 +329,8 @@ func TestASessionThatBFDEndsAgainAndAgainIsRetriedSlowly(t *testing.T) {
 			s.PathUp("tor")
 			synctest.Wait()
 		}
-		if n := len(r.connectedAt()); n < 3 || n > 50 { // connectTime of the peer is a second
-			t.Errorf("%d connections in 100 failures of BFD, want one each second", n)
+		if n := len(r.connectedAt()); n < 3 || n > 50 { // the peer's connectTime is 1 s
+			t.Errorf("%d connections during 100 BFD failures, want one per second", n)
 		}
 	})
 }

@@ -27,7 +27,7 @@ type Config struct {
 	NodeStops func() bool
 }
 
-// Speaker keeps the BGP sessions of this node.
+// Speaker maintains the BGP sessions of this node.
 type Speaker struct {
 	logger    log.Logger
 	id        netip.Addr // the BGP identifier
@@ -58,7 +58,7 @@ type kernel struct {
 // recovers sooner from a router that hangs.
 const handshakeTimeout = 30 * time.Second
 
-// New returns a Speaker. It does not connect before Start.
+// New returns a Speaker. The Speaker opens no connections until Start is called.
 func New(logger log.Logger, c Config) *Speaker {
 	return &Speaker{
 		logger:         logger,
@@ -102,7 +102,7 @@ func (s *Speaker) Start(ctx context.Context) error {
 	return nil
 }
 
-// run starts a session after the previous session with the same router has ended. A router treats two connections from one
+// run starts a session, but first waits for the end of the previous session with the same router. A router treats two connections from one
 // address as a collision.
 func (s *Speaker) run(session, previous *session) {
 	s.running.Go(func() {
@@ -114,7 +114,7 @@ func (s *Speaker) run(session, previous *session) {
 	})
 }
 
-// Set replaces the desired state: the sessions of this node, with the routes for each peer. Only differences have an effect.
+// Set replaces the desired state: the sessions of this node, with the routes for each peer. Only the differences are applied.
 // Set does not block, and may be called from any goroutine. The Speaker keeps the slices, so the caller must not change them.
 func (s *Speaker) Set(sessions []lb.Session) {
 	s.mu.Lock()
@@ -211,11 +211,11 @@ func (s *Speaker) States() []lb.SessionState {
 	return states
 }
 
-// Changed signals that States has changed. Message counters do not count as a change.
+// Changed signals that the result of States has changed. Changes of the message counters are not signaled.
 func (s *Speaker) Changed() <-chan struct{} { return s.changed }
 
 // PathDown closes the session with a peer immediately, because BFD reports that the path is down. The session stays down until PathUp is
-// called. Without bfdStrict, it stays down for at most maxPathWait. The diagnostic comes from BFD. Peers without a session are ignored.
+// called. Without bfdStrict, it stays down for at most maxPathWait. diagnostic is BFD's reason. Peers without a session are ignored.
 func (s *Speaker) PathDown(p lb.PeerName, diagnostic string) {
 	if session := s.session(p); session != nil {
 		session.setPathDown(errPathDown(diagnostic))

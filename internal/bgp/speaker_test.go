@@ -62,7 +62,7 @@ func awaitState(t testing.TB, s *Speaker, peer lb.PeerName, condition func(lb.Se
 		}
 		select {
 		case <-s.Changed():
-		case <-time.After(100 * time.Millisecond): // the counters do not signal
+		case <-time.After(100 * time.Millisecond): // Changed does not signal changes of the counters
 		case <-deadline:
 			t.Fatalf("timeout waiting for the session with %s: %+v", peer, s.States())
 		}
@@ -94,8 +94,8 @@ func TestReasonWhySessionIsDown(t *testing.T) {
 		change       func(*lb.Peer)
 		reason       lb.Reason
 		text         string
-		notification uint8         // the code that the router receives; 0 is not checked
-		handshake    time.Duration // limit for the router's messages; 0 is the default, which also a slow machine meets
+		notification uint8         // the NOTIFICATION code that the router must receive; 0 skips the check
+		handshake    time.Duration // the handshake timeout; 0 selects the default, which is long enough for a slow machine
 	}{
 		{name: "no router listens", reason: lb.ConnectionRefused, text: "connection refused"},
 		{
@@ -169,7 +169,7 @@ func TestReasonWhySessionIsDown(t *testing.T) {
 			reason: lb.WrongASN, text: "this node's ASN 64500 (the router's ASN is 64512)",
 		},
 		{
-			name: "no KEEPALIVE after an OPEN without hold time", router: sends(encodeOpen(routerOpenWith(func(o *openParams) { o.holdTime = 0 }))),
+			name: "no KEEPALIVE after an OPEN with hold time 0", router: sends(encodeOpen(routerOpenWith(func(o *openParams) { o.holdTime = 0 }))),
 			reason: lb.HoldTimerExpired, text: "the router sent nothing for 200ms", notification: 4, handshake: 200 * time.Millisecond,
 		},
 		{
@@ -199,7 +199,7 @@ func TestReasonWhySessionIsDown(t *testing.T) {
 			s.Set([]lb.Session{{Peer: p}})
 			run(t, s)
 			if st := awaitState(t, s, "tor", down(c.reason)); !strings.Contains(st.LastError, c.text) {
-				t.Errorf("the last error is %q, want %q in it", st.LastError, c.text)
+				t.Errorf("the last error is %q, want it to contain %q", st.LastError, c.text)
 			}
 			if c.notification != 0 {
 				if got := <-notifications; got != c.notification {
@@ -266,7 +266,7 @@ func TestNoNotificationBeforeGracefulRestart(t *testing.T) {
 	}
 }
 
-// With graceful restart, the router would keep the routes of a neighbor that never comes back.
+// Without a NOTIFICATION, a router with graceful restart would keep the routes of a neighbor that never comes back.
 func TestNotificationWhenThePeerChanges(t *testing.T) {
 	for _, c := range []struct {
 		name   string

@@ -25,7 +25,7 @@ type status struct {
 	state lb.SessionState
 	// routes is the number of routes that the router should have.
 	routes int
-	// pathDown is set while BFD reports that the path is down. The state is then Idle, whatever the connection does.
+	// pathDown is set while BFD reports that the path is down. During that time, the state is Idle, whatever the connection does.
 	pathDown *sessionError
 	// everEstablished is true once this process has established a session with the router.
 	everEstablished bool
@@ -117,7 +117,7 @@ func (s *status) enter(status lb.SessionStatus) {
 	})
 }
 
-// wait records why the session does not try to connect yet.
+// wait records why the session is not trying to connect yet.
 func (s *status) wait(reason lb.Reason, text string) {
 	s.update(func(state *lb.SessionState) { state.Status, state.DownReason, state.LastError = lb.Idle, reason, text })
 }
@@ -156,7 +156,7 @@ func (s *status) setRoutes(routes int) {
 	s.update(func(*lb.SessionState) { s.routes = routes })
 }
 
-// setAdvertised records how many routes the router has, and how many are pending. The router gets no routes of omittedFamily, if it is set.
+// setAdvertised records how many routes the router has, and how many are pending. If omittedFamily is set, the router gets no routes of that family.
 func (s *status) setAdvertised(advertised, pending int, omittedFamily string) {
 	s.update(func(state *lb.SessionState) {
 		state.Advertised, state.Pending, state.OmittedFamily = advertised, pending, omittedFamily
@@ -168,7 +168,7 @@ func (s *status) setPathDown(err *sessionError) {
 	s.update(func(*lb.SessionState) { s.pathDown = err })
 }
 
-// setListenProblem records why this node cannot accept connections from the router. The problem is empty if listening works or is not needed.
+// setListenProblem records why this node cannot accept connections from the router. Pass "" if listening works or is not needed.
 func (s *status) setListenProblem(problem string) {
 	if problem != "" && problem != s.snapshot().ListenProblem {
 		level.Error(s.logger).Log("msg", "cannot accept connections from the router", "error", problem)

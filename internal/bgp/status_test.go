@@ -12,7 +12,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// Operators see why the router does not want the session, also after it has refused more connections.
+// Operators still see why the router ended the session, even after the router has refused further connections.
 func TestTheCauseRemainsUntilTheSessionIsEstablished(t *testing.T) {
 	c := connection{session: &session{status: newStatus(log.NewNopLogger(), wake.New(), lb.Session{})}}
 	const maxPrefixes, rejected = 1, 5
@@ -25,16 +25,16 @@ func TestTheCauseRemainsUntilTheSessionIsEstablished(t *testing.T) {
 		reason lb.Reason
 		text   string
 	}{
-		{"refused before anything else", refused, lb.ConnectionRefused, "connection refused"},
+		{"the router refuses the first connection", refused, lb.ConnectionRefused, "connection refused"},
 		{"too many prefixes", cause, lb.NotificationReceived, cause.text},
 		{"the router closes the next connection", connectionError("read", io.EOF), lb.NotificationReceived, cause.text},
-		{"it rejects one", c.notificationReceived([]byte{6, rejected}), lb.NotificationReceived, cause.text},
-		{"its port is closed", refused, lb.NotificationReceived, cause.text + "; now it refuses connections"},
-		{"its port is still closed", refused, lb.NotificationReceived, cause.text + "; now it refuses connections"},
-		{"its port is open again", connectionError("read", syscall.ECONNRESET), lb.NotificationReceived, cause.text},
+		{"the router rejects a connection with a NOTIFICATION", c.notificationReceived([]byte{6, rejected}), lb.NotificationReceived, cause.text},
+		{"the router's port is closed", refused, lb.NotificationReceived, cause.text + "; now it refuses connections"},
+		{"the router's port is still closed", refused, lb.NotificationReceived, cause.text + "; now it refuses connections"},
+		{"the router's port is open again", connectionError("read", syscall.ECONNRESET), lb.NotificationReceived, cause.text},
 		{"the router is gone", dialError(syscall.EHOSTUNREACH, lb.Peer{}, true), lb.NoRoute, "no route to host"},
-		{"it expects another ASN", wrongASN, lb.WrongASN, wrongASN.text},
-		{"it resets the next connection", connectionError("read", syscall.ECONNRESET), lb.WrongASN, wrongASN.text},
+		{"the router expects another ASN", wrongASN, lb.WrongASN, wrongASN.text},
+		{"the router resets the next connection", connectionError("read", syscall.ECONNRESET), lb.WrongASN, wrongASN.text},
 		{"too many prefixes again", cause, lb.NotificationReceived, cause.text},
 		{"established", nil, "", cause.text},
 		{"a new failure", connectionError("read", errors.New("new")), lb.ConnectionLost, "read: new"},

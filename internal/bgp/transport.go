@@ -35,7 +35,7 @@ const (
 	maxMessageLength = 4096
 	// minSendHoldTime is the default of RFC 9687, section 3.1.
 	minSendHoldTime = 8 * time.Minute
-	// closeTimeout limits how long it takes to send a last message and to wait for the router to read it.
+	// closeTimeout limits the total time for sending the last message and waiting for the router to read it.
 	closeTimeout = 500 * time.Millisecond
 )
 
@@ -43,7 +43,7 @@ func newTransport(conn net.Conn, status *status) *transport {
 	return &transport{conn: conn, status: status, from: bufio.NewReaderSize(conn, 16<<10), sendHoldTime: minSendHoldTime}
 }
 
-// interruptAfter makes reads and writes fail when ctx ends. It returns a channel that is closed once they have been interrupted.
+// interruptAfter makes reads and writes fail when ctx ends. The returned channel is closed after this interruption.
 func (t *transport) interruptAfter(ctx context.Context) <-chan struct{} {
 	interrupted := make(chan struct{})
 	context.AfterFunc(ctx, func() {

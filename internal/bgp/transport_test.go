@@ -17,7 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// After a message that was sent in part, the speaker cannot send a NOTIFICATION. After one that was not sent, it can.
+// The speaker cannot send a NOTIFICATION after a partly sent message. If no byte of the message was sent, a NOTIFICATION is still possible.
 func TestTruncatedMessage(t *testing.T) {
 	speakerEnd, routerEnd := net.Pipe()
 	defer routerEnd.Close()
@@ -49,7 +49,7 @@ func TestIPv6ConnectionsDoNotUseTemporaryAddresses(t *testing.T) {
 	}
 }
 
-// Without hold time, only the kernel can detect that a router is dead.
+// With a hold time of 0, only the kernel can detect that a router is dead.
 func TestTCPKeepaliveReplacesTheHoldTimer(t *testing.T) {
 	for holdTime, want := range map[time.Duration]int{0: 1, 90 * time.Second: 0} {
 		router := startFakeRouter(t, "127.0.0.9", readOnly)
@@ -80,7 +80,7 @@ func TestTCPKeepaliveReplacesTheHoldTimer(t *testing.T) {
 	}
 }
 
-// bytesConn is a connection from which the bytes can be read.
+// bytesConn is a connection that reads from a bytes.Reader.
 type bytesConn struct {
 	net.Conn
 	*bytes.Reader
@@ -88,7 +88,7 @@ type bytesConn struct {
 
 func (c bytesConn) Read(b []byte) (int, error) { return c.Reader.Read(b) }
 
-// FuzzMessages checks that the transport returns messages of valid lengths with their content, or refuses them.
+// FuzzMessages checks that the transport either refuses a message, or returns it with a valid length and an unchanged body.
 func FuzzMessages(f *testing.F) {
 	f.Add(slices.Concat(encodeOpen(routerOpen), keepalive, rawMessage(bgp.BGP_MSG_UPDATE, 100), rawMessage(bgp.BGP_MSG_NOTIFICATION, 2, 6, 2)))
 	f.Add(rawMessage(bgp.BGP_MSG_ROUTE_REFRESH, 4, 0, 1, 0, 1))

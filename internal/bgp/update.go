@@ -76,7 +76,7 @@ func serialize(m *bgp.BGPMessage, err error) ([]byte, error) {
 	return m.Serialize()
 }
 
-// chunks splits prefixes so that each chunk fits into one message with attributes of the given length.
+// chunks splits prefixes so that each chunk fits into one message together with the path attributes. attributes is their length in bytes.
 func chunks(prefixes []netip.Prefix, f bgp.Family, attributes int) iter.Seq[[]netip.Prefix] {
 	const overhead = 64 // the header, the length fields, and MP_REACH_NLRI with the longest next hop
 	perPrefix := 5
@@ -149,7 +149,7 @@ func (e *encoder) attributes(a lb.Attributes) []bgp.PathAttributeInterface {
 	return out
 }
 
-// linkBandwidth returns the community from which routers derive weights (RFC 10005). It is transitive, because routers ignore
+// linkBandwidth returns the community from which routers derive weights (RFC 10005). The community is transitive, because routers ignore
 // non-transitive communities from external peers.
 func (e *encoder) linkBandwidth(weight int) bgp.ExtendedCommunityInterface {
 	const unit = 125_000 // 1 Mbit/s in bytes per second. FRR uses the same unit for one path
@@ -167,7 +167,7 @@ func localPref(a lb.Attributes) uint32 {
 	return cmp.Or(a.LocalPref, defaultLocalPref)
 }
 
-// asPath returns AS_PATH, and AS4_PATH for a router without 4-octet AS numbers (RFC 6793, section 4.2.2). The path is empty
+// asPath returns AS_PATH. It adds AS4_PATH if needed for a router without 4-octet AS numbers (RFC 6793, section 4.2.2). The path is empty
 // for internal peers, because a router would treat its own AS number in the path as a loop.
 func (e *encoder) asPath(prepend int) []bgp.PathAttributeInterface {
 	if e.negotiated.internal {

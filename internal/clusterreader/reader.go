@@ -25,7 +25,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Reader reads the objects that the user may read. For any other kind, it returns an empty list and records the kind in Cluster.Unreadable.
+// Reader reads objects from the cluster. If the user may not read a kind, the Reader returns an empty list and records the kind in Cluster.Unreadable.
 type Reader struct {
 	client.WithWatch
 	// User is the namespace of the user. If the user may not list all Services, the Reader lists only the Services in this namespace.
@@ -155,7 +155,7 @@ func Service(svc *corev1.Service) diagnosis.Service {
 	}
 }
 
-// WhyIgnored returns why Herald does not handle a Service, or "". class is the loadBalancerClass that Herald handles. If known is false,
+// WhyIgnored returns why Herald ignores a Service, or "" if Herald handles it. class is the loadBalancerClass that Herald handles. If known is false,
 // WhyIgnored does not check the class.
 func WhyIgnored(svc *corev1.Service, class string, known bool) string {
 	switch {
@@ -171,7 +171,7 @@ func WhyIgnored(svc *corev1.Service, class string, known bool) string {
 	return fmt.Sprintf("its loadBalancerClass is %s, but Herald handles only the class %s", *svc.Spec.LoadBalancerClass, class)
 }
 
-// AddAnnouncements reads which nodes announce each Service. With a key, it reads this only for that Service.
+// AddAnnouncements reads which nodes announce each Service. If a key is given, it reads only the announcements of that Service.
 func (r *Reader) AddAnnouncements(ctx context.Context, only ...lb.ServiceKey) error {
 	options := []client.ListOption{client.InNamespace(r.Cluster.Namespace)}
 	for _, key := range only {
@@ -199,7 +199,7 @@ func (r *Reader) AddAnnouncements(ctx context.Context, only ...lb.ServiceKey) er
 	return nil
 }
 
-// AddEndpoints reads the endpoints of all Services. With a key, it reads only the endpoints of that Service.
+// AddEndpoints reads the endpoints of all Services. If a key is given, it reads only the endpoints of that Service.
 func (r *Reader) AddEndpoints(ctx context.Context, only ...lb.ServiceKey) error {
 	var options []client.ListOption
 	for _, key := range only {

@@ -13,7 +13,7 @@ import (
 
 // watchable is a list that the Reader has read, with the resource version at which a watch starts.
 type watchable struct {
-	kind    client.ObjectList // without objects
+	kind    client.ObjectList // an empty list of the same type
 	options []client.ListOption
 	version string
 }

@@ -62,7 +62,7 @@ func TestLastValidVersionOfBGPObjects(t *testing.T) {
 			func(o *config.Objects) { o.Secrets = nil }, "192.0.2.1", 64512<<16 | 100, "hunter2", 3,
 			[]lb.Problem{verbatim("BGPPeer tor", "spec.passwordSecret", "parsing peer tor secret ref not found for peer config \"metallb-system\"/\"tor\"\nfailed to parse peer tor password secret")},
 		},
-		"the alias gets another value": {
+		"the alias gets a new value": {
 			func(o *config.Objects) { o.Communities = []v1beta1.Community{aliases("ours", "web=64512:200")} },
 			"192.0.2.1", 64512<<16 | 200, "hunter2", 3, nil,
 		},
@@ -75,7 +75,7 @@ func TestLastValidVersionOfBGPObjects(t *testing.T) {
 			"192.0.2.1", 64512<<16 | 100, "hunter2", 3,
 			[]lb.Problem{problem("Community ours", "spec.communities[0].value", "invalid community format: 64512")},
 		},
-		"an older peer changes to the same router": {
+		"an older peer now uses the same router": {
 			func(o *config.Objects) {
 				o.Peers = append(o.Peers, peer("older", "192.0.2.1", peerCreated(-time.Hour)))
 			}, "192.0.2.1", 64512<<16 | 100, "hunter2", 3,
@@ -95,7 +95,7 @@ func TestLastValidVersionOfBGPObjects(t *testing.T) {
 			}, "192.0.2.1", 64512<<16 | 100, "hunter2", 3,
 			[]lb.Problem{problem("BGPAdvertisement wan", "spec.aggregationLength", "invalid aggregation length 16: prefix 24 in this pool is more specific than the aggregation length for addresses 192.0.2.0/24")},
 		},
-		"an older advertisement changes to another localPref": {
+		"an older advertisement now has a conflicting localPref": {
 			func(o *config.Objects) {
 				o.BGPAdvertisements = append(o.BGPAdvertisements, later(-time.Hour, bgp("zealous", v1beta1.BGPAdvertisementSpec{LocalPref: 100})))
 			}, "192.0.2.1", 64512<<16 | 100, "hunter2", 3,

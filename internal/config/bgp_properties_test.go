@@ -16,7 +16,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// addRandomBGP uses a few names and addresses, so that objects often conflict, and some are invalid.
+// addRandomBGP adds random BGP objects, some of them invalid. It uses only a few names and addresses, so that the objects often conflict.
 func addRandomBGP(r *rand.Rand, o *config.Objects) {
 	for i := range r.IntN(4) {
 		o.Peers = append(o.Peers, randomPeer(r, fmt.Sprintf("peer-%d", i)))
@@ -81,7 +81,7 @@ func hasBGP(c lb.Config, name string) bool {
 	return slices.ContainsFunc(c.BGPAdvertisements, func(a lb.BGPAdvertisement) bool { return a.Name == name })
 }
 
-// checkBGPUsed checks that every peer and advertisement is used or has a problem. With some problems, it is both.
+// checkBGPUsed checks that every peer and advertisement is used or has a problem. It ignores problems that leave an object partly in use.
 func checkBGPUsed(t *testing.T, o config.Objects) {
 	t.Helper()
 	o.Node = ""
@@ -101,7 +101,7 @@ func checkBGPUsed(t *testing.T, o config.Objects) {
 	}
 }
 
-// A node has only one session with a router, and only peers that select the node.
+// A node has at most one session with each router. The configuration of a node contains only the peers that select this node.
 func TestSessionsInUseAreDistinct(t *testing.T) {
 	for seed := range uint64(rounds) {
 		r := rand.New(rand.NewPCG(seed, 3))
@@ -134,7 +134,7 @@ func TestParseTwiceChangesNothing(t *testing.T) {
 		if diff := cmp.Diff(parts(first), parts(again), byValue); diff != "" {
 			t.Errorf("configuration (-first +second time):\n%s", diff)
 		}
-		// An invalid object may have further problems by now, with the versions in use.
+		// The second Parse may find more problems in an invalid object, because it conflicts with the versions that are now in use.
 		if diff := cmp.Diff(withProblems(problems), withProblems(same)); diff != "" {
 			t.Errorf("objects with problems (-first +second time):\n%s", diff)
 		}
@@ -200,7 +200,7 @@ func withMistakes(r *rand.Rand, o config.Objects) config.Objects {
 	return o
 }
 
-// FuzzPeer puts random values into the fields of a peer, next to a valid one.
+// FuzzPeer puts random values into the fields of a peer, and parses it together with a valid peer.
 func FuzzPeer(f *testing.F) {
 	f.Add("192.0.2.1", "", "", "", "", "", "", uint32(64512), uint32(64513), int64(0), int64(0), int64(0))
 	f.Add("", "eth1", "2001:db8::2", "192.0.2.10", "internal", "hunter2", "red", uint32(1), uint32(0), int64(9e9), int64(3e9), int64(1e9))

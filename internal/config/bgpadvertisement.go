@@ -85,7 +85,7 @@ func parseAttributes(r *objectReport, s v1beta1.BGPAdvertisementSpec, refs refer
 		r.add("spec.asPathPrepend", "%d is not between 0 and %d", a.Prepend, maxPrepend)
 	}
 	if len(s.Communities) > maxCommunities {
-		r.add("spec.communities", "%d communities are more than the allowed %d", len(s.Communities), maxCommunities)
+		r.add("spec.communities", "%d communities are too many: the maximum is %d", len(s.Communities), maxCommunities)
 	}
 	r.checkDuplicates("spec.communities", s.Communities)
 	for i, text := range s.Communities {

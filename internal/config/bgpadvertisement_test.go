@@ -96,7 +96,7 @@ func TestProblemsOfBGPAdvertisements(t *testing.T) {
 		"a service selector given twice":            {v1beta1.BGPAdvertisementSpec{ServiceSelectors: selecting("a=b", "a=b")}, "spec.serviceSelectors[1]", `duplicate definition of selector "a=b"`},
 		"a peer named twice":                        {v1beta1.BGPAdvertisementSpec{Peers: []string{"a", "b", "a"}}, "spec.peers[2]", `duplicate definition of "a"`},
 		"a community given twice":                   {v1beta1.BGPAdvertisementSpec{Communities: []string{"1:1", "1:1"}}, "spec.communities[1]", `duplicate definition of "1:1"`},
-		"too many communities":                      {v1beta1.BGPAdvertisementSpec{Communities: many}, "spec.communities", "64 communities are more than the allowed 63"},
+		"too many communities":                      {v1beta1.BGPAdvertisementSpec{Communities: many}, "spec.communities", "64 communities are too many: the maximum is 63"},
 		"an aggregation length above 32":            {v1beta1.BGPAdvertisementSpec{AggregationLength: new(int32(33))}, "spec.aggregationLength", "invalid aggregation length 33 for IPv4: it must be 1 to 32"},
 		"an aggregation length of 0":                {v1beta1.BGPAdvertisementSpec{AggregationLength: new(int32(0))}, "spec.aggregationLength", "invalid aggregation length 0 for IPv4: it must be 1 to 32"},
 		"an IPv6 aggregation length above 128":      {v1beta1.BGPAdvertisementSpec{AggregationLengthV6: new(int32(129))}, "spec.aggregationLengthV6", "invalid aggregation length 129 for IPv6: it must be 0 to 128"},
@@ -104,7 +104,7 @@ func TestProblemsOfBGPAdvertisements(t *testing.T) {
 		"serviceSelectors with aggregationLengthV6": {v1beta1.BGPAdvertisementSpec{ServiceSelectors: selecting("a=b"), AggregationLengthV6: new(int32(64))}, "spec.serviceSelectors", exclusive},
 		"too many prepended ASNs":                   {v1beta1.BGPAdvertisementSpec{ASPathPrepend: 11}, "spec.asPathPrepend", "11 is not between 0 and 10"},
 		"a negative number of prepended ASNs":       {v1beta1.BGPAdvertisementSpec{ASPathPrepend: -1}, "spec.asPathPrepend", "-1 is not between 0 and 10"},
-		"an unknown kind of weights":                {v1beta1.BGPAdvertisementSpec{Weighted: "links"}, "spec.weighted", `"links" is not supported: the only value is endpoints`},
+		"an unknown value of spec.weighted":         {v1beta1.BGPAdvertisementSpec{Weighted: "links"}, "spec.weighted", `"links" is not supported: the only value is endpoints`},
 		"an invalid selector":                       {v1beta1.BGPAdvertisementSpec{NodeSelectors: invalidSelector()}, "spec.nodeSelectors[0]", `invalid label selector: "Resembles" is not a valid label selector operator`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -116,7 +116,7 @@ func TestProblemsOfBGPAdvertisements(t *testing.T) {
 	}
 }
 
-// An advertisement is not used for pools that conflict with it, but is used for the others.
+// An advertisement that conflicts with some pools is still used for its other pools.
 func TestAdvertisementsAndPools(t *testing.T) {
 	const localPref = "localPref 200 contradicts localPref 100 of advertisement old, which advertises the same prefixes of pool %s"
 	wide := pool("wide", "203.0.113.0/24")
@@ -145,30 +145,30 @@ func TestAdvertisementsAndPools(t *testing.T) {
 
 	for name, tc := range map[string]struct {
 		addresses []string
-		// old is the older advertisement; the test checks the problems of new.
+		// The test checks the problems of the newer advertisement.
 		old, new v1beta1.BGPAdvertisementSpec
 		field    string
 		message  string
 	}{
-		"an aggregation length shorter than the pool": {
+		"an aggregation length shorter than the pool's prefix": {
 			[]string{"1.1.1.0/28"},
 			preferring(0), preferring(0, length(26)),
 			"spec.aggregationLength", "invalid aggregation length 26: prefix 28 in this pool is more specific than the aggregation length for addresses 1.1.1.0/28",
 		},
-		"the prefix length of the pool":  {[]string{"1.1.1.0/28"}, preferring(0), preferring(0, length(28)), "", ""},
-		"a pool with host bits":          {[]string{"1.1.1.5/28"}, preferring(0), preferring(0, length(28)), "", ""},
-		"the shortest prefix of a range": {[]string{"1.1.1.1-1.1.1.130"}, preferring(0), preferring(0, length(26)), "", ""},
+		"an aggregation length equal to the pool's prefix":              {[]string{"1.1.1.0/28"}, preferring(0), preferring(0, length(28)), "", ""},
+		"a pool with host bits":                                         {[]string{"1.1.1.5/28"}, preferring(0), preferring(0, length(28)), "", ""},
+		"an aggregation length equal to the shortest prefix of a range": {[]string{"1.1.1.1-1.1.1.130"}, preferring(0), preferring(0, length(26)), "", ""},
 		"an aggregation length shorter than the shortest prefix of a range": {
 			[]string{"1.1.1.1-1.1.1.130"},
 			preferring(0), preferring(0, length(25)),
 			"spec.aggregationLength", "invalid aggregation length 25: prefix 26 in this pool is more specific than the aggregation length for addresses 1.1.1.1-1.1.1.130",
 		},
-		"an aggregation length shorter than one of several ranges": {
+		"an aggregation length shorter than the prefix of one of several ranges": {
 			[]string{"1.1.1.0/24", "1.1.2.0/30"},
 			preferring(0), preferring(0, length(24)),
 			"spec.aggregationLength", "invalid aggregation length 24: prefix 30 in this pool is more specific than the aggregation length for addresses 1.1.2.0/30",
 		},
-		"an IPv6 aggregation length shorter than the pool": {
+		"an IPv6 aggregation length shorter than the pool's prefix": {
 			[]string{"1.1.1.0/28", "2001:db8::/120"},
 			preferring(0), preferring(0, lengthV6(64)),
 			"spec.aggregationLengthV6", "invalid aggregation length 64: prefix 120 in this pool is more specific than the aggregation length for addresses 2001:db8::/120",
@@ -183,10 +183,10 @@ func TestAdvertisementsAndPools(t *testing.T) {
 		"different localPref in a dual-stack pool, only IPv4 aggregation lengths differ": {[]string{"1.1.1.0/24", "2001:db8::/64"}, preferring(100), preferring(200, length(24)), "spec.localPref", fmt.Sprintf(localPref, "narrow")},
 		"different localPref in a dual-stack pool, both aggregation lengths differ":      {[]string{"1.1.1.0/24", "2001:db8::/64"}, preferring(100), preferring(200, length(24), lengthV6(64)), "", ""},
 		"different localPref for different peers":                                        {[]string{"1.1.1.0/24"}, preferring(100, to("tor-a")), preferring(200, to("tor-b")), "", ""},
-		"different localPref for one of all peers":                                       {[]string{"1.1.1.0/24"}, preferring(100), preferring(200, to("tor-b")), "spec.localPref", fmt.Sprintf(localPref, "narrow")},
+		"different localPref for all peers and for one peer":                             {[]string{"1.1.1.0/24"}, preferring(100), preferring(200, to("tor-b")), "spec.localPref", fmt.Sprintf(localPref, "narrow")},
 		"different localPref for a common peer":                                          {[]string{"1.1.1.0/24"}, preferring(100, to("tor-a", "tor-b")), preferring(200, to("tor-b", "tor-c")), "spec.localPref", fmt.Sprintf(localPref, "narrow")},
 		"different localPref on different nodes":                                         {[]string{"1.1.1.0/24"}, preferring(100, of("zone=z1")), preferring(200, of("zone=z2")), "", ""},
-		"different localPref on one of all nodes":                                        {[]string{"1.1.1.0/24"}, preferring(100), preferring(200, of("zone=z2")), "spec.localPref", fmt.Sprintf(localPref, "narrow")},
+		"different localPref on all nodes and on one node":                               {[]string{"1.1.1.0/24"}, preferring(100), preferring(200, of("zone=z2")), "spec.localPref", fmt.Sprintf(localPref, "narrow")},
 		"different localPref with serviceSelectors":                                      {[]string{"1.1.1.0/24"}, preferring(100), preferring(200, services), "", ""},
 		"different asPathPrepend": {
 			[]string{"1.1.1.0/24"},
@@ -216,10 +216,10 @@ func TestAdvertisementsAndPools(t *testing.T) {
 				t.Fatalf("advertisements in use: %v", c.BGPAdvertisements)
 			}
 			if diff := cmp.Diff(wantPools, c.BGPAdvertisements[0].Pools); diff != "" {
-				t.Errorf("pools of the new one (-want +got):\n%s", diff)
+				t.Errorf("pools of the new advertisement (-want +got):\n%s", diff)
 			}
 			if diff := cmp.Diff([]lb.PoolName{"narrow"}, c.BGPAdvertisements[1].Pools); diff != "" {
-				t.Errorf("pools of the old one (-want +got):\n%s", diff)
+				t.Errorf("pools of the old advertisement (-want +got):\n%s", diff)
 			}
 		})
 	}
@@ -234,6 +234,6 @@ func TestInvalidPoolConflictsWithNoAdvertisement(t *testing.T) {
 		},
 	})
 	if len(problems) != 1 || problems[0].Object.Kind != "IPAddressPool" || len(c.BGPAdvertisements[0].Pools)+len(c.BGPAdvertisements[1].Pools) != 2 {
-		t.Errorf("problems %v, advertisements %v: want only the problem of the pool, and the pool in both", problems, c.BGPAdvertisements)
+		t.Errorf("problems %v, advertisements %v: want only the pool's problem, and the pool in both advertisements", problems, c.BGPAdvertisements)
 	}
 }

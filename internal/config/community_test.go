@@ -25,7 +25,7 @@ func TestCommunities(t *testing.T) {
 		want  lb.Attributes
 	}{
 		"a standard community":                 {[]string{"64512:100"}, lb.Attributes{Communities: []lb.Community{64512<<16 | 100}}},
-		"the lowest and the highest":           {[]string{"65535:65535", "0:0"}, lb.Attributes{Communities: []lb.Community{0, 0xffffffff}}},
+		"the lowest and the highest community": {[]string{"65535:65535", "0:0"}, lb.Attributes{Communities: []lb.Community{0, 0xffffffff}}},
 		"leading zeros":                        {[]string{"065535:0065281"}, lb.Attributes{Communities: []lb.Community{0xffffff01}}},
 		"a large community":                    {[]string{"large:4294967295:0:1"}, lb.Attributes{LargeCommunities: large(4294967295, 0, 1)}},
 		"aliases of both kinds":                {[]string{"web", "db"}, lb.Attributes{Communities: []lb.Community{64512<<16 | 100}, LargeCommunities: large(64512, 1, 2)}},
@@ -109,7 +109,7 @@ func TestDuplicateAlias(t *testing.T) {
 				BGPAdvertisements: []v1beta1.BGPAdvertisement{bgp("one", use("web")), bgp("two", use("mine"))},
 			})
 			if len(c.BGPAdvertisements) != 1 || c.BGPAdvertisements[0].Attributes.Communities[0] != 64512<<16|100 {
-				t.Errorf("in use: %v, want the one with the older definition", c.BGPAdvertisements)
+				t.Errorf("in use: %v, want only the advertisement that uses the older definition", c.BGPAdvertisements)
 			}
 			var duplicates int
 			for _, p := range problems {
@@ -118,13 +118,13 @@ func TestDuplicateAlias(t *testing.T) {
 				}
 			}
 			if duplicates == 0 || duplicates+1 != len(problems) {
-				t.Errorf("problems %v, want those of a-younger and of the advertisement that uses its alias", problems)
+				t.Errorf("problems %v, want the problems of a-younger and of the advertisement that uses its alias", problems)
 			}
 		})
 	}
 }
 
-// FuzzCommunity compares the validation in advertisements and aliases, and checks the parsed values.
+// FuzzCommunity checks that advertisements and aliases validate a community in the same way. It also checks the parsed values.
 func FuzzCommunity(f *testing.F) {
 	for _, seed := range []string{"64512:100", "65536:1", "large:1:2:3", "large:1:2:4294967296", "1:2:3:4", "NO_EXPORT", "a:b", "", "::", "large:::", "+1:1", "1_0:1"} {
 		f.Add(seed)
@@ -144,7 +144,7 @@ func FuzzCommunity(f *testing.F) {
 				t.Errorf("%q is %v as an alias, but %v in the advertisement", text, c.BGPAdvertisements[0].Attributes, c.BGPAdvertisements[1].Attributes)
 			}
 		case len(problems) == 0:
-			t.Errorf("%q is invalid, but there is no problem", text)
+			t.Errorf("%q is invalid, but no problem is reported", text)
 		case len(sections) == 2 && len(c.BGPAdvertisements) > 0:
 			t.Errorf("%q is valid in only one place: %v", text, problems)
 		}

@@ -15,8 +15,8 @@ import (
 // objects, the Keeper uses their last known content.
 //
 // The controller stores the last valid version in the object itself: see [Keeper.LastValid]. Every process uses the stored version, so a
-// restarted process decides like the others. The Keeper falls back to the version in its memory if no version is stored for the current generation
-// of the object yet, or if the installed CRDs lack the field status.lastValid.
+// restarted process makes the same decisions as the others. The Keeper falls back to the version in its memory in two cases: no version is
+// stored yet for the object's current generation, or the installed CRDs lack the field status.lastValid.
 // Passwords are never stored: a restarted process takes them from the current BGPPeer and Secret.
 //
 // A Keeper is not safe for concurrent use.
@@ -37,12 +37,12 @@ type history struct {
 	replaced map[lb.ObjectRef]bool
 	// references holds the references of each last valid version that is in use.
 	references map[lb.ObjectRef]references
-	// deletedPools holds the name and labels of deleted pools. Advertisements still select these pools. Their addresses therefore stay announced
+	// deletedPools holds the name and labels of deleted pools. Advertisements still select these pools, so the pools' addresses stay announced
 	// until a new pool contains them.
 	deletedPools []v1beta1.IPAddressPool
 }
 
-// Parse is like the function Parse, but keeps last valid versions in use. It returns the problems of the current objects,
+// Parse is like the package-level function Parse, but keeps last valid versions in use. It returns the problems of the current objects,
 // including conflicts with a last valid version.
 func (k *Keeper) Parse(o Objects) (lb.Config, []lb.Problem) {
 	k.load(o)
@@ -77,7 +77,7 @@ func (k *Keeper) rememberPools(pools []v1beta1.IPAddressPool) {
 	}
 }
 
-// deletedPools returns the pools that no longer exist, but that Services still record as the source of their addresses.
+// deletedPools returns the deleted pools that Services still record as the source of their addresses.
 func (k *Keeper) deletedPools(o Objects) (deleted []v1beta1.IPAddressPool) {
 	exists := map[string]bool{}
 	for i := range o.Pools {
@@ -120,7 +120,7 @@ func union(problems, more []lb.Problem) []lb.Problem {
 	return slices.Compact(all)
 }
 
-// replaceInvalid returns a copy of the objects in which each object with a problem has its last valid spec, if there is one.
+// replaceInvalid returns a copy of the objects. In the copy, each object with a problem has its last valid spec, if such a spec exists.
 func (k *Keeper) replaceInvalid(o Objects, problems []lb.Problem) Objects {
 	o = o.clone()
 	o.history = history{

@@ -15,10 +15,10 @@ import (
 // state is one state of the objects, with the expected result.
 type state struct {
 	pools []v1beta1.IPAddressPool
-	// inUse is the first address of each pool.
+	// inUse holds the first address of each pool that is in use.
 	inUse      map[lb.PoolName]string
 	incomplete bool
-	// invalid are the objects with a problem.
+	// invalid names the objects that have a problem.
 	invalid []string
 }
 
@@ -29,44 +29,44 @@ func TestLastValidVersionOfPools(t *testing.T) {
 	younger := func(p v1beta1.IPAddressPool) v1beta1.IPAddressPool { return with(p, created(time.Hour)) }
 
 	for name, states := range map[string][]state{
-		"is used while the pool is invalid, and other pools change": {
+		"the last valid version is used while the pool is invalid, even if other pools change": {
 			{pools: []v1beta1.IPAddressPool{blue, green}, inUse: both},
 			{pools: []v1beta1.IPAddressPool{typo, green}, inUse: both, invalid: []string{"blue"}},
 			{pools: []v1beta1.IPAddressPool{typo, pool("green", "203.0.113.0/24")}, inUse: map[lb.PoolName]string{"blue": "192.0.2.0", "green": "203.0.113.0"}, invalid: []string{"blue"}},
 		},
-		"is used until the pool is corrected": {
+		"the last valid version is used until the pool is corrected": {
 			{pools: []v1beta1.IPAddressPool{blue}, inUse: map[lb.PoolName]string{"blue": "192.0.2.0"}},
 			{pools: []v1beta1.IPAddressPool{typo}, inUse: map[lb.PoolName]string{"blue": "192.0.2.0"}, invalid: []string{"blue"}},
 			{pools: []v1beta1.IPAddressPool{pool("blue", "203.0.113.0/24")}, inUse: map[lb.PoolName]string{"blue": "203.0.113.0"}},
 			{pools: []v1beta1.IPAddressPool{typo}, inUse: map[lb.PoolName]string{"blue": "203.0.113.0"}, invalid: []string{"blue"}},
 		},
-		"is used until the pool is deleted, and not for a new pool with its name": {
+		"the last valid version is dropped with the pool, and is not used for a new pool of the same name": {
 			{pools: []v1beta1.IPAddressPool{blue, green}, inUse: both},
 			{pools: []v1beta1.IPAddressPool{typo, green}, inUse: both, invalid: []string{"blue"}},
 			{pools: []v1beta1.IPAddressPool{green}, inUse: map[lb.PoolName]string{"green": "198.51.100.0"}},
 			{pools: []v1beta1.IPAddressPool{typo, green}, inUse: map[lb.PoolName]string{"green": "198.51.100.0"}, invalid: []string{"blue"}, incomplete: true},
 		},
-		"is unknown after a restart if it was not stored": {
+		"the last valid version is unknown after a restart if it was not stored": {
 			{pools: []v1beta1.IPAddressPool{typo, green}, inUse: map[lb.PoolName]string{"green": "198.51.100.0"}, invalid: []string{"blue"}, incomplete: true},
 			{pools: []v1beta1.IPAddressPool{blue, green}, inUse: both},
 		},
-		"is used if the pool then overlaps an older one": {
+		"the last valid version is used if the changed pool overlaps an older pool": {
 			{pools: []v1beta1.IPAddressPool{blue, younger(green)}, inUse: both},
 			{pools: []v1beta1.IPAddressPool{blue, younger(pool("green", "198.51.100.0/24", "192.0.2.128/25"))}, inUse: both, invalid: []string{"green"}},
 		},
-		"is used if the pool then overlaps a younger one": {
+		"the last valid version is used if the changed pool overlaps a newer pool": {
 			{pools: []v1beta1.IPAddressPool{blue, younger(green)}, inUse: both},
 			{pools: []v1beta1.IPAddressPool{pool("blue", "192.0.2.0/24", "198.51.100.128/25"), younger(green)}, inUse: both, invalid: []string{"blue"}},
 			{pools: []v1beta1.IPAddressPool{pool("blue", "192.0.2.0/24", "198.51.100.128/25")}, inUse: map[lb.PoolName]string{"blue": "192.0.2.0"}},
 		},
-		"conflicts with new pools": {
+		"a new pool that overlaps a last valid version is not used": {
 			{pools: []v1beta1.IPAddressPool{blue}, inUse: map[lb.PoolName]string{"blue": "192.0.2.0"}},
 			{
 				pools: []v1beta1.IPAddressPool{typo, younger(pool("red", "192.0.2.0/28"))},
 				inUse: map[lb.PoolName]string{"blue": "192.0.2.0"}, invalid: []string{"blue", "red"}, incomplete: true,
 			},
 		},
-		"conflicts with changed pools, which also use their last valid version": {
+		"a changed pool that overlaps a last valid version falls back to its own last valid version": {
 			{pools: []v1beta1.IPAddressPool{blue, younger(green)}, inUse: both},
 			{pools: []v1beta1.IPAddressPool{typo, younger(pool("green", "192.0.2.0/28"))}, inUse: both, invalid: []string{"blue", "green"}},
 			{pools: []v1beta1.IPAddressPool{younger(pool("green", "192.0.2.0/28"))}, inUse: map[lb.PoolName]string{"green": "192.0.2.0"}},
@@ -118,10 +118,10 @@ func TestLastValidVersionOfL2Advertisements(t *testing.T) {
 		t.Errorf("the last valid version with the current nodes (-want +got):\n%s", diff)
 	}
 	if len(problems) != 1 || problems[0].Field != "spec.nodeSelectors[0]" {
-		t.Errorf("problems %v, want the one of spec.nodeSelectors[0]", problems)
+		t.Errorf("problems %v, want one problem, in spec.nodeSelectors[0]", problems)
 	}
 	if c, _ := keeper.Parse(config.Objects{Nodes: nodes}); len(c.L2Advertisements) != 0 {
-		t.Errorf("in use after it was deleted: %v", c.L2Advertisements)
+		t.Errorf("the deleted advertisement is still in use: %v", c.L2Advertisements)
 	}
 }
 
@@ -133,7 +133,7 @@ func TestInvalidAdvertisementDoesNotMakePoolsIncomplete(t *testing.T) {
 	}
 }
 
-// Services may still have addresses of a deleted pool, and stay announced. All nodes must elect the same owner, also after a restart.
+// Services may still have addresses of a deleted pool. These addresses stay announced. All nodes must elect the same owner, even after a restart.
 func TestAdvertisementsStillSelectDeletedPools(t *testing.T) {
 	blue, green := pool("blue", "192.0.2.0/24"), pool("green", "198.51.100.0/24")
 	blue.Labels = labels("zone=lan")

@@ -33,7 +33,7 @@ func TestL2Advertisements(t *testing.T) {
 			v1beta1.L2AdvertisementSpec{IPAddressPools: []string{"later", "green"}},
 			lb.L2Advertisement{Pools: []lb.PoolName{"green"}, Nodes: all},
 		},
-		"only unknown names select no pool": {
+		"no pool is selected if all names are unknown": {
 			v1beta1.L2AdvertisementSpec{IPAddressPools: []string{"later"}},
 			lb.L2Advertisement{Nodes: all},
 		},

@@ -30,7 +30,7 @@ type storedVersion struct {
 }
 
 // LastValid returns the text to store in status.lastValid of each object. Call it after Parse, with the same objects. The controller stores
-// the text with [SetLastValid], in the same write as the condition Valid. If the installed CRDs lack the field, the API server drops it
+// the text with [SetLastValid], in the same write as the condition Valid. If the installed CRDs lack the field, the API server drops the text
 // silently.
 func (k *Keeper) LastValid(o Objects) map[lb.ObjectRef]string {
 	out := map[lb.ObjectRef]string{}
@@ -53,7 +53,7 @@ func Changed(before, after metav1.Object) bool {
 	return a.IsValid() && b.IsValid() && a.String() != b.String()
 }
 
-// lastValidOf returns the field status.lastValid, or an invalid Value for other kinds.
+// lastValidOf returns the field status.lastValid, or an invalid Value if the object has no such field.
 func lastValidOf(o metav1.Object) reflect.Value {
 	status := reflect.ValueOf(o).Elem().FieldByName("Status")
 	if !status.IsValid() {

@@ -47,7 +47,7 @@ func stored[T any, P object[T]](texts map[lb.ObjectRef]string, kind string, item
 	return items
 }
 
-// change returns the objects after a random change: some are created, some deleted, and some have another spec.
+// change returns the objects after a random change: some are created, some deleted, and some get a new spec.
 func change(r *rand.Rand, before config.Objects) config.Objects {
 	after := randomObjects(r)
 	after.Pools = changed(r, before.Pools, after.Pools)
@@ -86,7 +86,7 @@ func lastValid(o metav1.Object) string {
 	return reflect.ValueOf(o).Elem().FieldByName("Status").FieldByName("LastValid").String()
 }
 
-// onceValid removes the BGPAdvertisements that were never valid. They can be in use with a part of their pools.
+// onceValid removes the BGPAdvertisements that were never valid. Such advertisements can still be in use for some of their pools.
 func onceValid(c lb.Config, o config.Objects) lb.Config {
 	c.BGPAdvertisements = slices.DeleteFunc(slices.Clone(c.BGPAdvertisements), func(used lb.BGPAdvertisement) bool {
 		return slices.ContainsFunc(o.BGPAdvertisements, func(ad v1beta1.BGPAdvertisement) bool {
@@ -96,8 +96,8 @@ func onceValid(c lb.Config, o config.Objects) lb.Config {
 	return c
 }
 
-// A process that has just started uses the same configuration as one that has seen all changes. Services still record deleted pools;
-// a restarted process knows their labels only from advertisements that were valid once.
+// A process that has just started uses the same configuration as a process that has seen all changes. Services still record deleted pools.
+// A restarted process knows the labels of these pools only from advertisements that were valid at some time.
 func TestRestartedProcessDecidesLikeOthers(t *testing.T) {
 	replaced := 0
 	for seed := range uint64(rounds) {
@@ -141,7 +141,7 @@ func TestRestartWithInvalidObjects(t *testing.T) {
 	o.Peers[0].Spec.PeerAddress = "nonsense"
 	o.BGPAdvertisements[0].Spec.NodeSelectors = invalidSelector()
 	o.BFDProfiles, o.Communities = nil, nil
-	for name, objects := range map[string]config.Objects{"before the controller has seen the mistakes": o, "after": store(&controller, o)} {
+	for name, objects := range map[string]config.Objects{"before the controller has seen the mistakes": o, "after it has seen the mistakes": store(&controller, o)} {
 		var restarted config.Keeper
 		c, problems := restarted.Parse(objects)
 		if len(c.Pools) != 1 || len(c.L2Advertisements) != 1 || len(c.Peers) != 1 || len(c.BGPAdvertisements) != 1 || c.PoolsIncomplete {
@@ -153,7 +153,7 @@ func TestRestartWithInvalidObjects(t *testing.T) {
 	}
 }
 
-// The controller sees a short valid version that the process missed, or the other way round: the stored version counts.
+// A process may miss a short-lived valid version that the controller saw, or the other way round. In both cases, the stored version wins.
 func TestStoredVersionReplacesMemory(t *testing.T) {
 	var running config.Keeper
 	blue := pool("blue", "192.0.2.0/24")
@@ -173,7 +173,7 @@ func TestStoredVersionReplacesMemory(t *testing.T) {
 			got = c.Pools[0].Ranges[0].First.String()
 		}
 		if got != tc.want {
-			t.Errorf("with %q: pool with %q, want %q", tc.text, got, tc.want)
+			t.Errorf("status.lastValid %q: the pool starts at %q, want %q", tc.text, got, tc.want)
 		}
 	}
 }
@@ -208,11 +208,11 @@ func TestChanged(t *testing.T) {
 		before, after := pool("blue", "192.0.2.0/24"), pool("blue", "192.0.2.0/24")
 		tc.change(&after)
 		if got := config.Changed(&before, &after); got != tc.want {
-			t.Errorf("a change of %s counts: %t, want %t", name, got, tc.want)
+			t.Errorf("after a change of %s, Changed returns %t, want %t", name, got, tc.want)
 		}
 	}
 	if config.Changed(&corev1.Namespace{}, &corev1.Namespace{}) || config.Changed(&corev1.Secret{}, &corev1.Secret{}) {
-		t.Error("changed in objects without the field")
+		t.Error("Changed returns true for objects without status.lastValid")
 	}
 	if blue := pool("blue", "192.0.2.0/24"); !config.Changed(nil, &blue) || !config.Changed(&blue, nil) {
 		t.Error("a new or deleted object does not count as changed")
@@ -235,7 +235,7 @@ func TestPasswordsAreNotStored(t *testing.T) {
 	for name, tc := range map[string]struct {
 		keeper *config.Keeper
 		want   lb.Secret
-	}{"a running process remembers the password": {&controller, "hunter3"}, "a restarted process uses the current one": {&restarted, "hunter4"}} {
+	}{"a running process remembers the password": {&controller, "hunter3"}, "a restarted process uses the current password": {&restarted, "hunter4"}} {
 		c, _ := tc.keeper.Parse(o)
 		if len(c.Peers) != 2 || c.Peers[0].Password != tc.want {
 			t.Errorf("%s: peers %+v", name, c.Peers)
@@ -243,7 +243,7 @@ func TestPasswordsAreNotStored(t *testing.T) {
 	}
 }
 
-// FuzzLastValid puts any text into status.lastValid of valid and invalid objects.
+// FuzzLastValid puts arbitrary text into status.lastValid of valid and invalid objects.
 func FuzzLastValid(f *testing.F) {
 	for _, seed := range []string{
 		"", "{}", "nonsense", `{"generation":"1"}`, `{"generation":1,"spec":[]}`, `{"spec":{"addresses":["192.0.2.0/33"]}}`,

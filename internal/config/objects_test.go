@@ -30,7 +30,7 @@ func pool(name string, addresses ...string) v1beta1.IPAddressPool {
 	return v1beta1.IPAddressPool{ObjectMeta: meta(name), Spec: v1beta1.IPAddressPoolSpec{Addresses: addresses}}
 }
 
-// with returns the pool with changes.
+// with applies the changes to the pool and returns it.
 func with(p v1beta1.IPAddressPool, changes ...func(*v1beta1.IPAddressPool)) v1beta1.IPAddressPool {
 	for _, change := range changes {
 		change(&p)
@@ -55,7 +55,7 @@ func l2(name string, spec v1beta1.L2AdvertisementSpec) v1beta1.L2Advertisement {
 	return v1beta1.L2Advertisement{ObjectMeta: meta(name), Spec: spec}
 }
 
-// peer returns an external BGPPeer with changes.
+// peer returns an external BGPPeer, after applying the changes.
 func peer(name, address string, changes ...func(*v1beta2.BGPPeer)) v1beta2.BGPPeer {
 	p := v1beta2.BGPPeer{ObjectMeta: meta(name), Spec: v1beta2.BGPPeerSpec{MyASN: 64512, PeerASN: 64513, PeerAddress: address}}
 	for _, change := range changes {
@@ -86,7 +86,7 @@ func passwordIn(secret string) func(*v1beta2.BGPPeer) {
 	return spec(func(s *v1beta2.BGPPeerSpec) { s.PasswordSecret.Name = secret })
 }
 
-// compiled returns the result for the default peer, with changes.
+// compiled returns the lb.Peer that Parse makes of the default BGPPeer, after applying the changes.
 func compiled(name, address string, changes ...func(*lb.Peer)) lb.Peer {
 	p := lb.Peer{Name: lb.PeerName(name), MyASN: 64512, ASN: 64513, Port: 179, HoldTime: 90 * time.Second, RestartTime: 120 * time.Second}
 	if address != "" {
@@ -103,7 +103,7 @@ func bgp(name string, spec v1beta1.BGPAdvertisementSpec) v1beta1.BGPAdvertisemen
 	return v1beta1.BGPAdvertisement{ObjectMeta: meta(name), Spec: spec}
 }
 
-// later returns the advertisement with another creation time.
+// later returns the advertisement with its creation time set relative to monday.
 func later(after time.Duration, a v1beta1.BGPAdvertisement) v1beta1.BGPAdvertisement {
 	a.CreationTimestamp = metav1.NewTime(monday.Add(after))
 	return a
@@ -133,7 +133,7 @@ func labels(text string) map[string]string {
 	return out
 }
 
-// selecting returns a selector for each of the labels.
+// selecting returns one selector for each text, such as "tier=front,zone=a".
 func selecting(texts ...string) []v1beta1.LabelSelector {
 	var out []v1beta1.LabelSelector
 	for _, text := range texts {
@@ -161,7 +161,7 @@ func problem(object, field, message string) lb.Problem {
 	return lb.Problem{Object: lb.ObjectRef{Kind: kind, Namespace: namespace, Name: name}, Field: field, Message: message}
 }
 
-// verbatim returns a problem with a message that users' tests compare as a whole.
+// verbatim returns a problem whose message must stay unchanged, because users' tests compare the whole text.
 func verbatim(object, field, message string) lb.Problem {
 	p := problem(object, field, message)
 	p.Verbatim = true

@@ -1,11 +1,11 @@
 // Package config compiles the objects that users write into an [lb.Config], and reports what is wrong with them.
 //
-// An invalid object contributes nothing and does not affect other objects. If two objects conflict, the older one is used
+// An invalid object is not used, and affects only the objects that refer to it. If two objects conflict, the older one is used
 // and the newer one is invalid. If a valid advertisement conflicts with one pool, it still applies to its other pools. Adding a pool therefore
 // never withdraws routes or resets a session.
 //
 // A [Keeper] also keeps the last valid version of an object in use until the object is corrected or deleted. If two
-// objects conflict, the Keeper prefers the object that was in use before.
+// objects conflict, the Keeper prefers the object that is already in use.
 package config
 
 import (
@@ -66,7 +66,7 @@ type Secret struct {
 	Password lb.Secret
 	// Empty is true if the Secret has the key "password" with an empty value. The session then uses no TCP MD5 signatures.
 	Empty bool
-	// Error says why the Secret cannot be read. It is set only if no read has succeeded so far. Type is then empty.
+	// Error says why the Secret cannot be read. It is set only if no read has succeeded so far. In that case, Type is empty.
 	Error string
 }
 
@@ -98,8 +98,8 @@ func parse(o Objects) (lb.Config, []lb.Problem, references) {
 	return c, r.problems, refs
 }
 
-// SelectedNodes returns the nodes that the nodeSelectors of a BGPPeer or BGPAdvertisement select, sorted. It returns
-// all nodes for objects of other kinds, and if the selectors are invalid.
+// SelectedNodes returns the sorted names of the nodes that the nodeSelectors of a BGPPeer or BGPAdvertisement select. It returns
+// all nodes if the object is of another kind, or if the selectors are invalid.
 func (o Objects) SelectedNodes(ref lb.ObjectRef) []lb.NodeName {
 	r := (&report{}).forObject(ref)
 	selectors := r.selectors("", o.nodeSelectors(ref))
@@ -164,7 +164,7 @@ func refTo(kind string, o metav1.Object) lb.ObjectRef {
 	return lb.ObjectRef{Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName()}
 }
 
-// byPrecedence sorts objects by precedence in conflicts: first the objects that were in use before, then the oldest.
+// byPrecedence sorts objects by precedence in conflicts: objects that are already in use come first, and otherwise older objects come first.
 func byPrecedence[T any, P object[T]](kind string, items []T, inUse map[lb.ObjectRef]bool) []T {
 	changed := func(o P) int {
 		if inUse[refTo(kind, o)] {

@@ -58,7 +58,7 @@ func (o Objects) checkUnique(r *objectReport, peer lb.Peer, others []lb.Peer) {
 	}
 }
 
-// routerOf returns the address of a peer, or the interface of an unnumbered one.
+// routerOf returns the address of a peer, or its interface if the peer is unnumbered.
 func routerOf(p lb.Peer) string {
 	if p.Interface != "" {
 		return p.Interface
@@ -104,7 +104,7 @@ func checkASNs(r *objectReport, s v1beta2.BGPPeerSpec) {
 		r.add("spec.myASN", "missing local ASN: it must be 1 to 4294967295")
 	}
 	if (s.PeerASN == 0) == (s.DynamicASN == "") {
-		r.add("spec.peerASN", "one of peerASN and dynamicASN must be set, and not both")
+		r.add("spec.peerASN", "exactly one of peerASN and dynamicASN must be set")
 	}
 	if s.DynamicASN != "" && s.DynamicASN != v1beta2.DynamicASNInternal && s.DynamicASN != v1beta2.DynamicASNExternal {
 		r.add("spec.dynamicASN", "invalid dynamicASN %q: it must be internal or external", s.DynamicASN)
@@ -113,7 +113,7 @@ func checkASNs(r *objectReport, s v1beta2.BGPPeerSpec) {
 
 func parseAddresses(r *objectReport, s v1beta2.BGPPeerSpec, p *lb.Peer) {
 	if (s.PeerAddress == "") == (s.Interface == "") {
-		r.add("spec.peerAddress", "one of peerAddress and interface must be set, and not both")
+		r.add("spec.peerAddress", "exactly one of peerAddress and interface must be set")
 	}
 	if a, err := netip.ParseAddr(strings.TrimSpace(s.PeerAddress)); err == nil && a.Is6() && a.IsLinkLocalUnicast() {
 		r.add("spec.peerAddress", "invalid BGPPeer address %q: for a router with a link-local address, set interface instead of peerAddress", s.PeerAddress)
@@ -162,7 +162,7 @@ func parseTimers(r *objectReport, s v1beta2.BGPPeerSpec, p *lb.Peer) {
 	case hold < 0 || p.HoldTime != 0 && p.HoldTime < 3*time.Second || p.HoldTime > 65535*time.Second:
 		r.add("spec.holdTime", "invalid hold time %s: it must be 0 or 3s to 65535s", hold)
 	case keepalive < 0 || keepalive > hold:
-		r.add("spec.keepaliveTime", "invalid keepalive time %s: it must be 0 to the hold time %s", keepalive, hold)
+		r.add("spec.keepaliveTime", "invalid keepalive time %s: it must be between 0 and the hold time of %s", keepalive, hold)
 	}
 	p.ConnectTime = duration(s.ConnectTime)
 	if s.ConnectTime != nil && (p.ConnectTime < time.Second || p.ConnectTime > 65535*time.Second || p.ConnectTime%time.Second != 0) {
@@ -193,7 +193,7 @@ func checkHops(r *objectReport, s v1beta2.BGPPeerSpec, p lb.Peer) {
 	}
 }
 
-// parsePassword sets the password of a peer. Its messages must never contain the password.
+// parsePassword sets the password of a peer. Problem messages must never contain the password.
 func parsePassword(r *objectReport, raw v1beta2.BGPPeer, refs references, p *lb.Peer) {
 	field := "spec.password"
 	p.Password = withoutNewline(lb.Secret(raw.Spec.Password))
@@ -219,7 +219,7 @@ func (o Objects) isForOtherNodes(nodes []lb.NodeName) bool {
 	return o.Node != "" && !slices.Contains(nodes, o.Node)
 }
 
-// shareNode reports whether both lists have a node in common. If no nodes are known, it returns true.
+// shareNode reports whether the two lists have a node in common. If no nodes are known, it returns true.
 func (o Objects) shareNode(a, b []lb.NodeName) bool {
 	return len(o.Nodes) == 0 || slices.ContainsFunc(a, func(n lb.NodeName) bool { return slices.Contains(b, n) })
 }

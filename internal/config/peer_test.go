@@ -49,7 +49,7 @@ func TestPeers(t *testing.T) {
 			func(s *v1beta2.BGPPeerSpec) { s.EnableGracefulRestart, s.GracefulRestartNotification = true, true },
 			func(p *lb.Peer) { p.GracefulRestart, p.RestartNotification = true, true },
 		},
-		"a peer that is external by localASN": {
+		"localASN makes the peer external": {
 			func(s *v1beta2.BGPPeerSpec) { s.PeerASN, s.LocalASN, s.EBGPMultiHop = 64512, 64999, true },
 			func(p *lb.Peer) { p.ASN, p.LocalASN, p.MultiHop = 64512, 64999, true },
 		},
@@ -95,7 +95,7 @@ func TestPeers(t *testing.T) {
 			},
 			func(p *lb.Peer) { p.HoldTime, p.KeepaliveTime = 3*time.Second, 3*time.Second },
 		},
-		"a hold time below 1s means none": {
+		"a hold time below 1s becomes 0": {
 			func(s *v1beta2.BGPPeerSpec) { s.HoldTime = lasting(999 * time.Millisecond) },
 			func(p *lb.Peer) { p.HoldTime = 0 },
 		},
@@ -119,18 +119,18 @@ func TestProblemsOfPeers(t *testing.T) {
 		field, message string
 	}{
 		"no myASN":               {func(s *v1beta2.BGPPeerSpec) { s.MyASN = 0 }, "spec.myASN", "missing local ASN: it must be 1 to 4294967295"},
-		"no peerASN":             {func(s *v1beta2.BGPPeerSpec) { s.PeerASN = 0 }, "spec.peerASN", "one of peerASN and dynamicASN must be set, and not both"},
-		"peerASN and dynamicASN": {func(s *v1beta2.BGPPeerSpec) { s.DynamicASN = "internal" }, "spec.peerASN", "one of peerASN and dynamicASN must be set, and not both"},
+		"no peerASN":             {func(s *v1beta2.BGPPeerSpec) { s.PeerASN = 0 }, "spec.peerASN", "exactly one of peerASN and dynamicASN must be set"},
+		"peerASN and dynamicASN": {func(s *v1beta2.BGPPeerSpec) { s.DynamicASN = "internal" }, "spec.peerASN", "exactly one of peerASN and dynamicASN must be set"},
 		"an unknown dynamicASN":  {func(s *v1beta2.BGPPeerSpec) { s.PeerASN, s.DynamicASN = 0, "any" }, "spec.dynamicASN", `invalid dynamicASN "any": it must be internal or external`},
-		"no address":             {func(s *v1beta2.BGPPeerSpec) { s.PeerAddress = "" }, "spec.peerAddress", "one of peerAddress and interface must be set, and not both"},
-		"address and interface":  {func(s *v1beta2.BGPPeerSpec) { s.Interface = "eth1" }, "spec.peerAddress", "one of peerAddress and interface must be set, and not both"},
+		"no address":             {func(s *v1beta2.BGPPeerSpec) { s.PeerAddress = "" }, "spec.peerAddress", "exactly one of peerAddress and interface must be set"},
+		"address and interface":  {func(s *v1beta2.BGPPeerSpec) { s.Interface = "eth1" }, "spec.peerAddress", "exactly one of peerAddress and interface must be set"},
 		"a host name as address": {func(s *v1beta2.BGPPeerSpec) { s.PeerAddress = "tor" }, "spec.peerAddress", `invalid BGPPeer address "tor"`},
 		"a multicast address":    {func(s *v1beta2.BGPPeerSpec) { s.PeerAddress = "224.0.0.5" }, "spec.peerAddress", `invalid BGPPeer address "224.0.0.5"`},
 		"a link-local address": {
 			func(s *v1beta2.BGPPeerSpec) { s.PeerAddress = "fe80::1" }, "spec.peerAddress",
 			`invalid BGPPeer address "fe80::1": for a router with a link-local address, set interface instead of peerAddress`,
 		},
-		"a link-local address with an interface": {
+		"a link-local address with a zone": {
 			func(s *v1beta2.BGPPeerSpec) { s.PeerAddress = "fe80::1%eth1" }, "spec.peerAddress",
 			`invalid BGPPeer address "fe80::1%eth1": for a router with a link-local address, set interface instead of peerAddress`,
 		},
@@ -153,15 +153,15 @@ func TestProblemsOfPeers(t *testing.T) {
 		"a negative hold time":     {func(s *v1beta2.BGPPeerSpec) { s.HoldTime = lasting(-90 * time.Second) }, "spec.holdTime", "invalid hold time -1m30s: it must be 0 or 3s to 65535s"},
 		"a keepalive time above the hold time": {func(s *v1beta2.BGPPeerSpec) {
 			s.HoldTime, s.KeepaliveTime = lasting(9*time.Second), lasting(10*time.Second)
-		}, "spec.keepaliveTime", "invalid keepalive time 10s: it must be 0 to the hold time 9s"},
-		"a negative keepalive time":         {func(s *v1beta2.BGPPeerSpec) { s.KeepaliveTime = lasting(-time.Second) }, "spec.keepaliveTime", "invalid keepalive time -1s: it must be 0 to the hold time 1m30s"},
+		}, "spec.keepaliveTime", "invalid keepalive time 10s: it must be between 0 and the hold time of 9s"},
+		"a negative keepalive time":         {func(s *v1beta2.BGPPeerSpec) { s.KeepaliveTime = lasting(-time.Second) }, "spec.keepaliveTime", "invalid keepalive time -1s: it must be between 0 and the hold time of 1m30s"},
 		"a connect time below 1s":           {func(s *v1beta2.BGPPeerSpec) { s.ConnectTime = lasting(time.Millisecond) }, "spec.connectTime", "invalid connect time 1ms: it must be 1s to 65535s, in whole seconds"},
 		"a connect time above 65535s":       {func(s *v1beta2.BGPPeerSpec) { s.ConnectTime = lasting(24 * time.Hour) }, "spec.connectTime", "invalid connect time 24h0m0s: it must be 1s to 65535s, in whole seconds"},
 		"a connect time with a fraction":    {func(s *v1beta2.BGPPeerSpec) { s.ConnectTime = lasting(1500 * time.Millisecond) }, "spec.connectTime", "invalid connect time 1.5s: it must be 1s to 65535s, in whole seconds"},
 		"ebgpMultiHop for an internal peer": {func(s *v1beta2.BGPPeerSpec) { s.PeerASN, s.EBGPMultiHop = 64512, true }, "spec.ebgpMultiHop", "ebgpMultiHop is for external peers: peerASN must differ from myASN, or from localASN if that is set"},
 		"ttlSecurity and ebgpMultiHop":      {func(s *v1beta2.BGPPeerSpec) { s.EBGPMultiHop, s.TTLSecurity = true, true }, "spec.ttlSecurity", "ttlSecurity and ebgpMultiHop are mutually exclusive: ttlSecurity is for a router that is one hop away"},
 		"password and passwordSecret":       {func(s *v1beta2.BGPPeerSpec) { s.Password, s.PasswordSecret.Name = "hunter2", "tor" }, "spec.password", "password and passwordSecret are mutually exclusive"},
-		"a password too long":               {func(s *v1beta2.BGPPeerSpec) { s.Password = strings.Repeat("x", 81) }, "spec.password", "the password has 81 bytes, but TCP MD5 allows at most 80"},
+		"a password that is too long":       {func(s *v1beta2.BGPPeerSpec) { s.Password = strings.Repeat("x", 81) }, "spec.password", "the password has 81 bytes, but TCP MD5 allows at most 80"},
 		"a node selector given twice":       {func(s *v1beta2.BGPPeerSpec) { s.NodeSelectors = selecting("a=b", "a=b") }, "spec.nodeSelectors[1]", `duplicate definition of selector "a=b"`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -225,7 +225,7 @@ func TestProblemsDoNotContainPasswords(t *testing.T) {
 		Secrets: []config.Secret{{Name: "wrong", Type: "Opaque", Password: "hunter2"}, {Name: "long", Type: "kubernetes.io/basic-auth", Password: lb.Secret(long)}},
 	})
 	if text := fmt.Sprintf("%v %+v %#v", problems, problems, problems); len(problems) != 5 || strings.Contains(text, "hunter2") {
-		t.Errorf("%d problems, want 5 and the password in none: %s", len(problems), text)
+		t.Errorf("%d problems, want 5, none of them containing the password: %s", len(problems), text)
 	}
 }
 
@@ -260,7 +260,7 @@ func TestDuplicatePeers(t *testing.T) {
 			[]lb.PeerName{"x"},
 			[]lb.Problem{verbatim("BGPPeer y", "spec.peerAddress", twice("eth1"))},
 		},
-		"on one common node": {
+		"the same address on one common node": {
 			[]v1beta2.BGPPeer{peer("x", "192.0.2.1"), peer("y", "192.0.2.1", from("zone=z2"))},
 			nodes,
 			[]lb.PeerName{"x"},
@@ -272,7 +272,7 @@ func TestDuplicatePeers(t *testing.T) {
 			[]lb.PeerName{"x", "y"},
 			nil,
 		},
-		"without known nodes, both are assumed to be on one node": {
+		"if no nodes are known, the peers are assumed to share a node": {
 			[]v1beta2.BGPPeer{peer("x", "192.0.2.1", from("zone=z1")), peer("y", "192.0.2.1", from("zone=z2"))},
 			nil,
 			[]lb.PeerName{"x"},

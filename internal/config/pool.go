@@ -25,7 +25,7 @@ type usedRange struct {
 	pool string
 }
 
-// usedRanges holds ranges sorted by their last address. No two of them overlap. It is a B-tree, because a pool can have
+// usedRanges holds non-overlapping ranges, sorted by their last address. It is a B-tree, because a pool can have
 // 100,000 ranges, and a B-tree is cheap to clone.
 type usedRanges = *btree.BTreeG[usedRange]
 
@@ -101,7 +101,7 @@ func parseServiceAllocation(r *objectReport, raw v1beta1.ServiceAllocation, name
 	return a
 }
 
-// parseRanges sets the ranges of the pool, and adds them to used.
+// parseRanges sets the ranges of the pool, and adds them to the used ranges.
 func parseRanges(r *objectReport, pool *lb.Pool, raw v1beta1.IPAddressPool, used usedRanges) {
 	if len(raw.Spec.Addresses) == 0 {
 		r.add("spec.addresses", "pool %q has no prefixes defined", raw.Name)

@@ -76,22 +76,22 @@ func TestServiceAllocation(t *testing.T) {
 		labels     map[string]string
 		want       bool
 	}{
-		"an empty object selects all":                  {v1beta1.ServiceAllocation{}, "anywhere", nil, true},
-		"only a priority selects all":                  {v1beta1.ServiceAllocation{Priority: 3}, "anywhere", nil, true},
-		"a named namespace":                            {v1beta1.ServiceAllocation{Namespaces: []string{"shop"}}, "shop", nil, true},
-		"another namespace":                            {v1beta1.ServiceAllocation{Namespaces: []string{"shop"}}, "lab", nil, false},
-		"a named namespace that does not exist yet":    {v1beta1.ServiceAllocation{Namespaces: []string{"later"}}, "later", nil, true},
-		"a selected namespace":                         {v1beta1.ServiceAllocation{NamespaceSelectors: selecting("stage=live")}, "blog", nil, true},
-		"a namespace that no selector matches":         {v1beta1.ServiceAllocation{NamespaceSelectors: selecting("stage=gone")}, "lab", nil, false},
-		"one of several namespace selectors is enough": {v1beta1.ServiceAllocation{NamespaceSelectors: selecting("team=press", "stage=test")}, "lab", nil, true},
-		"a name or a selector is enough":               {v1beta1.ServiceAllocation{Namespaces: []string{"lab"}, NamespaceSelectors: selecting("stage=live")}, "lab", nil, true},
-		"matching labels":                              {v1beta1.ServiceAllocation{ServiceSelectors: selecting("tier=front")}, "anywhere", front, true},
-		"other labels":                                 {v1beta1.ServiceAllocation{ServiceSelectors: selecting("tier=front")}, "anywhere", admin, false},
-		"one of several service selectors is enough":   {v1beta1.ServiceAllocation{ServiceSelectors: selecting("tier=front", "tier=admin")}, "anywhere", admin, true},
-		"namespace and labels match":                   {v1beta1.ServiceAllocation{Namespaces: []string{"shop"}, ServiceSelectors: selecting("tier=front")}, "shop", front, true},
-		"only the namespace matches":                   {v1beta1.ServiceAllocation{Namespaces: []string{"shop"}, ServiceSelectors: selecting("tier=front")}, "shop", admin, false},
-		"only the labels match":                        {v1beta1.ServiceAllocation{Namespaces: []string{"shop"}, ServiceSelectors: selecting("tier=front")}, "lab", front, false},
-		"an empty service selector matches all":        {v1beta1.ServiceAllocation{ServiceSelectors: []v1beta1.LabelSelector{{}}}, "lab", nil, true},
+		"an empty serviceAllocation selects all Services": {v1beta1.ServiceAllocation{}, "anywhere", nil, true},
+		"a priority alone selects all Services":           {v1beta1.ServiceAllocation{Priority: 3}, "anywhere", nil, true},
+		"a named namespace":                               {v1beta1.ServiceAllocation{Namespaces: []string{"shop"}}, "shop", nil, true},
+		"a namespace that is not named":                   {v1beta1.ServiceAllocation{Namespaces: []string{"shop"}}, "lab", nil, false},
+		"a named namespace that does not exist yet":       {v1beta1.ServiceAllocation{Namespaces: []string{"later"}}, "later", nil, true},
+		"a selected namespace":                            {v1beta1.ServiceAllocation{NamespaceSelectors: selecting("stage=live")}, "blog", nil, true},
+		"a namespace that no selector matches":            {v1beta1.ServiceAllocation{NamespaceSelectors: selecting("stage=gone")}, "lab", nil, false},
+		"one of several namespace selectors is enough":    {v1beta1.ServiceAllocation{NamespaceSelectors: selecting("team=press", "stage=test")}, "lab", nil, true},
+		"a name or a selector is enough":                  {v1beta1.ServiceAllocation{Namespaces: []string{"lab"}, NamespaceSelectors: selecting("stage=live")}, "lab", nil, true},
+		"matching labels":                                 {v1beta1.ServiceAllocation{ServiceSelectors: selecting("tier=front")}, "anywhere", front, true},
+		"labels that do not match":                        {v1beta1.ServiceAllocation{ServiceSelectors: selecting("tier=front")}, "anywhere", admin, false},
+		"one of several service selectors is enough":      {v1beta1.ServiceAllocation{ServiceSelectors: selecting("tier=front", "tier=admin")}, "anywhere", admin, true},
+		"namespace and labels match":                      {v1beta1.ServiceAllocation{Namespaces: []string{"shop"}, ServiceSelectors: selecting("tier=front")}, "shop", front, true},
+		"only the namespace matches":                      {v1beta1.ServiceAllocation{Namespaces: []string{"shop"}, ServiceSelectors: selecting("tier=front")}, "shop", admin, false},
+		"only the labels match":                           {v1beta1.ServiceAllocation{Namespaces: []string{"shop"}, ServiceSelectors: selecting("tier=front")}, "lab", front, false},
+		"an empty service selector matches all":           {v1beta1.ServiceAllocation{ServiceSelectors: []v1beta1.LabelSelector{{}}}, "lab", nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, problems := config.Parse(config.Objects{
@@ -112,7 +112,7 @@ func TestProblemsOfPools(t *testing.T) {
 	allocation := "spec.serviceAllocation"
 	for name, tc := range map[string]struct {
 		pools []v1beta1.IPAddressPool
-		// valid are the names of the pools that remain.
+		// valid names the pools that are still used.
 		valid []string
 		want  []lb.Problem
 	}{
@@ -121,7 +121,7 @@ func TestProblemsOfPools(t *testing.T) {
 			nil,
 			[]lb.Problem{problem("IPAddressPool blue", "spec.addresses", `pool "blue" has no prefixes defined`)},
 		},
-		"one problem for each invalid range; the valid one is not used either": {
+		"one problem for each invalid range; the pool's valid range is not used either": {
 			[]v1beta1.IPAddressPool{pool("blue", "192.0.2.0/24", "nonsense", "10.0.0.2-10.0.0.1"), pool("green", "192.0.2.0/24")},
 			[]string{"green"},
 			[]lb.Problem{

@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// poolPrefixes holds the prefixes of a valid pool, which limit the aggregation length of BGPAdvertisements. An invalid
+// poolPrefixes holds the prefixes of a valid pool. These prefixes limit the aggregation length of BGPAdvertisements. An invalid
 // pool has no prefixes, and so fits every advertisement.
 type poolPrefixes []rangePrefix
 

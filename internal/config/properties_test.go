@@ -42,7 +42,7 @@ func randomObjects(r *rand.Rand) config.Objects {
 	return o
 }
 
-// randomPool uses a few addresses, so that pools often overlap, and is sometimes invalid.
+// randomPool returns a pool that is sometimes invalid. It uses only a few addresses, so that pools often overlap.
 func randomPool(r *rand.Rand, name string) v1beta1.IPAddressPool {
 	var addresses []string
 	for range r.IntN(3) + min(1, r.IntN(20)) {
@@ -112,7 +112,7 @@ func TestParseDoesNotModifyObjects(t *testing.T) {
 	})
 }
 
-// Without the invalid objects, the result is the same. Invalid pools are an exception, since advertisements select them, too.
+// Removing the invalid objects does not change the result. Invalid pools are an exception, because advertisements also select them.
 func TestInvalidObjectsDoNotAffectOthers(t *testing.T) {
 	forRandomObjects(t, func(t *testing.T, _ *rand.Rand, o config.Objects) {
 		with, problems := config.Parse(o)
@@ -175,7 +175,7 @@ func checkDisjoint(t *testing.T, seed uint64, pools []lb.Pool) {
 	for _, p := range pools {
 		for _, r := range p.Ranges {
 			if slices.ContainsFunc(all, r.Overlaps) {
-				t.Fatalf("seed %d: range %s of pool %s overlaps with another of %v", seed, r, p.Name, all)
+				t.Fatalf("seed %d: range %s of pool %s overlaps with one of the ranges %v", seed, r, p.Name, all)
 			}
 			all = append(all, r)
 		}
@@ -186,7 +186,7 @@ func subset(some, of []lb.Problem) bool {
 	return !slices.ContainsFunc(some, func(p lb.Problem) bool { return !slices.Contains(of, p) })
 }
 
-// A pool that was valid once stays in use.
+// Once a pool has been valid, it stays in use.
 func TestPoolThatWasValidStaysInUse(t *testing.T) {
 	older, younger := pool("older", "192.0.2.0/24"), with(pool("younger", "198.51.100.0/24"), created(time.Hour))
 	for seed := range uint64(rounds) {
@@ -205,12 +205,12 @@ func TestPoolThatWasValidStaysInUse(t *testing.T) {
 	}
 }
 
-// and returns the pool with another range.
+// and returns the pool with an additional range.
 func and(p v1beta1.IPAddressPool, addresses string) v1beta1.IPAddressPool {
 	return with(p, func(p *v1beta1.IPAddressPool) { p.Spec.Addresses = append(slices.Clone(p.Spec.Addresses), addresses) })
 }
 
-// FuzzParse puts random text into the fields of a pool and an advertisement, next to valid objects.
+// FuzzParse puts random text into the fields of a pool and an advertisement, and parses them together with a valid pool.
 func FuzzParse(f *testing.F) {
 	f.Add("192.0.2.0/24", "blue", "tier", "In", "front", "eth0", 1, int32(50))
 	f.Add("10.0.0.1-10.0.0.9", "green", "example.com/tier", "DoesNotExist", "", "", -1, int32(0))

@@ -23,7 +23,7 @@ func TestParseRange(t *testing.T) {
 		"first to last":                      {"198.51.100.10-198.51.100.20", "198.51.100.10", "198.51.100.20"},
 		"first to last with spaces":          {" 198.51.100.10 - 198.51.100.20 ", "198.51.100.10", "198.51.100.20"},
 		"a range of one address":             {"198.51.100.10-198.51.100.10", "198.51.100.10", "198.51.100.10"},
-		"across networks":                    {"198.51.100.250-198.51.101.5", "198.51.100.250", "198.51.101.5"},
+		"a range across networks":            {"198.51.100.250-198.51.101.5", "198.51.100.250", "198.51.101.5"},
 		"first to last in IPv6":              {"2001:db8::1-2001:db8::1:0", "2001:db8::1", "2001:db8::1:0"},
 		"IPv4-mapped addresses":              {"::ffff:198.51.100.1-::ffff:198.51.100.9", "198.51.100.1", "198.51.100.9"},
 		"an IPv4-mapped network":             {"::ffff:198.51.100.0/120", "198.51.100.0", "198.51.100.255"},
@@ -40,7 +40,7 @@ func TestParseRange(t *testing.T) {
 
 func TestInvalidRanges(t *testing.T) {
 	for name, tc := range map[string]struct{ text, want string }{
-		"nothing":                      {"", `invalid CIDR ""`},
+		"empty text":                   {"", `invalid CIDR ""`},
 		"words":                        {"the office network", `invalid CIDR "the office network"`},
 		"an address without a length":  {"198.51.100.1", `invalid CIDR "198.51.100.1"`},
 		"a length above 32":            {"198.51.100.0/33", `invalid CIDR "198.51.100.0/33"`},
@@ -60,8 +60,8 @@ func TestInvalidRanges(t *testing.T) {
 			"198.51.100.1-2001:db8::1",
 			`invalid IP range "198.51.100.1-2001:db8::1": start and end are of different families`,
 		},
-		"an IPv6 address to an IPv4 address": {"::-0.0.0.0", `invalid IP range "::-0.0.0.0": start and end are of different families`},
-		"a range with a zone":                {"fe80::1%eth0-fe80::9%eth0", `invalid IP range "fe80::1%eth0-fe80::9%eth0": invalid start IP "fe80::1%eth0"`},
+		"a range from an IPv6 to an IPv4 address": {"::-0.0.0.0", `invalid IP range "::-0.0.0.0": start and end are of different families`},
+		"a range with a zone":                     {"fe80::1%eth0-fe80::9%eth0", `invalid IP range "fe80::1%eth0-fe80::9%eth0": invalid start IP "fe80::1%eth0"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := config.ParseRange(tc.text)
@@ -87,13 +87,13 @@ func FuzzParseRange(f *testing.F) {
 		got, err := config.ParseRange(text)
 		want, ok := oracle(text)
 		if (err == nil) != ok {
-			t.Fatalf("ParseRange(%q): error %v, but valid by package net: %t", text, err, ok)
+			t.Fatalf("ParseRange(%q): error %v, but package net accepts it: %t", text, err, ok)
 		}
 		if err != nil {
 			return
 		}
 		if got != want {
-			t.Fatalf("ParseRange(%q) = %s, but %s by package net", text, got, want)
+			t.Fatalf("ParseRange(%q) = %s, but package net gives %s", text, got, want)
 		}
 		checkRange(t, got)
 		again, err := config.ParseRange(got.String())

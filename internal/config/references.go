@@ -15,10 +15,10 @@ import (
 type references struct {
 	// BFDProfiles holds the specs by name. The spec of an invalid profile is nil.
 	BFDProfiles map[string]*v1beta1.BFDProfileSpec `json:"bfdProfiles,omitempty"`
-	// Communities are the values of the aliases, such as "64512:100".
+	// Communities maps each alias to its value, such as "64512:100".
 	Communities map[string]string `json:"communities,omitempty"`
 	Secrets     map[string]Secret `json:"-"`
-	// Pools holds the labels of the pools that ipAddressPoolSelectors match. A deleted pool stays while it is in Objects.RecordedPools.
+	// Pools holds the labels of the pools that ipAddressPoolSelectors match. A deleted pool is kept while it is in Objects.RecordedPools.
 	Pools map[string]map[string]string `json:"pools,omitempty"`
 }
 
@@ -65,7 +65,7 @@ func only[V any](all map[string]V, names ...string) map[string]V {
 	return out
 }
 
-// withFallback returns a copy of the references. Where an entry is missing or invalid, the copy has the entry of the earlier references.
+// withFallback returns a copy of the references. Where an entry is missing or invalid, the copy uses the earlier entry.
 func (r references) withFallback(earlier references) references {
 	out := references{BFDProfiles: maps.Clone(r.BFDProfiles), Communities: maps.Clone(r.Communities), Secrets: maps.Clone(r.Secrets)}
 	for name, profile := range earlier.BFDProfiles {

@@ -13,7 +13,7 @@ import (
 // maxReserved limits how many reserved addresses the status of a pool lists. A complete list could exceed the size limit of an object.
 const maxReserved = 256
 
-// SetReservations writes reserved, which must be sorted oldest first, into the status of an IPAddressPool. It ignores other kinds.
+// SetReservations writes the reservations into the status of an IPAddressPool, and ignores other kinds. Pass the reservations sorted oldest first.
 func SetReservations(o metav1.Object, reserved []lb.Reservation) {
 	pool, ok := o.(*v1beta1.IPAddressPool)
 	if !ok {

@@ -1,4 +1,4 @@
-// Package datagram sends and receives datagrams with little CPU time.
+// Package datagram uses little CPU time to send and receive datagrams.
 //
 // For each system call of package net, the Go runtime may wake a thread that checks for a while whether the call blocks. In a process that is
 // mostly idle, this check costs more than the call itself. The system calls of this package never block, so they can bypass the runtime.

@@ -24,7 +24,7 @@ func TestDatagramsArriveWithTheirSender(t *testing.T) {
 			for _, addr := range addrs {
 				own := netip.AddrPortFrom(netip.MustParseAddr(addr), port)
 				if _, _, err := s.ReceiveWaiting(nil); !errors.Is(err, unix.EAGAIN) {
-					t.Errorf("error %v although nothing was sent", err)
+					t.Errorf("nothing was sent: error %v, want EAGAIN", err)
 				}
 				if err := s.Send([]byte("ping"), own); err != nil {
 					t.Fatal(err)
@@ -37,7 +37,7 @@ func TestDatagramsArriveWithTheirSender(t *testing.T) {
 			}
 			err = s.Send(make([]byte, 1<<16), netip.AddrPortFrom(netip.MustParseAddr(addrs[0]), port))
 			if failure, ok := err.(*net.OpError); !ok || failure.Op != "write" || failure.Net != "udp" { //nolint:errorlint // memberlist does not unwrap errors
-				t.Errorf("error %#v for a datagram that is too long", err)
+				t.Errorf("the datagram is too long: error %#v, want a *net.OpError for a UDP write", err)
 			}
 			if err := conn.Close(); err != nil {
 				t.Fatal(err)

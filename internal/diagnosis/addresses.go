@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Address is an address of a Service, with the nodes that announce it according to their reports.
+// Address is an address of a Service, together with the nodes that report announcing it.
 type Address struct {
 	Address netip.Addr `json:"address"`
 	Service string     `json:"service"`
@@ -88,7 +88,7 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	return out
 }
 
-// skippedBy returns true if the node's report lists the address as unannounced, or if the node is NotReady. It stores the reason in a.
+// skippedBy returns true if the node's report lists the address as unannounced, or if the node is NotReady. It stores the reason in the Address.
 func (a *Address) skippedBy(node lb.NodeName, unannounced []v1beta1.UnannouncedAddress, ready map[lb.NodeName]bool) bool {
 	for _, r := range unannounced {
 		if r.Address == a.Address.String() {
@@ -98,7 +98,7 @@ func (a *Address) skippedBy(node lb.NodeName, unannounced []v1beta1.UnannouncedA
 	}
 	isReady, known := ready[node]
 	if known && !isReady {
-		a.reason, a.Unannounced = lb.NodeNotReady, fmt.Sprintf("%s announced it last, and is NotReady", node)
+		a.reason, a.Unannounced = lb.NodeNotReady, fmt.Sprintf("the last announcing node, %s, is NotReady", node)
 		return true
 	}
 	return false
@@ -156,7 +156,7 @@ func (c Cluster) downSessions() downSessions {
 	return out
 }
 
-// isAbout reports whether r applies to the address with index i. If the Service has only one report, that report can apply to both addresses.
+// isAbout reports whether r applies to the Service's address with index i. If the Service has only one report, that report can apply to both addresses.
 func (r Layer2Report) isAbout(i, reports int) bool {
 	if r.Second {
 		return i == 1
@@ -222,7 +222,7 @@ type NodeLoad struct {
 	BGP    int         `json:"bgp"`
 }
 
-// announcements returns the addresses for which selects returns true, sorted.
+// announcements returns the sorted addresses that the given function selects.
 func (c Cluster) announcements(selects func(Address) bool) Announcements {
 	all := slices.DeleteFunc(c.addressesByService(), func(a Address) bool { return !selects(a) })
 	slices.SortFunc(all, func(a, b Address) int { return cmp.Or(a.Address.Compare(b.Address), cmp.Compare(a.Service, b.Service)) })
@@ -234,7 +234,7 @@ func (a Announcements) Failed() bool {
 	return !slices.ContainsFunc(a.Addresses, func(a Address) bool { return !a.Failed() })
 }
 
-// Who returns all addresses with the nodes that announce them, and how many addresses each node announces.
+// Who returns all addresses with the nodes that announce them. It also counts the addresses that each node announces.
 func (c Cluster) Who() Announcements {
 	out := c.announcements(func(Address) bool { return true })
 	addresses := mergeShared(out.Addresses)

@@ -63,7 +63,7 @@ func BenchmarkPredict(b *testing.B) {
 	}
 }
 
-// Of a large cluster, the overview names one Service for each reason.
+// In a large cluster, the overview names only one Service for each reason.
 func TestOverviewIsShort(t *testing.T) {
 	o := diagnosis.New(large()).Overview()
 	if o.Services.WithoutAddress != 1000 || len(o.Problems) > 10 {

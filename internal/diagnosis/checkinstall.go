@@ -86,7 +86,7 @@ func checkPermissions(c Cluster, denied []string) Check {
 func checkWebhook(c Cluster, s Surroundings) Check {
 	out := Check{Name: "The webhook checks changes of the configuration"}
 	if s.Webhook == nil {
-		out.Skipped = "its configuration could not be read"
+		out.Skipped = "could not read the webhook configuration"
 		return out
 	}
 	if len(s.Webhook.Webhooks) == 0 {

@@ -15,7 +15,7 @@ import (
 )
 
 func checkExcludedNodes(view plan.View) Check {
-	out := Check{Name: "Nodes may announce addresses"}
+	out := Check{Name: "Nodes are allowed to announce addresses"}
 	const label, command = "the label node.kubernetes.io/exclude-from-external-load-balancers", "kubectl get nodes --show-labels"
 	excluded := map[lb.NodeName]bool{}
 	for _, n := range view.Nodes {
@@ -36,8 +36,8 @@ func checkExcludedNodes(view plan.View) Check {
 	return out
 }
 
-// checkProxy checks that kube-proxy does not answer ARP for all addresses. In IPVS mode, it adds them to an interface of each node, so the kernel
-// answers for them unless strictARP is set.
+// checkProxy checks that kube-proxy does not make every node answer ARP. In IPVS mode, kube-proxy adds the addresses to an interface of each node.
+// The kernel answers ARP for them unless strictARP is set.
 func checkProxy(c lb.Config, proxy *corev1.ConfigMap) Check {
 	out := Check{Name: "kube-proxy leaves ARP to Herald"}
 	if proxy == nil {

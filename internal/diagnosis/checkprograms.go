@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -24,7 +25,7 @@ func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigM
 	out := Check{Name: "No other load balancer handles the same Services"}
 	if cilium != nil && cilium.Data["enable-l2-announcements"] == "true" {
 		out.Problems = append(out.Problems, Problem{
-			Message: "Cilium announces addresses of Services over layer 2, too",
+			Message: "Cilium also announces Service addresses over layer 2",
 			Remedy:  "Delete the CiliumL2AnnouncementPolicies, and set l2announcements.enabled=false in Cilium's chart.",
 		})
 	}
@@ -40,7 +41,7 @@ func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigM
 		})
 		if i >= 0 {
 			out.Problems = append(out.Problems, Problem{
-				Message: fmt.Sprintf("%s runs, too: pod %s/%s", program.name, pods[i].Namespace, pods[i].Name),
+				Message: fmt.Sprintf("%s is also running: pod %s/%s", program.name, pods[i].Namespace, pods[i].Name),
 				Remedy:  program.remedy,
 			})
 		}
@@ -48,9 +49,12 @@ func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigM
 	return out
 }
 
-// kubeVIPServesServices reports whether a container of kube-vip handles Services. Many clusters use it only for the control plane.
+// kubeVIPServesServices reports whether a container of kube-vip handles Services. Many clusters use kube-vip only for the control plane.
 func kubeVIPServesServices(c corev1.Container) bool {
-	return slices.Contains(c.Args, "--services") || slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == "svc_enable" && e.Value != "false" })
+	return slices.Contains(c.Args, "--services") || slices.Contains(c.Args, "--services=true") || slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool {
+		enabled, err := strconv.ParseBool(e.Value)
+		return e.Name == "svc_enable" && (enabled || err != nil) // the value may come from a ConfigMap
+	})
 }
 
 // checkOtherSpeakers looks for network plugins that speak BGP. They can conflict with Herald, because a router accepts only one session from
@@ -62,7 +66,6 @@ func checkOtherSpeakers(c lb.Config, pods []corev1.Pod, cilium *corev1.ConfigMap
 	}
 	if pods == nil {
 		out.Skipped = "the pods of other namespaces could not be read"
-		return out
 	}
 	var found []string
 	if cilium != nil && cilium.Data["enable-bgp-control-plane"] == "true" {
@@ -78,13 +81,13 @@ func checkOtherSpeakers(c lb.Config, pods []corev1.Pod, cilium *corev1.ConfigMap
 		found = append(found, "kube-router")
 	}
 	for _, name := range found {
-		out.Problems = append(out.Problems, newProblem(string(lb.ConflictingSession), fmt.Sprintf("%s speaks BGP on the nodes, too", name), "kubectl herald bgp"))
-		out.Problems[len(out.Problems)-1].Remedy = "If this plugin and Herald have sessions with the same router, let Herald use another address of the router, or turn off BGP in one of the two."
+		out.Problems = append(out.Problems, newProblem(string(lb.ConflictingSession), fmt.Sprintf("%s also runs BGP on the nodes", name), "kubectl herald bgp"))
+		out.Problems[len(out.Problems)-1].Remedy = "If the network plugin and Herald have sessions with the same router, let Herald use another address of the router, or turn off BGP in one of the two."
 	}
 	return out
 }
 
-// checksBIRD reports whether the readiness of Calico depends on its BGP daemon.
+// checksBIRD reports whether the readiness probe of a Calico container checks BIRD, Calico's BGP daemon.
 func checksBIRD(c corev1.Container) bool {
 	return c.ReadinessProbe != nil && c.ReadinessProbe.Exec != nil && slices.Contains(c.ReadinessProbe.Exec.Command, "-bird-ready")
 }

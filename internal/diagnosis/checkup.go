@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Surroundings are objects of other programs that Herald depends on, or that can disturb it. A field is nil if it could not be read.
+// Surroundings are objects of other programs. Herald depends on them, or they can interfere with Herald. A field is nil if it could not be read.
 type Surroundings struct {
 	// ProxyConfiguration is the ConfigMap kube-system/kube-proxy.
 	ProxyConfiguration *corev1.ConfigMap
@@ -34,9 +34,9 @@ type Surroundings struct {
 	Refusal *string
 	// Heartbeats are the Leases of the kubelets.
 	Heartbeats []coordinationv1.Lease
-	// LAN maps each address that this machine queried in its network to the MAC addresses that answered.
+	// LAN holds the MAC addresses that answered this machine's ARP and NDP requests, by queried address.
 	LAN map[netip.Addr][]string
-	// ThisNode is the node on which the plugin runs, or "".
+	// ThisNode is the node on which kubectl herald runs, or "" if this machine is not a node.
 	ThisNode lb.NodeName
 }
 
@@ -56,8 +56,8 @@ type Check struct {
 
 // Checkup runs the checks of "kubectl herald doctor". Most of them look for problems outside of Herald's configuration.
 func (d *Diagnosis) Checkup(s Surroundings) Checkup {
-	pods := Check{Name: "Pods of Herald are Ready, and have the same version", Problems: slices.Concat(podProblems(d.Cluster), mixedVersions(d.Cluster))}
-	objects := Check{Name: "Objects of the configuration are valid", Problems: d.configProblems()}
+	pods := Check{Name: "Herald's pods are Ready and run the same version", Problems: slices.Concat(podProblems(d.Cluster), mixedVersions(d.Cluster))}
+	objects := Check{Name: "Configuration objects are valid", Problems: d.configProblems()}
 	configuration := append(config.Kinds(), "Node", "Namespace")
 	out := Checkup{Unreadable: d.Unreadable, Checks: []Check{
 		checkCRDs(d.Cluster, s.PoolCRD),

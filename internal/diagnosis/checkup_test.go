@@ -16,7 +16,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// node1 announces the address of a Service, and no node that of another one.
+// node1 announces the address of the Service "web". No node announces the address of the Service "dark".
 func TestCheckupComparesAnswersOnTheLAN(t *testing.T) {
 	announced, other, node1, node2 := netip.MustParseAddr("192.0.2.200"), netip.MustParseAddr("192.0.2.201"), netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
 	web, dark := lb.ServiceKey{Namespace: "default", Name: "web"}, lb.ServiceKey{Namespace: "default", Name: "dark"}
@@ -37,22 +37,22 @@ func TestCheckupComparesAnswersOnTheLAN(t *testing.T) {
 		want           []string
 		skipped        bool
 	}{
-		"the node answers":        {nodes, "", []string{"mac1"}, nil, nil, false},
+		"only node1 answers":      {nodes, "", []string{"mac1"}, nil, nil, false},
 		"nobody answers":          {nodes, "", nil, nil, []string{"nobody answers for 192.0.2.200, although node1 announces it"}, false},
 		"another machine answers": {nodes, "", []string{"mac9"}, nil, []string{"mac9 answers for 192.0.2.200, but only node1 announces it"}, false},
 		"two nodes answer":        {nodes, "", []string{"mac1", "mac2"}, nil, []string{"node1 and node2 answer for 192.0.2.200, but only node1 announces it"}, false},
 		"a machine answers for an address that no node announces": {
 			nodes, "node2", []string{"mac1"}, []string{"mac9"}, []string{"mac9 answers for 192.0.2.201, but no node announces it over layer 2"}, false,
 		},
-		"the node answers, with a hardware address that is unknown": {elsewhere, "", []string{"mac7"}, nil, nil, false},
-		"another machine answers, too": {
+		"one machine answers, and the MAC address of node1 is unknown": {elsewhere, "", []string{"mac7"}, nil, nil, false},
+		"two machines answer, and the MAC address of node1 is unknown": {
 			elsewhere, "", []string{"mac7", "mac9"}, nil, []string{"mac7 and mac9 answer for 192.0.2.200, but only node1 announces it"}, false,
 		},
-		"another node answers, and node1 is unknown": {
+		"node2 answers, and the MAC address of node1 is unknown": {
 			map[netip.Addr][]string{node2: {"mac2"}}, "", []string{"mac2"}, nil, []string{"node2 answers for 192.0.2.200, but only node1 announces it"}, false,
 		},
-		"on the announcing node": {nodes, "node1", nil, nil, nil, true},
-		"on the announcing node, another machine answers": {
+		"the check runs on node1, and nobody answers": {nodes, "node1", nil, nil, nil, true},
+		"the check runs on node1, and another machine answers": {
 			map[netip.Addr][]string{node2: {"mac2"}}, "node1", []string{"mac9"}, nil, []string{"mac9 answers for 192.0.2.200, but only node1 announces it"}, false,
 		},
 	} {
@@ -65,7 +65,7 @@ func TestCheckupComparesAnswersOnTheLAN(t *testing.T) {
 	}
 }
 
-// Of two Services at an address, only one has a ready endpoint.
+// Two Services share an address, but only one of them has a ready endpoint.
 func TestCheckupAcceptsASharedAddress(t *testing.T) {
 	shared, node1 := []netip.Addr{netip.MustParseAddr("192.0.2.200")}, netip.MustParseAddr("192.0.2.1")
 	tcp, udp := lb.ServiceKey{Namespace: "default", Name: "dns-tcp"}, lb.ServiceKey{Namespace: "default", Name: "dns-udp"}
@@ -91,7 +91,7 @@ func TestCheckupAcceptsAnswersOfANodeThatIsNotReady(t *testing.T) {
 	compare(t, checks[len(checks)-1], nil, true)
 }
 
-// The kubelet of k3s and MicroK8s has another name.
+// In k3s and MicroK8s, the field manager that updates the Lease is not called "kubelet".
 func TestCheckupComparesTheClocksOfAllKubelets(t *testing.T) {
 	now := time.Date(2026, 7, 20, 10, 0, 0, 0, time.UTC)
 	change := func(manager string, at time.Time) metav1.ManagedFieldsEntry {
@@ -103,9 +103,9 @@ func TestCheckupComparesTheClocksOfAllKubelets(t *testing.T) {
 		want    []string
 		skipped bool
 	}{
-		"k3s":                                 {now.Add(time.Minute), []metav1.ManagedFieldsEntry{change("k3s", now)}, []string{"the clock of node1 differs by 1m0s from the clock of the API server"}, false},
-		"a user has changed the Lease before": {now, []metav1.ManagedFieldsEntry{change("kubectl", now.Add(-time.Hour)), change("kubelite", now)}, nil, false},
-		"no heartbeat has a time":             {now, nil, nil, true},
+		"k3s":                              {now.Add(time.Minute), []metav1.ManagedFieldsEntry{change("k3s", now)}, []string{"the clock of node1 differs by 1m0s from the clock of the API server"}, false},
+		"a user changed the Lease earlier": {now, []metav1.ManagedFieldsEntry{change("kubectl", now.Add(-time.Hour)), change("kubelite", now)}, nil, false},
+		"no heartbeat has a time":          {now, nil, nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			lease := coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: "node1", ManagedFields: test.changes}, Spec: coordinationv1.LeaseSpec{RenewTime: &metav1.MicroTime{Time: test.kubelet}}}

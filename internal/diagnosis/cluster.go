@@ -32,7 +32,7 @@ type Cluster struct {
 	BGP       map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus
 	Endpoints map[lb.ServiceKey][]lb.Endpoint
 	Events    []corev1.Event
-	// Ignored holds the Services that Herald no longer handles after a change, each with the reason. Package clusterreader does not set it.
+	// Ignored maps each Service that Herald no longer handles after a change to the reason. Package clusterreader does not set this field.
 	Ignored map[lb.ServiceKey]string
 
 	Unreadable []Unreadable
@@ -48,11 +48,11 @@ type Service struct {
 // Layer2Report is a ServiceL2Status.
 type Layer2Report struct {
 	v1beta1.ServiceL2StatusStatus
-	// Second means that the node announces only the second address of the Service, because another node owns the first one.
+	// Second means that the node announces only the second address of the Service, because another node owns the first address.
 	Second bool
 }
 
-// Unreadable is a kind of objects that the user cannot read.
+// Unreadable names a resource kind that the user cannot read.
 type Unreadable struct {
 	Kind   string `json:"kind"`
 	Reason string `json:"reason"`

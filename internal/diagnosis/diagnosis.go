@@ -3,7 +3,7 @@
 //
 // A [Cluster] holds the objects that the user may read. [New] runs the decision code of the controller and the speakers on
 // these objects. If the controller has already written a reason into a condition, that reason takes precedence. Each question
-// is a method; its answer is a type in the same file.
+// has its own method, which is in the same file as its result type.
 package diagnosis
 
 import (
@@ -19,7 +19,7 @@ import (
 // Diagnosis holds a Cluster and the decisions that Herald's code computes for it. It is not safe for concurrent use.
 type Diagnosis struct {
 	Cluster
-	// complete means that the user may read the whole configuration. If it is false, Herald's real decisions may differ from the computed ones.
+	// complete means that the user may read the whole configuration. Otherwise, Herald's real decisions may differ from the computed ones.
 	complete bool
 	// problems lists the errors in the configuration, sorted by object.
 	problems []lb.Problem

@@ -8,7 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// DrainTime returns how long a node can still serve open connections after other nodes have taken over its addresses. If the node was drained before,
+// DrainTime returns how long a node can still serve open connections after other nodes have taken over its addresses. If the node is already excluded,
 // or the events cannot be read, DrainTime assumes that the node served all Services until now.
 func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 	uncertain := d.lacks("Event") || slices.ContainsFunc(d.view.Nodes, func(n lb.Node) bool { return n.Name == node && n.Excluded })
@@ -29,7 +29,7 @@ func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 	return longest
 }
 
-// drainTime returns the default for L2Advertisements that set no drainTime. It returns 0 for MetalLB, which moves all clients at once.
+// drainTime returns the drain time for L2Advertisements that do not set their own. It returns 0 for MetalLB, which moves all clients at once.
 func drainTime(c Cluster) time.Duration {
 	if runsMetalLB(c) {
 		return 0

@@ -72,7 +72,7 @@ func (d *Diagnosis) faultOf(s Service) *fault {
 		f = cmp.Or(d.whyUnannounced(s), whyOtherAddress(s))
 	}
 	if f != nil {
-		if f.service = s.Key; f.reason == string(lb.NodeNotReady) { // its speaker may still work
+		if f.service = s.Key; f.reason == string(lb.NodeNotReady) { // the node's speaker may still work
 			f.effect = perhapsUnannounced
 		}
 	}
@@ -103,7 +103,7 @@ func withoutPrefix(s Service, message string) string {
 	return strings.TrimPrefix(message, fmt.Sprintf("Failed to allocate IP for %q: ", s.Key))
 }
 
-// NeedsReports returns true if the conditions do not show which Services are announced, so that the speakers' reports are needed. Conditions are
+// NeedsReports reports whether the speakers' reports are needed because the conditions do not show which Services are announced. Conditions are
 // missing with MetalLB, and stale if no controller is Ready.
 func (c Cluster) NeedsReports() bool {
 	old := c.hasOldConditions()
@@ -208,7 +208,7 @@ func serviceProblems(faults []fault) []Problem {
 	return out
 }
 
-// problemOf returns the Problem of Services with the same cause.
+// problemOf merges faults that have the same cause into one Problem.
 func problemOf(same []fault) Problem {
 	first := same[0]
 	if len(same) == 1 {

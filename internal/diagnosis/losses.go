@@ -83,7 +83,7 @@ func lostWithNodes(c Cluster, recorded []SessionLoss) (out []SessionLoss) {
 	return out
 }
 
-// isPartOf reports whether l happened while the same session was already down because of the loss o.
+// isPartOf reports whether the loss l happened during the outage of another loss o of the same session.
 func (l SessionLoss) isPartOf(o SessionLoss) bool {
 	return l.Node == o.Node && l.Peer == o.Peer && !l.Time.Before(&o.Time) && (o.Outage == nil || l.Time.Sub(o.Time.Time) <= o.Outage.Duration)
 }

@@ -28,11 +28,11 @@ type Move struct {
 	Service string      `json:"service"`
 	From    lb.NodeName `json:"from"`
 	To      lb.NodeName `json:"to"`
-	// Reason says why the node From lost the Service. It is empty if that node was still a candidate, and always empty with MetalLB.
+	// Reason says why the previous node (From) lost the Service. It is empty if that node was still a candidate, and always empty with MetalLB.
 	Reason string `json:"reason,omitempty"`
 	// Outage says how long no node answered. It is nil if the speaker did not measure the outage.
 	Outage *metav1.Duration `json:"outage,omitempty"`
-	// Why explains why the node From cannot announce the Service now. It is empty if the node can announce the Service.
+	// Why explains why the previous node cannot announce the Service now. It is empty if that node can announce the Service.
 	Why string `json:"why,omitempty"`
 }
 
@@ -123,7 +123,7 @@ func recordedMove(at metav1.Time, service string, parts []string) Move {
 	return out
 }
 
-// addRecorded adds a move. After a failure, each address of a Service has its own event. addRecorded merges them, and keeps the longest outage.
+// addRecorded adds a move. After a failure, each address of a Service has its own event. addRecorded merges these events and keeps the longest outage.
 func addRecorded(moves []Move, m Move) []Move {
 	i := slices.IndexFunc(moves, func(o Move) bool { return m.isSame(o) && m.From == o.From })
 	if i < 0 {
@@ -135,7 +135,7 @@ func addRecorded(moves []Move, m Move) []Move {
 	return moves
 }
 
-// sameMove is the longest time between two events that count as the same move. Event timestamps have only whole seconds.
+// sameMove is how far apart two events can be and still count as the same move. Event timestamps have only whole seconds.
 const sameMove = 2 * time.Second
 
 func (m Move) isSame(o Move) bool {

@@ -17,7 +17,7 @@ type NodeMap struct {
 	Peers  []lb.PeerName
 	// Nodes is empty if the user may not read Nodes.
 	Nodes []NodeState
-	// Layer2Unknown, BGPUnknown and SessionsUnknown mean that the user may not read these reports.
+	// Layer2Unknown, BGPUnknown and SessionsUnknown mean that the user may not read ServiceL2Status, ServiceBGPStatus or BGPSessionState, respectively.
 	Layer2Unknown, BGPUnknown, SessionsUnknown bool
 }
 
@@ -100,7 +100,7 @@ func networksIn(reports map[lb.NodeName]plan.Report, addresses []Address) []neti
 	return out
 }
 
-// networkOf returns the index of the smallest network that contains a. If there is none, it returns the index of the invalid prefix, or -1.
+// networkOf returns the index of the smallest network that contains the address. Otherwise, it returns the index of the invalid prefix, or -1.
 func networkOf(networks []netip.Prefix, a netip.Addr) int {
 	found := -1
 	for i, n := range networks {

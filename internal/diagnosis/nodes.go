@@ -33,7 +33,7 @@ type NodeSummary struct {
 	Health Health      `json:"-"`
 	// Version is the version of the speaker.
 	Version string `json:"version,omitempty"`
-	// OtherSpeakers says whether the speaker reaches all others.
+	// OtherSpeakers says whether the speaker reaches all other speakers.
 	OtherSpeakers string `json:"otherSpeakers"`
 	// Networks lists the networks in which the node can announce addresses. It is nil if the speaker does not report them.
 	Networks []lb.Network `json:"networks"`
@@ -104,7 +104,7 @@ func (n NodeSummary) DescribeNetworks() string {
 	return strings.Join(out, ", ")
 }
 
-// reportsOf returns the networks and kube-proxy state of each node, which the election of owners needs. Speakers of MetalLB report nothing.
+// reportsOf returns the networks and kube-proxy state of each node. The election of owners needs them. MetalLB's speakers report nothing.
 func reportsOf(states map[lb.NodeName]v1beta1.ConfigurationStateStatus) map[lb.NodeName]plan.Report {
 	out := map[lb.NodeName]plan.Report{}
 	for node, state := range states {
@@ -114,7 +114,7 @@ func reportsOf(states map[lb.NodeName]v1beta1.ConfigurationStateStatus) map[lb.N
 		}
 		report := plan.Report{Networks: []lb.Network{}, ProxyDown: findReport(state, lb.ProxyFailed) != nil}
 		if connected.Status == metav1.ConditionTrue {
-			report.Networks, _ = lb.SplitNetworks(connected.Message) // nil means that they are unknown
+			report.Networks, _ = lb.SplitNetworks(connected.Message) // nil means that the networks are unknown
 		}
 		out[node] = report
 	}
@@ -133,7 +133,7 @@ func findReport(state v1beta1.ConfigurationStateStatus, reason lb.Reason) *metav
 // notForwarded matches a speaker's report that its node does not forward packets of one IP family. The submatch is the first affected address.
 var notForwarded = regexp.MustCompile(`packets for (\S+) are not forwarded`)
 
-// forwardingFailure returns why a node may not forward packets for an address that it announces. The reason is empty if no failure is reported.
+// forwardingFailure returns why a node might not forward packets for an address that it announces. The reason is empty if no failure is reported.
 func forwardingFailure(state v1beta1.ConfigurationStateStatus, a netip.Addr) (lb.Reason, string) {
 	if c := findReport(state, lb.ProxyFailed); c != nil {
 		return lb.ProxyFailed, c.Message

@@ -23,7 +23,7 @@ type Overview struct {
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
 
-// speakerReasons lists the reasons with which speakers report problems of their nodes.
+// speakerReasons lists the condition reasons that speakers use to report problems on their nodes.
 var speakerReasons = []lb.Reason{lb.SpeakersUnreachable, lb.StatusContested, lb.NoUsableLink, lb.ProxyFailed, lb.NodeMisconfigured, lb.TooManyNetworks}
 
 // ServiceCounts counts Services of type LoadBalancer.

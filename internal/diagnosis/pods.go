@@ -23,7 +23,7 @@ const (
 type Pods struct {
 	Ready int `json:"ready"`
 	Total int `json:"total"`
-	// Versions are the tags of their images.
+	// Versions are the image tags of the Pods.
 	Versions []string `json:"versions,omitempty"`
 }
 
@@ -65,8 +65,8 @@ func (c Cluster) ServiceAccount(component string) string {
 	return ""
 }
 
-// LoadBalancerClass returns the class of the Services that the controller handles, or "" if it handles Services without a class. known is false if no
-// controller pod was found.
+// LoadBalancerClass returns the class of the Services that the controller handles, or "" if it handles Services without a class. The result "known"
+// is false if no controller pod was found.
 func (c Cluster) LoadBalancerClass() (class string, known bool) {
 	pods := c.podsOf(controller)
 	return flagOf(pods, "lb-class"), len(pods) > 0
@@ -96,7 +96,7 @@ func flagOf(pods []*corev1.Pod, name string) string {
 	return value
 }
 
-// argsFrom returns the arguments of a container of these Pods, beginning with the given flag. It returns nil if no container has the flag.
+// argsFrom finds the first container that has the given flag, and returns its arguments from that flag on. It returns nil if no container has the flag.
 func argsFrom(pods []*corev1.Pod, name string) []string {
 	for _, pod := range pods {
 		for _, container := range pod.Spec.Containers {
@@ -110,7 +110,7 @@ func argsFrom(pods []*corev1.Pod, name string) []string {
 	return nil
 }
 
-// durationFlag returns the value of a flag of these Pods, or its default.
+// durationFlag returns the value of a flag of these Pods, or byDefault if the flag is missing or invalid.
 func durationFlag(pods []*corev1.Pod, name string, byDefault time.Duration) time.Duration {
 	if d, err := time.ParseDuration(flagOf(pods, name)); err == nil {
 		return d

@@ -26,7 +26,7 @@ type Pool struct {
 	AvailableIPv4 int64 `json:"availableIPv4"`
 	AssignedIPv6  int64 `json:"assignedIPv6"`
 	AvailableIPv6 int64 `json:"availableIPv6"`
-	// The numbers of free addresses that deleted Services had until recently.
+	// The numbers of free addresses that are reserved for recently deleted Services.
 	ReservedIPv4 int64 `json:"reservedIPv4,omitempty"`
 	ReservedIPv6 int64 `json:"reservedIPv6,omitempty"`
 	// For describes which Services may use the pool.
@@ -147,9 +147,9 @@ func (d *Diagnosis) Find(a netip.Addr) Found {
 	case d.lacks("IPAddressPool"):
 		out.Verdict = fmt.Sprintf("It is unknown which pool %s is in.", a)
 	case len(out.Services) > 0 && out.Pool == "":
-		out.Verdict = fmt.Sprintf("%s has %s, which is in no pool.", lb.JoinNames(out.Services), a)
+		out.Verdict = fmt.Sprintf("%s is in no pool, but is assigned to %s.", a, lb.JoinNames(out.Services))
 	case len(out.Services) > 0:
-		out.Verdict = fmt.Sprintf("%s has %s, from pool %s.", lb.JoinNames(out.Services), a, out.Pool)
+		out.Verdict = fmt.Sprintf("%s from pool %s is assigned to %s.", a, out.Pool, lb.JoinNames(out.Services))
 	case out.Pool == "":
 		out.Verdict = fmt.Sprintf("%s is in no pool.", a)
 	case excluded:

@@ -146,7 +146,7 @@ func announcementLoss(now, then settled, s Service, existed bool) string {
 	return strings.Join(losses, "; ")
 }
 
-// ownerChanges compares the owners over layer 2. It also counts the addresses that it cannot compare, because the reported
+// ownerChanges compares the layer 2 owners. It also counts the addresses that it cannot compare, because the reported
 // owner differs from the elected owner.
 func ownerChanges(now, then settled) (out []OwnerChange, uncertain int) {
 	reported := map[serviceAddress]lb.NodeName{}
@@ -199,7 +199,7 @@ func routeChanges(before, after []Route) []RouteChange {
 	return out
 }
 
-// Summarize sets the verdict, after the caller has added denials and warnings.
+// Summarize sets the verdict. Call it after adding denials and warnings.
 func (p *Prediction) Summarize() {
 	lost := 0
 	for _, c := range p.Services {
@@ -211,7 +211,7 @@ func (p *Prediction) Summarize() {
 	case len(p.Denials) > 0:
 		p.Lost, p.Verdict = true, "The webhook would deny this change."
 	case lost > 0:
-		p.Verdict = fmt.Sprintf("This change harms %s.", count(lost, "Service", "Services"))
+		p.Verdict = fmt.Sprintf("This change disrupts %s.", count(lost, "Service", "Services"))
 	case len(p.Services)+len(p.Owners)+len(p.Routes) == 0:
 		p.Verdict = "This change affects no Service."
 	default:

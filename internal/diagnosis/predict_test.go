@@ -6,7 +6,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// The address of the first Service becomes free, and the second one, which waits for it, is deleted too.
+// The first Service has the only address, and the second Service waits for that address. Both Services are deleted.
 func TestPredictTheDeletionOfAllServices(t *testing.T) {
 	before := large()
 	before.Objects.Pools[0].Spec.Addresses = []string{"10.0.0.0/32"}
@@ -14,6 +14,6 @@ func TestPredictTheDeletionOfAllServices(t *testing.T) {
 	after := before
 	after.Services = nil
 	if p := diagnosis.Predict(before, after); len(p.Services) != 1 || p.Services[0].Why != "it is deleted" {
-		t.Errorf("changes %+v, want only that the first Service is deleted", p.Services)
+		t.Errorf("changes %+v, want only the deletion of the first Service", p.Services)
 	}
 }

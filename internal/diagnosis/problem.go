@@ -26,7 +26,7 @@ func newProblem(reason, message, command string) Problem {
 	return Problem{Message: message, Reason: reason, Remedy: info.Remedy, Command: command}
 }
 
-// groupBy puts the elements with the same key into one group. The groups have the order of their first elements.
+// groupBy puts the elements with the same key into one group. The groups are in order of first appearance.
 func groupBy[T any, K comparable](all []T, key func(T) K) [][]T {
 	var out [][]T
 	index := map[K]int{}

@@ -17,7 +17,7 @@ func NodeRows(nodes []NodeVerdict) [][]string {
 	return MergeRows(rows)
 }
 
-// MergeRows merges rows that differ only in their first cell, the name of the node. This keeps tables short in a cluster with hundreds of nodes.
+// MergeRows merges rows that differ only in their first cell (the node name). This keeps tables short in a cluster with hundreds of nodes.
 func MergeRows(rows [][]string) [][]string {
 	var out [][]string
 	nodes := map[string][]string{}

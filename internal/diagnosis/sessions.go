@@ -31,7 +31,7 @@ type SessionCount struct {
 // Session is the BGP session of a node with a router.
 type Session struct {
 	Node lb.NodeName `json:"node"`
-	// Peer is the name of the BGPPeer. Router is the address of the router, or the interface that leads to it.
+	// Peer is the name of the BGPPeer. Router is the address of the router, or the interface that leads to the router.
 	Peer   lb.PeerName `json:"peer"`
 	Router string      `json:"router,omitempty"`
 	// Families lists the IP families that the session carries, such as "IPv4, IPv6".
@@ -42,7 +42,7 @@ type Session struct {
 	Routes   int32        `json:"routes"`
 	// LastError is the last failure. It stays after the session is established again.
 	LastError string `json:"lastError,omitempty"`
-	// Problem is nil if the session is established, and its BGPPeer is valid.
+	// Problem is nil if the session is established and its BGPPeer is valid.
 	Problem *Problem `json:"problem,omitempty"`
 }
 

@@ -28,7 +28,7 @@ type serviceAddress struct {
 	address netip.Addr
 }
 
-// owner is a node that announces an address over layer 2, with the result of [plan.Planner.ExplainOwner].
+// owner is a node that announces an address over layer 2. The fields quality and problem come from [plan.Planner.ExplainOwner].
 type owner struct {
 	node    lb.NodeName
 	quality int
@@ -61,7 +61,7 @@ func (s settled) whyUnannounced(service Service, addresses []netip.Addr) string 
 	return why.Message
 }
 
-// assign decides about the addresses of all Services, as the controller does after a change of the pools. It also returns why Services
+// assign chooses the addresses of all Services, as the controller does after a change of the pools. It also returns why Services
 // lose addresses or get none.
 func assign(a *ipam.Allocator, c lb.Config, services []Service) ([]Service, map[lb.ServiceKey]string) {
 	out, index, recorded := slices.Clone(services), map[lb.ServiceKey]int{}, make([]lb.Service, len(services))
@@ -101,7 +101,7 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 		out[i].Addresses, out[i].Pool = had[s.Key].Addresses, had[s.Key].Pool
 		delete(had, s.Key)
 	}
-	for _, s := range before { // not over the map: the order of the releases decides which waiting Service gets which address
+	for _, s := range before { // loop over the slice, not the map: the order of the releases decides which waiting Service gets which address
 		if _, deleted := had[s.Key]; deleted {
 			a.Release(s.Key)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// UsageMap shows which part of a pool is in use. It divides the addresses of one family, in their order, into equal parts. If there are at
+// UsageMap shows which addresses of a pool are in use. It divides the addresses of one family into consecutive parts of equal size. If there are at
 // most maxParts addresses, each part is one address.
 type UsageMap struct {
 	// Used holds, for each part, the fraction of its addresses that are in use, from 0 to 1.

@@ -22,9 +22,9 @@ func TestUsageMapHasThePartsInUse(t *testing.T) {
 		want   map[int]float64
 	}{
 		"two ranges":           {[]string{"192.0.2.1-192.0.2.2", "198.51.100.0/30"}, []string{"192.0.2.2", "198.51.100.3", "203.0.113.1"}, true, 6, map[int]float64{1: 1, 5: 1}},
-		"the other family":     {[]string{"192.0.2.1-192.0.2.2", "2001:db8::/127"}, []string{"192.0.2.2", "2001:db8::1"}, false, 2, map[int]float64{1: 1}},
+		"dual-stack, IPv6 map": {[]string{"192.0.2.1-192.0.2.2", "2001:db8::/127"}, []string{"192.0.2.2", "2001:db8::1"}, false, 2, map[int]float64{1: 1}},
 		"many addresses":       {[]string{"10.0.0.0/22"}, []string{"10.0.0.0", "10.0.0.1", "10.0.3.255"}, true, 256, map[int]float64{0: 0.5, 255: 0.25}},
-		"no address":           {[]string{"10.0.0.0/22"}, nil, false, 0, nil},
+		"IPv4 pool, IPv6 map":  {[]string{"10.0.0.0/22"}, nil, false, 0, nil},
 		"a whole IPv6 network": {[]string{"2001:db8::/64"}, []string{"2001:db8::ffff:ffff:ffff:ffff"}, false, 256, map[int]float64{255: 1. / (1 << 56)}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -21,7 +21,7 @@ type Explanation struct {
 	Problem   *Problem  `json:"problem,omitempty"`
 	Unknown   bool      `json:"unknown,omitempty"`
 	Addresses []Address `json:"addresses,omitempty"`
-	// Pools is set if the Service has no address, or not the requested address.
+	// Pools is set if the Service has no address, or does not have the address that it requests.
 	Pools     []PoolVerdict `json:"pools,omitempty"`
 	Nodes     []NodeVerdict `json:"nodes,omitempty"`
 	Endpoints *Endpoints    `json:"endpoints,omitempty"`
@@ -93,7 +93,7 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	return e
 }
 
-// describeAnnounced describes a Service without a fault. unknown is true if nothing shows whether a node announces the Service.
+// describeAnnounced describes a Service without a fault. The result "unknown" is true if nothing shows whether a node announces the Service.
 func describeAnnounced(s Service, addresses []Address) (text string, unknown bool) {
 	var by []string
 	for _, a := range addresses {
@@ -110,12 +110,12 @@ func describeAnnounced(s Service, addresses []Address) (text string, unknown boo
 	return fmt.Sprintf("%s has the address %s; it is unknown whether a node announces it", s.Key, lb.JoinAddresses(s.Addresses)), true
 }
 
-// whyNotForwarded returns why packets may not reach the pods of an announced Service. It returns nil if no node reports such a problem.
+// whyNotForwarded returns why packets might not reach the pods of an announced Service. It returns nil if no node reports such a problem.
 func whyNotForwarded(states map[lb.NodeName]v1beta1.ConfigurationStateStatus, s Service, addresses []Address) *Problem {
 	for _, a := range addresses {
 		for _, node := range append([]lb.NodeName{a.Layer2}, a.BGP...) {
 			if reason, message := forwardingFailure(states[node], a.Address); reason != "" {
-				p := newProblem(string(reason), fmt.Sprintf("%s is announced, but packets may not reach its pods: %s: %s", s.Key, node, message), "")
+				p := newProblem(string(reason), fmt.Sprintf("%s is announced, but packets might not reach its pods: %s: %s", s.Key, node, message), "")
 				return &p
 			}
 		}
@@ -147,7 +147,7 @@ func (d *Diagnosis) nodeVerdicts(s Service, addresses []Address) []NodeVerdict {
 	return out
 }
 
-// describeLayer2 says whether a node announces a Service, or could take over, or why it cannot.
+// describeLayer2 says that a node announces a Service, that the node could take over, or why the node cannot announce the Service.
 func describeLayer2(node lb.NodeName, addresses []Address, why plan.Unannounced) string {
 	var announced []string
 	for _, a := range addresses {
@@ -161,7 +161,7 @@ func describeLayer2(node lb.NodeName, addresses []Address, why plan.Unannounced)
 	case why.Reason != "":
 		return why.Message
 	case slices.ContainsFunc(addresses, func(a Address) bool { return a.Unknown }):
-		return "can announce it; unknown whether it does"
+		return "can announce the Service; current state unknown"
 	case slices.ContainsFunc(addresses, func(a Address) bool { return a.Layer2 != "" }):
 		return "can take over"
 	}

@@ -14,7 +14,7 @@ import (
 // Candidate is a node that can announce an address.
 type Candidate struct {
 	Node lb.NodeName
-	// Score is the sum of the weights of the preferences that select the node.
+	// Score is the sum of the weights of all preferences that select the node.
 	Score int
 }
 

@@ -21,7 +21,7 @@ func candidates(nodes ...string) []election.Candidate {
 	return cs
 }
 
-// ranked returns the candidates in the order in which they become owner when the ones before them fail.
+// ranked returns the candidates in failover order: each candidate becomes the owner when all earlier candidates have failed.
 func ranked(addr netip.Addr, cs []election.Candidate) []lb.NodeName {
 	var out []lb.NodeName
 	for cs = slices.Clone(cs); len(cs) > 0; {

@@ -15,7 +15,7 @@ import (
 
 // Allocator records which Service has which addresses. It is not safe for concurrent use.
 //
-// It consists of layers, and each layer uses only the layers below it. The Allocator decides, the finder looks for
+// The code consists of layers, and each layer uses only the layers below it. The Allocator decides, the finder looks for
 // addresses, the ledger records the assignments, and the poolSet holds the configured pools.
 type Allocator struct {
 	finder
@@ -35,8 +35,8 @@ func (a *Allocator) Reset() {
 	a.reuse = reuse
 }
 
-// Load replaces the pools, and assigns all Services: Services with addresses first, and older Services before newer ones. So no
-// Service gets an address that another Service has. Load sorts the slice in this order, and returns the decisions in the same order.
+// Load replaces the pools, and assigns all Services: Services with addresses first, and older Services before newer ones. As a result,
+// no Service gets an address that another Service has. Load sorts the given Services in this order, and returns the decisions in the same order.
 func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service) []lb.Decision {
 	slices.SortFunc(services, func(x, y lb.Service) int {
 		return cmp.Or(cmp.Compare(min(1, len(y.Addresses)), min(1, len(x.Addresses))), compareAge(&x, &y))
@@ -45,14 +45,14 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 	a.Restore(services)
 	decisions := make([]lb.Decision, len(services))
 	for i, svc := range services {
-		// The previous addresses count as shown, because a pending write may still put them in the status.
+		// Treat the previous addresses as if they were in the status, because a pending write may still put them there.
 		had := a.Addresses(svc.Key)
 		decisions[i] = a.assignShown(svc, append(without(svc.Addresses, had), had...))
 	}
 	return decisions
 }
 
-// Losers returns the Services that would lose an address with these pools, sorted. If there is no pool at all, Services keep their
+// Losers returns a sorted list of the Services that would lose an address with these pools. If there is no pool at all, Services keep their
 // addresses until a pool is created, but still count as losers. Addresses of another load balancer are ignored.
 func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb.ServiceKey) {
 	for i, d := range NewAllocator().Load(pools, incomplete, holders) {
@@ -64,12 +64,12 @@ func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb
 	return losers
 }
 
-// SetPools replaces the pools. They are tried in the given order, and their ranges must not overlap. Set incomplete while
-// a pool is invalid: Services then keep addresses that are in no pool. Services also keep their addresses if there is no
+// SetPools replaces the pools. They are tried in the given order, and their ranges must not overlap. Pass incomplete=true
+// while a pool is invalid: Services then keep addresses that are in no pool. Services also keep their addresses if there is no
 // pool at all, because the pools may not have been created yet.
 //
 // Existing assignments stay until the caller assigns each Service again, in the order of [Allocator.Load]. SetPools also empties the list of
-// waiting Services, so that Services that must change their address are served first.
+// waiting Services. Services that must change their address are therefore served first.
 func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.incomplete = incomplete || len(pools) == 0
 	a.pools, a.ranges = newPools(pools)
@@ -77,7 +77,7 @@ func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.countAgain()
 }
 
-// Restore records the addresses from the status of each Service that the Allocator does not know yet. After a restart, call it with all
+// Restore records the addresses in the status of each Service, unless the Allocator already knows that Service. After a restart, call it with all
 // Services before the first Assign. Otherwise, a Service could get the address of another Service. If two Services have an address that they
 // may not share, the older Service keeps it.
 func (a *Allocator) Restore(services []lb.Service) {
@@ -101,7 +101,7 @@ func (a *Allocator) Restore(services []lb.Service) {
 // never takes an address from another Service. However, it may give freed addresses to waiting Services: see [Allocator.NewlyAssigned].
 func (a *Allocator) Assign(svc lb.Service) lb.Decision { return a.assignShown(svc, svc.Addresses) }
 
-// assignShown is like Assign. shown lists the addresses that are in the Service's status, or that a pending write may put there.
+// assignShown is like Assign. The argument "shown" lists the addresses that are in the Service's status, or that a pending write may put there.
 func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision {
 	if a.isRecreated(svc) {
 		a.remove(svc.Key)
@@ -116,8 +116,8 @@ func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision 
 	return d
 }
 
-// isRecreated reports whether the Service replaces a deleted Service of the same name. Such a Service gets the addresses of the deleted
-// Service. Without a reuse delay, waiting Services get these addresses first.
+// isRecreated reports whether the Service replaces a deleted Service of the same name. With a reuse delay, the new Service gets the
+// addresses of the deleted Service. Without a reuse delay, waiting Services get these addresses first.
 func (a *Allocator) isRecreated(svc lb.Service) bool {
 	former, ok := a.assignments[svc.Key]
 	return ok && former.uid != svc.UID && len(svc.Addresses) == 0
@@ -155,9 +155,8 @@ func (a *Allocator) remove(key lb.ServiceKey) {
 	a.free(key)
 }
 
-// NewlyAssigned returns the Services that got addresses while waiting, or that may now show their addresses in their status. It returns the
-// changes since the last call, in the order in which they happened. The caller must call Assign for each of these Services to get the
-// decision.
+// NewlyAssigned returns the Services that got addresses while waiting, and those whose addresses can now be written to their status. It covers the
+// changes since the last call, in the order in which they happened. To get the decision, the caller must call Assign for each of these Services.
 func (a *Allocator) NewlyAssigned() []lb.ServiceKey {
 	keys := a.newlyAssigned
 	a.newlyAssigned = nil

@@ -14,7 +14,7 @@ var (
 	slash64 = pool("sixtyfour", "2001:db8::-2001:db8::ffff:ffff:ffff:ffff")
 )
 
-// sizes are the numbers of Services. The cost of one operation should not depend on them.
+// sizes are the numbers of Services. The cost of one operation should not depend on the number of Services.
 var sizes = []int{100, 1_000, 10_000}
 
 func perSize(b *testing.B, bench func(b *testing.B, n int)) {
@@ -92,7 +92,7 @@ func BenchmarkAssignInAlmostFullPool(b *testing.B) {
 	assignAndRelease(b, l)
 }
 
-// All Services have one sharing key and the same port.
+// All Services have the same sharing key and the same port.
 func BenchmarkAssignOneMoreWithSharingKey(b *testing.B) {
 	perSize(b, func(b *testing.B, n int) {
 		l := allocatorOf(slash16)
@@ -111,7 +111,7 @@ func BenchmarkAssignUnchanged(b *testing.B) {
 	})
 }
 
-// One Service releases its address, the oldest waiting one gets it, and the first one waits again.
+// In each round, a Service releases its address and becomes a waiting Service. The oldest waiting Service gets the address.
 func BenchmarkReleaseToWaiting(b *testing.B) {
 	perSize(b, func(b *testing.B, n int) { handOver(b, n) })
 }

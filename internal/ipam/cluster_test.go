@@ -21,7 +21,7 @@ type cluster struct {
 	incomplete bool
 	services   map[lb.ServiceKey]lb.Service
 	reuseDelay time.Duration
-	// last are the latest decisions.
+	// last holds the latest decision for each Service.
 	last map[lb.ServiceKey]lb.Decision
 }
 
@@ -65,7 +65,7 @@ func (c *cluster) setPools(incomplete bool, pools ...lb.Pool) {
 	c.allocator.SetPools(pools, incomplete)
 }
 
-// restart keeps only the status of the Services.
+// restart simulates a restart of the controller: only the statuses of the Services survive.
 func (c *cluster) restart(order []lb.Service) {
 	c.allocator = ipam.NewAllocator()
 	c.allocator.SetReuseDelay(c.reuseDelay)
@@ -92,7 +92,7 @@ func (c *cluster) reserved() (all []netip.Addr) {
 	return all
 }
 
-// inOrder returns the Services in the order of assignment: first those with addresses, then the oldest.
+// inOrder returns the Services in the order of assignment: Services with addresses first, and older Services before newer ones.
 func (c *cluster) inOrder() []lb.Service {
 	var all []lb.Service
 	for _, svc := range c.services {
@@ -114,7 +114,7 @@ func older(a, b lb.Service) int {
 	return a.Key.Compare(b.Key)
 }
 
-// describe returns the short text of a decision that the test cases use.
+// describe formats a decision as the short text that the test cases expect.
 func describe(d lb.Decision) string {
 	text := string(d.Reason) + ": " + d.Message
 	if _, why, ok := strings.Cut(d.Message, "Failed to allocate IP for"); ok {
@@ -156,7 +156,7 @@ func key(name string) lb.ServiceKey {
 
 type serviceOption func(*lb.Service)
 
-// service returns a Service with an IPv4 cluster IP in the namespace default.
+// service returns a Service with an IPv4 cluster IP. Its namespace is "default", unless the name has the form "namespace/name".
 func service(name string, options ...serviceOption) lb.Service {
 	svc := lb.Service{
 		Key:          key(name),
@@ -236,7 +236,7 @@ func has(texts ...string) serviceOption {
 // foreign marks the addresses in the status as written by another load balancer.
 func foreign(s *lb.Service) { s.Foreign = true }
 
-// hasLost returns an option for a Service with an address from the pool "lost".
+// hasLost gives a Service an address from a pool named "lost".
 func hasLost(text string) serviceOption {
 	return func(s *lb.Service) { s.Addresses, s.Pool = addrs(text), "lost" }
 }
@@ -303,12 +303,12 @@ func pools(pools ...lb.Pool) step {
 	return func(_ *testing.T, c *cluster) { c.setPools(false, pools...) }
 }
 
-// poolsBesideInvalid sets the valid pools while another one is invalid.
+// poolsBesideInvalid sets the valid pools, and tells the Allocator that another pool is invalid.
 func poolsBesideInvalid(pools ...lb.Pool) step {
 	return func(_ *testing.T, c *cluster) { c.setPools(true, pools...) }
 }
 
-// assign assigns a Service. By default, it has the addresses in its status.
+// assign assigns a Service. Unless the test sets addresses, the Service has the status that was last written for it.
 func assign(svc lb.Service, want string) step {
 	return func(t *testing.T, c *cluster) {
 		t.Helper()

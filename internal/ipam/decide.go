@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// decide returns which addresses the Service should have, and what it still needs. The caller records the addresses.
+// decide returns which addresses the Service should have, and what the Service still needs. The caller records the addresses.
 func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 	inStatus := svc.Addresses
 	svc = a.withCurrent(svc)
@@ -24,7 +24,7 @@ func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 	return describeNew(d, inStatus), missing
 }
 
-// decideForeign decides about a Service that another load balancer serves. The status stays unchanged if Herald has no address for the Service.
+// decideForeign makes the decision for a Service that another load balancer serves. The status stays unchanged if Herald has no address for the Service.
 func (a *Allocator) decideForeign(svc lb.Service) (lb.Decision, need) {
 	svc.Addresses = nil
 	var d lb.Decision
@@ -73,8 +73,8 @@ func describeNew(d lb.Decision, inStatus []netip.Addr) lb.Decision {
 	return d
 }
 
-// choose returns the addresses for a Service. kept lists the current addresses that the Service may keep. choose replaces them only to satisfy
-// the request of the Service, or to give the Service more addresses. When it replaces them, it also returns the reason.
+// choose returns the addresses for a Service. The argument "kept" lists the current addresses that the Service may keep. choose replaces them only to
+// satisfy the request of the Service, or to give the Service more addresses. In that case, choose also returns the reason.
 func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
 	held := lb.Decision{Addresses: kept, Pool: a.poolName(svc, kept), Reason: lb.IPKept}
 	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
@@ -84,7 +84,7 @@ func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (
 	missing, requested := need{}, a.whyNotRequested(svc, kept)
 	if len(kept) > 0 && requested == "" {
 		held, missing = a.addSecondFamily(svc, wanted, kept)
-		// With PreferDualStack, a Service does not give up its address to get two from another pool.
+		// With PreferDualStack, a Service does not give up its one address to get two addresses from another pool.
 		if held.Reason != lb.AdditionalAssignFailed || wanted.oneIsEnough {
 			return held, missing, ""
 		}

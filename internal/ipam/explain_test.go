@@ -49,7 +49,7 @@ func TestExplainPools(t *testing.T) {
 	}
 }
 
-// A new Service gets an address exactly if there is a pool without a reason against it.
+// A new Service gets an address if and only if at least one pool has an empty WhyNot.
 func TestExplainPoolsAgreesWithAssign(t *testing.T) {
 	simulate(t, 30, 100, func(s *simulation, _ event) error {
 		for _, svc := range s.services {

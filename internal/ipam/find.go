@@ -19,7 +19,7 @@ func (f *finder) find(n need) []netip.Addr {
 		}
 		return n.addresses
 	}
-	var formerPool [][]*pool // the Service's former pool is tried first, even if other pools have free addresses by now
+	var formerPool [][]*pool // the Service's former pool is tried first, even if other pools now have free addresses
 	if former := f.formerAddresses(n); len(former) > 0 {
 		if n.families.oneIsEnough && n.families.match(former) { // checked here, because the search below needs both addresses in one pool
 			return former
@@ -58,7 +58,7 @@ func (f *finder) whyNotFound(n need) string {
 }
 
 // findInFirst returns addresses from the first pool that can provide them. It uses a resting (recently released) address only if no pool of
-// the same priority has another address.
+// the same priority has any other free address.
 func (f *finder) findInFirst(pools []*pool, wanted families, n need) []netip.Addr {
 	for len(pools) > 0 {
 		next := slices.IndexFunc(pools, func(p *pool) bool { return p.priority() != pools[0].priority() })
@@ -77,7 +77,7 @@ func (f *finder) findInFirst(pools []*pool, wanted families, n need) []netip.Add
 	return nil
 }
 
-// findIn returns one address of each wanted family from the pool, IPv4 first, or nil. If resting is true, it may return resting addresses.
+// findIn returns one address of each wanted family from the pool (IPv4 first), or nil. The argument "resting" allows recently released addresses.
 func (f *finder) findIn(p *pool, wanted families, n need, resting bool) []netip.Addr {
 	var addrs []netip.Addr
 	for _, v4 := range []bool{true, false} {

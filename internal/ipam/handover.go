@@ -9,11 +9,11 @@ import (
 )
 
 // handovers records the addresses that Services have lost, but may still show in their status. The next Service shows such an address only
-// when the status of the previous Service no longer has it. Two Services therefore never show an address that they may not share,
+// after it is gone from the status of the previous Service. Two Services therefore never show an address that they may not share,
 // regardless of the order of the writes.
 type handovers struct {
 	lost map[lb.ServiceKey]loss
-	// shownBy lists the Services that have lost an address and may still show it. awaitedBy lists the Services that wait to show it.
+	// For each address, shownBy lists the Services that have lost it but may still show it, and awaitedBy lists the Services that wait to show it.
 	shownBy, awaitedBy map[netip.Addr][]lb.ServiceKey
 	newlyAssigned      []lb.ServiceKey
 }

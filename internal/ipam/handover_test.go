@@ -12,12 +12,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// statusWriter writes the status of Services like the controller: in any order, and some writes fail.
+// statusWriter writes the status of Services as the controller does: writes happen in any order, and some of them fail.
 type statusWriter struct {
 	*rand.Rand
 	allocator *ipam.Allocator
 	services  map[lb.ServiceKey]lb.Service
-	// queue has the Services whose status may be out of date.
+	// queue holds the Services whose status may be out of date.
 	queue map[lb.ServiceKey]bool
 }
 
@@ -98,13 +98,13 @@ func TestTwoServicesNeverShowOneAddress(t *testing.T) {
 		}
 		for key, svc := range w.services {
 			if want := w.allocator.Addresses(key); !slices.Equal(svc.Addresses, want) {
-				t.Errorf("seed %d: in the end, %s shows %v, and has %v", seed, key, svc.Addresses, want)
+				t.Errorf("seed %d: in the end, the status of %s shows %v, but the Allocator has recorded %v", seed, key, svc.Addresses, want)
 			}
 		}
 	}
 }
 
-// The pools change between the decision about an address and the end of its write.
+// The pools change after an address is assigned, but before the status write completes.
 func TestAnAddressThatIsLostDuringItsWriteIsExplained(t *testing.T) {
 	a, svc := ipam.NewAllocator(), service("web")
 	a.SetPools([]lb.Pool{pool("blue", "192.0.2.1-192.0.2.1")}, false)

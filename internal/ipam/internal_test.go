@@ -41,11 +41,11 @@ func TestSharedAddressesAreFullForAPortInUseOnAll(t *testing.T) {
 		t.Errorf("web uses both addresses, dns uses one: full for web %t, for dns %t", s.full(web), s.full(dns))
 	}
 	if s.remove(b, web, true); !s.full(dns) {
-		t.Error("dns uses the only address, but it is not full for dns")
+		t.Error("dns uses the only address, but full(dns) is false")
 	}
 	s.remove(a, dns, false)
 	if empty := s.remove(a, web, true); !empty || len(s.ports) > 0 {
-		t.Errorf("after the removal of all, %v and %v remain", s.addrs, s.ports)
+		t.Errorf("after all Services are removed, the addresses %v and ports %v remain", s.addrs, s.ports)
 	}
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// keep returns the current addresses that the Service may keep, and why it loses the others. It ignores what the Service requests. It does
-// not check addresses of a family that the Service no longer needs, because another Service may have them already.
+// keep returns the current addresses that the Service may keep, and why the Service loses the others. keep ignores the Service's request. It does
+// not check addresses of a family that the Service no longer needs, because another Service may already have those addresses.
 func (f *finder) keep(svc lb.Service, wanted families) (kept []netip.Addr, why string) {
 	needed := slices.DeleteFunc(slices.Clone(svc.Addresses), func(addr netip.Addr) bool { return !wanted.contains(addr) })
 	v4, v6 := countFamilies(needed)
@@ -17,7 +17,7 @@ func (f *finder) keep(svc lb.Service, wanted families) (kept []netip.Addr, why s
 	case len(svc.Addresses) == 0:
 		return nil, ""
 	case v4+v6 == 0:
-		return nil, fmt.Sprintf("its IP family differs from that of the cluster IP %s", lb.JoinAddresses(svc.ClusterIPs))
+		return nil, fmt.Sprintf("the address has a different IP family than the cluster IP %s", lb.JoinAddresses(svc.ClusterIPs))
 	case v4 > 1 || v6 > 1:
 		return nil, "a Service can have only one address of each family"
 	case len(needed) < len(svc.Addresses):
@@ -44,7 +44,7 @@ func (f *finder) whyLost(svc lb.Service, addr netip.Addr) string {
 	return f.whyNotAllowed(svc, addr)
 }
 
-// addSecondFamily gives a dual-stack Service with one address a second address from the same pool, if the pool has one available.
+// addSecondFamily adds a second address to a dual-stack Service that has only one. The second address must be available in the same pool.
 func (f *finder) addSecondFamily(svc lb.Service, wanted families, kept []netip.Addr) (lb.Decision, need) {
 	d := lb.Decision{Addresses: kept, Pool: f.poolName(svc, kept), Reason: lb.IPKept}
 	if len(f.pools) == 0 {

@@ -13,7 +13,7 @@ type ledger struct {
 	poolSet
 	assignments map[lb.ServiceKey]assignment
 	users       map[netip.Addr]users
-	// shared has the addresses in use under each sharing key.
+	// shared holds the addresses in use under each sharing key.
 	shared map[string]*sharedAddresses
 	reuse  reuse
 	// freed lists the addresses that may have become available since the last call of serveWaiting: they were released, or their sharing has changed.
@@ -24,7 +24,7 @@ func newLedger() ledger {
 	return ledger{assignments: map[lb.ServiceKey]assignment{}, users: map[netip.Addr]users{}, shared: map[string]*sharedAddresses{}}
 }
 
-// countAgain recounts the used and the resting addresses after the pools were replaced.
+// countAgain recounts the used and the resting (recently released) addresses after the pools were replaced.
 func (l *ledger) countAgain() {
 	l.freed = nil
 	for addr := range l.users {

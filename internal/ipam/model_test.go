@@ -13,7 +13,7 @@ type model struct {
 	incomplete bool
 	services   map[lb.ServiceKey]lb.Service
 	assigned   map[lb.ServiceKey][]netip.Addr
-	// decided are the services assigned since the pools were set.
+	// decided marks the Services that were assigned since the pools were set.
 	decided       map[lb.ServiceKey]bool
 	newlyAssigned []lb.ServiceKey
 }
@@ -55,7 +55,7 @@ func (m *model) assign(svc lb.Service) []netip.Addr {
 	return decision
 }
 
-// record stores the addresses of a Service, and their pool. A Service that got its addresses from the requested pool stays recorded under it.
+// record stores the addresses of a Service, and their pool. A Service that got its addresses from the requested pool stays recorded under that pool.
 func (m *model) record(svc lb.Service, addrs []netip.Addr) {
 	if len(addrs) == 0 {
 		svc.Pool = ""
@@ -72,7 +72,7 @@ func (m *model) release(key lb.ServiceKey) {
 	m.serve()
 }
 
-// serve gives addresses to the oldest Service that can get more or better ones than it has, until there is none.
+// serve gives addresses to the oldest Service that can get more or better addresses. It repeats this until no such Service is left.
 func (m *model) serve() {
 	for {
 		svc, addrs, ok := m.next()
@@ -84,7 +84,7 @@ func (m *model) serve() {
 	}
 }
 
-// byAge returns the Services that were assigned since the pools were set.
+// byAge returns the Services that were assigned since the pools were set, the oldest first.
 func (m *model) byAge() (all []lb.Service) {
 	for key := range m.decided {
 		all = append(all, m.services[key])
@@ -105,7 +105,7 @@ func (m *model) next() (lb.Service, []netip.Addr, bool) {
 	return lb.Service{}, nil, false
 }
 
-// due returns the addresses that a Service with these addresses should have.
+// due returns the addresses that a Service should have, given its current addresses.
 func (m *model) due(svc lb.Service, current []netip.Addr) []netip.Addr {
 	if !serviceable(svc) {
 		return nil
@@ -135,7 +135,7 @@ func (m *model) due(svc lb.Service, current []netip.Addr) []netip.Addr {
 	return kept
 }
 
-// fresh returns the addresses for a Service without any.
+// fresh chooses addresses for a Service that has none.
 func (m *model) fresh(svc lb.Service) []netip.Addr {
 	for _, choice := range m.choices(svc) {
 		free := !slices.ContainsFunc(choice, func(a netip.Addr) bool { return !m.joinable(svc, a) })
@@ -164,7 +164,7 @@ func (m *model) choices(svc lb.Service) [][]netip.Addr {
 	return all
 }
 
-// alternatives returns the suitable families in the order of the status, best first.
+// alternatives returns the acceptable combinations of families (true is IPv4), best first. Each combination is in the order of the status.
 func alternatives(svc lb.Service) [][]bool {
 	if len(svc.ClusterIPs) == 1 {
 		return [][]bool{{svc.ClusterIPs[0].Is4()}}
@@ -220,7 +220,7 @@ func (m *model) mayKeep(svc lb.Service, current []netip.Addr) (kept []netip.Addr
 	return kept
 }
 
-// satisfied reports whether the Service requests nothing else than these addresses.
+// satisfied reports whether these addresses satisfy the request of the Service.
 func (m *model) satisfied(svc lb.Service, current []netip.Addr) bool {
 	if m.incomplete && m.requestsUnknown(svc) {
 		return true
@@ -232,7 +232,7 @@ func (m *model) satisfied(svc lb.Service, current []netip.Addr) bool {
 	return (svc.Request.Pool == "" || svc.Request.Pool == svc.Pool || fromRequested) && subset(svc.Request.Addresses, current)
 }
 
-// onePool reports whether all addresses are in one pool that the Service may use and requests.
+// onePool reports whether all addresses are in one pool that the Service may use. If the Service requests a pool, it must be that pool.
 func (m *model) onePool(svc lb.Service, choice []netip.Addr) bool {
 	return !slices.ContainsFunc(choice, func(a netip.Addr) bool {
 		p, _ := m.poolOf(a)
@@ -245,7 +245,7 @@ func (m *model) mayUse(svc lb.Service, a netip.Addr) bool {
 	return known && p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels)
 }
 
-// inOnePool reports whether the known pools of the addresses are the same.
+// inOnePool reports whether the addresses are in the same pool. It ignores addresses that are in no pool.
 func (m *model) inOnePool(addrs []netip.Addr) bool {
 	names := map[lb.PoolName]bool{}
 	for _, a := range addrs {
@@ -287,7 +287,7 @@ func (m *model) inRange(a netip.Addr) bool {
 	})
 }
 
-// mayShare reports whether two Services can have one address.
+// mayShare reports whether two Services can have the same address.
 func mayShare(a, b lb.Service) bool {
 	backends := func(s lb.Service) string {
 		if s.LocalTraffic {
@@ -299,7 +299,7 @@ func mayShare(a, b lb.Service) bool {
 	return a.Request.SharingKey != "" && a.Request.SharingKey == b.Request.SharingKey && backends(a) == backends(b) && !overlap
 }
 
-// serviceable reports whether the cluster IPs allow any address.
+// serviceable reports whether the Service has enough cluster IPs to get an address.
 func serviceable(svc lb.Service) bool {
 	needs := 1
 	if svc.FamilyPolicy == lb.RequireDualStack {

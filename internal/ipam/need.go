@@ -11,7 +11,7 @@ import (
 
 // need describes which addresses a Service needs, and which pools may provide them. Equal needs get equal addresses.
 type need struct {
-	// service is the Service whose former addresses are preferred. It does not affect which addresses are available.
+	// service is the Service whose former addresses are preferred. This field does not affect which addresses are available.
 	service lb.ServiceKey
 	// addresses are the requested addresses. If there are any, pools is empty.
 	addresses []netip.Addr
@@ -19,7 +19,7 @@ type need struct {
 	pools    [][]*pool
 	families families
 	sharing  sharing
-	// alternative is tried when no address satisfies the fields above; nil for none.
+	// alternative is tried when no address satisfies the fields above. It may be nil.
 	alternative *need
 }
 
@@ -29,7 +29,7 @@ func (n need) allows(p *pool) bool {
 	return slices.ContainsFunc(n.pools, func(list []*pool) bool { return slices.Contains(list, p) })
 }
 
-// String returns a text that is the same for two needs only if they are equal.
+// String returns a key for the need: two needs have the same key only if they are equal.
 func (n need) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %t %t %q %q %v", n.families, n.families.oneIsEnough, n.families.preferV6, n.sharing.key, n.sharing.podSelector, n.sharing.ports)

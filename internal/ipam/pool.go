@@ -41,8 +41,8 @@ func (p *pool) notForService() string {
 	return fmt.Sprintf("pool %s not compatible for ip assignment: its serviceAllocation does not select the service", p.Name)
 }
 
-// addressRange finds the lowest free address of one range in O(log n), even if the range is nearly full. The field next is the address at
-// which the search continues. The heap freed holds the free addresses below next.
+// addressRange finds the lowest free address of one range in O(log n), even if the range is nearly full. The search continues at the
+// address "next". The heap "freed" holds the free addresses below "next".
 type addressRange struct {
 	lb.Range
 	pool *pool
@@ -50,7 +50,7 @@ type addressRange struct {
 	order int
 	next  netip.Addr
 	freed addrHeap
-	// isFreed is the set of the addresses in freed. It prevents duplicates in the heap.
+	// isFreed is the set of addresses in the heap "freed". It prevents duplicates.
 	isFreed map[netip.Addr]struct{}
 }
 

@@ -13,7 +13,7 @@ type poolSet struct {
 	pools []*pool
 	// ranges are the ranges of all pools, sorted by their first address.
 	ranges []*addressRange
-	// incomplete means that a pool is invalid or not read yet. Any address outside the known pools may then belong to that pool.
+	// incomplete means that a pool is invalid or not read yet. Any address outside the known pools might belong to that pool.
 	incomplete bool
 	// inGrace means that Services keep addresses which the pools no longer allow.
 	inGrace bool
@@ -85,7 +85,7 @@ func (ps *poolSet) poolNamed(name lb.PoolName) *pool {
 	return ps.pools[i]
 }
 
-// whyNotAllowed returns why the pools do not allow a Service to keep an address, or "". It checks each address separately, so
+// whyNotAllowed returns why the pools do not allow a Service to keep an address, or "". Each address is checked separately, so
 // a dual-stack Service keeps both addresses when its pool is split.
 func (ps *poolSet) whyNotAllowed(svc lb.Service, addr netip.Addr) string {
 	r := ps.rangeOf(addr)
@@ -146,7 +146,7 @@ func (ps *poolSet) secondFamily(svc lb.Service, wanted families, current []netip
 	return need{service: svc.Key, pools: [][]*pool{{p}}, families: onlyFamily(current[0].Is6()), sharing: sharingOf(svc)}
 }
 
-// whyLostLater returns why the Service will lose an address at the end of the grace period if the pools do not change, or "".
+// whyLostLater returns why the Service will lose an address when the grace period ends (unless the pools change again), or "".
 func (ps *poolSet) whyLostLater(svc lb.Service, kept []netip.Addr) string {
 	for _, addr := range kept {
 		if why := ps.whyNotAllowed(svc, addr); why != "" {

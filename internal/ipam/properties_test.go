@@ -49,7 +49,7 @@ func TestServicesShareOnlyByTheRules(t *testing.T) {
 		for a := range s.services {
 			for b := range s.services {
 				if a != b && !mayShare(s.services[a], s.services[b]) && meet(s.allocator.Addresses(a), s.allocator.Addresses(b)) {
-					return fmt.Errorf("%s and %s both have one of %v", a, b, s.allocator.Addresses(a))
+					return fmt.Errorf("%s and %s both have one of the addresses %v", a, b, s.allocator.Addresses(a))
 				}
 			}
 		}
@@ -72,14 +72,14 @@ func TestAssignAllAgainChangesNothing(t *testing.T) {
 				return fmt.Errorf("%s: decided %+v, then %+v", svc.Key, s.last[svc.Key], d)
 			}
 			if keys := s.allocator.NewlyAssigned(); len(keys) > 0 {
-				return fmt.Errorf("a second Assign of %s served %v", svc.Key, keys)
+				return fmt.Errorf("a second Assign of %s gave addresses to the Services %v", svc.Key, keys)
 			}
 		}
 		return nil
 	})
 }
 
-// A new Service with the same needs as a waiting one must not get an address either.
+// A new Service with the same needs as a waiting Service must not get an address either.
 func TestNoServiceWaitsForAFreeAddress(t *testing.T) {
 	simulate(t, 30, 100, func(s *simulation, _ event) error {
 		for key, svc := range s.services {
@@ -229,7 +229,7 @@ func TestServicesKeepTheirAddressesWhilePoolsMove(t *testing.T) {
 	}
 }
 
-// The order of Assign decides only which new addresses Services get, not which of them keep all that they need.
+// The order of the Assign calls affects only which new addresses Services get. It does not affect which Services keep their addresses.
 func TestKeptAddressesDoNotDependOnTheOrder(t *testing.T) {
 	simulate(t, 40, 60, func(s *simulation, _ event) error {
 		pools := s.randomPools()

@@ -11,12 +11,12 @@ import (
 )
 
 // reuse remembers which addresses Services had until recently. A recreated Service gets its addresses back. Other Services get these
-// addresses only if nothing else is free, because clients and DNS may still use them for the former Service.
+// addresses only if nothing else is free, because clients and DNS may still use them to reach the former Service.
 type reuse struct {
-	// delay is how long addresses are remembered; 0 turns this off.
+	// delay is how long addresses are remembered; 0 turns reservations off.
 	delay time.Duration
 	now   time.Time
-	// released lists all releases that are more recent than the delay, the oldest first.
+	// released lists all releases whose delay has not passed yet, the oldest first.
 	released []release
 	// resting holds the recently released addresses that no Service uses, each with its last release.
 	resting map[netip.Addr]release
@@ -81,8 +81,8 @@ func (u *reuse) isResting(r release) bool {
 	return ok && last.at.Equal(r.at)
 }
 
-// Remember records addresses that a Service had until now, as [Allocator.Release] does. Use Remember for Services that the Allocator does not
-// know, because they were deleted or another program has replaced their status.
+// Remember records addresses that a Service had until now, as [Allocator.Release] does. Use Remember for Services that are unknown to the
+// Allocator because they were deleted, or because another program has replaced their status.
 func (l *ledger) Remember(service lb.ServiceKey, addrs []netip.Addr) {
 	if l.reuse.delay == 0 || len(addrs) == 0 { // an empty list does not erase the former addresses of the Service
 		return
@@ -131,7 +131,7 @@ func (f *finder) formerAddresses(n need) (addrs []netip.Addr) {
 	return addrs
 }
 
-// formerAddress returns an address that the Service had until recently, if it is in the pool, and the Service may use it now.
+// formerAddress returns an address that the Service had until recently, if that address is in the pool and the Service may use it now.
 func (f *finder) formerAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	former := f.reuse.former[n.service]
 	i := slices.IndexFunc(former, func(r release) bool {
@@ -143,7 +143,7 @@ func (f *finder) formerAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	return former[i].address, true
 }
 
-// longestResting returns the resting address of the pool that was released earliest.
+// longestResting returns the address in the pool that has been resting for the longest time.
 func (f *finder) longestResting(p *pool, v4 bool) (netip.Addr, bool) {
 	f.reuse.dropUsed(p, v4)
 	if len(p.resting[v4]) == 0 {

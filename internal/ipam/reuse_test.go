@@ -24,7 +24,7 @@ func TestReleasedAddresses(t *testing.T) {
 	blue := pool("blue", "192.0.2.1-192.0.2.3")
 	const minute = time.Minute
 	run(t, []scenario{
-		{"a recreated Service gets its address back, and others get another one", []step{
+		{"a recreated Service gets its address back, and other Services get different addresses", []step{
 			reserves, pools(blue), at(0),
 			assign(service("a"), "gets 192.0.2.1 from blue"),
 			release("a"),
@@ -32,7 +32,7 @@ func TestReleasedAddresses(t *testing.T) {
 			assign(service("b"), "gets 192.0.2.2 from blue"),
 			assign(service("a", uid("new")), "gets 192.0.2.1 from blue"),
 		}},
-		{"also if it was recreated before, and deleted before it had an address", []step{
+		{"a Service gets its address back even if it was recreated and deleted in between without getting an address", []step{
 			reserves, pools(blue), at(0),
 			assign(service("a"), "gets 192.0.2.1 from blue"),
 			release("a"),
@@ -40,14 +40,14 @@ func TestReleasedAddresses(t *testing.T) {
 			assign(service("b"), "gets 192.0.2.2 from blue"),
 			assign(service("a", uid("new")), "gets 192.0.2.1 from blue"),
 		}},
-		{"also if it is recreated before the deletion was noticed, and another Service waits", []step{
+		{"a Service that is recreated before its deletion is noticed gets its address back, although another Service waits", []step{
 			reserves, pools(pool("blue", "192.0.2.1")), at(0),
 			assign(service("a"), "gets 192.0.2.1 from blue"),
 			assign(service("waits"), `pending: no available IPs in pool "blue" for IPv4`),
 			assign(service("a", uid("new")), "gets 192.0.2.1 from blue"),
 			nowServed(),
 		}},
-		{"also if another pool has free addresses by now", []step{
+		{"a recreated Service gets its address back even if another pool now has free addresses", []step{
 			reserves, pools(pool("small", "198.51.100.1"), blue), at(0),
 			assign(service("first"), "gets 198.51.100.1 from small"),
 			assign(service("a"), "gets 192.0.2.1 from blue"),
@@ -55,7 +55,7 @@ func TestReleasedAddresses(t *testing.T) {
 			pools(pool("small", "198.51.100.1-198.51.100.9"), blue),
 			assign(service("a", uid("new")), "gets 192.0.2.1 from blue"),
 		}},
-		{"also if the pools change in the meantime", []step{
+		{"a recreated Service gets its address back even if the pools have changed", []step{
 			reserves, pools(blue), at(0),
 			assign(service("a"), "gets 192.0.2.1 from blue"),
 			release("a"),
@@ -63,7 +63,7 @@ func TestReleasedAddresses(t *testing.T) {
 			assign(service("b"), "gets 192.0.2.2 from navy"),
 			assign(service("a", uid("new")), "gets 192.0.2.1 from navy"),
 		}},
-		{"after the delay, the lowest address is first again", []step{
+		{"after the delay, any Service can get the released address", []step{
 			reserves, pools(blue), at(0),
 			assign(service("a"), "gets 192.0.2.1 from blue"),
 			release("a"),
@@ -83,7 +83,7 @@ func TestReleasedAddresses(t *testing.T) {
 			assign(service("e"), "gets 192.0.2.1 from blue"),
 			assign(service("a", uid("new")), `pending: no available IPs in pool "blue" for IPv4`),
 		}},
-		{"first, Services get the free addresses of all pools with the same priority", []step{
+		{"a reserved address is used only when all pools with the same priority have no other free address", []step{
 			reserves, pools(pool("a", "192.0.2.1"), pool("b", "198.51.100.1")), at(0),
 			assign(service("a"), "gets 192.0.2.1 from a"),
 			release("a"),
@@ -113,41 +113,41 @@ func TestReleasedAddresses(t *testing.T) {
 			pools(blue),
 			assign(service("udp", shares("dns", "UDP/53"), uid("new")), "gets 192.0.2.2 from blue"),
 		}},
-		{"a request is more important than the former address", []step{
+		{"a requested address takes precedence over the former address", []step{
 			reserves, pools(blue), at(0),
 			assign(service("a"), "gets 192.0.2.1 from blue"),
 			release("a"),
 			assign(service("a", uid("new"), requests("192.0.2.3")), "gets 192.0.2.3 from blue"),
 		}},
-		{"both addresses of a Service come back", []step{
+		{"a recreated dual-stack Service gets both addresses back", []step{
 			reserves, pools(pool("both", "192.0.2.1-192.0.2.3", "2001:db8::1-2001:db8::3")), at(0),
 			assign(service("a", dual(lb.RequireDualStack)), "gets 192.0.2.1,2001:db8::1 from both"),
 			release("a"),
 			assign(service("b", dual(lb.RequireDualStack)), "gets 192.0.2.2,2001:db8::2 from both"),
 			assign(service("a", dual(lb.RequireDualStack), uid("new")), "gets 192.0.2.1,2001:db8::1 from both"),
 		}},
-		{"also if they are in two pools by now", []step{
+		{"a recreated dual-stack Service gets both addresses back even if they are now in two pools", []step{
 			reserves, pools(pool("both", "192.0.2.1-192.0.2.3", "2001:db8::1-2001:db8::3")), at(0),
 			assign(service("a", dual(lb.PreferDualStack)), "gets 192.0.2.1,2001:db8::1 from both"),
 			release("a"),
 			pools(pool("four", "192.0.2.1-192.0.2.3"), pool("six", "2001:db8::1-2001:db8::3")),
 			assign(service("a", dual(lb.PreferDualStack), uid("new")), "gets 192.0.2.1,2001:db8::1 from four"),
 		}},
-		{"if only one address comes back, the other one is from the same pool", []step{
+		{"a dual-stack Service that gets only one address back gets its second address from the same pool", []step{
 			reserves, pools(pool("both", "192.0.2.1-192.0.2.3", "2001:db8::1-2001:db8::3")), at(0),
 			assign(service("a", dual(lb.PreferDualStack)), "gets 192.0.2.1,2001:db8::1 from both"),
 			release("a"),
 			assign(service("b", ipv6(), requests("2001:db8::1")), "gets 2001:db8::1 from both"),
 			assign(service("a", dual(lb.PreferDualStack), uid("new")), "gets 192.0.2.1,2001:db8::2 from both"),
 		}},
-		{"a new leader knows the addresses of Services that were deleted before", []step{
+		{"a new leader knows the addresses of Services that were deleted before it became leader", []step{
 			reserves, at(0),
 			func(_ *testing.T, c *cluster) { c.allocator.Remember(key("a"), addrs("192.0.2.1")) },
 			pools(blue), restore(),
 			assign(service("b"), "gets 192.0.2.2 from blue"),
 			assign(service("a"), "gets 192.0.2.1 from blue"),
 		}},
-		{"also after a restart, until the delay is over", []step{
+		{"a reservation survives a restart, and ends when the delay is over", []step{
 			reserves, pools(blue), at(0),
 			assign(service("a", dual(lb.PreferDualStack)), "gets 192.0.2.1 from blue"),
 			assign(service("b"), "gets 192.0.2.2 from blue"),
@@ -178,7 +178,7 @@ func TestReleasedAddresses(t *testing.T) {
 			restartAll(reserves, at(2*minute)),
 			assign(service("a"), "gets 192.0.2.2 from blue"),
 		}},
-		{"what this process knows counts more than what another one has recorded", []step{
+		{"the Allocator's own reservations take precedence over those that another process has recorded", []step{
 			reserves, pools(blue), at(0),
 			assign(service("a"), "gets 192.0.2.1 from blue"),
 			release("a"), at(1 * minute),
@@ -195,7 +195,7 @@ func TestReleasedAddresses(t *testing.T) {
 	})
 }
 
-// restartAll keeps only the status of the Services and of the pools.
+// restartAll simulates a restart of the controller: only the statuses of the Services and of the pools survive.
 func restartAll(settings ...step) step {
 	return func(t *testing.T, c *cluster) {
 		var recorded []lb.Reservation
@@ -236,7 +236,7 @@ func TestNoServiceWaitsForAReleasedAddress(t *testing.T) {
 		for a := range s.services {
 			for b := range s.services {
 				if a != b && !mayShare(s.services[a], s.services[b]) && meet(s.allocator.Addresses(a), s.allocator.Addresses(b)) {
-					return fmt.Errorf("%s and %s both have one of %v", a, b, s.allocator.Addresses(a))
+					return fmt.Errorf("%s and %s both have one of the addresses %v", a, b, s.allocator.Addresses(a))
 				}
 			}
 		}
@@ -257,7 +257,7 @@ func TestARecreatedServiceGetsItsAddressesBack(t *testing.T) {
 		for _, svc := range s.shuffled() {
 			had := now.allocator.Addresses(svc.Key)
 			if len(had) == 0 || invalid(svc) || !s.wouldGet(svc, had) {
-				continue // it has an address that it would not get now, for example because it requests another one
+				continue // the Service would not get its current address again, for example because it requests a different address
 			}
 			now.release(svc.Key)
 			other := svc
@@ -286,7 +286,7 @@ func TestARecreatedServiceGetsItsAddressesBack(t *testing.T) {
 	}
 }
 
-// sameChoice returns other addresses without these ones that a Service could have got instead, from pools of the same rank; or nil.
+// sameChoice returns addresses that the Service could have got instead of "got", from pools of the same rank, or nil. It skips the addresses in "without".
 func (m *model) sameChoice(svc lb.Service, got, without []netip.Addr) []netip.Addr {
 	isReserved := func(addrs []netip.Addr) bool {
 		p, _ := m.poolOf(addrs[0])
@@ -300,8 +300,8 @@ func (m *model) sameChoice(svc lb.Service, got, without []netip.Addr) []netip.Ad
 	return nil
 }
 
-// wouldGet reports whether a Service without addresses could get these. With PreferDualStack, one is enough for it, so the other one may be in
-// another pool.
+// wouldGet reports whether a Service without addresses could get the given addresses. With PreferDualStack, one address is enough, so the two
+// addresses may be in different pools.
 func (s *simulation) wouldGet(svc lb.Service, addrs []netip.Addr) bool {
 	possible := func(wanted []netip.Addr) bool {
 		return slices.ContainsFunc(s.model.choices(svc), func(c []netip.Addr) bool { return slices.Equal(c, wanted) && s.model.onePool(svc, c) })
@@ -321,7 +321,7 @@ func TestReservedAddressesAreListed(t *testing.T) {
 			}
 		}
 	}
-	run(t, []scenario{{"until another Service gets them, or five minutes have passed", []step{
+	run(t, []scenario{{"an address is listed until another Service gets it, or until five minutes have passed", []step{
 		reserves, pools(pool("blue", "192.0.2.1-192.0.2.2")), at(0),
 		assign(service("a"), "gets 192.0.2.1 from blue"),
 		assign(service("b"), "gets 192.0.2.2 from blue"),

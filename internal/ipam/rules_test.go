@@ -58,18 +58,18 @@ func TestRequests(t *testing.T) {
 			assign(service("web"), "gets 192.0.2.1 from blue"),
 			assign(service("web", invalidRequest(), requests("192.0.2.5")), "keeps 192.0.2.1 from blue, but LoadBalancerFailed: the request is invalid"),
 		}},
-		{"another requested address replaces the current one", []step{
+		{"a newly requested address replaces the current address", []step{
 			pools(blue),
 			assign(service("web", requests("192.0.2.7")), "gets 192.0.2.7 from blue"),
 			assign(service("web", requests("192.0.2.8")), "gets 192.0.2.8 from blue; lost its addresses: the Service requests 192.0.2.8"),
 			assign(service("api", requests("192.0.2.7")), "gets 192.0.2.7 from blue"),
 		}},
-		{"another order of the requested addresses changes nothing", []step{
+		{"reordering the requested addresses changes nothing", []step{
 			pools(blue),
 			assign(service("web", dual(lb.RequireDualStack), requests("2001:db8::5", "192.0.2.5")), "gets 2001:db8::5,192.0.2.5 from blue"),
 			assign(service("web", dual(lb.RequireDualStack), requests("192.0.2.5", "2001:db8::5")), "keeps 2001:db8::5,192.0.2.5 from blue"),
 		}},
-		{"two Services that request each other's address keep theirs until one requests another", []step{
+		{"two Services that request each other's address keep their own until one of them requests a free address", []step{
 			pools(blue),
 			assign(service("a", requests("192.0.2.1")), "gets 192.0.2.1 from blue"),
 			assign(service("b", requests("192.0.2.2")), "gets 192.0.2.2 from blue"),
@@ -80,14 +80,14 @@ func TestRequests(t *testing.T) {
 			nowServed("b"),
 			is("b", "gets 192.0.2.1 from blue; lost its addresses: the Service requests 192.0.2.1"),
 		}},
-		{"without its request, the Service keeps its address", []step{
+		{"a Service keeps its address when its request is removed", []step{
 			pools(blue, green),
 			assign(service("web", requests("192.0.2.7")), "gets 192.0.2.7 from blue"),
 			assign(service("web"), "keeps 192.0.2.7 from blue"),
 			assign(service("api", requestsPool("green")), "gets 198.51.100.1 from green"),
 			assign(service("api"), "keeps 198.51.100.1 from green"),
 		}},
-		{"if the new requested address is in use, the Service keeps its address until the other one is free", []step{
+		{"if the new requested address is in use, the Service keeps its current address until the requested address is free", []step{
 			pools(blue),
 			assign(service("api", requests("192.0.2.7")), "gets 192.0.2.7 from blue"),
 			assign(service("web"), "gets 192.0.2.1 from blue"),
@@ -104,7 +104,7 @@ func TestRequests(t *testing.T) {
 			pools(blue, pool("new", "203.0.113.1")),
 			assign(service("web", requests("203.0.113.1")), "gets 203.0.113.1 from new; lost its addresses: the Service requests 203.0.113.1"),
 		}},
-		{"if the new requested pool is full, the Service keeps its address until another one is free there", []step{
+		{"if the new requested pool is full, the Service keeps its address until that pool has a free address", []step{
 			pools(blue, pool("one", "203.0.113.1")),
 			assign(service("api", requestsPool("one")), "gets 203.0.113.1 from one"),
 			assign(service("web"), "gets 192.0.2.1 from blue"),
@@ -127,7 +127,7 @@ func TestRequests(t *testing.T) {
 			pools(blue),
 			assign(service("web", requestsPool("gren")), `pending: unknown pool "gren"`),
 		}},
-		{"another requested pool replaces the address", []step{
+		{"a Service that requests a different pool gets a new address", []step{
 			pools(blue, green),
 			assign(service("web"), "gets 192.0.2.1 from blue"),
 			assign(service("web", requestsPool("green")), `gets 198.51.100.1 from green; lost its addresses: the Service requests pool "green"`),
@@ -148,28 +148,28 @@ func TestSharing(t *testing.T) {
 	one := pools(pool("one", "192.0.2.1"))
 	four := pools(pool("four", "192.0.2.1-192.0.2.4"))
 	run(t, []scenario{
-		{"equal keys share an address on different ports", []step{
+		{"Services with the same key and different ports share an address", []step{
 			one,
 			assign(service("web", shares("k", "TCP/80")), "gets 192.0.2.1 from one"),
 			assign(service("dns", shares("k", "UDP/53", "TCP/53")), "gets 192.0.2.1 from one"),
 		}},
-		{"the same number of another protocol is another port", []step{
+		{"the same port number with different protocols is not a conflict", []step{
 			one,
 			assign(service("tcp", shares("k", "TCP/53")), "gets 192.0.2.1 from one"),
 			assign(service("udp", shares("k", "UDP/53")), "gets 192.0.2.1 from one"),
 		}},
-		{"different keys do not share", []step{
+		{"Services with different keys do not share", []step{
 			one,
 			assign(service("web", shares("k", "TCP/80")), "gets 192.0.2.1 from one"),
 			assign(service("dns", shares("q", "UDP/53")), `pending: no available IPs in pool "one" for IPv4`),
 			assign(service("ntp", requests("192.0.2.1"), shares("q", "UDP/123")), `pending: can't share "192.0.2.1" with default/web: the sharing keys differ`),
 		}},
-		{"an empty key does not share", []step{
+		{"Services with an empty key do not share", []step{
 			one,
 			assign(service("web", shares("", "TCP/80")), "gets 192.0.2.1 from one"),
 			assign(service("dns", shares("", "UDP/53"), requests("192.0.2.1")), `pending: can't share "192.0.2.1" with default/web: it is in use and not shared`),
 		}},
-		{"equal keys on one port do not share", []step{
+		{"Services with the same key and a common port do not share", []step{
 			one,
 			assign(service("web", shares("k", "TCP/80", "TCP/443")), "gets 192.0.2.1 from one"),
 			assign(service("api", shares("k", "TCP/8080", "TCP/443"), requests("192.0.2.1")), `pending: can't share "192.0.2.1" with default/web: both use port TCP/443`),
@@ -185,12 +185,12 @@ func TestSharing(t *testing.T) {
 			assign(service("tls", shares("k", "TCP/443"), local("app=web")), "gets 192.0.2.1 from one"),
 			assign(service("dns", shares("k", "UDP/53"), local("app=dns"), requests("192.0.2.1")), `pending: can't share "192.0.2.1" with default/tls: with externalTrafficPolicy Local, both Services need the same selector`),
 		}},
-		{"Local does not share with Cluster", []step{
+		{"a Service with externalTrafficPolicy Local does not share with a Service with Cluster", []step{
 			one,
 			assign(service("web", shares("k", "TCP/80"), local("app=web")), "gets 192.0.2.1 from one"),
 			assign(service("dns", shares("k", "UDP/53"), pods("app=web")), `pending: no available IPs in pool "one" for IPv4`),
 		}},
-		{"Local without a selector shares with Cluster", []step{
+		{"a Service with externalTrafficPolicy Local and no selector shares with a Service with Cluster", []step{
 			one,
 			assign(service("web", shares("k", "TCP/80"), local("")), "gets 192.0.2.1 from one"),
 			assign(service("dns", shares("k", "UDP/53"), pods("app=dns")), "gets 192.0.2.1 from one"),
@@ -221,32 +221,32 @@ func TestSharing(t *testing.T) {
 			nowServed("alone"),
 			is("alone", "gets 192.0.2.1 from one"),
 		}},
-		{"a Service alone at its address can change its key", []step{
+		{"the only Service on an address can change its key", []step{
 			four,
 			assign(service("web", shares("k", "TCP/80")), "gets 192.0.2.1 from four"),
 			assign(service("web", shares("q", "TCP/80")), "keeps 192.0.2.1 from four"),
 			assign(service("dns", shares("k", "UDP/53")), "gets 192.0.2.2 from four"),
 			assign(service("ntp", shares("q", "UDP/123")), "gets 192.0.2.1 from four"),
 		}},
-		{"a Service that shares and changes its key gets another address", []step{
+		{"a Service on a shared address gets another address when it changes its key", []step{
 			four,
 			assign(service("web", shares("k", "TCP/80")), "gets 192.0.2.1 from four"),
 			assign(service("dns", shares("k", "UDP/53")), "gets 192.0.2.1 from four"),
 			assign(service("dns", shares("q", "UDP/53")), "gets 192.0.2.2 from four; lost its addresses: default/web also has 192.0.2.1: the sharing keys differ"),
 		}},
-		{"a Service that shares and changes to Local gets another address", []step{
+		{"a Service on a shared address gets another address when it changes to externalTrafficPolicy Local", []step{
 			four,
 			assign(service("web", shares("k", "TCP/80")), "gets 192.0.2.1 from four"),
 			assign(service("dns", shares("k", "UDP/53")), "gets 192.0.2.1 from four"),
 			assign(service("dns", shares("k", "UDP/53"), local("app=dns")), "gets 192.0.2.2 from four; lost its addresses: default/web also has 192.0.2.1: with externalTrafficPolicy Local, both Services need the same selector"),
 		}},
-		{"a Service that shares and uses a port of another gets another address", []step{
+		{"a Service on a shared address gets another address when it changes to a port that is in use", []step{
 			four,
 			assign(service("web", shares("k", "TCP/80")), "gets 192.0.2.1 from four"),
 			assign(service("dns", shares("k", "UDP/53")), "gets 192.0.2.1 from four"),
 			assign(service("dns", shares("k", "TCP/80")), "gets 192.0.2.2 from four; lost its addresses: default/web also has 192.0.2.1: both use port TCP/80"),
 		}},
-		{"a waiting Service gets an address when another one takes the same key", []step{
+		{"a waiting Service gets an address when the Service on that address sets the same key", []step{
 			one,
 			assign(service("web"), "gets 192.0.2.1 from one"),
 			assign(service("dns", shares("k", "UDP/53")), `pending: no available IPs in pool "one" for IPv4`),
@@ -254,7 +254,7 @@ func TestSharing(t *testing.T) {
 			nowServed("dns"),
 			is("dns", "gets 192.0.2.1 from one"),
 		}},
-		{"a waiting Service gets an address when another one gives up its port", []step{
+		{"a waiting Service gets an address when the Service on that address gives up the conflicting port", []step{
 			one,
 			assign(service("web", shares("k", "TCP/80", "UDP/53")), "gets 192.0.2.1 from one"),
 			assign(service("dns", shares("k", "UDP/53")), `pending: no available IPs in pool "one" for IPv4`),
@@ -347,22 +347,22 @@ func TestFamilies(t *testing.T) {
 			assign(service("web", ipv6()), "keeps 2001:db8::1 from both; lost its addresses: the Service has only the cluster IP fd00::10, so it needs one address"),
 			assign(service("api"), "gets 192.0.2.1 from both"),
 		}},
-		{"an address that is no longer needed does not affect the other one", []step{
+		{"a Service that becomes single-stack keeps the needed address, although its other address is in no pool", []step{
 			pools(both),
 			assign(service("web", dual(lb.RequireDualStack)), "gets 192.0.2.1,2001:db8::1 from both"),
 			pools(pool("both", "2001:db8::1-2001:db8::2", "192.0.2.2")),
 			assign(service("web", ipv6()), "keeps 2001:db8::1 from both; lost its addresses: the Service has only the cluster IP fd00::10, so it needs one address"),
 		}},
-		{"a Service with another family gets another address", []step{
+		{"a Service that changes its IP family gets another address", []step{
 			pools(both),
 			assign(service("web"), "gets 192.0.2.1 from both"),
-			assign(service("web", ipv6()), "gets 2001:db8::1 from both; lost its addresses: its IP family differs from that of the cluster IP fd00::10"),
+			assign(service("web", ipv6()), "gets 2001:db8::1 from both; lost its addresses: the address has a different IP family than the cluster IP fd00::10"),
 		}},
 		{"a Service with two addresses of one family keeps one", []step{
 			pools(both),
 			assign(service("web", has("192.0.2.1", "192.0.2.2")), "keeps 192.0.2.1 from both; lost its addresses: a Service can have only one address of each family"),
 		}},
-		{"one address changes, and the other stays, when the range of a family is replaced before the request", []step{
+		{"only the IPv6 address changes when the IPv6 range is replaced first and the request second", []step{
 			pools(both),
 			assign(service("web", dual(lb.RequireDualStack), requests("192.0.2.2", "2001:db8::2")), "gets 192.0.2.2,2001:db8::2 from both"),
 			pools(renumbered),
@@ -370,7 +370,7 @@ func TestFamilies(t *testing.T) {
 				`keeps 192.0.2.2 from both, but pending: "2001:db8::2" is not allowed in config: it is in no pool; lost its addresses: 2001:db8::2 is in no pool`),
 			assign(service("web", dual(lb.RequireDualStack), requests("192.0.2.2", "2001:db8:1::2")), "gets 192.0.2.2,2001:db8:1::2 from both"),
 		}},
-		{"one address changes, and the other stays, when the request changes before the range", []step{
+		{"only the IPv6 address changes when the request is replaced first and the IPv6 range second", []step{
 			pools(both),
 			assign(service("web", dual(lb.RequireDualStack), requests("192.0.2.2", "2001:db8::2")), "gets 192.0.2.2,2001:db8::2 from both"),
 			assign(service("web", dual(lb.RequireDualStack), requests("192.0.2.2", "2001:db8:1::2")),
@@ -379,7 +379,7 @@ func TestFamilies(t *testing.T) {
 			assign(service("web", dual(lb.RequireDualStack), requests("192.0.2.2", "2001:db8:1::2")),
 				"gets 192.0.2.2,2001:db8:1::2 from both; lost its addresses: 2001:db8::2 is in no pool"),
 		}},
-		{"one address changes, and the other stays, without a request", []step{
+		{"only the IPv6 address changes when the IPv6 range is replaced and the Service has no request", []step{
 			pools(both),
 			assign(service("alone"), "gets 192.0.2.1 from both"),
 			assign(service("web", dual(lb.PreferDualStack)), "gets 192.0.2.2,2001:db8::1 from both"),
@@ -387,7 +387,7 @@ func TestFamilies(t *testing.T) {
 			pools(renumbered),
 			assign(service("web", dual(lb.PreferDualStack)), "gets 192.0.2.2,2001:db8:1::1 from both; lost its addresses: 2001:db8::1 is in no pool"),
 		}},
-		{"a dual-stack Service keeps one address while no pool has both", []step{
+		{"a dual-stack Service keeps one address while no pool has both families", []step{
 			pools(both),
 			assign(service("alone"), "gets 192.0.2.1 from both"),
 			assign(service("web", dual(lb.RequireDualStack)), "gets 192.0.2.2,2001:db8::1 from both"),
@@ -397,7 +397,7 @@ func TestFamilies(t *testing.T) {
 			pools(renumbered),
 			assign(service("web", dual(lb.RequireDualStack)), "gets 192.0.2.2,2001:db8:1::1 from both"),
 		}},
-		{"a dual-stack Service keeps its address when the pool loses the other family, and another pool has both", []step{
+		{"a dual-stack Service keeps its address when its pool loses the other family, although another pool has both families", []step{
 			pools(both),
 			assign(service("alone"), "gets 192.0.2.1 from both"),
 			assign(service("web", dual(lb.PreferDualStack)), "gets 192.0.2.2,2001:db8::1 from both"),
@@ -529,7 +529,7 @@ func TestChoiceOfAddress(t *testing.T) {
 			pools(with(pool("blue", "2001:db8::-2001:db8::1"), avoidingBuggyIPs)),
 			assign(service("a", ipv6()), "gets 2001:db8:: from blue"),
 		}},
-		{"when avoidBuggyIPs becomes true, Services leave these addresses", []step{
+		{"when avoidBuggyIPs becomes true, Services leave addresses that end in .0 or .255", []step{
 			pools(pool("blue", "192.0.2.0-192.0.2.9")),
 			assign(service("a"), "gets 192.0.2.0 from blue"),
 			pools(with(pool("blue", "192.0.2.0-192.0.2.9"), avoidingBuggyIPs)),
@@ -572,7 +572,7 @@ func TestChangesOfPools(t *testing.T) {
 			pools(pool("navy", "192.0.2.1-192.0.2.3")),
 			assign(service("a"), "keeps 192.0.2.1 from navy"),
 		}},
-		{"a Service that requests the old name keeps its address", []step{
+		{"a Service that requests the old name of a renamed pool keeps its address", []step{
 			pools(blue),
 			assign(service("a", requestsPool("blue")), "gets 192.0.2.1 from blue"),
 			pools(pool("navy", "192.0.2.1-192.0.2.3")),
@@ -588,7 +588,7 @@ func TestChangesOfPools(t *testing.T) {
 			assign(service("a"), "keeps 192.0.2.1 from green"),
 			assign(service("a", requestsPool("blue")), `gets 192.0.2.2 from blue; lost its addresses: the Service requests pool "blue"`),
 		}},
-		{"also if another program removes the annotation with its pool", []step{
+		{"a Service keeps an address that moves out of its requested pool, even if another program removes the ip-allocated-from-pool annotation", []step{
 			pools(blue),
 			assign(service("a", requestsPool("blue")), "gets 192.0.2.1 from blue"),
 			pools(pool("blue", "192.0.2.2"), pool("green", "192.0.2.1")),
@@ -672,7 +672,7 @@ func TestChangesOfPools(t *testing.T) {
 			},
 			assign(service("a"), "pending: there is no IPAddressPool: replace AddressPool a, AddressPool b, AddressPool c, AddressPool d, AddressPool e and 2 more, which Herald does not read"),
 		}},
-		{"while a pool is invalid, a Service that requests it keeps its address", []step{
+		{"a Service that requests an invalid pool keeps its address", []step{
 			poolsBesideInvalid(blue),
 			assign(service("a", requestsPool("lost"), has("192.0.2.1")), "keeps 192.0.2.1 from blue"),
 			assign(service("b", requests("203.0.113.4"), has("192.0.2.2")), "keeps 192.0.2.2 from blue"),
@@ -684,12 +684,12 @@ func TestChangesOfPools(t *testing.T) {
 			assign(service("b", has("198.51.100.0")), `pending: no available IPs in pool "nil" for IPv4; lost its addresses: pool "nil" has avoidBuggyIPs, which excludes 198.51.100.0`),
 			assign(service("c", requestsPool("blue"), has("203.0.113.3")), "keeps 203.0.113.3 from , but pending: pool blue not compatible for ip assignment: its serviceAllocation does not select the service"),
 		}},
-		{"while a pool is invalid, two Services cannot have one address", []step{
+		{"while a pool is invalid, two Services still cannot have the same address", []step{
 			poolsBesideInvalid(blue),
 			assign(service("a", hasLost("203.0.113.1")), "keeps 203.0.113.1 from lost"),
 			assign(service("b", hasLost("203.0.113.1")), "gets 192.0.2.1 from blue; lost its addresses: default/a also has 203.0.113.1: it is in use and not shared"),
 		}},
-		{"when the pool is valid again, all addresses are unchanged", []step{
+		{"when an invalid pool becomes valid again, all addresses are unchanged", []step{
 			poolsBesideInvalid(blue),
 			assign(service("a", hasLost("203.0.113.1")), "keeps 203.0.113.1 from lost"),
 			pools(blue, pool("lost", "203.0.113.1-203.0.113.2")),
@@ -721,7 +721,7 @@ func TestRestart(t *testing.T) {
 			assign(service("a", dual(lb.PreferDualStack), has("192.0.2.1")), "gets 192.0.2.1,2001:db8::2 from blue"),
 			assign(service("b", ipv6(), has("2001:db8::1")), "keeps 2001:db8::1 from blue"),
 		}},
-		{"of two Services with one address, the older keeps it", []step{
+		{"if two Services have the same address, the older Service keeps it", []step{
 			pools(blue),
 			restart(service("young", created(2), has("192.0.2.1")), service("old", created(1), has("192.0.2.1"))),
 			assign(service("young", created(2), has("192.0.2.1")), "gets 192.0.2.2 from blue; lost its addresses: default/old also has 192.0.2.1: it is in use and not shared"),
@@ -788,7 +788,7 @@ func TestOutdatedStatus(t *testing.T) {
 			release("x"),
 			assignUnwritten(service("web", dual(lb.PreferDualStack), has("192.0.2.1")), "gets 192.0.2.1,2001:db8::2 from blue"),
 		}},
-		{"a recreated Service does not inherit the address, which goes to a waiting one", []step{
+		{"without a reuse delay, a waiting Service gets the former address of a recreated Service", []step{
 			pools(pool("one", "192.0.2.1")),
 			assign(service("web"), "gets 192.0.2.1 from one"),
 			assign(service("api"), `pending: no available IPs in pool "one" for IPv4`),
@@ -815,7 +815,7 @@ func TestWaiting(t *testing.T) {
 			release("middle"),
 			nowServed("young"),
 		}},
-		{"of the same age, the first by name is served first", []step{
+		{"Services of the same age are served in order of name", []step{
 			pools(one),
 			assign(service("x"), "gets 192.0.2.1 from one"),
 			assign(service("b"), none),
@@ -832,7 +832,7 @@ func TestWaiting(t *testing.T) {
 			release("first"),
 			nowServed("b"),
 		}},
-		{"a Service with another request is not served", []step{
+		{"a waiting Service that changes its request is not served from the previous pool", []step{
 			pools(one),
 			assign(service("first"), "gets 192.0.2.1 from one"),
 			assign(service("a"), none),
@@ -851,7 +851,7 @@ func TestWaiting(t *testing.T) {
 			nowServed("web"),
 			is("web", "gets 192.0.2.2 from two"),
 		}},
-		{"a waiting Service gets the address that another one left", []step{
+		{"a waiting Service gets the address that another Service gave up", []step{
 			pools(one, pool("two", "192.0.2.2")),
 			assign(service("x"), "gets 192.0.2.1 from one"),
 			assign(service("web", requestsPool("one")), none),

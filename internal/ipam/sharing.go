@@ -57,10 +57,10 @@ type user struct {
 	sharing
 }
 
-// noService is the key to pass to conflict for a Service that has no address yet.
+// noService stands for a Service that has no address yet, in calls of users.conflict.
 var noService lb.ServiceKey
 
-// conflict returns the user of the address that cannot share it with the given Service, and the reason. If there are several such users, it
+// conflict returns a Service that uses the address and cannot share it with the given Service, and the reason. If there are several, it
 // returns the first by name.
 func (u users) conflict(key lb.ServiceKey, s sharing) (other lb.ServiceKey, why string) {
 	for _, o := range u {

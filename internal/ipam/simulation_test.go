@@ -21,11 +21,11 @@ type simulation struct {
 	rng   *rand.Rand
 	now   int
 	log   []string
-	// unstable is set if a repeated decision differed from the first.
+	// unstable is set if a repeated decision differed from the first decision.
 	unstable error
 }
 
-// event is the last change: of one Service, or of all.
+// event describes the last change, which affects either one Service or all Services.
 type event struct {
 	service lb.ServiceKey
 	all     bool
@@ -37,7 +37,7 @@ func simulate(t *testing.T, runs, steps int, check func(s *simulation, e event) 
 	simulateReuse(t, 0, runs, steps, check)
 }
 
-// simulateReuse does the same with a reuse delay. The model does not know it.
+// simulateReuse is like simulate, but sets a reuse delay in the Allocator. The model does not implement the delay.
 func simulateReuse(t *testing.T, delay time.Duration, runs, steps int, check func(s *simulation, e event) error) {
 	t.Helper()
 	for seed := range int64(runs) {
@@ -81,7 +81,7 @@ func (s *simulation) note(format string, args ...any) {
 	s.log = append(s.log, fmt.Sprintf(format, args...))
 }
 
-// decide assigns the Service in both. Sometimes the write of a status with more addresses fails.
+// decide assigns the Service in the Allocator and in the model. If the Service loses no address, the status write sometimes fails.
 func (s *simulation) decide(svc lb.Service) {
 	before, recorded := svc, s.allocator.Addresses(svc.Key)
 	d := s.assign(svc)
@@ -122,7 +122,7 @@ func (s *simulation) changePools() {
 	s.decideAll()
 }
 
-// restartController sometimes makes a decision first, and loses its write.
+// restartController simulates a restart. Sometimes, the controller makes a decision just before the restart, and does not write it to the status.
 func (s *simulation) restartController(last lb.Service) {
 	if s.rng.Intn(2) == 0 {
 		changed := s.alter(last)

@@ -28,7 +28,7 @@ func (ps *poolSet) Usage() []Usage {
 	return usage
 }
 
-// ServiceCounts returns for each pool the number of Services whose first address is in it. Pools without Services are left out.
+// ServiceCounts returns for each pool the number of Services whose first address is in that pool. Pools without Services are left out.
 func (l *ledger) ServiceCounts() map[lb.PoolName]int {
 	counts := map[lb.PoolName]int{}
 	for _, assigned := range l.assignments {

@@ -16,19 +16,19 @@ func TestUsageCountsAvailableAddresses(t *testing.T) {
 		pool   lb.Pool
 		v4, v6 int64
 	}{
-		{"every address of its ranges", pool("p", "192.0.2.0-192.0.2.255", "198.51.100.7"), 257, 0},
+		{"every address in the ranges of the pool", pool("p", "192.0.2.0-192.0.2.255", "198.51.100.7"), 257, 0},
 		{"both families", pool("p", "192.0.2.1-192.0.2.4", "2001:db8::1-2001:db8::3"), 4, 3},
 		{"all of IPv4", pool("p", "0.0.0.0-255.255.255.255"), 1 << 32, 0},
 		{"an IPv6 /67, the largest network that is counted", pool("p", "2001:db8::-2001:db8:0:0:1fff:ffff:ffff:ffff"), 0, 1 << 61},
 		{"an IPv6 /66 is too large to count", pool("p", "2001:db8::-2001:db8:0:0:3fff:ffff:ffff:ffff"), 0, huge},
 		{"an IPv6 /64 is too large to count", pool("p", "2001:db8::-2001:db8::ffff:ffff:ffff:ffff"), 0, huge},
 		{"all of IPv6 is too large to count", pool("p", "::-ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"), 0, huge},
-		{"a range that is too large and a small one", pool("p", "2001:db8::-2001:db8::ffff:ffff:ffff:ffff", "fd00::1"), 0, huge},
+		{"one range is too large to count, the other is small", pool("p", "2001:db8::-2001:db8::ffff:ffff:ffff:ffff", "fd00::1"), 0, huge},
 		{"several networks that are too large together", pool("p",
 			"2001:db8:1::-2001:db8:1:0:1fff:ffff:ffff:ffff", "2001:db8:2::-2001:db8:2:0:1fff:ffff:ffff:ffff",
 			"2001:db8:3::-2001:db8:3:0:1fff:ffff:ffff:ffff", "2001:db8:4::-2001:db8:4:0:1fff:ffff:ffff:ffff"), 0, huge},
 		{"a /24 without .0 and .255", with(pool("p", "192.0.2.0-192.0.2.255"), avoidingBuggyIPs), 254, 0},
-		{"a /22 without four times .0 and .255", with(pool("p", "192.0.0.0-192.0.3.255"), avoidingBuggyIPs), 1024 - 8, 0},
+		{"a /22 without its eight addresses that end in .0 or .255", with(pool("p", "192.0.0.0-192.0.3.255"), avoidingBuggyIPs), 1024 - 8, 0},
 		{"a /25 without its .0", with(pool("p", "192.0.2.0-192.0.2.127"), avoidingBuggyIPs), 127, 0},
 		{"a /25 without its .255", with(pool("p", "192.0.2.128-192.0.2.255"), avoidingBuggyIPs), 127, 0},
 		{"a range across two networks without .255 and .0", with(pool("p", "192.0.2.250-192.0.3.5"), avoidingBuggyIPs), 10, 0},
@@ -80,7 +80,7 @@ func TestUsageCountsAssignedAddresses(t *testing.T) {
 			release("b"),
 			usage(ipam.Usage{Pool: "both", AvailableIPv4: 4, AvailableIPv6: 2}),
 		}},
-		{"a pool that is too large to count stays so", []step{
+		{"a pool is still too large to count after an assignment", []step{
 			pools(vast),
 			assign(service("a", ipv6()), "gets 2001:db8:1:: from vast"),
 			usage(ipam.Usage{Pool: "vast", AssignedIPv6: 1, AvailableIPv6: math.MaxInt64}),

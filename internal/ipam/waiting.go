@@ -33,7 +33,7 @@ func newWaitingServices() waitingServices {
 }
 
 func (w *waitingServices) add(svc lb.Service, n need) {
-	svc.Addresses = nil // they come from the status, and may be outdated when serveWaiting retries the Service; it uses those in the ledger
+	svc.Addresses = nil // these come from the status and may become stale; serveWaiting uses the addresses in the ledger
 	s := &waitingService{svc: svc, group: n.String()}
 	if w.groups[s.group] == nil {
 		w.groups[s.group] = &waitingGroup{need: n}

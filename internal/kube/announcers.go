@@ -45,7 +45,7 @@ type Announcers struct {
 	claims atomic.Pointer[[]toolscache.Indexer]
 }
 
-// NewAnnouncers returns Announcers that know nothing before Start.
+// NewAnnouncers returns Announcers that are empty until Start has read the objects.
 func NewAnnouncers(l log.Logger, c client.WithWatch, namespace string) *Announcers {
 	return &Announcers{logger: l, client: c, namespace: namespace}
 }
@@ -70,7 +70,7 @@ func (a *Announcers) Of(key lb.ServiceKey) ([]Announcer, bool) {
 	return out, true
 }
 
-// Start reads the objects until ctx ends. It calls changed when the announcers of a Service may have changed, and synced
+// Start watches the status objects until ctx ends. It calls changed() when the announcers of a Service may have changed, and synced()
 // when all objects have been read. These callbacks must not block. If RBAC does not permit reading the objects, as with MetalLB's roles, Start waits
 // for the permission.
 func (a *Announcers) Start(ctx context.Context, changed func(lb.ServiceKey), synced func()) {
@@ -137,7 +137,7 @@ func (a *Announcers) informer(kind client.ObjectList, changed func(lb.ServiceKey
 
 // claim is the part of a status object that says which node announces a Service. The node is empty while the object has no status yet.
 type claim struct {
-	object  string // its name
+	object  string // the name of the status object
 	service lb.ServiceKey
 	by      Announcer
 }

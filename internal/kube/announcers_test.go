@@ -41,7 +41,7 @@ func bgpStatus(name, node string, peers ...string) *v1beta1.ServiceBGPStatus {
 	}
 }
 
-// The controller learns from the statuses which address of a dual-stack Service no node announces.
+// If no node announces one address of a dual-stack Service, the controller learns this from the statuses.
 func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
 	web := lb.ServiceKey{Namespace: "shop", Name: "web"}
 	skipped := lb.SkippedAddress{Address: netip.MustParseAddr("2001:db8::1"), Reason: lb.NoMatchingPeer, Message: "no peer carries IPv6"}
@@ -139,7 +139,7 @@ func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 		}
 
 		overBGP := []kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"spine", "tor"}}, {Node: "node-b", Peers: []lb.PeerName{"tor"}}}
-		time.Sleep(time.Second) // client-go looks every 100 ms whether all objects have been read
+		time.Sleep(time.Second) // client-go checks every 100 ms whether all objects have been read
 		check("at first", map[string]bool{"web": true}, byService{"web": overBGP})
 
 		status := l2Status("", "")
@@ -162,7 +162,7 @@ func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 		stop()
 		synctest.Wait()
 		if _, known := a.Of(web); known {
-			t.Error("announcers are known after the end")
+			t.Error("announcers are known after Start has returned")
 		}
 	})
 }

@@ -15,7 +15,7 @@ import (
 // fromPool separates the addresses from the pool in the condition AddressAssigned.
 const fromPool = " from pool "
 
-// AssignmentMessage returns the message of the condition AddressAssigned of a Service with addresses. The message is also the
+// AssignmentMessage returns the message of the condition AddressAssigned for a Service that has addresses. The message is also the
 // record of these addresses, because other programs may overwrite status.loadBalancer. Unlike an annotation, the message can only be changed
 // with the permission for services/status.
 func AssignmentMessage(addrs []netip.Addr, pool lb.PoolName, note string) string {
@@ -26,8 +26,8 @@ func AssignmentMessage(addrs []netip.Addr, pool lb.PoolName, note string) string
 	return message
 }
 
-// assignment returns the addresses that Herald assigned last, or nil. It also requires the pool annotation: when MetalLB takes an address
-// away, it removes this annotation, but leaves the condition AddressAssigned.
+// assignment returns the addresses that Herald assigned last, or nil. The Service must also have the pool annotation: when MetalLB takes an address
+// away, it removes this annotation, but keeps the condition AddressAssigned.
 func assignment(svc *corev1.Service) []netip.Addr {
 	if !meta.IsStatusConditionTrue(svc.Status.Conditions, AddressAssigned) || svc.Annotations[annotationAllocatedFrom] == "" {
 		return nil

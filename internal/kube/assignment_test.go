@@ -25,7 +25,7 @@ func released(svc *corev1.Service) {
 	kube.SetConditions(svc, kube.Condition{Type: kube.AddressAssigned, Status: metav1.ConditionFalse, Reason: lb.AllocationFailed, Message: "192.0.2.1 from pool x"})
 }
 
-// forged is what a user can do to a Service without the permission for services/status.
+// forged forges the annotations of a Service. A user needs no permission for services/status to do so.
 func forged(svc *corev1.Service) {
 	released(svc)
 	svc.Annotations["metallb.io/ip-allocated-from-pool"], svc.Annotations["metallb.io/assignment"] = "blue", string(svc.UID)+"/192.0.2.1"
@@ -45,9 +45,9 @@ func TestTheStatusOfAnotherLoadBalancerIsNotBelieved(t *testing.T) {
 		"Herald wrote the address":                       {[]string{"192.0.2.1"}, nil, []metav1.ManagedFieldsEntry{managed("herald", address)}, "192.0.2.1"},
 		"k3s wrote another address":                      {[]string{"203.0.113.9"}, nil, []metav1.ManagedFieldsEntry{managed("herald", conditions), managed("k3s", address)}, "192.0.2.1"},
 		"somebody removed the address":                   {nil, nil, []metav1.ManagedFieldsEntry{managed("herald", conditions)}, "192.0.2.1"},
-		"k3s wrote something else":                       {[]string{"192.0.2.1"}, nil, []metav1.ManagedFieldsEntry{managed("herald", address), managed("k3s", conditions)}, "192.0.2.1"},
+		"k3s wrote only conditions":                      {[]string{"192.0.2.1"}, nil, []metav1.ManagedFieldsEntry{managed("herald", address), managed("k3s", conditions)}, "192.0.2.1"},
 		"MetalLB took over and moved the Service":        {[]string{"192.0.2.5"}, nil, []metav1.ManagedFieldsEntry{managed("controller", address)}, "192.0.2.5"},
-		"an older version of Herald moved it":            {[]string{"192.0.2.5"}, nil, []metav1.ManagedFieldsEntry{managed("herald", address)}, "192.0.2.5"},
+		"an older Herald moved the Service":              {[]string{"192.0.2.5"}, nil, []metav1.ManagedFieldsEntry{managed("herald", address)}, "192.0.2.5"},
 		"MetalLB took over and removed the address":      {nil, func(svc *corev1.Service) { delete(svc.Annotations, "metallb.io/ip-allocated-from-pool") }, nil, ""},
 		"Herald released the address":                    {nil, released, nil, ""},
 		"a user forges annotations":                      {nil, forged, nil, ""},
@@ -76,7 +76,7 @@ func TestTheStatusOfAnotherLoadBalancerIsNotBelieved(t *testing.T) {
 	}
 }
 
-// The managed fields are those that the API server records.
+// In this test, the fake API server records the managed fields.
 func TestAnotherProgramThatWritesTheStatusIsRecognized(t *testing.T) {
 	scheme, err := kube.Scheme()
 	if err != nil {
@@ -108,8 +108,8 @@ func TestAnotherProgramThatWritesTheStatusIsRecognized(t *testing.T) {
 	}
 }
 
-// Users can write annotations. A speaker that believed this one would announce the address of another load balancer, for example that
-// of a node.
+// Users can write annotations. If a speaker trusted the pool annotation, it would announce an address that another load balancer wrote,
+// for example the address of a node.
 func TestAnAnnotationDoesNotMakeAnAddressOneOfHerald(t *testing.T) {
 	const address = `{"f:status":{"f:loadBalancer":{"f:ingress":{}}}}`
 	for manager, want := range map[string]lb.PoolName{"k3s": "", "herald": "blue", "controller": "blue"} {

@@ -83,7 +83,7 @@ func (s *BGPSessionStates) status(state lb.SessionState) v1beta1.BGPSessionState
 	return out
 }
 
-// WhyDown returns why a session does not advertise an address, or "" if it does, or if its state is unknown.
+// WhyDown returns why a session does not advertise an address, or "" if the session advertises it or the state is unknown.
 func WhyDown(state v1beta1.BGPSessionStateStatus, address netip.Addr) string {
 	switch {
 	case state.BGPStatus == "":
@@ -106,7 +106,7 @@ func inSeconds(t time.Time) *metav1.Time {
 
 var notInLabels = regexp.MustCompile(`[^A-Za-z0-9._-]`)
 
-// labelValue replaces the characters that the value of a label must not contain, such as colons, by dashes.
+// labelValue puts a dash in place of each character that is invalid in a label value, such as a colon.
 // https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#syntax-and-character-set
 func labelValue(text string) string {
 	text = notInLabels.ReplaceAllString(text, "-")

@@ -49,11 +49,11 @@ func TestAServiceBGPStatusShowsThePeersOfOneNode(t *testing.T) {
 			do   func()
 			want map[string]string
 		}{
-			{"advertised by one", func() { a.Advertised(web, []lb.PeerName{"spine", "tor"}) }, map[string]string{"shop/web on node-a": "spine tor"}},
-			{"by both", func() { b.Advertised(web, []lb.PeerName{"tor"}) }, map[string]string{"shop/web on node-a": "spine tor", "shop/web on node-b": "tor"}},
-			{"to other peers", func() { a.Advertised(web, []lb.PeerName{"tor"}) }, map[string]string{"shop/web on node-a": "tor", "shop/web on node-b": "tor"}},
-			{"the same again", func() { a.Advertised(web, []lb.PeerName{"tor"}) }, map[string]string{"shop/web on node-a": "tor", "shop/web on node-b": "tor"}},
-			{"withdrawn by one", func() { a.Withdrawn(web) }, map[string]string{"shop/web on node-b": "tor"}},
+			{"node-a advertises", func() { a.Advertised(web, []lb.PeerName{"spine", "tor"}) }, map[string]string{"shop/web on node-a": "spine tor"}},
+			{"node-b joins", func() { b.Advertised(web, []lb.PeerName{"tor"}) }, map[string]string{"shop/web on node-a": "spine tor", "shop/web on node-b": "tor"}},
+			{"one peer is gone", func() { a.Advertised(web, []lb.PeerName{"tor"}) }, map[string]string{"shop/web on node-a": "tor", "shop/web on node-b": "tor"}},
+			{"nothing changes", func() { a.Advertised(web, []lb.PeerName{"tor"}) }, map[string]string{"shop/web on node-a": "tor", "shop/web on node-b": "tor"}},
+			{"node-a withdraws", func() { a.Withdrawn(web) }, map[string]string{"shop/web on node-b": "tor"}},
 		} {
 			step.do()
 			if diff := cmp.Diff(step.want, c.bgpStatuses(t)); diff != "" {
@@ -61,7 +61,7 @@ func TestAServiceBGPStatusShowsThePeersOfOneNode(t *testing.T) {
 			}
 		}
 		if n := c.writes.Load(); n != 3 {
-			t.Errorf("%d writes, want one for each change", n)
+			t.Errorf("%d writes, want one for each new or changed status", n)
 		}
 	})
 }
@@ -81,7 +81,7 @@ func TestTheNextPodTakesOverStatusObjects(t *testing.T) {
 		start(now.Start)
 		now.Decided()
 		now.Advertised(web, []lb.PeerName{"tor"})
-		if diff := cmp.Diff(map[string]string{"shop/web on node-a": "tor"}, c.bgpStatuses(t)); diff != "" { // and owned by speaker-x
+		if diff := cmp.Diff(map[string]string{"shop/web on node-a": "tor"}, c.bgpStatuses(t)); diff != "" { // also checks that speaker-x owns the object
 			t.Errorf("statuses (-want +got):\n%s", diff)
 		}
 		if n := c.writes.Load(); n != writes {

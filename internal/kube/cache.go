@@ -68,7 +68,7 @@ func NewCache(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
 	return cache.New(cfg, o)
 }
 
-// SessionCacheOptions returns the options for a cache of the BGPSessionStates of one node. They have a separate cache, because their CRD may
+// SessionCacheOptions returns the options for a cache of the BGPSessionStates of one node. These objects have a separate cache, because their CRD may
 // be installed after the speaker has started.
 func SessionCacheOptions(namespace string, node lb.NodeName) cache.Options {
 	return cache.Options{
@@ -108,8 +108,8 @@ func strip(obj any) (any, error) {
 // intern returns a string that shares its memory with equal strings.
 func intern[S ~string](text S) S { return unique.Make(text).Value() }
 
-// stripNode keeps only the labels of a Node, whether it is cordoned, the port of its kubelet, and the status of its conditions
-// without the times of heartbeats.
+// stripNode keeps only these parts of a Node: the labels, spec.unschedulable, the port of the kubelet, and the type and status of
+// each condition. It drops the heartbeat times.
 func stripNode(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Node); ok {
 		conditions := make([]corev1.NodeCondition, len(o.Status.Conditions))
@@ -148,7 +148,7 @@ func stripService(obj any) (any, error) {
 var lastAnnotations atomic.Pointer[map[string]string]
 
 // sharedAnnotations saves memory: it returns the annotation map of the previous Service if that map equals the argument. Most Services have only the
-// annotation with their pool, and each map takes 400 bytes.
+// pool annotation, and each map takes 400 bytes.
 func sharedAnnotations(own map[string]string) map[string]string {
 	if len(own) == 0 {
 		return nil

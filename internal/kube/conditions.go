@@ -47,7 +47,7 @@ func RemoveConditions(svc *corev1.Service) bool {
 	return len(svc.Status.Conditions) < before
 }
 
-// RemoveAllConditions removes Herald's conditions from all Services of a class in the cluster. It updates each status, because MetalLB's roles do
+// RemoveAllConditions removes Herald's conditions from all Services of a load balancer class. It sends updates, because MetalLB's roles do
 // not permit patches.
 func RemoveAllConditions(ctx context.Context, c client.Client, class string) error {
 	var list corev1.ServiceList

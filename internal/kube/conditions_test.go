@@ -26,7 +26,7 @@ func TestSetConditions(t *testing.T) {
 		set  kube.Condition
 		want []metav1.Condition
 	}{
-		"the same again": {
+		"an unchanged condition": {
 			kube.Condition{Type: kube.Announced, Status: metav1.ConditionFalse, Reason: lb.NoEndpoints, Message: "none"},
 			[]metav1.Condition{foreign, dark},
 		},
@@ -43,7 +43,7 @@ func TestSetConditions(t *testing.T) {
 			[]metav1.Condition{foreign, dark, {Type: "metallb.io/AddressAssigned", Status: "False", Reason: "NotEnoughClusterips", LastTransitionTime: now}},
 		},
 		"a condition to remove":              {kube.Condition{Type: kube.Announced}, []metav1.Condition{foreign}},
-		"a condition to remove is not there": {kube.Condition{Type: kube.AddressAssigned}, []metav1.Condition{foreign, dark}},
+		"the condition to remove is missing": {kube.Condition{Type: kube.AddressAssigned}, []metav1.Condition{foreign, dark}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			svc := &corev1.Service{}

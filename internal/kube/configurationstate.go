@@ -45,7 +45,7 @@ type Reporter struct {
 	FieldManager string
 	// Pod is the name of the pod that owns the object. If it is empty, the object has no owner.
 	Pod string
-	// Events records an event if another program keeps changing the object. It is nil for speakers, which record that event on their Node.
+	// Events records an event if another program keeps changing the object. The field is nil for speakers, which record that event on their Node.
 	Events Recorder
 }
 
@@ -202,7 +202,7 @@ func (s *ConfigurationState) owns(stored *v1beta1.ConfigurationState) bool {
 	return s.Pod == "" || slices.ContainsFunc(stored.OwnerReferences, func(o metav1.OwnerReference) bool { return o.Name == s.Pod })
 }
 
-// create creates the object, or takes it over from an earlier pod. created is false if the object already has a status.
+// create creates the object, or takes it over from an earlier pod. The result "created" is false if the object already has a status.
 func (s *ConfigurationState) create(ctx context.Context) (created bool, err error) {
 	labels := map[string]string{"metallb.io/component-type": s.Component}
 	if s.Node != "" {

@@ -128,7 +128,7 @@ func TestTheNextPodTakesOverTheConfigurationState(t *testing.T) {
 				t.Errorf("owners %+v, want %s alone", got.OwnerReferences, pod)
 			}
 			if uid != "" && got.UID != uid {
-				t.Error("the object is another")
+				t.Error("the object was recreated")
 			}
 			uid = got.UID
 		}
@@ -197,7 +197,7 @@ func TestAConfigurationStateIsWrittenOnlyOnChanges(t *testing.T) {
 		time.Sleep(time.Hour)
 		s.Report(append(oneProblem, lb.Problem{Message: "so is this"}))
 		if got := c.state(t, "controller").Status.Conditions[0]; !got.LastTransitionTime.Equal(&since) || c.writes.Load() != 2 {
-			t.Errorf("invalid since %s, was so since %s; %d writes", got.LastTransitionTime, since, c.writes.Load())
+			t.Errorf("invalid since %s, want since %s; %d writes", got.LastTransitionTime, since, c.writes.Load())
 		}
 	})
 }
@@ -227,7 +227,7 @@ func TestAProgramThatKeepsChangingAConfigurationStateCausesFewWrites(t *testing.
 			if err := c.api.Status().Update(t.Context(), &theirs); err != nil {
 				t.Fatal(err)
 			}
-			s.Report(oneProblem) // in place of the watch
+			s.Report(oneProblem) // simulates the watch event
 			time.Sleep(time.Second / 10)
 		}
 		if n := c.writes.Load(); n < 4 || n > 4+5 {

@@ -42,7 +42,7 @@ type StatusWriter struct {
 	addresses *Contests
 }
 
-// NewStatusWriter returns a StatusWriter. Its reader must read from the API server.
+// NewStatusWriter returns a StatusWriter. The argument "stored" must read from the API server, not from a cache.
 func NewStatusWriter(c client.Client, stored client.Reader, events Recorder) *StatusWriter {
 	return &StatusWriter{
 		client: c, stored: stored, events: events, contests: NewContests(longestStatusPause), addresses: NewContests(longestStatusPause),
@@ -68,7 +68,7 @@ func (w *StatusWriter) rival(ref lb.ObjectRef) (name string, remaining time.Dura
 
 // Write writes status and annotations like [WriteStatus], and returns the stored object. If nothing differs, it returns the argument
 // "before". If the write has to wait, it returns nil. If the result "again" is not 0, repeat the call after that time. Write may add a
-// message to want.
+// message to the argument "want".
 func (w *StatusWriter) Write(ctx context.Context, before, want client.Object) (stored client.Object, again time.Duration, err error) {
 	ref := refOf(before)
 	rival, again := w.rival(ref)
@@ -98,7 +98,7 @@ func (w *StatusWriter) Write(ctx context.Context, before, want client.Object) (s
 	return stored, again, nil
 }
 
-// MayRestore reports whether content may be written to an object now. While another program keeps changing it, the pauses between two
+// MayRestore reports whether content may be written to an object now. While another program keeps changing the object, the pauses between two
 // writes of the same content grow. Call [StatusWriter.Restored] after the write.
 func (w *StatusWriter) MayRestore(o client.Object, content string) bool {
 	return w.contests.Wait(refOf(o), content) == 0
@@ -120,7 +120,7 @@ func (w *StatusWriter) reportRival(ctx context.Context, o client.Object, part st
 	return rival
 }
 
-// findRival returns the program that has changed an object last. It reads the current object into the argument "now".
+// findRival returns the program that last changed an object. It reads the current object into the argument "now".
 func findRival(ctx context.Context, stored client.Reader, key client.ObjectKey, now client.Object) string {
 	if err := stored.Get(ctx, key, now); err == nil {
 		if name := lastManager(now.GetManagedFields()); name != "" {
@@ -132,7 +132,7 @@ func findRival(ctx context.Context, stored client.Reader, key client.ObjectKey, 
 
 func contestMessage(rival string) string { return rival + " keeps changing the status" }
 
-// lastManager returns the last field manager other than Herald that changed an object recently, or "" if there is none. A program that
+// lastManager returns the field manager that last changed an object, or "". It ignores Herald and old changes. A program that
 // only removes fields does not appear in the managed fields.
 func lastManager(fields []metav1.ManagedFieldsEntry) string {
 	others := slices.DeleteFunc(slices.Clone(fields), func(e metav1.ManagedFieldsEntry) bool {
@@ -147,7 +147,7 @@ func lastManager(fields []metav1.ManagedFieldsEntry) string {
 	}).Manager
 }
 
-// addMessage adds a text to the main condition of an object, if it has that condition.
+// addMessage adds a text to the main condition of an object, if that condition exists.
 func addMessage(o client.Object, text string) {
 	kind := ConditionValid
 	if _, ok := o.(*corev1.Service); ok {

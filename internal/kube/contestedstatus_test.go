@@ -88,7 +88,7 @@ func (r *rivalry) write(o client.Object, want func(client.Object)) bool {
 	return stored != nil && stored.GetResourceVersion() != o.GetResourceVersion()
 }
 
-// contend lets both programs write for some time, and returns how often Herald did.
+// contend lets both programs write for some time, and returns how often Herald wrote.
 func (r *rivalry) contend(o client.Object, want func(client.Object), d time.Duration) (writes int) {
 	r.t.Helper()
 	for until := time.Now().Add(d); time.Now().Before(until); time.Sleep(50 * time.Millisecond) {
@@ -140,7 +140,7 @@ func TestAContestedStatusIsWrittenRarely(t *testing.T) {
 				}
 				r.contend(tc.object, tc.want, time.Minute) // the pauses grow
 				if n := r.contend(tc.object, tc.want, 5*time.Minute); n < 5 || n > 10 {
-					t.Errorf("%d writes in 5 minutes, want at most one each 30 s", n)
+					t.Errorf("%d writes in 5 minutes, want at most one every 30 s", n)
 				}
 				event := `web: statusContested: the field manager "k3s" keeps changing the status; Herald restores it at most once every 30s`
 				if diff := cmp.Diff([]string{event}, r.events); diff != "" {

@@ -74,7 +74,7 @@ func (c *Contests) WaitToCreate(o lb.ObjectRef) time.Duration {
 	return max(0, last.pause-time.Since(last.at))
 }
 
-// Lost records that a rival has replaced an object, and that Herald leaves it alone for now.
+// Lost records that a rival has replaced an object, and that Herald does not restore the object for now.
 func (c *Contests) Lost(o lb.ObjectRef, rival string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -156,7 +156,7 @@ func (c *Contests) Rival(o lb.ObjectRef) (name string, remaining time.Duration) 
 	return "", 0
 }
 
-// nameRival finds out which program keeps changing an object, and returns its name if a new event is due. It reads the object again.
+// nameRival finds out which program keeps changing an object, and returns the program's name if a new event is due. It reads the object again.
 func (c *Contests) nameRival(ctx context.Context, stored client.Reader, ref lb.ObjectRef, o client.Object) string {
 	if rival, remaining := c.Rival(ref); remaining == 0 || rival != "" && !c.needsNewEvent(ref) {
 		return ""

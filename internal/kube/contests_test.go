@@ -23,17 +23,17 @@ func TestTheSameContentIsWrittenWithGrowingPauses(t *testing.T) {
 			pauses = append(pauses, pause)
 			time.Sleep(pause)
 			if again := c.Wait(web, "192.0.2.1"); again != 0 {
-				t.Errorf("after the pause of %s, another one of %s", pause, again)
+				t.Errorf("a pause of %s is followed by another pause of %s", pause, again)
 			}
 			c.Wrote(web, "192.0.2.1")
 		}
 		for i, least := range []time.Duration{0, 0, 0, 0, 10, 20, 30, 30, 30} {
 			if least *= time.Second; pauses[i] < least || pauses[i] > least*3/2 {
-				t.Errorf("pause %d is %s, want %s and up to a half more", i, pauses[i], least)
+				t.Errorf("pause %d is %s, want %s plus up to 50 %%", i, pauses[i], least)
 			}
 		}
 		if pauses[7] == pauses[8] {
-			t.Errorf("the pauses have no jitter, so two speakers could write in step: %v", pauses)
+			t.Errorf("the pauses have no jitter, so two speakers could write at the same time: %v", pauses)
 		}
 		if diff := cmp.Diff(map[string]int{"Service": 1}, c.Count()); diff != "" {
 			t.Errorf("contested objects (-want +got):\n%s", diff)

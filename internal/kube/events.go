@@ -26,7 +26,7 @@ type Events struct {
 // enough, because Herald rarely repeats an event.
 const correlated = 256
 
-// NewEvents returns Events with the component as source, such as "metallb-speaker". It uses core/v1 Events, because MetalLB's roles permit that API.
+// NewEvents returns Events whose source is the given component, such as "metallb-speaker". It uses core/v1 Events, which MetalLB's roles permit.
 func NewEvents(cfg *rest.Config, scheme *runtime.Scheme, component, node string) (*Events, error) {
 	clients, err := kubernetes.NewForConfig(cfg)
 	if err != nil {

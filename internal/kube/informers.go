@@ -13,8 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// OnChange calls changed for every object of a kind that is created (before is nil), updated,
-// or deleted (after is nil). It does not wait until the cache has read the objects.
+// OnChange calls changed() whenever an object of a kind is created ("before" is nil), updated,
+// or deleted ("after" is nil). It does not wait until the cache has read the objects.
 func OnChange(ctx context.Context, informers cache.Informers, kind client.Object, changed func(before, after client.Object)) error {
 	informer, err := informers.GetInformer(ctx, kind, cache.BlockUntilSynced(false))
 	if err != nil {
@@ -39,7 +39,7 @@ func deletedObject(o any) any {
 // crdRetry is the pause between two checks for a missing CRD. A CRD can also seem missing because the API server has just started.
 const crdRetry = 5 * time.Second
 
-// OnChangeOnceDefined is like OnChange, but waits while the CRD of the kind is missing, and calls missing with the error of each
+// OnChangeOnceDefined is like OnChange, but waits while the CRD of the kind is missing, and calls missing() with the error of each
 // attempt. If ctx ends first, it returns the error of ctx.
 func OnChangeOnceDefined(ctx context.Context, informers cache.Informers, kind client.Object, changed func(before, after client.Object), missing func(error)) error {
 	err := OnChange(ctx, informers, kind, changed)
@@ -53,7 +53,7 @@ func OnChangeOnceDefined(ctx context.Context, informers cache.Informers, kind cl
 	return err
 }
 
-// OnEach calls look with every object of a kind that is created, updated or deleted. Use it instead of OnChange if the type of change does
+// OnEach calls look() whenever an object of a kind is created, updated or deleted. Use it instead of OnChange if the type of change does
 // not matter.
 func OnEach(ctx context.Context, informers cache.Informers, kind client.Object, look func(client.Object)) error {
 	return OnChange(ctx, informers, kind, func(before, after client.Object) { look(cmp.Or(after, before)) })

@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// informers keeps the handler that is added to any of its informers.
+// informers is a fake of both cache.Informers and cache.Informer. It keeps the last handler that was added.
 type informers struct {
 	cache.Informers
 	cache.Informer
@@ -60,6 +60,6 @@ func TestChangesOfObjectsAreReportedWithTheirVersions(t *testing.T) {
 		t.Errorf("changes (-want +got):\n%s", diff)
 	}
 	if diff := cmp.Diff([]string{"1", "2", "2", "3"}, looks); diff != "" {
-		t.Errorf("objects looked at (-want +got):\n%s", diff)
+		t.Errorf("objects that OnEach reported (-want +got):\n%s", diff)
 	}
 }

@@ -23,7 +23,7 @@ func (cacheWithoutCRDs) GetInformer(context.Context, client.Object, ...cache.Inf
 	return nil, &meta.NoKindMatchError{}
 }
 
-func TestAMissingCRDOfAStatusEndsNoProcess(t *testing.T) {
+func TestWatchSucceedsWhenAStatusCRDIsMissing(t *testing.T) {
 	c := withoutCRDs{newStatusCluster(t).manager("node1")}
 	sessions := kube.NewBGPSessionStates(log.NewNopLogger(), c, "metallb-system", "speaker-x", "node1")
 	state := kube.NewConfigurationState(log.NewNopLogger(), c, "metallb-system", kube.ControllerReporter("", nil))

@@ -45,7 +45,7 @@ func (s *ConfigurationState) SetNetworks(networks []lb.Network) {
 	}
 }
 
-// addTo adds the conditions to the desired status, and their messages to the error summary, which kubectl get shows. It does not change
+// addTo adds the conditions to the desired status, and their messages to the error summary, which "kubectl get" shows. It does not change
 // Result, which describes only the configuration.
 func (p nodeProblems) addTo(want *v1beta1.ConfigurationStateStatus, stored []metav1.Condition) {
 	for _, reason := range slices.Sorted(maps.Keys(p)) {

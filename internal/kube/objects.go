@@ -42,7 +42,7 @@ func Scheme() (*runtime.Scheme, error) {
 	return s, nil
 }
 
-// Configuration reads the configuration of the speaker on a node, without the Secrets that BGPPeers name. If node is empty, it reads the
+// Configuration reads the configuration of the speaker on a node, without the Secrets that BGPPeers name. If the node name is empty, it reads the
 // configuration of the controller, which also includes the Namespaces.
 func Configuration(ctx context.Context, r client.Reader, namespace string, node lb.NodeName) (config.Objects, error) {
 	var (
@@ -75,7 +75,7 @@ func Configuration(ctx context.Context, r client.Reader, namespace string, node 
 	return o, nil
 }
 
-// AwaitReadable waits until this process may list the given kinds. It calls denied once if RBAC forbids it or a CRD is missing,
+// AwaitReadable waits until this process may list the given kinds. It calls denied() once if RBAC forbids listing or a CRD is missing,
 // and returns false if ctx ends first.
 func AwaitReadable(ctx context.Context, r client.Reader, namespace string, denied func(), lists ...client.ObjectList) bool {
 	return access.Await(ctx, func(ctx context.Context) error {

@@ -29,7 +29,7 @@ func in(namespace, name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: namespace, Name: name}
 }
 
-// cluster has objects in the namespace of Herald and in another one.
+// cluster returns a fake cluster with objects in Herald's namespace and in another namespace.
 func cluster(t *testing.T) *fake.ClientBuilder {
 	t.Helper()
 	scheme, err := kube.Scheme()
@@ -68,10 +68,10 @@ func TestConfigurationReadsTheNamespaceOfHerald(t *testing.T) {
 			t.Errorf("node %q: nodes (-want +got):\n%s", node, diff)
 		}
 		if len(o.Pools) != 1 || o.Pools[0].Name != "blue" {
-			t.Errorf("node %q: pools %v, want blue alone", node, o.Pools)
+			t.Errorf("node %q: pools %v, want only blue", node, o.Pools)
 		}
 		if len(o.L2Advertisements) != 1 || o.L2Advertisements[0].Name != "lan" {
-			t.Errorf("node %q: advertisements %v, want lan alone", node, o.L2Advertisements)
+			t.Errorf("node %q: advertisements %v, want only lan", node, o.L2Advertisements)
 		}
 		if len(o.Peers) != 1 || o.Peers[0].Name != "tor" || len(o.BGPAdvertisements) != 1 || len(o.BFDProfiles) != 1 || len(o.Communities) != 1 {
 			t.Errorf("node %q: peers %v, advertisements %v, profiles %v, communities %v, want one of each", node, o.Peers, o.BGPAdvertisements, o.BFDProfiles, o.Communities)
@@ -104,7 +104,7 @@ type refusal struct{}
 
 func (refusal) Error() string { return "no" }
 
-// refuse lists everything but one kind.
+// refuse returns a List function that fails for one kind.
 func refuse(kind client.ObjectList) func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
 	return func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
 		if reflect.TypeOf(list) == reflect.TypeOf(kind) {
@@ -114,7 +114,7 @@ func refuse(kind client.ObjectList) func(context.Context, client.WithWatch, clie
 	}
 }
 
-// transformed is an object as the cache stores it.
+// transformed returns an object as the cache stores it.
 func transformed(t *testing.T, o cache.Options, obj client.Object) client.Object {
 	t.Helper()
 	transform := o.DefaultTransform

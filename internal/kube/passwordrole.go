@@ -42,7 +42,7 @@ func NewPasswordRole(l log.Logger, w *StatusWriter, namespace string) *PasswordR
 	return &PasswordRole{logger: l, writer: w, key: types.NamespacedName{Namespace: namespace, Name: passwordRole}, changed: wake.New()}
 }
 
-// SetPeers sets which Secrets the speakers may read, from all BGPPeers of the namespace. It does not wait for the API server.
+// SetPeers takes all BGPPeers of the namespace, and permits the speakers to read their Secrets. It does not wait for the API server.
 func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 	secrets := []string{}
 	for i := range peers {
@@ -57,7 +57,7 @@ func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 	}
 }
 
-// Start keeps the rules up to date until ctx ends, also if somebody else changes them. The elector calls Start again after an error.
+// Start keeps the rules up to date until ctx ends, even if somebody else changes them. The elector calls Start again after an error.
 func (r *PasswordRole) Start(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := r.writeOncePermitted(ctx); err != nil && ctx.Err() == nil {
@@ -80,7 +80,7 @@ func (r *PasswordRole) writeOncePermitted(ctx context.Context) (err error) {
 		}
 		return nil
 	}, func() {
-		level.Info(r.logger).Log("msg", "cannot permit the speakers to read BGP passwords; another Role must grant this permission", "role", passwordRole, "error", err)
+		level.Info(r.logger).Log("msg", "cannot update the Role for BGP passwords; use another Role to let the speakers read the password Secrets", "role", passwordRole, "error", err)
 	})
 	return err
 }

@@ -102,12 +102,12 @@ func TestTheRoleOfTheSpeakersNamesThePasswordsOfAllPeers(t *testing.T) {
 			synctest.Wait()
 		}
 		if writes == 0 || writes >= 600/30 {
-			t.Errorf("%d writes in a contest of 10 minutes, want some, and less than one in 30 s", writes)
+			t.Errorf("%d writes in a contest of 10 minutes, want some, but fewer than one every 30 s", writes)
 		}
 	})
 }
 
-// MetalLB's manifests have no such Role, and its roles permit no changes of roles.
+// MetalLB's manifests have no such Role, and MetalLB's controller may not change Roles.
 func TestAMissingRoleIsLoggedOnceAndUsedOnceItExists(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())

@@ -31,7 +31,7 @@ func NewProblemReporter(l log.Logger, events Recorder, state *ConfigurationState
 	return &ProblemReporter{logger: l, events: events, state: state}
 }
 
-// Report takes all current problems and the objects that they are about. Several processes see the same problem, so recordsEvent decides
+// Report takes all current problems and the objects that they are about. Several processes see the same problem, so recordsEvent() decides
 // whether this process records the event on the object. Call Report from one goroutine.
 func (r *ProblemReporter) Report(o config.Objects, problems []lb.Problem, recordsEvent func(lb.ObjectRef) bool) {
 	reported := map[lb.Problem]bool{}

@@ -22,7 +22,7 @@ import (
 const (
 	// replaceTime is how long another node may take between deleting an object and creating its own.
 	replaceTime = 200 * time.Millisecond
-	// recent is the age below which an object suggests that its node works, even if gossip does not know that node's speaker. This node also waits
+	// recent is an age: a younger object suggests that its node is alive, even if gossip does not know that node's speaker. This node also waits
 	// this long before it replaces such an object.
 	recent = 5 * time.Second
 	// rivalCheck is the pause between two checks of the objects that rivals hold. It grows by rivalCheckEach for each such object, because
@@ -35,7 +35,7 @@ const (
 
 // rival is another node that reports the same Service as this node. Both believe that they own the Service, because their speakers do not see each
 // other. If both restored their objects, they would overwrite each other forever, with more writes for each further node and Service.
-// So this node leaves the object to the rival until the rival withdraws the Service, or its node fails.
+// So this node leaves the object to the rival until the rival withdraws the Service or fails.
 type rival struct {
 	node  string // as in the label of the object; empty if there is no rival
 	since time.Time

@@ -47,19 +47,19 @@ type Secrets struct {
 	mu sync.Mutex
 	// secrets holds the requested Secrets by name. An entry is nil until the first read, and has no Type if the Secret does not exist.
 	secrets map[string]*config.Secret
-	// failing has the error of each Secret that could not be read the last time.
+	// failing holds the error of the last read of each Secret.
 	failing map[string]error
 }
 
-// NewSecrets returns Secrets of a namespace. The client must not read from a cache. changed is called, from several goroutines, when a
+// NewSecrets returns Secrets of a namespace. The client must not read from a cache. changed() is called, from several goroutines, when a
 // Secret was read for the first time or has changed.
 func NewSecrets(l log.Logger, c client.WithWatch, namespace string, changed func()) *Secrets {
 	return &Secrets{logger: l, client: c, namespace: namespace, changed: changed, requested: wake.New(), failing: map[string]error{}}
 }
 
 // Get requests the Secrets with these names, and drops all other Secrets. It returns the last known version of each existing Secret, and an entry
-// with the error for each unreadable Secret. complete is false until the first read of each Secret has succeeded or failed. Get does not wait for
-// the API server.
+// with the error for each unreadable Secret. The result "complete" is false until the first read of each Secret has succeeded or failed.
+// Get does not wait for the API server.
 func (s *Secrets) Get(names []string) (secrets []config.Secret, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -29,7 +29,7 @@ func basicAuth(name, password string) *corev1.Secret {
 	}
 }
 
-// watches are the open watches of an API server in memory.
+// watches holds the open watches of an in-memory API server.
 type watches struct {
 	mu   sync.Mutex
 	open []watch.Interface
@@ -53,7 +53,7 @@ func (w *watches) end() {
 	w.open = nil
 }
 
-// For MetalLB's users, an empty password means that the router has none. A Secret without the key is a mistake.
+// For MetalLB's users, an empty password means that the router uses no password. A Secret without the key is a mistake.
 func TestAnEmptyPasswordDiffersFromAMissingOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		missing := basicAuth("missing", "")
@@ -162,7 +162,7 @@ func TestSecretsAreReadOnceAndThenWatched(t *testing.T) {
 	})
 }
 
-// The speaker asks in its decision goroutine, which must not wait.
+// The speaker calls Get in its decision goroutine, which must not wait.
 func TestGetDoesNotWaitForTheAPIServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
@@ -224,7 +224,7 @@ func TestASecretInUseThatCannotBeReadIsLoggedOnce(t *testing.T) {
 	})
 }
 
-// The controller permits the speakers to read a Secret only when a BGPPeer names it. During an upgrade, this takes some seconds.
+// The controller permits the speakers to read a Secret only when a BGPPeer names it. During an upgrade, the permission takes a few seconds.
 func TestASecretIsReadSoonAfterThePermission(t *testing.T) {
 	for name, tc := range map[string]struct{ permission, limit time.Duration }{
 		"new BGPPeer": {300 * time.Millisecond, time.Second},

@@ -34,8 +34,8 @@ func Key(svc metav1.Object) lb.ServiceKey {
 	return lb.ServiceKey{Namespace: svc.GetNamespace(), Name: svc.GetName()}
 }
 
-// Handled reports whether Herald handles a Service. The Service must be a LoadBalancer with the given loadBalancerClass. If class is empty,
-// the Service must have no class (KEP-1959).
+// Handled reports whether Herald handles a Service. The Service must be a LoadBalancer with the given loadBalancerClass. If the given class
+// is empty, the Service must have no class (KEP-1959).
 func Handled(svc *corev1.Service, class string) bool {
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		return false
@@ -49,7 +49,7 @@ func Handled(svc *corev1.Service, class string) bool {
 // Created estimates the creation time of a Service, given the time when it was first seen. Kubernetes stores only whole seconds. The
 // result is never too early, and less than a second too late.
 func Created(svc *corev1.Service, seen time.Time) time.Time {
-	// The result keeps the monotonic reading of seen. A later jump of the clock then cannot make a duration negative.
+	// The result keeps the monotonic reading of the argument "seen". A later jump of the clock then cannot make a duration negative.
 	return seen.Add(min(0, svc.CreationTimestamp.Add(time.Second).Sub(seen)))
 }
 
@@ -148,7 +148,7 @@ func request(svc *corev1.Service) lb.Request {
 	return r
 }
 
-// annotation reads an annotation with either prefix, and adds its name to r.Deprecated if the legacy prefix is used.
+// annotation reads an annotation under either prefix. If the legacy prefix is used, it adds the annotation's name to r.Deprecated.
 func annotation(svc *corev1.Service, name string, r *lb.Request) (string, bool) {
 	legacy, hasLegacy := svc.Annotations[legacyPrefix+name]
 	if hasLegacy {

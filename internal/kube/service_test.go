@@ -36,8 +36,8 @@ func TestHandled(t *testing.T) {
 		"no class, no --lb-class":       {corev1.ServiceTypeLoadBalancer, nil, "", true},
 		"a class, no --lb-class":        {corev1.ServiceTypeLoadBalancer, class("herald"), "", false},
 		"the class of --lb-class":       {corev1.ServiceTypeLoadBalancer, class("herald"), "herald", true},
-		"another class than --lb-class": {corev1.ServiceTypeLoadBalancer, class("cloud"), "herald", false},
-		"no class, but --lb-class": {
+		"a class other than --lb-class": {corev1.ServiceTypeLoadBalancer, class("cloud"), "herald", false},
+		"no class, but --lb-class is set": {
 			corev1.ServiceTypeLoadBalancer, nil, "herald", false,
 		},
 		"an empty class": {corev1.ServiceTypeLoadBalancer, class(""), "", false},
@@ -126,7 +126,7 @@ func TestRequests(t *testing.T) {
 			annotations: map[string]string{legacy + "address-pool": "blue", current + "address-pool": "green"},
 			want:        lb.Request{Pool: "green", Deprecated: []string{legacy + "address-pool"}},
 		},
-		"even with an empty value": {
+		"the current prefix wins even with an empty value": {
 			annotations: map[string]string{legacy + "allow-shared-ip": "key", current + "allow-shared-ip": ""},
 			want:        lb.Request{HasSharingKey: true, Deprecated: []string{legacy + "allow-shared-ip"}},
 		},
@@ -137,11 +137,11 @@ func TestRequests(t *testing.T) {
 		"an empty annotation": {
 			annotations: map[string]string{current + "loadBalancerIPs": " "},
 		},
-		"an empty annotation beside spec.loadBalancerIP": {
+		"both an empty annotation and spec.loadBalancerIP": {
 			annotations: map[string]string{current + "loadBalancerIPs": ""}, loadBalancerIP: "192.0.2.7",
 			want: lb.Request{Addresses: addrs("192.0.2.7")},
 		},
-		"an annotation beside spec.loadBalancerIP": {
+		"both an annotation and spec.loadBalancerIP": {
 			annotations: map[string]string{current + "loadBalancerIPs": "192.0.2.7"}, loadBalancerIP: "192.0.2.7",
 			want: lb.Request{InvalidReason: "annotation metallb.io/loadBalancerIPs and spec.loadBalancerIP are both set: set one of them"},
 		},
@@ -194,12 +194,12 @@ func FuzzParseAddresses(f *testing.F) {
 	})
 }
 
-// Kubernetes stores the second of the creation only.
+// Kubernetes stores the creation time only in whole seconds.
 func TestCreatedIsNeverTooEarly(t *testing.T) {
 	created := metav1.NewTime(time.Date(2026, 7, 20, 9, 0, 0, 0, time.UTC))
 	svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: created}}
 	for seen, want := range map[time.Duration]time.Duration{
-		300 * time.Millisecond: 300 * time.Millisecond, // created some time before, in the same second
+		300 * time.Millisecond: 300 * time.Millisecond, // first seen within the second of its creation
 		time.Minute:            time.Second,
 	} {
 		if got := kube.Created(svc, created.Add(seen)); !got.Equal(created.Add(want)) {

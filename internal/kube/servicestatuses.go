@@ -28,7 +28,7 @@ func NewServiceL2Statuses(l log.Logger, c cluster.Cluster, namespace, pod string
 	return s
 }
 
-// Announced reports that this node announces the Service on the given links, or on all links if the list is empty. skipped lists the
+// Announced reports that this node announces the Service on the given links, or on all links if the list is empty. The argument "skipped" lists the
 // addresses that no node announces. Announced does not block.
 func (s *ServiceL2Statuses) Announced(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
 	s.set(l2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
@@ -100,7 +100,7 @@ func NewServiceBGPStatuses(l log.Logger, c cluster.Cluster, namespace, pod strin
 	})}
 }
 
-// Advertised reports that this node advertises the Service to the peers, except for the skipped addresses. The peers must be sorted.
+// Advertised reports that this node advertises all addresses of the Service, except the skipped ones, to the peers. The peers must be sorted.
 // Advertised does not block.
 func (s *ServiceBGPStatuses) Advertised(key lb.ServiceKey, peers []lb.PeerName, skipped ...lb.SkippedAddress) {
 	status := v1beta1.ServiceBGPStatusStatus{

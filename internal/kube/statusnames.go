@@ -23,7 +23,7 @@ func nameOf(prefix, subject string) string {
 	return prefix + hex.EncodeToString(sum[:8])
 }
 
-// longestLabel and longestName are the limits of Kubernetes for the value of a label and for the name of an object. A Node name can already
+// longestLabel and longestName are the length limits that Kubernetes sets for a label value and for an object name. A Node name can already
 // be as long as longestName, which leaves no room for a prefix.
 const (
 	longestLabel = 63

@@ -26,7 +26,7 @@ const (
 	createRecheck = 5 * time.Second
 )
 
-// statusObjects keeps the objects of one kind in which one node reports its state.
+// statusObjects keeps one node's status objects of one kind up to date.
 type statusObjects[S any] struct {
 	*statusStore[S]
 	queue    Queue[string]
@@ -40,18 +40,18 @@ type statusObjects[S any] struct {
 	unsupported bool
 
 	mu sync.Mutex
-	// desired are the objects that should exist, by name. The name is computed from the subject of the object, so that a subject never has
+	// desired holds the objects that should exist, by name. The name is computed from the subject of the object, so that a subject never has
 	// more than one object.
 	desired map[string]desired[S]
 }
 
-// desired is the desired state of an object. Its labels are computed only when it is created.
+// desired is the desired state of an object. The labels are computed only when the object is created.
 type desired[S any] struct {
 	labels func() map[string]string
 	status S
 	// created is true once this node has created the object.
 	created bool
-	// restore is the earliest time to create a deleted object again, or to replace the object of the node in the field unseen.
+	// restore is the earliest time to create a deleted object again, or to replace the object of the unseen node (see the next field).
 	restore time.Time
 	// unseen names a node that has just written the object, although gossip does not know its speaker. The name is as in the object's label.
 	unseen string
@@ -70,7 +70,7 @@ func newStatusObjects[S any](l log.Logger, c cluster.Cluster, namespace, pod str
 	}
 }
 
-// Watch queues each object that the cache reports. Start then restores objects that others change, and deletes those of an earlier process.
+// Watch queues each object that the cache reports. Start then restores objects that others change, and deletes leftovers of an earlier process.
 func (s *statusObjects[S]) Watch(ctx context.Context, c cluster.Cluster) error {
 	err := OnEach(ctx, c.GetCache(), s.kind.object(), func(o client.Object) { s.queue.Add(o.GetName()) })
 	if s.unsupported = meta.IsNoMatchError(err); s.unsupported {
@@ -90,7 +90,7 @@ func (s *statusObjects[S]) set(name string, labels func() map[string]string, sta
 	s.queue.Add(name)
 }
 
-// update changes the desired state of an object, unless it is no longer wanted.
+// update changes the desired state of an object, unless the object is no longer wanted.
 func (s *statusObjects[S]) update(name string, change func(*desired[S])) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,7 +108,7 @@ func (s *statusObjects[S]) delete(name string) {
 	s.queue.Add(name)
 }
 
-// Decided records that the node has reported everything once. Objects that it has not reported by then are deleted.
+// Decided records that the node has reported everything once. Objects that the node has not reported so far are deleted.
 func (s *statusObjects[S]) Decided() { s.completeOnce.Do(func() { close(s.complete) }) }
 
 // Contested returns the number of objects that another program keeps changing, by kind.

@@ -26,7 +26,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// statusCluster is an API server in memory that counts the writes of statuses.
+// statusCluster is an in-memory API server that counts status writes.
 type statusCluster struct {
 	api    client.WithWatch
 	writes atomic.Int32
@@ -102,7 +102,7 @@ func (c *statusCluster) manager(node string) manager {
 	return manager{cached: cached, reader: c.api}
 }
 
-// running calls f in a bubble of synctest, with a function that starts a part until f returns.
+// running calls f in a synctest bubble. f can call start() to run a component in the background until f returns.
 func running(t *testing.T, f func(t *testing.T, c *statusCluster, start func(func(context.Context) error))) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
@@ -119,12 +119,12 @@ func running(t *testing.T, f func(t *testing.T, c *statusCluster, start func(fun
 		stop()
 		synctest.Wait()
 		if n := running.Load(); n != 0 {
-			t.Errorf("%d parts have not ended", n)
+			t.Errorf("%d components have not stopped", n)
 		}
 	})
 }
 
-// l2Statuses returns node and links of all ServiceL2Statuses by Service.
+// l2Statuses returns the node and the links of all ServiceL2Statuses by Service.
 func (c *statusCluster) l2Statuses(t *testing.T) map[string]string {
 	t.Helper()
 	time.Sleep(time.Minute) // for retries
@@ -150,7 +150,7 @@ func (c *statusCluster) l2Statuses(t *testing.T) map[string]string {
 	return out
 }
 
-// wantLabels also checks that the pod owns the object.
+// wantLabels checks the labels of an object, and that the pod owns the object.
 func wantLabels(t *testing.T, o client.Object, want map[string]string) {
 	t.Helper()
 	if diff := cmp.Diff(want, o.GetLabels()); diff != "" {
@@ -161,7 +161,7 @@ func wantLabels(t *testing.T, o client.Object, want map[string]string) {
 	}
 }
 
-// splitRing has no other speaker.
+// splitRing is an isMember function for a ring without other speakers.
 func splitRing(lb.NodeName) bool { return false }
 
 // decided starts the ServiceL2Statuses of a node that has reported everything once.
@@ -172,7 +172,7 @@ func (c *statusCluster) decided(start func(func(context.Context) error), node lb
 	return s
 }
 
-// After a restore of etcd, the cache never shows the last own write.
+// After a restore of etcd, the cache never shows the last write of this process.
 func TestAStatusIsWrittenAfterARestoreOfEtcd(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		var restored atomic.Pointer[time.Time]
@@ -204,7 +204,7 @@ func TestAStatusIsWrittenAfterARestoreOfEtcd(t *testing.T) {
 func TestTheObjectOfAnotherNodeIsNotChanged(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, web := c.decided(start, "node-a"), lb.ServiceKey{Namespace: "shop", Name: "web"}
-		// While node-a writes the object, it withdraws and node-b takes over.
+		// While node-a writes the object, node-a withdraws the Service and node-b takes over.
 		takenOver := func() {
 			a.Withdrawn(web)
 			var list v1beta1.ServiceL2StatusList
@@ -267,7 +267,7 @@ func TestAnObjectThatAUserCreatesInItsPlaceIsReplaced(t *testing.T) {
 		if err := errors.Join(c.api.Delete(t.Context(), stored), c.api.Create(t.Context(), empty)); err != nil {
 			t.Fatal(err)
 		}
-		a.Announced(web, nil) // as after the event that the object was deleted
+		a.Announced(web, nil) // simulates the watch event for the deleted object
 		time.Sleep(3 * time.Second)
 		if diff := cmp.Diff(map[string]string{"shop/web": "node-a"}, c.l2Statuses(t)); diff != "" {
 			t.Errorf("statuses (-want +got):\n%s", diff)
@@ -285,8 +285,8 @@ func TestAServiceL2StatusShowsTheNodeThatAnnounces(t *testing.T) {
 			want map[string]string
 		}{
 			{"announced", func() { a.Announced(web, nil); a.Announced(api, []string{"eth0", "eth1"}) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a eth0 eth1"}},
-			{"on other links", func() { a.Announced(api, []string{"eth1"}) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a eth1"}},
-			{"on all links", func() { a.Announced(api, nil) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a"}},
+			{"announced on other links", func() { a.Announced(api, []string{"eth1"}) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a eth1"}},
+			{"announced on all links", func() { a.Announced(api, nil) }, map[string]string{"shop/web": "node-a", "shop/api": "node-a"}},
 			{"taken over before the other node withdraws", func() { b.Announced(web, nil); synctest.Wait(); a.Withdrawn(web) }, map[string]string{"shop/web": "node-b", "shop/api": "node-a"}},
 			{"taken over after the other node has withdrawn", func() { a.Withdrawn(api); synctest.Wait(); b.Announced(api, nil) }, map[string]string{"shop/web": "node-b", "shop/api": "node-b"}},
 			{"withdrawn", func() { b.Withdrawn(api) }, map[string]string{"shop/web": "node-b"}},
@@ -308,7 +308,7 @@ func TestAServiceL2StatusIsCreatedAgainWhenTheOtherNodeWithdraws(t *testing.T) {
 		synctest.Wait()
 		b.Announced(web, nil)
 		synctest.Wait()
-		a.Announced(web, nil) // as after the event that the other speaker has replaced the object
+		a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
 		time.Sleep(3 * time.Second)
 		b.Withdrawn(web)
 		if n := a.Contested()["ServiceL2Status"] + b.Contested()["ServiceL2Status"]; n != 0 {
@@ -329,7 +329,7 @@ func TestTwoSpeakersThatContendForAStatusWriteItRarely(t *testing.T) {
 		contend := func(d time.Duration) int32 {
 			before := c.writes.Load()
 			for until := time.Now().Add(d); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
-				a.Announced(web, nil) // as after the event that the other speaker has replaced the object
+				a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
 				b.Announced(web, nil)
 			}
 			return c.writes.Load() - before
@@ -338,7 +338,7 @@ func TestTwoSpeakersThatContendForAStatusWriteItRarely(t *testing.T) {
 			t.Errorf("%d writes in the first ten seconds, want a few", n)
 		}
 		if n := contend(time.Minute); n > 0 {
-			t.Errorf("%d writes in the next minute, want that one node keeps the object", n)
+			t.Errorf("%d writes in the next minute, want none, because one node keeps the object", n)
 		}
 		if a.Contested()["ServiceL2Status"]+b.Contested()["ServiceL2Status"] != 1 {
 			t.Errorf("contested objects: %v on node-a, %v on node-b, want one", a.Contested(), b.Contested())
@@ -348,7 +348,7 @@ func TestTwoSpeakersThatContendForAStatusWriteItRarely(t *testing.T) {
 			keeps, other, waits = b, "node-a", a
 		}
 		if diff := cmp.Diff([]string{c.l2Statuses(t)["shop/web"]}, waits.Rivals()); diff != "" || len(keeps.Rivals()) > 0 {
-			t.Errorf("only the other node has a rival (-want +got):\n%s", diff)
+			t.Errorf("only the node without the object must have a rival (-want +got):\n%s", diff)
 		}
 		keeps.Withdrawn(web)
 		waits.Announced(web, nil)
@@ -384,13 +384,13 @@ func TestASplitRingWritesAFewStatusesAndThenNone(t *testing.T) {
 		for i := range all {
 			announce(all[:i+1]) // the speakers notice the split one after another
 		}
-		time.Sleep(10 * time.Second) // the object may be from a node that has failed: one speaker finds out
+		time.Sleep(10 * time.Second) // one speaker needs this time to find out whether the node that wrote the object has failed
 		if n := c.writes.Load() - before; n > 3*services {
-			t.Errorf("%d writes of %d statuses by %d nodes when the ring is split, want at most three of each", n, services, nodes)
+			t.Errorf("%d writes of %d statuses by %d nodes when the ring is split, want at most three per status", n, services, nodes)
 		}
 		before = c.writes.Load()
 		for range 3 * 60 {
-			announce(all) // as after the event that another speaker has replaced the object
+			announce(all) // simulates the watch event after another speaker has replaced the object
 		}
 		if n := c.writes.Load() - before; n > 0 {
 			t.Errorf("%d writes in the next three minutes, want none", n)
@@ -406,7 +406,7 @@ func TestAServiceL2StatusIsMissingOnlyBrieflyAfterALongSplit(t *testing.T) {
 		time.Sleep(time.Hour)
 		b.Announced(web, nil)
 		for range 80 {
-			a.Announced(web, nil) // as after the event that the other speaker has replaced the object
+			a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
 			time.Sleep(time.Second)
 		}
 		b.Withdrawn(web)
@@ -426,7 +426,7 @@ func TestAServiceL2StatusIsRestoredWhenTheNodeOfTheOtherSpeakerFails(t *testing.
 		time.Sleep(time.Hour)
 		b.Announced(web, nil)
 		synctest.Wait()
-		a.Announced(web, nil) // as after the event that the other speaker has replaced the object
+		a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
 		if diff := cmp.Diff(map[string]string{"shop/web": "node-b"}, c.l2Statuses(t)); diff != "" {
 			t.Errorf("while both nodes work (-want +got):\n%s", diff)
 		}
@@ -459,7 +459,7 @@ func TestAWithdrawnServiceL2StatusIsNotContested(t *testing.T) {
 		time.Sleep(time.Hour)
 		c.decided(start, "node-b").Announced(web, nil)
 		synctest.Wait()
-		a.Announced(web, nil) // as after the event that the other speaker has replaced the object
+		a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
 		time.Sleep(time.Minute)
 		if len(a.Rivals()) > 0 || len(a.Contested()) > 0 {
 			t.Errorf("after this node has withdrawn the Service, rivals %v contend for %v", a.Rivals(), a.Contested())
@@ -467,11 +467,11 @@ func TestAWithdrawnServiceL2StatusIsNotContested(t *testing.T) {
 	})
 }
 
-// Kubernetes notices only after 40 s that a node has failed, and never that a speaker crashes again and again.
+// Kubernetes notices only after 40 s that a node has failed, and never notices that a speaker is in a crash loop.
 func TestTheNewServiceL2StatusOfASpeakerThatCrashedIsReplaced(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-		c.decided(start, "node-b").Announced(web, nil) // and nothing more
+		c.decided(start, "node-b").Announced(web, nil) // node-b does nothing after this, as if it had crashed
 		time.Sleep(time.Second)
 		a := c.decided(start, "node-a")
 		a.Announced(web, nil)
@@ -505,7 +505,7 @@ func TestAProgramThatKeepsChangingAServiceL2StatusCausesFewWrites(t *testing.T) 
 		contend := func(seconds int) int32 {
 			c.writes.Store(0)
 			for range seconds {
-				s.Announced(web, nil) // in place of the watch
+				s.Announced(web, nil) // simulates the watch event
 				time.Sleep(time.Second)
 				var list v1beta1.ServiceL2StatusList
 				if err := c.api.List(t.Context(), &list); err != nil || len(list.Items) != 1 {
@@ -523,7 +523,7 @@ func TestAProgramThatKeepsChangingAServiceL2StatusCausesFewWrites(t *testing.T) 
 		}
 		contend(120)
 		if n := contend(300); n < 5 || n > 10 {
-			t.Errorf("%d writes in 5 minutes, want at most one in 30 seconds", n)
+			t.Errorf("%d writes in 5 minutes, want at most one every 30 seconds", n)
 		}
 		if diff := cmp.Diff(map[string][]string{"ServiceL2Status": {"another program"}}, s.ContestedBy()); diff != "" {
 			t.Errorf("contested objects (-want +got):\n%s", diff)

@@ -48,7 +48,7 @@ func (s *statusStore[S]) read(ctx context.Context, name string) (client.Object, 
 	return stored, s.reader.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, stored)
 }
 
-// create creates an object. If another node's object has the same name, create replaces it. Another node may replace the new object
+// create creates an object, and replaces another node's object of the same name. Another node may replace the new object
 // before the cache shows it. The informer does not report this, so the caller checks the object again after the delay createRecheck.
 func (s *statusStore[S]) create(ctx context.Context, name string, labels map[string]string, owner []metav1.OwnerReference, existing client.Object) (client.Object, error) {
 	obj := s.kind.object()
@@ -132,7 +132,7 @@ func (s *statusStore[S]) ownerReference(ctx context.Context) (_ []metav1.OwnerRe
 	return s.owner, err
 }
 
-// podOwner returns an owner reference to a pod. It returns nil if name is empty.
+// podOwner returns an owner reference to a pod. It returns nil if the pod name is empty.
 func podOwner(ctx context.Context, r client.Reader, namespace, name string) ([]metav1.OwnerReference, error) {
 	if name == "" {
 		return nil, nil

@@ -21,7 +21,7 @@ import (
 	"github.com/herald-lb/herald/internal/access"
 )
 
-// WriteStatus writes the status and the annotations of want in one request, and returns the stored object. It fails with a conflict if the
+// WriteStatus writes the status and the annotations of "want" in one request, and returns the stored object. It fails with a conflict if the
 // stored object is newer than the argument "before". If RBAC denies the patch, as MetalLB's roles do, WriteStatus sends an update instead.
 func WriteStatus[O client.Object](ctx context.Context, c client.Client, before, want O) (O, error) {
 	patch, err := client.MergeFromWithOptions(writable(before), client.MergeFromWithOptimisticLock{}).Data(writable(want))
@@ -91,7 +91,7 @@ func NewQueue[K comparable]() Queue[K] {
 	return Queue[K]{workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[K](5*time.Millisecond, 15*time.Second))}
 }
 
-// Run handles keys until ctx ends. It queues a key again if handle fails or returns a delay. Run logs errors, unless a write failed because of a
+// Run handles keys until ctx ends. It queues a key again if handle() fails or returns a delay. Run logs errors, unless a write failed because of a
 // stale version: see [IsOutdated].
 func (q Queue[K]) Run(ctx context.Context, workers int, handle func(context.Context, K) (time.Duration, error), l log.Logger) {
 	var running sync.WaitGroup
@@ -123,8 +123,8 @@ func (q Queue[K]) Run(ctx context.Context, workers int, handle func(context.Cont
 	running.Wait()
 }
 
-// IsOutdated reports whether a write failed because the cache did not show the latest version of the object, or because this replica does
-// not lead.
+// IsOutdated reports whether a write failed because the cache did not show the latest version of the object, or because this replica is
+// not the leader.
 func IsOutdated(err error) bool {
 	return apierrors.IsConflict(err) || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err)
 }

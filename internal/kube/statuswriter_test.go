@@ -55,8 +55,8 @@ func TestSetAddressesChangesOnlyWhatDiffers(t *testing.T) {
 		"no ipMode, which means VIP":   {both, "blue", []corev1.LoadBalancerIngress{{IP: "192.0.2.7"}, {IP: "2001:db8::7"}}, blue, true},
 		"another ipMode":               {both, "blue", []corev1.LoadBalancerIngress{{IP: "192.0.2.7", IPMode: &proxy}, {IP: "2001:db8::7"}}, blue, false},
 		"another order":                {both, "blue", ingress("2001:db8::7", "192.0.2.7"), blue, false},
-		"one address less":             {both, "blue", ingress("192.0.2.7"), blue, false},
-		"one address more":             {both, "blue", ingress("192.0.2.7", "2001:db8::7", "192.0.2.8"), blue, false},
+		"one address is missing":       {both, "blue", ingress("192.0.2.7"), blue, false},
+		"one extra address":            {both, "blue", ingress("192.0.2.7", "2001:db8::7", "192.0.2.8"), blue, false},
 		"another address":              {both, "blue", ingress("192.0.2.7", "2001:db8::8"), blue, false},
 		"a host name":                  {addrs("192.0.2.7"), "blue", []corev1.LoadBalancerIngress{{IP: "192.0.2.7", Hostname: "x"}}, blue, false},
 		"another pool":                 {both, "blue", ingress("192.0.2.7", "2001:db8::7"), map[string]string{"metallb.io/ip-allocated-from-pool": "green"}, false},
@@ -76,7 +76,7 @@ func TestSetAddressesChangesOnlyWhatDiffers(t *testing.T) {
 			again := want.DeepCopy()
 			kube.SetAddresses(again, tc.addresses, tc.pool)
 			if !equality.Semantic.DeepEqual(again, want) {
-				t.Errorf("the second time changes %v to %v", want, again)
+				t.Errorf("the second call changes %v to %v", want, again)
 			}
 		})
 	}
@@ -85,7 +85,7 @@ func TestSetAddressesChangesOnlyWhatDiffers(t *testing.T) {
 // request is a request that reached the API server.
 type request struct{ Method, Path, Type, Body string }
 
-// apiServer answers with these statuses in order, and records the requests. It returns what it accepts as the stored object.
+// apiServer answers with these HTTP status codes in order, and records the requests. It echoes an accepted body as the stored object.
 func apiServer(t *testing.T, statuses ...int) (client.Client, *[]request) {
 	t.Helper()
 	var seen []request
@@ -118,7 +118,7 @@ func apiServer(t *testing.T, statuses ...int) (client.Client, *[]request) {
 	}
 	mapper := meta.NewDefaultRESTMapper(nil)
 	mapper.Add(corev1.SchemeGroupVersion.WithKind("Service"), meta.RESTScopeNamespace)
-	// As JSON, so that the test can read it.
+	// Use JSON, so that the test can read the requests.
 	cfg := &rest.Config{Host: server.URL, ContentConfig: rest.ContentConfig{ContentType: "application/json"}}
 	c, err := client.New(cfg, client.Options{Scheme: scheme, Mapper: mapper, HTTPClient: server.Client()})
 	if err != nil {
@@ -127,7 +127,7 @@ func apiServer(t *testing.T, statuses ...int) (client.Client, *[]request) {
 	return c, &seen
 }
 
-// holding is a Service at version 100 with these addresses of a pool.
+// holding returns a Service at version 100 with these annotations and addresses.
 func holding(annotations map[string]string, ips ...string) *corev1.Service {
 	svc := version("4711", "100")
 	svc.Annotations = annotations
@@ -172,7 +172,7 @@ func TestAStatusIsWrittenInOnePatch(t *testing.T) {
 	}
 }
 
-// The CRD requires the counters of a pool. The difference between no status and a full pool does not contain those that are 0.
+// The CRD requires the counters of a pool. A plain diff against an empty status would omit the counters that are 0.
 func TestAPatchContainsTheWholeStatus(t *testing.T) {
 	var sent map[string]map[string]any
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -241,7 +241,7 @@ func TestAStatusIsUpdatedWhereRBACForbidsPatches(t *testing.T) {
 				t.Errorf("requests %s, want PATCH PUT", got)
 			}
 			if diff := cmp.Diff(tc.want, stored.Annotations); diff != "" || !equality.Semantic.DeepEqual(want.Status, stored.Status) {
-				t.Errorf("stored are ingress %v and annotations (-want +got):\n%s", stored.Status.LoadBalancer.Ingress, diff)
+				t.Errorf("stored ingress %v, stored annotations (-want +got):\n%s", stored.Status.LoadBalancer.Ingress, diff)
 			}
 		})
 	}
@@ -262,7 +262,7 @@ func TestTheErrorOfAWriteNamesTheObject(t *testing.T) {
 		t.Errorf("error %v, want a conflict that names the Service", err)
 	}
 	if got := methods(*seen); got != "PATCH" {
-		t.Errorf("requests %s, want PATCH alone", got)
+		t.Errorf("requests %s, want only PATCH", got)
 	}
 }
 
@@ -310,10 +310,10 @@ func TestOwnWritesAreForgotten(t *testing.T) {
 				var w kube.OwnWrites
 				w.Add(written)
 				if !w.Pending(old) {
-					t.Fatal("forgotten before")
+					t.Fatal("the write was forgotten too early")
 				}
 				if event(&w); w.Pending(old) {
-					t.Error("still remembered")
+					t.Error("the write is still remembered")
 				}
 			})
 		})

@@ -24,8 +24,8 @@ type Config struct {
 	Refresh time.Duration
 	// Segment opens the connections to links. The default is the kernel.
 	Segment Segment
-	// Gained is called for each address that this node gains, after the first gratuitous frame for it
-	// was sent. It is called from several goroutines, and must not block. It may be nil.
+	// Gained is called for each address that this node gains, after the first gratuitous frame for that address
+	// was sent. Gained is called from several goroutines, and must not block. It may be nil.
 	Gained func(netip.Addr)
 }
 
@@ -82,7 +82,7 @@ func New(logger log.Logger, cfg Config) *Announcer {
 	return a
 }
 
-// Set sets the links of this node and what to announce on them, one announcement for each address. It must be called from one goroutine, and
+// Set sets the links of this node and what to announce on them, one announcement for each address. Set must be called from one goroutine, and
 // does not block. Only differences from the last call have an effect. Once Set returns, the Announcer no longer answers requests for a
 // withdrawn address. The goroutines of Start apply all other changes later. The caller must not change the links afterwards.
 func (a *Announcer) Set(links []lb.Link, announcements []lb.Announcement) {
@@ -116,7 +116,7 @@ func (a *Announcer) Changed() <-chan struct{} { return a.changed }
 // pull clients away from the new owner.
 func (a *Announcer) Quiet() { a.quiet.Store(true) }
 
-// Claimed returns when another host last claimed an address that this node announces on the link. It returns the zero time if there was no
+// Claimed returns the time when another host last claimed an address that this node announces on the link. It returns the zero time if there was no
 // claim. [Announcer.Changed] signals a claim.
 func (a *Announcer) Claimed(link string) time.Time {
 	at, _ := a.claims.Load(link)

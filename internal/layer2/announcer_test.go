@@ -18,7 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// world is an Announcer on a segment in memory, in a synctest bubble.
+// world is an Announcer on an in-memory segment, in a synctest bubble.
 type world struct {
 	*Announcer
 	*segment
@@ -52,7 +52,7 @@ func inWorld(t *testing.T, refresh time.Duration, test func(t *testing.T, w *wor
 	})
 }
 
-// set calls Set and waits until all goroutines wait.
+// set calls Set and waits until all goroutines are blocked.
 func (w *world) set(links []lb.Link, announcements ...lb.Announcement) {
 	w.Set(links, announcements)
 	synctest.Wait()
@@ -274,10 +274,10 @@ func TestGroups(t *testing.T) {
 			"0s NDP eth0: join ff02::1:ff00:1",
 			"0s NDP eth1: join ff02::1:ff00:1",
 			"0s NDP eth1: join ff02::1:ff00:2")
-		w.set([]lb.Link{eth0, eth1}, one) // the group is shared by two addresses, of which one is left
+		w.set([]lb.Link{eth0, eth1}, one) // two addresses shared the group, and one of them remains
 		expect(t, w.take(&w.groups), "0s NDP eth1: leave ff02::1:ff00:2")
 		w.set([]lb.Link{eth0}, one)
-		w.set([]lb.Link{eth0, eth1}, one) // a link that is back joins again
+		w.set([]lb.Link{eth0, eth1}, one) // a link that returns joins the group again
 		expect(t, w.take(&w.groups), "0s NDP eth1: join ff02::1:ff00:1")
 		w.set([]lb.Link{eth0, eth1})
 		expect(t, w.take(&w.groups), "0s NDP eth0: leave ff02::1:ff00:1", "0s NDP eth1: leave ff02::1:ff00:1")
@@ -436,7 +436,7 @@ func TestOpeningASocketIsRetried(t *testing.T) {
 		w.mu.Unlock()
 		time.Sleep(time.Minute)
 		if got := len(w.take(&w.sent)); got != 2*len(rounds) {
-			t.Errorf("%d frames once it is open, want a burst of %d", got, 2*len(rounds))
+			t.Errorf("%d frames once the socket is open, want a burst of %d", got, 2*len(rounds))
 		}
 	})
 }
@@ -447,7 +447,7 @@ func TestAFailedSocketIsOpenedAgain(t *testing.T) {
 		time.Sleep(time.Minute)
 		w.take(&w.sent)
 		w.take(&w.groups)
-		close(w.conn("NDP eth0").broken) // as when the link was down for a moment
+		close(w.conn("NDP eth0").broken) // simulates a link that was down for a moment
 		time.Sleep(time.Second)
 		expect(t, w.take(&w.groups), "1m0.1s NDP eth0: join ff02::1:ff00:1")
 		expect(t, w.take(&w.sent),
@@ -456,7 +456,7 @@ func TestAFailedSocketIsOpenedAgain(t *testing.T) {
 	})
 }
 
-// Another node must answer where this one cannot.
+// If this node cannot answer on a link, another node must answer.
 func TestALinkWithoutASocketIsNotUsable(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		links := []lb.Link{device("eth0", 1), device("eth1", 2)}
@@ -494,7 +494,7 @@ func TestALinkWithoutASocketIsNotUsable(t *testing.T) {
 		refuse("NDP eth0", nil)
 		time.Sleep(time.Minute)
 		if got, want := usable(), "eth0 ARP:true NDP:true \neth1 ARP:true NDP:true \n"; got != want {
-			t.Errorf("after it works again:\n%swant:\n%s", got, want)
+			t.Errorf("after eth0 works again:\n%swant:\n%s", got, want)
 		}
 	})
 }
@@ -561,7 +561,7 @@ func TestInPlaceMeansThatRequestsAreAnswered(t *testing.T) {
 			{"at first", both[:1], []lb.Announcement{announcement("2001:db8::1")}},
 			{"with another address", both[:1], []lb.Announcement{announcement("192.0.2.1"), announcement("2001:db8::1"), announcement("2001:db8::2")}},
 			{"with a link that cannot be opened for ARP", both, []lb.Announcement{announcement("192.0.2.1"), announcement("2001:db8::1")}},
-			{"with nothing", both[:1], nil},
+			{"without announcements", both[:1], nil},
 		} {
 			w.mu.Lock() // the Announcer cannot change its sockets meanwhile
 			w.Set(step.links, step.announcements)
@@ -581,7 +581,7 @@ func TestInPlaceMeansThatRequestsAreAnswered(t *testing.T) {
 			}
 			w.Set(step.links, step.announcements)
 			if !w.InPlace() {
-				t.Errorf("%s: not in place after the same was set again", step.what)
+				t.Errorf("%s: not in place after the same state was set again", step.what)
 			}
 		}
 	})

@@ -22,7 +22,7 @@ const (
 // arpPrefix is the start of every ARP packet for IPv4 over Ethernet: hardware type 1, protocol type IPv4, address lengths 6 and 4.
 var arpPrefix = [6]byte{0, 1, 8, 0, 6, 4}
 
-// replyARP replies to a request for an address of the table, as a host with that address would (RFC 826;
+// replyARP answers a request for an address in the table, just like a host that has this address (RFC 826;
 // probes: RFC 5227 section 2.1.1).
 func replyARP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *entry, drop) {
 	if len(frame) < ethernetLength+arpLength || [6]byte(frame[14:20]) != arpPrefix {
@@ -48,7 +48,7 @@ func replyARP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *en
 	return putARP(buf, arpPacket{to: sender, op: arpReply, sender: p.mac, senderIP: target, target: sender, targetIP: senderIP}), e, answered
 }
 
-// checkAddresses checks that a frame is for this node, and comes from another host that a reply can reach.
+// checkAddresses checks that a frame is for this node, or a broadcast or multicast, and that its sender is another host with a unicast MAC address.
 func checkAddresses(frame []byte, sender mac, p *endpoint) drop {
 	to, from := mac(frame[0:6]), mac(frame[6:12])
 	switch {

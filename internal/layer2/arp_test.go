@@ -25,7 +25,7 @@ var (
 	noAddr4    = netip.IPv4Unspecified()
 )
 
-// testTable announces one address of each family everywhere, and one on eth1.
+// testTable announces two addresses of each family: one on all links, and one only on eth1.
 func testTable() table {
 	return table(nil).with([]lb.Announcement{
 		{Address: vip4},
@@ -39,7 +39,7 @@ func arpEndpoint() *endpoint {
 	return &endpoint{protocol: protocolARP, link: "eth0", index: 2, mac: ownMAC}
 }
 
-// arpFrame returns an ARP packet as mdlayher's packages encode it.
+// arpFrame returns an ARP frame, encoded by mdlayher's packages.
 func arpFrame(t testing.TB, op arp.Operation, from, to, senderMAC mac, sender netip.Addr, targetMAC mac, target netip.Addr) []byte {
 	t.Helper()
 	p, err := arp.NewPacket(op, senderMAC[:], sender, targetMAC[:], target)
@@ -127,8 +127,8 @@ func TestGratuitousARP(t *testing.T) {
 	}
 }
 
-// FuzzReplyARP compares with mdlayher's parser: each frame that gets a reply is a valid request for the
-// address, and the reply is valid.
+// FuzzReplyARP checks replyARP against mdlayher's parser: each frame that gets a reply must be a valid request for the
+// announced address, and the reply must be valid.
 func FuzzReplyARP(f *testing.F) {
 	f.Add(requestFrame(f, broadcast, client4, vip4))
 	f.Add(requestFrame(f, ownMAC, noAddr4, vip4))

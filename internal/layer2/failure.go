@@ -66,7 +66,7 @@ func (a *Announcer) Silent() []string {
 }
 
 // WithoutSilent returns the links, with ARP or NDP turned off where the Announcer cannot open the socket for that protocol. Other nodes must
-// announce on these networks. Give Set the original links, so that the Announcer retries. [Announcer.Changed] signals a new result.
+// announce on these links' networks. Pass the original links to Set, so that the Announcer retries. [Announcer.Changed] signals a new result.
 func (a *Announcer) WithoutSilent(links []lb.Link) []lb.Link {
 	applied := a.applied.Load()
 	if applied == nil || len(applied.silent) == 0 {

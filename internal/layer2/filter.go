@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// span is a range of targets, both ends included. A target is represented by the last 32 bits of its
+// span is a range of target addresses, both ends included. A target is represented by the last 32 bits of its
 // address, which are nearly always enough to tell IPv6 addresses apart.
 type span struct{ first, last uint32 }
 
@@ -53,8 +53,8 @@ func join(keys []uint32, gap uint32) []span {
 // allTargets passes requests for any address.
 var allTargets = []span{{0, ^uint32(0)}}
 
-// The kernel runs a filter on each frame before it reaches the socket, so that requests for foreign
-// addresses do not wake the speaker. It first drops frames that are not for this link:
+// The kernel runs a filter on each frame before the frame reaches the socket, so that requests for foreign
+// addresses do not wake the speaker. The filter first drops frames that are not for this link:
 //   - frames for other hosts, which arrive in promiscuous mode, and frames of a VLAN without an interface
 //     on this node;
 //   - frames of a VLAN with an interface on this node. The kernel delivers them to sockets on the parent
@@ -67,7 +67,7 @@ func arpFilter(link int, targets []span) []bpf.Instruction {
 	}, bpf.LoadAbsolute{Off: 38, Size: 4}, targets)
 }
 
-// solicitationFilter passes neighbor solicitations for these targets, and advertisements of other hosts that claim them.
+// solicitationFilter passes neighbor solicitations for these targets, and advertisements in which other hosts claim these targets.
 func solicitationFilter(link int, targets []span) []bpf.Instruction {
 	return filter(link, []check{
 		{bpf.LoadAbsolute{Off: 20, Size: 1}, bpf.JumpEqual, protocolICMPv6}, // next header

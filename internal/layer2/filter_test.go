@@ -148,7 +148,7 @@ func TestFiltersDropOtherFrames(t *testing.T) {
 	}
 }
 
-// BenchmarkFilter measures the cost of the filter for each change of an address.
+// BenchmarkFilter measures the cost of computing the filter's spans, which happens whenever an address changes.
 func BenchmarkFilter(b *testing.B) {
 	for _, n := range []int{10, 5000} {
 		b.Run(fmt.Sprintf("of %d", n), func(b *testing.B) {

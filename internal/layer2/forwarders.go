@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nodeMemory is how long the Announcer remembers the hardware address of another node after SetNodes last listed it. This is needed because
+// nodeMemory is how long the Announcer remembers the hardware address of another node after it was last passed to SetNodes. This is needed because
 // the kernel forgets its neighbors while a link is down.
 const nodeMemory = time.Hour
 
@@ -21,9 +21,9 @@ type neighbor struct {
 }
 
 // SetNodes sets the hardware addresses of the other nodes. If kube-proxy on such a node does not know the connection of a client's packet, the
-// kernel there tries to forward the packet, and solicits its IPv6 address. The Announcer does not answer these solicitations.
+// kernel there tries to forward the packet, and solicits its IPv6 destination address. The Announcer does not answer these solicitations.
 //
-// If it got an answer, that kernel would send the client an ICMPv6 Redirect to this node (RFC 4861 section 8). It would keep sending
+// If that kernel got an answer, it would redirect the client to this node with an ICMPv6 Redirect (RFC 4861 section 8). It would keep sending
 // Redirects even after this node has failed and the other node owns the address. The client would then keep using the failed node.
 //
 // SetNodes must be called from one goroutine.
@@ -43,8 +43,8 @@ func (a *Announcer) SetNodes(neighbors []lb.Neighbor) {
 }
 
 // forwards reports whether the kernel of another node may have sent the solicitation in order to forward a packet. Such a solicitation has
-// the link-local address of that node as its source. If a process on that node has sent the packet, the solicitation has the packet's source
-// address instead. Probes of a known neighbor also have the link-local source, so they get no answer either. The kernel then resolves the
+// the link-local address of that node as its source. If the packet comes from a process on that node, the solicitation has the packet's source
+// address instead. Probes of a known neighbor also have the link-local source, so they get no answer either. That node's kernel then resolves the
 // neighbor again from the start.
 func (a *Announcer) forwards(frame []byte) bool {
 	nodes := a.nodes.Load()
@@ -59,7 +59,7 @@ func (a *Announcer) forwards(frame []byte) bool {
 	return false
 }
 
-// macOf returns the last known hardware address of another node on a link of this node. known is false if the node has several addresses there.
+// macOf returns the last known hardware address of another node on a local link. known is false if that node has none or several on the link.
 func (a *Announcer) macOf(node lb.NodeName, link int) (last mac, known bool) {
 	nodes := a.nodes.Load()
 	if nodes == nil {
@@ -75,8 +75,8 @@ func (a *Announcer) macOf(node lb.NodeName, link int) (last mac, known bool) {
 }
 
 // replaceMAC puts the hardware address of an absent owner into a reply. The clients then keep using the owner's node, and no connection
-// breaks. The Ethernet source is still this node, so that switches do not learn the owner's address on the wrong port. If the absent owner
-// itself has asked, the reply keeps the hardware address of this node.
+// breaks. The Ethernet source is still this node, so that switches do not learn the owner's address on the wrong port. If the request comes
+// from the owner's node itself, the reply keeps the hardware address of this node.
 func (r *responder) replaceMAC(reply []byte, owner lb.NodeName) {
 	m, known := r.announcer.macOf(owner, r.index)
 	if !known || m == mac(reply[0:6]) {

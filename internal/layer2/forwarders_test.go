@@ -26,10 +26,10 @@ func TestOtherNodesGetNoAnswerInOrderToForward(t *testing.T) {
 			source   netip.Addr
 			answered bool
 		}{
-			{"another node forwards", otherNode, vip6GroupM, linkLocal, false},
+			{"another node forwards a packet", otherNode, vip6GroupM, linkLocal, false},
 			{"a process on another node connects", otherNode, vip6GroupM, global, true},
-			{"another node checks a neighbor", otherNode, mac{2, 0, 0, 0, 0, 1}, linkLocal, false},
-			{"a router forwards", clientMAC, vip6GroupM, linkLocal, true},
+			{"another node probes a known neighbor", otherNode, mac{2, 0, 0, 0, 0, 1}, linkLocal, false},
+			{"a router forwards a packet", clientMAC, vip6GroupM, linkLocal, true},
 		} {
 			w.conn("NDP eth0").frames <- ndpFrame(t, test.from, test.to, test.source, vip6Group, solicit(vip6, sourceOption(test.from)))
 			synctest.Wait()
@@ -40,7 +40,7 @@ func TestOtherNodesGetNoAnswerInOrderToForward(t *testing.T) {
 	})
 }
 
-// While the speaker of an owner is gone, its node still forwards packets. A client that asks again must not leave it, or its connections break.
+// While an owner's speaker is gone, its node still forwards packets. A client that asks again must stay with that node, or its connections break.
 func TestClientsStayWithTheNodeOfAnAbsentOwner(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		owner, eth0 := mac{2, 0, 0, 0, 0, 9}, device("eth0", 1)
@@ -65,7 +65,7 @@ func TestClientsStayWithTheNodeOfAnAbsentOwner(t *testing.T) {
 			}
 			for _, frame := range [][]byte{w.conn("ARP eth0").last, na} {
 				if got := mac(frame[6:12]); got != ownMAC {
-					t.Errorf("%s: the frame is from %s, but switches must find that node elsewhere", what, got)
+					t.Errorf("%s: the Ethernet source is %s, so switches would learn that MAC address on the wrong port", what, got)
 				}
 			}
 		}
@@ -73,13 +73,13 @@ func TestClientsStayWithTheNodeOfAnAbsentOwner(t *testing.T) {
 			lb.Announcement{Address: vip4, Role: lb.QuietOwner, Absent: "node-b"}, lb.Announcement{Address: vip6, Role: lb.QuietOwner, Absent: "node-b"})
 		answers("the MAC address of the owner is unknown", clientMAC, broadcast, ownMAC)
 		w.SetNodes([]lb.Neighbor{{Node: "node-b", Link: 2, MAC: otherMAC[:]}, {Node: "node-c", Link: 1, MAC: otherMAC[:]}})
-		answers("it is known only on another link", clientMAC, broadcast, ownMAC)
+		answers("the MAC address of the owner is known only on another link", clientMAC, broadcast, ownMAC)
 		w.SetNodes([]lb.Neighbor{{Node: "node-b", Link: 1, MAC: owner[:]}})
-		answers("it is known", clientMAC, broadcast, owner)
+		answers("the MAC address of the owner is known", clientMAC, broadcast, owner)
 		answers("the client already uses this node", clientMAC, ownMAC, ownMAC)
-		answers("the node of the owner itself asks", owner, broadcast, ownMAC)
+		answers("the request comes from the owner's node", owner, broadcast, ownMAC)
 		w.set([]lb.Link{eth0}, lb.Announcement{Address: vip4}, lb.Announcement{Address: vip6})
 		w.take(&w.sent)
-		answers("the node of the owner has failed, too", clientMAC, broadcast, ownMAC)
+		answers("the owner's node has failed", clientMAC, broadcast, ownMAC)
 	})
 }

@@ -29,18 +29,18 @@ import (
 	"github.com/herald-lb/herald/internal/nstest"
 )
 
-// These tests run the Announcer on a real kernel, with arping, ndisc6 and the
-// kernel of a second network namespace for clients:
+// These tests run the Announcer on a real kernel. The clients are arping, ndisc6 and the
+// kernel's network stack in a second network namespace:
 //
 //	this process's own namespace             namespace edge-PID
 //	lan0 192.0.2.1, 2001:db8::1   ── veth ──   lan1 192.0.2.2, 2001:db8::2
 //
 // They need root, iproute2, iputils-arping, ndisc6 and tcpdump.
 
-// serveOnly is a variable of the environment: the addresses to announce until killed.
+// serveOnly names an environment variable. If it is set, the process runs no tests, and announces the listed addresses until it is killed.
 const serveOnly = "HERALD_TEST_SERVE"
 
-// patience is the timeout for steps that normally take a fraction of it.
+// patience is the timeout for each step of a test. A step normally takes much less time.
 const patience = 2 * time.Minute
 
 var client = fmt.Sprintf("edge-%d", os.Getpid())
@@ -103,7 +103,7 @@ func must(t *testing.T, command string) string {
 
 func onClient(command string) string { return "ip netns exec " + client + " " + command }
 
-// serve announces until the process is killed.
+// serve announces the addresses until the process is killed.
 func serve(addrs []string) {
 	n := newNode(log.NewLogfmtLogger(os.Stdout))
 	ended := n.start(context.Background())
@@ -142,7 +142,7 @@ func newNode(logger log.Logger) *node {
 	return &node{announcer: New(logger, Config{}), watcher: link.New(logger, nil), want: make(chan []lb.Announcement)}
 }
 
-// start runs all parts. Each sends its error when it ends.
+// start runs all parts of the node. When a part ends, it sends its error on the returned channel.
 func (n *node) start(ctx context.Context) chan error {
 	ended := make(chan error, 3)
 	go func() { ended <- n.watcher.Start(ctx) }()
@@ -212,7 +212,7 @@ func TestArpingIsAnswered(t *testing.T) {
 		return !ok
 	})
 	n.announce()
-	eventually(t, "the withdrawn address is silent", func() bool {
+	eventually(t, "the withdrawn address no longer answers", func() bool {
 		_, ok := run(t, onClient("arping -c 1 -w 1 -I lan1 192.0.2.100"))
 		return !ok
 	})
@@ -252,7 +252,7 @@ func TestNdiscIsAnswered(t *testing.T) {
 }
 
 // The kernel's unreachability detection sends unicast solicitations to the
-// address itself, which is not one of this node's kernel.
+// announced address itself, which no interface of this node has.
 func TestUnreachabilityProbeIsAnswered(t *testing.T) {
 	n := startNode(t)
 	mac := ownAddress(t)
@@ -301,11 +301,11 @@ func TestLinkThatComesBack(t *testing.T) {
 	n.announce("192.0.2.105", "2001:db8::105")
 	eventually(t, "the group is joined", func() bool { return joined(t, "ff02::1:ff00:105") })
 	for name, change := range map[string][2]string{
-		"after down and up":            {"ip link set lan0 down", "ip link set lan0 up"},
-		"after the cable was out":      {"ip -n " + client + " link set lan1 down", "ip -n " + client + " link set lan1 up"},
-		"after its MAC was changed":    {"ip link set lan0 down", "ip link set lan0 address 02:00:00:00:00:55 up"},
-		"after IPv6 was off and on":    {"sysctl -qw net.ipv6.conf.lan0.disable_ipv6=1", "sysctl -qw net.ipv6.conf.lan0.disable_ipv6=0"},
-		"after its link-local changed": {"ip -6 address flush dev lan0 scope link", "ip address add fe80::77/64 dev lan0 nodad"},
+		"after down and up":                    {"ip link set lan0 down", "ip link set lan0 up"},
+		"after the cable was unplugged":        {"ip -n " + client + " link set lan1 down", "ip -n " + client + " link set lan1 up"},
+		"after the MAC address changed":        {"ip link set lan0 down", "ip link set lan0 address 02:00:00:00:00:55 up"},
+		"after IPv6 was turned off and on":     {"sysctl -qw net.ipv6.conf.lan0.disable_ipv6=1", "sysctl -qw net.ipv6.conf.lan0.disable_ipv6=0"},
+		"after the link-local address changed": {"ip -6 address flush dev lan0 scope link", "ip address add fe80::77/64 dev lan0 nodad"},
 	} {
 		must(t, change[0])
 		eventually(t, name+": unusable", func() bool { return !n.usable("lan0") })
@@ -315,7 +315,7 @@ func TestLinkThatComesBack(t *testing.T) {
 		eventually(t, name+": a burst is sent", func() bool { return n.gratuitous() > before })
 		eventually(t, name+": the group is joined", func() bool { return joined(t, "ff02::1:ff00:105") })
 		mac := ownAddress(t)
-		must(t, "ip -n "+client+" address replace 2001:db8::2/64 dev lan1 nodad") // lost with the link
+		must(t, "ip -n "+client+" address replace 2001:db8::2/64 dev lan1 nodad") // the address is lost when the link goes down
 		eventually(t, name+": solicitations are answered", func() bool {
 			out, _ := run(t, onClient("ndisc6 -1 -r 1 -w 200 2001:db8::105 lan1"))
 			return strings.Contains(out, strings.ToUpper(mac))
@@ -348,14 +348,14 @@ func TestThousandsOfGroupsAreJoined(t *testing.T) {
 	eventually(t, "all groups are left", func() bool { return !joined(t, "ff02::1:ff01:") })
 }
 
-// The kernel also delivers frames to sockets on a link that are not for that link: frames of a VLAN, and
-// frames for the address of a macvlan or VLAN interface on top of it.
+// A socket on a link also receives frames that are not for that link: frames of a VLAN, and
+// frames for the MAC address of a macvlan or VLAN interface on top of the link.
 func TestFramesForOtherLinksAreNotAnswered(t *testing.T) {
 	must(t, "ip link add top0 link lan0 type macvlan mode bridge")
 	t.Cleanup(func() { must(t, "ip link delete top0") })
 	must(t, "ip link set top0 up")
 	n := startNode(t)
-	eventually(t, "the link on top is ready", func() bool { return n.usable("top0") })
+	eventually(t, "the macvlan link is ready", func() bool { return n.usable("top0") })
 	n.announce(vip4.String())
 	eventually(t, "bursts are sent on both links", func() bool { return n.gratuitous() > 1 })
 	conn, mac := clientSocket(t)
@@ -370,8 +370,8 @@ func TestFramesForOtherLinksAreNotAnswered(t *testing.T) {
 		answers uint64
 	}{
 		{"a VLAN without an interface", broadcast[:], 5, 0},
-		{"the link on top", top.HardwareAddr, 0, 1},
-		{"both links", broadcast[:], 0, 2},
+		{"unicast to the macvlan link", top.HardwareAddr, 0, 1},
+		{"broadcast to both links", broadcast[:], 0, 2},
 	} {
 		before := n.requests()
 		for range 3 {
@@ -384,7 +384,7 @@ func TestFramesForOtherLinksAreNotAnswered(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		askFor(t, conn, mac, vip4) // by then, the earlier requests are answered
+		askFor(t, conn, mac, vip4) // when this answer arrives, the earlier requests have been answered
 		eventually(t, c.name+": the last request is counted on both links", func() bool { return n.requests() >= before+2+3*c.answers })
 		if got := n.requests() - before - 2; got != 3*c.answers {
 			t.Errorf("%s: %d answers to 3 requests, want %d", c.name, got, 3*c.answers)
@@ -417,7 +417,7 @@ func TestReadingFromAQuietLinkHasNoTimeout(t *testing.T) {
 	}
 }
 
-// The speaker's container has no other capability.
+// CAP_NET_RAW is the only capability of the speaker's container.
 func TestNetRawIsEnough(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "setpriv", "--bounding-set=-all,+net_raw", "--no-new-privs", os.Args[0])
 	cmd.Env = append(os.Environ(), serveOnly+"=192.0.2.107 2001:db8::107")
@@ -455,7 +455,7 @@ func kill(t *testing.T, cmd *exec.Cmd) {
 	}
 }
 
-// TestBurstOnTheWire compares what tcpdump sees with what is promised.
+// TestBurstOnTheWire checks with tcpdump that each kind of gratuitous frame is sent in every round of a burst.
 func TestBurstOnTheWire(t *testing.T) {
 	n := startNode(t)
 	mac := ownAddress(t)
@@ -490,7 +490,7 @@ func TestBurstOnTheWire(t *testing.T) {
 	}
 }
 
-// capture returns the frames that the client sees, as tcpdump's lines.
+// capture returns the frames that the client sees, as lines of tcpdump output.
 func capture(t *testing.T, filter string) <-chan string {
 	t.Helper()
 	cmd := exec.Command("ip", "netns", "exec", client, "tcpdump", "-lnev", "-i", "lan1", filter)
@@ -529,8 +529,8 @@ func capture(t *testing.T, filter string) <-chan string {
 	return lines
 }
 
-// BenchmarkRoundTrip measures the time from a client's request to the answer of the Announcer and, for
-// comparison, of the kernel.
+// BenchmarkRoundTrip measures how long the Announcer takes to answer a client's request. For
+// comparison, it also measures how long the kernel takes.
 func BenchmarkRoundTrip(b *testing.B) {
 	n := startNode(b)
 	n.announce(vip4.String())
@@ -547,7 +547,7 @@ func BenchmarkRoundTrip(b *testing.B) {
 			var took []time.Duration
 			for b.Loop() {
 				took = append(took, askFor(b, conn, mac, asked.addr))
-				time.Sleep(200 * time.Microsecond) // a client is not a flood
+				time.Sleep(200 * time.Microsecond) // a real client does not flood the link
 			}
 			slices.Sort(took)
 			b.ReportMetric(float64(took[len(took)/2].Microseconds()), "p50-us")
@@ -575,7 +575,7 @@ func askFor(b testing.TB, conn *packetConn, own net.HardwareAddr, addr netip.Add
 	}
 }
 
-// clientRequest returns an ARP request from the client's link, which has this MAC.
+// clientRequest returns an ARP request for addr. own is the MAC address of the client's link.
 func clientRequest(b testing.TB, own net.HardwareAddr, addr netip.Addr) []byte {
 	b.Helper()
 	request := requestFrame(b, broadcast, client4, addr)
@@ -584,7 +584,7 @@ func clientRequest(b testing.TB, own net.HardwareAddr, addr netip.Addr) []byte {
 	return request
 }
 
-// clientSocket opens a socket on the client's link that hears all of ARP, and returns the link's MAC.
+// clientSocket opens a socket that receives all ARP frames on the client's link. It also returns the link's MAC address.
 func clientSocket(b testing.TB) (conn *packetConn, own net.HardwareAddr) {
 	b.Helper()
 	err := inClient(func() error {

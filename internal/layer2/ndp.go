@@ -33,8 +33,8 @@ const (
 
 var allNodes = netip.MustParseAddr("ff02::1")
 
-// replyNDP replies to a solicitation for an address of the table (RFC 4861 section 7.2.4). It always sets
-// the override flag: this node owns the address, and a neighbor's cache may have the previous owner.
+// replyNDP answers a solicitation for an address in the table (RFC 4861 section 7.2.4). It always sets
+// the override flag: this node owns the address, and a neighbor's cache may still point to the previous owner.
 func replyNDP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *entry, drop) {
 	ns, why := parseSolicitation(frame)
 	if why != answered {
@@ -66,7 +66,7 @@ func unsolicitedAdvertisement(buf *frameBuffer, p *endpoint, addr netip.Addr) []
 // solicitation holds the fields of a neighbor solicitation that are needed for the reply.
 type solicitation struct {
 	source, target netip.Addr
-	from           mac // the source link-layer option, or else the frame's source
+	from           mac // the address in the source link-layer option, or else the frame's source
 	// claims means that the packet is an advertisement: another host has the target address.
 	claims bool
 }
@@ -119,7 +119,7 @@ func sourceLinkLayer(options []byte) (address []byte, ok bool) {
 	return address, true
 }
 
-// solicitedNode returns the multicast group for solicitations of an address: ff02::1:ff00:0/104 and the
+// solicitedNode returns the multicast group for solicitations of an address: ff02::1:ff00:0/104 followed by the
 // last 24 bits of the address (RFC 4291 section 2.7.1).
 func solicitedNode(addr netip.Addr) netip.Addr {
 	a := addr.As16()

@@ -26,7 +26,7 @@ func ndpEndpoint() *endpoint {
 	return &endpoint{protocol: protocolNDP, link: "eth0", index: 2, mac: ownMAC}
 }
 
-// ndpFrame returns a message as mdlayher's package encodes it, in IPv6 and Ethernet.
+// ndpFrame encodes a message with mdlayher's package, and adds the IPv6 and Ethernet headers.
 func ndpFrame(t testing.TB, from, to mac, source, destination netip.Addr, m ndp.Message) []byte {
 	t.Helper()
 	message, err := ndp.MarshalMessageChecksum(m, source, destination)
@@ -99,7 +99,7 @@ func TestReplyNDP(t *testing.T) {
 		"duplicate address detection is answered to all nodes":                   {frame: ndpFrame(t, clientMAC, vip6GroupM, noAddr6, vip6Group, solicit(vip6)), reply: reply(allNodesM, allNodes, false)},
 		"duplicate address detection with a nonce (RFC 7527)":                    {frame: ndpFrame(t, clientMAC, vip6GroupM, noAddr6, vip6Group, solicit(vip6, nonce)), reply: reply(allNodesM, allNodes, false)},
 		"unknown options are ignored":                                            {frame: ndpFrame(t, clientMAC, vip6GroupM, client6, vip6Group, solicit(vip6, nonce, sourceOption(clientMAC))), reply: toClient},
-		"padding behind the packet is ignored":                                   {frame: append(bytes.Clone(usual), 1, 2, 3), reply: toClient},
+		"padding after the packet is ignored":                                    {frame: append(bytes.Clone(usual), 1, 2, 3), reply: toClient},
 		"address that is not announced":                                          {frame: solicitFrame(t, foreign6), drop: dropUnknownAddress},
 		"address that is announced on another link":                              {frame: solicitFrame(t, eth1Only6), drop: dropNotOnLink},
 		"solicitation to the MAC of another host":                                {frame: ndpFrame(t, clientMAC, otherMAC, client6, vip6, solicit(vip6)), drop: dropOtherDestination},
@@ -165,8 +165,8 @@ func TestSolicitedNode(t *testing.T) {
 	}
 }
 
-// FuzzReplyNDP compares with mdlayher's parser: each frame that gets a reply is a valid solicitation for
-// the address, and the reply is valid.
+// FuzzReplyNDP checks replyNDP against mdlayher's parser: each frame that gets a reply must be a valid solicitation for
+// the announced address, and the reply must be valid.
 func FuzzReplyNDP(f *testing.F) {
 	f.Add(solicitFrame(f, vip6))
 	f.Add(solicitFrame(f, foreign6))
@@ -205,7 +205,7 @@ func FuzzReplyNDP(f *testing.F) {
 	})
 }
 
-// withChecksum corrects the checksum, which a fuzzer would not find.
+// withChecksum corrects the checksum, because a fuzzer would not find the correct value.
 func withChecksum(frame []byte) []byte {
 	if len(frame) < 78 {
 		return frame

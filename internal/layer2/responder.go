@@ -30,12 +30,12 @@ type responder struct {
 	ended     sync.WaitGroup
 
 	failed      atomic.Pointer[error]
-	sendFailing atomic.Bool // the last frame was not sent, and that was logged
+	sendFailing atomic.Bool // sending the last frame failed, and the error has been logged
 	// inPlace is the desired state that this responder has applied: the filter passes requests for its addresses, and
 	// their multicast groups are joined.
 	inPlace atomic.Pointer[desired]
 
-	// Only the goroutine of maintain uses the following fields.
+	// Only the goroutine that runs maintain uses the following fields.
 	schedule schedule
 	table    table
 	targets  []span              // the targets that the filter passes
@@ -77,7 +77,7 @@ func (r *responder) err() error {
 	return nil
 }
 
-// fail makes the Announcer open the link again.
+// fail records the first error, and makes the Announcer reopen the socket.
 func (r *responder) fail(err error) {
 	if r.failed.CompareAndSwap(nil, &err) {
 		r.announcer.wake.Notify()
@@ -119,8 +119,8 @@ func (r *responder) answer() {
 // groupRetry is the pause before the next attempt to join a multicast group.
 const groupRetry = 5 * time.Second
 
-// maintain sends gratuitous frames and keeps filter and groups up to date, until the responder is closed.
-// Gratuitous frames go first: they end the outage for clients that still know the previous owner.
+// maintain sends gratuitous frames and keeps the filter and the multicast groups up to date, until the responder is closed.
+// It sends a burst before it joins groups, because the burst ends the outage for clients that still use the previous owner.
 func (r *responder) maintain() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -188,7 +188,7 @@ func (r *responder) sendBurst(entries []*entry) {
 	}
 }
 
-// sendRefresh sends one frame for each of these entries that this node announces as the owner on this link.
+// sendRefresh sends one frame for each entry, if this node announces the entry's address as the owner on this link.
 func (r *responder) sendRefresh(entries []*entry) {
 	var buf frameBuffer
 	for _, e := range entries {
@@ -231,7 +231,7 @@ func (r *responder) write(frame []byte) error {
 	return err
 }
 
-// syncGroups joins the solicited-node groups of the addresses that this node owns, and leaves all others. It
+// syncGroups joins the solicited-node groups of the addresses that this node owns, and leaves all other groups. It
 // returns false if a group could not be joined.
 func (r *responder) syncGroups() bool {
 	if r.protocol != protocolNDP {

@@ -8,7 +8,7 @@ import (
 )
 
 // rounds lists the pause before each frame of a burst. The frames go out at 0, 0.1, 1.1, 2.2, 3.5 and 5 seconds. The first frame ends an
-// outage. The second frame helps if the switch lost the first during the same failover. The later frames help if a host locks its neighbor entry
+// outage. The second frame helps if the switch lost the first frame during the failover. The later frames help if a host locks its neighbor entry
 // for a second (Linux's locktime), or if the old owner was late to stop answering. RFC 5227 section 2.3 and RFC 4861 section 7.2.6
 // ask for two or three frames, one or two seconds apart.
 var rounds = [...]time.Duration{
@@ -20,7 +20,7 @@ var rounds = [...]time.Duration{
 	1500 * time.Millisecond,
 }
 
-// schedule knows when one responder has to send gratuitous frames.
+// schedule tracks when a responder has to send gratuitous frames.
 type schedule struct {
 	bursts []burst
 
@@ -67,7 +67,7 @@ func (s *schedule) due(now time.Time) []*entry {
 	return out
 }
 
-// next returns when something is due again.
+// next returns the time at which the next frames are due.
 func (s *schedule) next(now time.Time) time.Time {
 	next := now.Add(time.Hour)
 	if s.refreshPart > 0 {
@@ -82,7 +82,7 @@ func (s *schedule) next(now time.Time) time.Time {
 }
 
 // refreshSlots is the number of parts that the refresh interval is divided into, so that thousands of
-// addresses are not announced in one moment.
+// addresses are not announced all at once.
 const refreshSlots = 16
 
 // refreshSeed distributes the addresses differently in each process.

@@ -13,13 +13,13 @@ import (
 type Segment interface {
 	// OpenARP opens a connection that receives ARP requests.
 	OpenARP(link lb.Link) (Conn, error)
-	// OpenNDP opens a connection that receives neighbor solicitations for this node and for the
+	// OpenNDP opens a connection that receives neighbor solicitations sent to this node or to the
 	// multicast groups that the connection has joined.
 	OpenNDP(link lb.Link) (Conn, error)
 }
 
-// Conn reads and writes whole Ethernet frames. One goroutine reads and several write. Close ends a
-// Read or Write that blocks. A Write that blocks for a second fails with [os.ErrDeadlineExceeded].
+// Conn reads and writes whole Ethernet frames. One goroutine reads and several write. Close interrupts a
+// blocked Read or Write. A Write that blocks for a second fails with [os.ErrDeadlineExceeded].
 type Conn interface {
 	io.ReadWriteCloser
 	// SetFilter makes the connection receive only requests for these targets. A few other requests may still pass. Before the first call, the
@@ -58,7 +58,7 @@ func (p protocol) String() string {
 	return "NDP"
 }
 
-// endpoint identifies this node on one link in one protocol. If any field changes, the link needs a new
+// endpoint identifies this node on one link for one protocol. If any field changes, the link needs a new
 // socket and a new burst.
 type endpoint struct {
 	protocol protocol
@@ -101,8 +101,8 @@ func (p *endpoint) open(s Segment, link lb.Link) (Conn, error) {
 	return s.OpenNDP(link)
 }
 
-// reply returns the reply to a received frame, written into buf, and the entry of the requested address. If there is no reply, it returns
-// the reason. It allocates nothing.
+// reply returns the reply to a received frame, written into buf, and the entry of the requested address. If the frame gets no reply, the method
+// returns the reason. It allocates nothing.
 func (p *endpoint) reply(frame []byte, t table, buf *frameBuffer) ([]byte, *entry, drop) {
 	if p.protocol == protocolARP {
 		return replyARP(frame, t, p, buf)
@@ -113,7 +113,7 @@ func (p *endpoint) reply(frame []byte, t table, buf *frameBuffer) ([]byte, *entr
 // frameBuffer has room for any frame that is sent.
 type frameBuffer [frameLength]byte
 
-// frameLength is the longest frame that is sent: a neighbor advertisement.
+// frameLength is the length of the longest frame that is sent: a neighbor advertisement.
 const frameLength = ethernetLength + ipv6Length + advertisementLength
 
 const (

@@ -12,7 +12,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// segment is a network in memory that records what is sent and when. It panics if the contract of Segment
+// segment is an in-memory network that records what is sent and when. It panics if the contract of Segment
 // is violated.
 type segment struct {
 	started time.Time
@@ -87,7 +87,7 @@ type wire struct {
 	broken  chan struct{}
 
 	// Guarded by the segment's lock.
-	targets []span // of the filter
+	targets []span // the targets that the filter passes
 	joined  map[netip.Addr]bool
 	fails   bool   // every Write fails
 	last    []byte // the last frame that was sent
@@ -156,7 +156,7 @@ func (w *wire) change(verb string, group netip.Addr, joined bool) error {
 	return nil
 }
 
-// describe returns a frame in the manner of tcpdump.
+// describe formats a frame like tcpdump.
 func describe(frame []byte) string {
 	if frame[12] == 0x08 { // ARP
 		sender, target := netip.AddrFrom4([4]byte(frame[28:32])), netip.AddrFrom4([4]byte(frame[38:42]))

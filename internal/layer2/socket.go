@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not work for NDP, because they receive no packets for addresses
-// that no interface has. They would miss the unicast probes of neighbor unreachability detection (RFC 4861 section 7.3).
+// kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not work for NDP, because they receive packets only for addresses
+// that an interface has. They would miss the unicast probes of neighbor unreachability detection (RFC 4861 section 7.3).
 type kernel struct{}
 
 // OpenARP opens a socket for ARP requests.
@@ -46,7 +46,7 @@ type packetConn struct {
 }
 
 func openPacket(link lb.Link, etherType uint16, filter func(int, []span) []bpf.Instruction) (*packetConn, error) {
-	// Without a protocol, the socket receives nothing until it is bound. By then, its filter is set.
+	// Without a protocol, the socket receives nothing until it is bound. The filter is set before the bind.
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, os.NewSyscallError("socket", err)
@@ -112,7 +112,7 @@ type memberships struct {
 	mu      sync.Mutex // close may be called while join or leave runs
 	closed  bool
 	sockets []int
-	joined  map[netip.Addr]int // the socket that holds the membership
+	joined  map[netip.Addr]int // for each group, the socket that holds the membership
 }
 
 func (m *memberships) join(link int, group netip.Addr) error {

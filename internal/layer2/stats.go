@@ -22,13 +22,13 @@ type AddressStats struct {
 	Role    lb.Role
 	// Requests counts ARP requests and neighbor solicitations for the address on permitted links.
 	Requests uint64
-	// Responses counts the replies to them.
+	// Responses counts the replies to these requests.
 	Responses uint64
 	// Gratuitous counts gratuitous ARP packets and unsolicited neighbor advertisements.
 	Gratuitous uint64
 }
 
-// DropStats counts the frames that were not answered for one reason.
+// DropStats is the number of unanswered frames with the same reason.
 type DropStats struct {
 	Reason string
 	Count  uint64
@@ -68,7 +68,7 @@ const (
 	dropOwnFrame
 	dropSendError
 	dropUnknownAddress
-	dropReasons // how many there are
+	dropReasons // the number of reasons
 )
 
 // String returns the reason as it appears in logs and metrics.
@@ -79,8 +79,8 @@ func (d drop) String() string {
 		dropMalformed:        "malformed",        // violates the RFC
 		dropNotOnLink:        "notOnLink",        // announced, but not on this link
 		dropNotRequest:       "notRequest",       // a reply or another protocol
-		dropOtherClaims:      "otherClaims",      // another host announces an address of this node
-		dropOtherDestination: "otherDestination", // to the unicast MAC of another host
+		dropOtherClaims:      "otherClaims",      // another host announces an address that this node answers for
+		dropOtherDestination: "otherDestination", // sent to the unicast MAC of another host
 		dropOtherOwner:       "otherOwner",       // another node owns the address now, and answers
 		dropOwnFrame:         "ownFrame",         // sent by this node and looped back
 		dropSendError:        "sendError",        // the reply could not be sent

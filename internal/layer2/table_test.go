@@ -12,7 +12,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// manyAnnouncements returns n announcements, one of them for each test address.
+// manyAnnouncements returns n announcements, which include vip4 and vip6.
 func manyAnnouncements(n int) []lb.Announcement {
 	out := []lb.Announcement{{Address: vip4}, {Address: vip6}}
 	for i := len(out); i < n; i++ {
@@ -33,7 +33,7 @@ func TestTableKeepsUnchangedEntries(t *testing.T) {
 		{Address: vip4},
 		{Address: eth1Only4, Links: []string{"eth1"}},
 	}); !slices.Equal(after, before) {
-		t.Error("the same announcements in another order have other entries")
+		t.Error("the same announcements in a different order got new entries")
 	}
 	after := before.with([]lb.Announcement{
 		{Address: vip4},
@@ -45,7 +45,7 @@ func TestTableKeepsUnchangedEntries(t *testing.T) {
 	}
 	was, is := before.find(eth1Only4), after.find(eth1Only4)
 	if was == is || was.counters != is.counters || !is.AllowsLink("eth0") {
-		t.Error("an entry with other links must be new and have the same counters")
+		t.Error("an announcement with changed links must get a new entry with the same counters")
 	}
 	again := after.with(nil).with([]lb.Announcement{{Address: vip4}})
 	if again.find(vip4).counters == before.find(vip4).counters {
@@ -53,7 +53,7 @@ func TestTableKeepsUnchangedEntries(t *testing.T) {
 	}
 }
 
-// TestTableAgainstMaps compares tables with plain maps over random histories.
+// TestTableAgainstMaps compares tables with plain maps over a random sequence of changes.
 func TestTableAgainstMaps(t *testing.T) {
 	const universe, histories = 12, 2000
 	random := rand.New(rand.NewPCG(1, 2))

@@ -25,7 +25,7 @@ const (
 	Owner Role = iota
 	// QuietOwner answers all requests, but sends no gratuitous frames: the last owner still serves its clients.
 	QuietOwner
-	// LastOwner answers only unicast requests. They come from clients that know the MAC address of this node.
+	// LastOwner answers only unicast requests. These requests come from clients that already know the MAC address of this node.
 	LastOwner
 )
 
@@ -42,7 +42,7 @@ func (a Announcement) Equal(o Announcement) bool {
 	return a.Address == o.Address && a.Role == o.Role && a.Absent == o.Absent && (a.Links == nil) == (o.Links == nil) && slices.Equal(a.Links, o.Links)
 }
 
-// String returns "192.0.2.1 on eth0,eth1" or "192.0.2.1 on all links". It appends any role other than Owner, and the absent node if there is one.
+// String returns "192.0.2.1 on eth0,eth1" or "192.0.2.1 on all links". It appends the role unless it is Owner, and the absent node if there is one.
 func (a Announcement) String() string {
 	links := "all links"
 	if a.Links != nil {

@@ -36,7 +36,7 @@ type BFDSession struct {
 	Profile  BFDProfile
 }
 
-// BFDKey identifies a BFDSession: it has all fields of the session except the profile.
+// BFDKey identifies a BFDSession. The key has all fields of the session except the profile.
 type BFDKey struct {
 	Peer, Local    netip.Addr
 	Interface, VRF string
@@ -48,7 +48,7 @@ func (s BFDSession) Key() BFDKey {
 	return BFDKey{Peer: s.Peer, Local: s.Local, Interface: s.Interface, VRF: s.VRF, MultiHop: s.MultiHop}
 }
 
-// BFDStatus is the state of a BFD session, spelled as in routers.
+// BFDStatus is the state of a BFD session, spelled the way routers show it.
 type BFDStatus string
 
 // The states of RFC 5880, section 6.2.
@@ -67,7 +67,7 @@ type BFDState struct {
 	RemoteStatus BFDStatus
 	// Since is the time at which the session entered Status.
 	Since time.Time
-	// Diagnostic says why the session last went down, in the words of RFC 5880, section 4.1. It keeps its value when the session is up again.
+	// Diagnostic says why the session last went down, in the wording of RFC 5880, section 4.1. It keeps its value when the session is up again.
 	// RemoteDiagnostic is the diagnostic that the peer reports. Both may be empty.
 	Diagnostic, RemoteDiagnostic string
 	// TransmitInterval and DetectionTime are the negotiated values.

@@ -19,7 +19,7 @@ type Peer struct {
 
 	// MyASN is the AS number of the nodes.
 	MyASN uint32
-	// LocalASN, unless 0, replaces MyASN for this router, also in AS paths.
+	// If LocalASN is not 0, the nodes use it instead of MyASN with this router, including in AS paths.
 	LocalASN uint32
 	// ASN is the AS number of the router. If it is 0, DynamicASN applies.
 	ASN uint32
@@ -50,7 +50,7 @@ type Peer struct {
 
 	// Password is the key for TCP MD5 signatures (RFC 2385), or empty.
 	Password Secret
-	// BFD, unless nil, is the profile of the BFD session with the router.
+	// BFD is the profile of the BFD session with the router. Nil means no BFD.
 	BFD *BFDProfile
 	// BFDStrict keeps the BGP session down until the BFD session is up.
 	BFDStrict bool
@@ -81,7 +81,7 @@ func (p Peer) Internal() bool {
 }
 
 // CarriesFamily reports whether the session carries routes of the address's family. Dual-stack and unnumbered sessions
-// carry both families, other sessions only the family of the router's address.
+// carry both families. Other sessions carry only the family of the router's address.
 func (p Peer) CarriesFamily(a netip.Addr) bool {
 	return p.DualStack || p.Interface != "" || p.Address.Is4() == a.Is4()
 }
@@ -141,11 +141,11 @@ type BGPAdvertisement struct {
 	AggregationLength   int
 	AggregationLengthV6 int
 	Attributes          Attributes
-	// WeightedByEndpoints gives the routes a Weight.
+	// WeightedByEndpoints sets [Attributes.Weight] on the routes.
 	WeightedByEndpoints bool
 }
 
-// SelectsPeer reports whether the advertisement is for the peer.
+// SelectsPeer reports whether the advertisement selects the peer.
 func (a BGPAdvertisement) SelectsPeer(peer PeerName) bool {
 	return a.Peers == nil || slices.Contains(a.Peers, peer)
 }
@@ -244,15 +244,15 @@ type SessionState struct {
 	// Problem says why the current BGPPeer is invalid; the session then uses the last valid version. Notice is a remark on a valid BGPPeer.
 	// Both may be empty.
 	Problem, Notice string
-	// Advertised is the number of prefixes that this node has advertised to the router. Pending is the number that this node still has
-	// to send.
+	// Advertised is the number of prefixes that this node has advertised to the router. Pending is the number of prefixes that this node
+	// still has to send.
 	Advertised, Pending int
 	// OmittedFamily is "IPv4" or "IPv6" if the router gets no route of that family. Either the router does not accept the family, or the
 	// node has no next hop for it.
 	OmittedFamily string
 	// BFD is the state of the BFD session with the router; nil if there is none.
 	BFD *BFDState
-	// ListenProblem says why the node cannot accept connections from the router, if the peer is Passive. It is empty otherwise.
+	// ListenProblem says why the node cannot accept connections from the router of a Passive peer. It is empty otherwise.
 	ListenProblem string
 	Messages      SessionMessages
 }
@@ -267,7 +267,7 @@ type SessionMessages struct {
 	TotalSent, TotalReceived                 uint64
 }
 
-// SessionStatus is the state of a BGP session, spelled as in routers.
+// SessionStatus is the state of a BGP session, spelled the way routers show it.
 type SessionStatus string
 
 // The states of RFC 4271, section 8.2.2.

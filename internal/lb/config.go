@@ -11,7 +11,7 @@ import (
 type Config struct {
 	// Pools is sorted by priority (ascending, 0 last), then by name.
 	Pools []Pool
-	// PoolsIncomplete means that Pools lacks a pool that has never been valid. An address outside all valid pools may belong to that pool.
+	// PoolsIncomplete means that a pool is missing from Pools because it has never been valid. An address outside all valid pools may belong to that pool.
 	PoolsIncomplete   bool
 	L2Advertisements  []L2Advertisement
 	Peers             []Peer
@@ -63,7 +63,7 @@ func (p Pool) Contains(a netip.Addr) bool {
 	return slices.ContainsFunc(p.Ranges, func(r Range) bool { return r.Contains(a) })
 }
 
-// IsBuggyIP reports whether an IPv4 address ends in .0 or .255. Some clients consider it a network or broadcast address, and
+// IsBuggyIP reports whether an IPv4 address ends in .0 or .255. Some clients treat such an address as a network or broadcast address, and
 // refuse to connect.
 func IsBuggyIP(a netip.Addr) bool {
 	if !a.Is4() {
@@ -122,7 +122,7 @@ type Preference struct {
 type Node struct {
 	Name   NodeName
 	Labels map[string]string
-	// NetworkUnavailable is the condition with that name, which cloud and network controllers set.
+	// NetworkUnavailable is the Node condition of the same name. Cloud and network controllers set this condition.
 	NetworkUnavailable bool
 	// Excluded means that the node has the label node.kubernetes.io/exclude-from-external-load-balancers.
 	Excluded bool

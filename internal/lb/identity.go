@@ -22,7 +22,7 @@ func (k ServiceKey) Compare(o ServiceKey) int {
 	return strings.Compare(k.Name, o.Name)
 }
 
-// NodeName is the name of a Kubernetes Node. The speaker on the node has the same name in the memberlist.
+// NodeName is the name of a Kubernetes Node. The node's speaker uses this name in memberlist.
 type NodeName string
 
 // PoolName is the name of an IPAddressPool.

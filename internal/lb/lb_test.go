@@ -20,11 +20,11 @@ func TestRangesOverlap(t *testing.T) {
 		a, b lb.Range
 		want bool
 	}{
-		"one within the other":         {ranged("10.0.0.0", "10.0.0.255"), ranged("10.0.0.7", "10.0.0.9"), true},
-		"the last of one is the first": {ranged("10.0.0.0", "10.0.0.7"), ranged("10.0.0.7", "10.0.0.9"), true},
-		"adjacent ranges":              {ranged("10.0.0.0", "10.0.0.6"), ranged("10.0.0.7", "10.0.0.9"), false},
-		"the same":                     {ranged("2001:db8::", "2001:db8::9"), ranged("2001:db8::", "2001:db8::9"), true},
-		"of different families":        {ranged("0.0.0.0", "255.255.255.255"), ranged("::", "ffff::"), false},
+		"one range within the other":                        {ranged("10.0.0.0", "10.0.0.255"), ranged("10.0.0.7", "10.0.0.9"), true},
+		"one range starts at the last address of the other": {ranged("10.0.0.0", "10.0.0.7"), ranged("10.0.0.7", "10.0.0.9"), true},
+		"adjacent ranges":                                   {ranged("10.0.0.0", "10.0.0.6"), ranged("10.0.0.7", "10.0.0.9"), false},
+		"identical ranges":                                  {ranged("2001:db8::", "2001:db8::9"), ranged("2001:db8::", "2001:db8::9"), true},
+		"ranges of different families":                      {ranged("0.0.0.0", "255.255.255.255"), ranged("::", "ffff::"), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if tc.a.Overlaps(tc.b) != tc.want || tc.b.Overlaps(tc.a) != tc.want {
@@ -73,7 +73,7 @@ func TestSelectors(t *testing.T) {
 	}
 	either := lb.Selectors{selector("tier=back"), selector("tier=front")}
 	if !either.Match(front) || either.EmptyOrMatch(nil) {
-		t.Error("one matching selector is not enough, or none is needed")
+		t.Error("a list of selectors must match if and only if at least one selector matches")
 	}
 	if !selector("a=1,b=2").Equal(selector("b=2,a=1")) || selector("a=1").Equal(selector("a=2")) {
 		t.Error("selectors are not compared by their requirements")
@@ -101,7 +101,7 @@ func TestLink(t *testing.T) {
 		netip.MustParsePrefix("10.0.0.5/24"), netip.MustParsePrefix("2001:db8::5/64"), netip.MustParsePrefix("fe80::5/64"),
 	}}
 	if !up.Usable(addr("192.0.2.1")) || up.Usable(addr("2001:db8::1")) {
-		t.Error("a link with only ARP is not usable for exactly IPv4")
+		t.Error("a link with only ARP must be usable for IPv4, but not for IPv6")
 	}
 	if got := up.LinkLocal(); got != addr("fe80::5") {
 		t.Errorf("link-local address %s, want fe80::5", got)

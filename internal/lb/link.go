@@ -22,7 +22,7 @@ type Link struct {
 	// NDP means that IPv6 addresses can be announced here: the link meets the conditions for ARP, and has a link-local address.
 	// Without a link-local address, the kernel does not use IPv6 on the link.
 	NDP bool
-	// Bonded means that the link is a bond, or sends through one. A bond drops packets for a moment when one of its ports fails.
+	// Bonded means that the link is a bond, or sends through a bond. A bond drops packets for a moment when one of its ports fails.
 	Bonded bool
 	// UnusableReason says why neither ARP nor NDP is possible, such as "down", "no carrier", "port of bridge br0" or
 	// "excluded by ^veth.*". It is empty otherwise.
@@ -40,7 +40,7 @@ func (l Link) Disconnected() bool {
 	return l.UnusableReason == LinkDown || l.UnusableReason == NoCarrier
 }
 
-// Usable reports whether addresses of that family can be announced on the link.
+// Usable reports whether addresses of addr's IP family can be announced on the link.
 func (l Link) Usable(addr netip.Addr) bool {
 	if addr.Is4() {
 		return l.ARP

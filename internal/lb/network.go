@@ -11,14 +11,14 @@ type Network struct {
 	// Link is the name of the network interface.
 	Link string
 	// Addr is an address of the node in the network, with the prefix length. 0.0.0.0/0 and ::/0 stand for a link that has no
-	// address of the family.
+	// address of that IP family.
 	Addr netip.Prefix
 }
 
 // Masked returns the network without the host bits of the address.
 func (n Network) Masked() Network { return Network{n.Link, n.Addr.Masked()} }
 
-// HasFamily reports whether addresses of this family can be announced in the network.
+// HasFamily reports whether the network has the same IP family as the address.
 func (n Network) HasFamily(a netip.Addr) bool { return n.Addr.Addr().Is4() == a.Is4() }
 
 // String returns "eth0 192.0.2.1/24". The kernel allows no spaces in the name of a link.
@@ -27,7 +27,7 @@ func (n Network) String() string { return n.Link + " " + n.Addr.String() }
 // MarshalText returns the same as String.
 func (n Network) MarshalText() ([]byte, error) { return []byte(n.String()), nil }
 
-// UnmarshalText reads the result of String.
+// UnmarshalText parses the result of String.
 func (n *Network) UnmarshalText(text []byte) error {
 	link, prefix, found := strings.Cut(string(text), " ")
 	addr, err := netip.ParsePrefix(prefix)
@@ -47,7 +47,7 @@ func JoinNetworks(networks []Network) string {
 	return strings.Join(texts, ", ")
 }
 
-// SplitNetworks reads the result of JoinNetworks.
+// SplitNetworks parses the result of JoinNetworks.
 func SplitNetworks(text string) ([]Network, error) {
 	var out []Network
 	for part := range strings.SplitSeq(text, ", ") {

@@ -1,6 +1,6 @@
 package lb
 
-// Problem is an error in the configuration, at one object and field. An object with a problem is not used. Exception: if a part of a valid object
+// Problem is a configuration error in one field of one object. An object with a problem is not used. Exception: if a part of a valid object
 // conflicts with another object, only that part is left out.
 type Problem struct {
 	Object ObjectRef
@@ -8,7 +8,7 @@ type Problem struct {
 	Field string
 	// Message describes the error. Users' tests depend on its exact text.
 	Message string
-	// Verbatim means that users' tests compare the whole message, so it gets no prefix. The message already names the object.
+	// Verbatim means that users' tests compare the whole message, so the message gets no prefix. The message already names the object.
 	Verbatim bool
 }
 
@@ -35,7 +35,7 @@ func (p Problem) String() string {
 	return p.Object.String() + ": " + p.Detail()
 }
 
-// DetailsOf returns the details of the problems of one object.
+// DetailsOf returns the [Problem.Detail] of each problem of one object.
 func DetailsOf(problems []Problem, object ObjectRef) (details []string) {
 	for _, p := range problems {
 		if p.Object == object {

@@ -1,7 +1,7 @@
 package lb
 
 // Reason says in one word why something happened. Events, logs, metric labels and status conditions use the same
-// words; [Reasons] explains each of them. In a condition, the reason has a capital first letter, as Kubernetes requires.
+// words; [Reasons] explains each word. In a condition, the reason has a capital first letter, as Kubernetes requires.
 type Reason string
 
 // Reasons for the addresses of a Service.

@@ -37,7 +37,7 @@ var explanations = func() map[string]ReasonInfo {
 	return out
 }()
 
-// normalized returns the same text for a reason in an event, in a log and in a condition.
+// normalized maps the spellings of a reason in events, logs and conditions to the same text.
 func normalized(reason string) string { return strings.ToLower(strings.ReplaceAll(reason, " ", "")) }
 
 var addressReasons = ReasonGroup{
@@ -53,7 +53,7 @@ var addressReasons = ReasonGroup{
 		{NotEnoughClusterIPs, "The Service has ipFamilyPolicy RequireDualStack, but it has a cluster IP of only one family.", "Use PreferDualStack, or enable dual-stack networking in the cluster."},
 		{NoClusterIPFamily, "The Service has no cluster IP, so its IP family is unknown.", "Do not set clusterIP to None for a Service of type LoadBalancer."},
 		{DeprecatedAnnotation, "The Service has an annotation with the old prefix metallb.universe.tf/.", "Write the annotation with the prefix metallb.io/."},
-		{StatusContested, "Another program, or an unreachable speaker, keeps changing what Herald writes.", "Stop the program that the message names, or give the Service a loadBalancerClass that only one of the two programs handles; if the program is a GitOps tool, configure it to ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
+		{StatusContested, "Another program, or an unreachable speaker, keeps changing what Herald writes.", "Stop the program that the message names, or give the Service a loadBalancerClass that only Herald or only that program handles; configure a GitOps tool to ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
 	},
 }
 
@@ -81,7 +81,7 @@ var announcementReasons = ReasonGroup{
 		{AnnounceFailed, "The node that should announce the Service has no usable network interface for it.", "Check that the interface is up, and that spec.interfaces of the L2Advertisement names it."},
 		{NoMatchingPeer, "No selected BGPPeer on this node carries routes of the address's IP family.", "Check the peers and nodeSelectors, or set dualStackAddressFamily on the BGPPeer."},
 		{SessionsDown, "Nodes advertise the Service over BGP, but none of their sessions is established.", "Look for the cause in the status of the BGPPeer."},
-		{NodeMisconfigured, "A kernel setting of the node prevents traffic to the address from working.", "Change the setting that the message names."},
+		{NodeMisconfigured, "A kernel setting on the node breaks traffic to the address.", "Change the setting that the message names."},
 	},
 }
 
@@ -89,7 +89,7 @@ var takeoverReasons = ReasonGroup{
 	Title: "Takeover of an address by another node",
 	Where: "events of the Service; metric metallb_layer2_failover_duration_seconds, which also counts nodeLabeledExcludeBalancers, nodeNetworkUnavailable and noLocalEndpoints",
 	Reasons: []ReasonInfo{
-		{TookOver, "The node in the message took over an address from another node, for the reason in the message.", nothingToDo},
+		{TookOver, "A node took over an address from another node; the message names the node and the reason.", nothingToDo},
 		{MemberDead, "The speaker of the previous owner, or its node, stopped answering.", "Check that node."},
 		{MemberLeft, "The speaker of the previous owner was stopped normally.", nothingToDo},
 		{NoUsableLink, "The previous owner has no usable network interface for the address.", "Check the cables and the state of the interfaces on that node."},
@@ -103,7 +103,7 @@ var sessionReasons = ReasonGroup{
 	Reasons: []ReasonInfo{
 		{SessionEstablished, "The session is established.", nothingToDo},
 		{Connecting, "The node is opening the session, and no attempt has failed yet.", "Wait a few seconds."},
-		{ConnectionRefused, "The router refuses the TCP connection.", "Check that BGP runs on the router, that it has this node as a neighbor, and that peerPort is right."},
+		{ConnectionRefused, "The router refuses the TCP connection.", "Check that the router runs BGP and has this node as a neighbor, and that peerPort is correct."},
 		{NoRoute, "The node has no route to the router.", "Check peerAddress and the routes of the node."},
 		{NoAnswer, "The router does not answer.", "Check peerAddress, firewalls, and whether the router expects a TCP MD5 password."},
 		{PasswordSuspected, "The router does not answer, probably because it expects another TCP MD5 password.", "Set the same password on the BGPPeer and on the router."},
@@ -129,7 +129,7 @@ var configurationReasons = ReasonGroup{
 		{Reconciled, "The configuration is valid and in use.", nothingToDo},
 		{ConfigurationError, "The object is invalid, and its last valid version stays in use.", "Correct the field that the message names."},
 		{Connected, "The speaker can announce addresses in the networks that the message lists; ::/0 stands for an interface without an address of that IP family.", nothingToDo},
-		{TooManyNetworks, "The node does not count as connected to the networks that the message names, because its gossip metadata has no room for more networks.", "Exclude interfaces that clients do not use, in the ConfigMap metallb-excludel2."},
+		{TooManyNetworks, "The node's gossip metadata is full, so the node does not count as connected to the networks in the message.", "Exclude interfaces that clients do not use, in the ConfigMap metallb-excludel2."},
 		{SpeakersUnreachable, "The speaker cannot reach some other speakers, so several nodes may answer for the same address.", "Allow port 7946, TCP and UDP, between all nodes; if the message names another gossip key, restart the speakers."},
 	},
 }

@@ -18,7 +18,7 @@ func TestReasonsExplainsEveryReasonOnce(t *testing.T) {
 	var explained []string
 	for _, group := range lb.Reasons() {
 		if group.Title == "" || group.Where == "" {
-			t.Errorf("group %q has no title or place", group.Title)
+			t.Errorf("group %q has an empty Title or Where", group.Title)
 		}
 		for _, r := range group.Reasons {
 			explained = append(explained, string(r.Reason))

@@ -40,7 +40,7 @@ type Service struct {
 	StatusReplaced bool
 }
 
-// Request holds what a Service requests by annotations and spec.loadBalancerIP.
+// Request holds what a Service requests through annotations and spec.loadBalancerIP.
 type Request struct {
 	// Addresses holds at most one address of each family. If it is empty, Herald chooses the addresses.
 	Addresses []netip.Addr
@@ -81,7 +81,7 @@ type Endpoint struct {
 	IPv6 bool
 	// Serving is true if the endpoint is ready, or terminating but still serving (KEP-1672).
 	Serving bool
-	// Terminating endpoints that still serve get new connections only if no endpoint is ready.
+	// Terminating is true if the endpoint is shutting down. If it still serves, it gets new connections only while no endpoint is ready.
 	Terminating bool
 	// New marks the first endpoint on a node, if the Service has LocalTraffic and other nodes already serve the Service. kube-proxy on that node may
 	// not forward to the endpoint yet.
@@ -97,7 +97,7 @@ type Decision struct {
 	Message   string
 	// ClearMessage says why the Service lost addresses. It is empty otherwise.
 	ClearMessage string
-	// KeepStatus means that Herald assigns no address to the Service, and that the address from another load balancer must stay in the status.
+	// KeepStatus means that Herald assigns no address to the Service, and that the address that another load balancer assigned must stay in the status.
 	KeepStatus bool
 }
 

@@ -35,7 +35,7 @@ func (v Layer2Verdict) Owner(a netip.Addr) NodeName {
 	return ""
 }
 
-// SkippedAddress is an address of a dual-stack Service that no node announces, although this node announces the other one.
+// SkippedAddress is an address of a dual-stack Service that no node announces, although this node announces the other address.
 type SkippedAddress struct {
 	Address netip.Addr
 	Reason  Reason
@@ -61,7 +61,7 @@ type BGPVerdict struct {
 	Message string
 }
 
-// AdvertisedRoute is a route for one Service with the peers that get it.
+// AdvertisedRoute is one route of a Service, together with the peers that get the route.
 type AdvertisedRoute struct {
 	// Peers is sorted and never empty.
 	Peers []PeerName

@@ -2,8 +2,8 @@
 //   - A process that loses the lease keeps running, and tries again.
 //   - Nothing is written after the lease has ended, even by a process that was frozen.
 //   - A leader that is stopped hands over immediately.
-//   - It works during a migration from MetalLB: with roles that do not permit Leases, and with a controller that does not
-//     use them.
+//   - It works during a migration from MetalLB: with RBAC roles that do not permit Leases, and next to a controller that does not
+//     use Leases.
 package leader
 
 import (
@@ -37,7 +37,7 @@ import (
 // LeaseName is the name of the Lease.
 const LeaseName = "metallb-controller"
 
-// partRetry is the pause before a part that failed is started again.
+// partRetry is the pause before the Elector restarts a failed part.
 const partRetry = 5 * time.Second
 
 // Part is work that only the leader may do. Start runs until ctx ends, which happens when this replica stops leading. The Elector calls Start
@@ -68,7 +68,7 @@ type Elector struct {
 	hasLeader atomic.Bool
 }
 
-// New returns an Elector that does nothing before Register. The Elector increments the given counter each time it writes the Lease.
+// New returns an Elector that does nothing until Register is called. The Elector increments the given counter each time it updates the Lease.
 func New(l log.Logger, o Options, writes prometheus.Counter) *Elector {
 	if o.Identity == "" {
 		o.Identity, _ = os.Hostname() // client-go refuses an empty identity
@@ -132,7 +132,7 @@ func (e *Elector) awaitPermission(ctx context.Context) bool {
 	})
 }
 
-// campaign waits for the lease, leads until it is lost or ctx ends, and releases the lease when all parts have stopped.
+// campaign waits for the lease, leads until the lease is lost or ctx ends, and releases the lease when all parts have stopped.
 func (e *Elector) campaign(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -210,7 +210,7 @@ func (e *Elector) noteLeader(identity string) {
 	}
 }
 
-// lead runs the parts until ctx ends, except while a controller of MetalLB runs.
+// lead runs the parts until ctx ends. It stops them for as long as a MetalLB controller runs.
 func (e *Elector) lead(ctx context.Context) {
 	level.Info(e.logger).Log("msg", "leading", "lease", LeaseName, "identity", e.options.Identity)
 	for ctx.Err() == nil {

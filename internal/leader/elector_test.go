@@ -24,7 +24,7 @@ import (
 
 var defaults = Terms{Duration: 3 * time.Second, RenewDeadline: 2500 * time.Millisecond, RetryPeriod: 500 * time.Millisecond}
 
-// cluster has an API server and replicas, and records which of them leads and when.
+// cluster has an API server and replicas, and records which replica leads and when.
 type cluster struct {
 	*testing.T
 	server *server
@@ -53,7 +53,7 @@ func (c *cluster) wantHistory(want ...string) {
 	}
 }
 
-// replica is a controller with a connection to the API server that can fail.
+// replica is a controller whose connection to the API server can fail.
 type replica struct {
 	*Elector
 	connection *connection
@@ -67,7 +67,7 @@ func (c *cluster) replica(name string) *replica {
 	return r
 }
 
-// Start is the work of a leader, which takes 0.1 s to end.
+// Start simulates the work of a leader. The work takes 0.1 s to stop.
 func (r *replica) Start(ctx context.Context) error {
 	r.cluster.record("%s leads", r.options.Identity)
 	if !r.fence.isOpen() {
@@ -90,7 +90,7 @@ func (r *replica) start() (stop func()) {
 	return stop
 }
 
-// end stops all replicas, which synctest waits for.
+// end stops all replicas and lets them finish, because synctest waits for all goroutines.
 func end(stop ...func()) {
 	for _, s := range stop {
 		s()
@@ -127,7 +127,7 @@ func TestALeaderThatLosesItsConnectionStopsBeforeAnotherLeads(t *testing.T) {
 		first.connection.broken.Store(true)
 		time.Sleep(defaults.RenewDeadline - 250*time.Millisecond)
 		if first.fence.isOpen() {
-			t.Error("the leader can write although the others may take over soon")
+			t.Error("the leader can write although another replica may take over soon")
 		}
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
@@ -159,7 +159,7 @@ func TestAKilledLeaderIsReplacedWithinFiveSeconds(t *testing.T) {
 			leader.connection.broken.Store(true)
 			time.Sleep(5 * time.Second)
 			if !standby.fence.isOpen() {
-				t.Error("not replaced after 5 s")
+				t.Error("the leader was not replaced within 5 s")
 			}
 			end(stopFirst, stopSecond)
 		})
@@ -168,7 +168,7 @@ func TestAKilledLeaderIsReplacedWithinFiveSeconds(t *testing.T) {
 
 // The API server is overloaded, or its disk is slow.
 func TestOneReplicaLeadsWhereEachWriteTakesTwoSeconds(t *testing.T) {
-	for name, storeFirst := range map[string]bool{"stored at the end": false, "stored at the beginning": true} {
+	for name, storeFirst := range map[string]bool{"the write is stored after the delay": false, "the write is stored before the delay": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t)
@@ -214,7 +214,7 @@ func TestTheLeaseIsShortAgainWhenWritesAreFastAgain(t *testing.T) {
 			c.server.delay.Store(int64(step.delay))
 			time.Sleep(10 * time.Second)
 			if got := duration(); got != step.want {
-				t.Errorf("where a write takes %s, the lease takes %d s, want %d s", step.delay, got, step.want)
+				t.Errorf("when a write takes %s, the lease lasts %d s, want %d s", step.delay, got, step.want)
 			}
 		}
 		end(stop)
@@ -253,7 +253,7 @@ func TestARestartedContainerGoesOnLeading(t *testing.T) {
 	})
 }
 
-// MetalLB's roles do not permit Leases. Its only replica leads without one.
+// MetalLB's roles do not permit Leases. With these roles, the only replica leads without a Lease.
 func TestAReplicaWithoutPermissionLeadsUntilItHasIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -265,7 +265,7 @@ func TestAReplicaWithoutPermissionLeadsUntilItHasIt(t *testing.T) {
 		if r.Ready(nil) == nil {
 			t.Error("the replica is ready before its parts have loaded anything")
 		}
-		r.connection.broken.Store(true) // an API server that does not answer does not grant anything
+		r.connection.broken.Store(true) // a failed request does not count as permission
 		time.Sleep(10 * time.Minute)
 		r.connection.broken.Store(false)
 		time.Sleep(10 * time.Minute)
@@ -316,7 +316,7 @@ type partFunc func(context.Context) error
 
 func (f partFunc) Start(ctx context.Context) error { return f(ctx) }
 
-// Never do two controllers assign addresses, even if the chart was installed beside the manifest of MetalLB.
+// Two controllers must never assign addresses at the same time, even if Herald's chart was installed in addition to MetalLB's manifest.
 func TestALeaderWaitsForAWorkingMetalLBController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -335,7 +335,7 @@ func TestALeaderWaitsForAWorkingMetalLBController(t *testing.T) {
 		time.Sleep(5 * legacyTimeout)
 		c.wantHistory()
 		if r.Ready(nil) != nil {
-			t.Error("the replica is not ready, so that its Deployment would not replace the pod of MetalLB")
+			t.Error("the replica is not ready, so its Deployment would not replace the pod of MetalLB")
 		}
 		legacy.Status.Conditions[0].Status = corev1.ConditionFalse // its node has died
 		if err := api.Status().Update(t.Context(), legacy); err != nil {
@@ -398,14 +398,14 @@ func TestLegacyControllers(t *testing.T) {
 		self, other corev1.Pod
 		legacy      bool
 	}{
-		"MetalLB's controller":                {self, pod("other", "controller", "METALLB_DEPLOYMENT", "", corev1.PodRunning), true},
-		"one that has ended":                  {self, pod("other", "controller", "METALLB_DEPLOYMENT", "", corev1.PodSucceeded), false},
-		"one that has failed":                 {self, pod("other", "controller", "METALLB_DEPLOYMENT", "", corev1.PodFailed), false},
-		"another replica":                     {self, pod("other", "controller", "METALLB_DEPLOYMENT", "lease", corev1.PodRunning), false},
-		"a speaker":                           {self, pod("other", "speaker", "METALLB_NODE_NAME", "", corev1.PodRunning), false},
-		"a controller of something else":      {self, pod("other", "controller", "POD_NAME", "", corev1.PodRunning), false},
-		"own pod without the label":           {pod("self", "controller", "METALLB_DEPLOYMENT", "", corev1.PodRunning), pod("other", "controller", "METALLB_DEPLOYMENT", "", corev1.PodRunning), false},
-		"a replica that runs outside of pods": {pod("third", "controller", "METALLB_DEPLOYMENT", "lease", corev1.PodRunning), pod("other", "controller", "METALLB_DEPLOYMENT", "", corev1.PodRunning), false},
+		"MetalLB's controller":                 {self, pod("other", "controller", "METALLB_DEPLOYMENT", "", corev1.PodRunning), true},
+		"a MetalLB controller that has ended":  {self, pod("other", "controller", "METALLB_DEPLOYMENT", "", corev1.PodSucceeded), false},
+		"a MetalLB controller that has failed": {self, pod("other", "controller", "METALLB_DEPLOYMENT", "", corev1.PodFailed), false},
+		"another replica":                      {self, pod("other", "controller", "METALLB_DEPLOYMENT", "lease", corev1.PodRunning), false},
+		"a speaker":                            {self, pod("other", "speaker", "METALLB_NODE_NAME", "", corev1.PodRunning), false},
+		"an unrelated controller":              {self, pod("other", "controller", "POD_NAME", "", corev1.PodRunning), false},
+		"this replica's pod lacks the label":   {pod("self", "controller", "METALLB_DEPLOYMENT", "", corev1.PodRunning), pod("other", "controller", "METALLB_DEPLOYMENT", "", corev1.PodRunning), false},
+		"this replica does not run in a pod":   {pod("third", "controller", "METALLB_DEPLOYMENT", "lease", corev1.PodRunning), pod("other", "controller", "METALLB_DEPLOYMENT", "", corev1.PodRunning), false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pods := []corev1.Pod{tc.self, tc.other}

@@ -12,12 +12,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// ErrNotLeading is the error of a write by a replica that does not hold the lease, or has not renewed it in time. If the replica still
+// ErrNotLeading is the error that a write returns if the replica does not hold the lease, or has not renewed it in time. If the replica still
 // leads, a retry succeeds after the next renewal. The error is a conflict, because another replica may have written meanwhile.
 var ErrNotLeading error = apierrors.NewConflict(coordinationv1.Resource("leases"), LeaseName, errors.New("not written: this replica does not hold the leader's Lease"))
 
 // fence lets writes to the API server pass only while this replica holds the lease. The check is in the HTTP transport,
-// immediately before the request is sent: a process can be frozen at any point, for example with its virtual machine, and
+// immediately before the request is sent: a process can be frozen at any point, for example when its virtual machine is paused, and
 // resume while another replica leads. The zero fence is closed.
 type fence struct{ until atomic.Pointer[time.Time] }
 
@@ -31,7 +31,7 @@ func (f *fence) closeBy(end time.Time) {
 	}
 }
 
-// isOpen checks the deadline against two clocks. The wall clock can be set back, and the monotonic clock stops while a machine is suspended.
+// isOpen checks the deadline against two clocks, because the wall clock can be set back, and the monotonic clock stops while a machine is suspended.
 func (f *fence) isOpen() bool {
 	until, now := f.until.Load(), time.Now()
 	return until != nil && now.Before(*until) && now.Round(0).Before(until.Round(0))

@@ -22,7 +22,7 @@ const (
 	legacyRecheck = 500 * time.Millisecond
 	// legacyInterval is the pause between two checks while no MetalLB controller runs.
 	legacyInterval = 10 * time.Second
-	// legacyTimeout limits the wait for a pod that is not ready. If its node has died, the pod stays in the API until the node is deleted.
+	// legacyTimeout limits the wait for a MetalLB pod that is not ready. If the pod's node has died, the pod stays in the API until the node is deleted.
 	legacyTimeout = time.Minute
 )
 
@@ -66,8 +66,8 @@ func isReady(p *corev1.Pod) bool {
 	})
 }
 
-// LegacyController returns the name of a pod of MetalLB's controller that runs and is not being deleted, or "". identity is the name of the
-// caller's own pod.
+// LegacyController returns the name of a running MetalLB controller pod, or "". It ignores pods that are being deleted. identity is the name of
+// the caller's own pod.
 func LegacyController(ctx context.Context, reader client.Reader, namespace, identity string) (string, error) {
 	p, err := findLegacyController(ctx, reader, namespace, identity)
 	if p == nil {

@@ -48,7 +48,7 @@ func (l *lock) Update(ctx context.Context, r resourcelock.LeaderElectionRecord) 
 	return l.store(ctx, r, l.update)
 }
 
-// update writes the Lease, and counts the requests that reach the API server.
+// update writes the Lease, and counts the writes that succeed or end in a conflict.
 func (l *lock) update(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
 	err := l.LeaseLock.Update(ctx, r)
 	if err == nil || apierrors.IsConflict(err) {
@@ -67,7 +67,7 @@ func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, w
 	begin := time.Now()
 	// The other replicas start their timers when they see the record. This replica starts its timer earlier, before it sends the record.
 	end := begin.Add(l.deadline + extension)
-	// The new lease may end earlier than the last one, and the API server may store it even if the response is lost.
+	// The new lease may end earlier than the previous lease, and the API server may store the new record even if the response is lost.
 	// So move the fence's deadline to that earlier end before the write.
 	l.fence.closeBy(end)
 	err := write(ctx, r)
@@ -81,7 +81,7 @@ func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, w
 
 // release releases the lease, so that another replica can take it immediately. The API server may still store a cancelled renewal a
 // moment later, so release retries after a conflict.
-// It does not use client-go's release function, which would end the lease even if another replica has taken it in the meantime.
+// This method does not use client-go's release function, which would end the lease even if another replica has taken it in the meantime.
 func (l *lock) release(ctx context.Context) error {
 	l.fence.close()
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {

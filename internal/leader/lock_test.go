@@ -23,7 +23,7 @@ func TestOnlyRenewalsThatAreStoredKeepTheFenceOpen(t *testing.T) {
 		for range 3 {
 			time.Sleep(defaults.RenewDeadline - 1)
 			if !r.fence.isOpen() {
-				t.Fatal("closed although the lease was renewed")
+				t.Fatal("the fence is closed although the lease was renewed")
 			}
 			if err := l.Update(t.Context(), held("first", 0)); err != nil {
 				t.Fatal(err)
@@ -36,12 +36,12 @@ func TestOnlyRenewalsThatAreStoredKeepTheFenceOpen(t *testing.T) {
 		}
 		time.Sleep(time.Nanosecond)
 		if r.fence.isOpen() {
-			t.Error("open although the last renewal failed")
+			t.Error("the fence is open although the last renewal failed")
 		}
 	})
 }
 
-// After slow writes, the lease was longer than this one.
+// Slow writes have extended the lease. The next renewal stores a shorter lease, but its response is lost.
 func TestARenewalWhoseAnswerIsLostCanShortenTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -57,7 +57,7 @@ func TestARenewalWhoseAnswerIsLostCanShortenTheLease(t *testing.T) {
 			t.Fatal("no error although the answer was lost")
 		}
 		if lease, _ := c.server.current(); *lease.Spec.LeaseDurationSeconds != 3 || r.fence.isOpen() {
-			t.Errorf("the stored lease takes %d s, and the leader can write after %s: %t", *lease.Spec.LeaseDurationSeconds, defaults.RenewDeadline, r.fence.isOpen())
+			t.Errorf("stored lease duration: %d s, want 3 s; fence still open after %s: %t, want false", *lease.Spec.LeaseDurationSeconds, defaults.RenewDeadline, r.fence.isOpen())
 		}
 	})
 }

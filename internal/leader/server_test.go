@@ -22,9 +22,9 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// server is an API server in memory that knows one Lease.
+// server is an in-memory API server that stores one Lease.
 type server struct {
-	// delay is how long a write takes, before it is stored or, with storeFirst, after that.
+	// delay is how long a write takes. The server stores the write after the delay, or before the delay if storeFirst is set.
 	delay      atomic.Int64
 	storeFirst bool
 
@@ -49,7 +49,7 @@ func (c *connection) client(t *testing.T) coordinationv1client.CoordinationV1Int
 	return leases
 }
 
-// RoundTrip answers as the API server does.
+// RoundTrip answers like a real API server.
 func (c *connection) RoundTrip(r *http.Request) (*http.Response, error) {
 	if c.broken.Load() {
 		return nil, errors.New("connection refused")
@@ -94,7 +94,7 @@ func (s *server) current() (*coordinationv1.Lease, <-chan struct{}) {
 	return s.lease, s.changed
 }
 
-// store returns the Lease as stored, or nil if it was written from an old version.
+// store returns the stored Lease, or nil if the write has a stale resource version.
 func (s *server) store(written coordinationv1.Lease) *coordinationv1.Lease {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,9 +13,9 @@ import (
 type Terms struct {
 	// Duration is how long the other replicas wait after the last renewal before one of them takes over.
 	Duration time.Duration
-	// RenewDeadline is how long the leader tries to renew the lease before it stops.
+	// RenewDeadline is how long the leader tries to renew the lease before it stops leading.
 	RenewDeadline time.Duration
-	// RetryPeriod is the pause between two renewals, and between two checks of a replica that waits for the lease.
+	// RetryPeriod is the pause between two renewals, and also between two attempts of a standby to take the lease.
 	RetryPeriod time.Duration
 }
 
@@ -34,7 +34,7 @@ func (t Terms) Check() error {
 	case t.RetryPeriod <= 0:
 		return errors.New("--lease-retry-period: must be greater than 0")
 	case t.Duration != t.Duration.Truncate(time.Second): // a Lease stores seconds
-		return fmt.Errorf("--lease-duration: %s is not a number of whole seconds", t.Duration)
+		return fmt.Errorf("--lease-duration: %s is not a whole number of seconds", t.Duration)
 	case t.RenewDeadline <= longestPause:
 		return fmt.Errorf("--lease-renew-deadline: %s is too short: must be more than %s, 1.2 times --lease-retry-period", t.RenewDeadline, longestPause)
 	case t.Duration <= t.RenewDeadline:

@@ -12,7 +12,7 @@ func TestTerms(t *testing.T) {
 		"": "",
 		"--lease-duration=15s --lease-renew-deadline=10s --lease-retry-period=2s": "",
 		"--lease-duration=2s":         "--lease-duration: 2s is too short: must be more than --lease-renew-deadline (2.5s)",
-		"--lease-duration=3500ms":     "--lease-duration: 3.5s is not a number of whole seconds",
+		"--lease-duration=3500ms":     "--lease-duration: 3.5s is not a whole number of seconds",
 		"--lease-renew-deadline=3s":   "--lease-duration: 3s is too short: must be more than --lease-renew-deadline (3s)",
 		"--lease-retry-period=2500ms": "--lease-renew-deadline: 2.5s is too short: must be more than 3s, 1.2 times --lease-retry-period",
 		"--lease-retry-period=0":      "--lease-retry-period: must be greater than 0",

@@ -61,7 +61,7 @@ func find(w *Watcher, name string) (lb.Link, bool) {
 	return lb.Link{}, false
 }
 
-// await waits until a link has a problem: "" is none, neither for ARP nor for NDP, "deleted" is a missing link.
+// await waits until a link has the wanted UnusableReason. "" means usable for both ARP and NDP, and "deleted" means that the link is gone.
 func await(t *testing.T, w *Watcher, name, want string) {
 	t.Helper()
 	deadline := time.After(timeout)
@@ -126,7 +126,7 @@ func TestEveryChangeOfAUsableLinkIsSignalled(t *testing.T) {
 	}
 }
 
-// awaitSignal checks the link only after a signal.
+// awaitSignal waits until lan0 meets the condition. It checks the link only after the Watcher signals a change.
 func awaitSignal(t *testing.T, w *Watcher, condition func(lb.Link) bool) {
 	t.Helper()
 	deadline := time.After(timeout)
@@ -142,7 +142,7 @@ func awaitSignal(t *testing.T, w *Watcher, condition func(lb.Link) bool) {
 	}
 }
 
-// A bridge or bond announces instead of its ports. A link in a VRF is no port.
+// A bridge or bond announces instead of its ports. A link in a VRF is not a port.
 func TestPortsAreUnusable(t *testing.T) {
 	for _, c := range []struct{ kind, options, want string }{
 		{"bridge", "", "port of bridge up0"},
@@ -169,7 +169,7 @@ func TestPortsAreUnusable(t *testing.T) {
 	}
 }
 
-// The route is like one from a router advertisement, and the address like one from DHCPv6.
+// The test simulates a route from a router advertisement, and an address from DHCPv6.
 func TestAddressWithoutANetwork(t *testing.T) {
 	w := startWatcher(t)
 	ip(t, "link add lan0 type veth peer name lan1")
@@ -205,7 +205,7 @@ func TestNeighborsAreNodesOrHosts(t *testing.T) {
 		"node-2": {netip.MustParseAddr("192.0.2.2"), netip.MustParseAddr("2001:db8::2")},
 		"node-3": {netip.MustParseAddr("2001:db8::3")},
 		"node-4": {netip.MustParseAddr("192.0.2.4")}, // the gateway answers for it
-		"node-5": {netip.MustParseAddr("192.0.2.5")}, // a router answers for both
+		"node-5": {netip.MustParseAddr("192.0.2.5")}, // a router answers for node-5 and node-6
 		"node-6": {netip.MustParseAddr("192.0.2.6")},
 	})
 	if err != nil {
@@ -216,7 +216,7 @@ func TestNeighborsAreNodesOrHosts(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s %s %t", n.Node, n.MAC, n.Link > 1))
 	}
 	slices.Sort(got)
-	got = slices.Compact(got) // one for each family
+	got = slices.Compact(got) // a node has one entry for each IP family
 	if want := []string{"node-2 02:00:00:00:00:02 true", "node-3 02:00:00:00:00:03 true"}; !slices.Equal(got, want) {
 		t.Errorf("found %v, want %v", got, want)
 	}

@@ -64,7 +64,7 @@ func bondedLinks(links []netlink.Link) map[int]bool {
 }
 
 // usableAddrs returns the sorted addresses of each link. Temporary and deprecated IPv6 addresses come last, because the kernel removes them soon.
-// It leaves out tentative addresses, and those that failed duplicate address detection (RFC 4862 sections 5.4 and 5.5.4, RFC 8981).
+// It leaves out tentative addresses, and addresses that failed duplicate address detection (RFC 4862 sections 5.4 and 5.5.4, RFC 8981).
 func usableAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
 	out, ends := map[int][]netip.Prefix{}, map[netip.Addr]int{}
 	for _, a := range addrs {

@@ -32,20 +32,20 @@ func TestUsability(t *testing.T) {
 		facts facts
 		want  usability
 	}{
-		"Ethernet link that is up":         {usual, usability{arp: true, ndp: true}},
-		"driver does not report its state": {with(func(f *facts) { f.operState = netlink.OperUnknown }), usability{arp: true, ndp: true}},
-		"without IPv6 only ARP":            {with(func(f *facts) { f.linkLocal = false }), usability{arp: true}},
-		"without broadcast only NDP":       {with(func(f *facts) { f.flags &^= unix.IFF_BROADCAST }), usability{ndp: true}},
-		"neither broadcast nor IPv6":       {with(func(f *facts) { f.flags &^= unix.IFF_BROADCAST; f.linkLocal = false }), usability{problem: "no broadcast and no IPv6 link-local address"}},
-		"down":                             {with(func(f *facts) { f.flags &^= unix.IFF_UP }), usability{problem: "down"}},
-		"cable unplugged":                  {with(func(f *facts) { f.flags &^= unix.IFF_LOWER_UP; f.operState = netlink.OperDown }), usability{problem: "no carrier"}},
-		"VLAN on a link that is down":      {with(func(f *facts) { f.operState = netlink.OperLowerLayerDown }), usability{problem: "no carrier"}},
-		"port waits for 802.1X":            {with(func(f *facts) { f.operState = netlink.OperDormant }), usability{problem: "no carrier"}},
-		"ARP disabled":                     {with(func(f *facts) { f.flags |= unix.IFF_NOARP }), usability{problem: "ARP is disabled (NOARP)"}},
-		"port of a bridge":                 {with(func(f *facts) { f.portOf = "bridge br0" }), usability{problem: "port of bridge br0"}},
-		"tunnel":                           {with(func(f *facts) { f.ethernet = false; f.mac = nil }), usability{problem: "not Ethernet"}},
-		"InfiniBand":                       {with(func(f *facts) { f.mac = infiniBandMAC }), usability{problem: "not Ethernet"}},
-		"excluded name":                    {with(func(f *facts) { f.name = "veth12" }), usability{problem: "excluded by ^veth.*"}},
+		"Ethernet link that is up":               {usual, usability{arp: true, ndp: true}},
+		"driver does not report its state":       {with(func(f *facts) { f.operState = netlink.OperUnknown }), usability{arp: true, ndp: true}},
+		"link without IPv6 allows only ARP":      {with(func(f *facts) { f.linkLocal = false }), usability{arp: true}},
+		"link without broadcast allows only NDP": {with(func(f *facts) { f.flags &^= unix.IFF_BROADCAST }), usability{ndp: true}},
+		"neither broadcast nor IPv6":             {with(func(f *facts) { f.flags &^= unix.IFF_BROADCAST; f.linkLocal = false }), usability{problem: "no broadcast and no IPv6 link-local address"}},
+		"down":                                   {with(func(f *facts) { f.flags &^= unix.IFF_UP }), usability{problem: "down"}},
+		"cable unplugged":                        {with(func(f *facts) { f.flags &^= unix.IFF_LOWER_UP; f.operState = netlink.OperDown }), usability{problem: "no carrier"}},
+		"VLAN on a link that is down":            {with(func(f *facts) { f.operState = netlink.OperLowerLayerDown }), usability{problem: "no carrier"}},
+		"port waits for 802.1X":                  {with(func(f *facts) { f.operState = netlink.OperDormant }), usability{problem: "no carrier"}},
+		"ARP disabled":                           {with(func(f *facts) { f.flags |= unix.IFF_NOARP }), usability{problem: "ARP is disabled (NOARP)"}},
+		"port of a bridge":                       {with(func(f *facts) { f.portOf = "bridge br0" }), usability{problem: "port of bridge br0"}},
+		"tunnel":                                 {with(func(f *facts) { f.ethernet = false; f.mac = nil }), usability{problem: "not Ethernet"}},
+		"InfiniBand":                             {with(func(f *facts) { f.mac = infiniBandMAC }), usability{problem: "not Ethernet"}},
+		"excluded name":                          {with(func(f *facts) { f.name = "veth12" }), usability{problem: "excluded by ^veth.*"}},
 		"excluded name is reported before other problems": {with(func(f *facts) { f.name = "veth12"; f.flags = 0; f.portOf = "bridge br0" }), usability{problem: "excluded by ^veth.*"}},
 		"anchored pattern does not match inside a name":   {with(func(f *facts) { f.name = "myveth" }), usability{arp: true, ndp: true}},
 	}
@@ -136,12 +136,12 @@ func TestTheNetworkOfAnAddressIsThatOfItsRoute(t *testing.T) {
 		others []netlink.Addr
 		want   string
 	}{
-		"route to the link":  {[]netlink.Route{{LinkIndex: eth0}, host, {LinkIndex: eth0, Dst: network("2001:db8::/64")}}, nil, "2001:db8::5/64"},
-		"no route":           {[]netlink.Route{{LinkIndex: eth0}, host}, nil, "2001:db8::5/128"},
-		"route to a router":  {[]netlink.Route{{LinkIndex: eth0, Dst: network("2001:db8::/64"), Gw: net.ParseIP("fe80::1")}}, nil, "2001:db8::5/128"},
-		"on another link":    {[]netlink.Route{{LinkIndex: eth1, Dst: network("2001:db8::/64")}}, nil, "2001:db8::5/128"},
-		"in another network": {[]netlink.Route{{LinkIndex: eth0, Dst: network("2001:db8:1::/64")}}, nil, "2001:db8::5/128"},
-		"one of two addresses": {
+		"on-link route":            {[]netlink.Route{{LinkIndex: eth0}, host, {LinkIndex: eth0, Dst: network("2001:db8::/64")}}, nil, "2001:db8::5/64"},
+		"no route":                 {[]netlink.Route{{LinkIndex: eth0}, host}, nil, "2001:db8::5/128"},
+		"route through a router":   {[]netlink.Route{{LinkIndex: eth0, Dst: network("2001:db8::/64"), Gw: net.ParseIP("fe80::1")}}, nil, "2001:db8::5/128"},
+		"route on another link":    {[]netlink.Route{{LinkIndex: eth1, Dst: network("2001:db8::/64")}}, nil, "2001:db8::5/128"},
+		"route to another network": {[]netlink.Route{{LinkIndex: eth0, Dst: network("2001:db8:1::/64")}}, nil, "2001:db8::5/128"},
+		"the link has another address in the network": {
 			[]netlink.Route{{LinkIndex: eth0, Dst: network("2001:db8::/64")}}, []netlink.Addr{{LinkIndex: eth0, IPNet: network("2001:db8::7/64")}}, "2001:db8::5/128",
 		},
 	} {
@@ -181,7 +181,7 @@ func TestParseExcludes(t *testing.T) {
 	}
 }
 
-// FuzzParseExcludes checks that an error comes without patterns, and that all patterns work.
+// FuzzParseExcludes checks that ParseExcludes never returns both patterns and an error, and that all returned patterns are usable.
 func FuzzParseExcludes(f *testing.F) {
 	f.Add([]byte("announcedInterfacesToExclude: ['^docker.*']"))
 	f.Add([]byte("announcedInterfacesToExclude: [1, null]"))

@@ -21,7 +21,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// Watcher knows the current links of this node.
+// Watcher tracks the current links of this node.
 type Watcher struct {
 	logger  log.Logger
 	exclude []*regexp.Regexp
@@ -44,7 +44,7 @@ func (w *Watcher) Links() []lb.Link {
 	return nil
 }
 
-// Changed signals a change of the links on which addresses can be announced.
+// Changed signals when the usable links change. A link is usable if addresses can be announced on it.
 func (w *Watcher) Changed() <-chan struct{} { return w.changed }
 
 // Ready reports whether the links have been read.
@@ -107,7 +107,7 @@ func (w *Watcher) watch(ctx context.Context) error {
 	}
 }
 
-// receive signals every netlink message until the socket is closed. The content does not matter, since
+// receive requests an update after every netlink message, until the socket is closed. The content does not matter, since
 // update reads all links. So a buffer overrun (ENOBUFS) loses nothing.
 func (w *Watcher) receive(socket *nl.NetlinkSocket) error {
 	for {
@@ -118,7 +118,7 @@ func (w *Watcher) receive(socket *nl.NetlinkSocket) error {
 	}
 }
 
-// update reads all links, and signals if the usable ones have changed.
+// update reads all links, and signals if the usable links have changed.
 func (w *Watcher) update(ctx context.Context) error {
 	links, addrs, err := w.completeList(ctx)
 	if err != nil {
@@ -150,7 +150,7 @@ func (w *Watcher) completeList(ctx context.Context) (links []netlink.Link, addrs
 	return links, addrs, nil
 }
 
-// list reads all links and addresses. With ErrDumpInterrupted it returns incomplete lists.
+// list reads all links and addresses. If the error is ErrDumpInterrupted, list also returns the incomplete lists.
 func list() ([]netlink.Link, []netlink.Addr, error) {
 	links, interrupted := netlink.LinkList()
 	if interrupted != nil && !errors.Is(interrupted, netlink.ErrDumpInterrupted) {

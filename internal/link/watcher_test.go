@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fakeList returns a list function that fails with one error after the other, then always with the last. It counts its calls.
-// A list with an error lacks a link.
+// fakeList returns a list function that returns the given errors in order, and then repeats the last error. The function counts its calls.
+// When it returns an error, the list lacks one link.
 func fakeList(calls *int, errs ...error) func() ([]netlink.Link, []netlink.Addr, error) {
 	link := func(index int, name string) netlink.Link {
 		return &netlink.Device{LinkAttrs: netlink.LinkAttrs{
@@ -38,12 +38,12 @@ func TestInterruptedListIsReadAgain(t *testing.T) {
 		again bool // another update is scheduled
 		err   error
 	}{
-		"complete list":                       {[]error{nil}, 1, 2, false, nil},
-		"interrupted once":                    {[]error{interrupted, nil}, 2, 2, false, nil},
-		"interrupted several times":           {[]error{interrupted, interrupted, interrupted, interrupted, nil}, 5, 2, false, nil},
-		"always interrupted":                  {[]error{interrupted}, maxAttempts, 1, true, nil},
-		"another error":                       {[]error{unix.ENOBUFS}, 1, 0, false, unix.ENOBUFS},
-		"another error after an interruption": {[]error{interrupted, unix.ENOBUFS}, 2, 0, false, unix.ENOBUFS},
+		"complete list":                           {[]error{nil}, 1, 2, false, nil},
+		"interrupted once":                        {[]error{interrupted, nil}, 2, 2, false, nil},
+		"interrupted several times":               {[]error{interrupted, interrupted, interrupted, interrupted, nil}, 5, 2, false, nil},
+		"always interrupted":                      {[]error{interrupted}, maxAttempts, 1, true, nil},
+		"an error other than an interruption":     {[]error{unix.ENOBUFS}, 1, 0, false, unix.ENOBUFS},
+		"an interruption, then a different error": {[]error{interrupted, unix.ENOBUFS}, 2, 0, false, unix.ENOBUFS},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

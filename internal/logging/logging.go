@@ -1,4 +1,4 @@
-// Package logging creates the logger of a process. The logger writes JSON lines, also for the messages of client-go, controller-runtime and
+// Package logging creates the logger of a process. The logger writes JSON lines, including the messages of client-go, controller-runtime and
 // memberlist.
 package logging
 
@@ -14,7 +14,7 @@ import (
 	"github.com/go-logr/logr"
 )
 
-// Levels are the values of the flag --log-level, from the most to the fewest messages.
+// Levels are the values of the flag --log-level, from the most verbose to the least verbose.
 var Levels = []string{"all", "debug", "info", "warn", "error", "none"}
 
 // New returns a logger that writes one JSON object per line with the keys ts (RFC 3339), level, caller and msg. The level must
@@ -38,7 +38,7 @@ func Logr(l log.Logger, lvl string) logr.Logger {
 	return logr.New(&sink{logger: l, verbosity: verbosity(lvl)})
 }
 
-// verbosity returns the highest logr verbosity that is logged at a level. For its meaning, see
+// verbosity returns the highest logr verbosity that is logged at the given log level. For the meaning of the verbosity values, see
 // https://github.com/kubernetes/community/blob/master/contributors/devel/sig-instrumentation/logging.md.
 func verbosity(lvl string) int {
 	switch lvl {

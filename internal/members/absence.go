@@ -13,7 +13,7 @@ type absence struct {
 	since time.Time
 	// unconfirmed means that gossip has not noticed the absence yet.
 	unconfirmed bool
-	// hangs means that the speaker has not ended, but does not answer pings.
+	// hangs means that the speaker's process still exists, but does not answer pings.
 	hangs bool
 }
 
@@ -33,7 +33,7 @@ func (r *ring) Absent() []Member {
 	return out
 }
 
-// recordAbsence records that gossip has lost a member. If a crash was reported earlier, the absence keeps that start time. The caller holds the lock.
+// recordAbsence records that gossip has lost a member. If a crash was reported earlier, the absence starts at that report. The caller holds the lock.
 func (r *ring) recordAbsence(m Member) {
 	a := absence{Member: m, since: time.Now()}
 	if crashed, known := r.absent[m.Name]; known {
@@ -43,7 +43,7 @@ func (r *ring) recordAbsence(m Member) {
 	time.AfterFunc(r.restartTime-time.Since(a.since), r.changed.Notify)
 }
 
-// recordLeave records that a member has announced that it leaves. Gossip may have removed the member before this message arrives.
+// recordLeave records that a member has sent its leave message. Gossip may have removed the member before the message arrives.
 func (r *ring) recordLeave(name string, returns bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

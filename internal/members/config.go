@@ -16,7 +16,7 @@ const DefaultPort = 7946
 
 // Config configures this speaker's membership.
 type Config struct {
-	// NodeName is the name of the Kubernetes node, and of the member.
+	// NodeName is the name of the Kubernetes node. It is also the name of the member.
 	NodeName string
 	// BindAddr is the address to listen on. It is also advertised to the other members. If it is 0.0.0.0 or ::, the address of
 	// the node is advertised instead.
@@ -30,12 +30,12 @@ type Config struct {
 	// Watched means that a faster check, such as pings, detects most failures. Gossip then probes less often, which saves CPU time.
 	Watched bool
 	// Overrides is the content of the memberlist configuration file, if there is one. It replaces all
-	// timing; see [ParseOverrides].
+	// timing settings; see [ParseOverrides].
 	Overrides []byte
 	// Returns is called when this member leaves, and reports whether a new speaker will soon replace it on its node. The call may block for a moment.
-	// A nil function counts as false. An error counts as true if another node answers pings, and as false otherwise.
+	// A nil function counts as false. If the call fails, the result is true only if another node answers pings.
 	Returns func() (bool, error)
-	// Leaving is called when this member begins to gossip that it leaves. It must not block, and may be nil.
+	// Leaving is called when this member starts to gossip its leave message. It must not block, and may be nil.
 	Leaving func()
 	// RestartTime is the time that a speaker may need to start again, for example with a new version. See [Members.Absent].
 	RestartTime time.Duration
@@ -74,7 +74,7 @@ func (c Config) port() int {
 }
 
 // advertiseAddr returns the address at which the other members reach this member. They cannot connect to a wildcard
-// address. For a wildcard, the function returns the address of the node, which it chooses as the kubelet does.
+// address. For a wildcard, the function returns the address of the node, chosen in the same way as the kubelet chooses it.
 func advertiseAddr(bind netip.Addr) (string, error) {
 	if !bind.IsUnspecified() {
 		return bind.String(), nil
@@ -100,7 +100,7 @@ func (c Config) profile() (*memberlist.Config, error) {
 }
 
 // lanProfile is the profile for nodes on one LAN. It detects a failed node in about 0.3 s with up to 10 nodes, and 0.5 s with 100. A member
-// that does not answer a probe within 50 ms, nor an indirect or TCP probe within another 50 ms, becomes suspect. With up to 10 nodes,
+// becomes suspect if it answers neither a probe within 50 ms, nor an indirect or TCP probe within another 50 ms. With up to 10 nodes,
 // the member then has twice the probe interval to refute the suspicion. An overloaded member waits longer before it suspects others
 // (AwarenessMaxMultiplier).
 //

@@ -127,7 +127,7 @@ func TestParseOverridesErrors(t *testing.T) {
 		"a duration as a number":    {`"12s"`, `12`, "GossipToTheDeadTime"},
 		"a number as text":          {`"GossipNodes": 10`, `"GossipNodes": "10"`, "GossipNodes"},
 		"a negative number":         {`"GossipNodes": 10`, `"GossipNodes": -10`, "GossipNodes"},
-		"a switch as text":          {`"DisableTcpPings": true`, `"DisableTcpPings": "yes"`, "DisableTcpPings"},
+		"a boolean as text":         {`"DisableTcpPings": true`, `"DisableTcpPings": "yes"`, "DisableTcpPings"},
 		"a check interval of 0":     {`"15s"`, `"0s"`, "QueueCheckInterval"},
 		"not JSON":                  {`{`, `[`, "parse memberlist timing"},
 	}
@@ -162,7 +162,7 @@ func FuzzParseOverrides(f *testing.F) {
 	})
 }
 
-// FuzzParseMetadata checks that only a member that publishes it counts as unusable.
+// FuzzParseMetadata checks that a member counts as unusable only if its metadata says so.
 func FuzzParseMetadata(f *testing.F) {
 	for _, text := range []string{"", "{}", `{"unusable":true}`, `{"unusable":false,"more":1}`, "\x00", `"unusable"`} {
 		f.Add([]byte(text))

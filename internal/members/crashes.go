@@ -23,7 +23,7 @@ const (
 	guards = 2
 	// guardPause is the pause before a new connection, and between two checks of which member is next in the ring.
 	guardPause = time.Second
-	// refusedPause is the pause after a connection has ended or was refused. It is long, because older speakers close every connection from a guard.
+	// refusedPause is the pause after a connection has ended or was refused. It is long, because older speaker versions close every guard connection.
 	refusedPause = 5 * time.Second
 	// pingPause is the pause between two pings to the next speaker. A pause of 150 ms would double the CPU time of idle speakers.
 	pingPause = 500 * time.Millisecond
@@ -31,12 +31,12 @@ const (
 	// decisivePause apart. With 10% packet loss, a healthy speaker misses that many pings once in ten million checks.
 	decisive      = 10
 	decisivePause = 30 * time.Millisecond
-	// busyTime is how long a speaker is not checked for hangs after a false alarm: its node may be too busy to answer in time.
+	// busyTime is how long the guards skip a speaker's hang check after a false alarm, because its node may be too busy to answer in time.
 	// Meanwhile, only gossip can detect that the speaker hangs.
 	busyTime = 10 * time.Minute
 	// confirmTime is how long gossip may take to confirm that a speaker has crashed. Without a confirmation, endDoubt checks the speaker.
 	confirmTime = 3 * time.Second
-	// doubtTime is the longest wait for gossip to confirm a crash. After that, the speaker counts as alive again.
+	// doubtTime is the longest wait for gossip to confirm a crash. After this time, the speaker counts as alive again.
 	doubtTime = 30 * time.Second
 	// hangCheck is the pause between two pings to a hanging speaker. If the speaker resumes, two nodes may answer for
 	// its addresses until the next ping.
@@ -61,11 +61,11 @@ func (r *ring) Crashes() Crashes {
 // immediately. Gossip would need several probes to notice the crash. One guard of each member also pings the speaker, to detect a hang.
 type guard struct {
 	*Members
-	// place is the position of the guarded member after this member, in the ring sorted by name. 0 is the next member.
+	// place is the position of the guarded member in the ring (sorted by name), counted from this member. 0 is the next member.
 	place int
 }
 
-// run guards the member at this place until ctx ends.
+// run guards the member at position g.place until ctx ends.
 func (g guard) run(ctx context.Context) {
 	pause := guardPause
 	for wake.Pause(ctx, pause) {
@@ -76,7 +76,7 @@ func (g guard) run(ctx context.Context) {
 	}
 }
 
-// next returns the member at this place, if there is one. Speakers of MetalLB do not count.
+// next returns the member at position g.place, if there is one. Speakers of MetalLB do not count.
 func (g guard) next() Member {
 	all := slices.DeleteFunc(g.Alive(), func(o Member) bool { return o.Usable && o.Networks == nil && o.Name != g.config.Name })
 	own := slices.IndexFunc(all, func(o Member) bool { return o.Name == g.config.Name })
@@ -185,8 +185,8 @@ func (m *Members) reportCrash(other Member, silent time.Duration) {
 	m.recordCrash(other.Name, silent)
 }
 
-// recordCrash records that the speaker of a member has crashed or hangs, before gossip knows it. If name is the local member, this speaker did not
-// answer for a moment, and other nodes have taken over its addresses.
+// recordCrash records that the speaker of a member has crashed or hangs, before gossip detects it. If name is the local member, this speaker did
+// not answer for a moment, and other nodes have taken over its addresses.
 func (m *Members) recordCrash(name string, silent time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -225,7 +225,7 @@ func (m *Members) doubt(a absence) {
 
 // endDoubt lets a member count as alive again if gossip has not confirmed that its speaker has crashed. Because gossip may be slow, endDoubt
 // first checks the speaker itself, and keeps waiting if the speaker still seems to be down. If gossip still lists the speaker after doubtTime,
-// this node assumes that all other nodes reach it.
+// this node assumes that all other nodes can reach the speaker.
 func (m *Members) endDoubt(a absence) {
 	doubted := func() bool {
 		now := m.absent[a.Name]

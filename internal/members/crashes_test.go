@@ -17,7 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// processVariable is the environment variable that makes this program run only a member, until its standard input ends.
+// processVariable is the environment variable that makes the test binary run one member instead of the tests, until stdin is closed.
 const processVariable = "HERALD_TEST_MEMBER"
 
 func TestMain(m *testing.M) {
@@ -28,10 +28,10 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// hanging is the ring with a member that hangs: the last one, which has its own process.
+// hanging is the ring whose last member hangs. That member runs in its own process.
 var hanging = &lan{net: 65, nodes: 3}
 
-// network returns the network of the node's address for gossip.
+// network returns the network of the node's gossip address.
 func (l *lan) network(node int) []lb.Network {
 	return []lb.Network{{Link: "lo", Addr: netip.PrefixFrom(netip.MustParseAddr(l.addr(node)), 24)}}
 }
@@ -42,7 +42,7 @@ func runProcess() {
 	if err != nil {
 		panic(err)
 	}
-	go func() { panic(m.Start(context.Background())) }() // it returns only after an error
+	go func() { panic(m.Start(context.Background())) }() // Start returns only after an error
 	go func() {
 		for m.SetNetworks(own); ; time.Sleep(10 * time.Millisecond) {
 			if m.SetInPlace(own); m.Replaced() {
@@ -53,7 +53,7 @@ func runProcess() {
 	_, _ = io.Copy(io.Discard, os.Stdin)
 }
 
-// Gossip would need longer than patience. The process also learns that others have taken its addresses.
+// Gossip alone would need longer than the test's timeout. The hanging speaker also learns that other nodes have taken its addresses.
 func TestASpeakerThatHangsIsNoticedBeforeGossipKnows(t *testing.T) {
 	t.Parallel()
 	var others []*Members
@@ -97,7 +97,7 @@ func TestASpeakerThatHangsIsNoticedBeforeGossipKnows(t *testing.T) {
 	noticed := func() bool { return len(others[0].Alive())+len(others[1].Alive()) == 4 }
 	for deadline := time.Now().Add(patience); !noticed(); {
 		if time.Now().After(deadline) {
-			t.Fatal("nobody notices that the speaker hangs")
+			t.Fatal("the other members do not notice that the speaker hangs")
 		}
 		signal(syscall.SIGCONT)
 		time.Sleep(guardPause)
@@ -108,7 +108,7 @@ func TestASpeakerThatHangsIsNoticedBeforeGossipKnows(t *testing.T) {
 	}
 	for _, m := range others {
 		if !m.LastSeen("node-3").Hangs {
-			t.Error("it is not known that the speaker hangs")
+			t.Error("LastSeen does not report that the speaker hangs")
 		}
 	}
 	signal(syscall.SIGCONT)
@@ -119,11 +119,11 @@ func TestASpeakerThatHangsIsNoticedBeforeGossipKnows(t *testing.T) {
 		t.Errorf("counted %+v, want a speaker that hung", got)
 	}
 	if line, err := bufio.NewReader(output).ReadString('\n'); line != "replaced\n" {
-		t.Errorf("the process says %q, %v", line, err)
+		t.Errorf("the process printed %q, %v", line, err)
 	}
 }
 
-// Gossip would need longer than patience.
+// Gossip alone would need longer than the test's timeout.
 func TestACrashedSpeakerIsNoticedBeforeGossipKnows(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 63, nodes: 4}
@@ -142,7 +142,7 @@ func TestACrashedSpeakerIsNoticedBeforeGossipKnows(t *testing.T) {
 	awaitGuards(t, all[3], guards)
 	time.Sleep(5 * guardPause) // an older speaker would have closed the connections by now
 
-	// The kernel does the same when the process ends.
+	// Close the sockets, as the kernel does when a process ends.
 	if err := all[3].transport.Shutdown(); err != nil {
 		t.Fatal(err)
 	}
@@ -153,7 +153,7 @@ func TestACrashedSpeakerIsNoticedBeforeGossipKnows(t *testing.T) {
 	for _, m := range all[:3] {
 		wait(t, m, "node-1", "node-2", "node-3")
 		if absent := m.Absent(); len(absent) != 1 || absent[0].Name != "node-4" {
-			t.Errorf("absent are %v, want node-4", absent)
+			t.Errorf("absent members: %v, want node-4", absent)
 		}
 		if seen := m.LastSeen("node-4"); seen.Left || seen.Hangs {
 			t.Errorf("last seen %+v, want a crashed speaker", seen)
@@ -164,7 +164,7 @@ func TestACrashedSpeakerIsNoticedBeforeGossipKnows(t *testing.T) {
 	}
 }
 
-// awaitGuards waits until other members keep this many connections to a member.
+// awaitGuards waits until other members keep the wanted number of connections to m.
 func awaitGuards(t *testing.T, m *Members, want int) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); m.transport.held.Load() != int32(want); time.Sleep(10 * time.Millisecond) {
@@ -185,6 +185,6 @@ func TestASpeakerThatGossipStillHasCountsAgain(t *testing.T) {
 	}, func() bool { return len(m1.Alive()) == 1 })
 	waitUsable(t, m1, 2, true)
 	if absent := m1.Absent(); len(absent) != 0 {
-		t.Errorf("absent are %v", absent)
+		t.Errorf("absent members: %v, want none", absent)
 	}
 }

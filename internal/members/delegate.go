@@ -15,7 +15,7 @@ type delegate struct {
 	ring  *ring
 	self  *self
 	paths *paths
-	// crashed is called when another member reports that a speaker has crashed or hangs. silent is the time without an answer.
+	// crashed is called when another member reports that a speaker has crashed or hangs. silent is how long that speaker has not answered.
 	crashed func(member string, silent time.Duration)
 	// send queues a message.
 	send func(outgoing)
@@ -72,7 +72,7 @@ func (d *delegate) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []b
 // silentAfter is the number of unanswered probes over UDP after which answers over TCP no longer count.
 const silentAfter = 3
 
-// isSilent is called when a member did not answer a probe over UDP. If it returns true, memberlist skips the fallback probe over TCP.
+// isSilent is called when a member did not answer a probe over UDP. If the result is true, memberlist skips the fallback probe over TCP.
 // TCP alone must not keep a member alive: without UDP, the member does not learn that others suspect it, and cannot refute the suspicion.
 func (d *delegate) isSilent(member string) bool {
 	d.ring.mu.Lock()
@@ -81,7 +81,7 @@ func (d *delegate) isSilent(member string) bool {
 	return d.paths.record(addr, UDP, false) >= silentAfter
 }
 
-// NotifyMsg is called with a message that another member sent to this one.
+// NotifyMsg is called with a message that another member sent directly to this member.
 func (d *delegate) NotifyMsg(text []byte) {
 	var received message
 	if json.Unmarshal(text, &received) != nil {

@@ -10,8 +10,8 @@
 //	ring       what this speaker knows about all members
 //	self       the state of this member on its networks
 //	delegate   receives what memberlist reports, and updates ring and self
-//	search     looks for speakers that are missing in the ring
-//	guard      keeps a connection to another member, to notice when its speaker crashes or hangs
+//	search     looks for speakers that are missing from the ring
+//	guard      keeps a connection to another member, to notice when that member's speaker crashes or hangs
 //	transport  sends and receives for memberlist; keyring holds the keys, and paths tracks the unreachable speakers
 //
 // # States of a member
@@ -20,5 +20,5 @@
 // transitions.
 //
 // A member publishes its state as JSON in memberlist's node metadata. A member without metadata, such as
-// a speaker of MetalLB, counts as usable and connected to all networks of the others.
+// a speaker of MetalLB, counts as usable and as connected to all networks of the other members.
 package members

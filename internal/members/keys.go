@@ -19,15 +19,15 @@ import (
 const (
 	// Once per offerPause, a member that still uses an old key gets a second copy of a packet, encrypted with the new key.
 	offerPause = 10 * time.Second
-	// oldKeyLifetime is the time for which the key of an old secret is still accepted after its last use.
+	// oldKeyLifetime is how long the key of an old secret is still accepted after the key's last use.
 	oldKeyLifetime = 10 * time.Minute
 )
 
-// keyring has the keys of gossip. The speakers of MetalLB derive the key from the secret in one of two ways, and each version
+// keyring holds the gossip keys. The speakers of MetalLB derive the key from the secret in one of two ways, and each version
 // knows only one way. Herald accepts both keys, and encrypts each message with the key that the receiver uses. All members can
 // then read what Herald sends, and Herald relays probes between members that cannot decrypt each other's messages.
 //
-// The same mechanism handles a change of the secret: two members switch to the new key as soon as both of them have it.
+// The same mechanism handles a change of the secret: two members switch to the new key as soon as both have that key.
 type keyring struct {
 	mu     sync.Mutex
 	secret []byte
@@ -41,7 +41,7 @@ type keyring struct {
 type key struct {
 	cipher.AEAD
 	generation int       // counts the changes of the secret
-	used       time.Time // when a member last used it, or when it was added
+	used       time.Time // when a member last used the key, or when the key was added
 }
 
 // peerKey is the key that a member uses.
@@ -83,8 +83,8 @@ func (k *keyring) set(secret []byte) (changed bool) {
 }
 
 func newKey(aes256 []byte, generation int) *key {
-	block, _ := aes.NewCipher(aes256) // fails only for another length
-	gcm, _ := cipher.NewGCM(block)    // fails only for another block size
+	block, _ := aes.NewCipher(aes256) // fails only for an invalid key length
+	gcm, _ := cipher.NewGCM(block)    // fails only for an invalid block size
 	return &key{AEAD: gcm, generation: generation, used: time.Now()}
 }
 
@@ -95,7 +95,7 @@ func hashedKey(secret []byte) []byte {
 }
 
 // paddedKey returns the AES-256 key of Herald 0.1 and of MetalLB before 0.16.2: the first 32 bytes of the secret. A shorter
-// secret is extended by the start of the SHA-256 sum of an empty string.
+// secret is padded with the first bytes of the SHA-256 sum of an empty string.
 func paddedKey(secret []byte) []byte {
 	return append(bytes.Clone(secret), hashedKey(nil)...)[:32]
 }

@@ -38,12 +38,12 @@ func TestPaddingDoesNotChangeTheSecret(t *testing.T) {
 	secret := append(make([]byte, 0, 64), "secret"...)
 	paddedKey(secret)
 	if got := secret[:7][6]; got != 0 {
-		t.Errorf("the byte behind the secret is %x", got)
+		t.Errorf("the byte after the secret is %x", got)
 	}
 }
 
 // plain starts a member that uses memberlist without our transport, as a speaker of MetalLB does. derive returns the key for the
-// secret of l.config; without it, gossip is not encrypted.
+// secret of l.config; if derive is nil, gossip is not encrypted.
 func (l *lan) plain(t *testing.T, node int, derive func([]byte) []byte) *memberlist.Memberlist {
 	t.Helper()
 	cfg := l.config(node)
@@ -68,12 +68,12 @@ func await(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); !holds(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not in time: %s", what)
+			t.Fatalf("timed out waiting until %s", what)
 		}
 	}
 }
 
-// Nodes 3 and 4 stand for speakers of MetalLB 0.16.1 and 0.16.2, which cannot read each other.
+// Nodes 3 and 4 stand for speakers of MetalLB 0.16.1 and 0.16.2, which cannot decrypt each other's messages.
 func TestSpeakersOfAllVersionsOfMetalLBAreInOneRing(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 20, nodes: 4}
@@ -90,7 +90,7 @@ func TestASpeakerOfMetalLBCanJoin(t *testing.T) {
 	t.Parallel()
 	for name, derive := range map[string]func([]byte) []byte{"0.16.1": paddedKey, "0.16.2": hashedKey} {
 		t.Run(name, func(t *testing.T) {
-			l := &lan{net: 21, nodes: 1} // node 1 does not search for the other
+			l := &lan{net: 21, nodes: 1} // node 1 does not search for node 2
 			m, _ := l.start(t, l.config(1))
 			wait(t, m, "node-1")
 			if _, err := l.plain(t, 2, derive).Join([]string{netip.AddrPortFrom(netip.MustParseAddr(l.addr(1)), testPort).String()}); err != nil {
@@ -113,7 +113,7 @@ func TestWithoutASecretGossipIsNotEncrypted(t *testing.T) {
 	}
 }
 
-// Kubernetes updates the key file of each node at another time, and a speaker that starts has only the new key.
+// Kubernetes updates the key file of each node at a different time, and a newly started speaker has only the new key.
 func TestAChangedSecretDoesNotSplitTheRing(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 23, nodes: 3}
@@ -122,7 +122,7 @@ func TestAChangedSecretDoesNotSplitTheRing(t *testing.T) {
 	wait(t, m1, "node-1", "node-2")
 	wait(t, m2, "node-1", "node-2")
 	if !m1.SetSecretKey([]byte("new")) || m1.SetSecretKey([]byte("new")) || m1.SetSecretKey(nil) {
-		t.Error("wrong report of what changed")
+		t.Error("SetSecretKey reports wrongly whether the secret changed")
 	}
 	cfg := l.config(3)
 	cfg.SecretKey = []byte("new")
@@ -137,8 +137,8 @@ func TestAChangedSecretDoesNotSplitTheRing(t *testing.T) {
 	await(t, "nodes 1 and 2 use the new key", func() bool { return usesNew(m1, 2) && usesNew(m2, 1) })
 }
 
-// After a change of the Secret, a speaker may start before any other has the new key. If its search ended without the others, it would
-// announce as if it were alone.
+// After a change of the Secret, a speaker may start before any other speaker has the new key. If the new speaker did not find the others,
+// it would announce as if it were alone.
 func TestASpeakerThatStartsWithTheNewKeyFindsTheOthers(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 24, nodes: 3}
@@ -160,7 +160,7 @@ func TestASpeakerThatStartsWithTheNewKeyFindsTheOthers(t *testing.T) {
 	await(t, "the search ends", m3.Ready)
 	wanted := []string{"node-1", "node-2", "node-3"}
 	if got := names(m3); !slices.Equal(got, wanted) {
-		t.Errorf("it ended with the members %v, want %v", got, wanted)
+		t.Errorf("the search ended with the members %v, want %v", got, wanted)
 	}
 	wait(t, m1, wanted...)
 	wait(t, m2, wanted...)

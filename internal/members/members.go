@@ -24,7 +24,7 @@ type Members struct {
 	delegate  *delegate
 	transport *transport
 	outbox    outbox
-	// returns is Config.Returns, and leaving is Config.Leaving.
+	// These functions are Config.Returns and Config.Leaving.
 	returns func() (bool, error)
 	leaving func()
 
@@ -34,7 +34,7 @@ type Members struct {
 }
 
 // New checks the configuration. discover lists the addresses of the speakers' pods, with or without
-// a port. It may wait for the API server, and is called from one goroutine.
+// a port. discover may wait for the API server, and is called from one goroutine.
 func New(logger log.Logger, cfg Config, discover func(context.Context) ([]string, error)) (*Members, error) {
 	mc, err := cfg.memberlistConfig()
 	if err != nil {
@@ -87,7 +87,7 @@ func (m *Members) Addr() netip.Addr {
 // leaveTimeout limits the wait until the ring learns that this member has changed or left.
 const leaveTimeout = time.Second
 
-// Start joins the ring, and leaves it when ctx ends. When it returns, the others know that this
+// Start joins the ring, and leaves it when ctx ends. When Start returns, the others know that this
 // member has left.
 func (m *Members) Start(ctx context.Context) error {
 	err := m.transport.open()
@@ -111,7 +111,7 @@ func (m *Members) Start(ctx context.Context) error {
 // publishRetry is the pause before metadata that did not reach the ring is published again.
 const publishRetry = 100 * time.Millisecond
 
-// publishMetadata sends this member's metadata to the others when it changes, until ctx ends.
+// publishMetadata sends this member's metadata to the others after each change, until ctx ends.
 func (m *Members) publishMetadata(ctx context.Context) {
 	for {
 		select {
@@ -133,8 +133,8 @@ func (m *Members) publishMetadata(ctx context.Context) {
 	}
 }
 
-// mayReturn reports whether the other members should wait for a new speaker on this node. If the API server does not answer in time, they
-// should wait, so that connections stay open. But waiting is safe only if pings work, because pings tell them if this node shuts down instead.
+// mayReturn reports whether the other members should wait for a new speaker on this node. If the API server does not answer in time, waiting is
+// better, because connections stay open. But waiting is safe only if pings work: without pings, the members miss a shutdown of this node.
 func (m *Members) mayReturn() bool {
 	if m.returns == nil {
 		return false

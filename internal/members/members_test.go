@@ -20,10 +20,10 @@ import (
 
 const testPort = 27946
 
-// patience is the timeout for steps that normally take a fraction of it.
+// patience is the timeout for steps that normally take much less time.
 const patience = 2 * time.Minute
 
-// slowGossip takes a member for dead after seconds. With the usual timing, a busy machine loses members that work.
+// slowGossip declares a member dead only after several seconds. With the usual timing, working members would be declared dead on a busy machine.
 const slowGossip = `{"ProbeInterval": "500ms", "ProbeTimeout": "300ms", "SuspicionMult": 12, "SuspicionMaxTimeoutMult": 1, "AwarenessMaxMultiplier": 2,
 	"GossipInterval": "50ms", "GossipNodes": 3, "GossipToTheDeadTime": "30s", "PushPullInterval": "5s", "TCPTimeout": "10s", "IndirectChecks": 3,
 	"RetransmitMult": 4, "HandoffQueueDepth": 1024, "UDPBufferSize": 1400, "QueueCheckInterval": "30s"}`
@@ -102,7 +102,7 @@ func wait(t *testing.T, m *Members, want ...string) {
 		select {
 		case <-m.Changed():
 		case <-deadline:
-			t.Fatalf("alive are %v, want %v", got, want)
+			t.Fatalf("live members: %v, want %v", got, want)
 		}
 	}
 }
@@ -128,10 +128,10 @@ func TestMembersFindEachOtherAndLeave(t *testing.T) {
 	stop2()
 	for _, m := range []*Members{m1, m3} {
 		wait(t, m, "node-1", "node-3")
-		await(t, "it is known that the member left", func() bool { return m.LastSeen("node-2").Left })
+		await(t, "LastSeen reports that the member left", func() bool { return m.LastSeen("node-2").Left })
 	}
 	if seen := m1.LastSeen("node-9"); seen != (LastSeen{}) {
-		t.Errorf("last seen of a member that never existed: %+v", seen)
+		t.Errorf("LastSeen for a member that never existed: %+v", seen)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestNoMemberIsAliveBeforeStart(t *testing.T) {
 	}
 }
 
-// waitJoined waits until a member may take addresses. Its node is connected to one network.
+// waitJoined waits until a member may take addresses. It first connects the member's node to lan4.
 func waitJoined(t *testing.T, m *Members) {
 	t.Helper()
 	m.SetNetworks(lan4)
@@ -178,7 +178,7 @@ func waitNetworks(t *testing.T, m *Members, want []lb.Network) {
 	}
 }
 
-// A speaker of MetalLB publishes no metadata. Here it also fails without leaving the ring.
+// A speaker of MetalLB publishes no metadata. In this test, the speaker also fails without leaving the ring.
 func TestTheFailureOfAMemberWithoutMetadataIsNoticed(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 4, nodes: 2}
@@ -197,11 +197,11 @@ func TestTheFailureOfAMemberWithoutMetadataIsNoticed(t *testing.T) {
 	died := time.Now()
 	wait(t, m, "node-1") // takes seconds
 	if last := m.LastSeen("node-2"); last.Left || last.Time.Before(seen) || last.Time.After(died.Add(time.Since(died)/2)) {
-		t.Errorf("last seen of a member that answered at %s and failed at %s: %+v", seen, died, last)
+		t.Errorf("LastSeen for a member that answered at %s and failed at %s: %+v", seen, died, last)
 	}
 }
 
-// awaitProbe waits until a member has answered a probe after a moment.
+// awaitProbe waits until a member has answered a probe after the given time.
 func awaitProbe(t *testing.T, m *Members, member string, after time.Time) {
 	t.Helper()
 	deadline := time.Now().Add(patience)
@@ -241,7 +241,7 @@ func waitUsable(t *testing.T, m *Members, node int, want bool) {
 	waitMember(t, m, node, fmt.Sprintf("is usable: %v", want), func(o Member) bool { return o.Usable == want })
 }
 
-// waitMember waits until what m sees of a node holds.
+// waitMember waits until the node, as m sees it, meets a condition.
 func waitMember(t *testing.T, m *Members, node int, what string, holds func(Member) bool) {
 	t.Helper()
 	deadline := time.After(patience)
@@ -253,7 +253,7 @@ func waitMember(t *testing.T, m *Members, node int, what string, holds func(Memb
 		select {
 		case <-m.Changed():
 		case <-deadline:
-			t.Fatalf("alive are %+v, want that %s %s", m.Alive(), name, what)
+			t.Fatalf("live members: %+v; condition not met: %s %s", m.Alive(), name, what)
 		}
 	}
 }
@@ -294,11 +294,11 @@ func TestAMemberThatLostAllOthersLearnsThatTheyTookItsAddresses(t *testing.T) {
 		returns Member
 		want    bool
 	}{
-		"the only other one":                   {[]Member{b}, false, b, true},
-		"the others still see each other":      {[]Member{b, c}, false, b, false},
-		"the other one has left meanwhile":     {[]Member{b}, true, b, false},
-		"the other one has started again":      {[]Member{b}, false, Member{Name: "node-2"}, false},
-		"another one joins for the first time": {[]Member{b}, false, c, false},
+		"the only other member returns":      {[]Member{b}, false, b, true},
+		"a third member stayed in contact":   {[]Member{b, c}, false, b, false},
+		"the other member had left the ring": {[]Member{b}, true, b, false},
+		"the other member has restarted":     {[]Member{b}, false, Member{Name: "node-2"}, false},
+		"a new member joins":                 {[]Member{b}, false, c, false},
 	} {
 		r := newRing(log.NewNopLogger(), &memberlist.Config{Name: self.Name})
 		for _, m := range append(tc.others, self) {

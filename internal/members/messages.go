@@ -15,10 +15,10 @@ type message struct {
 	Leaving string `json:"leaving,omitempty"`
 	// Returns is true if the leaving member expects a new speaker to start on its node.
 	Returns bool `json:"returns,omitempty"`
-	// Crashed is the name of a member whose speaker has ended or hangs, while its node works. Silent is the time without an answer.
+	// Crashed is the name of a member whose speaker has exited or hangs, while its node works. Silent is how long the speaker has not answered.
 	Crashed string        `json:"crashed,omitempty"`
 	Silent  time.Duration `json:"silent,omitempty"`
-	// Check is an address of a node that may have failed. From is the name of the member that suspects it.
+	// Check is an address of a node that may have failed. From is the name of the member that suspects the node.
 	Check netip.Addr `json:"check,omitzero"`
 	From  string     `json:"from,omitempty"`
 	// Works refutes a suspicion: the node with this address still answers the pings of some member.
@@ -47,7 +47,7 @@ type Pinger interface {
 	Answers(node netip.Addr) bool
 }
 
-// SetPinger sets the Pinger for the other nodes.
+// SetPinger sets the Pinger that pings the other nodes.
 func (m *Members) SetPinger(p Pinger) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -67,7 +67,7 @@ func (m *Members) ReportInterruption(member string, network netip.Prefix) {
 	m.outbox.add(outgoing{message{Interrupted: network}, member})
 }
 
-// outbox has the messages that still have to be sent.
+// outbox holds the messages that still have to be sent.
 type outbox chan outgoing
 
 // add queues a message, or drops it if the queue is full. No message is essential.

@@ -20,13 +20,13 @@ func repeat(t *testing.T, what string, send func(), done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); !done(); time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("never: %s", what)
+			t.Fatalf("timed out waiting until %s", what)
 		}
 		send()
 	}
 }
 
-// fakePinger gets an answer from each node. Its channels, if it has them, have what it was told.
+// fakePinger gets an answer from each node. Its optional channels receive the arguments of Refute and Interrupted.
 type fakePinger struct {
 	refuted     chan netip.Addr
 	asked       chan netip.Prefix
@@ -52,17 +52,17 @@ func TestTheSuspicionOfANodeThatAnswersAnotherOneIsRefuted(t *testing.T) {
 	m1.SetPinger(pinger)
 	m2.SetPinger(fakePinger{})
 	m3.SetPinger(third)
-	repeat(t, "the other members check the node, and the first one learns the result", func() { m1.Suspect(suspect) }, func() bool { return len(pinger.refuted) > 0 })
+	repeat(t, "the other members check the node, and node 1 learns the result", func() { m1.Suspect(suspect) }, func() bool { return len(pinger.refuted) > 0 })
 	if len(third.refuted) > 0 {
 		t.Error("a member learns the result although it did not suspect the node")
 	}
-	repeat(t, "all learn the result", func() { m1.Refute(suspect) }, func() bool { return len(third.refuted) > 0 })
+	repeat(t, "all members learn the result", func() { m1.Refute(suspect) }, func() bool { return len(third.refuted) > 0 })
 	if a, b := <-pinger.refuted, <-third.refuted; a != suspect || b != suspect {
-		t.Errorf("%s and %s work, want %s", a, b, suspect)
+		t.Errorf("refuted the suspicions of %s and %s, want %s", a, b, suspect)
 	}
 }
 
-// Others have taken its addresses, so it first has to see who owns them.
+// Other nodes have taken the member's addresses, so the member first has to learn which nodes own them.
 func TestAMemberThatDidNotAnswerJoinsItsNetworkAgain(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 61, nodes: 2}
@@ -74,7 +74,7 @@ func TestAMemberThatDidNotAnswerJoinsItsNetworkAgain(t *testing.T) {
 	waitUsable(t, m2, 1, true) // a member that is alone does not wait
 	interrupted, told := atomic.Bool{}, make(chan netip.Prefix, 100)
 	m2.SetPinger(fakePinger{asked: told, interrupted: &interrupted})
-	repeat(t, "the member is told", func() { m1.ReportInterruption("node-2", lan4[0].Addr.Masked()) }, func() bool { return len(told) > 0 })
+	repeat(t, "the member gets the report", func() { m1.ReportInterruption("node-2", lan4[0].Addr.Masked()) }, func() bool { return len(told) > 0 })
 	if !m2.Alive()[1].Usable {
 		t.Error("the member left the network although it always reached the others")
 	}
@@ -100,14 +100,14 @@ func TestAMemberThatRestartsIsAbsentUntilItAnnouncesAgain(t *testing.T) {
 		m2, stop := l.start(t, cfg)
 		waitUsable(t, m1, 2, false)
 		if absent := m1.Absent(); len(absent) != 0 && returns {
-			t.Errorf("absent before it stops: %v", absent)
+			t.Errorf("absent members before node 2 stops: %v", absent)
 		}
 		waitJoined(t, m2)
 		m2.SetInPlace(lan4)
 		waitUsable(t, m1, 2, true)
 		stop()
 		wait(t, m1, "node-1")
-		await(t, fmt.Sprintf("returns %t: the member is absent only if it returns", returns), func() bool { return len(m1.Absent()) == 1 == returns })
+		await(t, fmt.Sprintf("the member is absent only if it returns (returns: %t)", returns), func() bool { return len(m1.Absent()) == 1 == returns })
 	}
 }
 
@@ -128,7 +128,7 @@ func TestOthersWaitForASpeakerThatDoesNotKnowWhetherItReturns(t *testing.T) {
 	}
 }
 
-// In a ring of 50, this member may have probed the other one 25 s ago. The metrics and events of a failover contain this time.
+// In a ring of 50 members, the last probe of a failed member may be 25 s old. The metrics and events of a failover use the time of the failure.
 func TestTheTimeOfAFailureDoesNotDependOnTheLastProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(log.NewNopLogger(), lanProfile(true))
@@ -143,8 +143,8 @@ func TestTheTimeOfAFailureDoesNotDependOnTheLastProbe(t *testing.T) {
 	})
 }
 
-// While a speaker is replaced, the new one joins some time before it announces. Behind a firewall that drops pings, only the message of the former
-// one shows that its node works.
+// When a speaker is replaced, the new speaker joins some time before it announces. Behind a firewall that drops pings, only the leave message
+// of the old speaker shows that the node works.
 func TestAMemberThatRestartsHasLeftUntilItAnnounces(t *testing.T) {
 	r := newRing(log.NewNopLogger(), &memberlist.Config{Name: "node-1"})
 	r.restartTime = time.Minute
@@ -159,7 +159,7 @@ func TestAMemberThatRestartsHasLeftUntilItAnnounces(t *testing.T) {
 	}
 }
 
-// Otherwise the other nodes would leave the open connections to a node that shuts down.
+// Otherwise the other nodes would let the open connections stay on a node that is shutting down.
 func TestAMemberThatLeavesForGoodIsNotAbsent(t *testing.T) {
 	for _, returns := range []bool{true, false} {
 		message, err := json.Marshal(message{Leaving: "node-2", Returns: returns})
@@ -180,13 +180,13 @@ func TestAMemberThatLeavesForGoodIsNotAbsent(t *testing.T) {
 				d.NotifyLeave(leaving)
 			}
 			if absent := r.Absent(); len(absent) == 1 != returns {
-				t.Errorf("returns %t, gossip was faster than the message %t: absent are %v", returns, gossipFirst, absent)
+				t.Errorf("returns %t, gossip was faster than the message %t: absent members: %v", returns, gossipFirst, absent)
 			}
 		}
 	}
 }
 
-// After that time, the other nodes move the addresses of a speaker that does not start again.
+// After the restart time, the other nodes move the addresses of a speaker that does not start again.
 func TestAMemberIsAbsentForTheRestartTime(t *testing.T) {
 	for _, restartTime := range []time.Duration{0, 10 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
@@ -202,7 +202,7 @@ func TestAMemberIsAbsentForTheRestartTime(t *testing.T) {
 			}
 			lost := time.Now()
 			if <-r.Changed(); time.Since(lost) != restartTime || len(r.Absent()) > 0 {
-				t.Errorf("after %s, absent are %v; want none after %s", time.Since(lost), r.Absent(), restartTime)
+				t.Errorf("absent members after %s: %v; want none after %s", time.Since(lost), r.Absent(), restartTime)
 			}
 		})
 	}

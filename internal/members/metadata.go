@@ -32,7 +32,7 @@ func (m *Member) set(d metadata) {
 	m.Usable, m.Networks, m.ProxyDown = !d.Unusable, d.Networks, d.ProxyDown
 }
 
-// fitting returns the first networks that fit into gossip metadata, even with all flags set. Links without an address come last, because there
+// fitting returns as many networks as fit into gossip metadata when all flags are set. Links without an address come last, because there
 // may be many of them. Other members never see the remaining networks, so this member ignores them too: all must elect the same owner.
 func fitting(networks []lb.Network) []lb.Network {
 	networks = slices.SortedStableFunc(slices.Values(networks), addressesFirst)

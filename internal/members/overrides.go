@@ -84,7 +84,7 @@ func (d durations) set(mc *memberlist.Config) error {
 		}
 		*field.to = v
 	}
-	// With 0, memberlist would check its queue in a busy loop.
+	// With an interval of 0, memberlist would check its queue in a busy loop.
 	if mc.QueueCheckInterval == 0 {
 		return fmt.Errorf("QueueCheckInterval: must be more than 0")
 	}

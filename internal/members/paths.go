@@ -46,7 +46,7 @@ type paths struct {
 	mu       sync.Mutex
 	failures map[path]failure
 	speakers int       // the number of discovered speakers
-	listed   time.Time // when they were discovered
+	listed   time.Time // when the speakers were discovered
 }
 
 type path struct {
@@ -79,7 +79,7 @@ func (p *paths) record(to netip.AddrPort, o Obstacle, reached bool) (failed int)
 	return f.attempts
 }
 
-// recordKey notes whether a message could be decrypted. Any host can send messages, so only speakers that are already unreachable count.
+// recordKey notes whether a message could be decrypted. Any host can send messages, so it counts only those from unreachable speakers.
 func (p *paths) recordKey(from netip.AddrPort, decrypted bool) {
 	if p.failing(from) {
 		p.record(from, OtherKey, decrypted)
@@ -93,7 +93,7 @@ func (p *paths) failing(to netip.AddrPort) bool {
 	return slices.ContainsFunc([]Obstacle{TCP, UDP, OtherKey}, func(o Obstacle) bool { return p.failures[path{to, o}].attempts > 0 })
 }
 
-// anyFailing reports whether failing is true for at least one speaker.
+// anyFailing reports whether [paths.failing] is true for at least one speaker.
 func (p *paths) anyFailing() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -43,7 +43,7 @@ func (l *lan) three(t *testing.T) (m1, m2, m3 *Members) {
 	return m1, m2, m3
 }
 
-// The search for missing speakers goes on, and must not bring the speaker back that then fails again.
+// The search for missing speakers continues, but must not bring this speaker back into the ring: it would fail again.
 func TestASpeakerThatReceivesNoUDPStaysOutOfTheRing(t *testing.T) {
 	t.Parallel()
 	m1, m2, m3 := (&lan{net: 40}).three(t)
@@ -68,7 +68,7 @@ func TestASpeakerThatAcceptsNoTCPStaysInTheRing(t *testing.T) {
 		t.Fatal(err)
 	}
 	third := netip.AddrPortFrom(netip.MustParseAddr(l.addr(3)), testPort)
-	await(t, "TCP alone fails", func() bool { // on a busy machine, an answer over UDP may be late
+	await(t, "only TCP fails", func() bool { // on a busy machine, an answer over UDP may be late
 		if m1.transport.reaches(t.Context(), m1.list, third) {
 			t.Error("a speaker that accepts no TCP counts as reachable")
 		}
@@ -78,7 +78,7 @@ func TestASpeakerThatAcceptsNoTCPStaysInTheRing(t *testing.T) {
 		return failed[path{third, TCP}].attempts > 0 && failed[path{third, UDP}].attempts == 0
 	})
 	if got := names(m1); len(got) != 3 {
-		t.Errorf("alive are %v, want all three", got)
+		t.Errorf("live members: %v, want all three", got)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestASpeakerIsReportedAfterAMinuteWithoutAnswer(t *testing.T) {
 			p.record(restarted, UDP, second == 30)
 			p.record(restarted, TCP, second == 30)
 			p.record(deleted, UDP, false)
-			p.recordKey(addrPort(5), false) // a stranger
+			p.recordKey(addrPort(5), false) // a host that is not a speaker
 			if second == 50 {
 				p.keep([]netip.AddrPort{closed, rekeyed, restarted, deleted})
 				if got := p.reach(); len(got.Unreachable) > 0 {
@@ -130,7 +130,7 @@ func TestAMemberKnowsThatAnotherOneHasAnotherKey(t *testing.T) {
 	m2, _ := l.start(t, cfg)
 	for m, other := range map[*Members]int{m1: 2, m2: 1} {
 		to := path{netip.AddrPortFrom(netip.MustParseAddr(l.addr(other)), testPort), OtherKey}
-		await(t, "the cause is known", func() bool {
+		await(t, "the other key is recorded as the obstacle", func() bool {
 			m.transport.paths.mu.Lock()
 			defer m.transport.paths.mu.Unlock()
 			return m.transport.paths.failures[to].attempts > 1

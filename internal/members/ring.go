@@ -17,15 +17,15 @@ import (
 
 // Member is a speaker as gossip sees it.
 type Member struct {
-	// Name is the name of its node.
+	// Name is the name of the member's node.
 	Name string
-	// Addr is the address that it listens on.
+	// Addr is the address that the member listens on.
 	Addr netip.AddrPort
-	// Usable reports whether it can announce addresses.
+	// Usable reports whether the member can announce addresses.
 	Usable bool
-	// Networks lists the networks in which it announces. Nil means that they are unknown, as with MetalLB.
+	// Networks lists the networks in which the member announces. Nil means that the networks are unknown, as with MetalLB.
 	Networks []lb.Network
-	// ProxyDown means that kube-proxy has failed on its node.
+	// ProxyDown means that kube-proxy has failed on the member's node.
 	ProxyDown bool
 }
 
@@ -37,7 +37,7 @@ type LastSeen struct {
 	// Failed is the estimated time of the member's failure. It may be much later than Time: in a large ring, a member probes each of the other
 	// members only rarely. It is zero while the member is alive.
 	Failed time.Time
-	// Left reports whether the member announced that it leaves. A member that is gone without this message has failed.
+	// Left reports whether the member sent a leave message. A member that is gone without this message has failed.
 	Left bool
 	// Returns is true if the member has left and expects a new speaker to start on its node.
 	Returns bool
@@ -62,7 +62,7 @@ type ring struct {
 	members  map[string]Member
 	lastSeen map[string]LastSeen
 	absent   map[string]absence
-	// busy has the time of the last false alarm for each member whose speaker seemed to have crashed or to hang.
+	// busy holds, for each member, the time of the last false report that the member's speaker has crashed or hangs.
 	busy map[string]time.Time
 	// replaced is the result of Replaced.
 	replaced bool
@@ -86,14 +86,14 @@ func newRing(logger log.Logger, config *memberlist.Config) *ring {
 // Changed signals that Alive, Absent or Ready may have changed.
 func (r *ring) Changed() <-chan struct{} { return r.changed }
 
-// LastSeen returns when and how a member was seen last.
+// LastSeen returns when and how a member was last seen.
 func (r *ring) LastSeen(name string) LastSeen {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.lastSeen[name]
 }
 
-// LastHeard returns when any other member was seen last.
+// LastHeard returns when any other member was last seen.
 func (r *ring) LastHeard() time.Time {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -155,7 +155,7 @@ func (r *ring) remove(name string) {
 	}
 }
 
-// detectionTime returns how long gossip needs to notice a failure: at most two probe intervals until a probe has failed, and then the time that
+// detectionTime returns how long gossip needs to notice a failure: at most two probe intervals until a probe has failed, plus the time that
 // memberlist gives a suspect member to answer. The caller holds the lock.
 func (r *ring) detectionTime() time.Duration {
 	suspicion := float64(r.config.SuspicionMult) * max(1, math.Log10(float64(len(r.members))))

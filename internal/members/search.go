@@ -12,20 +12,20 @@ import (
 )
 
 const (
-	// The addresses of the speakers are listed repeatedly. The pause between two lists starts at about firstDiscovery, and doubles until
+	// The addresses of the speakers are listed repeatedly. The pause between two discoveries starts at about firstDiscovery, and doubles until
 	// it reaches lastDiscovery. Speakers that start together may not find each other in the first list. The pauses are random,
 	// to spread the load: in a large cluster, each list is long.
 	firstDiscovery = 4 * time.Second
 	lastDiscovery  = time.Minute
-	// steadyDiscovery is the longest pause. From lastDiscovery, the pause jumps to it if all listed speakers are members and reachable, and
-	// otherwise grows to it gradually. Short pauses would make the load on the API server grow with the square of the number of nodes.
-	// Long pauses do not delay a new speaker, because it contacts the others itself.
+	// steadyDiscovery is the longest pause. If all listed speakers are reachable members, the pause jumps from lastDiscovery to this value.
+	// Otherwise, the pause keeps doubling. Short pauses would make the load on the API server grow with the square of the number of nodes.
+	// Long pauses do not delay a new speaker, because that speaker contacts the others itself.
 	steadyDiscovery = time.Hour
 	// discoverTimeout bounds how long the API server may take to list the speakers.
 	discoverTimeout = 2 * time.Second
-	// maxUnlisted limits the retries of a new speaker that cannot list the other speakers. After that, it announces without the list.
+	// maxUnlisted limits the retries of a new speaker that cannot list the other speakers. After the last retry, the speaker announces anyway.
 	maxUnlisted = 3
-	// While speakers are missing, the search is repeated after firstRetry, and then with growing pauses up to lastRetry. This
+	// While speakers are missing, the search is repeated after firstRetry, and then with growing pauses up to lastRetry. The search
 	// also heals a ring that was split: memberlist itself does not look for members that it considers dead.
 	firstRetry = time.Second
 	lastRetry  = 5 * time.Second
@@ -36,7 +36,7 @@ const (
 	settleTimeout = 500 * time.Millisecond
 )
 
-// search looks for speakers that are missing in the ring.
+// search looks for speakers that are missing from the ring.
 type search struct {
 	*Members
 	known  []netip.AddrPort // the addresses of all speakers, as last discovered
@@ -100,7 +100,7 @@ func (s *search) join(ctx context.Context) bool {
 	return true
 }
 
-// contact begins to join some of the missing speakers. The channel gets one result for each contacted speaker. Its capacity is the number of results.
+// contact starts to join some of the missing speakers. The returned channel gets one result per contacted speaker, and has exactly that capacity.
 func (s *search) contact(ctx context.Context) <-chan error {
 	missing := s.missing()
 	rand.Shuffle(len(missing), func(i, j int) { missing[i], missing[j] = missing[j], missing[i] })
@@ -118,7 +118,7 @@ func (s *search) contact(ctx context.Context) <-chan error {
 	return results
 }
 
-// settle waits until no speaker is missing, or for settleTimeout.
+// settle waits until no speaker is missing, but at most for settleTimeout.
 func (s *search) settle(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()

@@ -77,7 +77,7 @@ func TestKnownSpeakersAreLookedForWhileTheAPIServerIsAway(t *testing.T) {
 	go func() { ended <- m.Start(ctx) }()
 	defer func() { cancel(); <-ended }()
 	for range 2 {
-		other := l.plain(t, 2, hashedKey) // which does not search
+		other := l.plain(t, 2, hashedKey) // this member does not search
 		m.rejoin.Notify()
 		wait(t, m, "node-1", "node-2")
 		away.Store(true)
@@ -94,7 +94,7 @@ func TestSpeakersAreListedAgainWithGrowingPauses(t *testing.T) {
 		lists := 0
 		m, err := New(log.NewNopLogger(), Config{NodeName: "node-1", BindAddr: "127.0.0.1"}, func(context.Context) ([]string, error) {
 			lists++
-			return []string{"192.0.2.1"}, nil // which is not a member
+			return []string{"192.0.2.1"}, nil // this address is not a member
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -112,7 +112,7 @@ func TestSpeakersAreListedAgainWithGrowingPauses(t *testing.T) {
 	})
 }
 
-// Otherwise, the load of the API server would grow with the square of the nodes.
+// Otherwise, the load on the API server would grow with the square of the number of nodes.
 func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lists := 0
@@ -136,7 +136,7 @@ func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 		}
 		m.update(member(1))
 		m.update(member(2))
-		listsIn(10 * time.Minute) // first more often
+		listsIn(10 * time.Minute) // discoveries are more frequent at the start
 		if n := listsIn(10 * time.Hour); n < 8 || n > 10 {
 			t.Errorf("a steady ring was listed %d times in 10 hours, want once an hour", n)
 		}
@@ -146,7 +146,7 @@ func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 		}{
 			{"an unknown member", func() { m.update(member(3)) }},
 			{"a missing member", func() { m.remove("node-3"); m.remove("node-2") }},
-			{"a member out of reach", func() { m.update(member(2)); m.transport.paths.record(member(2).Addr, TCP, false) }},
+			{"an unreachable member", func() { m.update(member(2)); m.transport.paths.record(member(2).Addr, TCP, false) }},
 		} {
 			change.make()
 			if n := listsIn(10 * time.Minute); n < 2 || n > 6 {
@@ -157,7 +157,7 @@ func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 				t.Errorf("with %s, the speakers were listed %d times in 10 hours, want once an hour", change.name, n)
 			}
 		}
-		s.nextDiscovery = time.Time{} // as wait does when this node was cut off
+		s.nextDiscovery = time.Time{} // as search.wait does when this node was cut off
 		if n := listsIn(time.Second); n != 1 {
 			t.Errorf("a node that was cut off listed the speakers %d times, want once", n)
 		}

@@ -15,8 +15,8 @@ import (
 type self struct {
 	ring            *ring
 	rejoin          wake.Signal // this node is connected to a network again, and has to find the other speakers
-	metadataChanged wake.Signal // the result of metadata may have changed
-	// recovery is the time for which the other nodes keep the addresses of this node after a link is back.
+	metadataChanged wake.Signal // the metadata of this member may have changed
+	// recovery is how long the other nodes keep the addresses of this node after a link is back.
 	recovery time.Duration
 
 	// The lock of the ring guards all fields below.
@@ -34,7 +34,7 @@ type self struct {
 type network struct {
 	lb.Network
 	state State
-	// recovers is the time when the state Recovering ends.
+	// recovers is the time when the Recovering state ends.
 	recovers time.Time
 }
 
@@ -46,7 +46,7 @@ func newSelf(r *ring) *self {
 	return &self{ring: r, rejoin: wake.New(), metadataChanged: wake.New(), recovery: recovery}
 }
 
-// Ready reports whether the first search for the other speakers has ended. Speakers that do not answer do not delay it.
+// Ready reports whether the first search for the other speakers has ended. Speakers that do not answer do not delay the result.
 func (s *self) Ready() bool {
 	s.ring.mu.Lock()
 	defer s.ring.mu.Unlock()
@@ -54,7 +54,7 @@ func (s *self) Ready() bool {
 }
 
 // SetNetworks sets the networks in which this node can announce addresses. The node stops announcing in all other networks. When a
-// network is back, the node first recovers.
+// network is back, the node goes through the Recovering state before it announces there.
 //
 // Gossip metadata has room for about 15 networks. All nodes, including this node, ignore the networks that do not fit: see [Members.Omitted].
 func (s *self) SetNetworks(networks []lb.Network) {
@@ -111,7 +111,7 @@ func (s *self) SetInPlace(networks []lb.Network) {
 	s.handle(inPlace, func(n network) bool { return slices.Contains(networks, n.Network) })
 }
 
-// endSearch records that each other speaker has either been reached or failed to answer. Each reconnected network then enters the state Recovering.
+// endSearch records that each other speaker has either been reached or failed to answer. Each reconnected network then enters the Recovering state.
 func (s *self) endSearch() {
 	s.ring.mu.Lock()
 	defer s.ring.mu.Unlock()
@@ -141,7 +141,7 @@ func (s *self) endRecovery() {
 
 // interrupted is called when this member did not answer in a network for a moment, and other nodes have taken over its addresses there.
 // The member leaves this network and all other networks on the same link. When the speaker sets the networks again, the member rejoins
-// them as it does after a link failure.
+// those networks as it does after a link failure.
 func (s *self) interrupted(in netip.Prefix) {
 	s.ring.mu.Lock()
 	defer s.ring.mu.Unlock()

@@ -18,7 +18,7 @@ func TestOthersLearnWhetherAMemberIsUsable(t *testing.T) {
 	run(t, m2)
 	waitUsable(t, m1, 2, false)
 	waitJoined(t, m2)
-	m2.SetProxyDown(true) // an update of other metadata does not publish it as usable
+	m2.SetProxyDown(true) // an update of other metadata does not publish the member as usable
 	waitMember(t, m1, 2, "lacks kube-proxy and is not usable", func(o Member) bool { return o.ProxyDown && !o.Usable })
 	m2.SetInPlace(lan4)
 	waitUsable(t, m1, 2, true)
@@ -34,7 +34,7 @@ func TestOthersLearnWhetherAMemberIsUsable(t *testing.T) {
 	waitUsable(t, m1, 2, true)
 }
 
-// The node keeps the addresses of its other networks meanwhile.
+// While a node recovers on one network, it keeps its addresses on the other networks.
 func TestAMemberRecoversOnEachNetwork(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 15, nodes: 2}
@@ -57,7 +57,7 @@ func TestAMemberRecoversOnEachNetwork(t *testing.T) {
 	m2.SetNetworks(both)
 	waitNetworks(t, m2, both)
 	if took := time.Since(linked); took < recovery {
-		t.Errorf("the member took the addresses of the network %s after it was back, want %s", took, recovery)
+		t.Errorf("the member took the addresses %s after the network was back, want %s", took, recovery)
 	}
 	m2.SetInPlace(lan6) // the plan that is in place was made without the other network
 	waitMember(t, m1, 2, "serves one", serves(lan6))
@@ -79,7 +79,7 @@ func TestAMemberKnowsItsOwnStateBeforeGossipDoes(t *testing.T) {
 	}
 }
 
-// If a member counted networks that it does not publish, it would elect another owner than the other members.
+// If a member counted networks that it does not publish, it would not elect the same owner as the other members.
 func TestAMemberCountsOnlyWhatItPublishes(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 14, nodes: 2}

@@ -25,7 +25,7 @@ func (s State) takesAddresses() bool { return s == Joined || s == Serving || s =
 // serves reports whether the other members can rely on this node for the addresses of the network.
 func (s State) serves() bool { return s == Serving }
 
-// event is an event that can change the state on a network.
+// event is anything that can change the state on a network.
 type event uint8
 
 const (

@@ -17,11 +17,11 @@ func TestTransitions(t *testing.T) {
 		{"a new member looks for the others first", CutOff, connected, Starting},
 		{"a new member takes its addresses after it has looked for the others", Starting, searched, Joined},
 		{"a new member can lose its link before it has looked for the others", Starting, disconnected, CutOff},
-		{"a member that answers for its addresses serves", Joined, inPlace, Serving},
+		{"a member starts serving when it answers for its addresses", Joined, inPlace, Serving},
 		{"a member that loses its link before it serves is cut off", Joined, disconnected, CutOff},
-		{"a member that stops before it serves hands over", Joined, stop, Leaving},
+		{"a member that stops before it serves hands over its addresses", Joined, stop, Leaving},
 		{"a serving member that loses its link is cut off", Serving, disconnected, CutOff},
-		{"a serving member that stops hands over", Serving, stop, Leaving},
+		{"a serving member that stops hands over its addresses", Serving, stop, Leaving},
 		{"a member whose link is back looks for the others first", CutOff, reconnected, Rejoining},
 		{"a member that has found the others again waits for its kernel", Rejoining, searched, Recovering},
 		{"a member that loses its link while it looks for the others is cut off", Rejoining, disconnected, CutOff},
@@ -41,7 +41,7 @@ func TestTransitions(t *testing.T) {
 	for state := CutOff; state <= Leaving; state++ {
 		for event := connected; event <= stop; event++ {
 			if got := state.after(event); got != state && !tested[input{state, event}] {
-				t.Errorf("%s becomes %s after event %q, which has no case", state, got, event)
+				t.Errorf("%s becomes %s after event %q, but no test case covers this transition", state, got, event)
 			}
 		}
 	}

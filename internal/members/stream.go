@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// encryptedMessage is the type of memberlist's encrypted messages. The size of the rest follows in four bytes.
+	// encryptedMessage is the type of memberlist's encrypted messages. The next four bytes hold the size of the rest.
 	encryptedMessage = 10
 	// holdMessage is the type of a message that only keeps the connection open. Memberlist has no such type.
 	holdMessage = 200
@@ -25,7 +25,7 @@ const (
 	// maxFromMembers and maxFromMember are the corresponding limits for the addresses of members. These addresses need limits too,
 	// because any pod on a member's node may connect from the node's address.
 	maxFromMembers, maxFromMember = 64, 8
-	// maxHeld bounds the connections that stay open. Each member needs one for each of its guards, and a few more while members change.
+	// maxHeld bounds the connections that stay open. A member needs one connection per guard, and a few more while members join or leave.
 	maxHeld = 16
 )
 
@@ -35,7 +35,7 @@ type stream struct {
 	transport *transport
 	peer      netip.Addr
 	key       *key      // the key that the other side can decrypt with; nil for plain text
-	message   io.Reader // what the other side sent; nil until it has arrived
+	message   io.Reader // the message from the other side; nil until it has arrived
 	kind      byte      // the type of that message
 	release   func()
 }

@@ -21,7 +21,7 @@ import (
 const (
 	// maxPacket is the size of the largest UDP packet.
 	maxPacket = 1 << 16
-	// receiveBuffer holds the packets that arrive while the process gets no CPU time.
+	// receiveBuffer is the size of the socket buffer, which holds the packets that arrive while the process gets no CPU time.
 	receiveBuffer = 2 << 20
 	// acceptRetry is the pause after a connection could not be accepted, for example because too many files are open.
 	acceptRetry = 100 * time.Millisecond
@@ -43,7 +43,7 @@ type transport struct {
 	strangers *connLimit
 	members   *connLimit
 	held      atomic.Int32    // the number of open connections from guards
-	closed    context.Context // ends with Shutdown, which memberlist calls
+	closed    context.Context // is canceled when memberlist calls Shutdown
 	close     context.CancelFunc
 	listening sync.WaitGroup
 }
@@ -171,7 +171,7 @@ func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 	return t.DialAddressTimeout(memberlist.Address{Addr: addr}, timeout)
 }
 
-// DialAddressTimeout opens a connection for one message to a member and its answer.
+// DialAddressTimeout opens a connection to a member, for one message and its answer.
 func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	to, err := netip.ParseAddrPort(a.Addr)
 	if err != nil {
@@ -232,7 +232,7 @@ func (t *transport) acceptStreams() {
 	}
 }
 
-// receiveStream passes a connection to memberlist when its first message has arrived and can be read.
+// receiveStream passes a connection to memberlist as soon as the first message has arrived and can be decrypted.
 func (t *transport) receiveStream(s *stream) {
 	defer context.AfterFunc(t.closed, func() { _ = s.Conn.Close() })()
 	err := s.SetDeadline(time.Now().Add(t.config.TCPTimeout))

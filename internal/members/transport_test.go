@@ -38,7 +38,7 @@ func opened(t *testing.T, l *lan) (*transport, func() net.Conn) {
 	}
 }
 
-// isClosed reports whether the other side closes the connection within a time.
+// isClosed reports whether the other side closes the connection within the given time.
 func isClosed(conn net.Conn, within time.Duration) bool {
 	_ = conn.SetReadDeadline(time.Now().Add(within))
 	_, err := io.ReadAll(conn)
@@ -51,7 +51,7 @@ func TestOneAddressCannotOpenManyConnections(t *testing.T) {
 	wantLimit(t, connect, maxFromOne)
 }
 
-// A pod may have the address of its node, and thus of a member.
+// A pod may connect from the address of its node, which is also the address of a member.
 func TestTheAddressOfAMemberCannotOpenManyConnections(t *testing.T) {
 	t.Parallel()
 	tr, connect := opened(t, &lan{net: 32})
@@ -100,10 +100,10 @@ func TestWhatIsNotFromAMemberIsRefused(t *testing.T) {
 	stranger := newKeyring([]byte("another")).keys[0]
 	header := binary.BigEndian.AppendUint32([]byte{encryptedMessage}, 4+overhead)
 	for name, message := range map[string][]byte{
-		"plain text":   {6, 1, 2, 3},
-		"too long":     tooLong,
-		"another key":  append(header, stranger.encrypt([]byte("ping"), header)...),
-		"another type": append([]byte{encryptedMessage, 0, 0, 0, 1}, 7),
+		"plain text":  {6, 1, 2, 3},
+		"too long":    tooLong,
+		"another key": append(header, stranger.encrypt([]byte("ping"), header)...),
+		"too short":   append([]byte{encryptedMessage, 0, 0, 0, 1}, 7),
 	} {
 		conn := connect()
 		if _, err := conn.Write(message); err != nil {
@@ -120,7 +120,7 @@ func TestWhatIsNotFromAMemberIsRefused(t *testing.T) {
 	}
 }
 
-// The transport of memberlist allocates 64 KiB for each packet. The garbage collector then needs a third of the CPU time of an idle speaker.
+// Memberlist's own transport allocates 64 KiB for each packet. With that transport, garbage collection takes a third of an idle speaker's CPU time.
 func TestAPacketAllocatesLittleMemory(t *testing.T) {
 	const packets, limit = 1000, 2 << 10
 	tr, _ := opened(t, &lan{net: 33})

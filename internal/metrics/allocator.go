@@ -63,8 +63,8 @@ func RegisterWaiting(r prometheus.Registerer, waiting func() map[string]int) {
 	registerCounts(r, desc("allocator", "services_waiting", "Number of Services without an address, by the reason in their events.", "reason"), waiting)
 }
 
-// RegisterProblems registers the number of configuration problems. For each scrape, it calls problems, which counts them by the kind of
-// the invalid object.
+// RegisterProblems registers the number of configuration problems. For each scrape, it calls problems, which counts the problems by
+// the kind of the invalid object.
 func RegisterProblems(r prometheus.Registerer, problems func() map[string]int) {
 	registerCounts(r, desc("k8s_client", "config_problems", "Number of configuration problems, by the kind of the invalid object.", "kind"), problems)
 }

@@ -6,7 +6,7 @@ import "github.com/prometheus/client_golang/prometheus"
 func NewLeaseWrites(r prometheus.Registerer) prometheus.Counter {
 	c := prometheus.NewCounter(prometheus.CounterOpts{
 		Namespace: namespace, Subsystem: "controller", Name: "lease_writes_total",
-		Help: "Number of writes to the leader's Lease by this replica.",
+		Help: "Number of updates of the leader's Lease by this replica.",
 	})
 	r.MustRegister(c)
 	return c

@@ -19,11 +19,11 @@ func NewClient(r prometheus.Registerer) *Client {
 	c := &Client{
 		updates: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: namespace, Subsystem: "k8s_client", Name: "updates_total",
-			Help: "Number of changes of Services that were processed.",
+			Help: "Number of processed Service changes.",
 		}),
 		updateErrors: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: namespace, Subsystem: "k8s_client", Name: "update_errors_total",
-			Help: "Number of changes of Services that could not be processed, and were tried again.",
+			Help: "Number of Service changes that failed and were retried.",
 		}),
 		loaded: prometheus.NewGauge(prometheus.GaugeOpts{
 			Namespace: namespace, Subsystem: "k8s_client", Name: "config_loaded_bool",
@@ -31,7 +31,7 @@ func NewClient(r prometheus.Registerer) *Client {
 		}),
 		stale: prometheus.NewGauge(prometheus.GaugeOpts{
 			Namespace: namespace, Subsystem: "k8s_client", Name: "config_stale_bool",
-			Help: "1 while an object of the configuration is invalid; its last valid version is used.",
+			Help: "1 while a configuration object is invalid. Herald uses the last valid version of the object.",
 		}),
 	}
 	r.MustRegister(c.updates, c.updateErrors, c.loaded, c.stale)
@@ -47,7 +47,7 @@ func (c *Client) Processed(changes int, err error) {
 	c.updates.Add(float64(changes))
 }
 
-// Loaded records that the configuration has been loaded, and whether it has invalid objects.
+// Loaded records that the configuration has been loaded, and whether the configuration has invalid objects.
 func (c *Client) Loaded(invalid bool) {
 	c.loaded.Set(1)
 	c.stale.Set(0)
@@ -56,7 +56,7 @@ func (c *Client) Loaded(invalid bool) {
 	}
 }
 
-// source is a collector that computes the values when it is scraped.
+// source is a collector that computes its values for each scrape.
 type source struct {
 	descs   []*prometheus.Desc
 	collect func(chan<- prometheus.Metric)

@@ -13,7 +13,7 @@ type Neighbors struct {
 	Detections map[string]Detection
 }
 
-// Detection holds a number of failures, and the total time that it took to notice them.
+// Detection holds a number of failures, and the total time needed to notice them.
 type Detection struct {
 	Failures uint64
 	Time     time.Duration

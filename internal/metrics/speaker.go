@@ -13,7 +13,7 @@ type Layer2 struct {
 	Draining bool
 }
 
-// Drop is the number of packets that were discarded for a reason.
+// Drop is the number of packets that were discarded for one reason.
 type Drop struct {
 	Reason string
 	Count  uint64

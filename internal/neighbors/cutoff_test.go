@@ -13,19 +13,19 @@ func TestCutOff(t *testing.T) {
 		change func(*world)
 		want   bool
 	}{
-		{"all answer", []netip.Addr{b, c}, func(*world) {}, false},
-		{"none answers any more", []netip.Addr{b, c}, func(w *world) { w.down[b], w.down[c] = true, true }, true},
-		{"one still answers", []netip.Addr{b, c}, func(w *world) { w.down[c] = true }, false},
-		{"one that is not watched still answers", []netip.Addr{b, c, d}, func(w *world) { w.down[b], w.down[c] = true, true }, false},
+		{"all nodes answer", []netip.Addr{b, c}, func(*world) {}, false},
+		{"no node answers any more", []netip.Addr{b, c}, func(w *world) { w.down[b], w.down[c] = true, true }, true},
+		{"one node still answers", []netip.Addr{b, c}, func(w *world) { w.down[c] = true }, false},
+		{"an unwatched node still answers", []netip.Addr{b, c, d}, func(w *world) { w.down[b], w.down[c] = true, true }, false},
 		{"there is only one other node", []netip.Addr{b}, func(w *world) { w.down[b] = true }, false},
 		{"the other nodes have failed", []netip.Addr{b, c}, func(w *world) { w.down[b], w.down[c], w.heard = true, true, false }, false},
-		{"one answers again", []netip.Addr{b, c}, func(w *world) {
+		{"one node answers again", []netip.Addr{b, c}, func(w *world) {
 			w.down[b], w.down[c] = true, true
 			time.AfterFunc(time.Second, func() { w.set(0, func() { w.down[c] = false }) })
 		}, false},
 	} {
 		for _, interval := range []time.Duration{0, interval} {
-			t.Run(tc.name, func(t *testing.T) {
+			t.Run(tc.name+", interval "+interval.String(), func(t *testing.T) {
 				inWorld(t, interval, func(t *testing.T, w *world) {
 					w.Set(watched(tc.nodes...))
 					time.Sleep(time.Second)
@@ -39,8 +39,8 @@ func TestCutOff(t *testing.T) {
 	}
 }
 
-// The other nodes announce the addresses. If this node took them back because some of the others are gone, nobody would
-// answer for them.
+// While this node is cut off, the other nodes announce its addresses. If it took the addresses back because some of those nodes are gone,
+// clients would get no answer.
 func TestACutOffNodeNeedsAnAnswerToReturn(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set(watched(b, c))
@@ -59,10 +59,10 @@ func TestACutOffNodeNeedsAnAnswerToReturn(t *testing.T) {
 	})
 }
 
-// Each of two nodes in a network sees the other one fail. The one that still reaches a host takes over.
-func TestAHostTellsWhichOfTwoNodesIsCutOff(t *testing.T) {
+// In a network of two nodes, each node sees the other fail. The node that still reaches a third machine takes over.
+func TestAnswersFromAThirdMachineShowWhichOfTwoNodesIsCutOff(t *testing.T) {
 	for name, tc := range map[string]struct {
-		// first fails a while before the others.
+		// The addresses in first stop answering a while before the addresses in down.
 		first, down []netip.Addr
 		want        bool
 	}{
@@ -94,7 +94,7 @@ func TestAHostTellsWhichOfTwoNodesIsCutOff(t *testing.T) {
 	}
 }
 
-// Gossip uses the network, and is silent, too.
+// Gossip runs over the network that this node is cut off from, so gossip is silent, too.
 func TestAnswersInOtherNetworksShowThatThisNodeIsCutOff(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		second := netip.MustParsePrefix("192.168.40.0/24")

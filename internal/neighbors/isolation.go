@@ -6,18 +6,18 @@ import (
 )
 
 // If no node answers, either all of them have failed, or this node is cut off. This node can tell these cases apart only if it hears the
-// other nodes in another network. Otherwise, it takes the addresses of each speaker that gossip loses. It has to give the addresses back as
-// soon as the other nodes answer again: any further gratuitous ARP or NA from this node would break the connections of their clients.
+// other nodes in another network. Without such a network, it takes over whenever gossip loses contact with a speaker. It has to give the
+// addresses back as soon as the others answer again: any further gratuitous ARP or NA from this node would break the connections of their clients.
 
 const (
-	// announceTime is how long a speaker may send gratuitous ARP or NA for the addresses of a failed node. It sends them for 5 s, but may start
-	// late if the speaker first has to rejoin the network.
+	// announceTime is how long a speaker may send gratuitous ARP or NA for the addresses of a failed node. The speaker sends them for 5 s,
+	// but may start late if it first has to rejoin the network.
 	announceTime = 10 * time.Second
 	// rejoinTime is how long gossip may take to find a speaker again after its node answers.
 	rejoinTime = 10 * time.Second
 )
 
-// isolation holds the state of a silent node for the case that the local node, not the silent node, was cut off.
+// isolation holds the state of a silent node. It is needed for recovery if the node was silent only because this node was cut off.
 type isolation struct {
 	// together means that the node stopped answering at the same time as all others, and has not answered since.
 	together bool
@@ -46,8 +46,8 @@ func (o *node) isSilent(now time.Time) bool {
 }
 
 // isCutOff reports whether this node is cut off from the network: at least two nodes or hosts have stopped answering, and none still answers.
-// In addition, this node must have heard another node since then, by gossip or in another network. A single silent node is not enough: the fault
-// may be at that node. This node stays cut off until it gets an answer.
+// In addition, this node must have heard another node since they stopped, by gossip or in another network. A single silent node is not enough:
+// the fault may be at that node. This node stays cut off until it gets an answer.
 func (n *network) isCutOff(now time.Time, heard func() time.Time) bool {
 	silent, answering := 0, 0
 	for _, o := range n.nodes {
@@ -81,8 +81,8 @@ func (n *network) checkAlone(now time.Time) {
 	}
 }
 
-// mayReconnect reports whether a node may answer again at any moment, while this speaker still sends gratuitous ARP or NA for its
-// addresses. Rounds then follow without a pause, so that the speaker notices the answer before it sends the next frame. The nodes
+// mayReconnect reports whether a node may answer again at any moment, while this speaker still sends gratuitous ARP or NA for that
+// node's addresses. Rounds then follow without a pause, so that the speaker notices the answer before it sends the next frame. The nodes
 // may come back in different rounds, so the fast rounds continue for cutOffTime after the first answer.
 func (n *network) mayReconnect(now time.Time) bool {
 	for _, o := range n.nodes {

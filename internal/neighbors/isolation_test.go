@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// withoutSpeakers returns the nodes b and c, of which gossip has lost some.
+// withoutSpeakers returns the nodes b and c. Gossip has lost the speakers of the given nodes.
 func withoutSpeakers(gone ...netip.Addr) []Node {
 	nodes := []Node{{Network: lan, Addr: b, Watched: true}, {Network: lan, Addr: c, Watched: true}}
 	for i := range nodes {
@@ -16,19 +16,19 @@ func withoutSpeakers(gone ...netip.Addr) []Node {
 	return nodes
 }
 
-// Gossip loses the others one by one, so an isolation can end when it has lost any number of them. The nodes need not answer again at the same time.
+// Gossip loses the other nodes one by one, so any number of them may be lost when an isolation ends. The nodes may answer again at different times.
 func TestANodeNoticesTheEndOfItsIsolation(t *testing.T) {
 	for name, tc := range map[string]struct {
 		gone []netip.Addr
-		// lasts is how long the isolation lasts after gossip has lost these nodes. b answers later than c.
+		// lasts is how long the isolation lasts after gossip has lost the nodes in gone. later is how long b answers after c.
 		lasts, later time.Duration
 	}{
-		"gossip has lost both":                {gone: []netip.Addr{b, c}, lasts: 2 * time.Second},
-		"gossip has lost one":                 {gone: []netip.Addr{b}, lasts: 2 * time.Second},
-		"gossip has just lost one":            {gone: []netip.Addr{b}, lasts: interval + interval/5},
-		"the lost node answers a round later": {gone: []netip.Addr{b}, lasts: 2 * time.Second, later: interval / roundsPerInterval},
-		"the lost node answers later":         {gone: []netip.Addr{b}, lasts: 2 * time.Second, later: time.Second},
-		"the node with a speaker does later":  {gone: []netip.Addr{c}, lasts: 2 * time.Second, later: time.Second},
+		"gossip has lost both nodes":            {gone: []netip.Addr{b, c}, lasts: 2 * time.Second},
+		"gossip has lost one node":              {gone: []netip.Addr{b}, lasts: 2 * time.Second},
+		"gossip has just lost one node":         {gone: []netip.Addr{b}, lasts: interval + interval/5},
+		"the lost node answers a round later":   {gone: []netip.Addr{b}, lasts: 2 * time.Second, later: interval / roundsPerInterval},
+		"the lost node answers later":           {gone: []netip.Addr{b}, lasts: 2 * time.Second, later: time.Second},
+		"the node with a speaker answers later": {gone: []netip.Addr{c}, lasts: 2 * time.Second, later: time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for offset := range 10 {
@@ -51,11 +51,11 @@ func TestANodeNoticesTheEndOfItsIsolation(t *testing.T) {
 					}
 					w.set(0, func() {
 						if !w.reconnected || len(w.returned) > 0 {
-							t.Errorf("reconnected: %t; told %v that others have their addresses", w.reconnected, w.returned)
+							t.Errorf("reconnected: %t; Returned was called for %v", w.reconnected, w.returned)
 						}
 					})
 					if time.Sleep(rejoinTime + 2*interval); w.Reconnected(tc.gone[0]) {
-						t.Error("a speaker that gossip does not find again still counts")
+						t.Error("a speaker that gossip does not find again still counts as reconnected")
 					}
 				})
 			}
@@ -98,12 +98,12 @@ func TestANodeThatKeptItsAddressesWasNotIsolated(t *testing.T) {
 			w.Set(withoutSpeakers(b))
 			w.set(time.Second, func() { w.down[b], w.down[c] = true, true })
 		},
-		"the switch fails after a node did": func(w *world) {
+		"the switch fails after a node has failed": func(w *world) {
 			w.set(2*time.Second, func() { w.down[b] = true })
 			w.Set(withoutSpeakers(b))
 			w.set(time.Second, func() { w.down[c] = true })
 		},
-		"a node returns long after the switch": func(w *world) {
+		"a node returns long after the switch has recovered": func(w *world) {
 			w.set(time.Second, func() { w.down[b], w.down[c] = true, true })
 			w.set(time.Second, func() { w.down[c] = false })
 			w.Set(withoutSpeakers(b))

@@ -19,7 +19,7 @@ var (
 
 const interval = 50 * time.Millisecond
 
-// world is a network in memory with a running Watcher, in a synctest bubble.
+// world is an in-memory network with a running Watcher. It runs in a synctest bubble.
 type world struct {
 	*Watcher
 	random *rand.Rand
@@ -27,9 +27,9 @@ type world struct {
 	mu sync.Mutex
 	// down are the nodes that do not answer.
 	down map[netip.Addr]bool
-	// heard is whether this node hears others on another way.
+	// heard is true if this node hears other nodes by gossip.
 	heard bool
-	// loss is the probability that a packet gets lost, and jitter the longest delay of an answer.
+	// loss is the probability that a packet gets lost, and jitter is the longest delay of an answer.
 	loss        float64
 	jitter      time.Duration
 	duplicate   bool
@@ -72,7 +72,7 @@ func inWorld(t *testing.T, interval time.Duration, test func(t *testing.T, w *wo
 	})
 }
 
-// request answers for a node, some time later.
+// request simulates the answer of a node, after a random delay.
 func (w *world) request(a netip.Addr) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -106,7 +106,7 @@ func watched(nodes ...netip.Addr) []Node {
 
 func TestAFailedNodeIsNoticedWithinAFewIntervals(t *testing.T) {
 	for name, change := range map[string]func(*world){
-		"quiet network":           func(*world) {},
+		"no packet loss":          func(*world) {},
 		"every tenth packet lost": func(w *world) { w.loss = .1 },
 		"slow answers":            func(w *world) { w.jitter = 10 * time.Millisecond },
 		"duplicate packets":       func(w *world) { w.duplicate = true },
@@ -197,7 +197,7 @@ func TestNoNodeFailsInAnHourOfLostPackets(t *testing.T) {
 	}
 }
 
-// This speaker pings the node only from time to time. Another speaker notices the failure first.
+// This speaker pings the failing node only from time to time. Another speaker notices the failure first.
 func TestAFailureBeginsWhenTheNodeStopsAnswering(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set(watched(b, c, d))
@@ -234,7 +234,7 @@ func TestWithoutEvidenceNoNodeCountsAsFailed(t *testing.T) {
 			w.down[b] = true
 			time.AfterFunc(200*time.Millisecond, func() { w.set(0, func() { w.down[b] = false }) })
 		}},
-		"this is left to gossip":        {0, []netip.Addr{b, c}, func(w *world) { w.down[b] = true }},
+		"only gossip detects failures":  {0, []netip.Addr{b, c}, func(w *world) { w.down[b] = true }},
 		"the node is behind a firewall": {interval, []netip.Addr{b, c, d}, func(*world) {}},
 		"a short interruption of one node": {interval, []netip.Addr{b, c}, func(w *world) {
 			w.down[b] = true
@@ -255,7 +255,7 @@ func TestWithoutEvidenceNoNodeCountsAsFailed(t *testing.T) {
 	}
 }
 
-// Each of the two nodes may take the other one for dead. When they reach each other again, both have to give back what they took.
+// Each of the two nodes may consider the other dead. When they reach each other again, both have to give back the addresses that they took.
 func TestTheFailureOfTheOnlyOtherNodeIsNoticed(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set(watched(b, c))
@@ -268,12 +268,12 @@ func TestTheFailureOfTheOnlyOtherNodeIsNoticed(t *testing.T) {
 		}
 		w.set(5*interval, func() { w.down[b] = false })
 		if _, failed := w.Failed(b); failed || len(w.returned) > 0 {
-			t.Errorf("after its return: failed %t, told that others have its addresses %t", failed, len(w.returned) > 0)
+			t.Errorf("after the node's return: failed %t, Returned was called %t", failed, len(w.returned) > 0)
 		}
 	})
 }
 
-// If its speaker is gone as well, there are two signs that a node has failed.
+// If a node stops answering and its speaker is gone too, there are two signs that the node has failed.
 func TestANodeWithoutSpeakerNeedsNoWitness(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set([]Node{{Network: lan, Addr: b, Watched: true, SpeakerGone: true}})
@@ -287,7 +287,7 @@ func TestANodeWithoutSpeakerNeedsNoWitness(t *testing.T) {
 	})
 }
 
-// Gossip has noticed that its speaker is gone, and pings show whether the node still forwards packets.
+// Gossip has noticed that the node's speaker is gone, and pings show whether the node still forwards packets.
 func TestANodeWithoutSpeakerFailsAlsoIfOnlyGossipDetectsFailures(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		w.Set([]Node{{Network: lan, Addr: b, Watched: true, SpeakerGone: true}, {Network: lan, Addr: c, Watched: true}})
@@ -295,34 +295,34 @@ func TestANodeWithoutSpeakerFailsAlsoIfOnlyGossipDetectsFailures(t *testing.T) {
 		w.set(time.Second, func() { w.down[b], w.down[c] = true, true })
 		_, withoutSpeaker := w.Failed(b)
 		if _, withSpeaker := w.Failed(c); !withoutSpeaker || withSpeaker {
-			t.Errorf("failed: %t without a speaker, %t with one", withoutSpeaker, withSpeaker)
+			t.Errorf("failed: %t without a speaker, %t with a speaker", withoutSpeaker, withSpeaker)
 		}
 	})
 }
 
-// Its speaker has to learn that others have taken its addresses, before it takes them back.
+// Before a returning node takes its addresses back, its speaker has to learn that other nodes have taken them.
 func TestANodeThatReturnsIsToldBeforeItCounts(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set(watched(b, c))
 		time.Sleep(time.Second)
 		w.set(time.Second, func() { w.down[c] = true })
-		w.Set([]Node{{Network: lan, Addr: b, Watched: true}, {Network: lan, Addr: c, Watched: true, SpeakerGone: true}}) // gossip has noticed it, too
+		w.Set([]Node{{Network: lan, Addr: b, Watched: true}, {Network: lan, Addr: c, Watched: true, SpeakerGone: true}}) // gossip has noticed, too
 		w.set(time.Second, func() { w.down[c] = false })
 		var told []Node
 		w.set(0, func() { told = w.returned })
 		if _, failed := w.Failed(c); !failed || !slices.Equal(told, []Node{{Network: lan, Addr: c}}) {
-			t.Errorf("a second after it is back: failed %t, told %v", failed, told)
+			t.Errorf("a second after the node is back: failed %t, Returned was called for %v", failed, told)
 		}
 		w.Set(watched(b, c))
 		time.Sleep(returnTime)
 		if _, failed := w.Failed(c); failed {
-			t.Error("it still counts as failed")
+			t.Error("the node still counts as failed")
 		}
 		w.set(time.Second, func() { w.down[c] = true })
 		if _, failed := w.Failed(c); !failed {
 			t.Error("the next failure is not noticed")
 		}
-		w.Set(watched(b)) // its speaker has stopped to announce
+		w.Set(watched(b)) // the speaker on c has stopped announcing
 		w.Set(watched(b, c))
 		if _, failed := w.Failed(c); failed {
 			t.Error("a node that joins again counts as failed")
@@ -330,7 +330,7 @@ func TestANodeThatReturnsIsToldBeforeItCounts(t *testing.T) {
 	})
 }
 
-// A new firewall rule can stop all answers of a node that works, and a virtual machine can stop for a moment each time it is saved.
+// A new firewall rule can stop all answers from a working node, and a virtual machine can pause for a moment at each snapshot.
 func TestGossipHasTheLastWord(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set(watched(c, b))
@@ -346,7 +346,7 @@ func TestGossipHasTheLastWord(t *testing.T) {
 			t.Errorf("found %+v, want one false failure", w.Stats())
 		}
 		if _, failed := w.Failed(c); failed {
-			t.Error("the node still counts as failed, although gossip has it")
+			t.Error("the node still counts as failed, although gossip still lists it")
 		}
 		w.set(time.Second, func() { w.down[c] = false })
 		for range 10 {
@@ -354,9 +354,9 @@ func TestGossipHasTheLastWord(t *testing.T) {
 			w.set(time.Second, func() { w.down[c] = false })
 		}
 		if w.Stats().Failures != 1 {
-			t.Errorf("found %+v, want that short interruptions do not count for a minute", w.Stats())
+			t.Errorf("found %+v, want short interruptions to be ignored for a minute", w.Stats())
 		}
-		w.set(3*time.Second, func() { w.down[c] = true }) // it counts after a second, and is then longer than an interruption
+		w.set(3*time.Second, func() { w.down[c] = true }) // the failure counts after a second, and lasts too long to be a false failure
 		if _, failed := w.Failed(c); !failed {
 			t.Error("a long failure within that minute is not noticed")
 		}
@@ -369,9 +369,9 @@ func TestGossipHasTheLastWord(t *testing.T) {
 	})
 }
 
-// Gossip may need longer to notice a failure than it lasts.
+// A failure may end before gossip notices it.
 func TestEachFailureIsNoticed(t *testing.T) {
-	for name, nodes := range map[string][]Node{"of two nodes": watched(c, b), "of the only other node": watched(c)} {
+	for name, nodes := range map[string][]Node{"two other nodes": watched(c, b), "one other node": watched(c)} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, interval, func(t *testing.T, w *world) {
 				w.Set(nodes)
@@ -427,7 +427,7 @@ func TestLateRoundsDoNotCount(t *testing.T) {
 	}
 }
 
-// A virtual machine may be paused between two rounds. Others have then taken its addresses.
+// A virtual machine may be paused between two rounds. Other nodes take its addresses during the pause.
 func TestAProcessThatStoppedWasInterrupted(t *testing.T) {
 	for name, late := range map[string]time.Duration{"on time": -time.Millisecond, "stopped": time.Second} {
 		t.Run(name, func(t *testing.T) {
@@ -442,7 +442,7 @@ func TestAProcessThatStoppedWasInterrupted(t *testing.T) {
 	}
 }
 
-// Gossip knows each of the failures. Soon after it has the node again, an answer may get lost.
+// Gossip notices each failure. An answer may get lost soon after gossip lists the node again.
 func TestANodeThatFailsAgainAndAgainIsNoticedEachTime(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.set(0, func() { w.loss = .05 })

@@ -14,7 +14,7 @@ const (
 	// decisiveInPair replaces decisive in a network of two nodes, where no third node can answer. It is larger, so that
 	// the two nodes do not take each other's addresses when the switch fails for a moment.
 	decisiveInPair = 5 * decisive
-	// decisiveOnBond replaces decisive for a node with a bond, which may drop packets for 100 ms and more when one of its ports fails.
+	// decisiveOnBond replaces decisive for a node with a bond, because a bond may drop packets for 100 ms or more when one of its ports fails.
 	decisiveOnBond = 5 * decisive
 	// checkRounds is the number of consecutive rounds in which a suspected node gets a request.
 	checkRounds = 2 * decisive
@@ -24,7 +24,7 @@ const (
 	// This node is cut off from a network if the nodes there do not answer for cutOffTime and cutOffRounds.
 	cutOffTime   = 300 * time.Millisecond
 	cutOffRounds = 3
-	// returnTime is the time for which a node still counts as failed after it answers again. During this time, its
+	// returnTime is how long a node still counts as failed after it answers again. During this time, the node's
 	// speaker learns that other nodes have taken its addresses.
 	returnTime = 3 * time.Second
 	// confirmTime is how long gossip may take to notice that a node has failed. If gossip still lists the node after
@@ -33,14 +33,14 @@ const (
 	// interruption is the longest time for which a working node may be silent, for example during a snapshot of its
 	// virtual machine. A longer silence is a failure, even if gossip did not notice it.
 	interruption = time.Second
-	// After a false failure, a node must be silent for longer than interruption to count as failed again. Otherwise it would lose its addresses at
-	// each snapshot. This tolerance lasts for firstDoubt. Each further false failure doubles that time, up to longestDoubt.
+	// After a false failure, a node counts as failed again only if its silence is longer than [interruption]. Otherwise it would lose its addresses
+	// at each snapshot. This tolerance lasts for firstDoubt. Each further false failure doubles that time, up to longestDoubt.
 	firstDoubt   = time.Minute
 	longestDoubt = time.Hour
 	// hostInterval is the time between two requests to a host while the nodes answer.
 	hostInterval = 5 * time.Second
 	// suspectInterval limits how often this speaker asks the others to check a node that misses only some requests. After lastCall missed
-	// requests in a row, it ignores the limit, so that the others have time to refute the suspicion before the node counts as failed.
+	// requests in a row, the limit is ignored, so that the others have time to refute the suspicion before the node counts as failed.
 	suspectInterval = time.Second
 	lastCall        = decisive / 2
 )
@@ -84,16 +84,16 @@ type network struct {
 	unwatched []netip.Addr
 	// round counts the rounds.
 	round int
-	// suspects means that a node is suspected.
+	// suspects is true while at least one node is suspected.
 	suspects bool
-	// detects means that pings detect failed nodes. Otherwise, only gossip detects them.
+	// detects is true if pings detect failed nodes. Otherwise, only gossip detects them.
 	detects bool
 	// quiet means that no node answered in the last round. All nodes get a request in the next round.
 	quiet  bool
 	cutOff bool
 	// interrupted is the time of the last interruption: no node answered although all nodes got a request, or this process did not run.
 	interrupted time.Time
-	// alone is the end of the last round in which all nodes were silent. See isolation.go.
+	// alone is the end time of the last round in which all nodes were silent. See isolation.go.
 	alone time.Time
 }
 
@@ -109,8 +109,8 @@ type node struct {
 	unanswered, missed int
 	suspicion
 	isolation
-	// failed means that the node counts as failed. failedAt is the time of the failure. returned is the time of the
-	// first answer after the failure, or zero.
+	// failed means that the node counts as failed. failedAt is the time of the failure.
+	// returned is the time of the first answer after the failure, or zero.
 	failed             bool
 	failedAt, returned time.Time
 	doubt              doubt
@@ -128,7 +128,7 @@ type suspicion struct {
 	refute []func()
 }
 
-// doubt is the period after a false failure. During this period, a silence shorter than interruption does not count as a failure.
+// doubt is the period after a false failure. During this period, a silence shorter than [interruption] does not count as a failure.
 type doubt struct {
 	until  time.Time
 	length time.Duration
@@ -172,14 +172,14 @@ func (n *network) set(nodes []Node) {
 		}
 	}
 	for a, o := range before {
-		if o.Host && n.cutOff && len(nodes) > 0 && n.nodes[a] == nil { // the kernel has forgotten the host, because it does not answer
+		if o.Host && n.cutOff && len(nodes) > 0 && n.nodes[a] == nil { // the kernel has forgotten the host, which no longer answers
 			n.nodes[a] = o
 		}
 	}
 }
 
 // next begins a round and returns the addresses to ping: all nodes that are new, watched, suspected or failed. From time to time, one unwatched
-// node gets a request as well. While a node is suspected, that happens in every round, because an answer shows that the local link works.
+// node gets a request as well. While a node is suspected, every round includes an unwatched node: its answer shows that the local link works.
 // If no node answered in the last round, every node that has ever answered gets a request.
 func (n *network) next(now time.Time) []netip.Addr {
 	var out []netip.Addr
@@ -301,7 +301,7 @@ func (o *node) evaluateHost(began time.Time, late, quiet bool) {
 	}
 }
 
-// update updates the state of the node after a round, and returns what has changed, or 0. pair means that there is no third node that works.
+// update sets the state of the node after a round, and returns what has changed, or 0. pair means that there is no third node that works.
 func (o *node) update(began, now time.Time, pair bool) eventKind {
 	answers, enough := !o.answered.Before(began), decisive
 	if pair {
@@ -317,7 +317,7 @@ func (o *node) update(began, now time.Time, pair bool) eventKind {
 	case !o.failed && o.missed > 0 && (now.Sub(o.alerted) >= suspectInterval || o.missed == lastCall && o.refute == nil):
 		o.alerted, o.reported = now, true
 		return suspected
-	case o.failed && answers && pair: // each node took the addresses of the other one, and has to give them back
+	case o.failed && answers && pair: // both nodes took each other's addresses, and have to give them back
 		o.failed = false
 		if now.Sub(o.failedAt) < interruption {
 			o.doubt.start(now)
@@ -333,7 +333,7 @@ func (o *node) update(began, now time.Time, pair bool) eventKind {
 		o.failed, o.answered, o.silent = false, time.Time{}, time.Time{}
 		o.unanswered, o.missed, o.checks = 0, 0, 0
 		return restored
-	case o.failed && !o.returned.IsZero() && o.missed >= enough: // it has failed again
+	case o.failed && !o.returned.IsZero() && o.missed >= enough: // the node has failed again
 		o.failedAt, o.returned = now, time.Time{}
 	case o.failed && !o.returned.IsZero() && now.Sub(o.returned) >= returnTime:
 		o.failed = false
@@ -342,7 +342,7 @@ func (o *node) update(began, now time.Time, pair bool) eventKind {
 	return 0
 }
 
-// start begins a period of doubt. Each period is twice as long as the last, up to longestDoubt.
+// start begins a period of doubt. Each period is twice as long as the previous period, up to longestDoubt.
 func (d *doubt) start(now time.Time) {
 	d.length = min(max(2*d.length, firstDoubt), longestDoubt)
 	d.until = now.Add(d.length)

@@ -9,16 +9,16 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// forwardingTime is the time for which the port of a switch may drop all packets after its link is back: two forward delays (IEEE 802.1D-2004
+// forwardingTime is how long a switch port may drop all packets after its link is back: two forward delays (IEEE 802.1D-2004
 // section 17.14), plus a margin for the first answer to arrive.
 const forwardingTime = 35 * time.Second
 
-// port is the port of a switch that a link of this node is connected to.
+// port is the switch port that a link of this node is connected to.
 type port struct {
 	addrs []netip.Prefix
 	// answered means that another node or a host has answered pings through the port.
 	answered bool
-	// disconnected means that the link has no carrier. back is the time at which the carrier returned. It is zero unless the port counts as blocked.
+	// disconnected means that the link has no carrier. back is when the carrier returned; it is zero unless the port counts as blocked.
 	disconnected bool
 	back         time.Time
 }
@@ -26,13 +26,13 @@ type port struct {
 // ports are the ports of all links of this node that have or had carrier.
 type ports struct {
 	links map[string]*port // by name
-	// removed has the addresses that this node had until recently, each with the time of its removal.
+	// removed holds the addresses that this node had until recently, each with the time of its removal.
 	removed map[netip.Addr]time.Time
 	// changed signals that a port may no longer be blocked.
 	changed wake.Signal
 }
 
-// SetLinks sets the links that have carrier, with their addresses and the lengths of their prefixes.
+// SetLinks sets the links that have carrier, with their addresses and prefix lengths.
 func (w *Watcher) SetLinks(links map[string][]netip.Prefix) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -40,7 +40,7 @@ func (w *Watcher) SetLinks(links map[string][]netip.Prefix) {
 }
 
 // Blocked reports whether the port behind a link may still drop all packets: the link was disconnected, and no other node or host has answered pings
-// since the carrier returned. A port counts as blocked for at most forwardingTime, and only if a node or host has answered through it before.
+// since the carrier returned. A port counts as blocked for at most forwardingTime, and only if a node or host has ever answered through it.
 func (w *Watcher) Blocked(link string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -11,13 +11,13 @@ import (
 	"github.com/go-kit/log"
 )
 
-// cluster has a Watcher on each node of a network in memory, in a synctest bubble. Each packet takes a millisecond.
+// cluster has a Watcher on each node of an in-memory network. It runs in a synctest bubble. Each packet takes a millisecond.
 type cluster struct {
 	nodes    []netip.Addr
 	watchers map[netip.Addr]*Watcher
 
 	mu sync.Mutex
-	// silent has the nodes that get no answers from a node.
+	// silent maps a node to the nodes that get no answers from it.
 	silent map[netip.Addr][]netip.Addr
 }
 
@@ -89,7 +89,7 @@ func (c *cluster) silence(a netip.Addr, to []netip.Addr, after time.Duration) {
 	time.Sleep(after)
 }
 
-// failed returns the nodes on which another one counts as failed.
+// failed returns the nodes that count the given node as failed.
 func (c *cluster) failed(a netip.Addr) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(c.nodes), func(n netip.Addr) bool {
 		_, failed := c.watchers[n].Failed(a)
@@ -101,9 +101,9 @@ func (c *cluster) failed(a netip.Addr) []netip.Addr {
 func TestANodeThatAnswersAnotherOneHasNotFailed(t *testing.T) {
 	e, f := netip.MustParseAddr("192.168.20.5"), netip.MustParseAddr("192.168.20.6")
 	for name, silentFor := range map[string][]netip.Addr{
-		"the speaker that watches it gets no answer": {b},
-		"another speaker gets no answer":             {f},
-		"one speaker gets answers":                   {b, d, e},
+		"the watching speaker gets no answer":          {b},
+		"a speaker that does not watch gets no answer": {f},
+		"only one speaker gets answers":                {b, d, e},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, []netip.Addr{b, c, d, e, f}, func(t *testing.T, cluster *cluster) {
@@ -124,7 +124,7 @@ func TestANodeThatAnswersAnotherOneHasNotFailed(t *testing.T) {
 	}
 }
 
-// Without this, gossip alone would notice it, after seconds.
+// Otherwise, only gossip would notice the failure, seconds later.
 func TestANodeFailsWhileAPathToItIsBroken(t *testing.T) {
 	e := netip.MustParseAddr("192.168.20.5")
 	inCluster(t, []netip.Addr{b, c, d, e}, func(t *testing.T, cluster *cluster) {
@@ -132,12 +132,12 @@ func TestANodeFailsWhileAPathToItIsBroken(t *testing.T) {
 		cluster.silence(c, []netip.Addr{b}, time.Minute)
 		cluster.silence(c, others, time.Second/2)
 		if got := cluster.failed(c); !slices.Equal(got, others) {
-			t.Errorf("only %v notice it", got)
+			t.Errorf("only %v notice the failure", got)
 		}
 	})
 }
 
-// One speaker has lost a packet, and asked the others. Its answer has to reach a speaker that gets none at all.
+// One speaker loses a packet and asks the others to check the node. When it gets an answer again, it must tell a speaker that gets no answers.
 func TestASpeakerRefutesItsOwnSuspicion(t *testing.T) {
 	e := netip.MustParseAddr("192.168.20.5")
 	for lost := time.Millisecond; lost <= 2*interval; lost += 3 * time.Millisecond {

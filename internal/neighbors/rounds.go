@@ -19,7 +19,7 @@ type rounds struct {
 	due      time.Time
 	// began is the start time of the current round. It is zero during the pause between two rounds.
 	began time.Time
-	// skipPause means that the next round follows the current one immediately.
+	// skipPause means that the next round follows without a pause.
 	skipPause bool
 }
 
@@ -31,7 +31,7 @@ func (w *Watcher) startRounds(setTimer func(time.Duration), request func(netip.A
 	w.begin(time.Now())
 }
 
-// checkNow starts a round immediately, or after the current one.
+// checkNow starts a round immediately, or as soon as the current round ends.
 func (w *Watcher) checkNow() {
 	switch {
 	case w.request == nil:
@@ -48,7 +48,7 @@ func (w *Watcher) tick() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch now := time.Now(); {
-	case now.Before(w.due): // the timer was set again while it expired
+	case now.Before(w.due): // the timer was reset just as it expired
 	case w.began.IsZero():
 		w.checkPause(now)
 		w.begin(now)

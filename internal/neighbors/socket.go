@@ -22,7 +22,7 @@ type socket struct {
 	// id is in each request and its answer. Other processes on the node, such as ping, have other ids.
 	id              int
 	request, answer icmp.Type
-	// packet is the request.
+	// packet is the encoded echo request.
 	packet   []byte
 	protocol int // as in the IP header
 }

@@ -29,9 +29,9 @@ func newTimer() (timer, error) {
 
 func (t timer) close() { _ = t.file.Close() }
 
-// set lets the timer expire once, after the given time.
+// set makes the timer expire once, after the given time.
 func (t timer) set(after time.Duration) {
-	next := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(max(after, 1)))} // zero would stop it
+	next := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(max(after, 1)))} // zero would stop the timer
 	_ = t.conn.Control(func(fd uintptr) { _ = unix.TimerfdSettime(int(fd), 0, &next, nil) })
 }
 

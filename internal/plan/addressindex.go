@@ -38,14 +38,14 @@ func (x *AddressIndex) Set(key lb.ServiceKey, addrs []netip.Addr) {
 	}
 }
 
-// All yields the Services with addresses, in no order.
+// All yields the Services that have addresses, in no particular order.
 func (x *AddressIndex) All() iter.Seq2[lb.ServiceKey, []netip.Addr] { return maps.All(x.addresses) }
 
 // At returns the Services that have the given address.
 func (x *AddressIndex) At(a netip.Addr) []lb.ServiceKey { return x.services[a] }
 
-// Group returns the given Service and all Services that share an address with it, directly or through other Services,
-// sorted. Their owners must be elected together.
+// Group returns a sorted list of the given Service and all Services that share an address with it, directly or through other
+// Services. Their owners must be elected together.
 func (x *AddressIndex) Group(key lb.ServiceKey) []lb.ServiceKey {
 	group := []lb.ServiceKey{key}
 	if !x.shares(key) {

@@ -7,7 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Nodes without an endpoint drop the traffic that a route for many addresses brings.
+// Nodes without an endpoint drop the traffic that an aggregated route attracts.
 func TestExplainAggregation(t *testing.T) {
 	wide := lb.BGPAdvertisement{AggregationLength: 24}
 	const warning = "externalTrafficPolicy is Local, but BGPAdvertisement ad-0 only advertises 10.0.0.0/24: " +
@@ -27,8 +27,8 @@ func TestExplainAggregation(t *testing.T) {
 		{"host routes from all nodes together", true, []lb.BGPAdvertisement{wide, {Nodes: abc[:2]}, {Nodes: abc[2:]}}, ""},
 		{"a host route for another router", true, []lb.BGPAdvertisement{wide, {Peers: []lb.PeerName{"spine"}}}, warning},
 		{"a host route for the same router", true, []lb.BGPAdvertisement{wide, {Peers: []lb.PeerName{"tor"}}}, ""}, // spine has only IPv6
-		{"one node", true, []lb.BGPAdvertisement{{AggregationLength: 24, Nodes: abc[:1]}}, ""},
-		{"another pool", true, []lb.BGPAdvertisement{{AggregationLength: 24, Pools: []lb.PoolName{"green"}}}, ""},
+		{"an aggregated route from only one node", true, []lb.BGPAdvertisement{{AggregationLength: 24, Nodes: abc[:1]}}, ""},
+		{"an aggregated route for another pool", true, []lb.BGPAdvertisement{{AggregationLength: 24, Pools: []lb.PoolName{"green"}}}, ""},
 	} {
 		cluster := newBGPCluster()
 		cluster.svc.LocalTraffic = c.local

@@ -7,7 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Announcements holds the addresses that this node answers for, for all Services. It is not safe for concurrent use.
+// Announcements holds this node's layer 2 announcements for all Services. It is not safe for concurrent use.
 type Announcements struct {
 	byService map[lb.ServiceKey][]lb.Announcement
 	byAddress *mergedList[netip.Addr, lb.Announcement]
@@ -39,7 +39,7 @@ func (a *Announcements) Set(service lb.ServiceKey, announcements []lb.Announceme
 // List returns one announcement for each address, sorted. Later calls do not change the returned slice.
 func (a *Announcements) List() []lb.Announcement { return a.byAddress.sorted() }
 
-// mergeAnnouncements returns the announcement of an address that two Services share. It uses the links of both Services.
+// mergeAnnouncements returns the announcement of an address that two Services share. The result has the links of both Services.
 func mergeAnnouncements(a, b lb.Announcement) lb.Announcement {
 	if a.Links == nil || b.Links == nil {
 		return lb.Announcement{Address: a.Address}

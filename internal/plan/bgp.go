@@ -13,7 +13,7 @@ import (
 // marked routes still work (RFC 8326, section 4).
 const GracefulShutdown lb.Community = 65535 << 16
 
-// bgpPlanner decides about BGP on one node.
+// bgpPlanner decides what one node advertises over BGP.
 type bgpPlanner struct {
 	view *View
 	// byPool holds, for each pool, the advertisements that select this node.
@@ -55,7 +55,7 @@ func blocked(v *View) lb.BGPVerdict {
 	case i < 0:
 		return lb.BGPVerdict{}
 	case v.Nodes[i].NetworkUnavailable:
-		return notAdvertised(lb.NodeNetworkUnavailable, "the condition NetworkUnavailable of the node is True")
+		return notAdvertised(lb.NodeNetworkUnavailable, "the node's NetworkUnavailable condition is True")
 	case v.Nodes[i].Excluded && !v.IgnoreExcludeLabel && v.Draining:
 		return notAdvertised(lb.NodeLabeledExcludeBalancers, "the node has the exclude label: its routes are withdrawn after the drain time")
 	case v.Nodes[i].Excluded && !v.IgnoreExcludeLabel:
@@ -64,7 +64,7 @@ func blocked(v *View) lb.BGPVerdict {
 	return lb.BGPVerdict{}
 }
 
-// selectedPeers returns the peers that the advertisement selects, that have a session on this node, and that carry the IP family, sorted.
+// selectedPeers returns the advertisement's peers that have a session on this node and carry the IP family. The result is sorted.
 func selectedPeers(ad lb.BGPAdvertisement, v *View, family netip.Addr) []lb.PeerName {
 	var out []lb.PeerName
 	for _, p := range v.Config.Peers {
@@ -161,7 +161,7 @@ func notAdvertised(reason lb.Reason, message string) lb.BGPVerdict {
 }
 
 // conflict describes two advertisements that send the same route to the same peer with different attributes, such as localPref.
-// Package config rejects advertisements that always conflict. This check finds those that conflict only if both select the same Service.
+// Package config rejects advertisements that always conflict. This check finds conflicts that arise only when both select the same Service.
 func (p *bgpPlanner) conflict(svc lb.Service) string {
 	for _, addr := range svc.Addresses {
 		ads := p.matching(svc, addr)

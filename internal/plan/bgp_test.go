@@ -13,8 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// newBGPCluster returns a cluster, as node-a sees it, with a BGPAdvertisement and two peers: tor has an IPv4 session, spine
-// an IPv6 session.
+// newBGPCluster returns a cluster as node-a sees it. The cluster has a BGPAdvertisement and two peers: tor with an IPv4 session,
+// and spine with an IPv6 session.
 func newBGPCluster() *cluster {
 	c := newCluster()
 	c.view.Node = "node-a"
@@ -100,8 +100,8 @@ func TestBGPVerdict(t *testing.T) {
 	}{
 		{"an address is advertised to peers that carry its family", func(*cluster) {}, "10.0.0.1/32 to tor"},
 		{"a dual-stack Service has a route for each family", func(c *cluster) { c.svc.Addresses = addrs("10.0.0.1", "2001:db8::1") }, "10.0.0.1/32 to tor; 2001:db8::1/128 to spine"},
-		{"a dual-stack session carries both", func(c *cluster) { c.view.Config.Peers[0].DualStack = true }, "10.0.0.1/32 to spine,tor"},
-		{"an unnumbered session carries both", func(c *cluster) {
+		{"a dual-stack session carries both families", func(c *cluster) { c.view.Config.Peers[0].DualStack = true }, "10.0.0.1/32 to spine,tor"},
+		{"an unnumbered session carries both families", func(c *cluster) {
 			c.view.Config.Peers[1].Address, c.view.Config.Peers[1].Interface = netip.Addr{}, "eth1"
 			c.svc.Addresses = addrs("2001:db8::1")
 		}, "2001:db8::1/128 to spine,tor"},
@@ -159,7 +159,7 @@ func TestBGPVerdict(t *testing.T) {
 		}, "10.0.0.1/32 pref 1 to spine; 10.0.0.1/32 pref 2 to tor"},
 		{
 			"while the node has NetworkUnavailable", func(c *cluster) { c.node("node-a").NetworkUnavailable = true },
-			"nodeNetworkUnavailable: the condition NetworkUnavailable of the node is True",
+			"nodeNetworkUnavailable: the node's NetworkUnavailable condition is True",
 		},
 		{
 			"while the node has the exclude label", func(c *cluster) { c.node("node-a").Excluded = true },
@@ -208,7 +208,7 @@ func TestWeightsOfRoutes(t *testing.T) {
 	}{
 		{"all nodes are equal with externalTrafficPolicy Cluster", false, here(ready, ready), "10.0.0.1/32 weight 1 to tor"},
 		{"ready endpoints on the node count", true, here(ready, ready, failed, terminating), "10.0.0.1/32 weight 2 to tor"},
-		{"terminating endpoints count if no other is ready", true, here(terminating, terminating, failed), "10.0.0.1/32 weight 2 to tor"},
+		{"terminating endpoints count if no endpoint is ready", true, here(terminating, terminating, failed), "10.0.0.1/32 weight 2 to tor"},
 		{"endpoints of the other family do not count", true, append(here(ready), lb.Endpoint{Node: "node-a", Serving: true, IPv6: true}), "10.0.0.1/32 weight 1 to tor"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -229,18 +229,18 @@ func TestDrainingNodeAddsGracefulShutdown(t *testing.T) {
 	c.view.Draining = true
 	c.advertiseRoutes(lb.BGPAdvertisement{Attributes: lb.Attributes{Communities: []lb.Community{1<<16 | 2}}})
 	if got, want := describeBGP(c.bgp()), "10.0.0.1/32 1:2 to tor"; got != want {
-		t.Errorf("before it has the label: %q, want %q", got, want)
+		t.Errorf("before the node has the label: %q, want %q", got, want)
 	}
 	c.node("node-a").Excluded = true
 	why := "nodeLabeledExcludeBalancers: the node has the exclude label: its routes are withdrawn after the drain time"
 	if got, want := describeBGP(c.bgp()), why+"; 10.0.0.1/32 1:2 65535:0 to tor"; got != want {
-		t.Errorf("while it drains: %q, want %q", got, want)
+		t.Errorf("while the node drains: %q, want %q", got, want)
 	}
 	if got := c.view.Config.BGPAdvertisements[0].Attributes.Communities; !slices.Equal(got, []lb.Community{1<<16 | 2}) {
 		t.Errorf("the advertisement now has the communities %v", got)
 	}
 	c.node("node-a").NetworkUnavailable = true
-	if got, want := describeBGP(c.bgp()), "nodeNetworkUnavailable: the condition NetworkUnavailable of the node is True"; got != want {
+	if got, want := describeBGP(c.bgp()), "nodeNetworkUnavailable: the node's NetworkUnavailable condition is True"; got != want {
 		t.Errorf("when the network is unavailable: %q, want %q", got, want)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// cluster is three nodes with one Service.
+// cluster has three nodes and one Service.
 type cluster struct {
 	view      plan.View
 	svc       lb.Service
@@ -54,7 +54,7 @@ func (c *cluster) verdict(node lb.NodeName) lb.Layer2Verdict {
 	return layer2(plan.New(v), c.svc, c.endpoints)
 }
 
-// layer2 returns the verdict for a Service that shares no address, with endpoints of both families.
+// layer2 returns the verdict for a Service that shares no address. The Service gets endpoints of both families.
 func layer2(p *plan.Planner, svc lb.Service, endpoints []lb.Endpoint) lb.Layer2Verdict {
 	return p.Layer2([]plan.ServiceEndpoints{{Service: svc, Endpoints: dualStack(endpoints)}})[0]
 }

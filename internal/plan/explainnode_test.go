@@ -67,7 +67,7 @@ func TestExplainNodeHasNothingAgainstANodeThatAnnounces(t *testing.T) {
 	}
 }
 
-// linksOf returns links with which a node reports these networks.
+// linksOf returns the links of a node that reports the given networks.
 func linksOf(networks []lb.Network) []lb.Link {
 	var out []lb.Link
 	for _, n := range networks {

@@ -11,14 +11,14 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// A node, the endpoints or the routers have only one IP family. The address of this family must stay on its node. The other one must not be
-// announced where it cannot work.
+// A node, the endpoints or the routers have only one IP family. The address of this family must stay on its node. The address of the other
+// family must not be announced where it cannot work.
 func TestOneFamilyIsMissing(t *testing.T) {
 	both := networks("eth0 10.0.0.7/24", "eth0 2001:db8::7/64")
 	elsewhere := networks("eth1 10.0.0.7/24", "eth1 2001:db8::7/64")
 	for _, tc := range []struct {
 		where string
-		// remove leaves only one family: 0 is IPv4, and 1 is IPv6.
+		// remove removes one family. left is the family that remains: 0 is IPv4, and 1 is IPv6.
 		remove func(c *cluster, left int)
 		// owner is the node that should announce the address of the missing family over layer 2, or empty. route is true if this
 		// address should be advertised over BGP.
@@ -78,7 +78,7 @@ func TestOneFamilyIsMissing(t *testing.T) {
 	}
 }
 
-// wantSkipped checks what the condition Announced of the Service reports: the address that no node announces, and why.
+// wantSkipped checks what the Service's Announced condition reports: the address that no node announces, and why.
 func wantSkipped(t *testing.T, protocol string, got []lb.SkippedAddress, missing netip.Addr, isMissing bool) {
 	t.Helper()
 	right := len(got) == 0
@@ -86,7 +86,7 @@ func wantSkipped(t *testing.T, protocol string, got []lb.SkippedAddress, missing
 		right = len(got) == 1 && got[0].Address == missing && got[0].Reason != "" && got[0].Message != ""
 	}
 	if !right {
-		t.Errorf("over %s, the unannounced addresses are %+v, want %s: %t", protocol, got, missing, isMissing)
+		t.Errorf("over %s, the unannounced addresses are %+v; %s should be among them: %t", protocol, got, missing, isMissing)
 	}
 }
 

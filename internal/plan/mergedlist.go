@@ -7,7 +7,7 @@ import (
 )
 
 // mergedList is a sorted list to which Services add values. It merges values with the same key. When one Service
-// changes, the list merges only the keys of that Service again, and copies the other values.
+// changes, the list merges the values again only for the keys of that Service, and copies the other values.
 type mergedList[K comparable, V any] struct {
 	key     func(V) K
 	compare func(a, b K) int
@@ -39,7 +39,7 @@ func (l *mergedList[K, V]) add(service lb.ServiceKey, v *V) {
 	l.changed[k] = struct{}{}
 }
 
-// remove removes all values of the Service with that key.
+// remove removes all values that the Service has added under the key k.
 func (l *mergedList[K, V]) remove(service lb.ServiceKey, k K) {
 	l.values[k] = slices.DeleteFunc(l.values[k], func(v serviceValue[V]) bool { return v.service == service })
 	if len(l.values[k]) == 0 {

@@ -20,7 +20,7 @@ type Moves struct {
 	owners map[netip.Addr]lb.NodeName
 	// moves holds the current moves from and to this node.
 	moves map[netip.Addr]move
-	// gains are the addresses whose clients this node has redirected to itself, because the last owner failed or its drain time ended.
+	// gains has the addresses whose clients this node has redirected to itself, because the last owner failed or the drain time ended.
 	gains map[netip.Addr]gain
 	// taken has the addresses that this node took over in the last Update, with their last owners.
 	taken map[netip.Addr]lb.NodeName
@@ -43,11 +43,11 @@ type move struct {
 	absent bool
 }
 
-// recall is a period in which the last owner redirects all clients to itself. Some clients may still use the owner before
-// the last owner. The new owner may not know that node, so the last owner has to redirect these clients.
+// recall is a period in which the last owner redirects all clients to itself. Some clients may still use an even earlier
+// owner. The new owner may not know that earlier owner, so the last owner has to redirect these clients.
 type recall struct {
 	until time.Time
-	// failed is the node whose clients the last owner had redirected to itself (see gain). It is "" if the recall has another cause.
+	// failed names the node whose clients the last owner had redirected to itself (see gain). It is "" if the recall has another cause.
 	failed lb.NodeName
 }
 
@@ -66,14 +66,14 @@ const ProxyTime = 15 * time.Second
 // recallTime is long enough for the first two gratuitous frames.
 const recallTime = 300 * time.Millisecond
 
-// NewMoves returns the Moves of a node. owners holds the current owner of each address.
+// NewMoves returns the Moves of a node. The map holds the current owner of each address.
 func NewMoves(node lb.NodeName, owners map[netip.Addr]lb.NodeName) *Moves {
 	return &Moves{node: node, owners: owners, moves: map[netip.Addr]move{}, gains: map[netip.Addr]gain{}, taken: map[netip.Addr]lb.NodeName{}}
 }
 
 // Restarted must be called when a speaker has just started, because its node may have owned addresses before the restart.
-// For each address in announceable that another node owns, this node becomes the last owner. This affects only clients
-// that know the MAC address of this node. announceable must be sorted.
+// This node becomes the last owner of each listed address that another node owns. That affects only clients
+// that know the MAC address of this node. The list must be sorted.
 func (m *Moves) Restarted(announceable []lb.Announcement, now time.Time) {
 	m.announced = announceable
 	for _, an := range announceable {
@@ -171,8 +171,8 @@ func (m *Moves) gain(a netip.Addr, owner, from lb.NodeName, now time.Time) {
 	}
 }
 
-// recall returns how long the last owner of an address redirects all clients to itself. before is the previous move of the address. A node that
-// only answered on behalf of an absent owner has no clients to redirect.
+// recall returns how long the last owner of an address redirects all clients to itself. The parameter "before" is the previous move of the
+// address. A node that only answered on behalf of an absent owner has no clients to redirect.
 func (m *Moves) recall(a netip.Addr, owner lb.NodeName, before move, now time.Time) recall {
 	var r recall
 	if before.from != "" && before.from != owner && !before.absent {
@@ -258,7 +258,7 @@ func (m *Moves) Quiet(a netip.Addr) bool {
 // TakenFrom returns the last owner of an address that this node took over in the last Update, or "".
 func (m *Moves) TakenFrom(a netip.Addr) lb.NodeName { return m.taken[a] }
 
-// Next returns when this node has to answer in another role, or the zero time.
+// Next returns the next time at which this node has to change its role for an address, or the zero time if there is no move.
 func (m *Moves) Next(now time.Time) time.Time {
 	var next time.Time
 	add := func(at time.Time) {
@@ -277,7 +277,7 @@ func (m *Moves) Next(now time.Time) time.Time {
 	return next
 }
 
-// Announcements returns the addresses that this node answers for as the owner or as the last owner, sorted. owned must be sorted.
+// Announcements returns the addresses for which this node is the owner or the last owner, sorted. The given list must be sorted, too.
 func (m *Moves) Announcements(owned []lb.Announcement, now time.Time) []lb.Announcement {
 	before := m.announced
 	if m.announced = owned; len(m.moves) == 0 {

@@ -57,7 +57,7 @@ func TestWhyANodeLosesAnAddress(t *testing.T) {
 	}
 }
 
-// movingCluster has a speaker on each node, which all see the same. The election prefers node-b, then node-a, then node-c.
+// movingCluster has a speaker on each node, and all speakers have the same view. The election prefers node-b, then node-a, then node-c.
 type movingCluster struct {
 	*cluster
 	now   time.Time
@@ -73,7 +73,7 @@ func newMovingCluster() *movingCluster {
 	return c
 }
 
-// start starts the speaker of a node that knows the owners.
+// start starts the speaker of a node. A speaker that joins a running cluster knows the current owners.
 func (c *movingCluster) start(node lb.NodeName) {
 	owners := map[netip.Addr]lb.NodeName{}
 	if len(c.nodes) == len(abc) {
@@ -82,7 +82,7 @@ func (c *movingCluster) start(node lb.NodeName) {
 	c.nodes[node] = plan.NewMoves(node, owners)
 }
 
-// restart starts the speaker of a node again. It does not know what it did before.
+// restart starts the speaker of a node again. The new speaker does not know what the old speaker announced.
 func (c *movingCluster) restart(node lb.NodeName) {
 	c.start(node)
 	alone := *c.cluster
@@ -139,7 +139,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 	stop := func(n lb.NodeName) func(*movingCluster) {
 		return func(c *movingCluster) { c.view.Speakers = without(c.view.Speakers, n) }
 	}
-	// forwardOnly ends the speaker of a node that still forwards packets. works is false if the speaker hangs.
+	// forwardOnly stops the speaker of a node, while the node still forwards packets. The parameter "works" is false if the speaker hangs.
 	forwardOnly := func(n lb.NodeName, works bool) func(*movingCluster) {
 		return func(c *movingCluster) {
 			stop(n)(c)
@@ -179,22 +179,22 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 			{"back", time.Second, start("node-b"), "a: last owner, b: quiet owner"},
 			{"failed again", time.Second, stop("node-b"), "a: owner"},
 		},
-		"two nodes return: the clients that are still with the third one come back first": {
+		"two nodes return: the last owner first recalls the clients that still use node-c": {
 			{"at first", 0, stop("node-b"), "a: owner"},
 			{"both failed", time.Second, stop("node-a"), "c: owner"},
-			{"one is back", time.Second, start("node-a"), "a: quiet owner, c: last owner"},
+			{"node-a is back", time.Second, start("node-a"), "a: quiet owner, c: last owner"},
 			{"both are back", time.Second, start("node-b"), "a: owner, b: quiet owner"},
 			{"a second later", time.Second, nothing, "a: last owner, b: quiet owner"},
-			{"the third one fails", time.Second, stop("node-c"), "a: last owner, b: quiet owner"},
+			{"node-c fails", time.Second, stop("node-c"), "a: last owner, b: quiet owner"},
 		},
-		"a node fails, and the next owner is drained: it first completes its gratuitous frames": {
+		"a node fails, and the next owner is drained: that owner first finishes sending gratuitous frames": {
 			{"at first", 0, nothing, "b: owner"},
 			{"failed", time.Second, stop("node-b"), "a: owner"},
 			{"excluded", time.Second, exclude("node-a", true), "a: owner, c: quiet owner"},
 			{"a moment later", 3 * time.Second, nothing, "a: owner, c: quiet owner"},
 			{"five seconds after the failure", time.Second, nothing, "a: last owner, c: quiet owner"},
 		},
-		"the first pod on a node is ready, but kube-proxy may not forward to it yet": {
+		"the first pod on a node is ready, but kube-proxy may not forward to the pod yet": {
 			{"at first", 0, func(c *movingCluster) {
 				local(c)
 				c.endpoints = c.endpoints[:1]
@@ -226,7 +226,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 		"a speaker hangs for a moment": {
 			{"at first", 0, nothing, "b: owner"},
 			{"hangs", time.Second, forwardOnly("node-b", false), "a: quiet owner for b"},
-			{"goes on", time.Second, func(c *movingCluster) {
+			{"resumes", time.Second, func(c *movingCluster) {
 				c.view.Speakers, c.view.Forwarding = abc, nil
 				c.nodes["node-b"].Replaced(c.ownersWithout("node-b"))
 			}, "a: last owner, b: quiet owner"},
@@ -235,7 +235,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 			{"at first", 0, local, "b: owner"},
 			{"crashed", time.Second, forwardOnly("node-b", true), "a: quiet owner for b"},
 		},
-		"a speaker restarts, and traffic is local to its node: another node answers for it": {
+		"a speaker restarts, and its node has the only local endpoint: another node answers on its behalf": {
 			{"at first", 0, func(c *movingCluster) {
 				local(c)
 				c.endpoints = c.endpoints[1:]
@@ -245,7 +245,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 				c.view.Forwarding = nil
 				start("node-b")(c)
 			}, "b: owner"},
-			{"stopped again, and then its node", time.Second, stop("node-b"), ""},
+			{"the speaker and its node stop", time.Second, stop("node-b"), ""},
 		},
 		"a speaker hangs, and traffic is local: the pods of its node may hang, too": {
 			{"at first", 0, local, "b: owner"},
@@ -269,9 +269,9 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 				}
 			}, "b: owner"},
 			{"selects another node", time.Second, func(c *movingCluster) { c.advertise(lb.L2Advertisement{Nodes: abc[:1]}) }, "a: quiet owner, b: last owner"},
-			{"selects the first one again", time.Second, func(c *movingCluster) { c.advertise(lb.L2Advertisement{}) }, "a: last owner, b: quiet owner"},
+			{"selects all nodes again", time.Second, func(c *movingCluster) { c.advertise(lb.L2Advertisement{}) }, "a: last owner, b: quiet owner"},
 		},
-		"a speaker stops, and then its node": {
+		"a speaker stops, and then its node stops": {
 			{"at first", 0, nothing, "b: owner"},
 			{"stopped", time.Second, forwardOnly("node-b", true), "a: quiet owner for b"},
 			{"node down", time.Second, func(c *movingCluster) { c.view.Forwarding = nil }, "a: owner"},
@@ -313,7 +313,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
 			{"without drain time", time.Second, func(c *movingCluster) { c.advertise(lb.L2Advertisement{DrainTime: new(time.Duration)}) }, "a: owner"},
 		},
-		"an L2Advertisement without drain time": {
+		"one of two L2Advertisements has the drain time 0": {
 			{"at first", 0, func(c *movingCluster) {
 				c.advertise(lb.L2Advertisement{}, lb.L2Advertisement{DrainTime: new(time.Duration)})
 			}, "b: owner"},
@@ -332,7 +332,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 	}
 }
 
-// Both have announced the address, and each may have clients. None of them may be drawn to the other node.
+// Both nodes have announced the address, and each may have clients. No client must be redirected to the other node.
 func TestNodesThatLostSightOfEachOtherKeepTheirClients(t *testing.T) {
 	c := newMovingCluster()
 	pair := abc[:2]
@@ -368,7 +368,7 @@ func TestANodeThatWasAloneDrawsNoClientsOfAnAbsentOwner(t *testing.T) {
 	}
 }
 
-// An isolated node that ranks last takes an address from the node that ranks second, which has never had its clients.
+// The last-ranked node is isolated, and takes an address from the second-ranked node. The second-ranked node never had the clients.
 func TestAnIsolatedNodeDrawsNoClientsAfterItsReturn(t *testing.T) {
 	only := func(nodes ...lb.NodeName) []lb.NodeName { return nodes }
 	for name, tc := range map[string]struct {
@@ -396,7 +396,7 @@ func TestAnIsolatedNodeDrawsNoClientsAfterItsReturn(t *testing.T) {
 	}
 }
 
-// After any history, the owner draws all clients to itself, or its last owner still serves them. No other node answers.
+// After any sequence of changes, the owner redirects all clients to itself, or the last owner still serves them. No other node answers.
 func TestEveryClientIsServedWhileAddressesMove(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	for range 300 {

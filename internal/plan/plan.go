@@ -1,4 +1,4 @@
-// Package plan decides what a node announces and, if it does not announce a Service, why. Every speaker decides for
+// Package plan decides what a node announces, and explains why a Service is not announced. Every speaker decides for
 // itself. The speakers agree because they use the same data.
 package plan
 
@@ -16,8 +16,8 @@ type View struct {
 	Node   lb.NodeName
 	Config lb.Config
 	Nodes  []lb.Node
-	// Speakers are the nodes with a live speaker that has a plan and a usable link. Nil means that gossip is off; then
-	// every Node counts.
+	// Speakers are the nodes with a live speaker that has a plan and a usable link. Nil means that gossip is off, and
+	// that every Node counts as having a speaker.
 	Speakers []lb.NodeName
 	// Forwarding has the nodes that had a speaker until a moment ago, and still forward packets. The value is false if
 	// the speaker hangs, because the node's pods may then hang too. A listed node may still have a working speaker: gossip
@@ -66,8 +66,8 @@ func (v *View) blocker(n lb.Node) lb.Reason {
 }
 
 // PoolOf returns the pool that contains an address of a Service. After a pool was split, the two addresses of a Service may
-// be in different pools. If no pool contains the address, PoolOf returns svc.Pool, which may be empty. The address then stays
-// announced, because its range may be moving to another pool. The controller decides when the Service loses the address.
+// be in different pools. If no pool contains the address, PoolOf returns svc.Pool, which may be empty. With svc.Pool set, the address
+// stays announced, because its range may be moving to another pool. The controller decides when the Service loses the address.
 func (v *View) PoolOf(svc lb.Service, a netip.Addr) lb.PoolName {
 	for _, pool := range v.Config.Pools {
 		if slices.ContainsFunc(pool.Ranges, func(r lb.Range) bool { return r.Contains(a) }) {

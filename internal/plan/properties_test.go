@@ -46,7 +46,7 @@ func randomCluster(r *rand.Rand) randomized {
 	return c
 }
 
-// randomReports returns what speakers report. Either all of them report their networks, or none, as with MetalLB.
+// randomReports returns what speakers report. Either all speakers report their networks, or none does, as with MetalLB.
 func randomReports(r *rand.Rand, nodes []lb.Node) map[lb.NodeName]plan.Report {
 	out, known := map[lb.NodeName]plan.Report{}, r.IntN(3) > 0
 	for _, n := range nodes {
@@ -123,7 +123,7 @@ func (c randomized) verdicts(svc lb.Service) map[lb.NodeName]lb.Layer2Verdict {
 	return out
 }
 
-// owners returns the nodes that consider themselves the owner of an address, including one without a usable link.
+// owners returns the nodes that consider themselves the owner of an address, even if they have no usable link.
 func owners(verdicts map[lb.NodeName]lb.Layer2Verdict, a netip.Addr) []lb.NodeName {
 	var out []lb.NodeName
 	for n, v := range verdicts {

@@ -60,7 +60,7 @@ func (r *Routes) Sessions(peers []lb.Peer) []lb.Session {
 	return out
 }
 
-// mergeRoutes merges two routes to the same prefix, which come from different Services or advertisements. The result has
+// mergeRoutes merges two routes that have the same prefix and come from different Services or advertisements. The result has
 // the communities of both, and the higher weight. For the other attributes, it takes the values that a router would prefer
 // (RFC 4271, section 9.1.2): the highest LOCAL_PREF, the shortest path, the lowest MED. A missing MED counts as the lowest.
 func mergeRoutes(a, b lb.Route) lb.Route {

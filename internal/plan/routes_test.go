@@ -56,7 +56,7 @@ func TestRoutesOfServicesAreMerged(t *testing.T) {
 		{"one Service has two routes for one prefix", func() {
 			r.Set(named("a"), []lb.AdvertisedRoute{advertised(net, community(1), "tor"), advertised(net, community(2), "tor")})
 		}, map[lb.PeerName][]string{"spine": {}, "tor": {"10.0.0.0/24 0:1 0:2"}}},
-		{"it is deleted", func() { r.Set(named("a"), nil) }, map[lb.PeerName][]string{"spine": {}, "tor": {}}},
+		{"the Service with two routes is deleted", func() { r.Set(named("a"), nil) }, map[lb.PeerName][]string{"spine": {}, "tor": {}}},
 	} {
 		step.do()
 		if diff := cmp.Diff(step.want, routesByPeer(r.Sessions(peers))); diff != "" {
@@ -73,9 +73,9 @@ func TestMergedRouteHasThePreferredAttributes(t *testing.T) {
 		want string
 	}{
 		"the highest localPref":         {lb.Attributes{LocalPref: 100}, lb.Attributes{LocalPref: 200}, "pref 200"},
-		"a localPref over none":         {lb.Attributes{LocalPref: 50}, lb.Attributes{}, "pref 50"},
+		"a localPref wins over none":    {lb.Attributes{LocalPref: 50}, lb.Attributes{}, "pref 50"},
 		"the lowest MED":                {lb.Attributes{MED: &low}, lb.Attributes{MED: &high}, "med 5"},
-		"no MED over any":               {lb.Attributes{MED: &low}, lb.Attributes{}, ""},
+		"a missing MED wins":            {lb.Attributes{MED: &low}, lb.Attributes{}, ""},
 		"the fewest prepended ASNs":     {lb.Attributes{Prepend: 3}, lb.Attributes{Prepend: 2}, "prepend 2"},
 		"the highest weight":            {lb.Attributes{Weight: 2}, lb.Attributes{Weight: 3}, "weight 3"},
 		"the large communities of both": {lb.Attributes{LargeCommunities: large(2)}, lb.Attributes{LargeCommunities: large(1)}, "large:1:0:0 large:2:0:0"},
@@ -155,28 +155,28 @@ func on(addr string, links ...string) lb.Announcement {
 
 func TestSharedAddressIsAnnouncedOnTheLinksOfBoth(t *testing.T) {
 	for name, tc := range map[string]struct{ a, b, want lb.Announcement }{
-		"the same links":      {on("192.0.2.1", "eth0"), on("192.0.2.1", "eth0"), on("192.0.2.1", "eth0")},
-		"other links":         {on("192.0.2.1", "eth1"), on("192.0.2.1", "eth0", "eth2"), on("192.0.2.1", "eth0", "eth1", "eth2")},
-		"all links and some":  {on("192.0.2.1"), on("192.0.2.1", "eth0"), on("192.0.2.1")},
-		"some links and all":  {on("192.0.2.1", "eth0"), on("192.0.2.1"), on("192.0.2.1")},
-		"all links, and both": {on("192.0.2.1"), on("192.0.2.1"), on("192.0.2.1")},
+		"the same links":     {on("192.0.2.1", "eth0"), on("192.0.2.1", "eth0"), on("192.0.2.1", "eth0")},
+		"different links":    {on("192.0.2.1", "eth1"), on("192.0.2.1", "eth0", "eth2"), on("192.0.2.1", "eth0", "eth1", "eth2")},
+		"all links and some": {on("192.0.2.1"), on("192.0.2.1", "eth0"), on("192.0.2.1")},
+		"some links and all": {on("192.0.2.1", "eth0"), on("192.0.2.1"), on("192.0.2.1")},
+		"all links for both": {on("192.0.2.1"), on("192.0.2.1"), on("192.0.2.1")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := plan.NewAnnouncements()
 			a.Set(named("a"), []lb.Announcement{tc.a})
 			a.Set(named("b"), []lb.Announcement{tc.b, on("192.0.2.2")})
 			if diff := cmp.Diff([]lb.Announcement{tc.want, on("192.0.2.2")}, a.List(), cmp.Comparer(lb.Announcement.Equal)); diff != "" {
-				t.Errorf("announcements of both (-want +got):\n%s", diff)
+				t.Errorf("announcements of both Services (-want +got):\n%s", diff)
 			}
 			a.Set(named("b"), nil)
 			if diff := cmp.Diff([]lb.Announcement{tc.a}, a.List(), cmp.Comparer(lb.Announcement.Equal)); diff != "" {
-				t.Errorf("announcements of the first (-want +got):\n%s", diff)
+				t.Errorf("announcements of the first Service (-want +got):\n%s", diff)
 			}
 		})
 	}
 }
 
-// largeRoutes returns 10,000 Services that are advertised to two peers.
+// largeRoutes returns the routes of 10,000 Services, each advertised to two peers.
 func largeRoutes() (*plan.Routes, []lb.Peer, func(i int) lb.ServiceKey, func(i int) []lb.AdvertisedRoute) {
 	key := func(i int) lb.ServiceKey { return named(fmt.Sprintf("service-%d", i)) }
 	routes := func(i int) []lb.AdvertisedRoute {

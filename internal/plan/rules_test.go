@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -9,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// rule is a change to the default cluster, with what the three nodes then decide.
+// rule holds a change to the default cluster, and the verdicts of the three nodes after that change.
 type rule struct {
 	name   string
 	change func(*cluster)
@@ -34,7 +35,7 @@ func onAll(verdict string) []string {
 	return []string{"node-a " + verdict, "node-b " + verdict, "node-c " + verdict}
 }
 
-// ownedBy returns the verdicts if one node announces 10.0.0.1.
+// ownedBy returns the verdicts of all three nodes when the given node announces 10.0.0.1.
 func ownedBy(owner string) []string {
 	out := onAll("notOwner: node " + owner + " announces the Service")
 	out[owner[len(owner)-1]-'a'] = owner + " announces 10.0.0.1 on all links"
@@ -65,14 +66,14 @@ func TestOwnerOfAService(t *testing.T) {
 			ownedBy("node-b"),
 		},
 		{
-			"an address in no pool is announced as one of the recorded pool", func(c *cluster) { c.view.Config.Pools = nil },
+			"an address in no pool is announced as part of the pool that the Service records", func(c *cluster) { c.view.Config.Pools = nil },
 			ownedBy("node-b"),
 		},
-		{"but not if the Service does not record its pool", func(c *cluster) {
+		{"an address in no pool is not announced if the Service records no pool", func(c *cluster) {
 			c.view.Config.Pools, c.svc.Pool = nil, ""
 		}, onAll("noMatchingPool: 10.0.0.1 is in no pool")},
 		{
-			"the pool that contains the address counts, not the recorded one", func(c *cluster) { c.svc.Pool = "gone" },
+			"the pool that contains the address counts, not the recorded pool", func(c *cluster) { c.svc.Pool = "gone" },
 			ownedBy("node-b"),
 		},
 		{
@@ -83,7 +84,7 @@ func TestOwnerOfAService(t *testing.T) {
 			c.view.Config.L2Advertisements[0].Pools = []lb.PoolName{"green"}
 		}, onAll("noMatchingAdvertisement: no L2Advertisement selects the pool, the Service and this node")},
 		{
-			"the first address decides the owner of both", func(c *cluster) { c.svc.Addresses = addrs("10.0.0.1", "2001:db8::1") },
+			"the first address decides the owner of both addresses", func(c *cluster) { c.svc.Addresses = addrs("10.0.0.1", "2001:db8::1") },
 			[]string{
 				"node-a notOwner: node node-b announces the Service",
 				"node-b announces 10.0.0.1 on all links and 2001:db8::1 on all links",
@@ -103,7 +104,7 @@ func TestCandidates(t *testing.T) {
 			"a node with the exclude label is no candidate", func(c *cluster) { c.node("node-b").Excluded = true },
 			ownedBy("node-a"),
 		},
-		{"unless the label is ignored", func(c *cluster) {
+		{"a node with the exclude label is a candidate if the label is ignored", func(c *cluster) {
 			c.node("node-b").Excluded, c.view.IgnoreExcludeLabel = true, true
 		}, ownedBy("node-b")},
 		{
@@ -115,8 +116,8 @@ func TestCandidates(t *testing.T) {
 			ownedBy("node-b"),
 		},
 		{
-			"a speaker without a Node object is no candidate", func(c *cluster) { c.view.Nodes = c.view.Nodes[1:2] },
-			ownedBy("node-b"),
+			"a speaker without a Node object is no candidate", func(c *cluster) { c.view.Nodes = slices.Delete(c.view.Nodes, 1, 2) },
+			ownedBy("node-a"),
 		},
 		{
 			"without live speakers there is no candidate", func(c *cluster) { c.view.Speakers = []lb.NodeName{} },
@@ -144,7 +145,7 @@ func TestCandidates(t *testing.T) {
 			c.svc.LocalTraffic = true
 			c.endpoints = append(c.endpoints, lb.Endpoint{Node: "node-b"})
 		}, ownedBy("node-c")},
-		{"with externalTrafficPolicy Local, the first node with an endpoint announces", func(c *cluster) {
+		{"with externalTrafficPolicy Local, the highest-ranked node with an endpoint announces", func(c *cluster) {
 			c.svc.LocalTraffic = true
 			c.endpoints = append(c.endpoints, lb.Endpoint{Node: "node-a", Serving: true})
 		}, ownedBy("node-a")},
@@ -177,7 +178,7 @@ func TestPreferredNodes(t *testing.T) {
 		{"weights add up", func(c *cluster) {
 			c.advertise(lb.L2Advertisement{Preferences: []lb.Preference{prefer(50, "node-a"), prefer(60, "node-c"), prefer(11, "node-a", "node-b")}})
 		}, ownedBy("node-a")},
-		{"weights add up over L2Advertisements", func(c *cluster) {
+		{"weights add up across L2Advertisements", func(c *cluster) {
 			c.advertise(
 				lb.L2Advertisement{Preferences: []lb.Preference{prefer(60, "node-c")}},
 				lb.L2Advertisement{Preferences: []lb.Preference{prefer(50, "node-a")}},
@@ -222,7 +223,7 @@ func TestServiceSelectors(t *testing.T) {
 		{"a Service with matching labels is announced", func(c *cluster) {
 			c.advertise(lb.L2Advertisement{ServiceSelectors: selecting("tier=back", "tier=front")})
 		}, ownedBy("node-b")},
-		{"other Services are not announced", func(c *cluster) {
+		{"a Service without matching labels is not announced", func(c *cluster) {
 			c.advertise(lb.L2Advertisement{ServiceSelectors: selecting("tier=back")})
 		}, onAll(nothing)},
 		{"an L2Advertisement for other Services adds no candidates", func(c *cluster) {
@@ -232,11 +233,11 @@ func TestServiceSelectors(t *testing.T) {
 			c.svc.Request.SharingKey, c.svc.Request.HasSharingKey = "key", true
 			c.advertise(lb.L2Advertisement{ServiceSelectors: selecting("tier=front")})
 		}, onAll(ambiguous)},
-		{"even if the key is empty", func(c *cluster) {
+		{"a Service with an empty sharing key cannot be selected by its labels", func(c *cluster) {
 			c.svc.Request.HasSharingKey = true
 			c.advertise(lb.L2Advertisement{ServiceSelectors: selecting("tier=front")})
 		}, onAll(ambiguous)},
-		{"even if another L2Advertisement has no serviceSelectors", func(c *cluster) {
+		{"serviceSelectors prevent sharing even if a second L2Advertisement has none", func(c *cluster) {
 			c.svc.Request.HasSharingKey = true
 			c.advertise(lb.L2Advertisement{}, lb.L2Advertisement{ServiceSelectors: selecting("tier=front")})
 		}, onAll(ambiguous)},
@@ -256,13 +257,13 @@ func TestLinks(t *testing.T) {
 		{"only the named links are used", func(c *cluster) {
 			c.advertise(lb.L2Advertisement{Links: []string{"eth1"}})
 		}, on("announces 10.0.0.1 on eth1")},
-		{"without named links, those without an address do not count if another one is in the network", func(c *cluster) {
+		{"an unnamed link without an address does not count if another link is in the network", func(c *cluster) {
 			c.view.Links = append(c.view.Links, lb.Link{Name: "lan", ARP: true, Addrs: prefixes("10.0.0.9/24")}, lb.Link{Name: "storage", ARP: true, Addrs: prefixes("192.168.7.9/24")})
 		}, on("announces 10.0.0.1 on lan,storage")},
-		{"a link without an address counts if no other one is in the network", func(c *cluster) {
+		{"a link without an address counts if no other link is in the network", func(c *cluster) {
 			c.view.Links = append(c.view.Links, lb.Link{Name: "storage", ARP: true, Addrs: prefixes("192.168.7.9/24")})
 		}, on("announces 10.0.0.1 on all links")},
-		{"also if it is named", func(c *cluster) {
+		{"a link without an address counts if the L2Advertisement names it", func(c *cluster) {
 			c.view.Links = append(c.view.Links, lb.Link{Name: "lan", ARP: true, Addrs: prefixes("10.0.0.9/24")})
 			c.advertise(lb.L2Advertisement{Links: []string{"eth0", "lan"}})
 		}, on("announces 10.0.0.1 on eth0,lan")},
@@ -300,7 +301,7 @@ func TestLinks(t *testing.T) {
 			c.report("node-b", plan.Report{Networks: networks("eth0 0.0.0.0/0")})
 			c.advertise(lb.L2Advertisement{Links: []string{"eth1"}}, lb.L2Advertisement{})
 		}, on("announces 10.0.0.1 on all links")},
-		{"if all nodes lack the link, the owner reports it", func(c *cluster) {
+		{"if all nodes lack the link, the owner reports the missing link", func(c *cluster) {
 			for _, n := range abc {
 				c.report(n, plan.Report{Networks: networks("eth0 0.0.0.0/0")})
 			}

@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// sharing returns a Service with a sharing key and endpoints on the nodes. The one created first is the oldest.
+// sharing returns a Service that has a sharing key, and endpoints on the given nodes. A lower creation time makes the Service older.
 func sharing(name string, created int, addresses []netip.Addr, nodes ...lb.NodeName) plan.ServiceEndpoints {
 	s := plan.ServiceEndpoints{Service: lb.Service{
 		Key:       lb.ServiceKey{Namespace: "default", Name: name},
@@ -33,7 +33,7 @@ func local(s plan.ServiceEndpoints) plan.ServiceEndpoints {
 	return s
 }
 
-// announced returns for each address the nodes that announce it, and for which Service.
+// announced returns, for each address, which nodes announce it for which Services.
 func announced(view plan.View, group []plan.ServiceEndpoints) map[string][]string {
 	out := map[string][]string{}
 	for _, n := range view.Nodes {
@@ -62,7 +62,7 @@ func TestSharedAddressesHaveOneOwner(t *testing.T) {
 			map[string][]string{"2001:db8::5": {"node-a for six"}},
 		},
 		{
-			"two Services: the first address of the oldest decides",
+			"two Services: the first address of the older Service decides",
 			[]plan.ServiceEndpoints{sharing("both", 1, both, "node-a"), sharing("six", 2, six, "node-a")},
 			map[string][]string{"10.0.0.1": {"node-b for both"}, "2001:db8::5": {"node-b for both", "node-b for six"}},
 		},
@@ -77,7 +77,7 @@ func TestSharedAddressesHaveOneOwner(t *testing.T) {
 			map[string][]string{"10.0.0.1": {"node-b for both", "node-b for htob"}, "2001:db8::5": {"node-b for both", "node-b for htob"}},
 		},
 		{
-			"Services that share indirectly have one owner, too",
+			"Services that are linked through a third Service have one owner",
 			[]plan.ServiceEndpoints{sharing("x", 1, addrs("10.0.0.2", "2001:db8::5"), "node-a"), sharing("y", 2, both, "node-a"), sharing("z", 3, four, "node-a")},
 			map[string][]string{"10.0.0.2": {"node-b for x"}, "2001:db8::5": {"node-b for x", "node-b for y"}, "10.0.0.1": {"node-b for y", "node-b for z"}},
 		},
@@ -87,17 +87,17 @@ func TestSharedAddressesHaveOneOwner(t *testing.T) {
 			map[string][]string{"2001:db8::5": {"node-b for six"}},
 		},
 		{
-			"with externalTrafficPolicy Local, a node with endpoints of all Services",
+			"with externalTrafficPolicy Local, a node with endpoints of all Services wins",
 			[]plan.ServiceEndpoints{local(sharing("tcp", 1, four, "node-b", "node-c")), local(sharing("udp", 2, four, "node-a", "node-c"))},
 			map[string][]string{"10.0.0.1": {"node-c for tcp", "node-c for udp"}},
 		},
 		{
-			"with externalTrafficPolicy Local, else a node with endpoints of the most Services",
+			"with externalTrafficPolicy Local, the node with endpoints of the most Services wins",
 			[]plan.ServiceEndpoints{local(sharing("tcp", 1, four, "node-a")), local(sharing("udp", 2, four, "node-a")), local(sharing("web", 3, four, "node-b"))},
 			map[string][]string{"10.0.0.1": {"node-a for tcp", "node-a for udp"}},
 		},
 		{
-			"with externalTrafficPolicy Local, else the node with the lowest hash",
+			"with externalTrafficPolicy Local, the lowest hash wins if the nodes serve equally many Services",
 			[]plan.ServiceEndpoints{local(sharing("tcp", 1, four, "node-a")), local(sharing("udp", 2, four, "node-b"))},
 			map[string][]string{"10.0.0.1": {"node-b for udp"}},
 		},

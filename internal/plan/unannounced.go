@@ -69,7 +69,7 @@ type explanation struct {
 	configured bool
 	// nodes lists the nodes that can announce the Service if they have endpoints, sorted. The list is empty if Reason is set.
 	nodes []lb.NodeName
-	// failure returns the message for the case that the given nodes could announce the Service, but do not.
+	// failure returns the message to use if the given nodes could announce the Service, but do not.
 	failure func([]lb.NodeName) string
 }
 
@@ -105,7 +105,7 @@ func (e explanation) withEndpoints(svc lb.Service, endpoints []lb.Endpoint) expl
 		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n lb.NodeName) bool { return !contains(serving, n) })
 	}
 	if len(nodes) == 0 {
-		return because(lb.NoLocalEndpoints, "externalTrafficPolicy is Local, and no ready endpoint is on %s", lb.JoinNames(e.nodes))
+		return because(lb.NoLocalEndpoints, "externalTrafficPolicy is Local, and there is no ready endpoint on %s", lb.JoinNames(e.nodes))
 	}
 	return because(lb.AnnounceFailed, "%s", e.failure(nodes))
 }

@@ -17,7 +17,7 @@ func TestExplainUnannounced(t *testing.T) {
 	for _, r := range []struct {
 		name    string
 		changes []func(*cluster)
-		// always is true if the endpoints do not matter.
+		// always is true if the reason applies regardless of the endpoints.
 		always bool
 		want   string
 	}{
@@ -100,14 +100,14 @@ func TestExplainUnannounced(t *testing.T) {
 			"noEndpoints: the Service has no ready endpoint",
 		},
 		{
-			"no able node has an endpoint, and externalTrafficPolicy is Local",
+			"no eligible node has an endpoint, and externalTrafficPolicy is Local",
 			[]func(*cluster){func(c *cluster) {
 				c.svc.LocalTraffic = true
 				c.node("node-a").Excluded = true
 				c.endpoints = []lb.Endpoint{{Node: "node-a", Serving: true}}
 			}},
 			false,
-			"noLocalEndpoints: externalTrafficPolicy is Local, and no ready endpoint is on node-b, node-c",
+			"noLocalEndpoints: externalTrafficPolicy is Local, and there is no ready endpoint on node-b, node-c",
 		},
 		{
 			"the owner fails for an unknown reason",
@@ -116,7 +116,7 @@ func TestExplainUnannounced(t *testing.T) {
 			"announceFailed: node node-b should announce the Service but does not: check its speaker and its interfaces",
 		},
 		{
-			"the owner fails, and it is the owner because kube-proxy has failed on the first-ranked node",
+			"kube-proxy has failed on the first-ranked node, and the next owner fails",
 			[]func(*cluster){noBGP, func(c *cluster) { c.report("node-b", plan.Report{ProxyDown: true}) }},
 			false,
 			"announceFailed: node node-a should announce the Service but does not: check its speaker and its interfaces",
@@ -139,7 +139,7 @@ func TestExplainUnannounced(t *testing.T) {
 			"announceFailed: no selected node has a usable interface: the L2Advertisement permits only eth7",
 		},
 		{
-			"each protocol has another reason",
+			"the two protocols have different reasons",
 			[]func(*cluster){func(c *cluster) { c.view.Config.Peers = nil }},
 			false,
 			"announceFailed: layer 2: node node-b should announce the Service but does not: check its speaker and its interfaces; " +

@@ -7,7 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Weights remembers the weights that this node has advertised. After each change, routers move connections to other nodes,
+// Weights remembers the weights that this node has advertised. After each change of a weight, routers move connections to other nodes,
 // which breaks connections to Services with externalTrafficPolicy Local. Weights therefore ignores small changes, and
 // keeps at least WeightInterval between two changes. It is not safe for concurrent use.
 type Weights struct {
@@ -17,7 +17,7 @@ type Weights struct {
 type advertisedWeight struct {
 	weight int
 	since  time.Time
-	// postponed is true if a change waits for the end of WeightInterval.
+	// postponed is true if a change is waiting for the end of WeightInterval.
 	postponed bool
 }
 
@@ -29,8 +29,8 @@ func NewWeights() *Weights {
 	return &Weights{byService: map[lb.ServiceKey]map[netip.Prefix]advertisedWeight{}}
 }
 
-// Damp replaces the weights in the current routes of a Service by the weights to advertise now. When it first postpones a
-// change, it returns the delay. The caller must decide about the Service again after that delay.
+// Damp overwrites the weights in a Service's routes with the weights to advertise now. The first call that postpones a
+// change returns the delay. The caller must evaluate the Service again after that delay.
 func (w *Weights) Damp(service lb.ServiceKey, routes []lb.AdvertisedRoute, now time.Time) (postponed time.Duration) {
 	before := w.byService[service]
 	delete(w.byService, service)

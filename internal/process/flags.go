@@ -16,16 +16,16 @@ import (
 
 // Flags are the common flags.
 type Flags struct {
-	// MetricsPort is the HTTPS port for metrics; 0 disables them.
+	// MetricsPort is the HTTPS port for metrics; 0 disables metrics.
 	MetricsPort int
 	Namespace   string
 	LogLevel    string
-	// LoadBalancerClass is the class of the Services to handle. Empty selects the Services without a class.
+	// LoadBalancerClass is the class of the Services to handle. An empty value selects the Services without a class.
 	LoadBalancerClass string
 	// HealthPort is the port for /healthz and /readyz.
 	HealthPort   int
 	PprofAddress string
-	// MetricsCertDir contains tls.crt and tls.key; empty for a self-signed certificate.
+	// MetricsCertDir contains tls.crt and tls.key. If it is empty, a self-signed certificate is used.
 	MetricsCertDir string
 	PodName        string
 	TLS            TLSFlags

@@ -71,7 +71,7 @@ func TestErrorsNameTheFlag(t *testing.T) {
 	} {
 		_, err := parse(append(strings.Fields(tc.args), "--namespace=x")...)
 		if err == nil || !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%s: error %v, want one with %s", tc.args, err, tc.want)
+			t.Errorf("%s: error %v, want an error that contains %s", tc.args, err, tc.want)
 		}
 	}
 	if _, err := parse("--namespace=x", "--tls-min-version=VersionTLS12",

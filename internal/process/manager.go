@@ -26,7 +26,7 @@ import (
 const shutdownTimeout = 3 * time.Second
 
 // Manager returns a manager with the endpoints that the flags enable. The health endpoints listen on healthHost, or on all addresses if
-// healthHost is empty. Each function in set may change the manager's options. Manager also redirects the logs of libraries to l.
+// healthHost is empty. Each optional function may change the manager's options. Manager also redirects the logs of libraries to l.
 func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Options, healthHost string, set ...func(*ctrl.Options)) (ctrl.Manager, error) {
 	logr := logging.Logr(l, f.LogLevel)
 	ctrl.SetLogger(logr)

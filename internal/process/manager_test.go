@@ -2,7 +2,7 @@ package process
 
 import "testing"
 
-// controller-runtime serves no metrics with the address "0". With ":0", it would choose a port.
+// controller-runtime serves no metrics if the address is "0". With ":0", it would choose a free port.
 func TestPortZeroTurnsMetricsOff(t *testing.T) {
 	for port, want := range map[int]string{0: "0", 9120: ":9120"} {
 		f := Flags{MetricsPort: port}

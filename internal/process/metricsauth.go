@@ -47,7 +47,7 @@ type metricsAuth struct {
 	reviews *rate.Limiter
 }
 
-// answer is the HTTP status for a token; 200 permits the request.
+// answer holds the HTTP status and the message for a token. Status 200 permits the request.
 type answer struct {
 	status  int
 	message string
@@ -78,7 +78,7 @@ func (a metricsAuth) filter(l logr.Logger, handler http.Handler) (http.Handler, 
 		switch answer, err := a.authorize(r); {
 		case err != nil:
 			l.Error(err, "cannot authorize a request")
-			http.Error(w, "the API server does not answer", http.StatusInternalServerError)
+			http.Error(w, "cannot check the token with the API server", http.StatusInternalServerError)
 		case answer.status != http.StatusOK:
 			http.Error(w, answer.message, answer.status)
 		default:
@@ -112,7 +112,7 @@ func (a metricsAuth) authorize(r *http.Request) (answer, error) {
 	return current, nil
 }
 
-// review asks the API server for the user of the token, and whether this user may get the path
+// review asks the API server which user the token belongs to, and whether this user may get the path
 // (https://kubernetes.io/docs/reference/access-authn-authz/authorization/#determine-the-request-verb).
 func (a metricsAuth) review(ctx context.Context, token, path string) (answer, error) {
 	tokenReview, err := a.tokens.Create(ctx, &authenticationv1.TokenReview{Spec: authenticationv1.TokenReviewSpec{Token: token}}, metav1.CreateOptions{})

@@ -52,7 +52,7 @@ func (s *apiServer) auth() metricsAuth {
 	return reviewers(api.AuthenticationV1(), api.AuthorizationV1())
 }
 
-// get requests the metrics with the given header Authorization.
+// get requests the metrics with the given Authorization header.
 func get(t *testing.T, a metricsAuth, authorization string) (int, string) {
 	t.Helper()
 	return getPath(t, a, authorization, "/metrics")
@@ -84,7 +84,7 @@ func TestAccessToMetrics(t *testing.T) {
 		"no token":                       {"", 401, "bearer token required"},
 		"an empty token":                 {"Bearer ", 401, "bearer token required"},
 		"a password":                     {"Basic cHJvbWV0aGV1czo=", 401, "bearer token required"},
-		"the API server does not answer": {"Bearer unlucky", 500, "does not answer"},
+		"the API server does not answer": {"Bearer unlucky", 500, "cannot check the token"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			status, body := get(t, new(apiServer).auth(), tc.authorization)
@@ -95,7 +95,7 @@ func TestAccessToMetrics(t *testing.T) {
 	}
 }
 
-// The status page has the names of all Services, so the permission to scrape metrics must not open it.
+// The status page shows the names of all Services, so the permission to scrape metrics must not give access to the page.
 func TestEachPathNeedsItsOwnPermission(t *testing.T) {
 	auth := new(apiServer).auth()
 	for range 2 { // the second time, the answers are cached

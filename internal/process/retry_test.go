@@ -35,7 +35,7 @@ func request(ctx context.Context, t *testing.T, server *outage, method, query st
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = retryTransport{server, log.NewNopLogger(), new(atomic.Bool)}.RoundTrip(r) //nolint:bodyclose // there is none
+	_, err = retryTransport{server, log.NewNopLogger(), new(atomic.Bool)}.RoundTrip(r) //nolint:bodyclose // the response has no body
 	return err
 }
 
@@ -87,7 +87,7 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 {
-			if _, err := transport.RoundTrip(r); err != nil { //nolint:bodyclose // there is none
+			if _, err := transport.RoundTrip(r); err != nil { //nolint:bodyclose // the response has no body
 				t.Fatal(err)
 			}
 		}
@@ -107,7 +107,7 @@ func TestACancelledRequestIsNoOutage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := transport.RoundTrip(r); err == nil || lines.Len() > 0 { //nolint:bodyclose // there is none
+	if _, err := transport.RoundTrip(r); err == nil || lines.Len() > 0 { //nolint:bodyclose // the response has no body
 		t.Errorf("error %v, log %q", err, lines.String())
 	}
 }

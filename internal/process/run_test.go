@@ -15,7 +15,7 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 )
 
-// Otherwise the kubelet kills the pod after its grace period, and the process keeps a core busy until then.
+// If Run did not return, the process would keep a core busy until the kubelet kills the pod at the end of the grace period.
 func TestRunEndsWithoutAnAPIServer(t *testing.T) {
 	t.Parallel()
 	mgr, err := ctrl.NewManager(&rest.Config{Host: "http://127.0.0.1:1"}, ctrl.Options{

@@ -29,8 +29,8 @@ func TestAFloodOfHandshakesIsRefused(t *testing.T) {
 				others++
 			}
 		}
-		if others < 15 { // some may share the limit
-			t.Errorf("connections of %d of 20 other clients were accepted", others)
+		if others < 15 { // some clients may share the limit of the flooding client
+			t.Errorf("only %d of 20 other clients could connect", others)
 		}
 		time.Sleep(time.Second)
 		if _, err := c.GetConfigForClient(from(1)); err != nil {
@@ -39,7 +39,7 @@ func TestAFloodOfHandshakesIsRefused(t *testing.T) {
 	})
 }
 
-// from returns the first message of a client in a TLS handshake.
+// from returns the TLS ClientHello of the client with the given host number.
 func from(host int) *tls.ClientHelloInfo {
 	return &tls.ClientHelloInfo{Conn: connection{address: fmt.Sprintf("192.0.2.%d:5000", host)}}
 }

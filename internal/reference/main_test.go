@@ -11,7 +11,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 )
 
-// The lists in this package are written by hand, because the code has no list of them.
+// This package lists environment variables, events and conditions by hand. These tests check the lists against the source code.
 
 func TestEveryEnvironmentVariableIsDescribed(t *testing.T) {
 	for name := range findInPrograms(t, regexp.MustCompile(`(?:Getenv|Setenv|intEnv)\("(\w+)"`)) {
@@ -45,7 +45,7 @@ func TestEveryConditionOfASpeakerIsListed(t *testing.T) {
 	}
 }
 
-// findInPrograms returns what the first group of a pattern matches in the source code of controller and speaker.
+// findInPrograms returns what the first group of a pattern matches in the source code of the controller and the speaker.
 func findInPrograms(t *testing.T, pattern *regexp.Regexp) map[string]bool {
 	t.Helper()
 	found := map[string]bool{}

@@ -50,7 +50,7 @@ func fields(prefix string, schema apiextensionsv1.JSONSchemaProps) table {
 	for _, name := range slices.Sorted(maps.Keys(schema.Properties)) {
 		property := schema.Properties[name]
 		rows = append(rows, []string{path(prefix + name), typeOf(property), describe(property, slices.Contains(schema.Required, name))})
-		if name == "conditions" { // their fields are the same everywhere in Kubernetes
+		if name == "conditions" { // conditions have the same fields everywhere in Kubernetes
 			continue
 		}
 		inner, mark := property, "."
@@ -122,7 +122,7 @@ func permissions() (string, error) {
 				what := slices.Concat(rule.Resources, rule.NonResourceURLs)
 				rows = append(rows, []string{role.Kind + " " + code(role.Name), strings.Join(what, ", "), strings.Join(rule.ResourceNames, ", "), strings.Join(rule.Verbs, ", ")})
 			}
-			if role.Kind == "Role" && role.Rules == nil { // the controller writes its rules
+			if role.Kind == "Role" && role.Rules == nil { // the controller writes the rules of this Role
 				rows = append(rows, []string{"Role " + code(role.Name), "secrets", "those that BGPPeers name in `passwordSecret`", "get, watch"})
 			}
 		}

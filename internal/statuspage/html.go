@@ -71,7 +71,7 @@ func (d *document) span(class diagnosis.Health, text string) {
 	d.add(`<span class="%v">%v</span>`, class, text)
 }
 
-// table adds a table, and calls rows to add the rows.
+// table adds a table, and calls the given function to add the rows.
 func (d *document) table(label string, columns []string, rows func()) {
 	d.add(`<div class="wide tall" tabindex="0" role="region" aria-label="%v"><table>`+"\n<thead><tr>", label)
 	for _, column := range columns {

@@ -9,11 +9,11 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// reconnectPause is how long a browser waits before it connects again, after the cluster or this program did not answer.
+// reconnectPause is how long a browser waits before it reconnects, if the cluster or this program does not answer.
 const reconnectPause = 10 * time.Second
 
-// changes sends the number of the newest state to an open page, immediately and after each change in the cluster. static/live.js then reads
-// the page again.
+// changes sends an open page the number that identifies the newest state: once immediately, and again after each change in the cluster.
+// On a new number, static/live.js reloads the page.
 // https://html.spec.whatwg.org/multipage/server-sent-events.html
 func (s *Server) changes(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")

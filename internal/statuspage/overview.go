@@ -105,7 +105,7 @@ func (d *document) cell(value any, class string, unknown bool) {
 	d.add(`<td class="%v">%v</td>`, class, value)
 }
 
-// shade returns the class of a cell that counts addresses, from "load0" (no address) to "load4" (at least a quarter of the total).
+// shade returns the CSS class of a cell that counts addresses, from "load0" (no address) to "load4" (at least a quarter of the total).
 func shade(count, total int) string {
 	if count == 0 {
 		return "load0"

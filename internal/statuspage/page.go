@@ -17,12 +17,13 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// Server serves the pages below "/". Their links are relative, so a wrapping handler may remove a prefix from the path.
+// Server serves the pages under "/". Their links are relative, so a wrapping handler may remove a prefix from the path.
 type Server struct {
 	mux       *http.ServeMux
 	newReader func() *clusterreader.Reader
 
-	// mu also lets only one page render at a time: a Diagnosis is not safe for concurrent use, and rendering a large cluster takes much memory.
+	// mu guards state and listeners. It also lets only one page render at a time: a Diagnosis is not safe for concurrent use, and
+	// rendering a large cluster takes a lot of memory.
 	mu    sync.Mutex
 	state *state
 	// listeners counts the open pages that wait for changes. While the count is above 0, the state is kept up to date.
@@ -35,7 +36,7 @@ type Server struct {
 type state struct {
 	reader    *clusterreader.Reader
 	diagnosis *diagnosis.Diagnosis
-	// read is the time at which the reader started. took says how long the reading lasted.
+	// The field "read" is the time at which reading began, and "took" is how long reading took.
 	read time.Time
 	took time.Duration
 }
@@ -43,13 +44,13 @@ type state struct {
 // number identifies a state. A later state has a higher number, even after the clock has jumped back.
 func (s *state) number() int64 { return started.Add(s.read.Sub(started)).UnixMilli() }
 
-// started is the start of this process.
+// started is the start time of this process.
 var started = time.Now()
 
 //go:embed static
 var static embed.FS
 
-// New returns a server that reads the cluster through c. herald is the namespace of Herald, and user is the namespace of the user. If c has no
+// New returns a server that reads the cluster through c. The two strings are Herald's namespace and the user's namespace. If c has no
 // permission to list all Services, the pages show only the Services in the user's namespace.
 func New(c client.WithWatch, herald, user string) *Server {
 	s := &Server{mux: http.NewServeMux(), following: make(chan struct{}, 1)}
@@ -76,7 +77,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // maxAge is how long a state is reused while no open page waits for changes. Reuse matters because reading a large cluster takes seconds.
 const maxAge = 5 * time.Second
 
-// Refresh reads the cluster if its state may be too old.
+// Refresh reads the cluster if the cached state may be too old.
 func (s *Server) Refresh(ctx context.Context) error {
 	_, err := s.current(ctx)
 	return err

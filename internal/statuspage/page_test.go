@@ -16,7 +16,7 @@ import (
 	"github.com/herald-lb/herald/internal/statuspage"
 )
 
-// emptyCluster counts the requests to the API server of a cluster without objects.
+// emptyCluster is a fake API server that has no objects and counts its requests.
 type emptyCluster struct {
 	client.WithWatch
 	mu      sync.Mutex
@@ -38,7 +38,7 @@ func (c *emptyCluster) Watch(context.Context, client.ObjectList, ...client.ListO
 	return c.watches[len(c.watches)-1], nil
 }
 
-// The controller serves the pages, so they must cost it nothing while they are closed, and little if many are open.
+// The controller serves the pages. They must cause no load while no page is open, and little load while many pages are open.
 func TestOpenPagesShareTheReadingOfTheCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &emptyCluster{}
@@ -68,7 +68,7 @@ func TestOpenPagesShareTheReadingOfTheCluster(t *testing.T) {
 		synctest.Wait()
 		for i, page := range pages {
 			if states := strings.Count(page.Body.String(), "data: "); states != 2 {
-				t.Errorf("page %d was told of %d states, want 2", i, states)
+				t.Errorf("page %d received %d states, want 2", i, states)
 			}
 		}
 		time.Sleep(time.Hour)

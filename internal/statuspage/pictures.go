@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// bar is a part of the picture of a pool. Its height shows the share of its addresses that are in use.
+// bar stands for a part of a pool in the pool's picture. The height shows which share of the addresses in that part is in use.
 type bar struct {
 	x, width int
 	height   float64
@@ -25,7 +25,7 @@ const (
 	leastHeight = 2
 )
 
-// strip adds the number of addresses in use for one family of a pool, and a picture of all addresses from the first to the last.
+// strip shows one IP family of a pool: the number of addresses in use, and a picture of all addresses from the first to the last.
 func (d *document) strip(pool lb.PoolName, family string, assigned, available, reserved int64, m diagnosis.UsageMap) {
 	inUse := diagnosis.InUse(assigned, available)
 	if inUse == "" {
@@ -84,7 +84,7 @@ const (
 	longest  = 100 * time.Second
 )
 
-// event is a point on the time line. Its outage is nil if it was not measured, or has not ended.
+// event is a point on the time line. The outage is nil if it was not measured, or has not ended.
 type event struct {
 	at     time.Time
 	outage *metav1.Duration
@@ -111,7 +111,7 @@ func (d *document) timeline(all diagnosis.Moves, now time.Time) {
 	across := func(at time.Time) int {
 		return plotLeft + int(float64(plotRight-plotLeft)*float64(at.Sub(begin))/float64(now.Sub(begin)))
 	}
-	d.add(`<div class="wide" tabindex="0" role="region" aria-label="Time line"><svg class="timeline" viewBox="0 0 800 190" role="img" aria-label="The moves by their time, and by how long nobody answered; squares are BGP sessions that went down. The tables below have the values.">` + "\n")
+	d.add(`<div class="wide" tabindex="0" role="region" aria-label="Time line"><svg class="timeline" viewBox="0 0 800 190" role="img" aria-label="Time and outage duration of each move. Squares are BGP sessions that went down. The tables below have the values.">` + "\n")
 	for i := range 5 {
 		at := begin.Add(now.Sub(begin) * time.Duration(i) / 4)
 		d.add(`<line x1="%v" x2="%[1]v" y1="10" y2="160"/><text x="%[1]v" y="180" text-anchor="middle">%v</text>`+"\n", across(at), at.Format("15:04"))

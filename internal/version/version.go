@@ -1,4 +1,4 @@
-// Package version has the version of the program.
+// Package version holds the version of the program.
 package version
 
 import "fmt"
@@ -9,7 +9,7 @@ var (
 	Commit  = "unknown"
 )
 
-// String returns version and commit, for example "v0.1.0 (commit 1a2b3c4)".
+// String returns the version and the commit, for example "v0.1.0 (commit 1a2b3c4)".
 func String() string {
 	return fmt.Sprintf("%s (commit %s)", Version, Commit)
 }

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// Signal wakes one receiver. It carries no data: the receiver reads the current state itself.
+// Signal wakes one receiver. A Signal carries no data: the receiver reads the current state itself.
 // Several notifications are merged into one if the receiver has not read the signal in between.
 type Signal chan struct{}
 
-// New returns a Signal. Receive from it like from any channel: case <-signal.
+// New returns a Signal. Receive from it as from any channel: case <-signal.
 func New() Signal { return make(Signal, 1) }
 
 // Notify wakes the receiver. It never blocks, and may be called from any goroutine.

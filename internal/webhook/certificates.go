@@ -40,7 +40,7 @@ const fieldManager = "herald-certificates"
 // permissions.
 const checkPeriod = 5 * time.Second
 
-// Certificates manages the certificate of the webhook server. It stores the certificate in a Secret that all replicas share, and serves it.
+// Certificates manages the certificate of the webhook server. It serves the certificate, and stores it in a Secret that all replicas share.
 // It also writes the CA into the caBundle of each object that refers to the server. Every replica does this; optimistic locking resolves conflicts.
 type Certificates struct {
 	logger log.Logger
@@ -54,7 +54,7 @@ type Certificates struct {
 	denied atomic.Bool // RBAC does not allow the controller to manage certificates
 }
 
-// Restorer limits how often content is written to an object that another program keeps changing.
+// Restorer limits how often Herald restores an object that another program keeps changing.
 type Restorer interface {
 	// MayRestore reports whether content may be written to an object now.
 	MayRestore(o client.Object, content string) bool
@@ -69,7 +69,7 @@ func NewCertificates(l log.Logger, c client.Client, secret, service types.Namesp
 
 var (
 	errNoCertificate = errors.New("the webhook has no certificate yet")
-	// errContested means that another program keeps changing the Secret or a caBundle. The server keeps its certificate until they are restored.
+	// errContested means that another program keeps changing the Secret or a caBundle. The server keeps its certificate in the meantime.
 	errContested = errors.New("another program keeps changing the Secret or a caBundle")
 )
 

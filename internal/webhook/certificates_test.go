@@ -37,19 +37,19 @@ var (
 	forbidden = apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, secretName.Name, nil)
 )
 
-// apiServer is an API server in memory. Its webhook configuration has a webhook of Herald and another one. Its CRD of BGPPeers is
-// MetalLB's.
+// apiServer is an in-memory API server. Its webhook configuration has two webhooks: Herald's and that of another program. It also has
+// MetalLB's CRD for BGPPeers.
 type apiServer struct {
 	client.WithWatch
 	t      *testing.T
 	writes int
-	// reported are the objects that the certificates report as written.
+	// reported lists the objects that Certificates has reported as written.
 	reported []string
-	// contested are the names of objects that may not be restored now.
+	// contested lists the names of objects that must not be restored now.
 	contested []string
-	// readError is the answer to reads, applyError that to writes of the caBundle.
+	// Reads fail with readError. Writes of the caBundle fail with applyError.
 	readError, applyError error
-	// errorsEnd is when both errors end; the zero time is never.
+	// errorsEnd is when both errors end; the zero time means never.
 	errorsEnd time.Time
 }
 
@@ -103,7 +103,7 @@ func newAPIServer(t *testing.T) *apiServer {
 		},
 		Apply: func(ctx context.Context, c client.WithWatch, obj runtime.ApplyConfiguration, o ...client.ApplyOption) error {
 			if _, ok := obj.(*applyv1.ValidatingWebhookConfigurationApplyConfiguration); ok {
-				t.Error("a webhook of which this program has applied a part cannot be removed by Helm 4")
+				t.Error("server-side apply was used on the webhook configuration: Helm 4 could no longer remove a webhook")
 			}
 			if err := a.answer(a.applyError); err != nil {
 				return err
@@ -115,7 +115,7 @@ func newAPIServer(t *testing.T) *apiServer {
 	return a
 }
 
-// peerCRD returns a CRD of BGPPeers that a Service converts.
+// peerCRD returns the CRD of BGPPeers, with the given Service as its conversion webhook.
 func peerCRD(service string) *apiextensionsv1.CustomResourceDefinition {
 	crd := &apiextensionsv1.CustomResourceDefinition{ObjectMeta: metav1.ObjectMeta{Name: convertedCRD, UID: "4712"}}
 	crd.Spec.Conversion = &apiextensionsv1.CustomResourceConversion{
@@ -379,7 +379,7 @@ func TestARenewedCertificateWaitsForAContestedCABundle(t *testing.T) {
 	}
 }
 
-// The user then copies the CA from the Secret into the webhook configuration.
+// Without this permission, the user copies the CA from the Secret into the webhook configuration.
 func TestARenewedCertificateIsServedIfRBACDoesNotPermitToWriteTheCABundle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer(t)

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// maxConnections is how many connections of one client may be open.
+	// maxConnections is how many open connections one client may have.
 	maxConnections = 250
 	// idleTime is how long a connection without requests stays open. Go's HTTP client uses the same timeout.
 	idleTime = 90 * time.Second
@@ -19,7 +19,7 @@ const (
 	acceptRate  = 220
 	acceptBurst = 1000
 	// maxWaiting is how many connections may wait to be accepted. Linux allows thousands by default: during a flood, a request
-	// of the API server would time out while it waits behind them.
+	// from the API server would time out behind the waiting connections.
 	maxWaiting = 256
 	// handshakeCost is the CPU time of a TLS handshake in milliseconds.
 	handshakeCost = 3
@@ -30,7 +30,7 @@ type connections struct {
 	net.Listener
 	accepts *rate.Limiter
 	limits  *limits
-	// open counts the open connections. A hash of the client's address selects the entry, as in limits.clients.
+	// open counts the open connections of each client. A hash of the client's address selects the entry, as in limits.clients.
 	open [clientSlots]slots
 }
 

@@ -49,7 +49,7 @@ func TestAClientWithTooManyConnectionsKeepsNoOtherOut(t *testing.T) {
 		last = <-accepted
 	}
 	if _, err := connect(flooding).Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-		t.Errorf("a connection too many: %v, want its end", err)
+		t.Errorf("a connection above the limit: %v, want EOF", err)
 	}
 	connect(other)
 	<-accepted
@@ -58,7 +58,7 @@ func TestAClientWithTooManyConnectionsKeepsNoOtherOut(t *testing.T) {
 	connect(flooding)
 	<-accepted
 	if _, err := connect(flooding).Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-		t.Errorf("a second connection for one that was closed twice: %v, want its end", err)
+		t.Errorf("closing a connection twice must free only one slot: %v, want EOF", err)
 	}
 }
 
@@ -90,7 +90,7 @@ func TestAFloodOfHandshakesHardlyDelaysOtherClients(t *testing.T) {
 	})
 }
 
-// The kernel would keep thousands of connections that a flooding client has long closed, and the API server would wait behind them.
+// Without a limit, the kernel would queue thousands of connections that a flooding client closed long ago, and the API server would wait.
 func TestFewConnectionsWaitToBeAccepted(t *testing.T) {
 	l, err := listen(t.Context(), "127.0.0.1:0")
 	if err != nil {

@@ -24,7 +24,7 @@ func serveConversion(w http.ResponseWriter, r *http.Request) {
 	}
 	review.Response, review.Request = convert(review.Request), nil
 	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("Connection", "close") // as for reviews, see Register
+	w.Header().Set("Connection", "close") // the admission handler also closes the connection; Register explains why
 	_ = json.NewEncoder(w).Encode(review) // fails only if the client has closed the connection
 }
 

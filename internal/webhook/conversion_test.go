@@ -17,7 +17,7 @@ func postConversion(t *testing.T, body string) (int, map[string]any) {
 	request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, conversionPath, strings.NewReader(body))
 	serveConversion(recorder, request)
 	var answer map[string]any
-	_ = json.Unmarshal(recorder.Body.Bytes(), &answer) // an error message is no JSON
+	_ = json.Unmarshal(recorder.Body.Bytes(), &answer) // an error message is not JSON
 	return recorder.Code, answer
 }
 
@@ -52,7 +52,7 @@ func TestRequestsThatAreNoConversionAreRefused(t *testing.T) {
 	}
 	_, answer := postConversion(t, `{"request": {"uid": "1", "desiredAPIVersion": "v1", "objects": [{}, [1]]}}`)
 	response, _ := answer["response"].(map[string]any)
-	if result, _ := response["result"].(map[string]any); result["status"] != "Failure" || response["convertedObjects"] == nil && response["uid"] != "1" {
+	if result, _ := response["result"].(map[string]any); result["status"] != "Failure" || response["convertedObjects"] != nil || response["uid"] != "1" {
 		t.Errorf("answer to an invalid object: %v", answer)
 	}
 }

@@ -33,8 +33,8 @@ type credentials struct {
 	certificate, key []byte
 }
 
-// renewed returns c if its certificate is valid for name and not due for renewal. Otherwise, it returns new credentials.
-// Each CA signs only one certificate, so that its private key need not be stored.
+// renewed returns c if its certificate is valid for the DNS name and not due for renewal. Otherwise, it returns new credentials.
+// Each CA signs only one certificate, so the CA's private key does not have to be stored.
 func (c credentials) renewed(name string) (credentials, error) {
 	// Check the current time, too: a certificate is not valid yet if it was created while the clock was ahead.
 	if c.verify(name, time.Now()) == nil && c.verify(name, time.Now().Add(renewal)) == nil {
@@ -52,7 +52,7 @@ func (c credentials) renewed(name string) (credentials, error) {
 	return credentials{ca, certificate, key}, err
 }
 
-// verify returns an error if a client that trusts the CA certificates would not accept the server certificate at that time.
+// verify returns an error if a client that trusts the CA certificates would reject the server certificate at the given time.
 func (c credentials) verify(name string, at time.Time) error {
 	pair, err := tls.X509KeyPair(c.certificate, c.key)
 	if err != nil {
@@ -83,7 +83,7 @@ func credentialsIn(s *corev1.Secret) credentials {
 	return credentials{ca: s.Data[keyCA], certificate: s.Data[corev1.TLSCertKey], key: s.Data[corev1.TLSPrivateKeyKey]}
 }
 
-// putInto writes the credentials into the Secret, and removes the private key of a CA that MetalLB has stored there.
+// putInto writes the credentials into the Secret. It removes the CA's private key, which MetalLB stores there.
 func (c credentials) putInto(s *corev1.Secret) {
 	if s.Data == nil {
 		s.Data = map[string][]byte{}

@@ -36,7 +36,7 @@ func TestUnusableCredentialsAreReplaced(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if renew(t, stored).equal(stored) {
-				t.Error("kept")
+				t.Error("the unusable credentials were kept")
 			}
 		})
 	}
@@ -52,7 +52,7 @@ func TestCredentialsAreRenewedFourMonthsBeforeTheirEnd(t *testing.T) {
 		}{
 			{"after a second", time.Second, true},
 			{"a day before the renewal", validity - renewal - day, true},
-			{"a day after it", 2 * day, false},
+			{"a day after the renewal is due", 2 * day, false},
 		} {
 			time.Sleep(step.wait)
 			got := renew(t, first)
@@ -69,14 +69,14 @@ func TestCredentialsAreRenewedFourMonthsBeforeTheirEnd(t *testing.T) {
 // A machine can start with a wrong clock, which is corrected later.
 func TestACertificateFromTheFutureIsReplaced(t *testing.T) {
 	var fromTheFuture credentials
-	synctest.Test(t, func(t *testing.T) { // the clock there starts in the year 2000
+	synctest.Test(t, func(t *testing.T) { // synctest's clock starts in the year 2000
 		time.Sleep(30 * day)
 		fromTheFuture = renew(t, credentials{})
 	})
 	synctest.Test(t, func(t *testing.T) {
 		got := renew(t, fromTheFuture)
 		if got.equal(fromTheFuture) {
-			t.Error("kept although it is not valid yet")
+			t.Error("the certificate was kept although it is not valid yet")
 		}
 		time.Sleep(day)
 		if again := renew(t, got); !again.equal(got) {
@@ -105,11 +105,11 @@ func TestThePreviousCAIsTrustedUntilItExpires(t *testing.T) {
 		third := renew(t, second)
 		cas, err := cert.ParseCertsPEM(third.ca)
 		if err != nil || len(cas) != 2 || bytes.Contains(third.ca, first.ca) {
-			t.Errorf("%d CAs after two renewals (%v), want the latest and the previous one", len(cas), err)
+			t.Errorf("%d CAs after two renewals (%v), want the latest and the previous CA", len(cas), err)
 		}
 		time.Sleep(2 * validity)
 		if cas, err = cert.ParseCertsPEM(renew(t, third).ca); err != nil || len(cas) != 1 {
-			t.Errorf("%d CAs after the previous one has expired (%v), want 1", len(cas), err)
+			t.Errorf("%d CAs after the previous CA has expired (%v), want 1", len(cas), err)
 		}
 	})
 }

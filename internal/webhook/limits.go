@@ -16,7 +16,7 @@ import (
 const (
 	// maxRequests is how many requests are reviewed at once.
 	maxRequests = 4
-	// clientRequests is how many requests of one client are read or reviewed at once. It is low, because all clients share the CPU limit.
+	// clientRequests is how many requests from one client are read or reviewed at once. It is low, because all clients share the CPU limit.
 	clientRequests = 2
 	// maxSize is the largest request in bytes, as in controller-runtime.
 	maxSize = 7 << 20
@@ -26,7 +26,7 @@ const (
 	// (timeoutSeconds in config/webhook/webhook.yaml), or for 10 s if that field is not set.
 	maxTime = 10 * time.Second
 	// These shares are the milliseconds of CPU time per second that TLS handshakes, reviews and conversions may use on
-	// average. Including the HTTP overhead, they use less than a tenth of a core.
+	// average. Together, and including the HTTP overhead, they use less than a tenth of a core.
 	handshakeShare  = 30
 	reviewShare     = 12
 	conversionShare = 20
@@ -70,8 +70,8 @@ func (s slots) take(ctx context.Context) bool {
 
 func (s slots) release() { <-s }
 
-// handler makes each request wait for a free slot and for CPU time, and cancels its context after maxTime. A request that
-// arrives slowly delays only other requests of the same client.
+// handler makes each request wait for a free slot and for CPU time, and cancels the request's context after maxTime. A request that
+// arrives slowly delays only other requests from the same client.
 func (l *limits) handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), maxTime)

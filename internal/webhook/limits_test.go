@@ -56,7 +56,7 @@ func TestRequestsWaitForEachOther(t *testing.T) {
 				time.Sleep(maxTime + time.Second)
 				synctest.Wait()
 				if got := len(statuses); got != 1 {
-					t.Fatalf("%d requests have an answer, want only the one that waited too long", got)
+					t.Fatalf("%d requests have an answer, want only the request that waited too long", got)
 				}
 				if status := <-statuses; status != http.StatusServiceUnavailable {
 					t.Errorf("status %d", status)
@@ -64,7 +64,7 @@ func TestRequestsWaitForEachOther(t *testing.T) {
 				close(release)
 				synctest.Wait()
 				if status := post(t.Context(), handler); status != http.StatusOK {
-					t.Errorf("status %d after the others have finished", status)
+					t.Errorf("status %d after the other requests have finished", status)
 				}
 			})
 		})
@@ -108,7 +108,7 @@ func TestAClientThatReadsNoAnswerDoesNotDelayOthers(t *testing.T) {
 	})
 }
 
-// blockedWriter writes the answer to a client that does not read.
+// blockedWriter simulates a client that does not read the answer: Write blocks.
 type blockedWriter struct {
 	http.ResponseWriter
 	read chan struct{}
@@ -147,7 +147,7 @@ func TestRequestsUseATenthOfACore(t *testing.T) {
 	})
 }
 
-// Also requests that the webhook does not review have to be decoded first.
+// Decoding takes CPU time, even for requests that the webhook does not review.
 func TestAllCPUTimeOfARequestCounts(t *testing.T) {
 	const review = `{"kind": "AdmissionReview", "apiVersion": "admission.k8s.io/v1", "request": {"uid": "1", "operation": "UPDATE", "namespace": %q, "object": %s}}`
 	large := `{"spec": [` + strings.Repeat(`{"a": "b"}, `, 200_000) + "1]}"
@@ -163,7 +163,7 @@ func TestAllCPUTimeOfARequestCounts(t *testing.T) {
 		"a conversion without a request": {conversions, large},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { // the time that passes would refill the budget
+			synctest.Test(t, func(t *testing.T) { // with a real clock, the CPU budget would refill during the test
 				l := newLimits(reviewShare)
 				request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(tc.body))
 				request.Header.Set("Content-Type", "application/json")

@@ -25,7 +25,7 @@ func withReferences(o config.Objects) config.Objects {
 	return o
 }
 
-// missingAliases returns a Community with a placeholder for each undefined alias that a BGPAdvertisement uses.
+// missingAliases returns one Community. It has a placeholder for each undefined alias that a BGPAdvertisement uses.
 func missingAliases(o config.Objects) v1beta1.Community {
 	defined := map[string]bool{}
 	for i := range o.Communities {

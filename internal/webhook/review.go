@@ -13,7 +13,7 @@ import (
 type change struct {
 	kind kind
 	name string
-	// object is the new version; nil for a deletion.
+	// object is the new version, or nil for a deletion.
 	object client.Object
 }
 
@@ -22,14 +22,14 @@ type review struct {
 	change
 	// objects holds the configuration after the change.
 	objects config.Objects
-	// before and after are the parsed configuration without and with the change.
+	// These fields hold the parsed configuration before and after the change.
 	before, after lb.Config
 	// problems lists the problems that the change causes.
 	problems []lb.Problem
 }
 
-// newReview parses the configuration without and with the change, as the controller and the speakers do. Problems that exist
-// without the change do not count. Neither do references to missing objects, because objects may be applied in any order.
+// newReview parses the configuration before and after the change, in the same way as the controller and the speakers. It ignores problems
+// that existed before the change. It also ignores references to missing objects, because objects may be applied in any order.
 func newReview(objects config.Objects, c change) review {
 	r := review{change: c, objects: c.kind.replace(objects, c.name, c.object)}
 	var keeper config.Keeper
@@ -48,7 +48,7 @@ func newReview(objects config.Objects, c change) review {
 	return r
 }
 
-// withoutField clears the field of a problem, so that a problem that only moved to another item of a list does not count as new.
+// withoutField clears Problem.Field, so that a problem that only moved to another item of a list does not count as new.
 func withoutField(p lb.Problem) lb.Problem {
 	p.Field = ""
 	return p
@@ -67,7 +67,7 @@ func (r review) denials() []string {
 	return out
 }
 
-// ownDenials returns the denials without the names of other objects.
+// ownDenials returns denials that do not reveal the names of other objects.
 func (r review) ownDenials() []string {
 	alone := newReview(config.Objects{}, r.change)
 	if own := alone.denials(); len(own) > 0 {

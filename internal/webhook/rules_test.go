@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The CRDs have no rules for these mistakes: for lists without a limit, such rules would cost the API server too much.
+// The CRDs have no rules for these mistakes: on lists of unlimited length, such rules would cost the API server too much.
 func TestMistakesInsideOneObject(t *testing.T) {
 	const (
 		pool   = "IPAddressPool p: {addresses: [192.0.2.0/24], serviceAllocation: "

@@ -23,7 +23,7 @@ func (r review) advertisementWithoutPool() []string {
 	return []string{fmt.Sprintf("%s %s selects no existing IPAddressPool and has no effect", r.kind.name, r.name)}
 }
 
-// advertisedPools returns the pools that an advertisement selects, and false if there is no valid advertisement of that name.
+// advertisedPools returns the pools that an advertisement selects. It returns false if there is no valid advertisement of that name.
 func advertisedPools(c lb.Config, kind, name string) ([]lb.PoolName, bool) {
 	switch kind {
 	case "L2Advertisement":
@@ -71,7 +71,7 @@ func advertised(c lb.Config) map[lb.PoolName]bool {
 	return out
 }
 
-// aggregatedRoutes warns about aggregation, because a node advertises the whole prefix when it has a ready pod for any address in it.
+// aggregatedRoutes warns about aggregation, because a node advertises the whole prefix if it has a ready pod for any address in the prefix.
 func (r review) aggregatedRoutes() []string {
 	for _, ad := range r.after.BGPAdvertisements {
 		if r.kind.name == "BGPAdvertisement" && ad.Name == r.name && (ad.AggregationLength < 32 || ad.AggregationLengthV6 < 128) {
@@ -147,7 +147,7 @@ func (l lostAddresses) warning(mayRead bool) string {
 	return text
 }
 
-// pools is the part of the configuration that the assignment of addresses depends on.
+// pools returns the part of the configuration that the assignment of addresses depends on.
 func pools(c lb.Config) lb.Config {
 	return lb.Config{Pools: c.Pools, PoolsIncomplete: c.PoolsIncomplete}
 }

@@ -1,17 +1,17 @@
 // Package webhook checks changes of the configuration before the API server stores them. It denies changes that would make
-// the configuration invalid, and warns about valid changes that are probably mistakes. It contains no rules: it calls package
+// the configuration invalid, and warns about valid changes that are probably mistakes. It has no rules of its own: it calls package
 // config with the whole configuration, including the change. It also converts BGPPeers between their versions.
 //
-// Nothing relies on these checks. The controller and the speakers also report invalid objects, and go on using their last valid
+// Nothing relies on these checks. The controller and the speakers also report invalid objects, and keep using their last valid
 // versions. Therefore the webhook accepts a change that it cannot check.
 //
 // # Certificates
 //
 // client-go's util/cert creates the certificate. This package stores it in a Secret for all replicas, serves it, and writes
-// its CA certificate into the webhook configuration. Two libraries that do the same were rejected:
+// its CA certificate into the webhook configuration. Herald does not use these two libraries, which do the same:
 //   - open-policy-agent/cert-controller v0.16.0 reads the certificate from a mounted Secret, which the kubelet updates up to a
 //     minute late, while the API server already trusts only the new CA. It also watches all Secrets of the namespace, and does
-//     not create a missing one.
+//     not create a missing Secret.
 //   - cert-manager v1.21.2 also replaces its CA without an overlap. It needs another program to write the caBundle, and
 //     adds a dozen modules.
 package webhook
@@ -37,9 +37,9 @@ import (
 
 // Cluster provides the state that a change is checked against. Its methods are called concurrently.
 type Cluster interface {
-	// Objects returns the configuration. Unless fresh is set, the latest changes may be missing.
+	// Objects returns the configuration. If the argument fresh is false, the latest changes may be missing.
 	Objects(ctx context.Context, fresh bool) (config.Objects, error)
-	// Losing returns the Services that lose an address if the configuration changes, sorted. grace says how long they still keep the address.
+	// Losing returns a sorted list of the Services that lose an address if the configuration changes. grace is how long they still keep it.
 	Losing(ctx context.Context, before, after lb.Config) (losers []lb.ServiceKey, grace time.Duration)
 	// MayRead reports whether a user may get all objects of a resource in a namespace. An empty namespace means all namespaces.
 	MayRead(ctx context.Context, user authenticationv1.UserInfo, group, resource, namespace string) bool
@@ -49,7 +49,7 @@ type Cluster interface {
 // for clients with a verified certificate. Conversions need no certificate: the API server presents none for them, and a conversion discloses
 // nothing.
 func Register(server webhook.Server, l log.Logger, namespace string, cluster Cluster, onlyVerified bool) {
-	// Many reviews must not delay conversions, because each request for an old API version needs a conversion.
+	// A flood of reviews must not delay conversions, because each request for an old API version needs a conversion.
 	server.Register(conversionPath, newLimits(conversionShare).handler(http.HandlerFunc(serveConversion)))
 	limits := newLimits(reviewShare)
 	for _, k := range kinds {
@@ -100,7 +100,7 @@ func (r reviewer) Handle(ctx context.Context, req admission.Request) admission.R
 	review, err := r.review(ctx, req)
 	if err != nil {
 		level.Error(r.logger).Log("msg", "change of the configuration accepted without a check", "kind", r.kind.name, "name", req.Name, "error", err)
-		return admission.Allowed("").WithWarnings("accepted without a check against the rest of the configuration; to see whether it is valid: kubectl get configurationstates -n " + r.namespace)
+		return admission.Allowed("").WithWarnings("accepted without a check against the rest of the configuration; to see whether the configuration is valid, run: kubectl get configurationstates -n " + r.namespace)
 	}
 	if denials := review.denials(); len(denials) > 0 {
 		reason := summary(denials)

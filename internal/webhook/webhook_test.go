@@ -27,10 +27,10 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// cluster has its configuration in memory.
+// cluster is a fake Cluster that keeps its configuration in memory.
 type cluster struct {
 	objects config.Objects
-	// stale is what the cache shows, if it is behind.
+	// stale is what the cache shows, if the cache is out of date.
 	stale  *config.Objects
 	err    error
 	losing []lb.ServiceKey
@@ -68,7 +68,7 @@ func (c cluster) with(t *testing.T, manifests ...string) cluster {
 	return c
 }
 
-// parse reads a manifest in one line, for example "BGPPeer p: {myASN: 1}".
+// parse reads a one-line manifest, for example "BGPPeer p: {myASN: 1}".
 func parse(t *testing.T, manifest string) (kind, []byte) {
 	t.Helper()
 	head, spec, _ := strings.Cut(manifest, ": ")
@@ -85,7 +85,7 @@ func parse(t *testing.T, manifest string) (kind, []byte) {
 	return kinds[i], raw
 }
 
-// review returns the answer to a change: "create", "update" or "delete" and a manifest.
+// review returns the response to a change. A change is "create", "update" or "delete", followed by a manifest.
 func (c cluster) review(t *testing.T, namespace, change string) admission.Response {
 	t.Helper()
 	operation, manifest, _ := strings.Cut(change, " ")
@@ -112,7 +112,7 @@ func TestChanges(t *testing.T) {
 	for name, tc := range map[string]struct {
 		existing []string
 		change   string
-		// denied is a part of the denial; empty if the change is accepted.
+		// denied is a substring of the denial message. It is empty if the change is accepted.
 		denied string
 		warned []string
 	}{
@@ -153,9 +153,9 @@ func TestChanges(t *testing.T) {
 		"a peer that selects no node":                           {nil, "create BGPPeer tor: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1, nodeSelectors: [{matchLabels: {rack: z}}]}", "", []string{"the nodeSelectors of BGPPeer tor match no node: it will have no session"}},
 		"a peer with a deprecated field":                        {nil, "create BGPPeer tor: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1, disableMP: true}", "", []string{"spec.disableMP is deprecated and has no effect; for IPv4 and IPv6 in one session, set spec.dualStackAddressFamily"}},
 		"a peer with bfdStrict and without a profile":           {nil, "create BGPPeer tor: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1, bfdStrict: true}", "", []string{"spec.bfdStrict has no effect without spec.bfdProfile"}},
-		"a peer with only a part of graceful restart":           {nil, "create BGPPeer tor: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1, gracefulRestartNotification: true}", "", []string{"spec.gracefulRestartNotification has no effect without spec.enableGracefulRestart"}},
+		"gracefulRestartNotification without graceful restart":  {nil, "create BGPPeer tor: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1, gracefulRestartNotification: true}", "", []string{"spec.gracefulRestartNotification has no effect without spec.enableGracefulRestart"}},
 		"a peer for which echoMode has no effect":               {[]string{"BFDProfile fast: {echoMode: true}"}, "create BGPPeer tor: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1, ebgpMultiHop: true, bfdProfile: fast}", "", []string{"echoMode of BFDProfile fast has no effect for BGPPeer tor: the router may be several hops away"}},
-		"a profile with echoMode that has no effect for peers":  {[]string{"BFDProfile fast: {}", "BGPPeer a: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1, ebgpMultiHop: true, bfdProfile: fast}", "BGPPeer b: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.2, bfdProfile: fast}", `BGPPeer c: {myASN: 1, peerASN: 2, peerAddress: "2001:db8::1", bfdProfile: fast}`}, "update BFDProfile fast: {echoMode: true}", "", []string{"echoMode of BFDProfile fast has no effect for BGPPeer a: the router may be several hops away"}},
+		"a profile whose echoMode has no effect for one peer":   {[]string{"BFDProfile fast: {}", "BGPPeer a: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1, ebgpMultiHop: true, bfdProfile: fast}", "BGPPeer b: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.2, bfdProfile: fast}", `BGPPeer c: {myASN: 1, peerASN: 2, peerAddress: "2001:db8::1", bfdProfile: fast}`}, "update BFDProfile fast: {echoMode: true}", "", []string{"echoMode of BFDProfile fast has no effect for BGPPeer a: the router may be several hops away"}},
 		"a peer with echoMode":                                  {[]string{"BFDProfile fast: {echoMode: true}"}, "create BGPPeer tor: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1, bfdProfile: fast}", "", nil},
 		"an invalid peer with a deprecated field":               {[]string{peer}, "create BGPPeer again: {myASN: 64512, peerASN: 64513, peerAddress: 198.51.100.1, disableMP: true}", "already exists", nil},
 		"an invalid BFDProfile":                                 {nil, "create BFDProfile fast: {receiveInterval: 5}", "5 is not between 10 and 60000", nil},
@@ -197,9 +197,9 @@ func TestTheWarningNamesServicesThatWillLoseAddresses(t *testing.T) {
 		change string
 		want   []string
 	}{
-		"one":   {losing[:1], 0, "delete " + blue, []string{"Services that will lose addresses (1): a/1"}},
-		"three": {losing[:3], 0, "update IPAddressPool blue: {addresses: [192.0.2.9/32]}", []string{"Services that will lose addresses (3): a/1, a/2, b/1"}},
-		"many":  {losing, 0, "delete " + blue, []string{"Services that will lose addresses (7): a/1, a/2, b/1, b/2, b/3 and 2 more"}},
+		"one Service":    {losing[:1], 0, "delete " + blue, []string{"Services that will lose addresses (1): a/1"}},
+		"three Services": {losing[:3], 0, "update IPAddressPool blue: {addresses: [192.0.2.9/32]}", []string{"Services that will lose addresses (3): a/1, a/2, b/1"}},
+		"many Services":  {losing, 0, "delete " + blue, []string{"Services that will lose addresses (7): a/1, a/2, b/1, b/2, b/3 and 2 more"}},
 		"with a grace period": {losing[:1], time.Minute, "delete " + blue, []string{
 			"Services that will lose addresses (1): a/1; to keep the addresses, add them to an IPAddressPool again within 1m0s",
 		}},
@@ -233,8 +233,8 @@ func TestAnObjectionHoldsAgainstTheLatestConfiguration(t *testing.T) {
 	now := cluster{}.with(t, "IPAddressPool new: {addresses: [198.51.100.0/24]}", "L2Advertisement lan: {}")
 	now.stale = &old.objects
 	for _, change := range []string{
-		"create IPAddressPool other: {addresses: [192.0.2.0/28]}", // overlapped with the deleted pool
-		"create L2Advertisement other: {ipAddressPools: [new]}",   // selected no pool before
+		"create IPAddressPool other: {addresses: [192.0.2.0/28]}", // overlaps only with the deleted pool
+		"create L2Advertisement other: {ipAddressPools: [new]}",   // selects no pool in the stale cache
 	} {
 		if answer := now.review(t, "metallb-system", change); !answer.Allowed || len(answer.Warnings) > 0 {
 			t.Errorf("%s: allowed: %t, warnings %q", change, answer.Allowed, answer.Warnings)

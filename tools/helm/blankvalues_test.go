@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Values with blank keys, as people write them. Each must have the same result as no value.
+// People often leave a value blank. A blank value must have the same result as an omitted value.
 func TestBlankValuesMeanTheDefault(t *testing.T) {
 	want := render(t, "").byName()
 	for _, values := range []string{
@@ -31,7 +31,7 @@ func TestBlankValuesMeanTheDefault(t *testing.T) {
 	}
 }
 
-// Kubernetes documents null as the way to remove a default of a chart.
+// Helm documents null as the way to remove a default of a chart.
 func TestNullRemovesASettingOfThePod(t *testing.T) {
 	for program, kind := range map[string]string{"controller": "Deployment", "speaker": "DaemonSet"} {
 		workload := render(t, program+": {resources: , securityContext: {fsGroup: , runAsUser: }}").named(t, kind, "herald-"+program)
@@ -82,7 +82,7 @@ func TestLabelsAndAnnotationsCanBeAnyScalar(t *testing.T) {
 	}
 }
 
-// flat returns a value with maps instead of lists.
+// flat returns a copy of a value in which each list is replaced by a map.
 func flat(value any) any {
 	out := map[string]any{}
 	switch v := value.(type) {
@@ -100,7 +100,7 @@ func flat(value any) any {
 	return out
 }
 
-// A mirror has Herald's image under another name, which only the user knows.
+// The chart cannot replace a mirrored MetalLB image, because only the user knows the name of Herald's image in the mirror.
 func TestMirroredImagesOfMetalLBAreRefused(t *testing.T) {
 	for repository, refused := range map[string]bool{
 		"docker.io/bitnami/metallb-controller": true, "rancher/mirrored-metallb-controller": true,

@@ -125,7 +125,7 @@ func TestValues(t *testing.T) {
 		"no excluded interfaces: no mount":   {"speaker: {excludeInterfaces: {enabled: false}}", speaker, container + `.volumeMounts[?(@.name=="metallb-excludel2")].mountPath`, ""},
 		"no excluded interfaces: no volume":  {"speaker: {excludeInterfaces: {enabled: false}}", speaker, `.spec.template.spec.volumes[?(@.name=="metallb-excludel2")].name`, ""},
 		"excluded interfaces":                {"speaker: {excludeInterfaces: {enabled: true}}", speaker, `.spec.template.spec.volumes[?(@.name=="metallb-excludel2")].configMap.name`, "metallb-excludel2"},
-		"excluded nodes":                     {"speaker: {ignoreExcludeLB: true}", speaker, container + ".args", `"--ignore-exclude-lb"`},
+		"exclude label ignored":              {"speaker: {ignoreExcludeLB: true}", speaker, container + ".args", `"--ignore-exclude-lb"`},
 		"interval of announcements":          {"speaker: {gratuitousARPInterval: 30}", speaker, container + ".args", `"--gratuitous-arp-interval=30"`},
 		"passive BGP peers":                  {"speaker: {allowPassivePeers: true}", speaker, container + ".securityContext.capabilities.add", `["NET_RAW","SYS_NICE","NET_BIND_SERVICE"]`},
 		"WAN configuration of gossip":        {"speaker: {wanConfig: true}", speaker, container + ".args", `"--ml-wan-config"`},
@@ -137,8 +137,8 @@ func TestValues(t *testing.T) {
 		"gossip address":                     {"speaker: {memberlist: {mlBindAddrOverride: 192.0.2.1}}", speaker, container + `.env[?(@.name=="METALLB_ML_BIND_ADDR")].value`, "192.0.2.1"},
 		"gossip disabled":                    {"speaker: {memberlist: {enabled: false}}", speaker, container + `.env[?(@.name=="METALLB_ML_LABELS")].name`, ""},
 		"Secret that the controller creates": {"speaker: {secretName: key}", controller, container + `.env[?(@.name=="METALLB_ML_SECRET_NAME")].value`, "key"},
-		"permission for this Secret":         {"speaker: {secretName: key}", "Role herald-controller", ".rules[?(@.resourceNames[0]=='key')].verbs", `["patch"]`},
-		"the speakers' permission for it":    {"speaker: {secretName: key}", "Role herald-pod-lister", ".rules[?(@.resources[0]=='secrets')].resourceNames", `["key"]`},
+		"controller may patch the Secret":    {"speaker: {secretName: key}", "Role herald-controller", ".rules[?(@.resourceNames[0]=='key')].verbs", `["patch"]`},
+		"speakers may read the Secret":       {"speaker: {secretName: key}", "Role herald-pod-lister", ".rules[?(@.resources[0]=='secrets')].resourceNames", `["key"]`},
 		"existing service account":           {"speaker: {serviceAccount: {create: false, name: mine}}", "RoleBinding herald-pod-lister", ".subjects[0].name", "mine"},
 		"resources":                          {"controller: {resources: {requests: {cpu: 1}}}", controller, container + ".resources.requests.cpu", "1"},
 		"port of the API server":             {"networkpolicies: {enabled: true, apiPort: 443}", "NetworkPolicy herald-controller", ".spec.egress[0].ports[0].port", "443"},
@@ -153,9 +153,9 @@ func TestValues(t *testing.T) {
 		"status page":                        {"controller: {statusPage: true}", controller, container + ".args", `"--status-page"`},
 		"events on the status page":          {"controller: {statusPage: true}", "ClusterRole herald:controller", ".rules[?(@.resources[0]=='events')].verbs", `["create","patch","list","watch"]`},
 		"disruption budget":                  {"controller: {podDisruptionBudget: {maxUnavailable: 50%}}", "PodDisruptionBudget herald-controller", ".spec.maxUnavailable", "50%"},
-		"topology":                           {"controller: {topologySpreadConstraints: [{topologyKey: zone}]}", controller, ".spec.template.spec.topologySpreadConstraints", `[{"labelSelector":{"matchLabels":{"app.kubernetes.io/component":"controller"`},
-		"topology with a selector":           {"controller: {topologySpreadConstraints: [{topologyKey: zone, labelSelector: {}}]}", controller, ".spec.template.spec.topologySpreadConstraints", `[{"labelSelector":{},"topologyKey":"zone"}]`},
-		"service of the conversion":          {"", "CustomResourceDefinition bgppeers.metallb.io", ".spec.conversion.webhook.clientConfig.service.namespace", namespace},
+		"topology spread":                    {"controller: {topologySpreadConstraints: [{topologyKey: zone}]}", controller, ".spec.template.spec.topologySpreadConstraints", `[{"labelSelector":{"matchLabels":{"app.kubernetes.io/component":"controller"`},
+		"topology spread with a selector":    {"controller: {topologySpreadConstraints: [{topologyKey: zone, labelSelector: {}}]}", controller, ".spec.template.spec.topologySpreadConstraints", `[{"labelSelector":{},"topologyKey":"zone"}]`},
+		"Service of the conversion webhook":  {"", "CustomResourceDefinition bgppeers.metallb.io", ".spec.conversion.webhook.clientConfig.service.namespace", namespace},
 		"dashboard":                          {"prometheus: {grafanaDashboard: {enabled: true}}", "ConfigMap herald-dashboard", ".data", "herald.json"},
 	}
 	for name, test := range tests {
@@ -169,7 +169,7 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// PROGRAM in the values is replaced by controller and by speaker.
+// Each row runs twice: PROGRAM in the values is replaced by "controller", and then by "speaker".
 func TestValuesOfBothPrograms(t *testing.T) {
 	const pod = ".spec.template.spec"
 	for name, test := range map[string]struct{ values, path, want string }{
@@ -200,7 +200,7 @@ func TestValuesOfBothPrograms(t *testing.T) {
 	}
 }
 
-// at returns the value at a path like kubectl get --output jsonpath, or "" if there is none.
+// at returns the value at a path, as kubectl get --output jsonpath does. It returns "" if there is no value.
 func at(t *testing.T, o object, path string) string {
 	t.Helper()
 	p := jsonpath.New(path).AllowMissingKeys(true)
@@ -232,7 +232,7 @@ func TestTheNotesNameValuesWithoutEffect(t *testing.T) {
 	}
 }
 
-// A typo in a value would have no effect otherwise, and nobody would notice.
+// If the chart accepted a misspelled value, the value would have no effect, and nobody would notice.
 func TestMisspelledValuesAreRefused(t *testing.T) {
 	text, err := os.ReadFile(chart + "/values.yaml")
 	if err != nil {
@@ -246,7 +246,7 @@ func TestMisspelledValuesAreRefused(t *testing.T) {
 	eachValue(values, nil, func(path []string, _ any) {
 		for i, name := range path[:len(path)-1] {
 			if slices.Contains([]string{"resources", "securityContext", "rollingUpdate", "tlsConfig", "labels"}, name) {
-				return // these accept what Kubernetes or Prometheus accepts
+				return // these sections accept whatever Kubernetes or Prometheus accepts
 			}
 			sections[strings.Join(path[:i+1], ".")] = true
 		}
@@ -260,7 +260,7 @@ func TestMisspelledValuesAreRefused(t *testing.T) {
 	}
 }
 
-// Users migrate with "helm upgrade metallb herald". It fails if a selector of a workload changes, because it is immutable.
+// Users migrate with "helm upgrade metallb herald". That command fails if the selector of a workload changes, because selectors are immutable.
 func TestNamesAndSelectorsAreThoseOfMetalLBsChart(t *testing.T) {
 	r := renderRelease(t, "metallb", "")
 	for kind, component := range map[string]string{"Deployment": "controller", "DaemonSet": "speaker"} {
@@ -285,7 +285,7 @@ func TestInvalidValuesAreRefused(t *testing.T) {
 	for name, test := range map[string]struct{ values, want string }{
 		"configuration in values":      {"configInline: {address-pools: []}", "configInline is not supported"},
 		"both kinds of monitor":        {"prometheus: {rbacPrometheus: false, podMonitor: {enabled: true}, serviceMonitor: {enabled: true}}", "enable only one of"},
-		"no account for metrics":       {"prometheus: {podMonitor: {enabled: true}}", "requires prometheus.serviceAccount"},
+		"monitor, no service account":  {"prometheus: {podMonitor: {enabled: true}}", "requires prometheus.serviceAccount"},
 		"node selector without gossip": {"speaker: {nodeSelector: {a: b}, memberlist: {enabled: false}}", "requires speaker.memberlist.enabled"},
 		"mirrored MetalLB image":       {"controller: {image: {repository: registry.local/metallb/controller}}", "MetalLB image"},
 		"two ports for the probes":     {"speaker: {livenessProbe: {port: 1}, readinessProbe: {port: 2}}", "must be equal"},

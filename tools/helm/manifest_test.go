@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// toManifest replaces the names of the release "herald" by those in the manifests.
+// toManifest replaces the object names of the release "herald" by the names that the manifests use.
 var toManifest = strings.NewReplacer(
 	"herald:", "metallb-system:",
 	"herald-memberlist", "memberlist",
@@ -97,8 +97,8 @@ func neutralList(list []any) []any {
 	return out
 }
 
-// mayDiffer reports whether chart and manifests may have different values for a key: labels and selectors, the annotation that
-// keeps CRDs, explicit defaults, and the label with the name of the Prometheus job.
+// mayDiffer reports whether chart and manifests may have different values for a key. That applies to labels and selectors, the
+// annotation that keeps CRDs, explicit defaults, and the label with the name of the Prometheus job.
 func mayDiffer(key string, value any, parent string) bool {
 	switch key {
 	case "app", "component", "helm.sh/chart":

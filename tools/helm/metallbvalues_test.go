@@ -27,7 +27,7 @@ func metallbValues(t *testing.T) map[string]any {
 	return values
 }
 
-// Changes for values that accept only certain words or structures. All others are changed by their type.
+// changes has replacements for the values that accept only certain words or structures. changeOf derives all other replacements from the type.
 var changes = map[string]any{
 	"imagePullSecrets":                                      []any{map[string]any{"name": "registry"}},
 	"tls.minVersion":                                        "VersionTLS12",
@@ -52,7 +52,7 @@ var changes = map[string]any{
 	"crds.validationFailurePolicy":                          "Ignore",
 }
 
-// Each value does what it does in MetalLB's chart, or Helm's notes name it. The chart permits only one of the two kinds of monitors.
+// Each value of MetalLB's chart must change an object, or Helm's notes must name the value. The chart permits only one kind of monitor at a time.
 func TestEachValueOfMetalLBsChartHasAnEffectOrIsNamed(t *testing.T) {
 	for _, monitor := range []string{"serviceMonitor", "podMonitor"} {
 		values := metallbValues(t)
@@ -106,7 +106,7 @@ func renderValues(t *testing.T, values map[string]any) rendering {
 	return r
 }
 
-// eachValue calls do for each value that is not a section.
+// eachValue calls the function do for each value that is not a section.
 func eachValue(section map[string]any, path []string, do func([]string, any)) {
 	for name, value := range section {
 		inner := append(slices.Clone(path), name)
@@ -136,7 +136,7 @@ func changeOf(name string, value any) any {
 	return "changed"
 }
 
-// named reports whether notes name a value or a section with it, such as speaker.frr.
+// named reports whether the notes name a value, or a section that contains the value, such as speaker.frr.
 func named(notes string, path []string) bool {
 	words := strings.FieldsFunc(notes, func(r rune) bool { return unicode.IsSpace(r) || r == ',' })
 	for i := range path {

@@ -21,7 +21,7 @@ import (
 // Spec describes an image.
 type Spec struct {
 	Programs []Program // one for each platform
-	Path     string    // in the image, absolute
+	Path     string    // absolute path of the program in the image
 	SBOM     []byte    // becomes /sbom/PROGRAM.cdx.json in the image
 	Name     string    // repository and tag
 	User     string
@@ -183,7 +183,7 @@ func layoutFiles(image v1.Descriptor, blobs [][]byte, tag name.Tag) ([]file, err
 	return files, nil
 }
 
-// pack returns a tar archive. The same input gives the same bytes on each machine and at any time.
+// pack returns a tar archive. The same input gives the same bytes on any machine and at any time.
 func pack(files []file, modified time.Time) ([]byte, error) {
 	var buffer bytes.Buffer
 	archive := tar.NewWriter(&buffer)

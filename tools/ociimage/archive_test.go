@@ -163,7 +163,7 @@ func digest(t *testing.T, archive []byte) v1.Hash {
 	return hash
 }
 
-// read returns the image in an archive and its annotations in index.json.
+// read returns the image in an archive, and the annotations that index.json has for this image.
 func read(t *testing.T, archive []byte) (image v1.Image, annotations map[string]string) {
 	t.Helper()
 	index, entry := readIndex(t, archive)

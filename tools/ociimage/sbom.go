@@ -42,7 +42,7 @@ type hash struct {
 	Content   string `json:"content"`
 }
 
-// SBOM returns the SBOM of a Go program with the given version. It lists the modules that at least one platform needs. The linker has
+// SBOM returns the SBOM for the given version of a Go program. The SBOM lists the modules that at least one platform needs. The linker has
 // written the modules and the Go version into the binaries.
 func SBOM(programs []Program, version string, created time.Time) ([]byte, error) {
 	b := bill{Format: "CycloneDX", SpecVersion: "1.6", Version: 1}

@@ -223,7 +223,7 @@ spec:
   peerASN: 64513
   peerAddress: ""
 ---
-# want: one of peerASN and dynamicASN must be set, and not both
+# want: exactly one of peerASN and dynamicASN must be set
 apiVersion: metallb.io/v1beta1
 kind: BGPPeer
 metadata:
@@ -234,7 +234,7 @@ spec:
   peerAddress: "192.0.2.1"
   dynamicASN: "external"
 ---
-# want: one of peerAddress and interface must be set, and not both
+# want: exactly one of peerAddress and interface must be set
 apiVersion: metallb.io/v1beta1
 kind: BGPPeer
 metadata:

@@ -185,7 +185,7 @@ spec:
   peerAddress: "192.0.2.1"
   ebgpMultiHop: true
 ---
-# want: one of peerASN and dynamicASN must be set, and not both
+# want: exactly one of peerASN and dynamicASN must be set
 apiVersion: metallb.io/v1beta2
 kind: BGPPeer
 metadata:
@@ -194,7 +194,7 @@ spec:
   myASN: 64512
   peerAddress: "192.0.2.1"
 ---
-# want: one of peerASN and dynamicASN must be set, and not both
+# want: exactly one of peerASN and dynamicASN must be set
 apiVersion: metallb.io/v1beta2
 kind: BGPPeer
 metadata:
@@ -215,7 +215,7 @@ spec:
   peerAddress: "192.0.2.1"
   dynamicASN: "any"
 ---
-# want: one of peerAddress and interface must be set, and not both
+# want: exactly one of peerAddress and interface must be set
 apiVersion: metallb.io/v1beta2
 kind: BGPPeer
 metadata:
@@ -224,7 +224,7 @@ spec:
   myASN: 64512
   peerASN: 64513
 ---
-# want: one of peerAddress and interface must be set, and not both
+# want: exactly one of peerAddress and interface must be set
 apiVersion: metallb.io/v1beta2
 kind: BGPPeer
 metadata:

@@ -7,10 +7,10 @@
 # alerts: for these values, null removes the default.
 
 imagePullSecrets: []
-# Value of the label app.kubernetes.io/name; the default is "metallb". The selectors of workloads contain it and cannot be
-# changed. With the default, helm upgrade can replace a release of MetalLB's chart, one node after the other.
+# Value of the label app.kubernetes.io/name; the default is "metallb". The selectors of the workloads contain this label and
+# are immutable. With the default, helm upgrade can replace a release of MetalLB's chart, node by node.
 nameOverride: ""
-# Prefix of object names. The default is the release name, plus "-metallb" if it contains neither "metallb" nor "herald".
+# Prefix of object names. The default is the release name, plus "-metallb" if the release name contains neither "metallb" nor "herald".
 fullnameOverride: ""
 
 # Handle only Services with this spec.loadBalancerClass. By default, Herald handles only Services without a class.
@@ -91,7 +91,7 @@ prometheus:
         severity: warning
     addressPoolExhausted:
       enabled: true
-      # Regular expression for names of pools.
+      # Regular expression for the names of pools that this alert ignores.
       excludePools: ""
       labels:
         severity: critical
@@ -147,14 +147,14 @@ controller:
   extraArgs: []
   # Additional environment variables, as in the specification of a container.
   extraEnv: []
-  # enabled, disabled or onlywebhook. With disabled, nobody can read BGPPeers in their old version v1beta1.
+  # enabled, disabled or onlywebhook. With "disabled", nobody can read BGPPeers in their old version v1beta1.
   webhookMode: enabled
-  # Serve a web page with the state of Herald at the path /herald/ of prometheus.metricsPort, and permit the controller to read events for it.
+  # Serve Herald's status page at the path /herald/ on prometheus.metricsPort, and permit the controller to read the events that the page shows.
   # Clients need permission to get /herald/*.
   statusPage: false
   image:
     repository: ghcr.io/herald-lb/controller
-    # The default is the appVersion of the chart. Tags of MetalLB have no effect.
+    # The default is the appVersion of the chart. A tag that is a MetalLB version is ignored.
     tag: ""
     pullPolicy: IfNotPresent
   # How many earlier versions of the Deployment Kubernetes keeps for a rollback.
@@ -164,7 +164,7 @@ controller:
     rollingUpdate:
       maxSurge: 0
       maxUnavailable: 1
-  # Limits how many replicas are evicted at the same time when nodes are drained. Only with more than one replica.
+  # Limits how many replicas are evicted at the same time when nodes are drained. Applies only with more than one replica.
   podDisruptionBudget:
     enabled: true
     maxUnavailable: 1
@@ -247,7 +247,7 @@ speaker:
     tag: ""
     pullPolicy: IfNotPresent
   revisionHistoryLimit: 3
-  # One node at a time, so that the others can take over its addresses.
+  # Update one node at a time, so that the other nodes can take over its addresses.
   updateStrategy:
     type: RollingUpdate
     rollingUpdate:
@@ -297,10 +297,10 @@ speaker:
   extraContainers: []
 
 crds:
-  # Install and upgrade the CRDs. helm uninstall keeps them and all objects of their kinds.
+  # Install and upgrade the CRDs. "helm uninstall" keeps the CRDs and all their objects.
   enabled: true
-  # What happens to changes of the configuration while no controller answers. Ignore: they are accepted, and problems are
-  # reported in the status of the objects. Fail: they are refused.
+  # What happens to changes of the configuration while no controller answers. Ignore: the changes are accepted, and problems are
+  # reported in the status of the objects. Fail: the changes are refused.
   validationFailurePolicy: Ignore
 
 # NetworkPolicies work only with a network plugin that enforces them. Speakers use the host network, where no policy applies.
@@ -308,5 +308,5 @@ networkpolicies:
   enabled: false
   # Deny all other traffic from and to the pods of the namespace.
   defaultDeny: false
-  # The port of the API server on its own addresses (not on the Service "kubernetes").
+  # The port on which the API server itself listens (not the port of the Service "kubernetes").
   apiPort: 6443

@@ -92,7 +92,7 @@ spec:
                 type: integer
               communities:
                 description: |-
-                  Communities are added to the routes, at most 63. Each is one of:
+                  Communities lists up to 63 communities to add to the routes. Each is one of:
                   a standard community such as "64512:100" (RFC 1997, two numbers from 0 to 65535);
                   a large community such as "large:64512:1:2" (RFC 8092, three numbers from 0 to 4294967295);
                   an alias from a Community object;

@@ -276,9 +276,9 @@ spec:
             - peerAddress
             type: object
             x-kubernetes-validations:
-            - message: one of peerASN and dynamicASN must be set, and not both
+            - message: exactly one of peerASN and dynamicASN must be set
               rule: (has(self.peerASN) && self.peerASN != 0) != has(self.dynamicASN)
-            - message: one of peerAddress and interface must be set, and not both
+            - message: exactly one of peerAddress and interface must be set
               rule: (has(self.peerAddress) && self.peerAddress != "") != (has(self.interface)
                 && self.interface != "")
             - message: 'ebgpMultiHop is for external peers: peerASN must differ from
@@ -611,7 +611,7 @@ spec:
                 description: |-
                   PasswordSecret is the Secret with the TCP MD5 password. Its type must be kubernetes.io/basic-auth, with the password in the
                   key "password". It must be in Herald's namespace; the field namespace is ignored. An empty password means no signatures.
-                  Do not set it together with password.
+                  Do not set both password and passwordSecret.
                 properties:
                   name:
                     description: name is unique within a namespace to reference a
@@ -680,9 +680,9 @@ spec:
             - myASN
             type: object
             x-kubernetes-validations:
-            - message: one of peerASN and dynamicASN must be set, and not both
+            - message: exactly one of peerASN and dynamicASN must be set
               rule: (has(self.peerASN) && self.peerASN != 0) != has(self.dynamicASN)
-            - message: one of peerAddress and interface must be set, and not both
+            - message: exactly one of peerAddress and interface must be set
               rule: (has(self.peerAddress) && self.peerAddress != "") != (has(self.interface)
                 && self.interface != "")
             - message: 'ebgpMultiHop is for external peers: peerASN must differ from

@@ -99,7 +99,7 @@ func parseAnswer(frame []byte) (address netip.Addr, mac macAddress, ok bool) {
 	return address, mac, false
 }
 
-// parseAdvertisement requires the target link-layer address as the first option, which is mandatory in answers to multicast
+// parseAdvertisement requires the target link-layer address as the first option. This option is mandatory in answers to multicast
 // solicitations (RFC 4861, section 7.2.4).
 func parseAdvertisement(frame []byte) (address netip.Addr, mac macAddress, ok bool) {
 	if len(frame) < advertisementLength || frame[nextHeader] != protocolICMPv6 || frame[icmpType] != advertisement ||

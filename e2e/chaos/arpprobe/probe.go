@@ -1,5 +1,5 @@
 // Package arpprobe continuously sends ARP requests and neighbour solicitations for many addresses, and reports which hosts
-// answer. A separate process on a host of the lab sends them, so that their timing does not depend on this process.
+// answer. A separate process on a host of the lab sends the requests, so that their timing does not depend on the calling process.
 package arpprobe
 
 import (
@@ -19,20 +19,20 @@ import (
 const (
 	// Interval is the time between two requests for the same address, and the resolution of the reported times.
 	Interval = 50 * time.Millisecond
-	// RareEvery is a value of Targets for addresses that should be unused.
+	// RareEvery is the value in Targets for addresses that should be unused.
 	RareEvery = 10
 )
 
-// Targets are the addresses to probe. The value n means: every n-th interval.
+// Targets are the addresses to probe. An address with the value n is probed in every n-th interval.
 type Targets map[netip.Addr]int
 
 // Result contains the changes since the previous interval.
 type Result struct {
 	Time    time.Time               // start of the interval
-	Changes map[netip.Addr][]string // MAC addresses that answer, for addresses where they have changed
+	Changes map[netip.Addr][]string // for each address whose responders have changed, the MAC addresses that answer now
 }
 
-// Source is the source of the requests.
+// Source is the link and the source addresses of the requests.
 type Source struct {
 	Link   string
 	V4, V6 netip.Addr
@@ -47,14 +47,14 @@ type Probe struct {
 	results *json.Decoder
 	stderr  bytes.Buffer
 
-	mu      sync.Mutex // guards writing to targets
+	mu      sync.Mutex // guards writes to targets
 	targets io.WriteCloser
 }
 
 // sourceVariable is the environment variable that tells this program to act as the sending process. It contains a Source.
 const sourceVariable = "HERALD_ARP_PROBE"
 
-// Start starts this program again on a host, to send the requests. There are no targets at first. It runs until the context
+// Start starts this program again on a host, to send the requests. There are no targets at first. The new process runs until the context
 // ends.
 func Start(ctx context.Context, command Command, source Source) (*Probe, error) {
 	text, err := json.Marshal(source)

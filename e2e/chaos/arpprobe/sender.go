@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// runSender reads Targets from in and writes a Result to out after each interval, until in ends.
+// runSender reads Targets from the input and writes a Result to the output after each interval, until the input ends.
 func runSender(sourceText string, in io.Reader, out io.Writer) error {
 	var source Source
 	if err := json.Unmarshal([]byte(sourceText), &source); err != nil {

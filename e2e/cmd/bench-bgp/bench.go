@@ -24,7 +24,7 @@ type options struct {
 	runs, services int
 }
 
-// bench has a lab with three light nodes, Herald, a web server with three pods, FRR on router and BIRD on router2.
+// bench has a lab with three light nodes, Herald, a web server with three pods, FRR on the host "router" and BIRD on "router2".
 type bench struct {
 	options
 	cluster *lab.Lab
@@ -141,7 +141,7 @@ func (b *bench) deletePeers(ctx context.Context, names ...string) error {
 }
 
 // service returns a Service without a node port, because there are more Services than node ports. kube-proxy ignores the Service, so that
-// it does not use the CPU during the measurement.
+// kube-proxy uses no CPU time during the measurement.
 func service(name string, policy corev1.ServiceExternalTrafficPolicy) *corev1.Service {
 	none := false
 	return &corev1.Service{

@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// unpluggedNode is the node with the faults. It has no pods, so that only the route to it fails.
+// unpluggedNode is the node that the faults affect. It has no web pods, so that only the route to it fails.
 const unpluggedNode lab.Host = "node1"
 
 func (b *bench) unplug(ctx context.Context) error {
@@ -90,7 +90,7 @@ func (b *bench) unplugWith(ctx context.Context, name string, neighbour router.Ne
 	return errors.Join(b.awaitRoutes(ctx, addresses, len(b.cluster.NodeNames())), b.deletePeers(ctx, "frr"))
 }
 
-// deployWeb creates a Service with pods on the other nodes.
+// deployWeb creates a Service, and moves its pods away from unpluggedNode.
 func (b *bench) deployWeb(ctx context.Context) ([]netip.Addr, error) {
 	if err := b.cluster.Apply(ctx, manifests.Service+"---\n"+profiles); err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func (b *bench) deployWeb(ctx context.Context) ([]netip.Addr, error) {
 	return herald.AwaitAddresses(ctx, b.cluster, "default", "web", 2)
 }
 
-// awaitRoutes waits until the router has routes to the addresses through this number of nodes.
+// awaitRoutes waits until the router's route to each address has the given number of next hops.
 func (b *bench) awaitRoutes(ctx context.Context, addresses []netip.Addr, nodes int) error {
 	return herald.Await(ctx, fmt.Sprintf("routes through %d nodes", nodes), func(ctx context.Context) error {
 		routes, err := router.KernelRoutes(ctx, b.cluster, lab.Router)

@@ -24,7 +24,7 @@ const (
 
 // flood sends BFD packets to a node from behind a router, while the node's real session has an interval of 50 ms. In the lab, the flood
 // takes CPU time from the router, which would not happen to a real router. FRR's BFD process therefore gets the same real-time priority
-// as Herald's.
+// as Herald's BFD process.
 func (b *bench) flood(ctx context.Context) error {
 	if err := b.cluster.Apply(ctx, profiles); err != nil {
 		return err
@@ -59,12 +59,12 @@ func (b *bench) flood(ctx context.Context) error {
 	b.addNumbers("BFD packets per second from behind a router", rates)
 	b.addNumbers("sessions with BFD 50 ms × 3 that went down during the flood", downs)
 	addRow(b, "CPU of the BFD process during the flood", busy, percent)
-	addRow(b, "CPU of the BFD process without it", idle, percent)
+	addRow(b, "CPU of the BFD process without the flood", idle, percent)
 	return b.deletePeers(ctx, "frr")
 }
 
-// observe runs a function and returns its result. It also returns how often the session of the flooded node ended meanwhile, and which
-// share of one CPU the node's BFD process used.
+// observe runs a function and returns its result. It also returns how often the session of the flooded node ended meanwhile, and what
+// fraction of one CPU the node's BFD process used.
 func (b *bench) observe(ctx context.Context, during func(context.Context) (int, error)) (result, downs int, cpu float64, err error) {
 	start := time.Now()
 	used, err := b.bfdTime(ctx)
@@ -88,7 +88,7 @@ func (b *bench) observe(ctx context.Context, during func(context.Context) (int, 
 	return result, router.SessionWith(after, node).Downs - router.SessionWith(before, node).Downs, cpu, err
 }
 
-// sendFlood sends packets as fast as two threads can, and returns their number.
+// sendFlood sends packets as fast as two threads can, and returns the number of packets sent.
 func (b *bench) sendFlood(ctx context.Context) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, floodTime)
 	defer cancel()

@@ -17,12 +17,12 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// samples is the number of Services for each latency.
+// samples is the number of Services in each latency measurement.
 const samples = 200
 
 // routes measures the time from the assignment of an address until the router has the route. The measurement starts at the watch event
-// with the new status, which the speakers receive at the same time. FRR needs at least 50 ms to copy a route from its BGP table to the
-// kernel.
+// with the new status. The speakers receive this event at the same time. FRR needs at least 50 ms to copy a route from its BGP table to
+// the kernel.
 func (b *bench) routes(ctx context.Context) error {
 	var table, kernel []time.Duration
 	err := b.latencies(ctx, corev1.ServiceExternalTrafficPolicyCluster, func(s sample) error {
@@ -69,11 +69,11 @@ type sample struct {
 	name   string
 	prefix netip.Prefix
 	watch  *router.KernelRouteWatch
-	// The times when the address was in the status, the route in FRR's BGP table, and the route in the router's kernel.
+	// When the address appeared in the status, and when the route appeared in FRR's BGP table and in the router's kernel.
 	assigned, inTable, inKernel time.Time
 }
 
-// latencies creates one Service after another, each with one endpoint. It calls the function measured when the Service's route is in the kernel.
+// latencies creates one Service after another, each with one endpoint. It runs the callback when the Service's route is in the kernel.
 func (b *bench) latencies(ctx context.Context, policy corev1.ServiceExternalTrafficPolicy, measured func(sample) error) error {
 	if err := b.peerWithFRR(ctx, router.Neighbour{}, ""); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (b *bench) latencies(ctx context.Context, policy corev1.ServiceExternalTraf
 			}
 		}
 	}
-	return nil
+	return b.deletePeers(ctx, "frr")
 }
 
 func (b *bench) sample(ctx context.Context, s *sample, policy corev1.ServiceExternalTrafficPolicy, services watch.Interface) error {

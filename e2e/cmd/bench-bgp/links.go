@@ -14,10 +14,10 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// linkedNode is the only node with a link to a router outside the LAN, so that the API server stays reachable.
+// linkedNode is the only node with its own link to a router. This link is separate from the LAN, so the API server stays reachable.
 const linkedNode lab.Host = "node1"
 
-// The links of linkedNode. Any link can stand for the device of a VRF, because the speaker only binds its sockets to it.
+// The links of linkedNode. Any link can stand for the device of a VRF, because the speaker only binds its sockets to the device.
 const (
 	rackLink = "rack"
 	vrfLink  = "red"
@@ -66,7 +66,7 @@ func (b *bench) linkLoss(ctx context.Context) error {
 	return b.deletePeers(ctx, sessions.peers...)
 }
 
-// recreatedLinks measures sessions with BFD when their links are deleted and created again with other indexes.
+// recreatedLinks measures sessions with BFD when their links are deleted and created again with new interface indexes.
 func (b *bench) recreatedLinks(ctx context.Context) error {
 	defer b.deleteLinks(context.WithoutCancel(ctx))
 	sessions, err := b.linkSessions(ctx, []linkSession{ipv4Session, ipv6Session, unnumberedSession, vrfSession}, true)
@@ -97,7 +97,7 @@ func (b *bench) recreatedLinks(ctx context.Context) error {
 	return b.deletePeers(ctx, sessions.peers...)
 }
 
-// linkSession is a session between linkedNode and FRR over their own links.
+// linkSession is a session between linkedNode and FRR over a dedicated link.
 type linkSession struct {
 	name      string
 	spec      string // of the BGPPeer
@@ -164,7 +164,7 @@ func (b *bench) deleteLinks(ctx context.Context) {
 	}
 }
 
-// setLink changes a link without starting a program, because the start would add to the measured time.
+// setLink changes a link without starting a program, because starting a program would add to the measured time.
 func (b *bench) setLink(host lab.Host, name string, set func(netlink.Link) error) error {
 	return b.cluster.Inside(host, func() error {
 		if err := set(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: name}}); err != nil {

@@ -15,22 +15,22 @@ import (
 // openConnections is the number of open connections to each address.
 const openConnections = 100
 
-// excludeLabel drains a node.
+// excludeLabel is the label that drains a node.
 const excludeLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
 
-// move is a planned change. await returns when the router has applied it.
+// move is a planned change. Its await function returns when the router has applied the change.
 type move struct {
 	what      string
 	do, await func(context.Context) error
 }
 
-// moves counts the open connections that break when the router uses other nodes, and when speakers restart.
+// moves counts the open connections that break when the router switches to other nodes, and when speakers restart.
 func (b *bench) moves(ctx context.Context) error {
 	addresses, err := b.deployWeb(ctx)
 	if err != nil {
 		return err
 	}
-	// The speaker of a cordoned node withdraws its routes when it ends, because the node may shut down.
+	// The speaker of a cordoned node withdraws its routes when it exits, because the node may shut down.
 	if err := herald.Uncordon(ctx, b.cluster, unpluggedNode); err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (b *bench) moves(ctx context.Context) error {
 	return errors.Join(b.resilientMoves(ctx, addresses), b.weightedMoves(ctx, addresses), b.deletePeers(ctx, "frr"))
 }
 
-// resilientMoves measures with resilient hashing. The router removes a drained node as soon as it sends GRACEFUL_SHUTDOWN.
+// resilientMoves measures with resilient hashing. The router removes a drained node as soon as the node sends GRACEFUL_SHUTDOWN.
 func (b *bench) resilientMoves(ctx context.Context, addresses []netip.Addr) error {
 	groups, err := b.frr.StartResilient(ctx, addresses, false)
 	if err != nil {
@@ -101,7 +101,7 @@ func (b *bench) label(label string) func(context.Context) error {
 	}
 }
 
-// countMoves repeats a series of moves, and adds two rows for each move: connections through the drained node, and through the others.
+// countMoves repeats a series of moves, and adds two rows for each move: broken connections through the drained node, and through other nodes.
 func (b *bench) countMoves(ctx context.Context, variant string, addresses []netip.Addr, moves ...move) error {
 	here, elsewhere := make([][]int, len(moves)), make([][]int, len(moves))
 	for run := range (b.runs + 2) / 3 { // each run takes about half a minute

@@ -12,7 +12,7 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// The ports of a switch on the host client: one for the node, and one for each of two routers.
+// switchHost runs a switch with three ports: one for the node, and one for each of the two routers.
 const switchHost = lab.Client
 
 var racks = []struct {
@@ -21,7 +21,7 @@ var racks = []struct {
 }{{lab.Router, "old"}, {lab.Far, "new"}}
 
 // replacedRouter measures an unnumbered session with BFD when its router is replaced by another router. The node is connected to a
-// switch, so that its link stays up.
+// switch, so that the node's link stays up.
 func (b *bench) replacedRouter(ctx context.Context) (err error) {
 	replacement := router.NewFRR(b.cluster, lab.Far)
 	defer func() { err = errors.Join(err, replacement.Kill(), b.deleteSwitch(context.WithoutCancel(ctx))) }()

@@ -99,7 +99,7 @@ func (b *bench) createServices(ctx context.Context) error {
 	})
 }
 
-// apiPath is the path of Herald's API group. The experiment does not use kubectl, because starting it takes longer than the
+// apiPath is the path of Herald's API group. The experiment does not use kubectl, because starting kubectl takes longer than the
 // change itself.
 const apiPath = "/apis/metallb.io"
 
@@ -133,13 +133,13 @@ func (b *bench) withdraw(ctx context.Context) error {
 	}
 	return b.awaitSessionAtBoth(ctx, func(s router.Session) error {
 		if s.Established {
-			return errors.New("it is still established")
+			return errors.New("the session is still established")
 		}
 		return nil
 	})
 }
 
-// awaitSessionAtBoth waits until the check succeeds for the session with the node in both routers.
+// awaitSessionAtBoth waits until each router's session with advertisingNode passes the check.
 func (b *bench) awaitSessionAtBoth(ctx context.Context, check func(router.Session) error) error {
 	for _, ask := range []func(context.Context) ([]router.Session, error){b.bird.Sessions, b.frr.Sessions} {
 		err := herald.Await(ctx, "the session", func(ctx context.Context) error {
@@ -187,13 +187,13 @@ func (b *bench) awaitCount(ctx context.Context, community string, count func(con
 	return herald.Await(ctx, "the community on all routes", func(ctx context.Context) error {
 		n, err := count(ctx, community)
 		if err == nil && n < b.services {
-			err = fmt.Errorf("%d routes have it", n)
+			err = fmt.Errorf("only %d routes have the community", n)
 		}
 		return err
 	})
 }
 
-// countInBIRD returns the number of routes with the community in BIRD.
+// countInBIRD returns the number of BIRD's routes that have the community.
 func (b *bench) countInBIRD(ctx context.Context, community string) (int, error) {
 	pair := "(" + strings.ReplaceAll(community, ":", ",") + ")"
 	output, err := b.cluster.Exec(ctx, lab.Router2, "birdc", "show", "route", "where", pair, "~", "bgp_community", "table", "master4", "count")
@@ -208,7 +208,7 @@ func (b *bench) countInBIRD(ctx context.Context, community string) (int, error) 
 	return 0, fmt.Errorf("unexpected output of BIRD: %q", output)
 }
 
-// countInFRR returns the number of routes with the community in FRR. Each is on a line that starts with *> (valid and best).
+// countInFRR returns the number of FRR's routes that have the community. Each route is on a line that starts with *> (valid and best).
 func (b *bench) countInFRR(ctx context.Context, community string) (int, error) {
 	output, err := b.cluster.Exec(ctx, lab.Router, "vtysh", "-c", "show bgp ipv4 unicast community "+community)
 	return strings.Count(output, "\n*>"), err

@@ -17,7 +17,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// sessionWatch receives the BGPSessionStates of some peers, each with one session.
+// sessionWatch receives the BGPSessionStates of some peers. Each peer has one session.
 type sessionWatch struct {
 	watch.Interface
 	peers  []string
@@ -39,7 +39,7 @@ func (b *bench) watchSessions(ctx context.Context, peers ...string) (*sessionWat
 // sessionTimeout is much longer than the measured times.
 const sessionTimeout = 2 * time.Minute
 
-// await waits until the condition holds for the sessions of all peers, and returns when the last change was reported.
+// await waits until the condition holds for the sessions of all peers, and returns the time at which the last change was reported.
 func (w *sessionWatch) await(ctx context.Context, condition func(v1beta1.BGPSessionStateStatus) bool) (time.Time, error) {
 	timeout := time.After(sessionTimeout)
 	for reported := time.Now(); ; reported = time.Now() {
@@ -96,7 +96,7 @@ func isEstablishedWithBFD(s v1beta1.BGPSessionStateStatus) bool {
 
 func isDown(s v1beta1.BGPSessionStateStatus) bool { return s.BGPStatus != "" && !isEstablished(s) }
 
-// bgpPeerOn returns a BGPPeer for one node. The options are lines of its spec, with the address or interface.
+// bgpPeerOn returns a BGPPeer for one node. The options are lines of its spec, and must include the address or interface.
 func bgpPeerOn(node lab.Host, name string, options ...string) string {
 	text := fmt.Sprintf("apiVersion: metallb.io/v1beta2\nkind: BGPPeer\nmetadata: {name: %s, namespace: %s}\nspec:\n", name, herald.Namespace)
 	for _, line := range append(options, fmt.Sprintf("myASN: %d", nodesASN), fmt.Sprintf("peerASN: %d", routerASN),

@@ -109,7 +109,7 @@ func service(number int) *corev1.Service {
 	}
 }
 
-// result contains the times of all Services, and how often the watch that measured them was interrupted.
+// result contains the times of all Services, and the number of interruptions of the measuring watch.
 type result struct {
 	assignments   []herald.Assignment
 	interruptions int
@@ -129,7 +129,7 @@ func (b *bench) assign(ctx context.Context, create func(*herald.AssignmentWatch)
 	return result{assignments, watch.Interruptions()}, err
 }
 
-// assignBurst creates Services with several concurrent clients.
+// assignBurst uses several concurrent clients to create Services.
 func (b *bench) assignBurst(ctx context.Context, count int) (result, error) {
 	return b.assign(ctx, func(w *herald.AssignmentWatch) error {
 		return allocation.Concurrently(clients, count, func(i int) error { return w.Create(ctx, service(i)) })

@@ -82,9 +82,9 @@ func (b *bench) measureFlood(ctx context.Context, c *allocation.Controller, r *r
 	r.add(what+": CPU of the controller", "≤ 10 %", percent, 100*(after-before).Seconds()/took)
 	r.add(what+": resident memory", "", mebibytes, float64(memory)/(1<<20))
 	r.add(what+": answered per second", "", count, float64(sent.Load())/took)
-	r.add(what+": oldest renewal of the Lease", "< 3 s", seconds, renewal.Seconds())
+	r.add(what+": longest time without a Lease renewal", "< 3 s", seconds, renewal.Seconds())
 	r.duration(what+": slowest review for another host", "", answer)
-	r.add(what+": reviews for another host without an answer", "", count, float64(refused))
+	r.add(what+": failed reviews from another host", "", count, float64(refused))
 	return err
 }
 
@@ -112,11 +112,11 @@ func (b *bench) connect(ctx context.Context, host lab.Host) error {
 	if err != nil {
 		return err
 	}
-	_ = connection.(*net.TCPConn).SetLinger(0) // keeps no port in use
+	_ = connection.(*net.TCPConn).SetLinger(0) // frees the port immediately
 	return connection.Close()
 }
 
-// connectSilently leaves the connection open until the webhook closes it. The flooding host has a limit of open files.
+// connectSilently leaves the connection open until the webhook closes it. The flooding host can open only a limited number of files, hence the pause.
 func (b *bench) connectSilently(ctx context.Context, host lab.Host) error {
 	connection, err := b.env.Lab.Dial(ctx, host, "tcp", webhookPort)
 	if err != nil {

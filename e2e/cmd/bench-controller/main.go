@@ -21,7 +21,7 @@ func main() { experiment.Main(run) }
 func run(ctx context.Context) (err error) {
 	name := flag.String("lab", "bench", "name of the lab")
 	root := flag.String("root", "..", "root directory of the repository")
-	binary := flag.String("controller", "", "controller binary to measure (default: the one of \"make build\")")
+	binary := flag.String("controller", "", "controller binary to measure (default: the binary from \"make build\")")
 	runs := flag.Int("runs", 3, "number of runs per experiment")
 	only := flag.String("only", "", "comma-separated experiments to run (default: all): "+experiment.Names(experiments))
 	args := flag.String("args", "", "additional controller arguments, for example --pprof-bind-address=127.0.0.1:6060 (on the host control)")

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// Half of the requests are for an address of Herald, half for an address of the kernel.
+	// Half of the requests are for an address that Herald announces, and half for the node's own address.
 	requestInterval = time.Millisecond
 	requestDuration = 10 * time.Second
 	// floodRate is the number of requests per second that another host sends for unused addresses.
@@ -78,8 +78,8 @@ func (b *bench) measureARP(ctx context.Context, network string, targets []netip.
 	return latencies, err
 }
 
-// senders returns unused sender addresses. A reply counts as lost if it arrives after the next request of the same sender, which is 200 ms
-// later.
+// senders returns unused sender addresses. A reply counts as lost if it arrives after the next request of the same sender. Each sender
+// sends a request every 200 ms.
 func senders() (all []netip.Addr) {
 	for a := netip.MustParseAddr("192.168.10.90"); len(all) < 100; a = a.Next() {
 		all = append(all, a)

@@ -33,7 +33,7 @@ spec:
 `
 
 // bulkService returns a Service without node ports, because the cluster has too few node ports. The Service has no kube-proxy rules,
-// because they would use CPU time during the measurement.
+// because maintaining the rules would use CPU time during the measurement.
 func bulkService(name string) *corev1.Service {
 	none := false
 	return &corev1.Service{

@@ -21,7 +21,7 @@ type options struct {
 	steadyFor time.Duration
 }
 
-// bench is a lab in which Herald announces one dual-stack Service. No pod of the Service runs on the owner of its addresses.
+// bench is a lab in which Herald announces one dual-stack Service. No pod of the Service runs on the node that owns the addresses.
 type bench struct {
 	options
 	cluster   *lab.Lab
@@ -43,7 +43,7 @@ func setUp(ctx context.Context, o options) (*bench, error) {
 	if b.cluster, err = lab.Up(ctx, lab.Options{Name: o.lab, Networks: 2, Progress: os.Stdout}); err != nil {
 		return nil, err
 	}
-	if err := b.onNodes(ctx, b.cluster.DeleteInterface); err != nil { // only twoNetworks uses the second network
+	if err := b.onNodes(ctx, b.cluster.DeleteInterface); err != nil { // the experiments that need the second network add it again
 		return nil, err
 	}
 	if err := herald.Install(ctx, b.cluster, o.root); err != nil {

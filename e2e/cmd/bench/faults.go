@@ -75,7 +75,7 @@ func (b *bench) cuts(ctx context.Context, prefix string) error {
 	return b.interruptions(ctx, interruption{prefix + "cable cut", b.cluster.CableOut, prefix + "cable back", b.cluster.CableIn})
 }
 
-// interruption is a fault that interrupts the network of the owner, and its repair. The names appear in the result tables.
+// interruption describes a fault that interrupts the network of the owner, and the repair of that fault. The names appear in the result tables.
 type interruption struct {
 	fault  string
 	inject func(context.Context, lab.Host) error
@@ -112,7 +112,7 @@ func (b *bench) interruptions(ctx context.Context, i interruption) error {
 	return nil
 }
 
-// forgetLastOwner lets the client resolve the addresses again. Otherwise it might still use the last owner, and not notice the fault.
+// forgetLastOwner makes the client resolve the addresses again. Otherwise the client might still use the previous owner, and not notice the fault.
 func (b *bench) forgetLastOwner(ctx context.Context) error {
 	_, err := b.cluster.Exec(ctx, lab.Client, "ip", "neighbour", "flush", "all")
 	return err
@@ -136,14 +136,14 @@ func (b *bench) kills(ctx context.Context) error {
 // hangs measures the outage after the owner's speaker is stopped by a signal.
 func (b *bench) hangs(ctx context.Context) error {
 	return b.speakerFailures(ctx, "speaker hangs", b.signalSpeaker("STOP"), func(ctx context.Context) error {
-		// Use a new speaker after each run: after a false alarm, the other speakers stop checking this speaker for hangs for a while.
+		// Use a new speaker after each run: after a false alarm, the other speakers suspend their hang check of this speaker for a while.
 		return errors.Join(b.signalSpeaker("CONT")(ctx), b.stopSpeaker(ctx))
 	})
 }
 
 // speakerFailures measures the outage after the speaker process fails on a working node. A client with the node in its neighbor table would
-// not notice the failure, so the entries are deleted every 20 ms. While the client's kernel resolves the address, it queues packets, and
-// drops them at the next deletion.
+// not notice the failure, so its neighbor entries are deleted every 20 ms. The client's kernel queues packets while it resolves the
+// address, and drops the queued packets at the next deletion.
 func (b *bench) speakerFailures(ctx context.Context, name string, fail, repair func(context.Context) error) error {
 	flushing, stop := context.WithCancel(ctx)
 	defer stop()
@@ -191,7 +191,7 @@ func (b *bench) flushNeighbors(ctx context.Context) error {
 			}
 			time.Sleep(20 * time.Millisecond)
 		}
-		_ = command.Wait() // the context has ended it
+		_ = command.Wait() // the end of the context has killed the command
 	}()
 	return nil
 }
@@ -240,7 +240,7 @@ func (b *bench) restartSpeakers(ctx context.Context) error {
 	return b.awaitSteady(ctx)
 }
 
-// countFailures counts the connections that fail during an operation that should not interrupt any.
+// countFailures counts the connections that fail during an operation that should not interrupt any connection.
 func (b *bench) countFailures(ctx context.Context, name string, runs int, operation func(context.Context) error) error {
 	var all observations
 	for run := range runs {

@@ -49,14 +49,14 @@ func (b *bench) ringOf(ctx context.Context, size int) error {
 	return errors.Join(err, command.Process.Signal(syscall.SIGTERM), command.Wait())
 }
 
-// newsTime is the time to wait for each member that has joined. Gossip repeats the news of a join many times, and the speakers are not idle before that ends.
+// newsTime is the time to wait for each member that has joined. Gossip repeats each join many times, which keeps the speakers busy.
 const newsTime = time.Second
 
 // simulated is the host of the simulated members. It is not the client: speakers ignore some solicitations that come from the hardware
 // address of a member.
 const simulated = lab.Router2
 
-// simulate returns a command that runs the simulated members. It prints a line when every simulated member sees all members.
+// simulate returns a command that runs the simulated members. The command prints a line when every simulated member sees all members.
 func (b *bench) simulate(ctx context.Context, size int) (*exec.Cmd, error) {
 	s, err := b.simulation(ctx, size)
 	if err != nil {
@@ -108,7 +108,7 @@ func (b *bench) simulation(ctx context.Context, size int) (s simulation, err err
 // simulationVariable is the environment variable that makes this program run simulated members.
 const simulationVariable = "HERALD_BENCH_SIMULATED"
 
-// runSimulation runs the simulated members and exits, if this program was started for that.
+// runSimulation runs the simulated members and exits, if simulationVariable is set.
 func runSimulation() {
 	if os.Getenv(simulationVariable) == "" {
 		return
@@ -165,8 +165,8 @@ func networkOf(a netip.Addr) []lb.Network {
 	return []lb.Network{{Link: "eth0", Addr: netip.PrefixFrom(a, 24)}}
 }
 
-// watcher watches the speaker that comes after a simulated member. The other simulated members would watch only each other, so they get no
-// watcher.
+// watcher returns the watcher of the last simulated member, which watches the first speaker. The other simulated members would watch only
+// each other, so they get no watcher.
 func (s simulation) watcher(m *members.Members) *neighbors.Watcher {
 	w := neighbors.New(log.NewNopLogger(), neighbors.Config{
 		Interval: 50 * time.Millisecond, Heard: m.LastHeard, Suspect: m.Suspect, Refute: m.Refute, Returned: func(neighbors.Node) {},

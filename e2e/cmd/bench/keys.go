@@ -17,8 +17,8 @@ import (
 // noSpeaker is a taint that Herald's speakers do not tolerate.
 const noSpeaker = "lab.herald/no-speaker"
 
-// keys replaces the owner's speaker with a stand-in for MetalLB 0.16.2, and then restores it. The two programs derive different gossip keys
-// from the same Secret.
+// keys replaces the owner's speaker with a stand-in for MetalLB 0.16.2, and then restores Herald's speaker. The two programs derive
+// different gossip keys from the same Secret.
 func (b *bench) keys(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx) // also ends the stand-in
 	defer cancel()
@@ -39,8 +39,8 @@ func (b *bench) keys(ctx context.Context) error {
 			overlaps = append(overlaps, overlap)
 		}
 	}
-	b.addDurations("speaker replaced by MetalLB's, or back: two nodes answer", overlaps)
-	b.addFailures("speaker replaced by MetalLB's, or back", failures)
+	b.addDurations("switch between Herald's and MetalLB's speaker: two nodes answer", overlaps)
+	b.addFailures("switch between Herald's and MetalLB's speaker", failures)
 	return nil
 }
 

@@ -73,7 +73,7 @@ func startProcess(command *exec.Cmd) (stop func() error, err error) {
 	}, nil
 }
 
-// runMetalLB runs the stand-in and exits, if this program was started for that.
+// runMetalLB runs the stand-in and exits, if metalLBVariable is set.
 func runMetalLB() {
 	text := os.Getenv(metalLBVariable)
 	if text == "" {
@@ -118,7 +118,7 @@ func (m metalLB) run() error {
 		time.Sleep(20 * time.Millisecond)
 	}
 
-	// MetalLB answers until it has told the others that it leaves.
+	// MetalLB answers until it has sent its leave message to the other members.
 	if err := ring.Leave(time.Second); err != nil {
 		fmt.Fprintln(os.Stderr, "stand-in for MetalLB: leave:", err)
 	}

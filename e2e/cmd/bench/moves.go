@@ -11,10 +11,10 @@ import (
 // openConnections is the number of open connections to each address.
 const openConnections = 100
 
-// excludeLabel drains a node.
+// excludeLabel is the label that drains a node.
 const excludeLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
 
-// moves counts the open connections that break when the addresses move between nodes that work.
+// moves counts the open connections that break when the addresses move between healthy nodes.
 func (b *bench) moves(ctx context.Context) error {
 	var back, drained, used, restarted []int
 	for run := range b.runs {
@@ -43,7 +43,7 @@ func (b *bench) moves(ctx context.Context) error {
 			}
 			*move.broken = append(*move.broken, broken)
 		}
-		printProgress("%2d: of %d connections broke: node back %d, drained %d, used again %d, rolling restart %d",
+		printProgress("%2d: broken connections out of %d: node back %d, drained %d, used again %d, rolling restart %d",
 			run+1, openConnections*len(b.addresses), back[run], drained[run], used[run], restarted[run])
 	}
 	b.addCounts("open connections that broke: node back", back)
@@ -59,9 +59,9 @@ func (b *bench) label(label string) func(context.Context) error {
 	}
 }
 
-// countBroken returns how many open connections break until some seconds after the address has moved.
+// countBroken calls move and counts the open connections that break, up to five seconds after the address has moved.
 func (b *bench) countBroken(ctx context.Context, move func(context.Context) error, owner func(lab.Host) bool) (int, error) {
-	// Connect from the router: AwaitOwner sends its requests from the client, so the client's kernel would learn the new owner.
+	// Connect from the router, not from the client. The client's kernel would learn the new owner from the requests that AwaitOwner sends.
 	open, err := herald.OpenConnections(ctx, b.cluster, lab.Router, b.addresses, openConnections)
 	if err != nil {
 		return 0, err

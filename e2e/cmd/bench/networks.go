@@ -21,8 +21,8 @@ func (b *bench) onNodes(ctx context.Context, do func(context.Context, lab.Host) 
 	return nil
 }
 
-// spareLink measures cable cuts while each node has two more links that are up: a bridge, and a virtual cable to it. No client and no other node
-// can be reached through them.
+// spareLink measures cable cuts while each node has two more links that are up: a bridge, and a veth link to that bridge.
+// These links reach no client and no other node.
 func (b *bench) spareLink(ctx context.Context) error {
 	run := func(line string) error {
 		return b.onNodes(ctx, func(ctx context.Context, node lab.Host) error {
@@ -72,7 +72,7 @@ spec:
   ports: [{name: http, port: 80, targetPort: http}]
 `
 
-// twoNetworks connects the nodes to the second network, and measures how long clients in it cannot reach a Service.
+// twoNetworks connects the nodes to the second network, and measures outages of a Service as clients in that network see them.
 func (b *bench) twoNetworks(ctx context.Context) (err error) {
 	defer func(addresses []netip.Addr, owner lab.Host) {
 		b.addresses, b.owner = addresses, owner

@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// powerCuts measures outages when the owner loses power. Its kernel answers nothing any more. The lab always disconnects the cables of both
-// networks, so the nodes get their second links for this experiment.
+// powerCuts measures outages when the owner loses power. Its kernel no longer answers. For a power cut, the lab always disconnects the
+// cables of both networks, so the nodes need their second links in this experiment.
 func (b *bench) powerCuts(ctx context.Context) (err error) {
 	if err := b.onNodes(ctx, b.cluster.AddInterface); err != nil {
 		return err
@@ -22,7 +22,7 @@ func (b *bench) powerCuts(ctx context.Context) (err error) {
 // frozenFor is longer than gossip needs to notice that a speaker does not answer.
 const frozenFor = 10 * time.Second
 
-// freezes counts the connections that fail while no process of the owner runs. Its kernel still forwards packets.
+// freezes counts the connections that fail while all processes of the owner are frozen. The owner's kernel still forwards packets.
 func (b *bench) freezes(ctx context.Context) error {
 	name := fmt.Sprintf("all processes of the owner frozen for %s", frozenFor)
 	return b.countFailures(ctx, name, b.runs, func(ctx context.Context) error {

@@ -75,7 +75,7 @@ func (b *bench) steady(ctx context.Context, circumstances string) error {
 	return ctx.Err()
 }
 
-// reportedFailure matches the log messages of a speaker that considers another speaker or its node failed.
+// reportedFailure matches the log messages of a speaker that reports the failure of another speaker or node.
 var reportedFailure = regexp.MustCompile(`"msg":"(member gone|speaker has crashed or hangs|node does not answer)".*`)
 
 func (b *bench) countFailedNodes(ctx context.Context, since time.Duration) (int, error) {

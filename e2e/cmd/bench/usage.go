@@ -18,7 +18,7 @@ const idle = 30 * time.Second
 // usage measures memory and CPU of all processes of Herald.
 func (b *bench) usage(ctx context.Context) error { return b.usageOf(ctx, "") }
 
-// usageOf measures memory and CPU, and adds the circumstances to the row names in the result table.
+// usageOf measures memory and CPU, and appends the argument circumstances to the row names in the result table.
 func (b *bench) usageOf(ctx context.Context, circumstances string) error {
 	if err := b.awaitSteady(ctx); err != nil {
 		return err
@@ -53,7 +53,7 @@ func (b *bench) usageOf(ctx context.Context, circumstances string) error {
 	return nil
 }
 
-// consumption is the CPU time of a process since its start, and its memory.
+// consumption is the memory that a process uses, and its CPU time since it started.
 type consumption struct {
 	cpu    time.Duration
 	memory int
@@ -93,7 +93,7 @@ func parseStat(stat string) (consumption, error) {
 	return consumption{cpu: time.Duration(numbers[0]+numbers[1]) * tick, memory: numbers[2] * page}, nil
 }
 
-// numberIn parses a field of /proc/PID/stat after the second field. The second field is the program's name in parentheses and may contain
+// numberIn parses a numeric field of /proc/PID/stat, from the third field on. The second field is the program's name in parentheses and may contain
 // spaces.
 func numberIn(stat string, field int) (int, error) {
 	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])

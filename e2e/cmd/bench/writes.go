@@ -109,7 +109,7 @@ func (b *bench) unblockGossip(ctx context.Context, node lab.Host) error {
 	return err
 }
 
-// countWrites appends the writes per second during the next minute to rates.
+// countWrites counts the writes for one minute, and appends the number of writes per second to rates.
 func (b *bench) countWrites(ctx context.Context, when string, rates *[]float64) error {
 	before, err := b.writes(ctx)
 	if err != nil {
@@ -151,7 +151,7 @@ var (
 	label = regexp.MustCompile(`(\w+)="([^"]*)"`)
 )
 
-// writesIn returns the writes of Herald's objects and of events. The metrics do not show which client wrote. While no user changes
+// writesIn counts the writes to Herald's objects and to events. The metrics do not show which client wrote. While no user changes
 // anything, nearly all of these writes come from the speakers. Deletions of whole collections do not count, because they come from the
 // experiment "deleted".
 func writesIn(metrics string) (map[string]int, error) {

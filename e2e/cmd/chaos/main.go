@@ -1,5 +1,5 @@
 // Chaos injects random faults into a cluster while users change Services, and checks that Herald keeps working. It prints the
-// results as tables. If it finds a violation, it prints the seed to repeat the run and exits with status 1. See package chaos.
+// results as tables. If it finds a violation, it prints the seed that reproduces the run, and exits with status 1. See package chaos.
 package main
 
 import (
@@ -26,7 +26,7 @@ func run(ctx context.Context) error {
 	flag.Uint64Var(&o.Seed, "seed", uint64(time.Now().UnixNano()), "seed for all random choices; the same seed gives the same faults")
 	flag.IntVar(&o.Faults, "faults", 1000, "number of faults; each kind occurs at least once")
 	flag.StringVar(&o.Kinds, "kinds", "", "inject only kinds of faults whose names match this regular expression")
-	flag.DurationVar(&o.Duration, "duration", 0, "start no round after this time; 0: no limit")
+	flag.DurationVar(&o.Duration, "duration", 0, "do not start new rounds after this duration; 0 means no limit")
 	flag.DurationVar(&o.APIOutage, "api-outage", time.Minute, "length of the long API server outages")
 	flag.BoolVar(&o.Keep, "keep", false, "keep the lab after the run")
 	logFile := flag.String("log", os.DevNull, "write all events to this file")

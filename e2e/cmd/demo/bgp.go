@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -75,7 +76,7 @@ func (d *demo) awaitNextHops(ctx context.Context, address netip.Addr, wanted []l
 			return err
 		}
 		for _, r := range routes {
-			if r.Prefix.Addr() == address && len(r.Hosts(d.lab)) == len(wanted) {
+			if r.Prefix.Addr() == address && slices.Equal(slices.Sorted(slices.Values(r.Hosts(d.lab))), slices.Sorted(slices.Values(wanted))) {
 				d.printf("%s via %s", r.Prefix, joinHosts(r.Hosts(d.lab)))
 				return nil
 			}

@@ -28,7 +28,7 @@ type demo struct {
 	routed []netip.Addr // of the Service with BGP routes
 }
 
-// run starts with a new cluster and removes the cluster of an earlier demo.
+// run runs the demo in a new cluster. It first removes the cluster of an earlier demo.
 func (d *demo) run(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
 		d.startCluster, d.installHerald, d.configure, d.createService, d.connectFromLAN, d.findOwner, d.disconnectOwner, d.reconnectOwner,

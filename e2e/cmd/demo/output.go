@@ -79,7 +79,7 @@ func (s *output) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// measurement adds a row to the table at the end.
+// measurement adds a row to the table that the demo prints at the end.
 func (s *output) measurement(what, format string, args ...any) {
 	s.measurements.Add(what, fmt.Sprintf(format, args...))
 }

@@ -35,7 +35,7 @@ type invocation struct {
 	out  io.Writer
 }
 
-// commands is set in init, because the functions refer to it for their usage text.
+// commands lists the subcommands of lab.
 var commands []command
 
 func init() {
@@ -125,7 +125,7 @@ func up(ctx context.Context, i invocation) error {
 	return nil
 }
 
-// heraldPrograms returns Herald's programs for light nodes. "make build" writes them and this program to build/bin.
+// heraldPrograms returns Herald's programs for light nodes. "make build" writes them to build/bin, next to this program.
 func heraldPrograms() map[string]string {
 	self, err := os.Executable()
 	if err != nil {
@@ -247,8 +247,8 @@ func execute(ctx context.Context, i invocation) error {
 	return attach(command)
 }
 
-// attach runs a command with the input and outputs of this program. On Ctrl-C the terminal signals the command directly. This program
-// must not kill the command then, because the command may be a shell, which ignores the signal.
+// attach runs a command with the stdin, stdout and stderr of this program. On Ctrl-C the terminal signals the command directly. This program
+// must not kill the command on Ctrl-C, because the command may be a shell, which ignores the signal.
 func attach(command *exec.Cmd) error {
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
 	command.Stdin, command.Stdout, command.Stderr = os.Stdin, os.Stdout, os.Stderr

@@ -1,4 +1,4 @@
-// Command metallb stands in for MetalLB 0.16.2 in the tests of the migration. Towards the other speakers and the LAN it behaves like
+// Command metallb stands in for MetalLB 0.16.2 in the migration tests. Towards the other speakers and the LAN it behaves like
 // MetalLB's speaker in its default configuration: it uses the same gossip with the same key, chooses the same owner for each
 // address, and answers ARP requests. It handles only IPv4 and no BGP. As the controller, it only reports that it is healthy.
 package main
@@ -121,7 +121,7 @@ func (s *speaker) watchServices(ctx context.Context, client kubernetes.Interface
 	return nil
 }
 
-// createMember creates the member with memberlist's default timing for a LAN. The key is the SHA-256 sum of the secret.
+// createMember creates the gossip member, using memberlist's default LAN timing. The key is the SHA-256 sum of the secret.
 func (s *speaker) createMember() error {
 	secret, err := os.ReadFile(filepath.Join(os.Getenv("METALLB_ML_SECRET_KEY_PATH"), "secretkey"))
 	if err != nil {
@@ -194,7 +194,7 @@ func addresses(services []*corev1.Service) (all []netip.Addr) {
 	return all
 }
 
-// owner returns the member with the lowest hash of its name and the address.
+// owner returns the member with the lowest hash of member name and address.
 func (s *speaker) owner(address netip.Addr) string {
 	hash := func(n *memberlist.Node) []byte {
 		sum := sha256.Sum256([]byte(n.Name + "#" + address.String()))

@@ -43,7 +43,7 @@ type document struct {
 	untold []string // images without alt text
 }
 
-// check returns a message for each error, sorted by page, and the number of pages.
+// check returns the number of pages, and a message for each fault. The messages are sorted by page.
 func check(site fs.FS, base string) (faults []string, pages int, err error) {
 	documents := map[string]document{}
 	err = fs.WalkDir(site, ".", func(name string, entry fs.DirEntry, err error) error {
