@@ -132,6 +132,6 @@ test('the page with 10,000 Services opens and scrolls', async (t) => {
     })
     t.diagnostic(`10,000 Services: page received after ${Math.round(response)} ms, first paint after ${Math.round(paint)} ms, ${size} bytes, ${await page.evaluate(() => document.querySelectorAll('*').length)} elements, frames while scrolling: median ${Math.round(frames[frames.length >> 1])} ms, longest ${Math.round(frames.at(-1))} ms`)
     await page.getByRole('heading', { name: 'Moves' }).scrollIntoViewIfNeeded()
-    assert.equal(await page.getByRole('img', { name: /moves by their time/ }).isVisible(), true)
+    assert.equal(await page.getByRole('img', { name: /outage duration of each move/ }).isVisible(), true)
   })
 })
