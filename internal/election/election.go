@@ -23,11 +23,12 @@ type Candidate struct {
 func Owner(addr netip.Addr, candidates []Candidate) lb.NodeName {
 	var owner Candidate
 	var lowest [sha256.Size]byte
+	address := addr.String()
 	for i, c := range candidates {
 		if i > 0 && c.Score < owner.Score {
 			continue
 		}
-		h := hash(c.Node, addr)
+		h := hash(c.Node, address)
 		if i == 0 || cmp.Or(cmp.Compare(owner.Score, c.Score), bytes.Compare(h[:], lowest[:]), cmp.Compare(c.Node, owner.Node)) < 0 {
 			owner, lowest = c, h
 		}
@@ -35,9 +36,9 @@ func Owner(addr netip.Addr, candidates []Candidate) lb.NodeName {
 	return owner.Node
 }
 
-func hash(node lb.NodeName, addr netip.Addr) [sha256.Size]byte {
+func hash(node lb.NodeName, address string) [sha256.Size]byte {
 	text := make([]byte, 0, 128) // long enough for any node name in practice, to avoid an allocation
 	text = append(text, node...)
 	text = append(text, '#')
-	return sha256.Sum256(addr.AppendTo(text))
+	return sha256.Sum256(append(text, address...))
 }

@@ -67,7 +67,7 @@ func (p *layer2Planner) explainReach(node lb.NodeName, s ServiceEndpoints) Unann
 func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (quality int, problem string) {
 	report, r := p.view.Reports[node], onLink
 	if report.Networks != nil {
-		r = p.connection(p.selecting(svc, a), node, a)
+		r = connection(p.selecting(svc, a), node, report.Networks, a)
 	}
 	switch {
 	case r == noLink:

@@ -22,13 +22,13 @@ type layer2Planner struct {
 	// prefixes are the known networks of the eligible nodes.
 	prefixes []netip.Prefix
 	// byPool holds the L2Advertisements of each pool.
-	byPool map[lb.PoolName][]lb.L2Advertisement
+	byPool map[lb.PoolName][]l2Advertisement
 	// own lists the networks of this node.
 	own []lb.Network
 }
 
 func newLayer2Planner(v *View) layer2Planner {
-	p := layer2Planner{view: v, byPool: map[lb.PoolName][]lb.L2Advertisement{}, own: Networks(v.Links)}
+	p := layer2Planner{view: v, byPool: map[lb.PoolName][]l2Advertisement{}, own: Networks(v.Links)}
 	for _, n := range v.Nodes {
 		if v.blocker(n) == "" {
 			p.eligible = append(p.eligible, n.Name)
@@ -42,8 +42,9 @@ func newLayer2Planner(v *View) layer2Planner {
 	p.metalLB = slices.DeleteFunc(slices.Clone(p.eligible), func(n lb.NodeName) bool { return v.Reports[n].Networks != nil })
 	p.prefixes = knownPrefixes(v.Reports, p.eligible)
 	for _, ad := range v.Config.L2Advertisements {
+		indexed := newL2Advertisement(ad)
 		for _, pool := range ad.Pools {
-			p.byPool[pool] = append(p.byPool[pool], ad)
+			p.byPool[pool] = append(p.byPool[pool], indexed)
 		}
 	}
 	return p
@@ -78,7 +79,7 @@ func (p *layer2Planner) Layer2(group []ServiceEndpoints) []lb.Layer2Verdict {
 type eligibility struct {
 	ServiceEndpoints
 	// ads are the L2Advertisements for any of the addresses.
-	ads []lb.L2Advertisement
+	ads []l2Advertisement
 	// candidates holds the candidates for each address, in the order of Service.Addresses.
 	candidates []candidates
 	// refusal is the verdict if the Service cannot be announced at all. Otherwise, its Reason is empty.
@@ -121,29 +122,6 @@ func silent(reason lb.Reason, message string) lb.Layer2Verdict {
 	return lb.Layer2Verdict{Reason: reason, Message: message}
 }
 
-// selecting returns the L2Advertisements that select a Service and the pool of one of these addresses.
-func (p *layer2Planner) selecting(svc lb.Service, addrs ...netip.Addr) []lb.L2Advertisement {
-	var out []lb.L2Advertisement
-	for i, a := range addrs {
-		pool := p.view.PoolOf(svc, a)
-		if i > 0 && pool == p.view.PoolOf(svc, addrs[0]) {
-			continue
-		}
-		for _, ad := range p.byPool[pool] {
-			if ad.ServiceSelectors.EmptyOrMatch(svc.Labels) {
-				out = append(out, ad)
-			}
-		}
-	}
-	return out
-}
-
-// sharesAmbiguously reports whether advertisements with serviceSelectors select a Service that may share its address:
-// such advertisements might select different nodes for Services that have the same address.
-func sharesAmbiguously(svc lb.Service, ads []lb.L2Advertisement) bool {
-	return svc.Request.HasSharingKey && slices.ContainsFunc(ads, func(ad lb.L2Advertisement) bool { return len(ad.ServiceSelectors) > 0 })
-}
-
 // candidates are the nodes with the best reach for an address.
 type candidates struct {
 	nodes []election.Candidate
@@ -160,7 +138,7 @@ func (p *layer2Planner) cordonPenalty(node lb.NodeName) int {
 
 // candidates returns the eligible nodes that an advertisement selects. If traffic must stay local, a node also needs a
 // serving endpoint of the address's family. Only the nodes with the best reach remain.
-func (p *layer2Planner) candidates(s ServiceEndpoints, ads []lb.L2Advertisement, a netip.Addr) candidates {
+func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a netip.Addr) candidates {
 	endpoints := endpointsFor(a, s.Endpoints)
 	if !anyServing(endpoints) {
 		return candidates{}
@@ -196,19 +174,6 @@ func (p *layer2Planner) withoutMetalLB(permitted []election.Candidate, svc lb.Se
 		return permitted[i : i+1]
 	}
 	return others
-}
-
-// score returns the sum of the weights of all preferences that select the node.
-func score(ads []lb.L2Advertisement, node lb.NodeName) int {
-	sum := 0
-	for _, ad := range ads {
-		for _, pref := range ad.Preferences {
-			if contains(pref.Nodes, node) {
-				sum += pref.Weight
-			}
-		}
-	}
-	return sum
 }
 
 // ballot is an election with its result.
@@ -368,22 +333,6 @@ func ownersOf(v lb.Layer2Verdict) []lb.NodeName {
 	for _, o := range v.Owners {
 		if !slices.Contains(out, o.Node) {
 			out = append(out, o.Node)
-		}
-	}
-	return out
-}
-
-// selectsNode reports whether any of the advertisements selects a node.
-func selectsNode(ads []lb.L2Advertisement, node lb.NodeName) bool {
-	return slices.ContainsFunc(ads, func(ad lb.L2Advertisement) bool { return contains(ad.Nodes, node) })
-}
-
-// onNode returns the advertisements that select a node.
-func onNode(ads []lb.L2Advertisement, node lb.NodeName) []lb.L2Advertisement {
-	var out []lb.L2Advertisement
-	for _, ad := range ads {
-		if contains(ad.Nodes, node) {
-			out = append(out, ad)
 		}
 	}
 	return out

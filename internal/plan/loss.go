@@ -44,7 +44,7 @@ func (p *Planner) reachesLess(node, other lb.NodeName, svc lb.Service, a netip.A
 	here := onNode(ads, node)
 	if len(here) == 0 {
 		for _, ad := range ads {
-			ad.Nodes = []lb.NodeName{node}
+			ad.selects = map[lb.NodeName]bool{node: true}
 			here = append(here, ad)
 		}
 	}

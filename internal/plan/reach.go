@@ -35,7 +35,7 @@ func (r reach) hasLink() bool { return r >= offLink }
 
 // withBestReach returns the permitted nodes that have the best reach for an address. It lowers the score of cordoned nodes.
 // The result overwrites the given slice of candidates.
-func (p *layer2Planner) withBestReach(permitted []election.Candidate, ads []lb.L2Advertisement, a netip.Addr) (best candidates) {
+func (p *layer2Planner) withBestReach(permitted []election.Candidate, ads []l2Advertisement, a netip.Addr) (best candidates) {
 	for _, c := range permitted {
 		c.Score -= p.cordonPenalty(c.Node) // only after withoutMetalLB: MetalLB's election ignores a cordon
 		r := p.reach(ads, c.Node, a)
@@ -50,22 +50,22 @@ func (p *layer2Planner) withBestReach(permitted []election.Candidate, ads []lb.L
 }
 
 // reach returns how well a node can announce an address with these advertisements.
-func (p *layer2Planner) reach(ads []lb.L2Advertisement, node lb.NodeName, a netip.Addr) reach {
-	r := p.connection(ads, node, a)
-	if !p.view.Reports[node].ProxyDown {
+func (p *layer2Planner) reach(ads []l2Advertisement, node lb.NodeName, a netip.Addr) reach {
+	report := p.view.Reports[node]
+	r := connection(ads, node, report.Networks, a)
+	if report.Networks == nil {
+		r = p.unknownReach(a)
+	}
+	if !report.ProxyDown {
 		r += proxyUp
 	}
 	return r
 }
 
-// connection returns how well a node is connected to the network of an address.
-func (p *layer2Planner) connection(ads []lb.L2Advertisement, node lb.NodeName, a netip.Addr) reach {
-	report := p.view.Reports[node]
+// connection returns how well a node with these networks is connected to the network of an address.
+func connection(ads []l2Advertisement, node lb.NodeName, networks []lb.Network, a netip.Addr) reach {
 	r := noLink
-	if report.Networks == nil {
-		r = p.unknownReach(a)
-	}
-	for _, n := range report.Networks {
+	for _, n := range networks {
 		switch {
 		case r == onLink || !n.HasFamily(a) || !permits(ads, node, n.Link):
 		case n.Addr.Bits() > 0 && n.Addr.Contains(a):
@@ -98,13 +98,6 @@ func knownPrefixes(reports map[lb.NodeName]Report, nodes []lb.NodeName) []netip.
 	return out
 }
 
-// permits reports whether one of the advertisements lets a node announce on a link.
-func permits(ads []lb.L2Advertisement, node lb.NodeName, link string) bool {
-	return slices.ContainsFunc(ads, func(ad lb.L2Advertisement) bool {
-		return contains(ad.Nodes, node) && (ad.Links == nil || slices.Contains(ad.Links, link))
-	})
-}
-
 // Networks returns the networks in which a node can announce. Link-local networks do not count, because they are the same on every link.
 func Networks(links []lb.Link) []lb.Network {
 	var out []lb.Network
@@ -134,19 +127,6 @@ func networksOf(l lb.Link, family netip.Addr) []lb.Network {
 		}
 	}
 	return out
-}
-
-// permittedLinks returns the union of the advertisements' links. If an advertisement lists no links, the result is nil, which means all links.
-func permittedLinks(ads []lb.L2Advertisement) []string {
-	var out []string
-	for _, ad := range ads {
-		if ad.Links == nil {
-			return nil
-		}
-		out = append(out, ad.Links...)
-	}
-	slices.Sort(out)
-	return slices.Compact(out)
 }
 
 // answeringLinks returns the links on which this node answers for an address, or nil for all links. It leaves out links without

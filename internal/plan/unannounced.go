@@ -121,7 +121,7 @@ func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
 	if sharesAmbiguously(svc, ads) {
 		return because(lb.SharedIPWithServiceSelector, sharedWithSelector)
 	}
-	nodes, problem := p.ableNodes(nodesOf(ads, func(ad lb.L2Advertisement) []lb.NodeName { return ad.Nodes }))
+	nodes, problem := p.ableNodes(nodesOf(ads, func(ad l2Advertisement) []lb.NodeName { return ad.Nodes }))
 	if problem.Reason != "" {
 		return problem
 	}
@@ -147,7 +147,7 @@ func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
 }
 
 // anyLink reports whether any of these nodes has a link for any address of the Service. A node with unknown links counts as having a link.
-func (p *Planner) anyLink(svc lb.Service, ads []lb.L2Advertisement, nodes []lb.NodeName) bool {
+func (p *Planner) anyLink(svc lb.Service, ads []l2Advertisement, nodes []lb.NodeName) bool {
 	return slices.ContainsFunc(nodes, func(n lb.NodeName) bool {
 		return slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return p.reach(ads, n, a).hasLink() })
 	})

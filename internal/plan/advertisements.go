@@ -1,0 +1,94 @@
+package plan
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// l2Advertisement is an L2Advertisement with a set of its nodes. The planner looks up each node for each Service.
+type l2Advertisement struct {
+	*lb.L2Advertisement
+	selects map[lb.NodeName]bool
+}
+
+func newL2Advertisement(ad lb.L2Advertisement) l2Advertisement {
+	selects := make(map[lb.NodeName]bool, len(ad.Nodes))
+	for _, node := range ad.Nodes {
+		selects[node] = true
+	}
+	return l2Advertisement{&ad, selects}
+}
+
+// selecting returns the L2Advertisements that select a Service and the pool of one of these addresses.
+func (p *layer2Planner) selecting(svc lb.Service, addrs ...netip.Addr) []l2Advertisement {
+	var out []l2Advertisement
+	for i, a := range addrs {
+		pool := p.view.PoolOf(svc, a)
+		if i > 0 && pool == p.view.PoolOf(svc, addrs[0]) {
+			continue
+		}
+		for _, ad := range p.byPool[pool] {
+			if ad.ServiceSelectors.EmptyOrMatch(svc.Labels) {
+				out = append(out, ad)
+			}
+		}
+	}
+	return out
+}
+
+// sharesAmbiguously reports whether advertisements with serviceSelectors select a Service that may share its address:
+// such advertisements might select different nodes for Services that have the same address.
+func sharesAmbiguously(svc lb.Service, ads []l2Advertisement) bool {
+	return svc.Request.HasSharingKey && slices.ContainsFunc(ads, func(ad l2Advertisement) bool { return len(ad.ServiceSelectors) > 0 })
+}
+
+// selectsNode reports whether any of the advertisements selects a node.
+func selectsNode(ads []l2Advertisement, node lb.NodeName) bool {
+	return slices.ContainsFunc(ads, func(ad l2Advertisement) bool { return ad.selects[node] })
+}
+
+// onNode returns the advertisements that select a node.
+func onNode(ads []l2Advertisement, node lb.NodeName) []l2Advertisement {
+	var out []l2Advertisement
+	for _, ad := range ads {
+		if ad.selects[node] {
+			out = append(out, ad)
+		}
+	}
+	return out
+}
+
+// score returns the sum of the weights of all preferences that select the node.
+func score(ads []l2Advertisement, node lb.NodeName) int {
+	sum := 0
+	for _, ad := range ads {
+		for _, pref := range ad.Preferences {
+			if contains(pref.Nodes, node) {
+				sum += pref.Weight
+			}
+		}
+	}
+	return sum
+}
+
+// permits reports whether one of the advertisements lets a node announce on a link.
+func permits(ads []l2Advertisement, node lb.NodeName, link string) bool {
+	return slices.ContainsFunc(ads, func(ad l2Advertisement) bool {
+		return ad.selects[node] && (ad.Links == nil || slices.Contains(ad.Links, link))
+	})
+}
+
+// permittedLinks returns the union of the advertisements' links. If an advertisement lists no links, the result is nil, which means all links.
+func permittedLinks(ads []l2Advertisement) []string {
+	var out []string
+	for _, ad := range ads {
+		if ad.Links == nil {
+			return nil
+		}
+		out = append(out, ad.Links...)
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
