@@ -23,7 +23,7 @@ var selectorFields = []string{
 	"v1beta2 BGPPeer nodeSelectors[]",
 }
 
-// The CRDs check only the operator. The webhook also checks that the values fit the operator.
+// The API server refuses an invalid selector even while no webhook runs.
 func TestLabelSelectors(t *testing.T) {
 	server := newAPIServer(t)
 	for _, place := range selectorFields {
@@ -33,6 +33,10 @@ func TestLabelSelectors(t *testing.T) {
 			{"Exists", "", ""},
 			{"Exists", "[]", ""},
 			{"DoesNotExist", "", ""},
+			{"In", "", "In and NotIn need values"},
+			{"NotIn", "[]", "In and NotIn need values"},
+			{"Exists", "[a]", "the other operators must have none"},
+			{"DoesNotExist", "[a]", "the other operators must have none"},
 			{"in", "[a]", `Unsupported value: "in"`},
 			{"Resembles", "", `Unsupported value: "Resembles"`},
 		} {

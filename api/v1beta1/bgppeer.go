@@ -69,7 +69,7 @@ type BGPPeerSpec struct {
 	// +kubebuilder:validation:Maximum=16384
 	PeerPort uint16 `json:"peerPort,omitempty"`
 
-	// HoldTime is the proposed time without messages after which the session ends, such as "90s". It is truncated to whole
+	// HoldTime is how long the router may stay silent before the session ends, such as "90s". It is truncated to whole
 	// seconds and must be 0s (no limit) or at least 3s. Default: 90s; if keepaliveTime is set, three times that, but at least 3s.
 	//
 	// +optional

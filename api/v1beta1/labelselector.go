@@ -6,7 +6,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // selector matches every object.
 //
 // ---
-// It is like metav1.LabelSelector, but its schema also lists the valid operators.
+// It is like metav1.LabelSelector, but its schema also checks the operators and their values.
 //
 // +structType=atomic
 type LabelSelector struct {
@@ -23,6 +23,8 @@ type LabelSelector struct {
 }
 
 // LabelSelectorRequirement is a condition on one label.
+//
+// +kubebuilder:validation:XValidation:rule=`(self.operator == "In" || self.operator == "NotIn") == (has(self.values) && size(self.values) > 0)`,message="invalid label selector: the operators In and NotIn need values, and the other operators must have none"
 type LabelSelectorRequirement struct {
 	// Key is the name of the label.
 	Key string `json:"key"`

@@ -105,7 +105,7 @@ type BGPPeerSpec struct {
 	// +optional
 	Passive bool `json:"passive,omitempty"`
 
-	// HoldTime is the proposed time without messages after which the session ends, such as "90s". The node and the router
+	// HoldTime is how long the router may stay silent before the session ends, such as "90s". The node and the router
 	// use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: 90s;
 	// if keepaliveTime is set, three times that, but at least 3s.
 	//

@@ -352,6 +352,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -426,6 +431,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -483,6 +493,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -721,7 +736,7 @@ spec:
                     && duration(self).getMilliseconds() % 1000 == 0
               holdTime:
                 description: |-
-                  HoldTime is the proposed time without messages after which the session ends, such as "90s". It is truncated to whole
+                  HoldTime is how long the router may stay silent before the session ends, such as "90s". It is truncated to whole
                   seconds and must be 0s (no limit) or at least 3s. Default: 90s; if keepaliveTime is set, three times that, but at least 3s.
                 maxLength: 64
                 type: string
@@ -800,6 +815,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -1107,7 +1127,7 @@ spec:
                     && duration(self).getMilliseconds() % 1000 == 0
               holdTime:
                 description: |-
-                  HoldTime is the proposed time without messages after which the session ends, such as "90s". The node and the router
+                  HoldTime is how long the router may stay silent before the session ends, such as "90s". The node and the router
                   use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: 90s;
                   if keepaliveTime is set, three times that, but at least 3s.
                 maxLength: 64
@@ -1191,6 +1211,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -1982,6 +2007,12 @@ spec:
                             - key
                             - operator
                             type: object
+                            x-kubernetes-validations:
+                            - message: 'invalid label selector: the operators In and
+                                NotIn need values, and the other operators must have
+                                none'
+                              rule: (self.operator == "In" || self.operator == "NotIn")
+                                == (has(self.values) && size(self.values) > 0)
                           type: array
                           x-kubernetes-list-type: atomic
                         matchLabels:
@@ -2044,6 +2075,12 @@ spec:
                             - key
                             - operator
                             type: object
+                            x-kubernetes-validations:
+                            - message: 'invalid label selector: the operators In and
+                                NotIn need values, and the other operators must have
+                                none'
+                              rule: (self.operator == "In" || self.operator == "NotIn")
+                                == (has(self.values) && size(self.values) > 0)
                           type: array
                           x-kubernetes-list-type: atomic
                         matchLabels:
@@ -2313,6 +2350,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -2370,6 +2412,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -2425,6 +2472,12 @@ spec:
                             - key
                             - operator
                             type: object
+                            x-kubernetes-validations:
+                            - message: 'invalid label selector: the operators In and
+                                NotIn need values, and the other operators must have
+                                none'
+                              rule: (self.operator == "In" || self.operator == "NotIn")
+                                == (has(self.values) && size(self.values) > 0)
                           type: array
                           x-kubernetes-list-type: atomic
                         matchLabels:
@@ -2488,6 +2541,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:

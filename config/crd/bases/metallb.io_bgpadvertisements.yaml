@@ -155,6 +155,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -229,6 +234,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -286,6 +296,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:

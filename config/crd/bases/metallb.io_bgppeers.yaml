@@ -114,7 +114,7 @@ spec:
                     && duration(self).getMilliseconds() % 1000 == 0
               holdTime:
                 description: |-
-                  HoldTime is the proposed time without messages after which the session ends, such as "90s". It is truncated to whole
+                  HoldTime is how long the router may stay silent before the session ends, such as "90s". It is truncated to whole
                   seconds and must be 0s (no limit) or at least 3s. Default: 90s; if keepaliveTime is set, three times that, but at least 3s.
                 maxLength: 64
                 type: string
@@ -193,6 +193,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -500,7 +505,7 @@ spec:
                     && duration(self).getMilliseconds() % 1000 == 0
               holdTime:
                 description: |-
-                  HoldTime is the proposed time without messages after which the session ends, such as "90s". The node and the router
+                  HoldTime is how long the router may stay silent before the session ends, such as "90s". The node and the router
                   use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: 90s;
                   if keepaliveTime is set, three times that, but at least 3s.
                 maxLength: 64
@@ -584,6 +589,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:

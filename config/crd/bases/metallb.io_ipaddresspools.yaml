@@ -136,6 +136,12 @@ spec:
                             - key
                             - operator
                             type: object
+                            x-kubernetes-validations:
+                            - message: 'invalid label selector: the operators In and
+                                NotIn need values, and the other operators must have
+                                none'
+                              rule: (self.operator == "In" || self.operator == "NotIn")
+                                == (has(self.values) && size(self.values) > 0)
                           type: array
                           x-kubernetes-list-type: atomic
                         matchLabels:
@@ -198,6 +204,12 @@ spec:
                             - key
                             - operator
                             type: object
+                            x-kubernetes-validations:
+                            - message: 'invalid label selector: the operators In and
+                                NotIn need values, and the other operators must have
+                                none'
+                              rule: (self.operator == "In" || self.operator == "NotIn")
+                                == (has(self.values) && size(self.values) > 0)
                           type: array
                           x-kubernetes-list-type: atomic
                         matchLabels:

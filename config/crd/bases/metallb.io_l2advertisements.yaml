@@ -109,6 +109,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -166,6 +171,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -221,6 +231,12 @@ spec:
                             - key
                             - operator
                             type: object
+                            x-kubernetes-validations:
+                            - message: 'invalid label selector: the operators In and
+                                NotIn need values, and the other operators must have
+                                none'
+                              rule: (self.operator == "In" || self.operator == "NotIn")
+                                == (has(self.values) && size(self.values) > 0)
                           type: array
                           x-kubernetes-list-type: atomic
                         matchLabels:
@@ -284,6 +300,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:

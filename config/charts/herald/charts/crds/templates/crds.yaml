@@ -340,6 +340,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -414,6 +419,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -471,6 +481,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -708,7 +723,7 @@ spec:
                     && duration(self).getMilliseconds() % 1000 == 0
               holdTime:
                 description: |-
-                  HoldTime is the proposed time without messages after which the session ends, such as "90s". It is truncated to whole
+                  HoldTime is how long the router may stay silent before the session ends, such as "90s". It is truncated to whole
                   seconds and must be 0s (no limit) or at least 3s. Default: 90s; if keepaliveTime is set, three times that, but at least 3s.
                 maxLength: 64
                 type: string
@@ -787,6 +802,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -1094,7 +1114,7 @@ spec:
                     && duration(self).getMilliseconds() % 1000 == 0
               holdTime:
                 description: |-
-                  HoldTime is the proposed time without messages after which the session ends, such as "90s". The node and the router
+                  HoldTime is how long the router may stay silent before the session ends, such as "90s". The node and the router
                   use the lower of their values. HoldTime is truncated to whole seconds and must be 0s (no limit) or at least 3s. Default: 90s;
                   if keepaliveTime is set, three times that, but at least 3s.
                 maxLength: 64
@@ -1178,6 +1198,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -1965,6 +1990,12 @@ spec:
                             - key
                             - operator
                             type: object
+                            x-kubernetes-validations:
+                            - message: 'invalid label selector: the operators In and
+                                NotIn need values, and the other operators must have
+                                none'
+                              rule: (self.operator == "In" || self.operator == "NotIn")
+                                == (has(self.values) && size(self.values) > 0)
                           type: array
                           x-kubernetes-list-type: atomic
                         matchLabels:
@@ -2027,6 +2058,12 @@ spec:
                             - key
                             - operator
                             type: object
+                            x-kubernetes-validations:
+                            - message: 'invalid label selector: the operators In and
+                                NotIn need values, and the other operators must have
+                                none'
+                              rule: (self.operator == "In" || self.operator == "NotIn")
+                                == (has(self.values) && size(self.values) > 0)
                           type: array
                           x-kubernetes-list-type: atomic
                         matchLabels:
@@ -2295,6 +2332,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -2352,6 +2394,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
@@ -2407,6 +2454,12 @@ spec:
                             - key
                             - operator
                             type: object
+                            x-kubernetes-validations:
+                            - message: 'invalid label selector: the operators In and
+                                NotIn need values, and the other operators must have
+                                none'
+                              rule: (self.operator == "In" || self.operator == "NotIn")
+                                == (has(self.values) && size(self.values) > 0)
                           type: array
                           x-kubernetes-list-type: atomic
                         matchLabels:
@@ -2470,6 +2523,11 @@ spec:
                         - key
                         - operator
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'invalid label selector: the operators In and NotIn
+                            need values, and the other operators must have none'
+                          rule: (self.operator == "In" || self.operator == "NotIn")
+                            == (has(self.values) && size(self.values) > 0)
                       type: array
                       x-kubernetes-list-type: atomic
                     matchLabels:
