@@ -48,8 +48,9 @@ type observed struct {
 }
 
 // reference names the Service in an event.
-func (o observed) reference() *corev1.ObjectReference {
-	s := o.Service
+func (o observed) reference() *corev1.ObjectReference { return serviceReference(o.Service) }
+
+func serviceReference(s lb.Service) *corev1.ObjectReference {
 	return &corev1.ObjectReference{APIVersion: "v1", Kind: "Service", Namespace: s.Key.Namespace, Name: s.Key.Name, UID: types.UID(s.UID)}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/plan"
 )
 
 // lossReasons are the reasons for which a node loses an address to another node.
@@ -29,7 +30,7 @@ type durations struct {
 	created map[lb.ServiceKey]time.Time
 	// unsent holds the measurements that end with the first frame for an address.
 	unsent map[netip.Addr]measurement
-	// tookOver is called to report a takeover when the measurement of its failover ends. It must not block.
+	// tookOver reports a takeover. For a failover, it is called when the measurement ends. It must not block.
 	tookOver func(takeover)
 }
 
@@ -51,17 +52,16 @@ type takeover struct {
 	after time.Duration
 }
 
-func newDurations(r prometheus.Registerer) *durations {
+func newDurations(r prometheus.Registerer, tookOver func(takeover)) *durations {
 	var reasons []string
 	for _, reason := range lossReasons {
 		reasons = append(reasons, string(reason))
 	}
 	return &durations{
-		metrics: metrics.NewDurations(r, reasons, []string{layer2Protocol, bgpProtocol}),
-		created: map[lb.ServiceKey]time.Time{},
-		unsent:  map[netip.Addr]measurement{},
-
-		tookOver: func(takeover) {},
+		metrics:  metrics.NewDurations(r, reasons, []string{layer2Protocol, bgpProtocol}),
+		created:  map[lb.ServiceKey]time.Time{},
+		unsent:   map[netip.Addr]measurement{},
+		tookOver: tookOver,
 	}
 }
 
@@ -133,6 +133,18 @@ func (d *durations) ownerLost(a netip.Addr, l loss) {
 	d.unsent[a] = measurement{duration: d.metrics.Failover(string(l.reason)), since: l.since}
 }
 
+// beginMeasurements passes the new verdicts and the ended moves of a round to [durations]. since is the time of the change that caused the round.
+func (s *speaker) beginMeasurements(verdicts []*change, ended []plan.EndedMove, since time.Time) {
+	for _, c := range verdicts {
+		s.durations.verdictsChanged(*c, func(a netip.Addr) loss { return s.lossOf(*c, a, since) })
+	}
+	for _, e := range ended {
+		if e.LastOwner != s.inputs.options.node {
+			s.durations.ownerLost(e.Address, loss{e.Reason, since})
+		}
+	}
+}
+
 // lossOf returns why the last owner of an address cannot announce it any more. The reason is empty if that owner can still serve its clients.
 func (s *speaker) lossOf(c change, a netip.Addr, since time.Time) loss {
 	owner := c.before.layer2.Owner(a)
@@ -162,6 +174,6 @@ func (s *speaker) reportMove(c change, since time.Time) {
 		}
 	}
 	for from, addresses := range moved {
-		s.reporter.tookOver(takeover{c.service.reference(), addresses, from.node, from.reason, 0})
+		s.durations.tookOver(takeover{c.service.reference(), addresses, from.node, from.reason, 0})
 	}
 }

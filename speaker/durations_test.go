@@ -78,7 +78,7 @@ func TestMeasuredDurations(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := prometheus.NewRegistry()
-				d := newDurations(r)
+				d := newDurations(r, func(takeover) {})
 				svc := service("web")
 				if tc.existed {
 					svc = service("web", "192.0.2.1")
@@ -149,9 +149,7 @@ func TestALossBeginsWithItsFirstChange(t *testing.T) {
 func TestAFailoverIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		events := recorder{}
-		r := &reporter{node: "node-a", events: events}
-		d := newDurations(prometheus.NewRegistry())
-		d.tookOver = r.tookOver
+		d := newDurations(prometheus.NewRegistry(), func(t takeover) { t.report(events, "node-a") })
 		web := observed{exists: true, ServiceEndpoints: plan.ServiceEndpoints{Service: lb.Service{Key: key("web")}}}
 		c := change{key: key("web"), service: web, before: verdicts{layer2: there}, now: verdicts{layer2: here}}
 		died := time.Now()

@@ -35,7 +35,7 @@ func pool(change func(*v1beta1.IPAddressPool)) *v1beta1.IPAddressPool {
 }
 
 func TestChangesInKubernetesStartDecisions(t *testing.T) {
-	in := &inputs{changes: newChanges(), durations: newDurations(prometheus.NewRegistry())}
+	in := &inputs{changes: newChanges(), durations: newDurations(prometheus.NewRegistry(), func(takeover) {})}
 	same := node(func(*corev1.Node) {})
 	blue := pool(func(*v1beta1.IPAddressPool) {})
 	web := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "web"}}

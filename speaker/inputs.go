@@ -41,8 +41,7 @@ type inputs struct {
 
 // connectivity holds what this speaker remembers about its networks and neighbors.
 type connectivity struct {
-	// hosts are the neighbors that are not nodes of the cluster.
-	hosts         []netip.Addr
+	table         *neighborTable
 	gossipNetwork gossipNetwork
 	renewals      renewals
 }
@@ -51,6 +50,7 @@ func newInputs(l logger, o options, cache client.Reader, secrets *kube.Secrets, 
 	in := &inputs{
 		logger: l, options: o, cache: cache, secrets: secrets, links: links, gossip: g, changes: c, durations: d,
 		neighbors: neighbors.New(l, g.watcherConfig(o.watchInterval)), drain: drain{time: o.drainTime},
+		connectivity: connectivity{table: newNeighborTable(l, g, links.announcer)},
 	}
 	g.handleChecks(in.neighbors)
 	return in
@@ -139,23 +139,8 @@ func (in *inputs) failed(a netip.Addr) bool {
 // parse replaces the configuration. While one of its Secrets is being read, the last configuration stays in use.
 func (in *inputs) parse(objects config.Objects) {
 	var read bool
-	if objects.Secrets, read = in.secrets.Get(passwordSecrets(objects)); read {
+	if objects.Secrets, read = in.secrets.Get(objects.OwnPasswordSecrets()); read {
 		c, problems := in.keeper.Parse(objects)
 		in.configuration = &configuration{c, objects, problems}
 	}
-}
-
-// passwordSecrets returns the names of the Secrets with the passwords of this node's peers.
-func passwordSecrets(o config.Objects) []string {
-	var names []string
-	own := o
-	own.Nodes = slices.DeleteFunc(slices.Clone(o.Nodes), func(n lb.Node) bool { return n.Name != o.Node })
-	for _, p := range o.Peers {
-		name := p.Spec.PasswordSecret.Name
-		if name != "" && len(own.SelectedNodes(lb.ObjectRef{Kind: "BGPPeer", Namespace: p.Namespace, Name: p.Name})) > 0 {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
 }

@@ -35,7 +35,7 @@ func TestOnlyPasswordsOfPeersOfThisNodeAreRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := gocmp.Diff([]string{"one", "two"}, passwordSecrets(objects)); diff != "" {
+	if diff := gocmp.Diff([]string{"one", "two"}, objects.OwnPasswordSecrets()); diff != "" {
 		t.Errorf("secrets (-want +got):\n%s", diff)
 	}
 }

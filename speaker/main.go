@@ -72,16 +72,20 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	durations := newDurations(metrics.Registry)
+	events, err := kube.NewEvents(mgr.GetConfig(), mgr.GetScheme(), "metallb-speaker", string(o.node))
+	if err != nil {
+		return fmt.Errorf("set up events: %w", err)
+	}
+	durations := newDurations(metrics.Registry, func(t takeover) { t.report(events, o.node) })
 	e := newEngines(logger, o, durations)
-	if err := addSpeaker(ctx, mgr, logger, o, e, durations); err != nil {
+	if err := addSpeaker(ctx, mgr, logger, o, e, events, durations); err != nil {
 		return err
 	}
 	return runAndHandOver(ctx, mgr, e, logger)
 }
 
 // addSpeaker adds the parts of the speaker to the manager, except for the engines.
-func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e engines, d *durations) error {
+func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e engines, events *kube.Events, d *durations) error {
 	excludes, err := readExcludes(excludesFile)
 	if err != nil {
 		return err
@@ -90,10 +94,6 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 	gossip, err := newGossip(l, mgr.GetAPIReader(), o, e.leaving.Notify)
 	if err != nil {
 		return err
-	}
-	events, err := kube.NewEvents(mgr.GetConfig(), mgr.GetScheme(), "metallb-speaker", string(o.node))
-	if err != nil {
-		return fmt.Errorf("set up events: %w", err)
 	}
 	direct, err := client.NewWithWatch(mgr.GetConfig(), client.Options{HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper()})
 	if err != nil {
@@ -120,7 +120,7 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 	if err := mgr.Add(ring); err != nil {
 		return err
 	}
-	speaker := newSpeaker(l, inputs, e.layer2, sessions, reporter)
+	speaker := newSpeaker(l, inputs, sessions, reporter)
 	if err := mgr.AddReadyzCheck("announcing", speaker.ready); err != nil {
 		return err
 	}
@@ -132,7 +132,10 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 	herald.RegisterBGP(metrics.Registry, sessions.metrics)
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
 	key := &gossipKey{logger: l, options: o, members: gossip.members, api: mgr.GetAPIReader()}
-	for _, part := range []manager.Runnable{events, secrets, links, gossip, key, inputs.neighbors, newProxyCheck(l, gossip), sessions, states, contests, speaker.services.rules, speaker} {
+	for _, part := range []manager.Runnable{
+		events, secrets, links, gossip, key, inputs.neighbors, inputs.table, newProxyCheck(l, gossip), sessions, states, contests,
+		speaker.services.rules, speaker.nodeCheck, speaker,
+	} {
 		if err := mgr.Add(part); err != nil {
 			return err
 		}

@@ -5,10 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-kit/log/level"
-
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
 	"github.com/herald-lb/herald/internal/members"
 	"github.com/herald-lb/herald/internal/metrics"
 	"github.com/herald-lb/herald/internal/neighbors"
@@ -152,23 +149,10 @@ func withoutRecovering(links []lb.Link, announces, recovering []lb.Network) []lb
 	return out
 }
 
-// learnNeighbors reads the neighbor table of the kernel. It passes the MAC addresses of the other nodes to the announcer, and some other hosts to the
-// neighbors.Watcher. All nodes soon appear in the table, because the speakers ping each other.
-func (s *speaker) learnNeighbors() {
-	nodes, hosts, err := link.Neighbors(s.inputs.gossip.nodeAddresses())
-	if err != nil {
-		level.Info(s.logger).Log("msg", "cannot read the MAC addresses of the other nodes", "error", err)
-		return
-	}
-	s.announcer.SetNodes(nodes)
-	s.inputs.hosts = hosts
-	s.inputs.watchNeighbors(s.inputs.links.announcer.WithoutSilent(s.inputs.links.Links()))
-}
-
 // watchNeighbors sets which nodes and hosts this speaker pings.
 func (in *inputs) watchNeighbors(links []lb.Link) {
 	nodes := in.gossip.neighbors(links, in.gossipNetwork.missing)
-	in.neighbors.Set(append(nodes, hostsNear(nodes, in.hosts)...))
+	in.neighbors.Set(append(nodes, hostsNear(nodes, in.table.otherHosts())...))
 }
 
 // neighborMetrics returns what this speaker has found out about the other nodes and their speakers.

@@ -10,8 +10,13 @@ import (
 	"time"
 
 	"github.com/go-kit/log/level"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/wake"
 )
 
 // nodeCheckInterval is the time between two checks of the node's kernel settings. The kernel does not report changes of settings.
@@ -209,9 +214,31 @@ func notAnswering(errors []string) []nodeProblem {
 
 // nodeCheck finds problems of this node, and remembers which of them were reported.
 type nodeCheck struct {
-	root string // the parent directory of /proc and /sys; "/" if empty
+	cache    client.Reader
+	links    *nodeLinks
+	reporter *reporter
+	// requests asks the goroutine that makes the decisions for the addresses of all Services.
+	requests chan chan<- []serviceAddress
+	root     string // the parent directory of /proc and /sys; "/" if empty
 	// present holds the problems that the last check found.
 	present []nodeProblem
+}
+
+func newNodeCheck(cache client.Reader, links *nodeLinks, r *reporter) *nodeCheck {
+	return &nodeCheck{cache: cache, links: links, reporter: r, requests: make(chan chan<- []serviceAddress)}
+}
+
+// Start checks the node regularly until ctx ends.
+func (c *nodeCheck) Start(ctx context.Context) error {
+	reply := make(chan []serviceAddress, 1)
+	for wake.Pause(ctx, nodeCheckInterval) {
+		select {
+		case <-ctx.Done():
+		case c.requests <- reply:
+			c.report(ctx, <-reply)
+		}
+	}
+	return nil
 }
 
 // check returns all problems of the node, and separately the problems that are new since the last call.
@@ -226,18 +253,18 @@ func (c *nodeCheck) check(links []lb.Link, addresses []serviceAddress, errors []
 	return all, added
 }
 
-// checkNode lists the current problems of this node in the ConfigurationState. For each new problem, it records an event on the first
+// report lists the current problems of this node in the ConfigurationState. For each new problem, it records an event on the first
 // affected Service, or on the Node.
-func (s *speaker) checkNode(ctx context.Context) {
-	links := s.inputs.links.Links()
-	before := s.nodeCheck.present
-	all, added := s.nodeCheck.check(links, s.decisions.serviceAddresses(links), s.announcer.Silent())
+func (c *nodeCheck) report(ctx context.Context, addresses []serviceAddress) {
+	r, before := c.reporter, c.present
+	all, added := c.check(c.links.Links(), addresses, c.links.announcer.Silent())
 	for _, p := range added {
-		level.Error(s.logger).Log("msg", "node misconfigured", "reason", lb.NodeMisconfigured, "service", p.service, "detail", p.message)
+		level.Error(r.logger).Log("msg", "node misconfigured", "reason", lb.NodeMisconfigured, "service", p.service, "detail", p.message)
+		var svc corev1.Service
 		if p.service == (lb.ServiceKey{}) {
-			s.reporter.events.Warning(nodeReference(s.inputs.options.node), lb.NodeMisconfigured, p.message)
-		} else if svc, err := s.services.one(ctx, p.service); err == nil && svc.exists {
-			s.reporter.events.Warning(svc.reference(), lb.NodeMisconfigured, fmt.Sprintf("node %q: %s", s.inputs.options.node, p.message))
+			r.events.Warning(nodeReference(r.node), lb.NodeMisconfigured, p.message)
+		} else if c.cache.Get(ctx, types.NamespacedName(p.service), &svc) == nil {
+			r.events.Warning(serviceReference(kube.Service(&svc)), lb.NodeMisconfigured, fmt.Sprintf("node %q: %s", r.node, p.message))
 		}
 	}
 	if !slices.Equal(all, before) {
@@ -245,7 +272,7 @@ func (s *speaker) checkNode(ctx context.Context) {
 		for _, p := range all {
 			messages = append(messages, p.message)
 		}
-		s.reporter.state.SetNodeProblems(lb.NodeMisconfigured, messages)
+		r.state.SetNodeProblems(lb.NodeMisconfigured, messages)
 	}
 }
 

@@ -26,15 +26,15 @@ func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 	var events nodeEvents
 	s.reporter.events = &events
 	synctest.Test(t, func(t *testing.T) {
-		s.announcer = layer2.New(log.NewNopLogger(), layer2.Config{Segment: notPermitted{}})
-		s.inputs.links.announcer = s.announcer
+		s.applier.announcer = layer2.New(log.NewNopLogger(), layer2.Config{Segment: notPermitted{}})
+		s.inputs.links.announcer = s.applier.announcer
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		go func() { _ = s.announcer.Start(ctx) }()
+		go func() { _ = s.applier.announcer.Start(ctx) }()
 
 		links := []lb.Link{{Name: "eth0", Index: 2, MAC: net.HardwareAddr{2, 0, 0, 0, 0, 1}, ARP: true}}
 		s.decisions.view.Links = s.inputs.links.open(links)
-		s.announcer.Set(s.inputs.links.opened, []lb.Announcement{on()})
+		s.applier.announcer.Set(s.inputs.links.opened, []lb.Announcement{on()})
 		synctest.Wait()
 		s.checkInPlace()
 		if !s.inputs.changes.take().all {
@@ -48,7 +48,7 @@ func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 		if s.inputs.changes.take().all {
 			t.Error("the speaker makes another plan although nothing has changed")
 		}
-		s.checkNode(ctx)
+		s.nodeCheck.report(ctx, nil)
 	})
 	want := `node-a nodeMisconfigured not permitted: this node announces no address on that link. If a permission is missing, give the speaker the capability NET_RAW`
 	if len(events) != 1 || events[0] != want {

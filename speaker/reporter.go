@@ -129,10 +129,10 @@ func (r *reporter) reportBGP(c change, before, now lb.BGPVerdict) {
 }
 
 // reportAnnouncement logs which addresses or prefixes a protocol announces. It also records an event when the node
-// begins to announce them.
-func reportAnnouncement[T any](r *reporter, c change, protocol string, before, now []T, reason lb.Reason, why string) {
+// begins to announce one of them.
+func reportAnnouncement[T comparable](r *reporter, c change, protocol string, before, now []T, reason lb.Reason, why string) {
 	switch {
-	case len(now) > 0 && len(before) == 0:
+	case slices.ContainsFunc(now, func(added T) bool { return !slices.Contains(before, added) }):
 		level.Info(r.logger).Log("msg", "service announced", "service", c.key, "addresses", fmt.Sprint(now), "protocol", protocol)
 		r.events.Normal(c.service.reference(), lb.NodeAssigned, fmt.Sprintf("announcing from node %q with protocol %q", r.node, protocol))
 	case len(now) == 0 && len(before) > 0:
@@ -142,17 +142,17 @@ func reportAnnouncement[T any](r *reporter, c change, protocol string, before, n
 	}
 }
 
-// tookOver records an event about a takeover by this node: the last owner, the reason, and the time for which no node
+// report records an event about a takeover by this node: the last owner, the reason, and the time for which no node
 // answered. "kubectl herald failovers" reads this message.
-func (r *reporter) tookOver(t takeover) {
-	message := fmt.Sprintf("node %q took over %s from node %q", r.node, lb.JoinAddresses(t.addresses), t.from)
+func (t takeover) report(events kube.Recorder, node lb.NodeName) {
+	message := fmt.Sprintf("node %q took over %s from node %q", node, lb.JoinAddresses(t.addresses), t.from)
 	if t.after > 0 {
 		message += fmt.Sprintf(" after %s", t.after.Round(time.Millisecond))
 	}
 	if t.reason != "" {
 		message += ": " + string(t.reason)
 	}
-	r.events.Normal(t.service, lb.TookOver, message)
+	events.Normal(t.service, lb.TookOver, message)
 }
 
 func (r *reporter) logFailure(c change, protocol string, reason lb.Reason, why string) {

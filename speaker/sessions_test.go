@@ -154,7 +154,7 @@ func TestRepeatedFailuresKeepTheReportedState(t *testing.T) {
 func TestEventsAboutSessions(t *testing.T) {
 	tor := &v1beta2.BGPPeer{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "tor"}}
 	s := newTestSpeaker(t, interceptor.Funcs{}, tor)
-	s.sessions.set(nil, nil)
+	s.applier.sessions.set(nil, nil)
 	addr, lost := netip.MustParseAddr("10.0.0.1"), time.Date(2026, 7, 20, 10, 0, 0, 0, time.UTC)
 	for _, step := range []struct {
 		state lb.SessionState
@@ -192,8 +192,8 @@ func TestEventsAboutSessions(t *testing.T) {
 	} {
 		step.state.Peer = "tor"
 		s.bgp.states = []lb.SessionState{step.state, {Peer: "deleted", Status: lb.Established}}
-		s.sessions.update(t.Context())
-		s.sessions.update(t.Context())
+		s.applier.sessions.update(t.Context())
+		s.applier.sessions.update(t.Context())
 		if diff := gocmp.Diff([]string{step.want}, s.events.take("tor")); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}
@@ -265,6 +265,16 @@ func TestRoundsOfferRoutes(t *testing.T) {
 		{"after the exclude label was removed", func() {
 			update(func(n *corev1.Node) { n.Labels = nil })
 		}, nil, []string{"192.0.2.1/32"}, []string{nodeAssigned}},
+		{"after the address has changed", func() {
+			var web corev1.Service
+			if err := s.api.Get(t.Context(), client.ObjectKeyFromObject(service("web")), &web); err != nil {
+				t.Fatal(err)
+			}
+			web.Status.LoadBalancer.Ingress[0].IP = "192.0.2.3"
+			if err := s.api.Status().Update(t.Context(), &web); err != nil {
+				t.Fatal(err)
+			}
+		}, []string{"web"}, []string{"192.0.2.3/32"}, []string{nodeAssigned}},
 	} {
 		step.do()
 		s.mustRound(t, step.changed...)
@@ -276,7 +286,7 @@ func TestRoundsOfferRoutes(t *testing.T) {
 			t.Errorf("%s, events (-want +got):\n%s", step.name, diff)
 		}
 	}
-	want := []metrics.Announced{{Service: "default/web", Protocol: "bgp", Node: "node-a", IP: "192.0.2.1"}}
+	want := []metrics.Announced{{Service: "default/web", Protocol: "bgp", Node: "node-a", IP: "192.0.2.3"}}
 	if diff := gocmp.Diff(want, s.reporter.announced.metrics()); diff != "" {
 		t.Errorf("metrics (-want +got):\n%s", diff)
 	}
@@ -284,13 +294,13 @@ func TestRoundsOfferRoutes(t *testing.T) {
 
 func TestBGPMetricsNameTheRouter(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{})
-	s.sessions.set(sessionsWith(peer("spine", func(p *lb.Peer) { p.Interface = "eth1" })), nil)
+	s.applier.sessions.set(sessionsWith(peer("spine", func(p *lb.Peer) { p.Interface = "eth1" })), nil)
 	s.bgp.states = []lb.SessionState{
 		{Peer: "tor", Address: netip.MustParseAddr("fd00::1"), Port: 179, VRF: "red", Status: lb.Established, Advertised: 2, Messages: lb.SessionMessages{UpdatesSent: 3}},
 		{Peer: "spine", Port: 179, Status: lb.Active, Pending: 2},
 	}
 	want := []metrics.Session{{Peer: "fd00::1:179", VRF: "red", Up: true, Announced: 2, UpdatesSent: 3}, {Peer: "eth1:179", Pending: 2}}
-	if diff := gocmp.Diff(want, s.sessions.metrics()); diff != "" {
+	if diff := gocmp.Diff(want, s.applier.sessions.metrics()); diff != "" {
 		t.Errorf("metrics (-want +got):\n%s", diff)
 	}
 }
@@ -318,17 +328,17 @@ func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 				}
 			}()
 		}
-		for _, part := range []manager.Runnable{s.sessions, s.reporter.layer2Statuses, s.reporter.bgpStatuses} { // start all, so that all end with ctx
+		for _, part := range []manager.Runnable{s.applier.sessions, s.reporter.layer2Statuses, s.reporter.bgpStatuses} { // start all, so that all end with ctx
 			start(part)
 		}
-		s.sessions.set(sessionsWith(peer("tor", func(p *lb.Peer) { p.BFD = nil })), nil)
+		s.applier.sessions.set(sessionsWith(peer("tor", func(p *lb.Peer) { p.BFD = nil })), nil)
 		time.Sleep(time.Second)
 		if got := stored(); len(got) > 0 {
 			t.Errorf("stored too early: %q", got)
 		}
 		writer := kube.NewBGPSessionStates(s.logger, clients{client: s.api}, "metallb-system", "", "node-a")
 		start(writer)
-		go s.sessions.reporter.objects.forward(ctx, writer)
+		go s.applier.sessions.reporter.objects.forward(ctx, writer)
 		time.Sleep(time.Second)
 		if diff := gocmp.Diff([]string{"tor Established"}, stored()); diff != "" {
 			t.Errorf("stored (-want +got):\n%s", diff)

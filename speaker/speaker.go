@@ -6,53 +6,47 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/go-kit/log/level"
 
-	"github.com/herald-lb/herald/internal/layer2"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/plan"
 )
 
-// speaker decides what this node announces. Each round reads what changed, decides, applies the result to layer 2 and BGP,
-// and reports it. Its state belongs to the goroutine of Start, which never waits for the API server or the network.
+// speaker decides what this node announces. In each round, [inputs] and [services] read what changed, [decisions] decides, [applier] passes the
+// result to layer 2 and BGP, and [reporter] reports it. Their state belongs to the goroutine of Start, which never waits for the API server, the
+// network or the kernel.
 type speaker struct {
 	logger    logger
 	inputs    *inputs
 	services  services
 	decisions *decisions
-	announcer *layer2.Announcer
-	sessions  *sessions
-	durations *durations
+	applier   applier
 	reporter  *reporter
-	nodeCheck nodeCheck
-	// holdsBack means that this node does not answer for all of its addresses yet: see decisions.answered.
-	holdsBack bool
+	durations *durations
+	nodeCheck *nodeCheck
 	started   time.Time
 	// opening is the time when the speaker first had what it needs to open its BGP sessions: a plan, and permission to read the passwords.
 	opening atomic.Pointer[time.Time]
-	// nextRole is the time of the next change of a layer 2 role. scheduleRound has scheduled a round for that time.
-	nextRole time.Time
 }
 
-func newSpeaker(l logger, in *inputs, a *layer2.Announcer, s *sessions, r *reporter) *speaker {
-	in.durations.tookOver = r.tookOver
+func newSpeaker(l logger, in *inputs, s *sessions, r *reporter) *speaker {
 	rules := newProxyRules(in.ownAddress, in.changes.addService)
 	return &speaker{
 		logger: l, inputs: in, decisions: newDecisions(in.changes.addServiceLater, rules.isMissing),
 		services:  services{cache: in.cache, class: in.options.LoadBalancerClass, node: in.options.node, rules: rules},
-		announcer: a, sessions: s, durations: in.durations, reporter: r, started: time.Now(),
+		applier:   applier{announcer: in.links.announcer, sessions: s, links: in.links, startRound: in.changes.addAll},
+		nodeCheck: newNodeCheck(in.cache, in.links, r),
+		reporter:  r, durations: in.durations, started: time.Now(),
 	}
 }
 
 // ready reports whether the first plan is in place. A rolling update continues with the next node only when this speaker is ready. The speaker
 // therefore also waits for its BGP sessions, so that routers never lose the routes of several nodes at the same time.
 func (s *speaker) ready(*http.Request) error {
-	if !s.announcer.Ready() {
+	if !s.applier.announcer.Ready() {
 		return errors.New("the sockets for announcements are not open yet")
 	}
 	return s.sessionsReady()
@@ -78,7 +72,7 @@ func (s *speaker) sessionsReady() error {
 		since = &now
 		s.opening.Store(since)
 	}
-	if now.Sub(*since) < sessionsWait && (s.inputs.secrets.Missing() || s.sessions.opening()) {
+	if now.Sub(*since) < sessionsWait && (s.inputs.secrets.Missing() || s.applier.sessions.opening()) {
 		return errors.New("the BGP sessions are being opened")
 	}
 	return nil
@@ -93,17 +87,17 @@ func (s *speaker) Start(ctx context.Context) error {
 		return nil
 	}
 	s.inputs.changes.addAll()
-	nodeCheck := time.NewTicker(nodeCheckInterval)
-	defer nodeCheck.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-nodeCheck.C:
-			s.checkNode(ctx)
-			s.learnNeighbors()
+		case reply := <-s.nodeCheck.requests:
+			reply <- s.decisions.serviceAddresses(s.inputs.links.Links())
 			continue
-		case <-s.announcer.Changed():
+		case <-s.inputs.table.refreshed:
+			s.inputs.watchNeighbors(s.applier.announcer.WithoutSilent(s.inputs.links.Links()))
+			continue
+		case <-s.applier.announcer.Changed():
 			s.checkInPlace()
 			continue
 		case <-s.inputs.changes.pending:
@@ -145,7 +139,8 @@ func (s *speaker) round(ctx context.Context) error {
 	}
 	verdicts := s.decisions.decide(services)
 	ended := s.decisions.moves.Update(s.decisions.planner, s.decisions.ownerships(services, verdicts), time.Now())
-	s.apply(verdicts, ended, changed)
+	s.beginMeasurements(verdicts, ended, changed.since)
+	s.applier.apply(s.decisions, verdicts, changed.all || len(ended) > 0, changed.all)
 	for _, c := range verdicts {
 		s.reporter.report(*c)
 	}
@@ -154,7 +149,7 @@ func (s *speaker) round(ctx context.Context) error {
 		s.reportMove(*c, changed.since)
 	}
 	if changed.all {
-		s.learnNeighbors()
+		s.inputs.table.requested.Notify()
 		s.checkInPlace()
 		s.reporter.reportedAll()
 	}
@@ -174,7 +169,7 @@ func (s *speaker) readView(ctx context.Context) error {
 		return err
 	}
 	s.reporter.reportProblems(c.objects, c.problems, s.inputs.gossip.hasSpeaker)
-	s.sessions.setProblems(c.objects, c.problems)
+	s.applier.sessions.setProblems(c.objects, c.problems)
 	s.decisions.setView(view)
 	return nil
 }
@@ -193,42 +188,10 @@ func (s *speaker) readServices(ctx context.Context, changed batch) (map[lb.Servi
 	return services, err
 }
 
-// apply passes all announcements to layer 2, and all routes to BGP, if any of them changed.
-func (s *speaker) apply(verdicts []*change, ended []plan.EndedMove, changed batch) {
-	layer2, bgp := changed.all || len(ended) > 0 || s.holdsBack, changed.all
-	for _, c := range verdicts {
-		s.durations.verdictsChanged(*c, func(a netip.Addr) loss { return s.lossOf(*c, a, changed.since) })
-		layer2, bgp = layer2 || c.layer2, bgp || c.bgp
-	}
-	for _, e := range ended {
-		if e.LastOwner != s.inputs.options.node {
-			s.durations.ownerLost(e.Address, loss{e.Reason, changed.since})
-		}
-	}
-	if layer2 {
-		now := time.Now()
-		var announcements []lb.Announcement
-		announcements, s.holdsBack = s.decisions.answered(now)
-		s.announcer.Set(s.inputs.links.opened, announcements)
-		s.scheduleRound(s.decisions.moves.Next(now))
-	}
-	if bgp {
-		s.sessions.set(s.decisions.routes.Sessions(s.decisions.planner.Peers()), s.inputs.links.Links())
-	}
-}
-
-// scheduleRound schedules a round for the time when the role of this node changes for an address.
-func (s *speaker) scheduleRound(at time.Time) {
-	if !at.IsZero() && !at.Equal(s.nextRole) {
-		s.nextRole = at
-		time.AfterFunc(time.Until(at), s.inputs.changes.addAll)
-	}
-}
-
 // checkInPlace tells the other speakers when this node answers for all addresses that it owns. The other speakers then withdraw these addresses. If
 // this node cannot answer on a link, checkInPlace starts a round instead, which leaves the addresses of that link to other nodes.
 func (s *speaker) checkInPlace() {
-	inPlace := s.announcer.InPlace() // read this first, so that links.current then sees all links that failed
+	inPlace := s.applier.announcer.InPlace() // read this first, so that links.current then sees all links that failed
 	own := s.decisions.view.Reports[s.inputs.options.node].Networks
 	switch {
 	case !s.inputs.links.current(s.decisions.view.Links), slices.ContainsFunc(own, s.inputs.isTaken):

@@ -65,11 +65,12 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	o := options{node: "node-a"}
 	o.Namespace = "metallb-system"
 	bgp, events, changes, announcer := &fakeBGP{}, recorder{}, newChanges(), layer2.New(l, layer2.Config{})
-	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), &nodeLinks{Watcher: link.New(l, nil), announcer: announcer}, gossip{}, changes, newDurations(prometheus.NewRegistry()))
+	durations := newDurations(prometheus.NewRegistry(), func(t takeover) { t.report(events, o.node) })
+	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), &nodeLinks{Watcher: link.New(l, nil), announcer: announcer}, gossip{}, changes, durations)
 	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, newSessionStates(l, mgr, o)))
 	registry := prometheus.NewRegistry()
 	r := newReporter(l, mgr, o, events, metrics.NewClient(registry), in.gossip)
-	return &testSpeaker{newSpeaker(l, in, announcer, sessions, r), c, bgp, events, registry}
+	return &testSpeaker{newSpeaker(l, in, sessions, r), c, bgp, events, registry}
 }
 
 // testSpeaker is a speaker with its fakes.
@@ -218,13 +219,13 @@ func TestOtherSpeakersLeaveAddressesToThisNodeOnceItAnswers(t *testing.T) {
 	await("the members find each other", func() bool { _, known := usable(); return known && this.Ready() }, nil)
 	s.inputs.gossip.setNetworks([]lb.Network{{Link: "eth0", Addr: netip.MustParsePrefix("192.0.2.7/24")}})
 	_, s.decisions.view.Reports = s.inputs.gossip.speakers(nil, s.inputs.failed, s.inputs.neighbors.Reconnected)
-	s.announcer.Set(nil, []lb.Announcement{on()})
+	s.applier.announcer.Set(nil, []lb.Announcement{on()})
 	s.checkInPlace()
 	if now, _ := usable(); now {
 		t.Error("node-b leaves the addresses to node-a before the announcer runs")
 	}
-	running.Go(func() { _ = s.announcer.Start(ctx) })
-	await("node-b leaves the addresses to node-a", func() bool { now, _ := usable(); return now }, s.announcer.Changed())
+	running.Go(func() { _ = s.applier.announcer.Start(ctx) })
+	await("node-b leaves the addresses to node-a", func() bool { now, _ := usable(); return now }, s.applier.announcer.Changed())
 }
 
 // This speaker has no links: it fails to announce the addresses that it owns.
@@ -378,10 +379,10 @@ func TestASpeakerIsReadyAfterTheFirstAttemptToOpenItsSessions(t *testing.T) {
 	s.mustRound(t)
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	running.Go(func() { _ = s.announcer.Start(ctx) })
+	running.Go(func() { _ = s.applier.announcer.Start(ctx) })
 	defer running.Wait()
 	defer stop()
-	for deadline := time.Now().Add(2 * time.Minute); !s.announcer.Ready(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(2 * time.Minute); !s.applier.announcer.Ready(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the announcer is never ready")
 		}
@@ -425,7 +426,7 @@ func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 				secrets := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
 				secrets.Get([]string{"tor"})
 				go func() { _ = secrets.Start(ctx) }()
-				s := &speaker{started: start, inputs: &inputs{secrets: secrets}, sessions: &sessions{bgp: &fakeBGP{}}}
+				s := &speaker{started: start, inputs: &inputs{secrets: secrets}, applier: applier{sessions: &sessions{bgp: &fakeBGP{}}}}
 				for s.sessionsReady() != nil && time.Since(start) < time.Hour {
 					time.Sleep(time.Second)
 				}
@@ -461,7 +462,7 @@ func TestSharedAddressesAreAnnouncedOnceAndCountedForEachService(t *testing.T) {
 		s.decisions.store(c)
 		s.reporter.report(c)
 	}
-	s.announcer.Set(nil, s.decisions.announcements.List())
+	s.applier.announcer.Set(nil, s.decisions.announcements.List())
 	want := []metrics.Announced{
 		{Service: "default/tcp", Protocol: "layer2", Node: "node-a", IP: "192.0.2.1"},
 		{Service: "default/udp", Protocol: "layer2", Node: "node-a", IP: "192.0.2.1"},
@@ -470,7 +471,7 @@ func TestSharedAddressesAreAnnouncedOnceAndCountedForEachService(t *testing.T) {
 	if diff := gocmp.Diff(want, s.reporter.announced.metrics(), sorted); diff != "" {
 		t.Errorf("announced (-want +got):\n%s", diff)
 	}
-	if stats := s.announcer.Stats(); len(stats.Addresses) != 1 {
+	if stats := s.applier.announcer.Stats(); len(stats.Addresses) != 1 {
 		t.Errorf("the announcer has %v, want exactly one address", stats.Addresses)
 	}
 }

@@ -27,7 +27,8 @@ func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes ma
 	for _, raw := range byPrecedence(bgpAdvertisementKind, o.BGPAdvertisements, o.history.inUse) {
 		r := all.forObject(refTo(bgpAdvertisementKind, &raw))
 		nodes := selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), o.Nodes)
-		if !r.invalid && o.isForOtherNodes(nodes) {
+		elsewhere := !r.invalid && o.isForOtherNodes(nodes)
+		if elsewhere && !o.history.wasHere[r.object] {
 			continue
 		}
 		ad := parseBGPAdvertisement(r, raw, o, refs.withFallback(o.history.references[r.object]))
@@ -36,7 +37,9 @@ func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes ma
 			continue
 		}
 		ad.Pools = slices.DeleteFunc(ad.Pools, func(p lb.PoolName) bool { return !o.checkPool(r, ad, p, prefixes[p], ads) })
-		ads = append(ads, ad)
+		if !elsewhere {
+			ads = append(ads, ad)
+		}
 	}
 	slices.SortFunc(ads, func(a, b lb.BGPAdvertisement) int { return cmp.Compare(a.Name, b.Name) })
 	return ads

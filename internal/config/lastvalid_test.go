@@ -195,6 +195,61 @@ func TestSessionSurvivesChangeToMissingSecret(t *testing.T) {
 	}
 }
 
+// An invalid change may also drop the Secret of a BGPPeer, or select other nodes. The last valid version still needs that Secret.
+func TestSessionWithSecretSurvivesRestart(t *testing.T) {
+	for name, change := range map[string]func(*v1beta2.BGPPeerSpec){
+		"the same Secret": func(*v1beta2.BGPPeerSpec) {},
+		"no Secret":       func(s *v1beta2.BGPPeerSpec) { s.PasswordSecret.Name = "" },
+		"another Secret":  func(s *v1beta2.BGPPeerSpec) { s.PasswordSecret.Name = "other" },
+		"other nodes": func(s *v1beta2.BGPPeerSpec) {
+			s.NodeSelectors = []v1beta1.LabelSelector{{MatchLabels: map[string]string{"zone": "z2"}}}
+		},
+	} {
+		var controller, restartedController, restartedSpeaker config.Keeper
+		o := store(&controller, bgpObjects().WithPlaceholderSecrets())
+		o.Peers[0].Spec.PeerAddress = "nonsense"
+		o.Peers[0].Generation++
+		change(&o.Peers[0].Spec)
+		o = store(&controller, o.WithPlaceholderSecrets())
+
+		if c, _ := restartedController.Parse(o.WithPlaceholderSecrets()); len(c.Peers) != 1 {
+			t.Errorf("%s: the controller uses the peers %+v", name, c.Peers)
+		}
+		o.Node = "a"
+		o.Secrets = slices.DeleteFunc(bgpObjects().Secrets, func(s config.Secret) bool { return !slices.Contains(o.OwnPasswordSecrets(), s.Name) })
+		if c, _ := restartedSpeaker.Parse(o); len(c.Peers) != 1 || c.Peers[0].Password != "hunter2" {
+			t.Errorf("%s: the speaker uses the peers %+v", name, c.Peers)
+		}
+	}
+}
+
+func TestOnlyAValidChangeMovesAnObjectToOtherNodes(t *testing.T) {
+	elsewhere := []v1beta1.LabelSelector{{MatchLabels: map[string]string{"zone": "z2"}}}
+	for name, tc := range map[string]struct {
+		address, community string
+		want               int // of each kind
+	}{"valid": {"192.0.2.1", "web", 0}, "invalid": {"nonsense", "unknown", 1}} {
+		var controller, running, restarted config.Keeper
+		o := store(&controller, bgpObjects())
+		o.Node = "a"
+		running.Parse(o)
+		peer, ad := &o.Peers[0], &o.BGPAdvertisements[0]
+		peer.Generation, peer.Spec.NodeSelectors, peer.Spec.PeerAddress = peer.Generation+1, elsewhere, tc.address
+		peer.Spec.PasswordSecret.Name = "of-the-other-nodes"
+		ad.Generation, ad.Spec.NodeSelectors, ad.Spec.Communities = ad.Generation+1, elsewhere, []string{tc.community}
+		check := func(when string, k *config.Keeper, o config.Objects) {
+			o.Node, o.Secrets = "a", bgpObjects().Secrets
+			if c, problems := k.Parse(o); len(c.Peers) != tc.want || len(c.BGPAdvertisements) != tc.want || len(problems) != 2*tc.want {
+				t.Errorf("%s change, %s: peers %+v, advertisements %+v, problems %v", name, when, c.Peers, c.BGPAdvertisements, problems)
+			}
+		}
+		check("before the controller has seen it", &running, o)
+		o = store(&controller, o.WithPlaceholderSecrets())
+		check("after the controller has seen it", &running, o)
+		check("after a restart", &restarted, o)
+	}
+}
+
 func TestChanged(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*v1beta1.IPAddressPool)

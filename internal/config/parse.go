@@ -101,8 +101,23 @@ func parse(o Objects) (lb.Config, []lb.Problem, references) {
 // SelectedNodes returns the sorted names of the nodes that the nodeSelectors of a BGPPeer or BGPAdvertisement select. It returns
 // all nodes if the object is of another kind, or if the selectors are invalid.
 func (o Objects) SelectedNodes(ref lb.ObjectRef) []lb.NodeName {
-	r := (&report{}).forObject(ref)
-	selectors := r.selectors("", o.nodeSelectors(ref))
+	return o.selectedBy(o.nodeSelectors(ref))
+}
+
+// selectsNode reports whether the spec of a BGPPeer or BGPAdvertisement selects o.Node. It returns false for other kinds.
+func (o Objects) selectsNode(spec any) bool {
+	switch s := spec.(type) {
+	case v1beta2.BGPPeerSpec:
+		return slices.Contains(o.selectedBy(s.NodeSelectors), o.Node)
+	case v1beta1.BGPAdvertisementSpec:
+		return slices.Contains(o.selectedBy(s.NodeSelectors), o.Node)
+	}
+	return false
+}
+
+func (o Objects) selectedBy(raw []v1beta1.LabelSelector) []lb.NodeName {
+	r := (&report{}).forObject(lb.ObjectRef{})
+	selectors := r.selectors("", raw)
 	if r.invalid {
 		selectors = nil
 	}

@@ -32,13 +32,17 @@ func parsePeers(all *report, o Objects, refs references) []lb.Peer {
 	for _, raw := range byPrecedence(peerKind, o.Peers, o.history.inUse) {
 		r := all.forObject(refTo(peerKind, &raw))
 		nodes := selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), o.Nodes)
-		if !r.invalid && o.isForOtherNodes(nodes) {
+		elsewhere := !r.invalid && o.isForOtherNodes(nodes)
+		if elsewhere && !o.history.wasHere[r.object] {
 			continue
+		}
+		if elsewhere {
+			raw.Spec.PasswordSecret.Name = "" // this node does not read the Secret
 		}
 		peer := parsePeer(r, raw, refs.withFallback(o.history.references[r.object]))
 		peer.Nodes = nodes
 		o.checkUnique(r, peer, peers)
-		if !r.invalid {
+		if !r.invalid && !elsewhere {
 			peers = append(peers, peer)
 		}
 	}

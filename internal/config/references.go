@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -145,14 +146,37 @@ func secretsByName(secrets []Secret) map[string]Secret {
 	return out
 }
 
-// WithPlaceholderSecrets returns the objects with a valid placeholder for each Secret that a BGPPeer names. It is for
+// WithPlaceholderSecrets returns the objects with a valid placeholder for each of the [PasswordSecrets]. It is for
 // processes that have no permission to read Secrets. The speakers report problems with the real Secrets.
 func (o Objects) WithPlaceholderSecrets() Objects {
 	o.Secrets = nil
-	for i := range o.Peers {
-		if name := o.Peers[i].Spec.PasswordSecret.Name; name != "" {
-			o.Secrets = append(o.Secrets, Secret{Name: name, Type: string(corev1.SecretTypeBasicAuth), Password: "unknown"})
-		}
+	for _, name := range PasswordSecrets(o.Peers) {
+		o.Secrets = append(o.Secrets, Secret{Name: name, Type: string(corev1.SecretTypeBasicAuth), Password: "unknown"})
 	}
 	return o
+}
+
+// PasswordSecrets returns the sorted names of the Secrets that BGPPeers name in passwordSecret. It includes the Secrets of the last valid
+// versions, because a process needs them to use these versions after a restart.
+func PasswordSecrets(peers []v1beta2.BGPPeer) []string {
+	return passwordSecrets(peers, func(v1beta2.BGPPeerSpec) bool { return true })
+}
+
+// OwnPasswordSecrets is like [PasswordSecrets], but only for the versions of BGPPeers that select the node o.Node.
+func (o Objects) OwnPasswordSecrets() []string {
+	return passwordSecrets(o.Peers, func(spec v1beta2.BGPPeerSpec) bool { return o.selectsNode(spec) })
+}
+
+func passwordSecrets(peers []v1beta2.BGPPeer, wanted func(v1beta2.BGPPeerSpec) bool) (names []string) {
+	for i := range peers {
+		stored, _, _ := readVersion(&peers[i])
+		last, _ := stored.spec.(v1beta2.BGPPeerSpec)
+		for _, spec := range []v1beta2.BGPPeerSpec{peers[i].Spec, last} {
+			if spec.PasswordSecret.Name != "" && wanted(spec) {
+				names = append(names, spec.PasswordSecret.Name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }

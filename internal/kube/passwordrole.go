@@ -18,6 +18,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/access"
+	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/wake"
 )
 
@@ -42,16 +43,9 @@ func NewPasswordRole(l log.Logger, w *StatusWriter, namespace string) *PasswordR
 	return &PasswordRole{logger: l, writer: w, key: types.NamespacedName{Namespace: namespace, Name: passwordRole}, changed: wake.New()}
 }
 
-// SetPeers takes all BGPPeers of the namespace, and permits the speakers to read their Secrets. It does not wait for the API server.
+// SetPeers takes all BGPPeers of the namespace, and permits the speakers to read their [config.PasswordSecrets]. It does not wait for the API server.
 func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
-	secrets := []string{}
-	for i := range peers {
-		if name := peers[i].Spec.PasswordSecret.Name; name != "" {
-			secrets = append(secrets, name)
-		}
-	}
-	slices.Sort(secrets)
-	secrets = slices.Compact(secrets)
+	secrets := config.PasswordSecrets(peers)
 	if last := r.secrets.Swap(&secrets); last == nil || !slices.Equal(*last, secrets) {
 		r.changed.Notify()
 	}

@@ -113,20 +113,26 @@ func unread(s *config.Secret) bool { return s == nil || s.Error != "" }
 func (s *Secrets) Start(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
-	stop := func() {}
+	watches := map[string]context.CancelFunc{}
 	for {
 		select {
 		case <-ctx.Done():
-			stop()
 			return nil
 		case <-s.requested:
 		}
-		stop()
-		watches, cancel := context.WithCancel(ctx)
-		stop = cancel
 		s.mu.Lock()
+		for name, stop := range watches {
+			if s.secrets[name] == nil { // it was dropped, and may have been requested again
+				stop()
+				delete(watches, name)
+			}
+		}
 		for name := range s.secrets {
-			running.Go(func() { s.readAndWatch(watches, name) })
+			if watches[name] == nil {
+				watching, stop := context.WithCancel(ctx)
+				watches[name] = stop
+				running.Go(func() { s.readAndWatch(watching, name) })
+			}
 		}
 		s.mu.Unlock()
 	}

@@ -3,6 +3,7 @@ package kube_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -264,4 +265,64 @@ func TestASecretIsReadSoonAfterThePermission(t *testing.T) {
 			})
 		})
 	}
+}
+
+// countReads returns an API server with the Secrets "a" and "b", and a function that returns when each Secret was read. It forbids watches, so
+// that speakers have to read the Secrets again and again.
+func countReads() (client.WithWatch, func(name string) []time.Time) {
+	var mu sync.Mutex
+	reads := map[string][]time.Time{}
+	c := fake.NewClientBuilder().WithObjects(basicAuth("a", "one"), basicAuth("b", "two")).WithInterceptorFuncs(interceptor.Funcs{
+		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+			mu.Lock()
+			defer mu.Unlock()
+			reads[key.Name] = append(reads[key.Name], time.Now())
+			return c.Get(ctx, key, o, opts...)
+		},
+		Watch: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
+			return nil, errors.New("forbidden")
+		},
+	}).Build()
+	return c, func(name string) []time.Time {
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.Clone(reads[name])
+	}
+}
+
+func TestOnlyNewlyRequestedSecretsAreRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, reads := countReads()
+		s := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
+		go func() { _ = s.Start(t.Context()) }()
+		for _, names := range [][]string{{"a"}, {"a", "b"}, {"a"}, {"a", "b"}} {
+			s.Get(names)
+			synctest.Wait()
+		}
+		if a, b := len(reads("a")), len(reads("b")); a != 1 || b != 2 {
+			t.Errorf("Secret a was read %d times and b %d times, want 1 and 2", a, b)
+		}
+		s.Get([]string{"a"})
+		s.Get([]string{"a", "b"})
+		synctest.Wait()
+		if s.Missing() {
+			t.Error("a Secret that was dropped and immediately requested again is not read")
+		}
+	})
+}
+
+func TestSpeakersDoNotKeepReadingASecretAtTheSameTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const speakers = 10
+		c, reads := countReads()
+		for range speakers {
+			s := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
+			s.Get([]string{"a"})
+			go func() { _ = s.Start(t.Context()) }()
+		}
+		time.Sleep(15 * time.Second)
+		if again := slices.CompactFunc(reads("a")[speakers:], time.Time.Equal); len(again) < speakers-1 {
+			t.Errorf("%d speakers read the Secret again at only %d different times", speakers, len(again))
+		}
+	})
 }
