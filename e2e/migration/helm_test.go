@@ -17,10 +17,9 @@ import (
 	"github.com/herald-lb/herald/e2e/manifests"
 )
 
-// settings are Helm values for a cluster without the Prometheus operator, and for a short test. The stand-in for MetalLB's controller
-// has no webhook.
+// settings are Helm values for a cluster without the Prometheus operator, and for a short test.
 const settings = "prometheus.serviceMonitor.enabled=false,prometheus.prometheusRule.enabled=false,prometheus.serviceAccount=,prometheus.namespace=," +
-	"controller.readinessProbe.periodSeconds=1,speaker.readinessProbe.periodSeconds=1,crds.validationFailurePolicy=Ignore"
+	"controller.readinessProbe.periodSeconds=1,speaker.readinessProbe.periodSeconds=1"
 
 // Helm 3 sends patches, and Helm 4 uses server-side apply.
 func TestHelmUpgradeAndRollback(t *testing.T) {
@@ -59,8 +58,11 @@ func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 		must(t, cluster.AwaitRollout(ctx, herald.Namespace, "deployment/metallb-controller"))
 		must(t, cluster.AwaitRollout(ctx, herald.Namespace, "daemonset/metallb-speaker"))
 	}
-	run("install", "metallb", metallbChart(ctx, t), "--set", settings)
+	// The stand-in has no webhook, so the configuration can only be created with the policy Ignore. The upgrade restores MetalLB's default, Fail.
+	chart := metallbChart(ctx, t)
+	run("install", "metallb", chart, "--set", settings+",crds.validationFailurePolicy=Ignore")
 	must(t, cluster.Apply(ctx, strings.Join([]string{manifests.Pool, configuration}, "---\n")))
+	run("upgrade", "metallb", chart, "--reset-values", "--set", settings)
 	must(t, writeCABundles(ctx, cluster))
 	before := installed(ctx, t)
 
@@ -120,9 +122,10 @@ func documents() []string { return strings.Split(asChart(installation), "\n---\n
 func metallbChart(ctx context.Context, t *testing.T) string {
 	t.Helper()
 	var templates []string
-	crds := strings.Split(kubectl(ctx, t, "kustomize", root+"/config/crd"), "\n---\n")
-	for _, document := range append(crds, documents()...) {
-		if !strings.Contains(document, "kind: Namespace") && !strings.Contains(document, gossipSecret) && !strings.Contains(document, "name: bgpsessionstates") {
+	crds, err := metalLBCRDs(ctx, cluster)
+	must(t, err)
+	for _, document := range append(documents(), crds) {
+		if !strings.Contains(document, "kind: Namespace") && !strings.Contains(document, gossipSecret) {
 			templates = append(templates, document)
 		}
 	}

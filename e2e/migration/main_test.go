@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -82,13 +83,13 @@ func setUp(ctx context.Context, l *lab.Lab) error {
 
 // installMetalLB applies MetalLB's manifest, and creates the configuration objects that a user would create.
 func installMetalLB(ctx context.Context, l *lab.Lab) error {
-	crds, err := l.Kubectl(ctx, "kustomize", root+"/config/crd").Output()
+	crds, err := metalLBCRDs(ctx, l)
 	if err != nil {
-		return fmt.Errorf("read the CRDs: %w", err)
+		return err
 	}
 	// The configuration comes first: the webhook of the stand-in does not answer, and has the failurePolicy Fail.
 	namespace, _, _ := strings.Cut(installation, "---\n")
-	for _, objects := range []string{string(crds), strings.Join([]string{namespace, manifests.Pool, configuration}, "---\n"), installation} {
+	for _, objects := range []string{crds, strings.Join([]string{namespace, manifests.Pool, configuration}, "---\n"), installation} {
 		if err := l.Apply(ctx, objects); err != nil {
 			return err
 		}
@@ -97,6 +98,21 @@ func installMetalLB(ctx context.Context, l *lab.Lab) error {
 		return err
 	}
 	return herald.AwaitReady(ctx, l)
+}
+
+// metalLBCRDs returns the CRDs of the stand-in. They have Herald's schemas, but only MetalLB's kinds, and MetalLB's settings for the conversion
+// webhook.
+func metalLBCRDs(ctx context.Context, l *lab.Lab) (string, error) {
+	crds, err := l.Kubectl(ctx, "kustomize", root+"/config/crd").Output()
+	if err != nil {
+		return "", fmt.Errorf("read the CRDs: %w", err)
+	}
+	all := slices.DeleteFunc(strings.Split(string(crds), "\n---\n"), func(crd string) bool { return strings.Contains(crd, "name: bgpsessionstates") })
+	before, after, found := strings.Cut(strings.Join(all, "\n---\n"), "conversionReviewVersions:\n      - v1\n      - v1beta1\n")
+	if !found {
+		return "", errors.New("the CRDs have no conversionReviewVersions")
+	}
+	return before + "conversionReviewVersions: [v1beta1, v1beta2]\n" + after, nil
 }
 
 // lanServices returns Services for clients on the LAN. Their addresses have different owners.

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -49,24 +50,22 @@ func TestMigrationAndReturn(t *testing.T) {
 		checkWebhook(ctx, t)
 		checkOldVersion(ctx, t)
 	})
+	metalLB := writeMetalLBManifest(ctx, t)
 	step(t, "return to MetalLB", func(t *testing.T) {
-		returnToMetalLB(ctx, t, func() { must(t, cluster.Apply(ctx, installation)) })
+		returnToMetalLB(ctx, t, "--filename", metalLB)
 	})
-	step(t, "server-side apply", func(t *testing.T) {
-		// The manifest changes values that "kubectl apply" owns because they are defaults, such as the number of replicas.
-		kubectl(ctx, t, "apply", "--server-side", "--force-conflicts", "--dry-run=server", "--filename", herald.Manifest(root))
-		kubectl(ctx, t, "apply", "--server-side", "--force-conflicts", "--kustomize", root+"/config/crd")
-		kubectl(ctx, t, "apply", "--server-side", "--force-conflicts", "--filename", "installation.yaml")
-		must(t, herald.AwaitReady(ctx, cluster))
-		must(t, writeCABundles(ctx, cluster))
-		transition(ctx, t, onLAN, func() {
-			kubectl(ctx, t, "apply", "--server-side", "--filename", herald.Manifest(root))
-			must(t, herald.AwaitReady(ctx, cluster))
-		})
-		checkWebhook(ctx, t)
+	step(t, "apply, and return", func(t *testing.T) {
+		migrate(ctx, t)
+		returnToMetalLB(ctx, t, "--filename", metalLB)
 	})
-	step(t, "return by server-side apply", func(t *testing.T) {
-		returnToMetalLB(ctx, t, func() { kubectl(ctx, t, "apply", "--server-side", "--filename", "installation.yaml") })
+	step(t, "server-side apply after apply, and return", func(t *testing.T) {
+		// The manifests change values that "kubectl apply" owns because they are defaults, such as the number of replicas.
+		migrate(ctx, t, "--server-side", "--force-conflicts")
+		returnToMetalLB(ctx, t, "--server-side", "--force-conflicts", "--filename", metalLB)
+	})
+	step(t, "server-side apply, and return", func(t *testing.T) {
+		migrate(ctx, t, "--server-side")
+		returnToMetalLB(ctx, t, "--server-side", "--filename", metalLB)
 	})
 	step(t, "replace the images, and return without Herald's manifest", func(t *testing.T) {
 		setImages(ctx, t, "ghcr.io/herald-lb")
@@ -74,11 +73,33 @@ func TestMigrationAndReturn(t *testing.T) {
 	})
 }
 
-// returnToMetalLB applies MetalLB's manifest while clients connect, and checks that nothing of Herald is left.
-func returnToMetalLB(ctx context.Context, t *testing.T, apply func()) {
+// writeMetalLBManifest writes MetalLB's manifest with its CRDs, and returns the name of the file.
+func writeMetalLBManifest(ctx context.Context, t *testing.T) string {
+	t.Helper()
+	crds, err := metalLBCRDs(ctx, cluster)
+	must(t, err)
+	file := filepath.Join(t.TempDir(), "metallb.yaml")
+	must(t, os.WriteFile(file, []byte(crds+"\n---\n"+installation), 0o644))
+	return file
+}
+
+// migrate applies Herald's manifest over MetalLB while clients connect. The flags are for "kubectl apply".
+func migrate(ctx context.Context, t *testing.T, flags ...string) {
+	t.Helper()
+	must(t, writeCABundles(ctx, cluster))
+	transition(ctx, t, onLAN, func() {
+		kubectl(ctx, t, append([]string{"apply", "--filename", herald.Manifest(root)}, flags...)...)
+		must(t, herald.AwaitReady(ctx, cluster))
+	})
+	checkWebhook(ctx, t)
+	checkOldVersion(ctx, t)
+}
+
+// returnToMetalLB applies MetalLB's manifest while clients connect, and checks that nothing of Herald is left. The flags are for "kubectl apply".
+func returnToMetalLB(ctx context.Context, t *testing.T, flags ...string) {
 	t.Helper()
 	transition(ctx, t, onLAN, func() {
-		apply()
+		kubectl(ctx, t, append([]string{"apply"}, flags...)...)
 		must(t, herald.AwaitReady(ctx, cluster))
 	})
 	awaitNoConditions(ctx, t)
