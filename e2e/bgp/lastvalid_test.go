@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,13 +17,17 @@ import (
 
 	"github.com/herald-lb/herald/e2e/herald"
 	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/e2e/router"
 )
 
 // TestRestartsWithInvalidObjects checks that the last valid version of each object survives a restart of all processes. A Service keeps its
-// addresses, its owner and its routes while a pool, both advertisements and the peer are invalid.
+// addresses, its owner and its routes while a pool, both advertisements and the peer are invalid. The invalid peer no longer names the
+// Secret with its password.
 func TestRestartsWithInvalidObjects(t *testing.T) {
 	ctx := testContext(t)
-	peerWithAllNodes(ctx, t, frr, "kept")
+	create(ctx, t, passwords)
+	configure(ctx, t, frr, router.NodeNeighbours(cluster, router.Neighbour{ASN: nodesASN, DualStack: true, Password: "first"})...)
+	create(ctx, t, externalPeer("kept", lab.AddressesOf(frr.Host()).V4, "dualStackAddressFamily: true", "passwordSecret: {name: password}"))
 	create(ctx, t, keptPool)
 	create(ctx, t, l2Advertisement)
 	create(ctx, t, bgpAdvertisement("kept", "ipAddressPools: [kept]"))
@@ -32,13 +37,15 @@ func TestRestartsWithInvalidObjects(t *testing.T) {
 		for _, a := range addresses {
 			awaitRoutes(ctx, t, frr, hostPrefix(a), nodeAddresses(), anyRoute)
 		}
+		_, err := herald.AwaitOwners(ctx, cluster, addresses, herald.AnyHost)
+		must(t, err)
 		await(ctx, t, "both protocols to announce the Service "+when, func(ctx context.Context) error {
 			svc, err := cluster.Client().CoreV1().Services("default").Get(ctx, "kept", metav1.GetOptions{})
 			if err != nil {
 				return err
 			}
 			held, err := herald.AddressesOf(svc)
-			if err != nil || len(held) != 2 || held[0] != addresses[0] && held[1] != addresses[0] {
+			if err != nil || len(held) != 2 || !slices.Contains(held, addresses[0]) || !slices.Contains(held, addresses[1]) {
 				t.Fatalf("%s, the Service has the addresses %v, want %v: %v", when, held, addresses, err)
 			}
 			c := meta.FindStatusCondition(svc.Status.Conditions, "metallb.io/Announced")
@@ -54,7 +61,7 @@ func TestRestartsWithInvalidObjects(t *testing.T) {
 		patch(ctx, t, "IPAddressPool", "kept", `spec: {addresses: [198.51.100.0/30]}`) // overlaps the pool "routed"
 		patch(ctx, t, "L2Advertisement", "kept", "spec: {ipAddressPools: [kept, kept]}")
 		patch(ctx, t, "BGPAdvertisement", "kept", "spec: {communities: [unknown]}")
-		patch(ctx, t, "BGPPeer", "kept", "spec: {bfdProfile: unknown}")
+		patch(ctx, t, "BGPPeer", "kept", "spec: {bfdProfile: unknown, passwordSecret: null}")
 	})
 	for _, kind := range []string{"IPAddressPool", "L2Advertisement", "BGPAdvertisement", "BGPPeer"} {
 		awaitInvalid(ctx, t, kind, "kept")
@@ -64,11 +71,27 @@ func TestRestartsWithInvalidObjects(t *testing.T) {
 	pods, err := cluster.Client().CoreV1().Pods(herald.Namespace).List(ctx, metav1.ListOptions{})
 	must(t, err)
 	for _, pod := range pods.Items {
+		before := sessionUps(ctx, t)
 		restart(ctx, t, pod.Name)
 		check("after a restart of " + pod.Name)
+		for node, ups := range sessionUps(ctx, t) {
+			if restarted := pod.Labels["component"] == "speaker" && pod.Spec.NodeName == string(node); !restarted && ups != before[node] {
+				t.Errorf("the restart of %s has reset the session of %s", pod.Name, node)
+			}
+		}
 	}
 	restartAll(ctx, t)
 	check("after a restart of all pods")
+}
+
+// sessionUps returns how often FRR has established the session with each node.
+func sessionUps(ctx context.Context, t *testing.T) map[lab.Host]int {
+	t.Helper()
+	ups := map[lab.Host]int{}
+	for _, node := range cluster.NodeNames() {
+		ups[node] = awaitSession(ctx, t, frr, lab.AddressesOf(node).V4, established).Ups
+	}
+	return ups
 }
 
 const (
