@@ -23,7 +23,7 @@ func SendFlood(ctx context.Context, f Flood) (sent int, err error) {
 	defer s.close()
 	target := f.Network.Addr()
 	for start := time.Now(); ctx.Err() == nil; time.Sleep(time.Millisecond) {
-		for due := int(time.Since(start).Seconds() * float64(f.PerSecond)); sent < due; sent++ {
+		for due := int(time.Since(start).Seconds() * float64(f.PerSecond)); sent < due && ctx.Err() == nil; sent++ {
 			if err := s.send(f.Sender, target); err != nil {
 				return sent, err
 			}

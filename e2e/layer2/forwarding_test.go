@@ -15,8 +15,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// When a node fails, its clients go on sending packets of their old connections to the new owner, which forwards the packets that kube-proxy
-// does not know. If the new owner's kernel had another node as the neighbor for the address, it would redirect the clients to that node,
+// After a node fails, packets of old connections arrive at the new owner. kube-proxy there does not know these connections, so the kernel
+// forwards the packets. If the new owner's kernel had another node as the neighbor for the address, it would redirect the clients to that node,
 // even for new connections.
 func TestNoKernelLearnsWhichNodeHasAnAddress(t *testing.T) {
 	ctx := begin(t)

@@ -46,7 +46,7 @@ func enter(_ context.Context, l *lab.Lab) (err error) {
 	return err
 }
 
-// pools has the pool lan for most Services, and the pool shared for Services that request shared addresses.
+// pools is the layer 2 configuration. Most Services use the pool lan. Services that request shared addresses use the pool shared.
 const pools = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool

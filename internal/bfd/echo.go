@@ -166,7 +166,8 @@ func appendEchoPacket(b []byte, own netip.Addr, payload []byte) []byte {
 	return b
 }
 
-// checksum returns the Internet checksum of b (RFC 1071). For UDP, pass the pseudo-header's protocol number plus its length field as sum.
+// checksum returns the Internet checksum of b (RFC 1071). The length of b must be even. The parameter sum is the initial value: for UDP, it is
+// the protocol number plus the UDP length, which are both part of the pseudo-header.
 func checksum(sum uint32, b []byte) uint16 {
 	for i := 0; i < len(b); i += 2 {
 		sum += uint32(binary.BigEndian.Uint16(b[i:]))

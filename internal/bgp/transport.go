@@ -33,7 +33,7 @@ const (
 	headerLength = 19
 	// maxMessageLength does not include extended messages (RFC 8654), which we do not offer.
 	maxMessageLength = 4096
-	// minSendHoldTime is the default of RFC 9687, section 3.1.
+	// minSendHoldTime is the default that RFC 9687 recommends.
 	minSendHoldTime = 8 * time.Minute
 	// closeTimeout limits the total time for sending the last message and waiting for the router to read it.
 	closeTimeout = 500 * time.Millisecond

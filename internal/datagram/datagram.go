@@ -2,6 +2,7 @@
 //
 // For each system call of package net, the Go runtime may wake a thread that checks for a while whether the call blocks. In a process that is
 // mostly idle, this check costs more than the call itself. The system calls of this package never block, so they can bypass the runtime.
+// With this package and the kernel timer of package neighbors, an idle speaker needed 0.86 % of a core instead of 1.24 %.
 package datagram
 
 import (

@@ -84,7 +84,7 @@ func (d *Diagnosis) configProblems() []Problem {
 	if len(d.Objects.Pools) == 0 {
 		out = append(out, Problem{
 			Message: "there is no IPAddressPool, so no Service gets an address",
-			Remedy:  createPool,
+			Remedy:  lb.CreatePool,
 		})
 	}
 	for _, p := range d.view.Config.Pools {

@@ -53,7 +53,7 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 }
 
 // Losers returns a sorted list of the Services that would lose an address with these pools. If there is no pool at all, Services keep their
-// addresses until a pool is created, but still count as losers. Addresses of another load balancer are ignored.
+// addresses until a pool is created, but still count as losers. Addresses of another load balancer are ignored. Losers reorders holders.
 func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb.ServiceKey) {
 	for i, d := range NewAllocator().Load(pools, incomplete, holders) {
 		if !d.KeepStatus && (len(without(holders[i].Addresses, d.Addresses)) > 0 || len(pools) == 0 && !incomplete) {
@@ -69,7 +69,7 @@ func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb
 // pool at all, because the pools may not have been created yet.
 //
 // Existing assignments stay until the caller assigns each Service again, in the order of [Allocator.Load]. SetPools also empties the list of
-// waiting Services. Services that must change their address are therefore served first.
+// waiting Services. Otherwise, they could take the free addresses that a Service needs in order to move to another pool.
 func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.incomplete = incomplete || len(pools) == 0
 	a.pools, a.ranges = newPools(pools)

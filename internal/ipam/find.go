@@ -58,7 +58,7 @@ func (f *finder) whyNotFound(n need) string {
 }
 
 // findInFirst returns addresses from the first pool that can provide them. It uses a resting (recently released) address only if no pool of
-// the same priority has any other free address.
+// the same priority has any other free address. The exception is an address that the Service itself has released: it gets that address back.
 func (f *finder) findInFirst(pools []*pool, wanted families, n need) []netip.Addr {
 	for len(pools) > 0 {
 		next := slices.IndexFunc(pools, func(p *pool) bool { return p.priority() != pools[0].priority() })

@@ -43,8 +43,8 @@ func (a *Announcer) SetNodes(neighbors []lb.Neighbor) {
 }
 
 // forwards reports whether the kernel of another node may have sent the solicitation in order to forward a packet. Such a solicitation has
-// the link-local address of that node as its source. If the packet comes from a process on that node, the solicitation has the packet's source
-// address instead. Probes of a known neighbor also have the link-local source, so they get no answer either. That node's kernel then resolves the
+// the link-local address of that node as its source. In contrast, when that node sends a packet of its own, the solicitation has the source
+// address of that packet. Probes of a known neighbor also have the link-local source, so they get no answer either. That node's kernel then resolves the
 // neighbor again from the start.
 func (a *Announcer) forwards(frame []byte) bool {
 	nodes := a.nodes.Load()

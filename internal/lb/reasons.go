@@ -133,3 +133,28 @@ var configurationReasons = ReasonGroup{
 		{SpeakersUnreachable, "The speaker cannot reach some other speakers, so several nodes may answer for the same address.", "Allow port 7946, TCP and UDP, between all nodes; if the message names another gossip key, restart the speakers."},
 	},
 }
+
+// CreatePool is the remedy for a cluster without pools.
+const CreatePool = "Create an IPAddressPool with free addresses of your network, and an L2Advertisement or BGPAdvertisement."
+
+// Cause is one of the causes that share a reason.
+type Cause struct {
+	// Text is a part of the message. It identifies the cause.
+	Text   string
+	Remedy string
+}
+
+// AllocationCauses returns the causes of AllocationFailed. MetalLB has only this reason for all of them, so only the message shows the cause.
+func AllocationCauses() []Cause {
+	return []Cause{
+		{"there is no IPAddressPool", CreatePool},
+		{"unknown pool", "Correct the name in the annotation metallb.io/address-pool, or create the pool."},
+		{"its serviceAllocation does not select", "Request another pool, or add the namespace and the labels of the Service to the serviceAllocation of this pool."},
+		{"no pool with autoAssign", "Name a pool in the Service's annotation metallb.io/address-pool, or create a pool for all Services."},
+		{"it is in no pool", "Request an address that is in a pool, or add the requested address to a pool."},
+		{"but the Service requests pool", "Request an address that is in this pool, or remove the annotation metallb.io/address-pool."},
+		{"do not match the IP families", "Request one address for each IP family of the Service."},
+		{"can't share", "Request another address. To share the requested address, give both Services the same annotation metallb.io/allow-shared-ip, and different ports."},
+		{"no available IPs", "Add addresses of the missing IP family to the pool."},
+	}
+}

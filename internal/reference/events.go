@@ -54,7 +54,7 @@ var events = []recorded{
 // eventsAndConditions lists what Herald reports on Kubernetes objects, with links to the explanation of each reason.
 func eventsAndConditions() (string, error) {
 	var out strings.Builder
-	out.WriteString("A condition shows what is true now. An event shows what happened, and disappears after an hour. `kubectl describe` shows both. For a Service, `kubectl describe` shows only the events: `kubectl get service NAME -o yaml` shows the conditions.\n\n")
+	out.WriteString("A condition shows what is true now. An event shows what happened, and disappears after an hour. For most objects, `kubectl describe` shows both. For a Service, it shows only the events. To see the conditions of a Service, run `kubectl get service NAME -o yaml`.\n\n")
 	fmt.Fprintf(&out, "## Conditions\n\n%s", conditions)
 	out.WriteString("## Events\n\nThe reason of an event is also the reason of the condition that it affects. In a condition, the reason starts with a capital letter.\n\n")
 	rows := table{{"object", "type", "reasons"}}

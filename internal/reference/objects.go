@@ -107,8 +107,14 @@ func describe(p apiextensionsv1.JSONSchemaProps, required bool) string {
 func permissions() (string, error) {
 	var out strings.Builder
 	out.WriteString("These are the names in the manifest. After `helm install herald`, the ClusterRole `metallb-system:controller` is called `herald:controller`, and the Role `controller` is called `herald-controller`. The Role `metallb-bgp-passwords` keeps its name.\n\n")
-	for _, program := range []string{"controller", "speaker", "metrics-reader"} {
-		text, err := os.ReadFile("config/rbac/" + program + ".yaml")
+	out.WriteString("The Role `prometheus` lets Prometheus find the pods. It is in `herald-prometheus.yaml`; the chart creates it together with a PodMonitor or ServiceMonitor.\n\n")
+	for _, section := range []struct{ title, file string }{
+		{"controller", "config/rbac/controller.yaml"},
+		{"speaker", "config/rbac/speaker.yaml"},
+		{"metrics-reader", "config/rbac/metrics-reader.yaml"},
+		{"prometheus", "config/prometheus/rbac.yaml"},
+	} {
+		text, err := os.ReadFile(section.file)
 		if err != nil {
 			return "", err
 		}
@@ -116,17 +122,17 @@ func permissions() (string, error) {
 		for _, document := range strings.Split(string(text), "\n---\n") {
 			var role rbacv1.ClusterRole // a Role has the same rules
 			if err := yaml.Unmarshal([]byte(document), &role); err != nil {
-				return "", fmt.Errorf("config/rbac/%s.yaml: %w", program, err)
+				return "", fmt.Errorf("%s: %w", section.file, err)
 			}
 			for _, rule := range role.Rules {
 				what := slices.Concat(rule.Resources, rule.NonResourceURLs)
 				rows = append(rows, []string{role.Kind + " " + code(role.Name), strings.Join(what, ", "), strings.Join(rule.ResourceNames, ", "), strings.Join(rule.Verbs, ", ")})
 			}
 			if role.Kind == "Role" && role.Rules == nil { // the controller writes the rules of this Role
-				rows = append(rows, []string{"Role " + code(role.Name), "secrets", "those that BGPPeers name in `passwordSecret`", "get, watch"})
+				rows = append(rows, []string{"Role " + code(role.Name), "secrets", "those that BGPPeers name in `passwordSecret`, in the current spec or in the last valid version", "get, watch"})
 			}
 		}
-		fmt.Fprintf(&out, "## %s\n\n%s", program, rows)
+		fmt.Fprintf(&out, "## %s\n\n%s", section.title, rows)
 	}
 	return out.String(), nil
 }

@@ -15,6 +15,13 @@ func reasons() (string, error) {
 		fmt.Fprintf(&out, "## %s\n\nShown in: %s.\n\n", group.Title, group.Where)
 		for _, r := range group.Reasons {
 			fmt.Fprintf(&out, "### %s\n\n%s\n\n**What to do:** %s\n\n", r.Reason, r.Meaning, r.Remedy)
+			if r.Reason == lb.AllocationFailed {
+				out.WriteString("| the message contains | what to do |\n|---|---|\n")
+				for _, c := range lb.AllocationCauses() {
+					fmt.Fprintf(&out, "| `%s` | %s |\n", c.Text, c.Remedy)
+				}
+				out.WriteString("\n")
+			}
 		}
 	}
 	return out.String(), nil
