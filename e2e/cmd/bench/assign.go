@@ -103,7 +103,7 @@ func create(ctx context.Context, watch *herald.AssignmentWatch, clients, count i
 
 // deleteBulk deletes the Services and waits until they are gone.
 func (b *bench) deleteBulk(ctx context.Context) error {
-	deletion := b.cluster.Kubectl(ctx, "delete", "namespace", bulk, "--timeout", "5m")
+	deletion := b.cluster.Kubectl(ctx, "delete", "namespace", bulk, "--timeout", "20m")
 	if output, err := deletion.CombinedOutput(); err != nil {
 		return fmt.Errorf("delete the Services: %w: %s", err, output)
 	}
