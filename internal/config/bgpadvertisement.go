@@ -27,9 +27,10 @@ func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes ma
 	for _, raw := range byPrecedence(bgpAdvertisementKind, o.BGPAdvertisements, o.history.inUse) {
 		r := all.forObject(refTo(bgpAdvertisementKind, &raw))
 		nodes := selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), o.Nodes)
-		elsewhere := !r.invalid && o.isForOtherNodes(nodes)
-		if elsewhere && !o.history.wasHere[r.object] {
-			continue
+		if !r.invalid && o.isForOtherNodes(nodes) {
+			if r = o.reportForOtherNodes(r); r == nil {
+				continue
+			}
 		}
 		ad := parseBGPAdvertisement(r, raw, o, refs.withFallback(o.history.references[r.object]))
 		ad.Nodes = nodes
@@ -37,12 +38,10 @@ func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes ma
 			continue
 		}
 		ad.Pools = slices.DeleteFunc(ad.Pools, func(p lb.PoolName) bool { return !o.checkPool(r, ad, p, prefixes[p], ads) })
-		if !elsewhere {
-			ads = append(ads, ad)
-		}
+		ads = append(ads, ad)
 	}
 	slices.SortFunc(ads, func(a, b lb.BGPAdvertisement) int { return cmp.Compare(a.Name, b.Name) })
-	return ads
+	return slices.DeleteFunc(ads, func(ad lb.BGPAdvertisement) bool { return o.isForOtherNodes(ad.Nodes) })
 }
 
 func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, o Objects, refs references) lb.BGPAdvertisement {

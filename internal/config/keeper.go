@@ -37,9 +37,9 @@ type history struct {
 	replaced map[lb.ObjectRef]bool
 	// references holds the references of each last valid version that is in use.
 	references map[lb.ObjectRef]references
-	// wasHere marks the objects whose last valid version selects Objects.Node. They are checked even if they now select only other nodes,
-	// because an invalid change must not remove them from this node.
-	wasHere map[lb.ObjectRef]bool
+	// leaving marks the objects that no longer select Objects.Node, although their last valid version does. Only a valid change may
+	// remove an object from a node, so these objects are checked, also for conflicts with the objects of other nodes.
+	leaving map[lb.ObjectRef]bool
 	// deletedPools holds the name and labels of deleted pools. Advertisements still select these pools, so the pools' addresses stay announced
 	// until a new pool contains them.
 	deletedPools []v1beta1.IPAddressPool
@@ -128,7 +128,7 @@ func (k *Keeper) replaceInvalid(o Objects, problems []lb.Problem) Objects {
 	o = o.clone()
 	o.history = history{
 		inUse: map[lb.ObjectRef]bool{}, replaced: map[lb.ObjectRef]bool{}, references: map[lb.ObjectRef]references{},
-		wasHere: map[lb.ObjectRef]bool{}, deletedPools: k.deletedPools(o),
+		leaving: map[lb.ObjectRef]bool{}, deletedPools: k.deletedPools(o),
 	}
 	withProblem := objectsOf(problems)
 	for ref, object := range o.All() {
@@ -136,9 +136,11 @@ func (k *Keeper) replaceInvalid(o Objects, problems []lb.Problem) Objects {
 		if !ok {
 			continue
 		}
-		o.history.wasHere[ref] = o.Node != "" && o.selectsNode(last.spec)
 		spec := specOf(object)
 		unchanged := equality.Semantic.DeepEqual(last.spec, spec.Interface())
+		if !unchanged && o.selectsNode(last.spec) && !o.selectsNode(spec.Interface()) {
+			o.history.leaving[ref] = true
+		}
 		invalid := withProblem[ref]
 		if invalid {
 			spec.Set(reflect.ValueOf(last.spec))

@@ -96,8 +96,8 @@ func onceValid(c lb.Config, o config.Objects) lb.Config {
 	return c
 }
 
-// A process that has just started uses the same configuration as a process that has seen all changes. Services still record deleted pools.
-// A restarted process knows the labels of these pools only from advertisements that were valid at some time.
+// A process that has just started uses the same configuration as a process that has seen all changes. The comparison leaves out
+// BGPAdvertisements that were never valid: a restarted process finds the labels of a deleted pool only in status.lastValid of advertisements.
 func TestRestartedProcessDecidesLikeOthers(t *testing.T) {
 	replaced := 0
 	for seed := range uint64(rounds) {
@@ -227,16 +227,23 @@ func TestOnlyAValidChangeMovesAnObjectToOtherNodes(t *testing.T) {
 	elsewhere := []v1beta1.LabelSelector{{MatchLabels: map[string]string{"zone": "z2"}}}
 	for name, tc := range map[string]struct {
 		address, community string
+		localPref          uint32
 		want               int // of each kind
-	}{"valid": {"192.0.2.1", "web", 0}, "invalid": {"nonsense", "unknown", 1}} {
+	}{"valid": {"192.0.2.1", "web", 100, 0}, "invalid": {"nonsense", "unknown", 100, 1}, "conflicting": {"192.0.2.2", "web", 200, 1}} {
 		var controller, running, restarted config.Keeper
-		o := store(&controller, bgpObjects())
+		o := bgpObjects()
+		o.Nodes = append(o.Nodes, node("b", "zone=z2"))
+		o.Peers = append(o.Peers, peer("there", "192.0.2.2", spec(func(s *v1beta2.BGPPeerSpec) { s.NodeSelectors = elsewhere })))
+		o.BGPAdvertisements = append(o.BGPAdvertisements, bgp("there", v1beta1.BGPAdvertisementSpec{NodeSelectors: elsewhere, LocalPref: 100}))
+		o.BGPAdvertisements[0].Spec.LocalPref = 100
+		o = store(&controller, o)
 		o.Node = "a"
 		running.Parse(o)
 		peer, ad := &o.Peers[0], &o.BGPAdvertisements[0]
 		peer.Generation, peer.Spec.NodeSelectors, peer.Spec.PeerAddress = peer.Generation+1, elsewhere, tc.address
 		peer.Spec.PasswordSecret.Name = "of-the-other-nodes"
 		ad.Generation, ad.Spec.NodeSelectors, ad.Spec.Communities = ad.Generation+1, elsewhere, []string{tc.community}
+		ad.Spec.LocalPref = tc.localPref
 		check := func(when string, k *config.Keeper, o config.Objects) {
 			o.Node, o.Secrets = "a", bgpObjects().Secrets
 			if c, problems := k.Parse(o); len(c.Peers) != tc.want || len(c.BGPAdvertisements) != tc.want || len(problems) != 2*tc.want {

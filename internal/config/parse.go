@@ -106,11 +106,16 @@ func (o Objects) SelectedNodes(ref lb.ObjectRef) []lb.NodeName {
 
 // selectsNode reports whether the spec of a BGPPeer or BGPAdvertisement selects o.Node. It returns false for other kinds.
 func (o Objects) selectsNode(spec any) bool {
+	i := slices.IndexFunc(o.Nodes, func(n lb.Node) bool { return n.Name == o.Node })
+	if i < 0 {
+		return false
+	}
+	o.Nodes = o.Nodes[i : i+1]
 	switch s := spec.(type) {
 	case v1beta2.BGPPeerSpec:
-		return slices.Contains(o.selectedBy(s.NodeSelectors), o.Node)
+		return len(o.selectedBy(s.NodeSelectors)) > 0
 	case v1beta1.BGPAdvertisementSpec:
-		return slices.Contains(o.selectedBy(s.NodeSelectors), o.Node)
+		return len(o.selectedBy(s.NodeSelectors)) > 0
 	}
 	return false
 }

@@ -32,22 +32,21 @@ func parsePeers(all *report, o Objects, refs references) []lb.Peer {
 	for _, raw := range byPrecedence(peerKind, o.Peers, o.history.inUse) {
 		r := all.forObject(refTo(peerKind, &raw))
 		nodes := selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), o.Nodes)
-		elsewhere := !r.invalid && o.isForOtherNodes(nodes)
-		if elsewhere && !o.history.wasHere[r.object] {
-			continue
-		}
-		if elsewhere {
+		if !r.invalid && o.isForOtherNodes(nodes) {
+			if r = o.reportForOtherNodes(r); r == nil {
+				continue
+			}
 			raw.Spec.PasswordSecret.Name = "" // this node does not read the Secret
 		}
 		peer := parsePeer(r, raw, refs.withFallback(o.history.references[r.object]))
 		peer.Nodes = nodes
 		o.checkUnique(r, peer, peers)
-		if !r.invalid && !elsewhere {
+		if !r.invalid {
 			peers = append(peers, peer)
 		}
 	}
 	slices.SortFunc(peers, func(a, b lb.Peer) int { return cmp.Compare(a.Name, b.Name) })
-	return peers
+	return slices.DeleteFunc(peers, func(p lb.Peer) bool { return o.isForOtherNodes(p.Nodes) })
 }
 
 // checkUnique reports a problem if another peer connects the same node to the same router. The router would keep only one of the two sessions.
@@ -221,6 +220,18 @@ func parsePassword(r *objectReport, raw v1beta2.BGPPeer, refs references, p *lb.
 // isForOtherNodes reports whether the configuration is limited to one node, and that node is not in the list.
 func (o Objects) isForOtherNodes(nodes []lb.NodeName) bool {
 	return o.Node != "" && !slices.Contains(nodes, o.Node)
+}
+
+// reportForOtherNodes returns the report for an object that selects only other nodes, or nil if the object need not be parsed. Such objects matter
+// only while an object leaves this node. Only the problems of a leaving object are reported.
+func (o Objects) reportForOtherNodes(r *objectReport) *objectReport {
+	switch {
+	case len(o.history.leaving) == 0:
+		return nil
+	case o.history.leaving[r.object]:
+		return r
+	}
+	return (&report{}).forObject(r.object)
 }
 
 // shareNode reports whether the two lists have a node in common. If no nodes are known, it returns true.
