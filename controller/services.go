@@ -239,8 +239,8 @@ func isNew(svc *corev1.Service) bool {
 	return len(kube.Held(svc)) == 0 && meta.FindStatusCondition(svc.Status.Conditions, kube.AddressAssigned) == nil
 }
 
-// write stores the status of a Service, and returns the Service as stored, or nil if the write failed or has to wait. If the result
-// again is not 0, the caller must reconcile the Service again after this time.
+// write stores the status of a Service, and returns the Service as stored, or nil if the write failed or has to wait. If the returned
+// duration is not 0, the caller must reconcile the Service again after that time.
 func (s *services) write(ctx context.Context, svc, want *corev1.Service) (_ *corev1.Service, again time.Duration, err error) {
 	result, again, err := s.writer.Write(ctx, svc, want)
 	stored, _ := result.(*corev1.Service)

@@ -82,7 +82,8 @@ func (g gossip) alive() []members.Member {
 }
 
 // speakers returns the nodes with a speaker that can announce, and what each speaker reports about itself. It leaves out the networks in which a node
-// has failed. The speakers in the argument missing still count, except on their gossip link. If gossip lost a speaker while this node was cut off,
+// has failed. The parameter "missing" lists speakers that gossip has lost. They count as alive on all links except their gossip link.
+// If gossip lost a speaker while this node was cut off,
 // that speaker counts on all links as soon as its node answers again. Both results are nil if gossip is off.
 func (g gossip) speakers(missing []members.Member, failed, reconnected func(netip.Addr) bool) (nodes []lb.NodeName, reports map[lb.NodeName]plan.Report) {
 	if g.members == nil {

@@ -9,8 +9,8 @@ import (
 )
 
 // handovers records the addresses that Services have lost, but may still show in their status. The next Service shows such an address only
-// after it is gone from the status of the previous Service. Two Services therefore never show an address that they may not share,
-// regardless of the order of the writes.
+// after it is gone from the status of the previous Service. So, whatever the order of the writes, two Services show the same
+// address at the same time only if they are allowed to share it.
 type handovers struct {
 	lost map[lb.ServiceKey]loss
 	// For each address, shownBy lists the Services that have lost it but may still show it, and awaitedBy lists the Services that wait to show it.

@@ -53,7 +53,7 @@ var addressReasons = ReasonGroup{
 		{NotEnoughClusterIPs, "The Service has ipFamilyPolicy RequireDualStack, but it has a cluster IP of only one family.", "Use PreferDualStack, or enable dual-stack networking in the cluster."},
 		{NoClusterIPFamily, "The Service has no cluster IP, so its IP family is unknown.", "Do not set clusterIP to None for a Service of type LoadBalancer."},
 		{DeprecatedAnnotation, "The Service has an annotation with the old prefix metallb.universe.tf/.", "Write the annotation with the prefix metallb.io/."},
-		{StatusContested, "Another program, or an unreachable speaker, keeps changing what Herald writes.", "Stop the program that the message names, or give the Service a loadBalancerClass that only Herald or only that program handles; configure a GitOps tool to ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
+		{StatusContested, "Another program, or an unreachable speaker, keeps changing what Herald writes.", "If the message names a program, stop it, or give the Service a loadBalancerClass that only one of the two handles; if it is a GitOps tool, let it ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
 	},
 }
 

@@ -74,7 +74,7 @@ type Config struct {
 	Refute func(netip.Addr)
 	// Returned is called when a failed node answers again. That node's speaker may not know that other nodes have taken its addresses.
 	Returned func(Node)
-	// Reconnected is called instead of Returned if a node whose speaker gossip has lost answers again after all nodes were silent.
+	// Reconnected is called instead of Returned in this case: all nodes were silent, gossip lost the speaker of one, and its node answers again.
 	// The local node was then probably cut off from the network. See [Watcher.Reconnected].
 	Reconnected func(network netip.Prefix)
 }

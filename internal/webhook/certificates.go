@@ -100,7 +100,7 @@ func (c *Certificates) Start(ctx context.Context) error {
 		case errors.Is(err, errContested): // an event already reports this
 		case access.Denied(err):
 			if !c.denied.Swap(true) {
-				level.Info(c.logger).Log("msg", "webhook disabled: RBAC does not allow the controller to manage the webhook certificate", "error", err)
+				level.Info(c.logger).Log("msg", "the webhook may not work: RBAC does not allow the controller to manage its certificate or its caBundle", "error", err)
 			}
 		case err != nil && ctx.Err() == nil:
 			level.Error(c.logger).Log("msg", "cannot update the webhook certificate", "error", err, "retry", checkPeriod)
