@@ -25,7 +25,7 @@ type adjRIBOut struct {
 // updates are encoded UPDATE messages.
 type updates = iter.Seq2[[]byte, error]
 
-// set replaces the routes, and omits routes that cannot be sent. The result pending counts the routes that are omitted although their address
+// set replaces the routes, and omits routes that cannot be sent. The result "pending" counts the routes that are omitted although their address
 // family was negotiated. Such a route has no next hop yet, or too many communities.
 func (a *adjRIBOut) set(routes []lb.Route) (changes updates, pending int) {
 	unsupported := func(r lb.Route) bool { return !a.encoder.supports(r) }

@@ -1,7 +1,6 @@
 package bgp
 
 import (
-	"context"
 	"fmt"
 	"net"
 	"net/netip"
@@ -19,31 +18,42 @@ import (
 // route through this node until the speaker has connected.
 const conflictInterval = 500 * time.Millisecond
 
-// awaitConflictingSession waits while another program on this node has a session with the router, for example an frr-k8s
+// suspectsConflict reports whether another program on this node may have a session with the router. That is possible before the first
+// attempt to connect, and after the router has ended a connection.
+func (c *connector) suspectsConflict() bool {
+	reason := c.session.status.snapshot().DownReason
+	ended := reason == lb.ConnectionLost || reason == lb.NotificationReceived
+	return !c.dialed || ended && c.cut == nil // our own old connection would look like a conflict
+}
+
+// awaitEndOfConflict keeps the session idle while another program on this node has a session with the router, for example an frr-k8s
 // that remained after a migration from MetalLB. A router accepts only one session from each address. The router would refuse our session, or
-// the two sessions would keep replacing each other (RFC 4724, section 5).
-func (c *connector) awaitConflictingSession(ctx context.Context, p lb.Peer, router netip.AddrPort) *sessionError {
-	s := c.session
-	switch s.status.snapshot().DownReason {
-	case lb.Connecting, lb.ConnectionLost, lb.NotificationReceived, lb.ConflictingSession:
-	default:
-		return nil // a conflict cannot have caused the last failure
-	}
+// the two sessions would keep replacing each other (RFC 4724, section 5). The result is true if there was a conflict.
+func (c *connector) awaitEndOfConflict() (waited bool) {
+	s, p := c.session, c.session.peer()
+	_, _ = c.beginAttempt(p, func(error) {}) // a change of a link does not end a conflict
 	for len(s.incoming) == 0 {
+		router, stopped := c.awaitRouter(s.ctx, p)
+		if stopped != nil {
+			break
+		}
 		from, err := s.speaker.kernel.findConflict(p, router)
 		if err != nil {
 			level.Debug(s.status.logger).Log("msg", "cannot look for a conflicting BGP session", "error", err)
 		}
 		if !from.IsValid() {
-			return nil
+			break
 		}
 		s.status.wait(lb.ConflictingSession, fmt.Sprintf("another program on this node has a session with the router, from %s. "+
 			"If the program is MetalLB's frr-k8s, remove it: see the Migrate page of the documentation", from))
-		if !wake.Pause(ctx, conflictInterval) {
-			return cause(ctx)
+		if waited = true; !wake.Pause(s.ctx, conflictInterval) {
+			break
+		}
+		if s.status.pathError() != nil {
+			c.awaitPath()
 		}
 	}
-	return nil
+	return waited
 }
 
 // findConflict returns the local address of a BGP session that another program has with the router. The address is invalid if there is

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/vishvananda/netlink"
 
@@ -104,5 +106,73 @@ func TestFindConflict(t *testing.T) {
 	conn.Close()
 	if from := find(lb.Peer{}); from.IsValid() {
 		t.Errorf("with a closed connection: found a conflict from %s", from)
+	}
+}
+
+// The router is not known when the session starts. The check must follow as soon as the router has advertised itself.
+func TestUnnumberedSessionWaitsForAConflictingSession(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &pipeRouter{open: routerOpenWith(func(o *openParams) { o.families = bothFamilies })}
+		s, peer := newPipeSpeaker(t, r.dial)
+		router := netip.MustParseAddr("fe80::1%none")
+		var removed atomic.Bool
+		s.kernel.findConflict = func(_ lb.Peer, to netip.AddrPort) (netip.Addr, error) {
+			if removed.Load() || to.Addr() != router {
+				return netip.Addr{}, nil
+			}
+			return netip.MustParseAddr("fe80::9"), nil
+		}
+		peer.Address, peer.Interface = netip.Addr{}, "none"
+		s.Set([]lb.Session{{Peer: peer}})
+		run(t, s)
+		synctest.Wait()
+		s.session("tor").routers.add(router)
+		time.Sleep(time.Minute)
+		if st := s.States()[0]; st.DownReason != lb.ConflictingSession || st.Messages.TotalSent != 0 {
+			t.Errorf("while the other program has a session, the state is %+v", st)
+		}
+		removed.Store(true)
+		time.Sleep(2 * conflictInterval)
+		if st := s.States()[0]; st.Status != lb.Established {
+			t.Errorf("after the other program has gone, the state is %+v", st)
+		}
+	})
+}
+
+// The router may have stopped BFD. Without bfdStrict, the session then continues without BFD, but it must still wait for the other program.
+func TestAConflictOutlastsAFailureOfBFD(t *testing.T) {
+	for name, strict := range map[string]bool{"without bfdStrict": false, "with bfdStrict": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := &pipeRouter{open: routerOpen}
+				s, peer := newPipeSpeaker(t, r.dial)
+				var removed atomic.Bool
+				s.kernel.findConflict = func(lb.Peer, netip.AddrPort) (netip.Addr, error) {
+					if removed.Load() {
+						return netip.Addr{}, nil
+					}
+					return netip.MustParseAddr("192.0.2.1"), nil
+				}
+				peer.BFD, peer.BFDStrict = &lb.BFDProfile{}, strict
+				s.Set([]lb.Session{{Peer: peer}})
+				run(t, s)
+				s.PathUp("tor")
+				time.Sleep(time.Second)
+				s.PathDown("tor", "Control Detection Time Expired")
+				time.Sleep(2 * maxPathWait)
+				if strict {
+					s.PathUp("tor")
+				}
+				time.Sleep(2 * conflictInterval)
+				if st := s.States()[0]; st.DownReason != lb.ConflictingSession || st.Messages.TotalSent != 0 {
+					t.Errorf("while the other program has a session, the state is %+v", st)
+				}
+				removed.Store(true)
+				time.Sleep(2 * conflictInterval)
+				if st := s.States()[0]; st.Status != lb.Established {
+					t.Errorf("after the other program has gone, the state is %+v", st)
+				}
+			})
+		})
 	}
 }

@@ -19,6 +19,7 @@ type connector struct {
 	session *session
 	cut     net.Conn // the last connection, kept open while its link is down; otherwise nil
 	refused [][]byte // capabilities that the router refused; the next OPEN omits them
+	dialed  bool     // true after the first attempt to open a connection
 }
 
 func newConnector(s *session) *connector { return &connector{session: s} }
@@ -38,7 +39,11 @@ func (c *connector) run() {
 		c.pause(retryInterval(0, p.ConnectTime, rand.Float64()), s.retryNow) // the router connects first
 	}
 	for failures := 0; s.ctx.Err() == nil; failures++ {
+		suspected := c.suspectsConflict() // before awaitPath, which may change the reason why the session is down
 		c.awaitPath()
+		if suspected && c.awaitEndOfConflict() {
+			failures = 0
+		}
 		start := time.Now()
 		err := c.connect()
 		c.recordFailure(err)
@@ -123,11 +128,7 @@ func (c *connector) connect() *sessionError {
 	ctx, disconnect := context.WithCancelCause(s.ctx)
 	defer disconnect(nil)
 	p := s.peer()
-	interfaces, interfacesErr := s.speaker.kernel.interfaces() // if this fails, the session detects a link failure only by a timeout
-	links := s.speaker.kernel.linksTo(p, interfaces)
-	s.mu.Lock()
-	s.attempt = attempt{disconnect: disconnect, links: links}
-	s.mu.Unlock()
+	links, interfacesErr := c.beginAttempt(p, disconnect)
 	if down := s.status.pathError(); down != nil {
 		return down // BFD may have reported the failure before s.attempt.disconnect was set
 	}
@@ -140,6 +141,7 @@ func (c *connector) connect() *sessionError {
 		return err
 	}
 	s.status.enter(lb.Connect)
+	c.dialed = true
 	conn, dialErr := c.open(ctx, p, router)
 	switch {
 	case dialErr == nil:
@@ -155,7 +157,19 @@ func (c *connector) connect() *sessionError {
 	return dialError(dialErr, p, interfacesErr != nil || len(links) > 0)
 }
 
-// awaitRouter waits until the router's address is known and no other program has a session with the router. It returns the address.
+// beginAttempt records and returns the links to the router. When they change, the session calls disconnect. After an error, the session detects a
+// link failure only by a timeout.
+func (c *connector) beginAttempt(p lb.Peer, disconnect context.CancelCauseFunc) ([]interfaceAddresses, error) {
+	s := c.session
+	interfaces, err := s.speaker.kernel.interfaces()
+	links := s.speaker.kernel.linksTo(p, interfaces)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.attempt = attempt{disconnect: disconnect, links: links}
+	return links, err
+}
+
+// awaitRouter waits until the router's address is known, and returns it.
 func (c *connector) awaitRouter(ctx context.Context, p lb.Peer) (netip.AddrPort, *sessionError) {
 	s := c.session
 	router := netip.AddrPortFrom(p.Address.Unmap(), p.Port)
@@ -168,7 +182,7 @@ func (c *connector) awaitRouter(ctx context.Context, p lb.Peer) (netip.AddrPort,
 		s.routers.acknowledge()
 		router = netip.AddrPortFrom(address, p.Port)
 	}
-	return router, c.awaitConflictingSession(ctx, p, router)
+	return router, nil
 }
 
 // open returns the connection that the router has opened, or else dials the router. An unnumbered session stops dialing when a new router
@@ -284,8 +298,8 @@ const (
 	quickRetryInterval = 250 * time.Millisecond
 )
 
-// retryInterval returns the pause after consecutive failures: the configured pause, or else an exponential backoff. The parameter failures is
-// negative during the quick retries. The parameter random, from 0 to 1, shortens the pause by up to a quarter, so that nodes do not all
+// retryInterval returns the pause after consecutive failures: the configured pause, or else an exponential backoff. The parameter "failures" is
+// negative during the quick retries. The parameter "random", from 0 to 1, shortens the pause by up to a quarter, so that nodes do not all
 // connect at the same time (RFC 4271, section 10).
 func retryInterval(failures int, configured time.Duration, random float64) time.Duration {
 	d := min(minRetryInterval<<min(max(failures, 0), 16), maxRetryInterval)

@@ -270,7 +270,7 @@ func (d *routerDiscovery) advertise(conn *ndp.Conn, link *net.Interface) error {
 	return nil
 }
 
-// receive reads one message. The result unaware is true if the sender may not know this node yet: it sent a solicitation, or is a new router.
+// receive reads one message. The result "unaware" is true if the sender may not know this node yet: it sent a solicitation, or is a new router.
 func (d *routerDiscovery) receive(conn *ndp.Conn, own netip.Addr) (unaware bool, err error) {
 	packet := make([]byte, 64)
 	n, control, from, err := conn.ReadRaw(packet)
