@@ -1,7 +1,7 @@
 // The controller assigns addresses to Services of type LoadBalancer.
 //
 // Each replica runs a part named "snapshots". It reads the configuration, Nodes and BGP sessions from one cache, parses the configuration, and
-// publishes an immutable snapshot. The metrics read this snapshot. The webhook reads the cache instead, because a snapshot can be 50 ms older.
+// publishes an immutable snapshot. The webhook and the metrics read this snapshot.
 // On the leader, two writers read the snapshot:
 //   - services is the only writer of the status of Services. The allocator decides on the addresses, without any I/O. The conditions show
 //     which nodes announce the addresses.

@@ -55,11 +55,14 @@ type reviewSource struct {
 	options options
 }
 
-// Objects reads the configuration from the cache, which may be a few milliseconds out of date. If fresh is true or
-// the cache is incomplete, Objects reads from the API server. The webhook sets fresh before it denies a change.
+// Objects returns the configuration of the latest snapshot. If the next snapshot is already due, Objects reads the cache, because waiting
+// would slow down "kubectl apply". If fresh is true, it reads from the API server. The webhook sets fresh before it denies a change.
 func (w reviewSource) Objects(ctx context.Context, fresh bool) (config.Objects, error) {
-	if latest := w.latest.Load(); fresh || latest == nil || !latest.complete {
+	switch latest := w.latest.Load(); {
+	case fresh || latest == nil || !latest.complete:
 		return kube.Configuration(ctx, w.stored, w.namespace, "")
+	case latest.poolChanges == w.poolChanges.Load() && latest.otherChanges == w.otherChanges.Load():
+		return latest.objects, nil
 	}
 	return kube.Configuration(ctx, w.cache, w.namespace, "")
 }

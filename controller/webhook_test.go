@@ -89,3 +89,21 @@ func TestChangesAreCheckedAgainstTheNamespaceOfHeraldAndAllNodesAndNamespaces(t 
 		t.Errorf("namespaces (-want +got):\n%s", diff)
 	}
 }
+
+func TestTheWebhookUsesTheSnapshotUntilTheConfigurationChanges(t *testing.T) {
+	c := newCluster(t, pool("blue", "192.0.2.0/24"))
+	c.readCluster()
+	check := func(when string, fresh bool, want int) {
+		t.Helper()
+		got, err := reviewSource{snapshots: c.snapshots}.Objects(t.Context(), fresh)
+		if err != nil || len(got.Pools) != want {
+			t.Errorf("%s: %d pools, want %d; error: %v", when, len(got.Pools), want, err)
+		}
+	}
+	green := pool("green", "198.51.100.0/24")
+	c.create(green)
+	check("before the informer reports the new pool", false, 1)
+	check("before a denial", true, 2)
+	c.snapshots.note(nil, green)
+	check("before the next snapshot", false, 2)
+}

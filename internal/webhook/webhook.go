@@ -37,7 +37,7 @@ import (
 
 // Cluster provides the state that a change is checked against. Its methods are called concurrently.
 type Cluster interface {
-	// Objects returns the configuration. If the argument fresh is false, the latest changes may be missing.
+	// Objects returns the configuration, which the caller must not change. If the argument fresh is false, the latest changes may be missing.
 	Objects(ctx context.Context, fresh bool) (config.Objects, error)
 	// Losing returns a sorted list of the Services that lose an address if the configuration changes. grace is how long they still keep it.
 	Losing(ctx context.Context, before, after lb.Config) (losers []lb.ServiceKey, grace time.Duration)
