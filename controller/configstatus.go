@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-kit/log/level"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -18,12 +17,9 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-const (
-	// configStatusPause is the pause between two rounds of writes. It limits each object to one write per second, even during a burst of
-	// Service changes or while a session flaps.
-	configStatusPause = time.Second
-	configStatusRetry = 5 * time.Second
-)
+// configStatusPause is the pause between two rounds of writes. It limits each object to one write per second, even during a burst of
+// Service changes or while a session flaps.
+const configStatusPause = time.Second
 
 // configStatuses is the only writer of the status of configuration objects: whether an object is valid, how many addresses of
 // a pool are used, and which sessions with a BGPPeer are established. It also reports problems in events and in the
@@ -41,23 +37,15 @@ type configStatuses struct {
 // Start writes statuses until ctx ends. ctx ends when this replica stops leading.
 func (s *configStatuses) Start(ctx context.Context) error {
 	problems := kube.NewProblemReporter(s.logger, s.events, s.state)
-	s.changed.Notify()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-s.changed:
-		}
+	kube.KeepWritten(ctx, "configuration objects", s.changed, func(ctx context.Context) (_ time.Duration, err error) {
 		if latest := s.snapshots.latest.Load(); latest != nil {
 			problems.Report(latest.objects, latest.allocationProblems(), func(lb.ObjectRef) bool { return true })
-			if err := s.write(ctx, latest); err != nil && ctx.Err() == nil {
-				level.Error(s.logger).Log("msg", "status of configuration objects not written", "error", err, "retry", configStatusRetry)
-				s.changed.Notify()
-				wake.Pause(ctx, configStatusRetry)
-			}
+			err = s.write(ctx, latest)
 		}
 		wake.Pause(ctx, configStatusPause)
-	}
+		return 0, err
+	}, s.logger)
+	return nil
 }
 
 // allocationProblems returns the problems that the controller reports: those of IPAddressPools and L2Advertisements. Speakers report the rest.

@@ -198,7 +198,7 @@ func TestAStatusThatWasNotWrittenIsRetried(t *testing.T) {
 		refusal error
 		within  time.Duration
 	}{
-		"the API server was unavailable": {errors.New("no"), configStatusRetry + configStatusPause},
+		"the API server was unavailable": {errors.New("no"), 2 * configStatusPause},
 		"the cache was stale":            {conflict, configStatusPause},
 		"the lease had to be renewed":    {leader.ErrNotLeading, configStatusPause},
 	} {

@@ -65,9 +65,6 @@ func SpeakerReporter(pod string, node lb.NodeName) Reporter {
 	}
 }
 
-// stateRetry is the pause after a write that failed.
-const stateRetry = 5 * time.Second
-
 // ConfigurationState writes the ConfigurationState of one process.
 type ConfigurationState struct {
 	Reporter
@@ -116,30 +113,22 @@ func (s *ConfigurationState) Report(problems []lb.Problem) {
 
 // Start writes the object whenever it differs from the last Report, until ctx ends.
 func (s *ConfigurationState) Start(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-s.changed:
-		}
-		if err := s.write(ctx); err != nil && ctx.Err() == nil {
-			level.Error(s.logger).Log("msg", "ConfigurationState not written", "name", s.Name, "error", err, "retry", stateRetry)
-			time.AfterFunc(stateRetry, s.changed.Notify)
-		}
-	}
+	KeepWritten(ctx, s.Name, s.changed, s.write, log.With(s.logger, "kind", "ConfigurationState"))
+	return nil
 }
 
-func (s *ConfigurationState) write(ctx context.Context) error {
+// write creates or updates the object. If another program keeps changing the object, write returns how long to wait.
+func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 	s.mu.Lock()
 	reported, problems, nodeProblems, connected := s.reported, s.problems, s.nodeProblems, s.connected
 	s.mu.Unlock()
 	if !reported || s.unsupported {
-		return nil
+		return 0, nil
 	}
 	var stored v1beta1.ConfigurationState
 	err := s.client.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: s.Name}, &stored)
 	if client.IgnoreNotFound(err) != nil {
-		return err
+		return 0, err
 	}
 	deleted := err != nil
 	missing := deleted || !s.owns(&stored)
@@ -149,7 +138,7 @@ func (s *ConfigurationState) write(ctx context.Context) error {
 		addCondition(&want, stored.Status.Conditions, connected)
 	}
 	if !missing && equality.Semantic.DeepEqual(want, stored.Status) {
-		return nil
+		return 0, nil
 	}
 	ref, content := lb.ObjectRef{Kind: "ConfigurationState", Namespace: s.namespace, Name: s.Name}, want.ErrorSummary+connected.Message
 	wait := s.contests.Wait(ref, content)
@@ -157,14 +146,13 @@ func (s *ConfigurationState) write(ctx context.Context) error {
 		wait = s.contests.WaitToCreate(ref)
 	}
 	if wait > 0 {
-		time.AfterFunc(wait, s.changed.Notify)
 		s.reportRival(ctx, ref)
-		return nil
+		return wait, nil
 	}
 	created := false
 	if missing {
 		if created, err = s.create(ctx); err != nil {
-			return err
+			return 0, err
 		}
 	}
 	if created { // record it now: somebody may delete the object before it has a status
@@ -175,13 +163,13 @@ func (s *ConfigurationState) write(ctx context.Context) error {
 			return s.client.Status().Patch(ctx, obj, p, client.FieldOwner(s.FieldManager), client.ForceOwnership)
 		})
 		if err != nil {
-			return err
+			return 0, err
 		}
 	}
 	if !created {
 		s.contests.Wrote(ref, content)
 	}
-	return nil
+	return 0, nil
 }
 
 func (s *ConfigurationState) reportRival(ctx context.Context, ref lb.ObjectRef) {
@@ -221,7 +209,8 @@ func (s *ConfigurationState) create(ctx context.Context) (created bool, err erro
 	return created, err
 }
 
-// apply sends a part of the object by server-side apply, as MetalLB does.
+// apply sends a part of the object by server-side apply. This kind does not use [WriteStatus], because tools for MetalLB expect that
+// MetalLB's field managers apply the status.
 func (s *ConfigurationState) apply(part map[string]any, send func(client.Object, client.Patch) error) error {
 	part["apiVersion"], part["kind"] = v1beta1.GroupVersion.String(), "ConfigurationState"
 	body, err := json.Marshal(part)

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/access"
+	"github.com/herald-lb/herald/internal/wake"
 )
 
 // WriteStatus writes the status and the annotations of "want" in one request, and returns the stored object. It fails with a conflict if the
@@ -83,16 +84,20 @@ func newLike[O client.Object](o O) O {
 // Queue holds the keys of objects to reconcile. It contains each key once, and only one worker at a time handles a key.
 type Queue[K comparable] struct {
 	workqueue.TypedRateLimitingInterface[K]
+	// expected reports whether an error is normal, and is not logged.
+	expected func(error) bool
 }
 
 // NewQueue returns a Queue that retries after 5 ms, then after twice as long each time, up to 15 s. client-go's default goes
 // up to 1000 s, which would leave a status wrong for a quarter of an hour after the API server is back.
-func NewQueue[K comparable]() Queue[K] {
-	return Queue[K]{workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[K](5*time.Millisecond, 15*time.Second))}
+// The Queue does not log errors that come from a stale version: see [IsOutdated].
+func NewQueue[K comparable]() Queue[K] { return newQueue[K](5*time.Millisecond, IsOutdated) }
+
+func newQueue[K comparable](firstRetry time.Duration, expected func(error) bool) Queue[K] {
+	return Queue[K]{workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[K](firstRetry, 15*time.Second)), expected}
 }
 
-// Run handles keys until ctx ends. It queues a key again if handle() fails or returns a delay. Run logs errors, unless a write failed because of a
-// stale version: see [IsOutdated].
+// Run handles keys until ctx ends. It queues a key again if handle() fails or returns a delay.
 func (q Queue[K]) Run(ctx context.Context, workers int, handle func(context.Context, K) (time.Duration, error), l log.Logger) {
 	var running sync.WaitGroup
 	for range workers {
@@ -104,7 +109,7 @@ func (q Queue[K]) Run(ctx context.Context, workers int, handle func(context.Cont
 				}
 				after, err := handle(ctx, key)
 				if err != nil && ctx.Err() == nil {
-					if !IsOutdated(err) {
+					if !q.expected(err) {
 						level.Error(l).Log("msg", "status not written", "name", key, "error", err)
 					}
 					q.AddRateLimited(key)
@@ -121,6 +126,24 @@ func (q Queue[K]) Run(ctx context.Context, workers int, handle func(context.Cont
 	<-ctx.Done()
 	q.ShutDown()
 	running.Wait()
+}
+
+// KeepWritten is a [Queue] with only one key, which is the given name. It calls write() at the start and after each signal, until ctx ends.
+// It logs all errors, and the first retry follows after a second.
+func KeepWritten(ctx context.Context, name string, changed wake.Signal, write func(context.Context) (time.Duration, error), l log.Logger) {
+	q := newQueue[string](time.Second, func(error) bool { return false })
+	var signals sync.WaitGroup
+	defer signals.Wait()
+	signals.Go(func() {
+		for ctx.Err() == nil {
+			q.Add(name)
+			select {
+			case <-ctx.Done():
+			case <-changed:
+			}
+		}
+	})
+	q.Run(ctx, 1, func(ctx context.Context, _ string) (time.Duration, error) { return write(ctx) }, l)
 }
 
 // IsOutdated reports whether a write failed because the cache did not show the latest version of the object, or because this replica is
