@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-func TestAContestNamesTheOtherNodesOrTheKind(t *testing.T) {
+func TestTheMessageOfAContestNamesTheRival(t *testing.T) {
 	for name, tt := range map[string]struct {
 		contested map[string][]string
 		rivals    []string
@@ -39,7 +39,7 @@ func TestAContestNamesTheOtherNodesOrTheKind(t *testing.T) {
 func TestAContestIsOneEventOnTheNode(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{})
 	var events nodeEvents
-	s.reporter.events = &events
+	s.recordIn(&events)
 	for _, now := range [][]string{{"x"}, {"x"}, {"x", "y"}, nil, {"x"}} {
 		s.reporter.reportNodeProblems(lb.StatusContested, now)
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -212,7 +211,7 @@ func notAnswering(errors []string) []nodeProblem {
 	return out
 }
 
-// nodeCheck finds problems of this node, and remembers which of them were reported.
+// nodeCheck finds and reports problems with the settings of this node.
 type nodeCheck struct {
 	cache    client.Reader
 	links    *nodeLinks
@@ -220,8 +219,6 @@ type nodeCheck struct {
 	// requests asks the goroutine that makes the decisions for the addresses of all Services.
 	requests chan chan<- []serviceAddress
 	root     string // the parent directory of /proc and /sys; "/" if empty
-	// present holds the problems that the last check found.
-	present []nodeProblem
 }
 
 func newNodeCheck(cache client.Reader, links *nodeLinks, r *reporter) *nodeCheck {
@@ -235,45 +232,24 @@ func (c *nodeCheck) Start(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 		case c.requests <- reply:
-			c.report(ctx, <-reply)
+			c.report(ctx, c.links.Links(), <-reply)
 		}
 	}
 	return nil
 }
 
-// check returns all problems of the node, and separately the problems that are new since the last call.
-func (c *nodeCheck) check(links []lb.Link, addresses []serviceAddress, errors []string) (all, added []nodeProblem) {
-	all = append(notAnswering(errors), nodeProblems(readNodeSettings(cmp.Or(c.root, "/"), links), links, addresses)...)
-	for _, p := range all {
-		if !slices.ContainsFunc(c.present, func(known nodeProblem) bool { return known.setting == p.setting }) {
-			added = append(added, p)
-		}
-	}
-	c.present = all
-	return all, added
-}
-
-// report lists the current problems of this node in the ConfigurationState. For each new problem, it records an event on the first
-// affected Service, or on the Node.
-func (c *nodeCheck) report(ctx context.Context, addresses []serviceAddress) {
-	r, before := c.reporter, c.present
-	all, added := c.check(c.links.Links(), addresses, c.links.announcer.Silent())
-	for _, p := range added {
-		level.Error(r.logger).Log("msg", "node misconfigured", "reason", lb.NodeMisconfigured, "service", p.service, "detail", p.message)
+// report reports the current problems of this node. The event about a problem goes to the first affected Service, if there is one.
+func (c *nodeCheck) report(ctx context.Context, links []lb.Link, addresses []serviceAddress) {
+	found := append(notAnswering(c.links.announcer.Silent()), nodeProblems(readNodeSettings(cmp.Or(c.root, "/"), links), links, addresses)...)
+	problems := make([]kube.NodeProblem, len(found))
+	for i, p := range found {
+		problems[i] = kube.NodeProblem{ID: p.setting, Message: p.message}
 		var svc corev1.Service
-		if p.service == (lb.ServiceKey{}) {
-			r.events.Warning(nodeReference(r.node), lb.NodeMisconfigured, p.message)
-		} else if c.cache.Get(ctx, types.NamespacedName(p.service), &svc) == nil {
-			r.events.Warning(serviceReference(kube.Service(&svc)), lb.NodeMisconfigured, fmt.Sprintf("node %q: %s", r.node, p.message))
+		if p.service != (lb.ServiceKey{}) && c.cache.Get(ctx, types.NamespacedName(p.service), &svc) == nil {
+			problems[i].Service = serviceReference(kube.Service(&svc))
 		}
 	}
-	if !slices.Equal(all, before) {
-		var messages []string
-		for _, p := range all {
-			messages = append(messages, p.message)
-		}
-		r.state.SetNodeProblems(lb.NodeMisconfigured, messages)
-	}
+	c.reporter.problems.ReportNode(lb.NodeMisconfigured, problems)
 }
 
 // usable returns the names of the links on which an announcement takes effect.

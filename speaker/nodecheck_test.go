@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -208,15 +209,19 @@ func TestANodeProblemIsReportedOnceWhileItLasts(t *testing.T) {
 		}
 	}
 	_, links := healthy()
-	c := nodeCheck{root: root}
+	s := newTestSpeaker(t, interceptor.Funcs{})
+	s.nodeCheck.root = root
+	var events nodeEvents
+	s.recordIn(&events)
 	for _, step := range []struct {
 		forwarding string
-		all, added int
-	}{{"1\n", 0, 0}, {"0\n", 1, 1}, {"0\n", 1, 0}, {"1\n", 0, 0}, {"0\n", 1, 1}} {
+		events     int
+	}{{"1\n", 0}, {"0\n", 1}, {"0\n", 0}, {"1\n", 0}, {"0\n", 1}} {
 		write("proc/sys/net/ipv4/conf/eth0/forwarding", step.forwarding)
-		all, added := c.check(links, []serviceAddress{holds("web", "192.0.2.200", "eth0")}, nil)
-		if len(all) != step.all || len(added) != step.added {
-			t.Errorf("forwarding is %q: problems %+v, of which %+v are new; want %d and %d", step.forwarding, all, added, step.all, step.added)
+		events = nil
+		s.nodeCheck.report(t.Context(), links, []serviceAddress{holds("web", "192.0.2.200", "eth0")})
+		if len(events) != step.events {
+			t.Errorf("forwarding is %q: events %q, want %d", step.forwarding, events, step.events)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (notPermitted) OpenNDP(lb.Link) (layer2.Conn, error) { return nil, errors.N
 func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{})
 	var events nodeEvents
-	s.reporter.events = &events
+	s.recordIn(&events)
 	synctest.Test(t, func(t *testing.T) {
 		s.applier.announcer = layer2.New(log.NewNopLogger(), layer2.Config{Segment: notPermitted{}})
 		s.inputs.links.announcer = s.applier.announcer
@@ -48,7 +48,7 @@ func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 		if s.inputs.changes.take().all {
 			t.Error("the speaker makes another plan although nothing has changed")
 		}
-		s.nodeCheck.report(ctx, nil)
+		s.nodeCheck.report(ctx, nil, nil)
 	})
 	want := `node-a nodeMisconfigured not permitted: this node announces no address on that link. If a permission is missing, give the speaker the capability NET_RAW`
 	if len(events) != 1 || events[0] != want {

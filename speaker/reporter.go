@@ -34,7 +34,6 @@ type reporter struct {
 	problems       *kube.ProblemReporter
 	metrics        *metrics.Client
 	announced      *announcedAddresses
-	reported       reportedProblems
 }
 
 func newReporter(l logger, c cluster.Cluster, o options, events kube.Recorder, m *metrics.Client, g gossip) *reporter {
@@ -79,6 +78,15 @@ func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem, hasSp
 		i := slices.IndexFunc(nodes, hasSpeaker)
 		return i >= 0 && nodes[i] == r.node
 	})
+}
+
+// reportNodeProblems reports all problems of this node that have the given reason. The Node gets the events.
+func (r *reporter) reportNodeProblems(reason lb.Reason, messages []string) {
+	problems := make([]kube.NodeProblem, len(messages))
+	for i, m := range messages {
+		problems[i].Message = m
+	}
+	r.problems.ReportNode(reason, problems)
 }
 
 // reportedAll lets the writers delete the status objects that this speaker has not set. Such objects are left over from

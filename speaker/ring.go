@@ -76,7 +76,7 @@ func (r *ringMonitor) reportOmitted(networks []lb.Network) {
 	}
 	var problems []string
 	if len(names) > 0 {
-		problems = []string{fmt.Sprintf("too many networks for gossip metadata: other speakers do not know that this node is connected to %s. Exclude interfaces that clients do not use, in the ConfigMap metallb-excludel2", lb.JoinNames(names))}
+		problems = []string{fmt.Sprintf("too many networks for gossip metadata: other speakers do not know that this node is connected to %s. Use the ConfigMap metallb-excludel2 to exclude interfaces that clients do not use", lb.JoinNames(names))}
 	}
 	r.reportNodeProblems(lb.TooManyNetworks, problems)
 }

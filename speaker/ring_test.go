@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/members"
 )
@@ -80,10 +81,15 @@ func (e *nodeEvents) Warning(obj runtime.Object, reason lb.Reason, message strin
 	*e = append(*e, obj.(*corev1.ObjectReference).Name+" "+string(reason)+" "+message)
 }
 
+// recordIn makes the speaker record the events about the problems of its node in the given list.
+func (s *testSpeaker) recordIn(events *nodeEvents) {
+	s.reporter.problems = kube.NewProblemReporter(s.reporter.logger, events, s.reporter.state)
+}
+
 func TestAnUnreachableSpeakerIsOneEventOnTheNode(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, nodeAt("node-b", "10.0.0.2", corev1.ConditionTrue))
 	var events nodeEvents
-	s.reporter.events = &events
+	s.recordIn(&events)
 	r := newRingMonitor(s.inputs.options, gossip{members: idleMembers(t, "")}, s.api, s.reporter)
 	r.options.gossip.bindPort = 7946
 	closed := []members.Unreachable{unreachable("10.0.0.2", members.UDP)}
@@ -99,10 +105,10 @@ func TestAnUnreachableSpeakerIsOneEventOnTheNode(t *testing.T) {
 	}
 }
 
-func TestNetworksThatGossipOmitsAreOneEventOnTheNode(t *testing.T) {
+func TestNetworksOmittedFromGossipCauseOneEventOnTheNode(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{})
 	var events nodeEvents
-	s.reporter.events = &events
+	s.recordIn(&events)
 	r := newRingMonitor(s.inputs.options, gossip{members: idleMembers(t, "")}, s.api, s.reporter)
 	var networks []lb.Network
 	for i := range 25 {

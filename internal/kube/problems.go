@@ -1,9 +1,15 @@
 package kube
 
 import (
+	"cmp"
+	"fmt"
+	"sync"
+
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/lb"
@@ -16,29 +22,27 @@ type Recorder interface {
 	Warning(obj runtime.Object, reason lb.Reason, message string)
 }
 
-// ProblemReporter reports what is wrong with the configuration. It logs each new problem and records an event. The ConfigurationState of this
-// process shows the problem for as long as it lasts.
+// ProblemReporter reports what is wrong with the configuration, or with the node of a speaker. It logs each new problem and records an event.
+// The ConfigurationState of this process shows the problem for as long as it lasts. The methods do not block, and may be called from any goroutine.
 type ProblemReporter struct {
 	logger log.Logger
 	events Recorder
 	state  *ConfigurationState
-	// reported holds the problems of the last Report.
-	reported map[lb.Problem]bool
+
+	mu sync.Mutex
+	// reported holds the IDs of the current problems, by reason.
+	reported map[lb.Reason]map[any]bool
 }
 
 // NewProblemReporter returns a ProblemReporter that has reported nothing yet.
 func NewProblemReporter(l log.Logger, events Recorder, state *ConfigurationState) *ProblemReporter {
-	return &ProblemReporter{logger: l, events: events, state: state}
+	return &ProblemReporter{logger: l, events: events, state: state, reported: map[lb.Reason]map[any]bool{}}
 }
 
-// Report takes all current problems and the objects that they are about. Several processes see the same problem, so recordsEvent() decides
-// whether this process records the event on the object. Call Report from one goroutine.
+// Report takes all current problems of the configuration, and the objects that they are about. Several processes see the same problem, so
+// recordsEvent() decides whether this process records the event on the object.
 func (r *ProblemReporter) Report(o config.Objects, problems []lb.Problem, recordsEvent func(lb.ObjectRef) bool) {
-	reported := map[lb.Problem]bool{}
-	for _, p := range problems {
-		if reported[p] = true; r.reported[p] {
-			continue
-		}
+	for _, p := range newProblems(r, lb.ConfigurationError, problems, func(p lb.Problem) any { return p }) {
 		level.Error(r.logger).Log("msg", "configuration problem", "object", p.Object, "field", p.Field, "error", p.Message)
 		for ref, obj := range o.All() {
 			if ref == p.Object && recordsEvent(ref) {
@@ -46,6 +50,49 @@ func (r *ProblemReporter) Report(o config.Objects, problems []lb.Problem, record
 			}
 		}
 	}
-	r.reported = reported
 	r.state.Report(problems)
+}
+
+// NodeProblem is a problem of the node that a speaker runs on.
+type NodeProblem struct {
+	// Message describes the problem, and says what to do.
+	Message string
+	// ID identifies a problem whose message may change. The default is the message.
+	ID string
+	// Service is the Service that gets the event. If it is nil, the Node gets the event.
+	Service *corev1.ObjectReference
+}
+
+// ReportNode takes all current problems of the node that have the given reason.
+func (r *ProblemReporter) ReportNode(reason lb.Reason, problems []NodeProblem) {
+	node := r.state.Node
+	for _, p := range newProblems(r, reason, problems, func(p NodeProblem) any { return cmp.Or(p.ID, p.Message) }) {
+		logger := log.WithSuffix(level.Error(r.logger), "reason", reason, "detail", p.Message)
+		if p.Service == nil { // like the kubelet, use the name as the UID, and do not read the Node
+			r.events.Warning(&corev1.ObjectReference{Kind: "Node", Name: node, UID: types.UID(node)}, reason, p.Message)
+		} else {
+			r.events.Warning(p.Service, reason, fmt.Sprintf("node %q: %s", node, p.Message))
+			logger = log.WithSuffix(logger, "service", lb.ServiceKey{Namespace: p.Service.Namespace, Name: p.Service.Name})
+		}
+		logger.Log("msg", "problem of this node")
+	}
+	messages := make([]string, len(problems))
+	for i, p := range problems {
+		messages[i] = p.Message
+	}
+	r.state.SetNodeProblems(reason, messages)
+}
+
+// newProblems returns the problems that were not in the last report with this reason. It remembers all problems for the next call.
+func newProblems[P any](r *ProblemReporter, reason lb.Reason, problems []P, id func(P) any) (added []P) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	current := map[any]bool{}
+	for _, p := range problems {
+		if current[id(p)] = true; !r.reported[reason][id(p)] {
+			added = append(added, p)
+		}
+	}
+	r.reported[reason] = current
+	return added
 }

@@ -26,7 +26,7 @@ func TestEveryEventIsListed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range findInPrograms(t, regexp.MustCompile(`\.(?:Normal|Warning)\([^,]+, lb\.(\w+),`)) {
+	for name := range findInPrograms(t, regexp.MustCompile(`\.(?:(?:Normal|Warning)\([^,]+, |reportNodeProblems\(|ReportNode\()lb\.(\w+),`)) {
 		if !strings.Contains(string(text), "lb."+name) {
 			t.Errorf("the page about events does not list lb.%s", name)
 		}
@@ -38,7 +38,7 @@ func TestEveryConditionOfASpeakerIsListed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range findInPrograms(t, regexp.MustCompile(`(?:SetNodeProblems\(|reportNodeProblems\(|Type: string\()lb\.(\w+)`)) {
+	for name := range findInPrograms(t, regexp.MustCompile(`(?:SetNodeProblems\(|reportNodeProblems\(|ReportNode\(|Type: string\()lb\.(\w+)`)) {
 		if !strings.Contains(string(text), "code(string(lb."+name+"))") {
 			t.Errorf("the page about events does not list the condition lb.%s", name)
 		}
