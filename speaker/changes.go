@@ -22,6 +22,9 @@ type batch struct {
 	services map[lb.ServiceKey]struct{}
 	// all is set if every decision may change.
 	all bool
+	// lastValid is set if the controller has stored the last valid version of an object. The controller does that after every edit, and it
+	// rarely changes the configuration in use.
+	lastValid bool
 	// since is the time of the first change.
 	since time.Time
 }
@@ -45,6 +48,9 @@ func (c *changes) addServiceLater(key lb.ServiceKey, pause time.Duration) {
 
 // addAll records a change that can affect every decision.
 func (c *changes) addAll() { c.add(func(b *batch) { b.all = true }) }
+
+// addLastValid records a change of the field status.lastValid of a configuration object.
+func (c *changes) addLastValid() { c.add(func(b *batch) { b.lastValid = true }) }
 
 func (c *changes) add(change func(*batch)) {
 	c.mu.Lock()

@@ -101,7 +101,9 @@ func (in *inputs) nodeChanged(before, after client.Object) {
 
 // configChanged ignores changes of the status, unless they change the last valid version that the status records.
 func (in *inputs) configChanged(before, after client.Object) {
-	if config.Changed(before, after) {
+	if config.Edited(before, after) {
 		in.changes.addAll()
+	} else if config.Changed(before, after) {
+		in.changes.addLastValid()
 	}
 }

@@ -114,6 +114,18 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	return view, nil
 }
 
+// configurationChanged parses the configuration again, and reports whether the result differs. It also returns true if it cannot tell.
+func (in *inputs) configurationChanged(ctx context.Context, recordedPools []string) bool {
+	before := in.configuration
+	objects, err := kube.Configuration(ctx, in.cache, in.options.Namespace, in.options.node)
+	if err != nil || before == nil {
+		return true
+	}
+	objects.RecordedPools = recordedPools
+	in.parse(objects)
+	return !before.Equal(in.configuration.Config) || !slices.Equal(before.problems, in.configuration.problems)
+}
+
 // ownAddress returns an address of this node in the IP family of the argument. The result is invalid if the node has no such address.
 func (in *inputs) ownAddress(like netip.Addr) netip.Addr {
 	host, _ := netip.ParseAddr(in.options.host)

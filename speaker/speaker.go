@@ -121,6 +121,9 @@ const roundRetry = time.Second
 
 func (s *speaker) round(ctx context.Context) error {
 	changed := s.inputs.changes.take()
+	if changed.lastValid && !changed.all {
+		changed.all = s.inputs.configurationChanged(ctx, s.services.pools())
+	}
 	services, err := s.readServices(ctx, changed)
 	s.reporter.metrics.Processed(max(1, len(services)), err)
 	if err != nil {

@@ -43,14 +43,19 @@ func (k *Keeper) LastValid(o Objects) map[lb.ObjectRef]string {
 // SetLastValid sets status.lastValid. o must be a pointer to an IPAddressPool, L2Advertisement, BGPPeer, BGPAdvertisement, BFDProfile or Community.
 func SetLastValid(o metav1.Object, text string) { lastValidOf(o).SetString(text) }
 
-// Changed reports whether a change of an object requires a new call of Parse. This is the case if the object was created
-// (before is nil) or deleted (after is nil), or if its spec, labels or status.lastValid differ.
+// Changed reports whether a change of an object requires a new call of Parse. This is the case if the object was [Edited], or if its
+// status.lastValid differs.
 func Changed(before, after metav1.Object) bool {
-	if before == nil || after == nil || before.GetGeneration() != after.GetGeneration() || !maps.Equal(before.GetLabels(), after.GetLabels()) {
+	if Edited(before, after) {
 		return true
 	}
 	a, b := lastValidOf(before), lastValidOf(after)
 	return a.IsValid() && b.IsValid() && a.String() != b.String()
+}
+
+// Edited reports whether an object was created (before is nil) or deleted (after is nil), or whether its spec or labels differ.
+func Edited(before, after metav1.Object) bool {
+	return before == nil || after == nil || before.GetGeneration() != after.GetGeneration() || !maps.Equal(before.GetLabels(), after.GetLabels())
 }
 
 // lastValidOf returns the field status.lastValid, or an invalid Value if the object has no such field.
