@@ -132,9 +132,14 @@ func (p *bgpPlanner) BGP(svc lb.Service, endpoints []lb.Endpoint) lb.BGPVerdict 
 
 const noAdvertisement = "no BGPAdvertisement selects the pool, the Service and this node"
 
-// matching returns the BGPAdvertisements that select a Service, the pool of one of its addresses, and this node.
+// matching returns the BGPAdvertisements that select a Service, the pool of one of its addresses, and this node. The caller must not change the result.
 func (p *bgpPlanner) matching(svc lb.Service, a netip.Addr) []bgpAdvertisement {
-	return slices.DeleteFunc(slices.Clone(p.byPool[p.view.PoolOf(svc, a)]), func(ad bgpAdvertisement) bool { return !ad.ServiceSelectors.EmptyOrMatch(svc.Labels) })
+	ads := p.byPool[p.view.PoolOf(svc, a)]
+	excludes := func(ad bgpAdvertisement) bool { return !ad.ServiceSelectors.EmptyOrMatch(svc.Labels) }
+	if !slices.ContainsFunc(ads, excludes) {
+		return ads
+	}
+	return slices.DeleteFunc(slices.Clone(ads), excludes)
 }
 
 // served splits the addresses of a Service. It returns the addresses whose traffic this node can forward to an endpoint, and skips the others.

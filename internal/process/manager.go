@@ -40,6 +40,7 @@ func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Opti
 		Scheme:                  scheme,
 		Logger:                  logr,
 		Cache:                   objects,
+		MapperProvider:          newMapper,
 		Metrics:                 f.metrics(),
 		HealthProbeBindAddress:  net.JoinHostPort(healthHost, strconv.Itoa(f.HealthPort)),
 		PprofBindAddress:        f.PprofAddress,
