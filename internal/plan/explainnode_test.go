@@ -19,6 +19,10 @@ func TestExplainNode(t *testing.T) {
 		"the node has no speaker":   {func(c *cluster) { c.view.Speakers = abc[1:] }, "noSpeaker: no live speaker"},
 		"the node has no endpoint":  {func(c *cluster) { c.svc.LocalTraffic = true }, "noLocalEndpoints: externalTrafficPolicy is Local, and this node has no ready endpoint"},
 		"the address is in no pool": {func(c *cluster) { c.svc.Addresses, c.svc.Pool = addrs("192.0.2.1"), "" }, "noMatchingPool: the address of the Service is in no pool"},
+		"the Service shares its address, and is selected by its labels": {func(c *cluster) {
+			c.svc.Request.HasSharingKey = true
+			c.advertise(lb.L2Advertisement{ServiceSelectors: selecting("tier=front")})
+		}, string(lb.SharedIPWithServiceSelector) + ": a Service with the annotation allow-shared-ip cannot be announced by an L2Advertisement with serviceSelectors"},
 		"the node is in another network": {func(c *cluster) {
 			c.report("node-a", plan.Report{Networks: networks("eth0 192.168.7.0/24")})
 			c.report("node-b", plan.Report{Networks: networks("eth0 10.0.0.0/24")})

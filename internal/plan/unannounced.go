@@ -137,7 +137,7 @@ func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
 		for i, n := range nodes {
 			permitted[i] = election.Candidate{Node: n, Score: score(ads, n)}
 		}
-		owner := election.Owner(svc.Addresses[0], p.withBestReach(permitted, ads, svc.Addresses[0]).nodes)
+		owner := election.Owner(svc.Addresses[0], p.withBestReach(p.withoutMetalLB(permitted, svc), ads, svc.Addresses[0]).nodes)
 		interfaces := "its interfaces"
 		if names := permittedLinks(onNode(ads, owner)); names != nil {
 			interfaces = "the interfaces " + strings.Join(names, ", ")

@@ -122,6 +122,15 @@ func TestExplainUnannounced(t *testing.T) {
 			"announceFailed: node node-a should announce the Service but does not: check its speaker and its interfaces",
 		},
 		{
+			"the owner fails, and a node that ranks before it runs MetalLB",
+			[]func(*cluster){noBGP, func(c *cluster) {
+				c.report("node-b", plan.Report{Networks: networks("eth0 10.0.0.7/24"), ProxyDown: true})
+				c.report("node-c", plan.Report{Networks: networks("eth0 10.0.0.8/24")})
+			}},
+			false,
+			"announceFailed: node node-c should announce the Service but does not: check its speaker and its interfaces",
+		},
+		{
 			"the owner fails, and the L2Advertisement names interfaces",
 			[]func(*cluster){noBGP, func(c *cluster) { c.view.Config.L2Advertisements[0].Links = []string{"eth8", "eth9"} }},
 			false,
