@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -71,12 +72,12 @@ func awaitReplicas(ctx context.Context, t *testing.T, ca []byte) {
 	must(t, herald.Await(ctx, "both replicas to answer", func(ctx context.Context) error {
 		pods, err := herald.Pods(ctx, cluster, "controller")
 		if err != nil || len(pods) != 2 {
-			return fmt.Errorf("%d pods: %w", len(pods), err)
+			return errors.Join(err, fmt.Errorf("%d pods", len(pods)))
 		}
 		for _, pod := range pods {
 			answer, err := callWebhook(ctx, pod, ca)
 			if err != nil || !strings.Contains(answer, "resource must be created in metallb-system namespace") {
-				return fmt.Errorf("%s answered %q: %w", pod.Name, answer, err)
+				return errors.Join(err, fmt.Errorf("%s answered %q", pod.Name, answer))
 			}
 		}
 		return nil
@@ -229,7 +230,7 @@ func TestScaling(t *testing.T) {
 		must(t, herald.Await(ctx, "an event for the object", func(ctx context.Context) error {
 			events, err := cluster.Client().CoreV1().Events(herald.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.name=overlapping"})
 			if err != nil || len(events.Items) == 0 || !strings.Contains(events.Items[0].Message, overlaps) {
-				return fmt.Errorf("events %v: %w", events, err)
+				return errors.Join(err, fmt.Errorf("events %v", events))
 			}
 			return nil
 		}))

@@ -210,6 +210,7 @@ func (c *cluster) checkL2Statuses(ctx context.Context, s snapshot) (violations [
 		service, _, _ := unstructured.NestedString(o.Object, "status", "serviceName")
 		node, _, _ := unstructured.NestedString(o.Object, "status", "node")
 		reported[service] = append(reported[service], lab.Host(node))
+		slices.Sort(reported[service]) // the two addresses of a Service can have different owners
 	}
 	err = c.responders.read(func(t *timeline) {
 		for i := range s.services {

@@ -26,8 +26,11 @@ func (r *podWorker) environment(ctx context.Context, spec *corev1.Container) ([]
 		if err != nil {
 			return nil, fmt.Errorf("variable %s: %w", v.Name, err)
 		}
-		if present {
+		switch {
+		case v.ValueFrom == nil: // a kubelet expands $(NAME) only in literal values
 			env = append(env, v.Name+"="+expand(value, env))
+		case present:
+			env = append(env, v.Name+"="+value)
 		}
 	}
 	return env, nil
@@ -49,7 +52,7 @@ func (r *podWorker) value(ctx context.Context, v corev1.EnvVar) (value string, p
 			return "", false, err
 		}
 		data, ok := secret.Data[from.SecretKeyRef.Key]
-		return string(data), ok, nil
+		return string(data), ok, checkKey(ok, from.SecretKeyRef.Key, from.SecretKeyRef.Optional)
 	case from.ConfigMapKeyRef != nil:
 		configMap, err := r.node.Client.CoreV1().ConfigMaps(r.pod.Namespace).Get(ctx, from.ConfigMapKeyRef.Name, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) && optional(from.ConfigMapKeyRef.Optional) {
@@ -59,9 +62,17 @@ func (r *podWorker) value(ctx context.Context, v corev1.EnvVar) (value string, p
 			return "", false, err
 		}
 		data, ok := configMap.Data[from.ConfigMapKeyRef.Key]
-		return data, ok, nil
+		return data, ok, checkKey(ok, from.ConfigMapKeyRef.Key, from.ConfigMapKeyRef.Optional)
 	}
 	return "", false, fmt.Errorf("light nodes do not support this source: %v", v.ValueFrom)
+}
+
+// checkKey returns an error if a required key is missing.
+func checkKey(present bool, key string, isOptional *bool) error {
+	if present || optional(isOptional) {
+		return nil
+	}
+	return fmt.Errorf("the key %s is missing", key)
 }
 
 func optional(o *bool) bool { return o != nil && *o }

@@ -59,7 +59,7 @@ func TestMigrationAndReturn(t *testing.T) {
 		returnToMetalLB(ctx, t, "--filename", metalLB)
 	})
 	step(t, "server-side apply after apply, and return", func(t *testing.T) {
-		// The manifests change values that "kubectl apply" owns because they are defaults, such as the number of replicas.
+		// The earlier "kubectl apply" also owns fields with default values, such as the number of replicas. Changing them needs --force-conflicts.
 		migrate(ctx, t, "--server-side", "--force-conflicts")
 		returnToMetalLB(ctx, t, "--server-side", "--force-conflicts", "--filename", metalLB)
 	})
@@ -154,7 +154,7 @@ func transition(ctx context.Context, t *testing.T, services map[string]lab.Host,
 	must(t, clients.AwaitSteady(ctx, time.Now()))
 	t.Logf("the change took %v", took.Round(time.Millisecond))
 	for service, replies := range repliesOf() {
-		// The test counts requests, not time. A stalled machine sends no requests, and a stalled speaker does not answer.
+		// The test counts requests instead of time, so that a stall of the machine does not count as overlap.
 		requests := arping.OverlapRequests(replies)
 		t.Logf("%s: two nodes answered at most %d requests in a row, over %v", service, requests, arping.Overlap(replies).Round(time.Millisecond))
 		if requests > requestsPerSecond {
@@ -326,7 +326,7 @@ func checkNothingIsLeft(ctx context.Context, t *testing.T) {
 	}
 }
 
-// awaitNoConditions waits until Herald's controller has exited. The controller's last step is to remove its conditions from Services.
+// awaitNoConditions waits until Herald's controller has removed its conditions from Services, which is its last step before it exits.
 func awaitNoConditions(ctx context.Context, t *testing.T) {
 	t.Helper()
 	must(t, herald.Await(ctx, "no conditions on Services", func(ctx context.Context) error {
@@ -343,6 +343,7 @@ func kubectl(ctx context.Context, t *testing.T, args ...string) string {
 	if failed := new(exec.ExitError); errors.As(err, &failed) {
 		t.Fatalf("kubectl %s: %v: %s", strings.Join(args, " "), err, failed.Stderr)
 	}
+	must(t, err)
 	return string(output)
 }
 

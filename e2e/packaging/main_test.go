@@ -59,6 +59,8 @@ func (i *installation) kubectl(ctx context.Context, t *testing.T, args ...string
 	output, err := i.Kubectl(ctx, args...).Output()
 	if failed := new(exec.ExitError); errors.As(err, &failed) {
 		t.Fatalf("kubectl %s: %v: %s", strings.Join(args, " "), err, failed.Stderr)
+	} else if err != nil {
+		t.Fatal(err)
 	}
 	return strings.TrimSpace(string(output))
 }

@@ -52,11 +52,13 @@ func awaitNodes(ctx context.Context, t *testing.T, from lab.Host, address netip.
 	seen := map[string]bool{}
 	err := herald.Await(ctx, fmt.Sprintf("all nodes to answer requests from %s to %s", from, address), func(ctx context.Context) error {
 		answer, err := get(ctx, from, address, "/node")
-		seen[answer] = true
-		if err == nil && len(seen) < len(cluster.NodeNames()) {
-			err = fmt.Errorf("got answers from %v", seen)
+		if err != nil {
+			return err
 		}
-		return err
+		if seen[answer] = true; len(seen) < len(cluster.NodeNames()) {
+			return fmt.Errorf("got answers from %v", seen)
+		}
+		return nil
 	})
 	if err != nil {
 		t.Error(err)
