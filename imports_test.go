@@ -13,7 +13,7 @@ import (
 
 const module = "github.com/herald-lb/herald"
 
-// rule limits which other packages of Herald a package may import, besides internal/version and internal/wake.
+// rule limits which other packages of Herald a package may import, besides internal/version. A package that is not pure may also import internal/wake.
 type rule struct {
 	mayImport []string
 	// reason explains why the package may not import more.
@@ -23,7 +23,7 @@ type rule struct {
 }
 
 const (
-	valueTypes   = "all other packages use its value types, so it can import none of them"
+	valueTypes   = "most packages use its value types, so it can import none of them"
 	pureDecision = "it computes its results from values only; move the type to internal/lb instead"
 	ioPackage    = "it does I/O for one purpose; only controller and speaker connect such packages"
 	program      = "the controller assigns addresses, the speaker announces them; the controller uses internal/plan to explain why a Service is not announced"

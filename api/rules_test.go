@@ -93,7 +93,7 @@ func TestUpdates(t *testing.T) {
 	}
 }
 
-// neverStored matches errors that all earlier versions of the CRDs also returned, so no stored object can have them.
+// neverStored matches the errors of rules that the CRDs have always had. No stored object can break these rules.
 var neverStored = regexp.MustCompile(`Required value|keepaliveTime: Invalid value`)
 
 // Objects of an earlier installation may violate new rules. Users must still be able to change their valid fields.

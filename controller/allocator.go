@@ -37,7 +37,7 @@ type allocator struct {
 
 type loadedPools struct {
 	pools []lb.Pool
-	// incomplete means that a pool is invalid.
+	// incomplete is lb.Config.PoolsIncomplete. inGrace is true during the grace period.
 	incomplete, inGrace bool
 }
 
@@ -66,7 +66,7 @@ func (a *allocator) use(f func(*ipam.Allocator)) {
 }
 
 // prepare begins to load a configuration. If outdated is true, the caller must list all Services and call load, which skips the Services
-// removed since this call. If outdated is false, the pools are already loaded. The result grace is the remaining time of the grace period.
+// removed since this call. If outdated is false, the pools are already loaded. prepare also returns the time left in the grace period.
 func (a *allocator) prepare(c lb.Config, leftovers []string) (outdated bool, grace time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -133,7 +133,7 @@ func (a *allocator) remove(key lb.ServiceKey) (held []netip.Addr) {
 	return held
 }
 
-// usage returns the usage of all pools, and the reserved addresses. The result until is the earliest end of a reservation, or zero.
+// usage returns the usage of all pools, and the reserved addresses. It also returns when the next reservation ends, or the zero time.
 func (a *allocator) usage() (_ map[string]v1beta1.IPAddressPoolStatus, reserved map[lb.PoolName][]lb.Reservation, until time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -143,7 +143,7 @@ func TestAnAddressStaysReservedWhileItsWriteFails(t *testing.T) {
 	c.wantStatuses(map[string]string{"api": "", "web": "192.0.2.2 blue"})
 }
 
-func TestAnAddressIsWrittenToItsNextHolderAfterItWasRemovedFromTheLast(t *testing.T) {
+func TestAnAddressIsReassignedOnlyAfterTheOldServiceReleasesIt(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.2"),
 		service("first", 0), service("next", 1, annotated("metallb.io/loadBalancerIPs", "192.0.2.1")))
 	c.reconcileNamed("first", "next")
@@ -168,7 +168,7 @@ func TestAnAddressIsWrittenToItsNextHolderAfterItWasRemovedFromTheLast(t *testin
 }
 
 // When the Service "x" is deleted, "mover" gets the address that it requests, and "next" gets the old address of "mover".
-func TestAnAddressThatAWaitingServiceGivesUpIsWrittenToItsNextHolderAfterwards(t *testing.T) {
+func TestAServiceMovesToItsRequestedAddressBeforeItsOldAddressIsReassigned(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.2"), service("x", 0), service("mover", 1), service("next", 2))
 	c.reconcileNamed("x", "mover", "next")
 	c.change("mover", annotated("metallb.io/loadBalancerIPs", "192.0.2.1"))
@@ -300,7 +300,7 @@ func TestAServiceWithoutANamespaceDoesNotDelayOthers(t *testing.T) {
 	})
 }
 
-func TestAServiceThatIsDeletedWhileAllAreListedGetsNoAddress(t *testing.T) {
+func TestAServiceDeletedDuringAListCallGetsNoAddress(t *testing.T) {
 	a := newAllocator(func(lb.ServiceKey) {}, func() {})
 	blue := lb.Config{Pools: []lb.Pool{{Name: "blue", AutoAssign: true, Ranges: []lb.Range{{First: netip.MustParseAddr("192.0.2.1"), Last: netip.MustParseAddr("192.0.2.1")}}}}}
 	a.prepare(blue, nil)

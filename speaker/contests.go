@@ -32,6 +32,7 @@ func (m *contestMonitor) Start(ctx context.Context) error {
 }
 
 // contestProblems returns one message for each kind and program. rivals are the nodes that announce the same Services as this node.
+// If there are such nodes, the message about ServiceL2Statuses names them instead of the programs.
 func contestProblems(programs map[string][]string, rivals []string, port int) []string {
 	var out []string
 	for _, kind := range slices.Sorted(maps.Keys(programs)) {

@@ -30,7 +30,7 @@ func ownedBy(node lb.NodeName) []lb.AddressOwner {
 	return []lb.AddressOwner{{Address: on().Address, Node: node}}
 }
 
-// A step is a pair of new verdicts about a Service, the loss of an owner, or a sent frame. The steps are one second apart.
+// Each step is one of three events: a Service gets new verdicts, an owner is lost, or a frame is sent. The steps are one second apart.
 // The expected durations are in seconds.
 func TestMeasuredDurations(t *testing.T) {
 	const frame = "frame"
@@ -128,7 +128,7 @@ func sums(t *testing.T, r *prometheus.Registry) map[string]float64 {
 	return out
 }
 
-func TestALossBeginsWithItsFirstChange(t *testing.T) {
+func TestReasonAndStartTimeOfALoss(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
 	s.decisions.setView(plan.View{Nodes: []lb.Node{{Name: "node-b", Excluded: true}}})
 	since := time.Now().Add(-time.Minute)

@@ -23,7 +23,7 @@ func (n *nodeLinks) open(links []lb.Link) []lb.Link {
 	return n.announcer.WithoutSilent(links)
 }
 
-// current reports whether an earlier result of the method open still matches the links on which layer 2 can answer.
+// current reports whether layer 2 can still answer on the same links. The argument is the result of an earlier call to open.
 func (n *nodeLinks) current(usable []lb.Link) bool {
 	return slices.EqualFunc(n.announcer.WithoutSilent(n.opened), usable, lb.Link.Equal)
 }

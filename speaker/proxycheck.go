@@ -65,8 +65,8 @@ func (p *proxyCheck) record(status int) {
 }
 
 // down reports whether kube-proxy has failed. A kube-proxy that never answered does not count as failed, because it may use another port. A removed
-// kube-proxy does not count as failed either, because its replacement may use another port. Otherwise, all running speakers would report a failure.
-// A restarted speaker would report no failure, and could get all their addresses.
+// kube-proxy does not count as failed either, because its replacement may use another port. If it did, only restarted speakers would
+// report no failure, and these would get all addresses.
 func (p *proxyCheck) down() bool { return p.answered && p.failures >= proxyFailures }
 
 // askHealth returns the HTTP status of a health endpoint, the constant refused, or 0 for no answer.

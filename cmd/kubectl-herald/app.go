@@ -68,8 +68,9 @@ func rootCommand(a *app) *cobra.Command {
 		Use:   "kubectl-herald",
 		Short: "See whether Herald works, and why a Service cannot be reached",
 		Long: "See whether Herald works, and why a Service cannot be reached.\n\n" +
-			"The commands use your permissions. Only drain changes an object: a label of the Node. The exit status is 0 if all is well,\n" +
-			"1 if the command failed, and 2 if it found a problem. The flags of kubectl for the connection to the cluster work here, too.",
+			"The commands use your permissions. All commands are read-only, except 'drain', which changes a label of the Node.\n" +
+			"The exit status is 0 if all is well, 1 if the command failed, and 2 if it found a problem.\n" +
+			"The flags of kubectl for the connection to the cluster work here, too.",
 		Annotations:  map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl herald"},
 		SilenceUsage: true, SilenceErrors: true,
 		PersistentPreRunE: func(*cobra.Command, []string) error {

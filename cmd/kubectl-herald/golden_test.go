@@ -43,9 +43,10 @@ var update = flag.Bool("update", false, "write the output of the commands to tes
 //	# forbidden: Pod Node
 //	# missing: BGPSessionState
 //	# unreachable: dial tcp 192.0.2.1:6443: connect: connection refused
-//	# denied: nodes secrets
 //
-// "# denied:" is different: it lists resources that Herald's service accounts may not use. By default, the webhook refuses invalid objects.
+// A comment such as "# denied: nodes secrets" lists resources that Herald's service accounts may not use.
+//
+// By default, the webhook refuses invalid objects.
 // With "# webhook: failed calling webhook", the API server returns that error instead. With an empty "# webhook:", it accepts invalid objects.
 //
 // For each YAML file, a text file of the same name contains commands and their output in that cluster. To add a command, write only its line and run

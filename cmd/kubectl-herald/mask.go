@@ -15,7 +15,7 @@ func newMask() mask { return mask{numbers: map[netip.Addr]int{}} }
 // possibleAddress matches all IPv4 and IPv6 addresses, but also times such as 10:00:00.
 var possibleAddress = regexp.MustCompile(`[0-9]+\.[0-9]+\.[0-9]+\.[0-9]+|[0-9a-fA-F]*:[0-9a-fA-F:]*:[0-9a-fA-F]*(\.[0-9]+\.[0-9]+\.[0-9]+)?`)
 
-// maxParts is the largest number of parts that colons separate in an address, as in "::2:3:4:5:6:7:8".
+// maxParts limits the parts of an address that is split at its colons. "::2:3:4:5:6:7:8" has nine parts, of which two are empty.
 const maxParts = 9
 
 func (m mask) text(text string) string { return possibleAddress.ReplaceAllStringFunc(text, m.match) }

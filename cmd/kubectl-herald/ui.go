@@ -96,7 +96,7 @@ func newUI(a *app, host string) (*ui, error) {
 // ServeHTTP checks the Host header to prevent DNS rebinding: a website whose name resolves to 127.0.0.1 must not read the pages.
 func (u *ui) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Host != u.host {
-		http.Error(w, "open http://"+u.host, http.StatusForbidden)
+		http.Error(w, "wrong host name: open the link that kubectl herald ui has printed", http.StatusForbidden)
 		return
 	}
 	if r.URL.Path == u.link && u.used.Add(1) == 1 {

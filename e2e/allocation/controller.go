@@ -131,7 +131,7 @@ func (c *Controller) stop(signal syscall.Signal) {
 // Memory returns the resident memory in bytes.
 func (c *Controller) Memory() (int64, error) { return c.bytesOf("VmRSS") }
 
-// AnonymousMemory returns the resident memory in bytes without the pages of files, such as the program. The kernel can drop those pages at any time.
+// AnonymousMemory returns the resident memory in bytes. It excludes file-backed pages, such as those of the executable. The kernel can drop those pages at any time.
 func (c *Controller) AnonymousMemory() (int64, error) { return c.bytesOf("RssAnon") }
 
 // bytesOf returns a field of proc_pid_status(5).

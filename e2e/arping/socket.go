@@ -28,7 +28,7 @@ type socket struct {
 	receive uint32 // the ARP operation that the socket receives
 }
 
-// open opens a socket for sending. If the parameter receive is not 0, the socket also receives ARP packets with that operation. A read
+// open opens a socket for sending. If the parameter "receive" is not 0, the socket also receives ARP packets with that operation. A read
 // waits no longer than the timeout.
 func open(link string, receive uint32, timeout time.Duration) (*socket, error) {
 	ifi, err := net.InterfaceByName(link)

@@ -143,7 +143,7 @@ func countFrames(frames [][]byte, address netip.Addr, host lab.Host) map[string]
 	return counts
 }
 
-// A node sends gratuitous frames when it gains an address, and only then.
+// A node sends a burst of gratuitous frames only when it gains an address.
 func TestBursts(t *testing.T) {
 	t.Parallel()
 	ctx := begin(t)
@@ -206,7 +206,7 @@ func gratuitous(addresses []netip.Addr, owner lab.Host) (request, reply, adverti
 	return request, reply, advertisement
 }
 
-// An owner that returns does not draw clients away from the previous owner.
+// When the original owner returns, it sends no burst, so clients keep using the node that took over.
 func TestNoBurstAfterTheCableIsBack(t *testing.T) {
 	ctx := begin(t)
 	addresses := service(ctx, t, "again", dualStack)

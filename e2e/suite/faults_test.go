@@ -113,7 +113,7 @@ func TestSpeakerFaults(t *testing.T) {
 	first := owner(ctx, t, addresses, herald.AnyHost)
 
 	// TestFrozenSpeaker in e2e/layer2 also checks that another node takes over after --l2-restart-time.
-	t.Run("another node answers for a speaker that is killed, until the speaker runs again", func(t *testing.T) {
+	t.Run("another node answers on behalf of a killed speaker, until that speaker runs again", func(t *testing.T) {
 		pod := must(herald.Speaker(ctx, cluster, first))(t)
 		// A frozen kubelet does not restart the speaker.
 		continueKubelet := freezeKubelet(ctx, t, first)

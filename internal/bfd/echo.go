@@ -166,7 +166,7 @@ func appendEchoPacket(b []byte, own netip.Addr, payload []byte) []byte {
 	return b
 }
 
-// checksum returns the Internet checksum of b (RFC 1071). The length of b must be even. The parameter sum is the initial value: for UDP, it is
+// checksum returns the Internet checksum of b (RFC 1071). The length of b must be even. The parameter "sum" is the initial value: for UDP, it is
 // the protocol number plus the UDP length, which are both part of the pseudo-header.
 func checksum(sum uint32, b []byte) uint16 {
 	for i := 0; i < len(b); i += 2 {

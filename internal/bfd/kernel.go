@@ -72,8 +72,8 @@ func (k *kernel) filtered() uint64 {
 	return drops
 }
 
-// listenerKey identifies a listener. There is one listener for each kind, IP family and device. The device is the link for our own
-// echo packets, and the VRF for all other packets.
+// listenerKey identifies a listener. There is one listener for each kind, IP family and device. For our own echo packets, the device
+// is a link. For all other packets, it is a VRF.
 type listenerKey struct {
 	kind   kind
 	ipv6   bool
@@ -246,8 +246,8 @@ func (l *listener) updateFilter() error {
 	return attachFilter(l.fd, receiveFilter(l.listenerKey, l.routers))
 }
 
-// kernelDrops returns how many packets the kernel has dropped, nearly all because of receiveFilter: see SO_MEMINFO
-// in socket(7).
+// kernelDrops returns how many packets the kernel has dropped, nearly all because of receiveFilter: see SK_MEMINFO_DROPS
+// in linux/sock_diag.h.
 func (l *listener) kernelDrops() uint64 {
 	var info [unix.SK_MEMINFO_VARS]uint32
 	if l.kind != returnedEcho {

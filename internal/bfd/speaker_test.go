@@ -141,7 +141,8 @@ func TestPassiveMode(t *testing.T) {
 	})
 }
 
-// Only the node knows whether an internal router is in its network, so a webhook cannot warn that echoMode has no effect.
+// echoMode has no effect in a multihop session. Whether a session is multihop depends on the networks of the node, which the webhook
+// does not know. So the speaker has to report the problem.
 func TestIgnoredEchoModeIsReported(t *testing.T) {
 	for multiHop, want := range map[bool]string{true: "echoMode has no effect: the router may be several hops away", false: ""} {
 		synctest.Test(t, func(t *testing.T) {

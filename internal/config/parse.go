@@ -39,7 +39,7 @@ type Objects struct {
 	// Node limits the configuration to one node. BGPPeers and BGPAdvertisements that do not select this node are ignored, and their problems are
 	// not reported. Empty means all nodes.
 	Node lb.NodeName
-	// RecordedPools names the pools that Services record as the source of their addresses. These pools may have been deleted: see [Keeper].
+	// RecordedPools lists the pools from which Services got their addresses. These pools may have been deleted: see [Keeper].
 	RecordedPools []string
 
 	// history is set by a Keeper.

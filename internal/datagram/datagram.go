@@ -1,4 +1,4 @@
-// Package datagram uses little CPU time to send and receive datagrams.
+// Package datagram sends and receives datagrams with less CPU time than package net.
 //
 // For each system call of package net, the Go runtime may wake a thread that checks for a while whether the call blocks. In a process that is
 // mostly idle, this check costs more than the call itself. The system calls of this package never block, so they can bypass the runtime.
@@ -65,8 +65,8 @@ func (s Socket) Receive(buffer []byte) (n int, from netip.AddrPort, err error) {
 	return n, from, cmp.Or(closed, err)
 }
 
-// ReceiveWaiting is like Receive, but does not block. It returns an error if no datagram is queued.
-func (s Socket) ReceiveWaiting(buffer []byte) (n int, from netip.AddrPort, err error) {
+// ReceiveQueued is like Receive, but does not block. It returns an error if no datagram is queued.
+func (s Socket) ReceiveQueued(buffer []byte) (n int, from netip.AddrPort, err error) {
 	closed := s.conn.Control(func(fd uintptr) { n, from, err = s.receive(fd, buffer) })
 	return n, from, cmp.Or(closed, err)
 }

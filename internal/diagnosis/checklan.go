@@ -20,7 +20,7 @@ func checkLAN(c Cluster, s Surroundings) Check {
 	}
 	nodes := nodesByMAC(c, s.LAN)
 	known := slices.Collect(maps.Values(nodes))
-	out.Skipped = "nothing to check: other machines announce no Service address in this network"
+	out.Skipped = "nothing to check: no other machine announces a Service address in this network"
 	addresses := c.addresses()
 	slices.SortFunc(addresses, func(a, b Address) int { return a.Address.Compare(b.Address) })
 	for _, a := range addresses {

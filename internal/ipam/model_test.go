@@ -55,7 +55,8 @@ func (m *model) assign(svc lb.Service) []netip.Addr {
 	return decision
 }
 
-// record stores the addresses of a Service, and their pool. A Service that got its addresses from the requested pool stays recorded under that pool.
+// record stores the addresses of a Service, and their pool. If the Service requests its current pool, it keeps that pool,
+// even if the addresses now belong to another pool.
 func (m *model) record(svc lb.Service, addrs []netip.Addr) {
 	if len(addrs) == 0 {
 		svc.Pool = ""

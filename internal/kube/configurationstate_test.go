@@ -171,7 +171,7 @@ func (c *statusCluster) controllerState(start func(func(context.Context) error))
 	return s
 }
 
-func TestTheConfigurationStateOfTheControllerHasTheNamesOfMetalLB(t *testing.T) {
+func TestTheControllersConfigurationStateUsesTheSameNamesAsMetalLB(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		s := c.controllerState(start)
 		s.Report(nil)

@@ -22,7 +22,7 @@ import (
 const (
 	// replaceTime is how long another node may take between deleting an object and creating its own.
 	replaceTime = 200 * time.Millisecond
-	// recent is an age: a younger object suggests that its node is alive, even if gossip does not know that node's speaker. This node also waits
+	// An object that is younger than recent suggests that its node is alive, even if gossip does not know that node's speaker. This node also waits
 	// this long before it replaces such an object.
 	recent = 5 * time.Second
 	// rivalCheck is the pause between two checks of the objects that rivals hold. It grows by rivalCheckEach for each such object, because

@@ -35,7 +35,7 @@ import (
 //	this process's own namespace             namespace edge-PID
 //	lan0 192.0.2.1, 2001:db8::1   ── veth ──   lan1 192.0.2.2, 2001:db8::2
 //
-// They need root, iproute2, iputils-arping, ndisc6 and tcpdump.
+// They need root, iproute2, iputils-arping, ndisc6, procps, tcpdump and util-linux.
 
 // serveOnly names an environment variable. If it is set, the process runs no tests, and announces the listed addresses until it is killed.
 const serveOnly = "HERALD_TEST_SERVE"
@@ -273,7 +273,7 @@ func TestUnreachabilityProbeIsAnswered(t *testing.T) {
 			})
 		}
 	}
-	eventually(t, "the last owner does not answer clients that do not know it", func() bool {
+	eventually(t, "the last owner does not answer broadcast requests", func() bool {
 		_, ok := run(t, onClient("arping -b -c 1 -w 1 -I lan1 192.0.2.103"))
 		return !ok
 	})

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Config is the valid part of what users configured. Names are resolved and selectors evaluated. All lists are sorted.
+// Config is the valid part of what users configured. Names are resolved and selectors evaluated. All lists but Pool.Ranges are sorted.
 type Config struct {
 	// Pools is sorted by priority (ascending, 0 last), then by name.
 	Pools []Pool
@@ -105,7 +105,7 @@ type L2Advertisement struct {
 	ServiceSelectors Selectors
 	// Preferences add to the score of nodes in the election.
 	Preferences []Preference
-	// DrainTime is the time for which the last owner of an address still serves the clients that use its MAC address.
+	// After an address has moved, some clients still use the previous owner's MAC address. DrainTime is how long that node serves them.
 	// Nil means the speakers' default.
 	DrainTime *time.Duration
 }

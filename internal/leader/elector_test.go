@@ -254,7 +254,7 @@ func TestARestartedContainerGoesOnLeading(t *testing.T) {
 }
 
 // MetalLB's roles do not permit Leases. With these roles, the only replica leads without a Lease.
-func TestAReplicaWithoutPermissionLeadsUntilItHasIt(t *testing.T) {
+func TestAReplicaLeadsWithoutALeaseUntilLeasesArePermitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		r := c.replica("only")
@@ -277,7 +277,7 @@ func TestAReplicaWithoutPermissionLeadsUntilItHasIt(t *testing.T) {
 	})
 }
 
-func TestRolesThatAreReplacedDoNotMakeAReplicaLeadWithoutALease(t *testing.T) {
+func TestAStandbyThatLosesThePermissionForLeasesStaysAStandby(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		first, second := c.replica("first"), c.replica("second")

@@ -49,7 +49,7 @@ type LastSeen struct {
 type ring struct {
 	logger  log.Logger
 	config  *memberlist.Config
-	changed wake.Signal // Alive, Absent or Ready may return something else
+	changed wake.Signal // the result of Alive, Absent or Ready may have changed
 	joined  wake.Signal // a member has joined
 	lost    wake.Signal // a member has left or failed
 	// restartTime is Config.RestartTime.
@@ -62,7 +62,7 @@ type ring struct {
 	members  map[string]Member
 	lastSeen map[string]LastSeen
 	absent   map[string]absence
-	// busy holds, for each member, the time of the last false report that the member's speaker has crashed or hangs.
+	// busy records when each member was last wrongly reported as crashed or hung.
 	busy map[string]time.Time
 	// replaced is the result of Replaced.
 	replaced bool
@@ -121,9 +121,9 @@ func (r *ring) update(m Member) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if _, known := r.members[m.Name]; !known {
-		seen, returns := r.lastSeen[m.Name]
+		seen, seenBefore := r.lastSeen[m.Name]
 		alone := len(r.members) < 2
-		r.replaced = r.replaced || alone && returns && !seen.Left && m.Usable // while apart, both members announced all addresses
+		r.replaced = r.replaced || alone && seenBefore && !seen.Left && m.Usable // while apart, both members announced all addresses
 		r.lastSeen[m.Name] = LastSeen{Time: time.Now(), Left: seen.Left}
 	}
 	if seen := r.lastSeen[m.Name]; m.Usable { // until the member is usable, Left describes the previous speaker of its node

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// withoutSpeakers returns the nodes b and c. Gossip has lost the speakers of the given nodes.
+// withoutSpeakers returns the nodes b and c. It marks the nodes in the argument as having no speaker.
 func withoutSpeakers(gone ...netip.Addr) []Node {
 	nodes := []Node{{Network: lan, Addr: b, Watched: true}, {Network: lan, Addr: c, Watched: true}}
 	for i := range nodes {
@@ -16,11 +16,11 @@ func withoutSpeakers(gone ...netip.Addr) []Node {
 	return nodes
 }
 
-// Gossip loses the other nodes one by one, so any number of them may be lost when an isolation ends. The nodes may answer again at different times.
+// During an isolation, gossip loses the other nodes one by one. By the end of the isolation, it may have lost some or all of them. The nodes may answer again at different times.
 func TestANodeNoticesTheEndOfItsIsolation(t *testing.T) {
 	for name, tc := range map[string]struct {
 		gone []netip.Addr
-		// lasts is how long the isolation lasts after gossip has lost the nodes in gone. later is how long b answers after c.
+		// lasts is how long the isolation lasts after gossip has lost the nodes in gone. c answers first. b answers after the delay "later".
 		lasts, later time.Duration
 	}{
 		"gossip has lost both nodes":            {gone: []netip.Addr{b, c}, lasts: 2 * time.Second},

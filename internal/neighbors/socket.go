@@ -100,7 +100,7 @@ func (all sockets) request(to netip.Addr) {
 // receiveWaiting calls answered with the sender of each answer that has already arrived.
 func (all sockets) receiveWaiting(answered func(netip.Addr)) {
 	for _, s := range all {
-		s.receive(s.ReceiveWaiting, answered)
+		s.receive(s.ReceiveQueued, answered)
 	}
 }
 

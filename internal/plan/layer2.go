@@ -53,8 +53,8 @@ func newLayer2Planner(v *View) layer2Planner {
 // Layer2 decides whether this node answers ARP and NDP for the addresses of some Services. The group must contain all
 // Services that share addresses with each other: see [AddressIndex.Group]. The verdicts are in the same order as the group.
 //
-// Each address has one owner. The election key is the first address of the oldest Service that has the address in question. So one
-// node normally announces all addresses of a Service, and a newer Service that joins the group does not change the key.
+// Each address has one owner. To elect it, Layer2 finds the oldest Service with that address. The first address of this Service is the election key.
+// So one node normally announces all addresses of a Service, and a newer Service that joins the group does not change the key.
 func (p *layer2Planner) Layer2(group []ServiceEndpoints) []lb.Layer2Verdict {
 	services := make([]eligibility, len(group))
 	for i, s := range group {

@@ -291,7 +291,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
 			{"without endpoint", time.Second, func(c *movingCluster) { c.endpoints = c.endpoints[:1] }, "a: owner"},
 		},
-		"the Service is deleted": {
+		"the Service loses all endpoints": {
 			{"at first", 0, nothing, "b: owner"},
 			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
 			{"without endpoints", time.Second, func(c *movingCluster) { c.endpoints = nil }, ""},
@@ -353,8 +353,8 @@ func TestNodesThatLostSightOfEachOtherKeepTheirClients(t *testing.T) {
 	}
 }
 
-// Gossip loses and finds the other speakers one by one.
-func TestANodeThatWasAloneDrawsNoClientsOfAnAbsentOwner(t *testing.T) {
+// node-a loses contact with both other speakers. It then sees node-c again, and later node-b.
+func TestANodeThatWasAloneDoesNotRedirectTheClientsOfAnAbsentOwner(t *testing.T) {
 	c := newMovingCluster()
 	c.decide(0)
 	c.view.Speakers, c.view.Forwarding = []lb.NodeName{"node-a"}, map[lb.NodeName]bool{"node-b": true}
@@ -368,8 +368,9 @@ func TestANodeThatWasAloneDrawsNoClientsOfAnAbsentOwner(t *testing.T) {
 	}
 }
 
-// The last-ranked node is isolated, and takes an address from the second-ranked node. The second-ranked node never had the clients.
-func TestAnIsolatedNodeDrawsNoClientsAfterItsReturn(t *testing.T) {
+// node-c loses contact first with the owner, node-b, and then with node-a. So node-c assumes that it takes the address over from node-a.
+// In fact, the clients have used node-b all the time.
+func TestAnIsolatedNodeDoesNotRedirectClientsAfterItsReturn(t *testing.T) {
 	only := func(nodes ...lb.NodeName) []lb.NodeName { return nodes }
 	for name, tc := range map[string]struct {
 		speakers   [][]lb.NodeName

@@ -38,7 +38,7 @@ func (c *cluster) report(node lb.NodeName, l plan.Report) {
 }
 
 // The Service has the address 10.0.0.1. For this address, the election prefers node-b, then node-a.
-func TestOnlyNodesThatClientsReachAnnounce(t *testing.T) {
+func TestTheElectionPrefersReachableNodes(t *testing.T) {
 	lan, other := plan.Report{Networks: networks("eth0 10.0.0.7/24", "eth0 ::/0")}, plan.Report{Networks: networks("eth0 192.168.7.1/24", "eth0 ::/0")}
 	all := func(c *cluster, a, b, third plan.Report) {
 		c.report("node-a", a)

@@ -19,7 +19,7 @@ var experiments = []experiment.Experiment[func(*bench, context.Context) error]{
 	{Name: "cut", What: "unplug a node, while a client behind the router opens a connection every 10 ms", Measure: (*bench).unplug},
 	{Name: "restart", What: "restart all speakers one by one, with graceful restart", Measure: (*bench).restarts},
 	{Name: "moves", What: "drain a node, and restart all speakers, while connections are open: with plain and with resilient hashing", Measure: (*bench).moves},
-	{Name: "link", What: "take the router's link down and up without BFD: time until the session is reported as down and as established", Measure: (*bench).linkLoss},
+	{Name: "link", What: "without BFD, take the router's link down and then up: time until the session's status shows each change", Measure: (*bench).linkLoss},
 	{Name: "replace", What: "replace the router of an unnumbered session with BFD: time until the session is established", Measure: (*bench).replacedRouter},
 	{Name: "recreate", What: "delete and create the links of four sessions with BFD: time until all are established", Measure: (*bench).recreatedLinks},
 	{Name: "flood", What: "flood a node with BFD packets from behind a router: sessions that go down, and CPU time", Measure: (*bench).flood},
@@ -34,7 +34,7 @@ func run(ctx context.Context) (err error) {
 	flag.StringVar(&o.lab, "lab", "bench", "the lab's name")
 	flag.StringVar(&o.root, "root", "..", "the repository's root")
 	flag.IntVar(&o.runs, "runs", 10, "number of runs for each fault")
-	flag.IntVar(&o.services, "services", 10_000, "number of Services in the experiment scale")
+	flag.IntVar(&o.services, "services", 10_000, `number of Services in the "scale" experiment`)
 	only := flag.String("only", "", "comma-separated experiments to run (default: all): "+experiment.Names(experiments))
 	flag.Parse()
 	chosen, err := experiment.Choose(experiments, *only)

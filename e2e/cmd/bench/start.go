@@ -36,7 +36,7 @@ func (b *bench) starts(ctx context.Context) error {
 		printProgress("%2d: %s", run+1, milliseconds(ready.Sub(started)))
 		took = append(took, ready.Sub(started))
 	}
-	b.addDurations("speaker started: to ready", took)
+	b.addDurations("speaker: from process start to ready", took)
 	return nil
 }
 

@@ -15,10 +15,10 @@ import (
 // idle is how long the idle CPU usage is measured.
 const idle = 30 * time.Second
 
-// usage measures memory and CPU of all processes of Herald.
+// usage measures memory and CPU of the main process in each of Herald's pods.
 func (b *bench) usage(ctx context.Context) error { return b.usageOf(ctx, "") }
 
-// usageOf measures memory and CPU, and appends the argument circumstances to the row names in the result table.
+// usageOf measures memory and CPU, and appends the text "circumstances" to the row names in the result table.
 func (b *bench) usageOf(ctx context.Context, circumstances string) error {
 	if err := b.awaitSteady(ctx); err != nil {
 		return err
