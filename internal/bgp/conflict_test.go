@@ -128,14 +128,7 @@ func TestUnnumberedSessionWaitsForAConflictingSession(t *testing.T) {
 		synctest.Wait()
 		s.session("tor").routers.add(router)
 		time.Sleep(time.Minute)
-		if st := s.States()[0]; st.DownReason != lb.ConflictingSession || st.Messages.TotalSent != 0 {
-			t.Errorf("while the other program has a session, the state is %+v", st)
-		}
-		removed.Store(true)
-		time.Sleep(2 * conflictInterval)
-		if st := s.States()[0]; st.Status != lb.Established {
-			t.Errorf("after the other program has gone, the state is %+v", st)
-		}
+		wantSessionOnlyAfterTheConflict(t, s, &removed)
 	})
 }
 
@@ -164,15 +157,21 @@ func TestAConflictOutlastsAFailureOfBFD(t *testing.T) {
 					s.PathUp("tor")
 				}
 				time.Sleep(2 * conflictInterval)
-				if st := s.States()[0]; st.DownReason != lb.ConflictingSession || st.Messages.TotalSent != 0 {
-					t.Errorf("while the other program has a session, the state is %+v", st)
-				}
-				removed.Store(true)
-				time.Sleep(2 * conflictInterval)
-				if st := s.States()[0]; st.Status != lb.Established {
-					t.Errorf("after the other program has gone, the state is %+v", st)
-				}
+				wantSessionOnlyAfterTheConflict(t, s, &removed)
 			})
 		})
+	}
+}
+
+// wantSessionOnlyAfterTheConflict checks that the speaker has sent nothing. It then sets removed, and checks that the session is established.
+func wantSessionOnlyAfterTheConflict(t *testing.T, s *Speaker, removed *atomic.Bool) {
+	t.Helper()
+	if st := s.States()[0]; st.DownReason != lb.ConflictingSession || st.Messages.TotalSent != 0 {
+		t.Errorf("while the other program has a session, the state is %+v", st)
+	}
+	removed.Store(true)
+	time.Sleep(2 * conflictInterval)
+	if st := s.States()[0]; st.Status != lb.Established {
+		t.Errorf("after the other program has gone, the state is %+v", st)
 	}
 }
