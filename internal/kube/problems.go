@@ -55,9 +55,9 @@ func (r *ProblemReporter) Report(o config.Objects, problems []lb.Problem, record
 
 // NodeProblem is a problem of the node that a speaker runs on.
 type NodeProblem struct {
-	// Message describes the problem, and says what to do.
+	// Message describes the problem and its remedy.
 	Message string
-	// ID identifies a problem whose message may change. The default is the message.
+	// ID stays the same when the message of a problem changes. If ID is empty, the message identifies the problem.
 	ID string
 	// Service is the Service that gets the event. If it is nil, the Node gets the event.
 	Service *corev1.ObjectReference

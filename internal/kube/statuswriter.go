@@ -84,7 +84,7 @@ func newLike[O client.Object](o O) O {
 // Queue holds the keys of objects to reconcile. It contains each key once, and only one worker at a time handles a key.
 type Queue[K comparable] struct {
 	workqueue.TypedRateLimitingInterface[K]
-	// expected reports whether an error is normal, and is not logged.
+	// expected reports whether an error is normal. Run does not log such errors.
 	expected func(error) bool
 }
 
