@@ -110,9 +110,6 @@ func run(ctx context.Context, args []string) error {
 // addParts gives the manager the parts that assign addresses and write statuses. The elector runs the writers only while this replica leads.
 func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, events *kube.Events, writer *kube.StatusWriter, snapshots *snapshots, elector *leader.Elector, logger logger, o options) error {
 	state := kube.NewConfigurationState(logger, mgr, o.Namespace, kube.ControllerReporter(o.PodName, events))
-	if err := state.Watch(ctx, mgr); err != nil {
-		return fmt.Errorf("watch ConfigurationStates: %w", err)
-	}
 	changed := wake.New()
 	services := newServices(logger, mgr.GetClient(), mgr.GetAPIReader(), writer, snapshots, kube.NewAnnouncers(logger, direct, o.Namespace),
 		newServiceReports(logger, events, herald.NewAssignments(metrics.Registry)), changed.Notify, o.LoadBalancerClass)

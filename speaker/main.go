@@ -108,33 +108,27 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 	if err := kube.OnChange(ctx, mgr.GetCache(), &corev1.Node{}, e.nodeStop.nodeChanged); err != nil {
 		return fmt.Errorf("watch Nodes: %w", err)
 	}
-	states := newSessionStates(l, mgr, o)
+	states := kube.NewBGPSessionStates(l, mgr, o.Namespace, o.PodName, o.node)
 	sessions := newSessions(e.bgp, e.bfd, e.paths, newSessionReporter(l, o, mgr.GetClient(), events, states))
 	reporter := newReporter(l, mgr, o, events, herald.NewClient(metrics.Registry), gossip)
-	if err := reporter.addTo(ctx, mgr); err != nil {
-		return err
-	}
 	ring := newRingMonitor(o, gossip, mgr.GetClient(), reporter)
 	herald.RegisterRing(metrics.Registry, ring.metrics)
 	herald.RegisterNeighbors(metrics.Registry, inputs.neighborMetrics)
-	if err := mgr.Add(ring); err != nil {
-		return err
-	}
 	speaker := newSpeaker(l, inputs, sessions, reporter)
 	if err := mgr.AddReadyzCheck("announcing", speaker.ready); err != nil {
 		return err
 	}
 	herald.RegisterSpeaker(metrics.Registry, reporter.announced.metrics, e.layer2Metrics)
 	contests := &contestMonitor{reporter: reporter, options: o, contestedBy: []func() map[string][]string{
-		reporter.layer2Statuses.ContestedBy, reporter.bgpStatuses.ContestedBy, reporter.state.ContestedBy, states.contestedBy,
+		reporter.layer2Statuses.ContestedBy, reporter.bgpStatuses.ContestedBy, reporter.state.ContestedBy, states.ContestedBy,
 	}}
-	herald.RegisterContested(metrics.Registry, reporter.layer2Statuses.Contested, reporter.bgpStatuses.Contested, reporter.state.Contested, states.contested)
+	herald.RegisterContested(metrics.Registry, reporter.layer2Statuses.Contested, reporter.bgpStatuses.Contested, reporter.state.Contested, states.Contested)
 	herald.RegisterBGP(metrics.Registry, sessions.metrics)
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
 	key := &gossipKey{logger: l, options: o, members: gossip.members, api: mgr.GetAPIReader()}
 	for _, part := range []manager.Runnable{
 		events, secrets, links, gossip, key, inputs.neighbors, inputs.table, newProxyCheck(l, gossip), sessions, states, contests,
-		speaker.services.rules, speaker.nodeCheck, speaker,
+		ring, reporter.state, reporter.layer2Statuses, reporter.bgpStatuses, speaker.services.rules, speaker.nodeCheck, speaker,
 	} {
 		if err := mgr.Add(part); err != nil {
 			return err

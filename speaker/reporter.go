@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/go-kit/log/level"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
-	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube"
@@ -45,25 +43,6 @@ func newReporter(l logger, c cluster.Cluster, o options, events kube.Recorder, m
 		bgpStatuses:    kube.NewServiceBGPStatuses(l, c, o.Namespace, o.PodName, o.node),
 		announced:      &announcedAddresses{node: o.node},
 	}
-}
-
-// statusWriter writes status objects of one kind, and restores them if another program changes them.
-type statusWriter interface {
-	manager.Runnable
-	Watch(context.Context, cluster.Cluster) error
-}
-
-// addTo adds the writers of the status objects to the manager.
-func (r *reporter) addTo(ctx context.Context, mgr manager.Manager) error {
-	for _, w := range []statusWriter{r.state, r.layer2Statuses, r.bgpStatuses} {
-		if err := w.Watch(ctx, mgr); err != nil {
-			return fmt.Errorf("watch status objects: %w", err)
-		}
-		if err := mgr.Add(w); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // reportProblems reports the problems of the configuration. All speakers see the problems of a BGP object, but only one speaker records the events:

@@ -23,12 +23,12 @@ type sessionReporter struct {
 	namespace string
 	cache     client.Reader
 	events    kube.Recorder
-	objects   *sessionStates
+	objects   *kube.BGPSessionStates
 	// reported holds the last report about each session.
 	reported map[lb.PeerName]*reportedSession
 }
 
-func newSessionReporter(l logger, o options, cache client.Reader, events kube.Recorder, s *sessionStates) *sessionReporter {
+func newSessionReporter(l logger, o options, cache client.Reader, events kube.Recorder, s *kube.BGPSessionStates) *sessionReporter {
 	return &sessionReporter{logger: l, node: o.node, namespace: o.Namespace, cache: cache, events: events, objects: s, reported: map[lb.PeerName]*reportedSession{}}
 }
 
@@ -40,7 +40,7 @@ func (r *sessionReporter) report(ctx context.Context, states, problems []lb.Sess
 		}
 		states[i] = r.reported[state.Peer].withoutRepeats(state)
 	}
-	r.objects.set(withProblems(states, problems))
+	r.objects.Report(withProblems(states, problems))
 	for _, state := range states {
 		r.recordEvents(ctx, state)
 	}

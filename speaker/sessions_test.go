@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +14,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -20,7 +22,6 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
-	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
 	"github.com/herald-lb/herald/internal/plan"
@@ -308,7 +309,13 @@ func TestBGPMetricsNameTheRouter(t *testing.T) {
 // The CRD, or the permission to use it, may be added long after the sessions are established.
 func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newTestSpeaker(t, interceptor.Funcs{})
+		var defined atomic.Bool
+		s := newTestSpeaker(t, interceptor.Funcs{List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
+			if list.GetObjectKind().GroupVersionKind().Kind == "BGPSessionStateList" && !defined.Load() {
+				return &meta.NoKindMatchError{}
+			}
+			return c.List(ctx, list, opts...)
+		}})
 		s.bgp.states = []lb.SessionState{{Peer: "tor", Status: lb.Established}}
 		stored := func() (out []string) {
 			var list v1beta1.BGPSessionStateList
@@ -328,7 +335,7 @@ func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 				}
 			}()
 		}
-		for _, part := range []manager.Runnable{s.applier.sessions, s.reporter.layer2Statuses, s.reporter.bgpStatuses} { // start all, so that all end with ctx
+		for _, part := range []manager.Runnable{s.applier.sessions, s.applier.sessions.reporter.objects, s.reporter.layer2Statuses, s.reporter.bgpStatuses} { // start all, so that all end with ctx
 			start(part)
 		}
 		s.applier.sessions.set(sessionsWith(peer("tor", func(p *lb.Peer) { p.BFD = nil })), nil)
@@ -336,10 +343,8 @@ func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 		if got := stored(); len(got) > 0 {
 			t.Errorf("stored too early: %q", got)
 		}
-		writer := kube.NewBGPSessionStates(s.logger, clients{client: s.api}, "metallb-system", "", "node-a")
-		start(writer)
-		go s.applier.sessions.reporter.objects.forward(ctx, writer)
-		time.Sleep(time.Second)
+		defined.Store(true)
+		time.Sleep(2 * time.Minute)
 		if diff := gocmp.Diff([]string{"tor Established"}, stored()); diff != "" {
 			t.Errorf("stored (-want +got):\n%s", diff)
 		}

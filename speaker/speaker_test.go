@@ -23,6 +23,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/cache/informertest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -42,7 +44,7 @@ func on(links ...string) lb.Announcement {
 	return lb.Announcement{Address: netip.MustParseAddr("192.0.2.1"), Links: links}
 }
 
-// clients is a manager that provides only a client.
+// clients is a manager that provides only a client, and informers that report nothing.
 type clients struct {
 	ctrl.Manager
 	client client.Client
@@ -50,6 +52,9 @@ type clients struct {
 
 func (m clients) GetClient() client.Client    { return m.client }
 func (m clients) GetAPIReader() client.Reader { return m.client }
+func (m clients) GetCache() cache.Cache {
+	return &informertest.FakeInformers{Scheme: m.client.Scheme()}
+}
 
 // newTestSpeaker returns the speaker of node-a with an in-memory API server. The test runs the rounds
 // itself: Start is not called.
@@ -67,7 +72,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	bgp, events, changes, announcer := &fakeBGP{}, recorder{}, newChanges(), layer2.New(l, layer2.Config{})
 	durations := newDurations(prometheus.NewRegistry(), func(t takeover) { t.report(events, o.node) })
 	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), &nodeLinks{Watcher: link.New(l, nil), announcer: announcer}, gossip{}, changes, durations)
-	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, newSessionStates(l, mgr, o)))
+	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, kube.NewBGPSessionStates(l, mgr, o.Namespace, "", o.node)))
 	registry := prometheus.NewRegistry()
 	r := newReporter(l, mgr, o, events, metrics.NewClient(registry), in.gossip)
 	return &testSpeaker{newSpeaker(l, in, sessions, r), c, bgp, events, registry}

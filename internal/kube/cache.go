@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -54,27 +55,41 @@ func CacheOptions(namespace string, r Reporter) cache.Options {
 			&v1beta1.ConfigurationState{}: own,
 			&v1beta1.ServiceL2Status{}:    ofNode,
 			&v1beta1.ServiceBGPStatus{}:   ofNode,
+			&v1beta1.BGPSessionState{}:    ofNode,
 		},
 	}
 }
 
-// NewCache creates a cache. It omits kinds whose CRD is missing, because controller-runtime would fail on them.
+// NewCache creates the cache of a speaker, even if the CRD of a status kind is missing. The selectors of that kind apply once the CRD exists.
+// Without them, the speaker would take the objects of other nodes for its own leftovers, and delete them.
 func NewCache(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
-	for kind := range o.ByObject {
-		if _, err := apiutil.IsObjectNamespaced(kind, o.Scheme, o.Mapper); meta.IsNoMatchError(err) {
-			delete(o.ByObject, kind)
+	known := map[schema.GroupKind]*meta.RESTMapping{}
+	for object := range o.ByObject {
+		kind, err := apiutil.GVKForObject(object, o.Scheme)
+		if err != nil {
+			return nil, err
+		}
+		if kind.Group == v1beta1.GroupVersion.Group {
+			resource, _ := meta.UnsafeGuessKindToResource(kind)
+			known[kind.GroupKind()] = &meta.RESTMapping{Resource: resource, GroupVersionKind: kind, Scope: meta.RESTScopeNamespace}
 		}
 	}
+	o.Mapper = knownKinds{o.Mapper, known}
 	return cache.New(cfg, o)
 }
 
-// SessionCacheOptions returns the options for a cache of the BGPSessionStates of one node. These objects have a separate cache, because their CRD may
-// be installed after the speaker has started.
-func SessionCacheOptions(namespace string, node lb.NodeName) cache.Options {
-	return cache.Options{
-		ReaderFailOnMissingInformer: true,
-		ByObject:                    map[client.Object]cache.ByObject{&v1beta1.BGPSessionState{}: ofNode(namespace, node)},
+// knownKinds asks the API server only about the kinds that it does not know.
+type knownKinds struct {
+	meta.RESTMapper
+	known map[schema.GroupKind]*meta.RESTMapping
+}
+
+// RESTMapping returns the resource of a kind.
+func (m knownKinds) RESTMapping(kind schema.GroupKind, versions ...string) (*meta.RESTMapping, error) {
+	if mapping, ok := m.known[kind]; ok {
+		return mapping, nil
 	}
+	return m.RESTMapper.RESTMapping(kind, versions...)
 }
 
 // ofNode selects the status objects of a node.

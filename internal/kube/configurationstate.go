@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
-	"github.com/go-kit/log/level"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -73,9 +72,8 @@ type ConfigurationState struct {
 	reader    client.Reader
 	namespace string
 	changed   wake.Signal
-	// unsupported is true if the cluster lacks the CRD. MetalLB added the CRD in 0.15.3.
-	unsupported bool
-	contests    *Contests
+	watch     statusWatch
+	contests  *Contests
 
 	mu           sync.Mutex
 	reported     bool
@@ -89,18 +87,9 @@ type ConfigurationState struct {
 func NewConfigurationState(l log.Logger, c cluster.Cluster, namespace string, r Reporter) *ConfigurationState {
 	return &ConfigurationState{
 		Reporter: r, logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, changed: wake.New(),
+		watch:    statusWatch{logger: l, cluster: c, namespace: namespace, kind: &v1beta1.ConfigurationState{}},
 		contests: NewContests(longestStatusPause),
 	}
-}
-
-// Watch makes Start restore the object when it is deleted or changed.
-func (s *ConfigurationState) Watch(ctx context.Context, c cluster.Cluster) error {
-	err := OnEach(ctx, c.GetCache(), &v1beta1.ConfigurationState{}, func(client.Object) { s.changed.Notify() })
-	if s.unsupported = meta.IsNoMatchError(err); s.unsupported {
-		level.Info(s.logger).Log("msg", "cannot write a ConfigurationState: the CRD is missing; install it and restart this pod")
-		return nil
-	}
-	return err
 }
 
 // Report sets the problems of the configuration. It does not block.
@@ -111,10 +100,11 @@ func (s *ConfigurationState) Report(problems []lb.Problem) {
 	s.changed.Notify()
 }
 
-// Start writes the object whenever it differs from the last Report, until ctx ends.
+// Start writes the object whenever it differs from the last Report, until ctx ends. It waits while the CRD is missing: MetalLB has it only since 0.15.3.
 func (s *ConfigurationState) Start(ctx context.Context) error {
-	KeepWritten(ctx, s.Name, s.changed, s.write, log.With(s.logger, "kind", "ConfigurationState"))
-	return nil
+	return s.watch.run(ctx, func(client.Object) { s.changed.Notify() }, func() {
+		KeepWritten(ctx, s.Name, s.changed, s.write, log.With(s.logger, "kind", "ConfigurationState"))
+	})
 }
 
 // write creates or updates the object. If another program keeps changing the object, write returns how long to wait.
@@ -122,7 +112,7 @@ func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 	s.mu.Lock()
 	reported, problems, nodeProblems, connected := s.reported, s.problems, s.nodeProblems, s.connected
 	s.mu.Unlock()
-	if !reported || s.unsupported {
+	if !reported {
 		return 0, nil
 	}
 	var stored v1beta1.ConfigurationState

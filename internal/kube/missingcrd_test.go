@@ -2,35 +2,99 @@ package kube_test
 
 import (
 	"context"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/go-kit/log"
+	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
 )
 
-// withoutCRDs is a cluster without any CRD.
-type withoutCRDs struct{ manager }
-
-func (withoutCRDs) GetCache() cache.Cache { return cacheWithoutCRDs{} }
-
-type cacheWithoutCRDs struct{ cache.Cache }
-
-func (cacheWithoutCRDs) GetInformer(context.Context, client.Object, ...cache.InformerGetOption) (cache.Informer, error) {
-	return nil, &meta.NoKindMatchError{}
+// An API server that has just started does not list its CRDs yet. A speaker deletes each object in its cache that it does not want.
+func TestASpeakerCachesOnlyItsOwnStatusesEvenIfTheCRDsAppearLater(t *testing.T) {
+	for resource, tc := range map[string]struct {
+		kind     client.Object
+		selector string
+	}{
+		"servicel2statuses":   {&v1beta1.ServiceL2Status{}, "metallb.io/node=node-a"},
+		"servicebgpstatuses":  {&v1beta1.ServiceBGPStatus{}, "metallb.io/node=node-a"},
+		"bgpsessionstates":    {&v1beta1.BGPSessionState{}, "metallb.io/node=node-a"},
+		"configurationstates": {&v1beta1.ConfigurationState{}, "metadata.name=speaker-node-a"},
+	} {
+		t.Run(resource, func(t *testing.T) {
+			requests := make(chan string, 100)
+			api := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+				requests <- path.Base(r.URL.Path) + " " + r.FormValue("labelSelector") + r.FormValue("fieldSelector")
+				<-r.Context().Done()
+			}))
+			t.Cleanup(api.Close)
+			served := meta.NewDefaultRESTMapper(nil)
+			served.Add(corev1.SchemeGroupVersion.WithKind("Service"), meta.RESTScopeNamespace)
+			served.Add(discoveryv1.SchemeGroupVersion.WithKind("EndpointSlice"), meta.RESTScopeNamespace)
+			o := kube.CacheOptions("metallb-system", kube.SpeakerReporter("", "node-a"))
+			o.Scheme, o.Mapper = newStatusCluster(t).api.Scheme(), served
+			c, err := kube.NewCache(&rest.Config{Host: api.URL}, o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for kind := range o.Scheme.KnownTypes(v1beta1.GroupVersion) {
+				served.Add(v1beta1.GroupVersion.WithKind(kind), meta.RESTScopeNamespace)
+			}
+			if _, err := c.GetInformer(t.Context(), tc.kind, cache.BlockUntilSynced(false)); err != nil {
+				t.Fatal(err)
+			}
+			go func() { _ = c.Start(t.Context()) }()
+			if got, want := <-requests, resource+" "+tc.selector; got != want {
+				t.Errorf("the cache requests %q, want %q", got, want)
+			}
+		})
+	}
 }
 
-func TestWatchSucceedsWhenAStatusCRDIsMissing(t *testing.T) {
-	c := withoutCRDs{newStatusCluster(t).manager("node1")}
-	sessions := kube.NewBGPSessionStates(log.NewNopLogger(), c, "metallb-system", "speaker-x", "node1")
-	state := kube.NewConfigurationState(log.NewNopLogger(), c, "metallb-system", kube.ControllerReporter("", nil))
-	if err := sessions.Watch(t.Context(), c); err != nil {
-		t.Error(err)
-	}
-	if err := state.Watch(t.Context(), c); err != nil {
-		t.Error(err)
-	}
+func TestStatusesAreWrittenOnceTheirCRDsAppear(t *testing.T) {
+	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
+		var defined atomic.Bool
+		m := c.manager("node-a")
+		m.reader = interceptor.NewClient(c.api, interceptor.Funcs{List: func(ctx context.Context, api client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
+			if !defined.Load() {
+				return &meta.NoKindMatchError{}
+			}
+			return api.List(ctx, list, opts...)
+		}})
+		statuses := kube.NewServiceL2Statuses(log.NewNopLogger(), m, "metallb-system", "speaker-x", "node-a", splitRing)
+		state := kube.NewConfigurationState(log.NewNopLogger(), m, "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		start(statuses.Start)
+		start(state.Start)
+		state.Report(nil)
+		statuses.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, nil)
+		statuses.Announced(lb.ServiceKey{Namespace: "shop", Name: "old"}, nil)
+		statuses.Decided()
+		time.Sleep(time.Hour)
+		statuses.Withdrawn(lb.ServiceKey{Namespace: "shop", Name: "old"})
+		if n := c.writes.Load(); n != 0 {
+			t.Errorf("%d writes while the CRDs are missing", n)
+		}
+
+		defined.Store(true)
+		if diff := cmp.Diff(map[string]string{"shop/web": "node-a"}, c.l2Statuses(t)); diff != "" {
+			t.Errorf("ServiceL2Statuses (-want +got):\n%s", diff)
+		}
+		if got := c.state(t, "speaker-node-a").Status.Result; got != v1beta1.ConfigurationValid {
+			t.Errorf("the ConfigurationState is %q", got)
+		}
+	})
 }

@@ -14,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/wake"
 )
@@ -150,10 +149,7 @@ func (s *statusObjects[S]) checkRivals(ctx context.Context, rivals map[string]ri
 // reportingNodes maps the name of each object of this kind to the node that wrote it. It leaves out nodes that are not Ready. It reads the
 // objects from the cache of the API server, not from etcd.
 func (s *statusObjects[S]) reportingNodes(ctx context.Context) (map[string]string, error) {
-	var (
-		nodes   corev1.NodeList
-		objects metav1.PartialObjectMetadataList
-	)
+	var nodes corev1.NodeList
 	if err := s.client.List(ctx, &nodes, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list Nodes: %w", err)
 	}
@@ -161,8 +157,8 @@ func (s *statusObjects[S]) reportingNodes(ctx context.Context) (map[string]strin
 	for i := range nodes.Items {
 		ready[NodeLabel(lb.NodeName(nodes.Items[i].Name))] = Ready(&nodes.Items[i])
 	}
-	objects.SetGroupVersionKind(v1beta1.GroupVersion.WithKind(s.kind.name + "List"))
-	err := s.reader.List(ctx, &objects, client.InNamespace(s.namespace), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
+	objects := metadataList(s.kind.name)
+	err := s.reader.List(ctx, objects, client.InNamespace(s.namespace), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
 	if err != nil {
 		return nil, fmt.Errorf("list objects of kind %s: %w", s.kind.name, err)
 	}

@@ -7,10 +7,8 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
-	"github.com/go-kit/log/level"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -29,6 +27,7 @@ const (
 // statusObjects keeps one node's status objects of one kind up to date.
 type statusObjects[S any] struct {
 	*statusStore[S]
+	watch    statusWatch
 	queue    Queue[string]
 	contests *Contests
 	// isMember reports whether the speaker of a node is in the ring.
@@ -36,13 +35,14 @@ type statusObjects[S any] struct {
 	// complete is closed when the node has reported everything once.
 	complete     chan struct{}
 	completeOnce sync.Once
-	// unsupported is true if the cluster lacks the CRD.
-	unsupported bool
 
 	mu sync.Mutex
 	// desired holds the objects that should exist, by name. The name is computed from the subject of the object, so that a subject never has
 	// more than one object.
 	desired map[string]desired[S]
+	// writing is true once the workers take names from the queue. Until then, nothing is queued: while the CRD is missing, the
+	// queue would grow with each new Service.
+	writing bool
 }
 
 // desired is the desired state of an object. The labels are computed only when the object is created.
@@ -63,6 +63,7 @@ func newStatusObjects[S any](l log.Logger, c cluster.Cluster, namespace, pod str
 		statusStore: &statusStore[S]{
 			logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, node: node, pod: pod, kind: kind,
 		},
+		watch:    statusWatch{logger: l, cluster: c, namespace: namespace, kind: kind.object()},
 		queue:    NewQueue[string](),
 		contests: NewContests(longestStatusPause),
 		complete: make(chan struct{}),
@@ -70,24 +71,16 @@ func newStatusObjects[S any](l log.Logger, c cluster.Cluster, namespace, pod str
 	}
 }
 
-// Watch queues each object that the cache reports. Start then restores objects that others change, and deletes leftovers of an earlier process.
-func (s *statusObjects[S]) Watch(ctx context.Context, c cluster.Cluster) error {
-	err := OnEach(ctx, c.GetCache(), s.kind.object(), func(o client.Object) { s.queue.Add(o.GetName()) })
-	if s.unsupported = meta.IsNoMatchError(err); s.unsupported {
-		level.Error(s.logger).Log("msg", "cannot write a "+s.kind.name+": the CRD is missing; install it and restart this pod")
-		return nil
-	}
-	return err
-}
-
 // set creates or updates an object in the background.
 func (s *statusObjects[S]) set(name string, labels func() map[string]string, status S) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	d := s.desired[name]
 	d.labels, d.status = labels, status
 	s.desired[name] = d
-	s.mu.Unlock()
-	s.queue.Add(name)
+	if s.writing {
+		s.queue.Add(name)
+	}
 }
 
 // update changes the desired state of an object, unless the object is no longer wanted.
@@ -103,9 +96,11 @@ func (s *statusObjects[S]) update(name string, change func(*desired[S])) {
 // delete deletes an object in the background.
 func (s *statusObjects[S]) delete(name string) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
 	delete(s.desired, name)
-	s.mu.Unlock()
-	s.queue.Add(name)
+	if s.writing {
+		s.queue.Add(name)
+	}
 }
 
 // Decided records that the node has reported everything once. Objects that the node has not reported so far are deleted.
@@ -117,12 +112,24 @@ func (s *statusObjects[S]) Contested() map[string]int { return s.contests.Count(
 // ContestedBy returns the programs that keep changing objects, by the kind of the objects.
 func (s *statusObjects[S]) ContestedBy() map[string][]string { return s.contests.Rivals() }
 
-// Start writes objects until ctx ends. It begins when the node has reported everything once.
+// Start writes objects until ctx ends. It begins when the CRD exists and the node has reported everything once. It restores objects that others
+// change, and deletes the leftovers of an earlier process.
 func (s *statusObjects[S]) Start(ctx context.Context) error {
+	defer s.queue.ShutDown()
+	return s.watch.run(ctx, func(o client.Object) { s.queue.Add(o.GetName()) }, func() { s.keepWritten(ctx) })
+}
+
+func (s *statusObjects[S]) keepWritten(ctx context.Context) {
 	select {
 	case <-s.complete:
 	case <-ctx.Done():
 	}
+	s.mu.Lock()
+	s.writing = true
+	for name := range s.desired {
+		s.queue.Add(name)
+	}
+	s.mu.Unlock()
 	if s.kind.shared {
 		var following sync.WaitGroup
 		defer following.Wait()
@@ -130,14 +137,10 @@ func (s *statusObjects[S]) Start(ctx context.Context) error {
 	}
 	// While an address moves between two nodes, both may write the object for a moment. This is not an error.
 	s.queue.Run(ctx, statusWriters, s.write, log.With(s.logger, "kind", s.kind.name))
-	return nil
 }
 
 // write creates, updates or deletes one object. It waits if others keep changing the object.
 func (s *statusObjects[S]) write(ctx context.Context, name string) (time.Duration, error) {
-	if s.unsupported {
-		return 0, nil
-	}
 	s.mu.Lock()
 	want, wanted := s.desired[name]
 	s.mu.Unlock()

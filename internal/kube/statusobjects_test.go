@@ -17,6 +17,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/cache/informertest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -89,6 +91,11 @@ type manager struct {
 func (m manager) GetClient() client.Client { return m.cached }
 
 func (m manager) GetAPIReader() client.Reader { return m.reader }
+
+// GetCache returns informers that report nothing.
+func (m manager) GetCache() cache.Cache {
+	return &informertest.FakeInformers{Scheme: m.cached.Scheme()}
+}
 
 // manager returns the manager of a node. Its cache contains only the status objects of this node.
 func (c *statusCluster) manager(node string) manager {
