@@ -30,7 +30,7 @@ type durations struct {
 	created map[lb.ServiceKey]time.Time
 	// unsent holds the measurements that end with the first frame for an address.
 	unsent map[netip.Addr]measurement
-	// tookOver reports a takeover. For a failover, it is called when the measurement ends. It must not block.
+	// tookOver reports a failover when its measurement ends. It must not block.
 	tookOver func(takeover)
 }
 
@@ -160,20 +160,23 @@ func (s *speaker) lossBy(node lb.NodeName, c change, a netip.Addr, since time.Ti
 	return s.inputs.gossip.completeLoss(node, loss{reason, since}, s.inputs.neighbors.Failed)
 }
 
-// reportMove reports that this node took over addresses of a Service from another node. It skips takeovers that [durations] measures and reports.
-func (s *speaker) reportMove(c change, since time.Time) {
+// moves returns the addresses that this node took over from other nodes in a round. It skips takeovers that [durations] measures and reports.
+func (s *speaker) moves(verdicts []*change, since time.Time) (out []takeover) {
 	type loser struct {
 		node   lb.NodeName
 		reason lb.Reason
 	}
-	moved := map[loser][]netip.Addr{}
-	for _, a := range addressesOf(c.now.layer2) {
-		if from := s.decisions.moves.TakenFrom(a); from != "" && s.lossOf(c, a, since).reason == "" {
-			l := loser{from, s.lossBy(from, c, a, since).reason}
-			moved[l] = append(moved[l], a)
+	for _, c := range verdicts {
+		moved := map[loser][]netip.Addr{}
+		for _, a := range addressesOf(c.now.layer2) {
+			if from := s.decisions.moves.TakenFrom(a); from != "" && s.lossOf(*c, a, since).reason == "" {
+				l := loser{from, s.lossBy(from, *c, a, since).reason}
+				moved[l] = append(moved[l], a)
+			}
+		}
+		for from, addresses := range moved {
+			out = append(out, takeover{c.service.reference(), addresses, from.node, from.reason, 0})
 		}
 	}
-	for from, addresses := range moved {
-		s.durations.tookOver(takeover{c.service.reference(), addresses, from.node, from.reason, 0})
-	}
+	return out
 }

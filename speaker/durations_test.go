@@ -201,8 +201,10 @@ func TestAMoveIsReportedOnce(t *testing.T) {
 			s.decisions.moves = plan.NewMoves("node-a", owner)
 			for range 2 { // the second round changes no owner
 				s.decisions.moves.Update(s.decisions.planner, owned, time.Now())
-				s.reportMove(change{key: key("web"), service: web, before: verdicts{layer2: tc.before}, now: verdicts{layer2: now}}, time.Now())
+				c := &change{key: key("web"), service: web, before: verdicts{layer2: tc.before}, now: verdicts{layer2: now}}
+				s.reporter.add(roundResult{moves: s.moves([]*change{c}, time.Now())})
 			}
+			s.reporter.reportPending()
 			if diff := gocmp.Diff(tc.want, movesIn(s.events)); diff != "" {
 				t.Errorf("moves (-want +got):\n%s", diff)
 			}

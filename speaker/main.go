@@ -128,7 +128,7 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 	key := &gossipKey{logger: l, options: o, members: gossip.members, api: mgr.GetAPIReader()}
 	for _, part := range []manager.Runnable{
 		events, secrets, links, gossip, key, inputs.neighbors, inputs.table, newProxyCheck(l, gossip), sessions, states, contests,
-		ring, reporter.state, reporter.layer2Statuses, reporter.bgpStatuses, speaker.services.rules, speaker.nodeCheck, speaker,
+		ring, reporter, reporter.state, reporter.layer2Statuses, reporter.bgpStatuses, speaker.services.rules, speaker.nodeCheck, speaker,
 	} {
 		if err := mgr.Add(part); err != nil {
 			return err

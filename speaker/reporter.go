@@ -1,9 +1,11 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/go-kit/log/level"
@@ -13,6 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/wake"
 )
 
 // The names of the protocols in metrics, events and logs.
@@ -32,12 +35,24 @@ type reporter struct {
 	problems       *kube.ProblemReporter
 	metrics        *metrics.Client
 	announced      *announcedAddresses
+
+	added   wake.Signal
+	mu      sync.Mutex
+	pending []roundResult
+}
+
+// roundResult is what a round has changed.
+type roundResult struct {
+	verdicts []*change
+	moves    []takeover
+	// complete means that the round has decided about all Services.
+	complete bool
 }
 
 func newReporter(l logger, c cluster.Cluster, o options, events kube.Recorder, m *metrics.Client, g gossip) *reporter {
 	state := kube.NewConfigurationState(l, c, o.Namespace, kube.SpeakerReporter(o.PodName, o.node))
 	return &reporter{
-		logger: l, node: o.node, events: events, metrics: m,
+		logger: l, node: o.node, events: events, metrics: m, added: wake.New(),
 		state: state, problems: kube.NewProblemReporter(l, events, state),
 		layer2Statuses: kube.NewServiceL2Statuses(l, c, o.Namespace, o.PodName, o.node, g.hasSpeaker),
 		bgpStatuses:    kube.NewServiceBGPStatuses(l, c, o.Namespace, o.PodName, o.node),
@@ -68,11 +83,44 @@ func (r *reporter) reportNodeProblems(reason lb.Reason, messages []string) {
 	r.problems.ReportNode(reason, problems)
 }
 
-// reportedAll lets the writers delete the status objects that this speaker has not set. Such objects are left over from
-// an earlier speaker on this node.
-func (r *reporter) reportedAll() {
-	r.layer2Statuses.Decided()
-	r.bgpStatuses.Decided()
+// add queues the result of a round. Reporting 10,000 Services takes a second or more, and the next round must not wait for that.
+func (r *reporter) add(result roundResult) {
+	r.mu.Lock()
+	r.pending = append(r.pending, result)
+	r.mu.Unlock()
+	r.added.Notify()
+}
+
+// Start reports the results of the rounds in their order, until ctx ends.
+func (r *reporter) Start(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-r.added:
+			r.reportPending()
+		}
+	}
+}
+
+func (r *reporter) reportPending() {
+	r.mu.Lock()
+	results := r.pending
+	r.pending = nil
+	r.mu.Unlock()
+	for _, result := range results {
+		for _, c := range result.verdicts {
+			r.report(*c)
+		}
+		// Moves are reported last, because client-go drops events when there are too many at once. The other events matter more.
+		for _, move := range result.moves {
+			move.report(r.events, r.node)
+		}
+		if result.complete { // the writers may now delete the objects that an earlier speaker has left on this node
+			r.layer2Statuses.Decided()
+			r.bgpStatuses.Decided()
+		}
+	}
 }
 
 // report reports the new verdicts about a Service.

@@ -16,7 +16,7 @@ import (
 )
 
 // speaker decides what this node announces. In each round, [inputs] and [services] read what changed, [decisions] decides, [applier] passes the
-// result to layer 2 and BGP, and [reporter] reports it. Their state belongs to the goroutine of Start, which never waits for the API server, the
+// result to layer 2 and BGP, and [reporter] reports it in the background. The goroutine of Start never waits for the API server, the
 // network or the kernel.
 type speaker struct {
 	logger    logger
@@ -144,17 +144,10 @@ func (s *speaker) round(ctx context.Context) error {
 	ended := s.decisions.moves.Update(s.decisions.planner, s.decisions.ownerships(services, verdicts), time.Now())
 	s.beginMeasurements(verdicts, ended, changed.since)
 	s.applier.apply(s.decisions, verdicts, changed.all || len(ended) > 0, changed.all)
-	for _, c := range verdicts {
-		s.reporter.report(*c)
-	}
-	// Moves are reported last, because client-go drops events when there are too many at once. The other events matter more.
-	for _, c := range verdicts {
-		s.reportMove(*c, changed.since)
-	}
+	s.reporter.add(roundResult{verdicts, s.moves(verdicts, changed.since), changed.all})
 	if changed.all {
 		s.inputs.table.requested.Notify()
 		s.checkInPlace()
-		s.reporter.reportedAll()
 	}
 	return nil
 }

@@ -130,6 +130,7 @@ func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 	if err := s.round(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	s.reporter.reportPending()
 }
 
 // reasons returns the reasons of the layer 2 verdicts, by Service name.
