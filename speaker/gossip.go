@@ -65,12 +65,12 @@ func isReplaced(pods client.Reader, o options) func() (bool, error) {
 // replacedTimeout bounds how long the API server may delay the shutdown of the speaker.
 const replacedTimeout = 300 * time.Millisecond
 
-// Start takes part in gossip until ctx ends.
-func (g gossip) Start(ctx context.Context) error {
+// Start takes part in gossip until ctx ends. The pinger checks the nodes that other speakers suspect.
+func (g gossip) Start(ctx context.Context, pinger members.Pinger) error {
 	if g.members == nil {
 		return nil
 	}
-	return g.members.Start(ctx)
+	return g.members.Start(ctx, pinger)
 }
 
 // alive returns all speakers that are alive, including this speaker.
@@ -287,13 +287,6 @@ func (g gossip) reportInterruption(n neighbors.Node) {
 func (g gossip) reportOwnInterruption(network netip.Prefix) {
 	if alive := g.alive(); len(alive) == 1 {
 		g.members.ReportInterruption(alive[0].Name, network)
-	}
-}
-
-// handleChecks lets a Watcher check the nodes that other speakers suspect.
-func (g gossip) handleChecks(w *neighbors.Watcher) {
-	if g.members != nil {
-		g.members.SetPinger(w)
 	}
 }
 

@@ -47,13 +47,11 @@ type connectivity struct {
 }
 
 func newInputs(l logger, o options, cache client.Reader, secrets *kube.Secrets, links *nodeLinks, g gossip, c *changes, d *durations) *inputs {
-	in := &inputs{
+	return &inputs{
 		logger: l, options: o, cache: cache, secrets: secrets, links: links, gossip: g, changes: c, durations: d,
 		neighbors: neighbors.New(l, g.watcherConfig(o.watchInterval)), drain: drain{time: o.drainTime},
 		connectivity: connectivity{table: newNeighborTable(l, g, links.announcer)},
 	}
-	g.handleChecks(in.neighbors)
-	return in
 }
 
 // configuration holds the valid part of the objects that users created, and the problems of the invalid objects.

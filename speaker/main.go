@@ -126,8 +126,9 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 	herald.RegisterBGP(metrics.Registry, sessions.metrics)
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
 	key := &gossipKey{logger: l, options: o, members: gossip.members, api: mgr.GetAPIReader()}
+	join := manager.RunnableFunc(func(ctx context.Context) error { return gossip.Start(ctx, inputs.neighbors) })
 	for _, part := range []manager.Runnable{
-		events, secrets, links, gossip, key, inputs.neighbors, inputs.table, newProxyCheck(l, gossip), sessions, states, contests,
+		events, secrets, links, join, key, inputs.neighbors, inputs.table, newProxyCheck(l, gossip), sessions, states, contests,
 		ring, reporter, reporter.state, reporter.layer2Statuses, reporter.bgpStatuses, speaker.services.rules, speaker.nodeCheck, speaker,
 	} {
 		if err := mgr.Add(part); err != nil {

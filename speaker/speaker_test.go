@@ -194,7 +194,7 @@ func TestOtherSpeakersLeaveAddressesToThisNodeOnceItAnswers(t *testing.T) {
 			t.Fatal(err)
 		}
 		running.Go(func() {
-			if err := m.Start(ctx); err != nil {
+			if err := m.Start(ctx, nil); err != nil {
 				t.Error(err)
 			}
 		})
@@ -491,7 +491,7 @@ func TestWithoutGossipEveryNodeCountsAsHavingASpeaker(t *testing.T) {
 	if speakers, _ := g.speakers(nil, nil, nil); speakers != nil || !g.hasSpeaker("node-b") || !g.ready() || g.changed() != nil {
 		t.Errorf("speakers %v, ready %t", speakers, g.ready())
 	}
-	if err := g.Start(t.Context()); err != nil {
+	if err := g.Start(t.Context(), nil); err != nil {
 		t.Errorf("Start: %s", err)
 	}
 }

@@ -163,12 +163,9 @@ func (g guard) hangs(other Member) (silent time.Duration) {
 
 // nodeAnswers reports whether the node of a member answers pings on the link that it uses for gossip.
 func (d *delegate) nodeAnswers(other Member) bool {
-	d.ring.mu.Lock()
-	pinger := d.pinger
-	d.ring.mu.Unlock()
 	own := slices.IndexFunc(other.Networks, func(n lb.Network) bool { return n.Addr.Addr() == other.Addr.Addr() })
-	return pinger != nil && own >= 0 && slices.ContainsFunc(other.Networks, func(n lb.Network) bool {
-		return n.Link == other.Networks[own].Link && pinger.Answers(n.Addr.Addr())
+	return d.pinger != nil && own >= 0 && slices.ContainsFunc(other.Networks, func(n lb.Network) bool {
+		return n.Link == other.Networks[own].Link && d.pinger.Answers(n.Addr.Addr())
 	})
 }
 

@@ -42,7 +42,7 @@ func runProcess() {
 	if err != nil {
 		panic(err)
 	}
-	go func() { panic(m.Start(context.Background())) }() // Start returns only after an error
+	go func() { panic(m.Start(context.Background(), nil)) }() // Start returns only after an error
 	go func() {
 		for m.SetNetworks(own); ; time.Sleep(10 * time.Millisecond) {
 			if m.SetInPlace(own); m.Replaced() {
@@ -60,8 +60,7 @@ func TestASpeakerThatHangsIsNoticedBeforeGossipKnows(t *testing.T) {
 	for node := 1; node < hanging.nodes; node++ {
 		m := hanging.member(t, hanging.config(node))
 		m.config.ProbeInterval = 10 * patience
-		m.SetPinger(fakePinger{})
-		run(t, m)
+		runWith(t, m, fakePinger{})
 		m.SetNetworks(hanging.network(node))
 		waitNetworks(t, m, hanging.network(node))
 		m.SetInPlace(hanging.network(node))

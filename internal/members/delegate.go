@@ -19,7 +19,7 @@ type delegate struct {
 	crashed func(member string, silent time.Duration)
 	// send queues a message.
 	send func(outgoing)
-	// pinger is nil until [Members.SetPinger] is called. The lock of the ring guards it.
+	// pinger is the argument of [Members.Start]. It may be nil.
 	pinger Pinger
 }
 
@@ -87,20 +87,17 @@ func (d *delegate) NotifyMsg(text []byte) {
 	if json.Unmarshal(text, &received) != nil {
 		return
 	}
-	d.ring.mu.Lock()
-	pinger := d.pinger
-	d.ring.mu.Unlock()
 	switch {
 	case received.Leaving != "":
 		d.ring.recordLeave(received.Leaving, received.Returns)
 	case received.Crashed != "":
 		d.crashed(received.Crashed, received.Silent)
-	case pinger == nil:
+	case d.pinger == nil:
 	case received.Check.IsValid():
-		pinger.Check(received.Check, func() { d.send(outgoing{message{Works: received.Check}, received.From}) })
+		d.pinger.Check(received.Check, func() { d.send(outgoing{message{Works: received.Check}, received.From}) })
 	case received.Works.IsValid():
-		pinger.Refute(received.Works)
-	case received.Interrupted.IsValid() && pinger.Interrupted(received.Interrupted):
+		d.pinger.Refute(received.Works)
+	case received.Interrupted.IsValid() && d.pinger.Interrupted(received.Interrupted):
 		d.self.interrupted(received.Interrupted)
 	}
 }

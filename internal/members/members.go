@@ -88,8 +88,9 @@ func (m *Members) Addr() netip.Addr {
 const leaveTimeout = time.Second
 
 // Start joins the ring, and leaves it when ctx ends. When Start returns, the others know that this
-// member has left.
-func (m *Members) Start(ctx context.Context) error {
+// member has left. If pinger is nil, this member checks no nodes for the others.
+func (m *Members) Start(ctx context.Context, pinger Pinger) error {
+	m.delegate.pinger = pinger
 	err := m.transport.open()
 	if err != nil {
 		return fmt.Errorf("listen for memberlist on %s port %d: %w", m.config.BindAddr, m.config.BindPort, err)

@@ -70,10 +70,13 @@ func (l *lan) member(t *testing.T, cfg Config) *Members {
 }
 
 // run starts a member, and returns a function that stops it.
-func run(t *testing.T, m *Members) func() {
+func run(t *testing.T, m *Members) func() { return runWith(t, m, nil) }
+
+// runWith is like run for a member that pings nodes.
+func runWith(t *testing.T, m *Members, p Pinger) func() {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- m.Start(ctx) }()
+	go func() { ended <- m.Start(ctx, p) }()
 	stop := func() {
 		cancel()
 		if err, ok := <-ended; ok && err != nil {
@@ -267,7 +270,7 @@ func TestStartReportsWhereItCannotListen(t *testing.T) {
 	}
 	defer other.Close()
 	m := l.member(t, l.config(1))
-	if err := m.Start(t.Context()); err == nil || !strings.Contains(err.Error(), l.addr(1)+" port 27946") {
+	if err := m.Start(t.Context(), nil); err == nil || !strings.Contains(err.Error(), l.addr(1)+" port 27946") {
 		t.Errorf("got error %v", err)
 	}
 }

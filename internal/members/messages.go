@@ -47,13 +47,6 @@ type Pinger interface {
 	Answers(node netip.Addr) bool
 }
 
-// SetPinger sets the Pinger that pings the other nodes.
-func (m *Members) SetPinger(p Pinger) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.delegate.pinger = p
-}
-
 // Suspect asks all other members to check a node.
 func (m *Members) Suspect(node netip.Addr) {
 	m.outbox.add(outgoing{message: message{Check: node, From: m.config.Name}})

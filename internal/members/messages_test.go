@@ -45,13 +45,11 @@ func (p fakePinger) Interrupted(n netip.Prefix) bool {
 func TestTheSuspicionOfANodeThatAnswersAnotherOneIsRefuted(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 60, nodes: 3}
-	m1, _ := l.start(t, l.config(1))
-	m2, _ := l.start(t, l.config(2))
-	m3, _ := l.start(t, l.config(3))
+	m1, m2, m3 := l.member(t, l.config(1)), l.member(t, l.config(2)), l.member(t, l.config(3))
 	suspect, pinger, third := netip.MustParseAddr("192.168.10.9"), fakePinger{refuted: make(chan netip.Addr, 100)}, fakePinger{refuted: make(chan netip.Addr, 100)}
-	m1.SetPinger(pinger)
-	m2.SetPinger(fakePinger{})
-	m3.SetPinger(third)
+	runWith(t, m1, pinger)
+	runWith(t, m2, fakePinger{})
+	runWith(t, m3, third)
 	repeat(t, "the other members check the node, and node 1 learns the result", func() { m1.Suspect(suspect) }, func() bool { return len(pinger.refuted) > 0 })
 	if len(third.refuted) > 0 {
 		t.Error("a member learns the result although it did not suspect the node")
@@ -67,13 +65,12 @@ func TestAMemberThatDidNotAnswerJoinsItsNetworkAgain(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 61, nodes: 2}
 	m1, _ := l.serve(t, 1)
-	m2, _ := l.start(t, l.config(2))
+	m2, interrupted, told := l.member(t, l.config(2)), atomic.Bool{}, make(chan netip.Prefix, 100)
+	runWith(t, m2, fakePinger{asked: told, interrupted: &interrupted})
 	waitJoined(t, m2)
 	m2.SetInPlace(lan4)
 	waitUsable(t, m1, 2, true)
 	waitUsable(t, m2, 1, true) // a member that is alone does not wait
-	interrupted, told := atomic.Bool{}, make(chan netip.Prefix, 100)
-	m2.SetPinger(fakePinger{asked: told, interrupted: &interrupted})
 	repeat(t, "the member gets the report", func() { m1.ReportInterruption("node-2", lan4[0].Addr.Masked()) }, func() bool { return len(told) > 0 })
 	if !m2.Alive()[1].Usable {
 		t.Error("the member left the network although it always reached the others")
@@ -120,7 +117,7 @@ func TestOthersWaitForASpeakerThatDoesNotKnowWhetherItReturns(t *testing.T) {
 		m := l.member(t, cfg)
 		m.update(Member{Name: "node-2", Addr: netip.AddrPortFrom(netip.MustParseAddr(l.addr(2)), testPort), Usable: true, Networks: l.network(2)})
 		if pings {
-			m.SetPinger(fakePinger{})
+			m.delegate.pinger = fakePinger{}
 		}
 		if got := m.mayReturn(); got != pings {
 			t.Errorf("pings work: %t; the others wait: %t", pings, got)

@@ -54,7 +54,7 @@ func TestAFailedDiscoveryIsRepeated(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- m2.Start(ctx) }()
+	go func() { ended <- m2.Start(ctx, nil) }()
 	defer func() { cancel(); <-ended }()
 	wait(t, m1, "node-1", "node-2")
 }
@@ -74,7 +74,7 @@ func TestKnownSpeakersAreLookedForWhileTheAPIServerIsAway(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- m.Start(ctx) }()
+	go func() { ended <- m.Start(ctx, nil) }()
 	defer func() { cancel(); <-ended }()
 	for range 2 {
 		other := l.plain(t, 2, hashedKey) // this member does not search

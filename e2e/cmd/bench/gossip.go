@@ -130,6 +130,8 @@ func (s simulation) run() error {
 	defer stop()
 	speakers := func(context.Context) ([]string, error) { return s.Speakers, nil }
 	var all []*members.Members
+	// Only the last simulated member gets a watcher. The others would watch only each other.
+	var watcher *neighbors.Watcher
 	var running sync.WaitGroup
 	start := func(run func(context.Context) error) {
 		running.Go(func() {
@@ -147,7 +149,15 @@ func (s simulation) run() error {
 		}
 		m.SetNetworks(networkOf(a))
 		all = append(all, m)
-		start(m.Start)
+		var pinger members.Pinger
+		if i == len(s.Members)-1 {
+			watcher = neighbors.New(log.NewNopLogger(), neighbors.Config{
+				Interval: 50 * time.Millisecond, Heard: m.LastHeard, Suspect: m.Suspect, Refute: m.Refute, Returned: func(neighbors.Node) {},
+				Reconnected: func(netip.Prefix) {},
+			})
+			pinger = watcher
+		}
+		start(func(ctx context.Context) error { return m.Start(ctx, pinger) })
 	}
 	for i, m := range all {
 		for len(m.Alive()) < len(s.Speakers)+len(all) && ctx.Err() == nil {
@@ -155,7 +165,8 @@ func (s simulation) run() error {
 		}
 		m.SetInPlace(networkOf(s.Members[i]))
 	}
-	start(s.watcher(all[len(all)-1]).Start)
+	watcher.Set(s.neighbors())
+	start(watcher.Start)
 	fmt.Println("complete")
 	running.Wait()
 	return nil
@@ -165,19 +176,12 @@ func networkOf(a netip.Addr) []lb.Network {
 	return []lb.Network{{Link: "eth0", Addr: netip.PrefixFrom(a, 24)}}
 }
 
-// watcher returns the watcher of the last simulated member, which watches the first speaker. The other simulated members would watch only
-// each other, so they get no watcher.
-func (s simulation) watcher(m *members.Members) *neighbors.Watcher {
-	w := neighbors.New(log.NewNopLogger(), neighbors.Config{
-		Interval: 50 * time.Millisecond, Heard: m.LastHeard, Suspect: m.Suspect, Refute: m.Refute, Returned: func(neighbors.Node) {},
-		Reconnected: func(netip.Prefix) {},
-	})
-	m.SetPinger(w)
+// neighbors returns the nodes of the speakers. The last simulated member watches the first of them.
+func (s simulation) neighbors() []neighbors.Node {
 	var nodes []neighbors.Node
 	for i, text := range s.Speakers {
 		a := netip.MustParseAddr(text)
 		nodes = append(nodes, neighbors.Node{Network: networkOf(a)[0].Addr.Masked(), Addr: a, Watched: i == 0})
 	}
-	w.Set(nodes)
-	return w
+	return nodes
 }
