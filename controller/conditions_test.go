@@ -169,7 +169,10 @@ func TestThePlannerStaysTheSameUntilSomethingChanges(t *testing.T) {
 func TestEachIPFamilyNeedsASession(t *testing.T) {
 	up, down := v1beta1.BGPSessionStateStatus{BGPStatus: "Established"}, v1beta1.BGPSessionStateStatus{BGPStatus: "Active", Reason: "noRoute"}
 	s := snapshotWith(map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor4"}: up, {"node-a", "tor6"}: down})
-	s.config.Peers = []lb.Peer{{Name: "tor4", Address: netip.MustParseAddr("192.0.2.1")}, {Name: "tor6", Address: netip.MustParseAddr("2001:db8::1")}}
+	s.config.Peers = []lb.Peer{
+		{Name: "tor4", Remote: lb.Remote{Address: netip.MustParseAddr("192.0.2.1")}},
+		{Name: "tor6", Remote: lb.Remote{Address: netip.MustParseAddr("2001:db8::1")}},
+	}
 	addresses := []netip.Addr{netip.MustParseAddr("198.51.100.1"), netip.MustParseAddr("2001:db8:1::1")}
 	got := s.announcedBy([]kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor4", "tor6"}}}, addresses)
 	want := kube.Condition{

@@ -17,7 +17,7 @@ func TestAWeightThatChangesTooEarlyIsDecidedAgain(t *testing.T) {
 		d := newDecisions(c.addServiceLater, nothingMissing)
 		d.setView(plan.View{Node: "node-a", Nodes: []lb.Node{{Name: "node-a"}}, Config: lb.Config{
 			Pools: []lb.Pool{{Name: "blue", Ranges: []lb.Range{{First: netip.MustParseAddr("192.0.2.0"), Last: netip.MustParseAddr("192.0.2.255")}}}},
-			Peers: []lb.Peer{{Name: "tor", Nodes: nodes, Address: netip.MustParseAddr("198.51.100.1")}},
+			Peers: []lb.Peer{{Name: "tor", Nodes: nodes, Remote: lb.Remote{Address: netip.MustParseAddr("198.51.100.1")}}},
 			BGPAdvertisements: []lb.BGPAdvertisement{{
 				Pools: []lb.PoolName{"blue"}, Nodes: nodes, AggregationLength: 32, AggregationLengthV6: 128, WeightedByEndpoints: true,
 			}},
@@ -110,7 +110,10 @@ func BenchmarkDecideAllOf10000Services(b *testing.B) {
 	nodes := []lb.NodeName{"node-a"}
 	config := lb.Config{
 		Pools: []lb.Pool{{Name: "blue", Ranges: []lb.Range{{First: netip.MustParseAddr("10.0.0.0"), Last: netip.MustParseAddr("10.0.255.255")}}}},
-		Peers: []lb.Peer{{Name: "a", Nodes: nodes, Address: netip.MustParseAddr("198.51.100.1")}, {Name: "b", Nodes: nodes, Address: netip.MustParseAddr("198.51.100.2")}},
+		Peers: []lb.Peer{
+			{Name: "a", Nodes: nodes, Remote: lb.Remote{Address: netip.MustParseAddr("198.51.100.1")}},
+			{Name: "b", Nodes: nodes, Remote: lb.Remote{Address: netip.MustParseAddr("198.51.100.2")}},
+		},
 	}
 	d := newDecisions(nil, nothingMissing)
 	b.ReportAllocs()

@@ -32,7 +32,7 @@ func (s *sessions) setProblems(o config.Objects, problems []lb.Problem) {
 func unopened(peer *v1beta2.BGPPeer, problem string) lb.SessionState {
 	address, _ := netip.ParseAddr(peer.Spec.PeerAddress) // the address may be the problem
 	return lb.SessionState{
-		Peer: lb.PeerName(peer.Name), Address: address, Interface: peer.Spec.Interface, VRF: peer.Spec.VRF,
+		Peer: lb.PeerName(peer.Name), Remote: lb.Remote{Address: address, Interface: peer.Spec.Interface, VRF: peer.Spec.VRF},
 		Status: lb.Idle, DownReason: lb.ConfigurationError, LastError: problem, Problem: problem,
 	}
 }

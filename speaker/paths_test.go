@@ -85,7 +85,7 @@ func TestBFDSessionOfAPeer(t *testing.T) {
 		"an unnumbered peer without a known router":    {peer("silent", func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "eth1" }), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := newPaths(&fakeBGP{}).set(sessionsWith(tc.peer), []lb.SessionState{{Peer: "unnumbered", Address: learned}, {Peer: "silent"}}, links)
+			got := newPaths(&fakeBGP{}).set(sessionsWith(tc.peer), []lb.SessionState{{Peer: "unnumbered", Remote: lb.Remote{Address: learned}}, {Peer: "silent"}}, links)
 			var want []lb.BFDSession
 			if tc.want != nil {
 				tc.want.Profile = *tc.peer.BFD

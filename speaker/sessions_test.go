@@ -76,7 +76,9 @@ func (w *fakeBFD) Changed() <-chan struct{}          { return nil }
 
 // peer is a router at 10.0.0.1 with a BFD profile.
 func peer(name lb.PeerName, change func(*lb.Peer)) lb.Peer {
-	p := lb.Peer{Name: name, Address: netip.MustParseAddr("10.0.0.1"), MyASN: 64512, ASN: 64513, BFD: &lb.BFDProfile{Name: "fast"}}
+	p := lb.Peer{
+		Name: name, Remote: lb.Remote{Address: netip.MustParseAddr("10.0.0.1")}, ASNumbers: lb.ASNumbers{MyASN: 64512, ASN: 64513}, BFD: &lb.BFDProfile{Name: "fast"},
+	}
 	change(&p)
 	return p
 }
@@ -162,32 +164,32 @@ func TestEventsAboutSessions(t *testing.T) {
 		want  string
 	}{
 		{
-			lb.SessionState{Address: addr, Status: lb.Active, DownReason: lb.WrongASN, LastError: "the router's ASN is 64514, not 64513"},
+			lb.SessionState{Remote: lb.Remote{Address: addr}, Status: lb.Active, DownReason: lb.WrongASN, LastError: "the router's ASN is 64514, not 64513"},
 			`Warning wrongASN session of node "node-a" with 10.0.0.1 is down: the router's ASN is 64514, not 64513`,
 		},
-		{lb.SessionState{Address: addr, Status: lb.Established}, `Normal sessionEstablished session of node "node-a" with 10.0.0.1 is established`},
+		{lb.SessionState{Remote: lb.Remote{Address: addr}, Status: lb.Established}, `Normal sessionEstablished session of node "node-a" with 10.0.0.1 is established`},
 		{
-			lb.SessionState{Address: addr, Status: lb.Idle, Since: lost, DownReason: lb.HoldTimerExpired, LastError: "the router sent nothing for 9s"},
+			lb.SessionState{Remote: lb.Remote{Address: addr}, Status: lb.Idle, Since: lost, DownReason: lb.HoldTimerExpired, LastError: "the router sent nothing for 9s"},
 			`Warning holdTimerExpired session of node "node-a" with 10.0.0.1 went down: the router sent nothing for 9s`,
 		},
 		{
-			lb.SessionState{Address: addr, Status: lb.Active, Since: lost.Add(time.Second), DownReason: lb.NoAnswer, LastError: "timeout"},
+			lb.SessionState{Remote: lb.Remote{Address: addr}, Status: lb.Active, Since: lost.Add(time.Second), DownReason: lb.NoAnswer, LastError: "timeout"},
 			`Warning noAnswer session of node "node-a" with 10.0.0.1 is down: timeout`,
 		},
 		{
-			lb.SessionState{Address: addr, Status: lb.Established, Since: lost.Add(12345 * time.Millisecond)},
+			lb.SessionState{Remote: lb.Remote{Address: addr}, Status: lb.Established, Since: lost.Add(12345 * time.Millisecond)},
 			`Normal sessionEstablished session of node "node-a" with 10.0.0.1 is established again after 12.345s: holdTimerExpired`,
 		},
 		{
-			lb.SessionState{Interface: "eth1", Status: lb.Idle, DownReason: lb.NoRouterLearned, LastError: "no router"},
+			lb.SessionState{Remote: lb.Remote{Interface: "eth1"}, Status: lb.Idle, DownReason: lb.NoRouterLearned, LastError: "no router"},
 			`Warning noRouterLearned session of node "node-a" with eth1 went down: no router`,
 		},
 		{
-			lb.SessionState{Interface: "eth1", Status: lb.Idle, DownReason: lb.NoRouterLearned, LastError: "no router", BFD: &lb.BFDState{Problem: "port 3784 is taken"}},
+			lb.SessionState{Remote: lb.Remote{Interface: "eth1"}, Status: lb.Idle, DownReason: lb.NoRouterLearned, LastError: "no router", BFD: &lb.BFDState{Problem: "port 3784 is taken"}},
 			`Warning bfdProblem BFD session of node "node-a" with eth1 has a problem: port 3784 is taken`,
 		},
 		{
-			lb.SessionState{Interface: "eth1", Status: lb.Idle, DownReason: lb.NoRouterLearned, LastError: "no router", ListenProblem: "port 179 is taken"},
+			lb.SessionState{Remote: lb.Remote{Interface: "eth1"}, Status: lb.Idle, DownReason: lb.NoRouterLearned, LastError: "no router", ListenProblem: "port 179 is taken"},
 			`Warning listenProblem node "node-a" cannot accept connections from eth1: port 179 is taken`,
 		},
 	} {
@@ -297,8 +299,8 @@ func TestBGPMetricsNameTheRouter(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{})
 	s.applier.sessions.set(sessionsWith(peer("spine", func(p *lb.Peer) { p.Interface = "eth1" })), nil)
 	s.bgp.states = []lb.SessionState{
-		{Peer: "tor", Address: netip.MustParseAddr("fd00::1"), Port: 179, VRF: "red", Status: lb.Established, Advertised: 2, Messages: lb.SessionMessages{UpdatesSent: 3}},
-		{Peer: "spine", Port: 179, Status: lb.Active, Pending: 2},
+		{Peer: "tor", Remote: lb.Remote{Address: netip.MustParseAddr("fd00::1"), Port: 179, VRF: "red"}, Status: lb.Established, Advertised: 2, Messages: lb.SessionMessages{UpdatesSent: 3}},
+		{Peer: "spine", Remote: lb.Remote{Port: 179}, Status: lb.Active, Pending: 2},
 	}
 	want := []metrics.Session{{Peer: "fd00::1:179", VRF: "red", Up: true, Announced: 2, UpdatesSent: 3}, {Peer: "eth1:179", Pending: 2}}
 	if diff := gocmp.Diff(want, s.applier.sessions.metrics()); diff != "" {

@@ -30,7 +30,8 @@ func establishWithHerald(b *testing.B, routers []netip.AddrPort) func() uint64 {
 	var sessions []lb.Session
 	for i, r := range routers {
 		sessions = append(sessions, lb.Session{Peer: lb.Peer{
-			Name: lb.PeerName(fmt.Sprint(i)), MyASN: speakerASN, ASN: routerASN, Address: r.Addr(), Port: r.Port(), HoldTime: 90 * time.Second,
+			Name: lb.PeerName(fmt.Sprint(i)), ASNumbers: lb.ASNumbers{MyASN: speakerASN, ASN: routerASN},
+			Remote: lb.Remote{Address: r.Addr(), Port: r.Port()}, Timers: lb.Timers{HoldTime: 90 * time.Second},
 		}})
 	}
 	s := startSpeaker(b, sessions...)

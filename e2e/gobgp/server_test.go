@@ -81,7 +81,8 @@ func freePort(t testing.TB, address string) uint16 {
 // peer returns the speaker's configuration for a session with the router.
 func (r *testRouter) peer(name lb.PeerName) lb.Peer {
 	return lb.Peer{
-		Name: name, MyASN: speakerASN, ASN: r.asn, Address: r.address.Addr(), Port: r.address.Port(), HoldTime: 90 * time.Second,
+		Name: name, ASNumbers: lb.ASNumbers{MyASN: speakerASN, ASN: r.asn},
+		Remote: lb.Remote{Address: r.address.Addr(), Port: r.address.Port()}, Timers: lb.Timers{HoldTime: 90 * time.Second},
 		SourceAddress: netip.MustParseAddr("127.0.0.1"), RouterID: netip.MustParseAddr("192.0.2.99"),
 	}
 }

@@ -230,7 +230,10 @@ func newSession(t *testing.T, l *lab.Lab, r target, c capability, g *group, numb
 	v4[3] = byte(100 + number)
 	s := &session{
 		capability: c, router: r, speaker: g, source: netip.AddrFrom4(v4),
-		peer: lb.Peer{Name: lb.PeerName(c.name), MyASN: nodeASN, ASN: routerASN, Address: remote.V4, Port: 179, HoldTime: 90 * time.Second},
+		peer: lb.Peer{
+			Name: lb.PeerName(c.name), ASNumbers: lb.ASNumbers{MyASN: nodeASN, ASN: routerASN},
+			Remote: lb.Remote{Address: remote.V4, Port: 179}, Timers: lb.Timers{HoldTime: 90 * time.Second},
+		},
 	}
 	length := 24
 	if c.overIPv6 {

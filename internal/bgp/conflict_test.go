@@ -100,7 +100,7 @@ func TestFindConflict(t *testing.T) {
 	if from := find(lb.Peer{}); from != netip.MustParseAddr("127.0.0.1") {
 		t.Errorf("with a connection: found a conflict from %s", from)
 	}
-	if from := find(lb.Peer{VRF: "lo"}); from.IsValid() {
+	if from := find(lb.Peer{Remote: lb.Remote{VRF: "lo"}}); from.IsValid() {
 		t.Errorf("with a connection that is not bound to the device: found a conflict from %s", from)
 	}
 	conn.Close()

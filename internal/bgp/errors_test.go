@@ -14,7 +14,7 @@ import (
 
 func TestDialErrorSuggestsMultiHop(t *testing.T) {
 	lan := interfaceAddresses{name: "lan0", index: 2, running: true, prefixes: prefixes("192.0.2.1/24", "fe80::1/64")}
-	external := lb.Peer{MyASN: 64500, ASN: 64512}
+	external := lb.Peer{ASNumbers: lb.ASNumbers{MyASN: 64500, ASN: 64512}}
 	multiHop := external
 	multiHop.MultiHop = true
 	const hint = "the BGPPeer needs ebgpMultiHop"
@@ -30,7 +30,7 @@ func TestDialErrorSuggestsMultiHop(t *testing.T) {
 		{"the route to the router has no gateway", "203.0.113.2", external, os.ErrDeadlineExceeded, false},
 		{"peer with ebgpMultiHop", "198.51.100.1", multiHop, os.ErrDeadlineExceeded, false},
 		{"refused connection", "198.51.100.1", external, syscall.ECONNREFUSED, false},
-		{"internal router", "198.51.100.1", lb.Peer{MyASN: 64500, ASN: 64500}, os.ErrDeadlineExceeded, false},
+		{"internal router", "198.51.100.1", lb.Peer{ASNumbers: lb.ASNumbers{MyASN: 64500, ASN: 64500}}, os.ErrDeadlineExceeded, false},
 	} {
 		s := speakerOn(lan)
 		s.kernel.dial = func(context.Context, lb.Peer, netip.AddrPort) (net.Conn, error) { return nil, c.err }

@@ -44,8 +44,9 @@ func startFakeRouter(t testing.TB, address string, serve func(net.Conn)) netip.A
 // peerAt returns the speaker's configuration for a fake router.
 func peerAt(name lb.PeerName, router netip.AddrPort) lb.Peer {
 	return lb.Peer{
-		Name: name, MyASN: 64500, ASN: 64512, Address: router.Addr(), Port: router.Port(), HoldTime: 90 * time.Second,
-		RouterID: netip.MustParseAddr("192.0.2.99"), ConnectTime: time.Second,
+		Name: name, ASNumbers: lb.ASNumbers{MyASN: 64500, ASN: 64512},
+		Remote: lb.Remote{Address: router.Addr(), Port: router.Port()}, Timers: lb.Timers{HoldTime: 90 * time.Second, ConnectTime: time.Second},
+		RouterID: netip.MustParseAddr("192.0.2.99"),
 	}
 }
 

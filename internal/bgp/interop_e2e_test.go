@@ -16,7 +16,10 @@ import (
 
 // routerPeer returns the speaker's configuration for the router in routerNamespace.
 func routerPeer(address string) lb.Peer {
-	return lb.Peer{Name: "tor", MyASN: 64500, ASN: 64512, Address: netip.MustParseAddr(address), Port: 179, HoldTime: 90 * time.Second}
+	return lb.Peer{
+		Name: "tor", ASNumbers: lb.ASNumbers{MyASN: 64500, ASN: 64512},
+		Remote: lb.Remote{Address: netip.MustParseAddr(address), Port: 179}, Timers: lb.Timers{HoldTime: 90 * time.Second},
+	}
 }
 
 var (

@@ -185,7 +185,7 @@ func TestLossOfALink(t *testing.T) {
 	other := interfaceAddresses{name: "lan1", index: 3, running: true, prefixes: prefixes("192.0.2.9/24")}
 	down, second := lan, lan
 	down.running, second.index = false, 4
-	external := lb.Peer{MyASN: 64500, ASN: 64512, Address: netip.MustParseAddr("192.0.2.2")}
+	external := lb.Peer{ASNumbers: lb.ASNumbers{MyASN: 64500, ASN: 64512}, Remote: lb.Remote{Address: netip.MustParseAddr("192.0.2.2")}}
 	with := func(change func(*lb.Peer)) lb.Peer {
 		p := external
 		change(&p)
@@ -246,7 +246,7 @@ func TestKernelReportsLinkChanges(t *testing.T) {
 func TestReasonOfASessionWithoutLink(t *testing.T) {
 	s := speakerOn(interfaceAddresses{name: "lan0", prefixes: prefixes("192.0.2.1/24")})
 	s.kernel.dial = func(context.Context, lb.Peer, netip.AddrPort) (net.Conn, error) { return nil, syscall.ETIMEDOUT }
-	session := newSession(s, lb.Session{Peer: lb.Peer{MyASN: 64500, ASN: 64512, Address: netip.MustParseAddr("192.0.2.2")}})
+	session := newSession(s, lb.Session{Peer: lb.Peer{ASNumbers: lb.ASNumbers{MyASN: 64500, ASN: 64512}, Remote: lb.Remote{Address: netip.MustParseAddr("192.0.2.2")}}})
 	if err := newConnector(session).connect(); err.reason != lb.NoRoute || !strings.Contains(err.text, "lan0") {
 		t.Errorf("%s %q", err.reason, err.text)
 	}

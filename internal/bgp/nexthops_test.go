@@ -30,7 +30,7 @@ func TestNextHops(t *testing.T) {
 		{"unnumbered, with extended next hop", "fe80::1%lan0", "lan0", true, "fe80::1%lan0", "fe80::1%lan0"},
 		{"unnumbered, without extended next hop", "fe80::1%lan0", "lan0", false, "192.0.2.1", "fe80::1%lan0"},
 	} {
-		hops := findNextHops(interfaces, lb.Peer{Interface: c.unnumbered}, netip.MustParseAddr(c.local), c.extendedNextHop)
+		hops := findNextHops(interfaces, lb.Peer{Remote: lb.Remote{Interface: c.unnumbered}}, netip.MustParseAddr(c.local), c.extendedNextHop)
 		if hops.ipv4.String() != c.ipv4 || hops.ipv6.String() != c.ipv6 {
 			t.Errorf("%s: %s and %s, want %s and %s", c.name, hops.ipv4, hops.ipv6, c.ipv4, c.ipv6)
 		}
@@ -52,7 +52,7 @@ func TestRoutersInTheSameNetworkReceiveTheLinkLocalNextHop(t *testing.T) {
 		{"router several hops away", "2001:db8::1", "2001:db8:3::9", "[2001:db8::1]"},
 		{"connection over IPv4", "192.0.2.1", "192.0.2.9", "[2001:db8::1]"},
 	} {
-		hops := findNextHops(interfaces, lb.Peer{Address: netip.MustParseAddr(c.router)}, netip.MustParseAddr(c.local), false)
+		hops := findNextHops(interfaces, lb.Peer{Remote: lb.Remote{Address: netip.MustParseAddr(c.router)}}, netip.MustParseAddr(c.local), false)
 		e := encoder{negotiated: negotiated{fourOctetASN: true, families: bothFamilies}, nextHops: hops}
 		for m, err := range e.updates(nil, []lb.Route{route("2001:db8:51::1/128", lb.Attributes{})}) {
 			if err != nil {

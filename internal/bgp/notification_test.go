@@ -56,7 +56,7 @@ func TestOnlyARouterThatKeepsRoutesAfterNotificationsGetsAHardReset(t *testing.T
 	} {
 		node := openParams{asn: 64500, families: routerOpen.families, gracefulRestart: true, restartNotification: c.node}
 		router := routerOpenWith(func(o *openParams) { o.gracefulRestart, o.restartNotification = true, c.router })
-		both, err := node.negotiate(encodeOpen(router)[headerLength:], lb.Peer{ASN: router.asn})
+		both, err := node.negotiate(encodeOpen(router)[headerLength:], lb.Peer{ASNumbers: lb.ASNumbers{ASN: router.asn}})
 		if err != nil {
 			t.Fatal(err)
 		}

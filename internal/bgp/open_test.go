@@ -21,7 +21,7 @@ func TestNegotiate(t *testing.T) {
 		asn: 64500, routerID: netip.MustParseAddr("192.0.2.99"), holdTime: 90 * time.Second, families: bothFamilies,
 		extendedNextHop: true, gracefulRestart: true, restarting: true,
 	}
-	peer := lb.Peer{MyASN: 64500, DynamicASN: lb.ExternalASN}
+	peer := lb.Peer{ASNumbers: lb.ASNumbers{MyASN: 64500, DynamicASN: lb.ExternalASN}}
 	ipv4 := []bgp.Family{bgp.RF_IPv4_UC}
 	for _, c := range []struct {
 		name   string
@@ -113,7 +113,7 @@ func TestTheOPENHasTheOptionsOfGracefulRestart(t *testing.T) {
 
 func TestUnsupportedCapabilityNotificationListsTheCapability(t *testing.T) {
 	speaker := openParams{asn: 64500, routerID: netip.MustParseAddr("192.0.2.99"), families: []bgp.Family{bgp.RF_IPv6_UC}}
-	_, err := speaker.negotiate(encodeOpen(routerOpen)[headerLength:], lb.Peer{ASN: 64512})
+	_, err := speaker.negotiate(encodeOpen(routerOpen)[headerLength:], lb.Peer{ASNumbers: lb.ASNumbers{ASN: 64512}})
 	if want := []byte{1, 4, 0, 2, 0, 1}; err == nil || !bytes.Equal(err.notify.data, want) {
 		t.Errorf("negotiation with a router without IPv6 fails with %+v, want the data %v", err, want)
 	}
@@ -128,7 +128,7 @@ func FuzzOpen(f *testing.F) {
 		if len(b) < 10 {
 			return // the transport refuses such short messages
 		}
-		got, err := speaker.negotiate(b, lb.Peer{MyASN: 64500, DynamicASN: lb.ExternalASN})
+		got, err := speaker.negotiate(b, lb.Peer{ASNumbers: lb.ASNumbers{MyASN: 64500, DynamicASN: lb.ExternalASN}})
 		if err != nil {
 			return
 		}

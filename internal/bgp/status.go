@@ -34,7 +34,7 @@ type status struct {
 func newStatus(logger log.Logger, changed wake.Signal, desired lb.Session) *status {
 	p, routes := desired.Peer, len(desired.Routes)
 	s := &status{logger: log.With(logger, "peer", p.Name), changed: changed, routes: routes, state: lb.SessionState{
-		Peer: p.Name, Address: p.Address, Interface: p.Interface, Port: p.Port, VRF: p.VRF,
+		Peer: p.Name, Remote: p.Remote,
 		Status: lb.Idle, Since: time.Now(), DownReason: lb.Connecting, Pending: routes,
 	}}
 	if s.pathDown = initialPathError(p); s.pathDown != nil {

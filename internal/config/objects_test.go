@@ -88,7 +88,10 @@ func passwordIn(secret string) func(*v1beta2.BGPPeer) {
 
 // compiled returns the lb.Peer that Parse makes of the default BGPPeer, after applying the changes.
 func compiled(name, address string, changes ...func(*lb.Peer)) lb.Peer {
-	p := lb.Peer{Name: lb.PeerName(name), MyASN: 64512, ASN: 64513, Port: 179, HoldTime: 90 * time.Second, RestartTime: 120 * time.Second}
+	p := lb.Peer{
+		Name: lb.PeerName(name), ASNumbers: lb.ASNumbers{MyASN: 64512, ASN: 64513},
+		Remote: lb.Remote{Port: 179}, Timers: lb.Timers{HoldTime: 90 * time.Second}, Restart: lb.Restart{RestartTime: 120 * time.Second},
+	}
 	if address != "" {
 		p.Address = netip.MustParseAddr(address)
 	}

@@ -72,20 +72,15 @@ func routerOf(p lb.Peer) string {
 func parsePeer(r *objectReport, raw v1beta2.BGPPeer, refs references) lb.Peer {
 	s := raw.Spec
 	p := lb.Peer{
-		Name:            lb.PeerName(raw.Name),
-		MyASN:           s.MyASN,
-		LocalASN:        s.LocalASN,
-		ASN:             s.PeerASN,
-		DynamicASN:      lb.DynamicASN(s.DynamicASN),
-		Interface:       s.Interface,
-		Port:            cmp.Or(s.PeerPort, defaultPort),
-		Passive:         s.Passive,
-		VRF:             s.VRF,
-		BFDStrict:       s.BFDStrict,
-		GracefulRestart: s.EnableGracefulRestart,
-		MultiHop:        s.EBGPMultiHop,
-		TTLSecurity:     s.TTLSecurity,
-		DualStack:       s.DualStackAddressFamily,
+		Name:        lb.PeerName(raw.Name),
+		ASNumbers:   lb.ASNumbers{MyASN: s.MyASN, LocalASN: s.LocalASN, ASN: s.PeerASN, DynamicASN: lb.DynamicASN(s.DynamicASN)},
+		Remote:      lb.Remote{Interface: s.Interface, Port: cmp.Or(s.PeerPort, defaultPort), VRF: s.VRF},
+		Passive:     s.Passive,
+		BFDStrict:   s.BFDStrict,
+		Restart:     lb.Restart{GracefulRestart: s.EnableGracefulRestart},
+		MultiHop:    s.EBGPMultiHop,
+		TTLSecurity: s.TTLSecurity,
+		DualStack:   s.DualStackAddressFamily,
 	}
 	checkASNs(r, s)
 	parseAddresses(r, s, &p)

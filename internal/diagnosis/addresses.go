@@ -129,7 +129,7 @@ func carries(peers []v1beta2.BGPPeer, peer string, a netip.Addr) bool {
 	}
 	spec := peers[i].Spec
 	router, err := netip.ParseAddr(spec.PeerAddress)
-	return err != nil || lb.Peer{Address: router, Interface: spec.Interface, DualStack: spec.DualStackAddressFamily}.CarriesFamily(a)
+	return err != nil || lb.Peer{Remote: lb.Remote{Address: router, Interface: spec.Interface}, DualStack: spec.DualStackAddressFamily}.CarriesFamily(a)
 }
 
 // downSessions holds the BGP sessions that speakers report as not established, each with the reason.

@@ -111,10 +111,10 @@ func TestABGPSessionStateShowsTheSession(t *testing.T) {
 		start(s.Start)
 		since := time.Now()
 		tor := lb.SessionState{
-			Peer: "tor", Address: netip.MustParseAddr("fd00::1"), VRF: "red", Status: lb.Active, Since: since,
+			Peer: "tor", Remote: lb.Remote{Address: netip.MustParseAddr("fd00::1"), VRF: "red"}, Status: lb.Active, Since: since,
 			DownReason: lb.ConnectionRefused, LastError: "connection refused",
 		}
-		unnumbered := lb.SessionState{Peer: "spine", Address: netip.MustParseAddr("fe80::1%eth1"), Interface: "eth1", Status: lb.Established, Advertised: 7, BFD: &lb.BFDState{
+		unnumbered := lb.SessionState{Peer: "spine", Remote: lb.Remote{Address: netip.MustParseAddr("fe80::1%eth1"), Interface: "eth1"}, Status: lb.Established, Advertised: 7, BFD: &lb.BFDState{
 			Status: lb.BFDUp, Diagnostic: "Control Detection Time Expired", RemoteDiagnostic: "No Diagnostic",
 			TransmitInterval: 100 * time.Millisecond, DetectionTime: 300 * time.Millisecond,
 		}}
@@ -168,7 +168,7 @@ func TestTheLabelOfAPeerIsValidForAnyAddress(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		s := kube.NewBGPSessionStates(log.NewNopLogger(), c.manager("node-a"), "metallb-system", "speaker-x", "node-a")
 		start(s.Start)
-		s.Report([]lb.SessionState{{Peer: "tor", Address: netip.MustParseAddr("::1")}})
+		s.Report([]lb.SessionState{{Peer: "tor", Remote: lb.Remote{Address: netip.MustParseAddr("::1")}}})
 		if got := c.sessionStates(t)["tor"].Labels["metallb.io/peer"]; got != "1" {
 			t.Errorf("label %q, want the part of ::1 that is valid in a label", got)
 		}

@@ -25,7 +25,7 @@ var statusReporters = map[string]struct {
 		s := kube.NewBGPSessionStates(log.NewNopLogger(), c.manager("node-a"), "metallb-system", "speaker-x", "node-a")
 		start(s.Start)
 		return func(n int) {
-			s.Report([]lb.SessionState{{Peer: "tor", Address: netip.MustParseAddr("192.0.2.1"), Status: lb.Established, Advertised: n}})
+			s.Report([]lb.SessionState{{Peer: "tor", Remote: lb.Remote{Address: netip.MustParseAddr("192.0.2.1")}, Status: lb.Established, Advertised: n}})
 		}
 	}},
 	"ServiceL2Status": {&v1beta1.ServiceL2Status{}, func(c *statusCluster, start func(func(context.Context) error)) func(int) {

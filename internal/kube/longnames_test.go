@@ -57,7 +57,7 @@ func TestStatusObjectsOfLongNames(t *testing.T) {
 				state.Report(nil)
 				layer2.Announced(key, nil)
 				bgp.Advertised(key, []lb.PeerName{peer})
-				sessions.Report([]lb.SessionState{{Peer: peer, Interface: strings.Repeat("e", 15), VRF: strings.Repeat("v", 15)}})
+				sessions.Report([]lb.SessionState{{Peer: peer, Remote: lb.Remote{Interface: strings.Repeat("e", 15), VRF: strings.Repeat("v", 15)}}})
 				layer2.Decided()
 				bgp.Decided()
 				for _, part := range []func(context.Context) error{state.Start, layer2.Start, bgp.Start, sessions.Start} {

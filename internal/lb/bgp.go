@@ -17,34 +17,14 @@ type Peer struct {
 	// Nodes lists the nodes that have a session with the router, sorted.
 	Nodes []NodeName
 
-	// MyASN is the AS number of the nodes.
-	MyASN uint32
-	// If LocalASN is not 0, the nodes use it instead of MyASN with this router, including in AS paths.
-	LocalASN uint32
-	// ASN is the AS number of the router. If it is 0, DynamicASN applies.
-	ASN uint32
-	// DynamicASN selects the accepted AS numbers of the router: "internal" accepts the AS number of the nodes, and
-	// "external" accepts any other number.
-	DynamicASN DynamicASN
-
-	// Address is the address of the router. It is invalid for an unnumbered session.
-	Address netip.Addr
-	// Interface is the link of an unnumbered session, on which the node learns the router's link-local address.
-	Interface string
-	Port      uint16
+	ASNumbers
+	Remote
 	// Passive lets the router open the connection. The node connects only if the router does not.
 	Passive bool
 	// SourceAddress is the source of the connection. If it is invalid, the kernel chooses one.
 	SourceAddress netip.Addr
-	// VRF is the VRF device to which the socket is bound, or empty.
-	VRF string
 
-	// HoldTime is the proposed hold time: 0 for none, or at least 3 s, in whole seconds (RFC 4271, section 4.2).
-	HoldTime time.Duration
-	// KeepaliveTime is at most HoldTime. 0 means a third of the negotiated hold time.
-	KeepaliveTime time.Duration
-	// ConnectTime is the pause between connection attempts: 1 s to 65535 s. With 0, the pause grows (backoff).
-	ConnectTime time.Duration
+	Timers
 	// RouterID is the BGP identifier. If it is invalid, the node chooses one.
 	RouterID netip.Addr
 
@@ -54,17 +34,57 @@ type Peer struct {
 	BFD *BFDProfile
 	// BFDStrict keeps the BGP session down until the BFD session is up.
 	BFDStrict bool
-	// GracefulRestart makes the router keep the routes during a restart, for RestartTime at most (RFC 4724).
-	GracefulRestart bool
-	RestartTime     time.Duration
-	// RestartNotification extends GracefulRestart to sessions that end with a NOTIFICATION (RFC 8538).
-	RestartNotification bool
+	Restart
 	// MultiHop allows an external router to be more than one hop away.
 	MultiHop bool
 	// TTLSecurity accepts only packets from a router one hop away (RFC 5082).
 	TTLSecurity bool
 	// DualStack exchanges IPv4 and IPv6 routes, whichever family the session uses.
 	DualStack bool
+}
+
+// Remote says how a node reaches a router.
+type Remote struct {
+	// Address is the address of the router. For an unnumbered session, it is invalid in a Peer. In a SessionState, it is
+	// invalid until the node has learned it.
+	Address netip.Addr
+	// Interface is the link of an unnumbered session, on which the node learns the router's link-local address.
+	Interface string
+	Port      uint16
+	// VRF is the VRF device to which the socket is bound, or empty.
+	VRF string
+}
+
+// ASNumbers are the AS numbers of both ends of a session.
+type ASNumbers struct {
+	// MyASN is the AS number of the nodes.
+	MyASN uint32
+	// If LocalASN is not 0, the nodes use it instead of MyASN with this router, including in AS paths.
+	LocalASN uint32
+	// ASN is the AS number of the router. If it is 0, DynamicASN applies.
+	ASN uint32
+	// DynamicASN selects the accepted AS numbers of the router: "internal" accepts the AS number of the nodes, and
+	// "external" accepts any other number.
+	DynamicASN DynamicASN
+}
+
+// Timers are the timers of a session.
+type Timers struct {
+	// HoldTime is the proposed hold time: 0 for none, or at least 3 s, in whole seconds (RFC 4271, section 4.2).
+	HoldTime time.Duration
+	// KeepaliveTime is at most HoldTime. 0 means a third of the negotiated hold time.
+	KeepaliveTime time.Duration
+	// ConnectTime is the pause between connection attempts: 1 s to 65535 s. With 0, the pause grows (backoff).
+	ConnectTime time.Duration
+}
+
+// Restart holds the settings for graceful restart.
+type Restart struct {
+	// GracefulRestart makes the router keep the routes during a restart, for RestartTime at most (RFC 4724).
+	GracefulRestart bool
+	RestartTime     time.Duration
+	// RestartNotification extends GracefulRestart to sessions that end with a NOTIFICATION (RFC 8538).
+	RestartNotification bool
 }
 
 // EffectiveASN returns the AS number that the node uses with this router.
@@ -228,13 +248,8 @@ func (s Session) Equal(o Session) bool {
 // SessionState describes a session of this node at one moment.
 type SessionState struct {
 	Peer PeerName
-	// Address is the address of the router. In an unnumbered session it is invalid until the node has learned it.
-	Address netip.Addr
-	// Interface is the link of an unnumbered session, or empty.
-	Interface string
-	Port      uint16
-	VRF       string
-	Status    SessionStatus
+	Remote
+	Status SessionStatus
 	// Since is the time at which the session entered Status.
 	Since time.Time
 	// DownReason says why the session is not established. It is empty otherwise.

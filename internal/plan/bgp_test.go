@@ -19,8 +19,8 @@ func newBGPCluster() *cluster {
 	c := newCluster()
 	c.view.Node = "node-a"
 	c.view.Config.Peers = []lb.Peer{
-		{Name: "spine", Nodes: abc, Address: netip.MustParseAddr("fd00::1")},
-		{Name: "tor", Nodes: abc, Address: netip.MustParseAddr("192.0.2.1")},
+		{Name: "spine", Nodes: abc, Remote: lb.Remote{Address: netip.MustParseAddr("fd00::1")}},
+		{Name: "tor", Nodes: abc, Remote: lb.Remote{Address: netip.MustParseAddr("192.0.2.1")}},
 	}
 	c.advertiseRoutes(lb.BGPAdvertisement{})
 	return c
