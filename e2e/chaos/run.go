@@ -87,7 +87,8 @@ func (r *runner) run(ctx context.Context) (err error) {
 		}
 		if r.report.violations() >= maxViolations {
 			r.log.infof("stopping: too many violations")
-			break
+			r.report.duration = time.Since(start)
+			return nil // the final checks would wait in vain for a stable cluster
 		}
 	}
 	r.report.duration = time.Since(start)
