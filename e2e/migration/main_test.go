@@ -63,6 +63,9 @@ func enter(_ context.Context, l *lab.Lab) error {
 	return nil
 }
 
+// firstLANAddress is the last byte of the first Service address on the LAN. Each node owns at least one of the four addresses that begin here.
+const firstLANAddress = 207
+
 // setUp starts the router, and creates Services with the addresses that MetalLB's controller has assigned.
 func setUp(ctx context.Context, l *lab.Lab) error {
 	nodes := router.Neighbour{ASN: 64512, DualStack: true, Password: "open-sesame", BFD: &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 30}}
@@ -73,7 +76,7 @@ func setUp(ctx context.Context, l *lab.Lab) error {
 		return err
 	}
 	for n := range 4 {
-		status := fmt.Sprintf(`{"status": {"loadBalancer": {"ingress": [{"ip": "192.168.10.%d"}]}}}`, 201+n)
+		status := fmt.Sprintf(`{"status": {"loadBalancer": {"ingress": [{"ip": "192.168.10.%d"}]}}}`, firstLANAddress+n)
 		if err := patchAsMetalLB(ctx, l, "service/"+lanService(n), "--subresource=status", "--type=merge", "--patch", status); err != nil {
 			return err
 		}
