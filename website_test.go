@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 )
 
-// codeBlock matches a code block in Markdown, indented or not. The groups are its indentation, language and text.
+// codeBlock matches a block of YAML or shell code in Markdown, indented or not. The groups are its indentation, language and text.
 var codeBlock = regexp.MustCompile("(?ms)^( *)```(yaml|sh)\n(.*?)^ *```$")
 
 // testedBy matches the parameter "tested" of a page.

@@ -11,7 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The controller writes status.lastValid after every edit. With thousands of Services, a second round for all of them would delay the next change.
+// After every edit, the controller also writes status.lastValid. If the speaker then decided about thousands of Services again, it would
+// react late to the next change.
 func TestAStoredVersionCausesDecisionsOnlyIfItChangesTheConfiguration(t *testing.T) {
 	for name, tc := range map[string]struct {
 		addresses    string

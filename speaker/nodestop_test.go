@@ -39,7 +39,7 @@ func TestStopOfTheNode(t *testing.T) {
 		step.change()
 		got := n.hasBegun()
 		for deadline := time.Now().Add(time.Minute); got != step.want && time.Now().Before(deadline); got = n.hasBegun() {
-			time.Sleep(time.Millisecond) // on a busy machine, the kernel may refuse a connection only after the timeout
+			time.Sleep(time.Millisecond) // on a busy machine, the dial can time out before the kernel refuses it, so try again
 		}
 		if got != step.want {
 			t.Errorf("%s: %t, want %t", step.name, got, step.want)

@@ -54,7 +54,7 @@ func planCommand(a *app) *cobra.Command {
 	command.Flags().StringVarP(&files.Kustomize, "kustomize", "k", "", "directory with a kustomization")
 	command.Flags().BoolVarP(&files.Recursive, "recursive", "R", false, "also read the subdirectories")
 	command.MarkFlagsOneRequired("filename", "kustomize")
-	command.Flags().BoolVar(&deletes, "delete", false, "predict the deletion of these objects")
+	command.Flags().BoolVar(&deletes, "delete", false, "predict the effect of deleting these objects")
 	return command
 }
 

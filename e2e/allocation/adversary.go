@@ -31,7 +31,7 @@ type Adversary struct {
 // allocatedFrom is the annotation that names the pool of a Service.
 const allocatedFrom = "metallb.io/ip-allocated-from-pool"
 
-// Adversaries returns an adversary for each field that the controller writes. The adversaries need four Services in the namespace "default",
+// Adversaries returns adversaries for fields that the controller writes. The adversaries need four Services in the namespace "default",
 // and two pools.
 func (e *Environment) Adversaries(services [4]string, pools [2]string) []Adversary {
 	service := e.Dynamic.Resource(schema.GroupVersionResource{Version: "v1", Resource: "services"}).Namespace("default")

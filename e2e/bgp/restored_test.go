@@ -5,6 +5,7 @@ package bgp
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -21,7 +22,7 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// ownObject is an object that Herald creates once and must restore.
+// ownObject is an object that Herald creates itself, and must restore if someone deletes or changes it.
 type ownObject struct {
 	resource schema.GroupVersionResource
 	labels   string // selects the object if name is empty
@@ -42,7 +43,7 @@ func statusObject(plural, labels, name, change, want string, field ...string) ow
 	}
 }
 
-// The test deletes, changes and replaces each object that Herald creates once, and deletes the pods that own these objects. Herald restores the
+// The test deletes, changes and replaces each of Herald's own objects, and then deletes the pods that own them. Herald restores the
 // objects, and the router keeps all routes.
 func TestObjectsOfHeraldAreRestored(t *testing.T) {
 	ctx := testContext(t)
@@ -158,7 +159,7 @@ func (o *ownObject) awaitRestored(ctx context.Context) error {
 		}
 		value, exists, err := unstructured.NestedFieldNoCopy(object.Object, o.field...)
 		if err != nil || !exists {
-			return fmt.Errorf("%s has no %s (%w)", object.GetName(), strings.Join(o.field, "."), err)
+			return errors.Join(fmt.Errorf("%s has no %s", object.GetName(), strings.Join(o.field, ".")), err)
 		}
 		now, err := json.Marshal(value)
 		if err == nil && !strings.HasPrefix(string(now), o.want) {

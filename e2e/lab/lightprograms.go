@@ -12,7 +12,7 @@ import (
 func (l *Lab) programsDir() string { return filepath.Join(l.dir(), "programs") }
 
 // writePrograms copies the programs for light nodes into a directory that the nodes mount, and writes a list of images and
-// their programs. The image web is always in the list. Its program also replaces the image nginx, which the documentation uses.
+// their programs. The list always has the images "web" and "nginx", which run the same program. The documentation uses "nginx".
 func (l *Lab) writePrograms(programs map[string]string) error {
 	if err := os.MkdirAll(l.programsDir(), 0o755); err != nil {
 		return err

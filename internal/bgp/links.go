@@ -126,7 +126,7 @@ func (s *Speaker) checkPaths(before map[*session]path) map[*session]path {
 	return now
 }
 
-// pathChanged makes the session connect immediately over the new path to the router. An established session sends a KEEPALIVE instead, to
+// pathChanged handles a new path to the router. A session that is down connects immediately. An established session sends a KEEPALIVE to
 // check that it still reaches the same router.
 func (s *session) pathChanged(now path) {
 	if s.status.snapshot().Status == lb.Established {
@@ -180,7 +180,7 @@ func downLink(links []interfaceAddresses) string {
 	return links[0].name
 }
 
-// lost returns an error if the links of the connection are down. It returns nil for a multihop session, which may find another path.
+// lost returns an error if the links of the connection are down. It returns nil if the session may use several hops: it may find another path.
 func (a attempt) lost(p lb.Peer, interfaces []interfaceAddresses) *sessionError {
 	stillRuns := func(before interfaceAddresses) bool {
 		return slices.ContainsFunc(interfaces, func(now interfaceAddresses) bool { return now.index == before.index && now.running })

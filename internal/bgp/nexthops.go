@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nextHops holds this node's next hop for each address family. An address is invalid if its family has no next hop. With extended next hop
+// nextHops holds this node's next hop for each address family. If a family has none, its field is the zero Addr. With extended next hop
 // encoding (RFC 8950), the IPv4 next hop may be an IPv6 address. A router in the same IPv6 network also receives this node's link-local address
 // (RFC 2545, section 3).
 type nextHops struct{ ipv4, ipv6, linkLocal netip.Addr }

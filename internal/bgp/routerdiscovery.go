@@ -104,8 +104,8 @@ func (d *routerDiscovery) add(router netip.Addr) bool {
 	return true
 }
 
-// acknowledge clears the signal d.updated, unless a second router is known. The second router may have replaced the first, and dialing
-// the first could waste seconds. So the signal stays set, and aborts that attempt.
+// acknowledge clears the signal d.updated, unless a second router is known. In that case the signal stays set, so that the session
+// stops dialing the first router, which may have been replaced.
 func (d *routerDiscovery) acknowledge() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -217,8 +217,8 @@ func (o Objects) isForOtherNodes(nodes []lb.NodeName) bool {
 	return o.Node != "" && !slices.Contains(nodes, o.Node)
 }
 
-// reportForOtherNodes returns the report for an object that selects only other nodes, or nil if the object need not be parsed. Such objects matter
-// only while an object leaves this node. Only the problems of a leaving object are reported.
+// reportForOtherNodes returns the report for an object that selects only other nodes, or nil if the object need not be parsed. Objects
+// for other nodes are parsed only if some object is leaving this node, because it may conflict with them. Only its problems are reported.
 func (o Objects) reportForOtherNodes(r *objectReport) *objectReport {
 	switch {
 	case len(o.history.leaving) == 0:

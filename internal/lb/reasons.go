@@ -107,7 +107,7 @@ var sessionReasons = ReasonGroup{
 		{NoRoute, "The node has no route to the router.", "Check peerAddress and the routes of the node."},
 		{NoAnswer, "The router does not answer.", "Check peerAddress, firewalls, and whether the router expects a TCP MD5 password."},
 		{PasswordSuspected, "The router does not answer, probably because it expects another TCP MD5 password.", "Set the same password on the BGPPeer and on the router."},
-		{WrongASN, "The node and the router expect different AS numbers from each other.", "Correct myASN and peerASN, or the configuration of the router."},
+		{WrongASN, "The AS number of the node or of the router is not the one that the other side expects.", "Correct myASN and peerASN, or the configuration of the router."},
 		{HoldTimerExpired, "The router sent nothing for the hold time, or it stopped reading the speaker's messages.", "Check the router and the path to it."},
 		{BFDSessionDown, "The BFD session with the router went down, or is not up yet.", "Check the path to the router, and that the router runs BFD for this node."},
 		{BFDProblem, "The node cannot run the BFD session.", "Read the message: usually another program uses the BFD port."},

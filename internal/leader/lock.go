@@ -12,7 +12,7 @@ import (
 )
 
 // errNewTerm means that a renewal failed because another replica has been the leader since the last renewal.
-var errNewTerm = errors.New("another replica has held the Lease since the last renewal")
+var errNewTerm = errors.New("another replica took the Lease after this replica last renewed it")
 
 // lock wraps the Lease that client-go's elector takes and renews. Each successful write opens the fence. A lock is used for
 // one attempt to lead.

@@ -48,7 +48,7 @@ var variables = table{
 	{"`METALLB_DEPLOYMENT`", "name of the controller's Deployment"},
 	{"`GOGC`", "how much the heap may grow between two garbage collections, in percent; default: 25 for the speaker, 50 for the controller"},
 	{"`KUBECONFIG`", "kubeconfig file, to run outside of a cluster"},
-	{"`METALLB_BGP_TYPE`, `METALLB_BGP_DEBOUNCE_TIMEOUT`, `FRRK8S_NAMESPACE`, `FRR_LOGGING_LEVEL`, `FRR_CONFIG_FILE`, `FRR_RELOADER_PID_FILE`", "settings of MetalLB's FRR modes, which have no effect"},
+	{"`METALLB_BGP_TYPE`, `METALLB_BGP_DEBOUNCE_TIMEOUT`, `FRRK8S_NAMESPACE`, `FRR_LOGGING_LEVEL`, `FRR_CONFIG_FILE`, `FRR_RELOADER_PID_FILE`", "settings for MetalLB's FRR modes; they have no effect in Herald"},
 }
 
 // chartValues returns the chart's values.yaml, whose comments explain the values.

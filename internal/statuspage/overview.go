@@ -163,7 +163,7 @@ func (d *document) sessions(all diagnosis.Sessions) {
 			d.add("</td><td>%v</td><td>%v</td><td>%v</td></tr>\n", s.BFD, s.Routes, s.LastError)
 		}
 	})
-	d.more(len(sessions), " are not shown.")
+	d.more(len(sessions), " not shown.")
 }
 
 // more adds a note with the number of rows that a table omits.
@@ -211,13 +211,13 @@ func (d *document) moves(all diagnosis.Moves, now time.Time) {
 	}
 	d.timeline(all, now)
 	if len(all.Moves) > 0 {
-		d.table("Moves", []string{"Time", "Service", "From", "To", "Nobody answered for", "Reason"}, func() {
+		d.table("Moves", []string{"Time", "Service", "From", "To", "Outage", "Reason"}, func() {
 			for _, m := range all.Moves[:min(maxRows, len(all.Moves))] {
 				d.add(`<tr><td><time>%v</time></td><td><a href="why?service=%v">%v</a></td><td>%v</td><td>%v</td><td>%v</td><td>%v</td></tr>`+"\n",
 					m.Time.Format("15:04:05"), url.QueryEscape(m.Service), m.Service, m.From, m.To, describeOutage(m.Outage, "not measured"), m.Reason)
 			}
 		})
-		d.more(len(all.Moves), " are not shown.")
+		d.more(len(all.Moves), " not shown.")
 	}
 	if len(all.Sessions) > 0 {
 		d.table("BGP sessions that went down", []string{"Time", "Peer", "Node", "Session was down for", "Reason"}, func() {
@@ -226,7 +226,7 @@ func (d *document) moves(all diagnosis.Moves, now time.Time) {
 					s.Time.Format("15:04:05"), s.Peer, s.Node, describeOutage(s.Outage, "still down"), s.Reason)
 			}
 		})
-		d.more(len(all.Sessions), " are not shown.")
+		d.more(len(all.Sessions), " not shown.")
 	}
 }
 
