@@ -18,8 +18,8 @@ const (
 	minDenials = 3
 	// retry is the pause between two requests while access is neither granted nor denied yet.
 	retry = time.Second
-	// recheck is the pause between two requests after access was denied.
-	recheck = time.Minute
+	// longestPause limits the pause between two requests after access was denied.
+	longestPause = time.Minute
 )
 
 // Denied reports whether a request failed because RBAC forbids it or because the cluster does not serve the kind.
@@ -28,10 +28,10 @@ func Denied(err error) bool {
 }
 
 // Await repeats the request until it succeeds, and then returns true. Await returns false if ctx ends first. If access is denied, Await calls
-// the callback denied once, and then retries every minute. NotFound also counts as a denial, because a list request returns NotFound if the
-// cluster does not serve the kind.
+// the callback denied once. It then doubles the pause between requests up to a minute, so that it soon notices the end of a short denial.
+// NotFound also counts as a denial, because a list request returns NotFound if the cluster does not serve the kind.
 func Await(ctx context.Context, request func(context.Context) error, denied func()) bool {
-	for count := 0; ctx.Err() == nil; {
+	for count, pause := 0, retry; ctx.Err() == nil; {
 		err := request(ctx)
 		switch {
 		case err == nil:
@@ -43,9 +43,8 @@ func Await(ctx context.Context, request func(context.Context) error, denied func
 		case count < minDenials:
 			count = 0 // an API server that does not answer has not denied anything
 		}
-		pause := retry
-		if count >= minDenials {
-			pause = recheck
+		if count > minDenials {
+			pause = min(2*pause, longestPause)
 		}
 		wake.Pause(ctx, pause)
 	}

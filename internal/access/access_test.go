@@ -3,6 +3,7 @@ package access_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,7 +32,8 @@ func TestAwait(t *testing.T) {
 	}{
 		"granted":                            {[]error{nil}, 0, true, 0},
 		"the role is applied after the pod":  {[]error{forbidden, forbidden, nil}, 2 * time.Second, true, 0},
-		"granted after minutes":              {[]error{forbidden, forbidden, forbidden, forbidden, nil}, 3 * time.Minute, true, 1},
+		"granted soon after the denial":      {[]error{forbidden, forbidden, forbidden, forbidden, nil}, 5 * time.Second, true, 1},
+		"granted after minutes":              {append(slices.Repeat([]error{forbidden}, 12), nil), 5*time.Minute + 5*time.Second, true, 1},
 		"never granted":                      {[]error{forbidden}, time.Hour, false, 1},
 		"the cluster does not know the kind": {[]error{noSuchKind}, time.Hour, false, 1},
 		"the kind was removed":               {[]error{notFound}, time.Hour, false, 1},
@@ -56,4 +58,16 @@ func TestAwait(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAwaitSendsOneRequestPerMinuteDuringALongDenial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		requests := 0
+		access.Await(ctx, func(context.Context) error { requests++; return forbidden }, func() {})
+		if requests < 60 || requests > 70 {
+			t.Errorf("%d requests in an hour, want 60 to 70", requests)
+		}
+	})
 }

@@ -272,7 +272,7 @@ func TestAReplicaLeadsWithoutALeaseUntilLeasesArePermitted(t *testing.T) {
 		c.wantHistory("2.0s only leads")
 		r.connection.forbidden.Store(false)
 		time.Sleep(time.Minute)
-		c.wantHistory("2.0s only leads", "1262.1s only has stopped", "1262.1s only leads")
+		c.wantHistory("2.0s only leads", "1265.1s only has stopped", "1265.1s only leads")
 		end(stop)
 	})
 }
