@@ -204,7 +204,7 @@ func TestAMoveIsReportedOnce(t *testing.T) {
 				c := &change{key: key("web"), service: web, before: verdicts{layer2: tc.before}, now: verdicts{layer2: now}}
 				s.reporter.add(roundResult{moves: s.moves([]*change{c}, time.Now())})
 			}
-			s.reporter.reportPending()
+			s.reporter.reportPending(t.Context())
 			if diff := gocmp.Diff(tc.want, movesIn(s.events)); diff != "" {
 				t.Errorf("moves (-want +got):\n%s", diff)
 			}

@@ -98,18 +98,22 @@ func (r *reporter) Start(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-r.added:
-			r.reportPending()
+			r.reportPending(ctx)
 		}
 	}
 }
 
-func (r *reporter) reportPending() {
+// reportPending stops early if ctx ends, so that it does not delay the shutdown.
+func (r *reporter) reportPending(ctx context.Context) {
 	r.mu.Lock()
 	results := r.pending
 	r.pending = nil
 	r.mu.Unlock()
 	for _, result := range results {
 		for _, c := range result.verdicts {
+			if ctx.Err() != nil {
+				return
+			}
 			r.report(*c)
 		}
 		// Moves are reported last, because client-go drops events when there are too many at once. The other events matter more.

@@ -130,7 +130,7 @@ func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 	if err := s.round(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	s.reporter.reportPending()
+	s.reporter.reportPending(t.Context())
 }
 
 // reasons returns the reasons of the layer 2 verdicts, by Service name.
