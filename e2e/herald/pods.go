@@ -113,19 +113,37 @@ func PID(ctx context.Context, l *lab.Lab, p *corev1.Pod) (string, error) {
 	return "", fmt.Errorf("find the process of pod %s: container %s is not running", p.Name, id)
 }
 
-// lightPID returns the process ID on a light node, which has no container runtime. It searches for the environment variable
-// METALLB_POD_NAME. Child processes inherit the variable but have a higher PID.
+// lightPID returns the process ID on a light node, which has no container runtime. It searches for processes that have the pod's name
+// in the environment variable METALLB_POD_NAME.
 func lightPID(ctx context.Context, l *lab.Lab, p *corev1.Pod) (string, error) {
-	script := "grep --files-with-matches --no-messages METALLB_POD_NAME=" + p.Name + " /proc/[0-9]*/environ | sort --field-separator=/ --key=3 --numeric-sort"
-	files, err := l.Exec(ctx, lab.Host(p.Spec.NodeName), "sh", "-c", script)
-	if err == nil && files == "" {
+	script := "for file in $(grep --files-with-matches --no-messages METALLB_POD_NAME=" + p.Name + " /proc/[0-9]*/environ); do " +
+		"cat ${file%environ}stat 2>/dev/null; done; true"
+	stats, err := l.Exec(ctx, lab.Host(p.Spec.NodeName), "sh", "-c", script)
+	pid := topProcess(stats)
+	if err == nil && pid == "" {
 		err = errors.New("not running")
 	}
 	if err != nil {
 		return "", fmt.Errorf("find the process of pod %s: %w", p.Name, err)
 	}
-	first, _, _ := strings.Cut(files, "\n")
-	return strings.Split(first, "/")[2], nil
+	return pid, nil
+}
+
+// topProcess takes one line of /proc/PID/stat for each process, and returns the PID of a process whose parent is not among them. That is not always
+// the lowest PID, because PIDs wrap around.
+func topProcess(stats string) string {
+	parents := map[string]string{}
+	for line := range strings.Lines(stats) {
+		if fields := strings.Fields(line); len(fields) > 3 {
+			parents[fields[0]] = fields[3]
+		}
+	}
+	for pid, parent := range parents {
+		if parents[parent] == "" {
+			return pid
+		}
+	}
+	return ""
 }
 
 // ReadProcFile reads a file below /proc/PID of a pod's first container.
@@ -137,9 +155,9 @@ func ReadProcFile(ctx context.Context, l *lab.Lab, p *corev1.Pod, name string) (
 	return l.Exec(ctx, lab.Host(p.Spec.NodeName), "cat", "/proc/"+pid+"/"+name)
 }
 
-// Drain cordons a node and evicts its pods that have the given label. Tests drain a node before they disconnect it, because Kubernetes
+// Drain cordons a node and evicts the pods with the given label from it. Tests drain a node before they disconnect it, because Kubernetes
 // needs about 50 seconds to notice dead pods. Connections to these pods would fail for that time, whatever Herald does. A cordoned node
-// gives up its layer 2 addresses: call Uncordon when the pods run again.
+// gives up its layer 2 addresses: call Uncordon when the pods run on other nodes.
 func Drain(ctx context.Context, l *lab.Lab, node lab.Host, label string) error {
 	drain := l.Kubectl(ctx, "drain", string(node), "--pod-selector", label)
 	if output, err := drain.CombinedOutput(); err != nil {
