@@ -27,9 +27,9 @@ BIN := build/bin
 
 # Duration of each fuzz target.
 FUZZTIME ?= 30s
-# Packages without goroutines, as imports_test.go checks. The race detector would only slow down their many random test cases.
+# Packages without goroutines (imports_test.go checks this). The race detector would find nothing, and would slow down their many random test cases.
 PURE := ./internal/config ./internal/diagnosis ./internal/election ./internal/ipam ./internal/lb ./internal/plan
-# Packages of e2e whose tests require that no connection fails. Each of them runs alone.
+# Packages of e2e whose tests allow no failed connection. A busy machine can make connections fail, so each of these packages runs alone.
 ALONE := ./chaos/ ./layer2/ ./migration/ ./networks/ ./packaging/ ./suite/
 # $(call e2e-packages,MODULE,DIRS) lists the packages with tests that require root and network namespaces. test-unit runs all others.
 e2e-packages = $(addprefix ./,$(sort $(dir $(shell cd $(1) && grep -rlx '//go:build e2e' --include='*_test.go' $(2) 2>/dev/null))))
@@ -62,7 +62,7 @@ binaries:
 image: image-archives ## Write OCI archives into build/images; also build docker or podman images if one is running
 	tools/engine-image.sh $(IMAGES) $(VERSION) $(COMMIT)
 
-# The lab loads these images. No container engine is necessary to build them.
+# The lab (the test cluster in e2e/) loads these images. No container engine is necessary to build them.
 .PHONY: image-archives
 image-archives: binaries
 	$(call write-images,build/images,build/bin)
@@ -110,7 +110,7 @@ manifests: ## Render config/manifests from the kustomize bases
 	$(KUSTOMIZE) build config/networkpolicies --output config/manifests/herald-networkpolicies.yaml
 
 # The chart needs copies of the CRDs, roles and other files in config/, because templates can read only files in the chart.
-# Templates cannot read values.yaml as a file, so it is copied, too.
+# Templates cannot read the chart's own values.yaml as a file, so this target also copies it into files/.
 .PHONY: chart
 chart: ## Copy CRDs, roles, webhook and dashboard from config/ into the chart
 	mkdir -p $(CHART)/files/rbac $(CHART)/charts/crds/templates
@@ -176,7 +176,7 @@ test-e2e: ## Run the end-to-end tests in a cluster of network namespaces (root)
 # $(call test-in-clusters,FLAGS,PACKAGES)
 test-in-clusters = $(TEST_AGAIN) --packages="$(2)" -- -tags e2e -vet=off -count=1 -timeout 60m $(1)
 
-# Without a package argument, go test prints the result.
+# go test gets no package argument here. With one, it would hide the output of a test that passes.
 .PHONY: interop
 interop: ## Test BGP with FRR, BIRD, GoBGP, OpenBGPD and ExaBGP, and write the result into the documentation (root)
 	cd e2e/interop && go test -tags e2e -count=1 -run TestMatrix -update

@@ -13,7 +13,8 @@ import (
 
 const module = "github.com/herald-lb/herald"
 
-// rule limits which other packages of Herald a package may import, besides internal/version. A package that is not pure may also import internal/wake.
+// rule limits which other packages of Herald a package may import. Every package may import internal/version, and every package that is not
+// pure may import internal/wake.
 type rule struct {
 	mayImport []string
 	// reason explains why the package may not import more.
@@ -87,7 +88,7 @@ var rules = map[string]rule{
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/clusterreader", "internal/statuspage", "internal/kube", "internal/webhook", "internal/access", "internal/arpquery"})},
 }
 
-// impure are packages that a pure package must not import, since their results depend on more than their arguments.
+// impure lists packages whose results depend on more than their arguments. A pure package must not import them.
 var impure = []string{"net/http", "os", "github.com/go-kit/log", "k8s.io/client-go", "sigs.k8s.io/controller-runtime"}
 
 // wrapped maps a module to the only package that may import it, so that the module is easy to replace.
@@ -130,7 +131,7 @@ func (r rule) violation(importer, imported string) string {
 	return ""
 }
 
-// within reports whether the imported package is at a path or below it.
+// within returns a function that reports whether the imported package is at a given path or below that path.
 func within(imported string) func(path string) bool {
 	return func(path string) bool {
 		return imported == path || strings.HasPrefix(imported, path+"/")

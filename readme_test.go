@@ -21,7 +21,7 @@ func readText(t *testing.T, file string) string {
 	return strings.TrimSpace(string(text))
 }
 
-// The examples are compared with the output files that the tests of the plugin write.
+// The examples in the documentation must match the output files that the plugin's tests write.
 func TestExamplesOfThePluginAreCurrent(t *testing.T) {
 	files, err := filepath.Glob("cmd/kubectl-herald/testdata/*.txt")
 	if err != nil || len(files) == 0 {
@@ -95,7 +95,7 @@ func TestDocumentationContainsTheManifestsOfTheDemo(t *testing.T) {
 	}
 }
 
-// The first commands must also be on the page "Start", because the website test runs the commands of that page.
+// The kubectl commands in the README and on the home page must also be on the page "Start", because the website test runs the commands of that page.
 func TestFirstCommandsAreThoseOfThePageStart(t *testing.T) {
 	start := readText(t, "website/content/docs/start/_index.md")
 	for _, file := range []string{"README.md", "website/content/_index.md"} {

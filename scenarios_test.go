@@ -33,7 +33,7 @@ var update = flag.Bool("update", false, "write the results of the scenarios to t
 // object with a deletionTimestamp is deleted. The file with the extension .plan contains what Herald decides after each
 // step: the addresses of each Service, the nodes that announce them, and the routes of each BGP session.
 //
-// The live speakers are the Pods with the label component=speaker. Without such Pods, every Node has a live speaker. Each
+// The live speakers are the Pods with the label component=speaker. If no Pod has this label, every Node has a live speaker. Each
 // node has the interfaces eth0 and eth1.
 func TestScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/scenarios/*.yaml")

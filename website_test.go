@@ -37,7 +37,7 @@ func websitePages(t *testing.T) map[string]string {
 	return pages
 }
 
-// Readers can apply what the website shows: the objects of each page have no unknown field and no problem.
+// Readers must be able to apply the manifests on the website: no object has an unknown field, and config.Parse reports no problem.
 func TestManifestsOfTheWebsiteAreValid(t *testing.T) {
 	pages := websitePages(t)
 	for _, name := range slices.Sorted(maps.Keys(pages)) {
@@ -52,7 +52,7 @@ func TestManifestsOfTheWebsiteAreValid(t *testing.T) {
 	}
 }
 
-// No test can apply the configuration files of other projects, such as Talos and k3s. This test checks at least that they are well-formed.
+// No test can apply the configuration files of other projects, such as Talos and k3s. This test checks only that their YAML is well-formed.
 func TestYAMLOfTheWebsiteIsWellFormed(t *testing.T) {
 	for name, page := range websitePages(t) {
 		for _, document := range documentsOf(page, "yaml") {
@@ -95,7 +95,7 @@ func TestCommandsOfTheWebsiteAreTested(t *testing.T) {
 	}
 }
 
-// The pages about annotations and ports are written by hand.
+// The pages about annotations and ports are written by hand, so the following tests compare them with the sources.
 
 func TestEveryAnnotationIsDescribed(t *testing.T) {
 	page := readText(t, "website/content/docs/reference/annotations.md")
@@ -115,7 +115,7 @@ func TestEveryPortIsDescribed(t *testing.T) {
 	}
 }
 
-// inSources returns what the first group of a pattern matches in source files. Each file must have a match.
+// inSources searches the files for a pattern, and returns the first group of each match. Each file must have a match.
 func inSources(t *testing.T, pattern string, files ...string) (found []string) {
 	t.Helper()
 	for _, file := range files {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// The owner of an action can move its tags, but cannot change a commit.
-func TestWorkflowsNameActionsByCommit(t *testing.T) {
+// The owner of a GitHub action can move a tag to other code, but cannot change a commit. So workflows must pin each action to a commit.
+func TestWorkflowsPinActionsToCommits(t *testing.T) {
 	files, err := filepath.Glob(".github/workflows/*.yml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no workflows: %v", err)

@@ -132,8 +132,8 @@ func (s apiServer) create(ctx context.Context, obj *unstructured.Unstructured) f
 	return errs
 }
 
-// update validates a changed object. Fields that were already invalid and did not change are accepted, which is the
-// default since Kubernetes 1.30 (ratcheting).
+// update validates a changed object. It accepts an invalid field if the field did not change (ratcheting). The API server does the same
+// by default since Kubernetes 1.30.
 func (s apiServer) update(ctx context.Context, obj, old *unstructured.Unstructured) field.ErrorList {
 	r, errs := s.admit(obj)
 	if errs != nil {
@@ -154,7 +154,7 @@ func (s apiServer) update(ctx context.Context, obj, old *unstructured.Unstructur
 }
 
 // admit applies the defaults. It rejects unknown fields, so that tests notice misspelled names. The real API server
-// only drops such fields with a warning.
+// accepts the object, drops the unknown fields and returns a warning.
 func (s apiServer) admit(obj *unstructured.Unstructured) (*resource, field.ErrorList) {
 	r := s[obj.GroupVersionKind()]
 	if r == nil {

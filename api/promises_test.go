@@ -11,7 +11,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 )
 
-// columns are the columns of `kubectl get`, which users' scripts parse. The number is the priority; columns with a priority
+// columns lists the columns of `kubectl get`. Users' scripts parse them. The last number in a line is the priority; columns with a priority
 // above 0 appear only with -o wide.
 const columns = `
 BFDProfile v1beta1: Passive Mode boolean .spec.passiveMode 0
@@ -174,7 +174,7 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// Both versions of BGPPeer need the same fields. Otherwise, a client that reads a v1beta1 object and writes it back removes
+// Both versions of BGPPeer need the same fields. Otherwise, if a client reads a v1beta1 object and writes it back, the object loses
 // the fields that v1beta1 lacks.
 func TestVersionsOfBGPPeerHaveTheSameFields(t *testing.T) {
 	fields := map[string]map[string][]string{}

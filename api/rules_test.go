@@ -96,7 +96,7 @@ func TestUpdates(t *testing.T) {
 // neverStored matches the errors of rules that the CRDs have always had. No stored object can break these rules.
 var neverStored = regexp.MustCompile(`Required value|keepaliveTime: Invalid value`)
 
-// Objects of an earlier installation may violate new rules. Users must still be able to change their valid fields.
+// Objects of an earlier installation may violate new rules. Users must still be able to change the valid fields of these objects.
 func TestStoredInvalidObjectsCanBeChanged(t *testing.T) {
 	server := newAPIServer(t)
 	for _, c := range testCases(t, "invalid") {
@@ -114,8 +114,8 @@ func TestStoredInvalidObjectsCanBeChanged(t *testing.T) {
 	}
 }
 
-// The API server stores up to 1.5 MB for each object, and refuses objects whose CEL rules cost too much. MetalLB's lists have no
-// other limits. Herald must not add any, because a stored object that exceeds a limit could not be edited anymore.
+// The API server stores up to 1.5 MB for each object, and refuses objects whose CEL rules cost too much. MetalLB's CRDs do not
+// limit the length of lists. Herald must not do so either: a stored object with a longer list could not be edited anymore.
 func TestLongLists(t *testing.T) {
 	server := newAPIServer(t)
 	names := many(1000, func(i int) any { return fmt.Sprintf("%0253d", i) })

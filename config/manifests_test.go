@@ -99,8 +99,8 @@ func checkContainer(t *testing.T, container corev1.Container) {
 	}
 }
 
-// A fieldRef is atomic, and the API server adds apiVersion to it. If the manifest omits apiVersion, "kubectl apply --server-side"
-// conflicts with an earlier "kubectl apply".
+// Server-side apply treats a fieldRef as one value, and the API server adds apiVersion to it. If the manifest omits apiVersion, its fieldRef
+// differs from the stored one. "kubectl apply --server-side" then conflicts with an earlier "kubectl apply".
 func TestFieldReferencesHaveAnAPIVersion(t *testing.T) {
 	for _, pod := range pods(t) {
 		for _, variable := range pod.Containers[0].Env {
@@ -131,7 +131,7 @@ func TestTheSpeakerToleratesOnlyControlPlaneTaints(t *testing.T) {
 	}
 }
 
-func TestTheMetricsPortHasTheNameOfMetalLB(t *testing.T) {
+func TestTheMetricsPortHasTheSameNameAsInMetalLB(t *testing.T) {
 	for _, pod := range pods(t) {
 		ports := pod.Containers[0].Ports
 		if !slices.ContainsFunc(ports, func(p corev1.ContainerPort) bool {
@@ -142,7 +142,7 @@ func TestTheMetricsPortHasTheNameOfMetalLB(t *testing.T) {
 	}
 }
 
-// Without these labels, a cluster that enforces a stricter Pod Security Standard by default does not admit the speakers.
+// A cluster may enforce a strict Pod Security Standard by default. It then admits the speakers only if their namespace is labeled "privileged".
 func TestTheNamespaceAdmitsPrivilegedPods(t *testing.T) {
 	spaces := decoded[*corev1.Namespace](t)
 	if len(spaces) != 1 || spaces[0].Name != "metallb-system" {

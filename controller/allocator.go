@@ -18,7 +18,7 @@ const firstPoolsGrace = 10 * time.Second
 
 // allocator decides which Service has which addresses. It does no I/O: its caller reads and writes the Services.
 type allocator struct {
-	// wake is called for each Service that may need a new status. usageChanged is called when the number of used addresses may have changed.
+	// wake is a callback for each Service that may need a new status. usageChanged is called when the number of used addresses may have changed.
 	// These functions must not block.
 	wake         func(lb.ServiceKey)
 	usageChanged func()
@@ -28,10 +28,10 @@ type allocator struct {
 	mu sync.Mutex
 	// ipam holds the assignments. On a standby, it only remembers which addresses Services had until recently.
 	ipam *ipam.Allocator
-	// loaded holds the pools from the last call of load. Before the first call, it is nil, and the allocator does not know the used addresses.
+	// loaded holds the pools from the last call of load(). Before the first call, the field is nil, and the allocator does not know the used addresses.
 	loaded    *loadedPools
 	keepUntil time.Time // the end of the grace period
-	// removed holds the Services that were removed between the calls of prepare and load.
+	// removed holds the Services that were removed between the calls of prepare() and load().
 	removed map[lb.ServiceKey]bool
 }
 
@@ -53,7 +53,7 @@ func (a *allocator) reset() {
 	a.loaded = nil
 }
 
-// use calls f, which reads or changes the assignments. Afterwards, use wakes the Services that can now show new addresses in their status.
+// use calls f, which reads or changes the assignments. It then wakes the Services that can now show new addresses in their status.
 func (a *allocator) use(f func(*ipam.Allocator)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -65,8 +65,8 @@ func (a *allocator) use(f func(*ipam.Allocator)) {
 	a.usageChanged()
 }
 
-// prepare begins to load a configuration. If outdated is true, the caller must list all Services and call load, which skips the Services
-// removed since this call. If outdated is false, the pools are already loaded. prepare also returns the time left in the grace period.
+// prepare begins to load a configuration. If the result "outdated" is false, the pools are already loaded. Otherwise the caller must list all Services
+// and call load(), which skips the Services that were removed in the meantime. The second result is the time left in the grace period.
 func (a *allocator) prepare(c lb.Config, leftovers []string) (outdated bool, grace time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -121,7 +121,7 @@ func (a *allocator) addresses(key lb.ServiceKey) (out []netip.Addr) {
 	return out
 }
 
-// remove frees the addresses of a Service that was deleted or is no longer handled, and returns them.
+// remove frees and returns the addresses of a Service that was deleted or is no longer handled.
 func (a *allocator) remove(key lb.ServiceKey) (held []netip.Addr) {
 	a.use(func(assignments *ipam.Allocator) {
 		held = assignments.Addresses(key)
@@ -133,7 +133,7 @@ func (a *allocator) remove(key lb.ServiceKey) (held []netip.Addr) {
 	return held
 }
 
-// usage returns the usage of all pools, and the reserved addresses. It also returns when the next reservation ends, or the zero time.
+// usage returns the usage of all pools, and the reserved addresses. It also returns the time at which the next reservation ends, or the zero time.
 func (a *allocator) usage() (_ map[string]v1beta1.IPAddressPoolStatus, reserved map[lb.PoolName][]lb.Reservation, until time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

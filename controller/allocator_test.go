@@ -134,7 +134,7 @@ func TestAnAddressStaysReservedWhileItsWriteFails(t *testing.T) {
 	c.change("web", annotated("metallb.io/loadBalancerIPs", "192.0.2.2"))
 	c.refuseWrites(errors.New("etcd is on fire"))
 	if _, err := c.reconcile(t.Context(), kube.Key(service("web", 0))); !errors.Is(err, c.refusal()) {
-		t.Errorf("error %v, want the error of the write, so that the queue retries the Service", err)
+		t.Errorf("got error %v, want the write error: the queue retries the Service only after an error", err)
 	}
 	c.refuseWrites(nil)
 	c.create(service("api", 1, annotated("metallb.io/loadBalancerIPs", "192.0.2.2")))
@@ -191,7 +191,7 @@ func TestAServiceMovesToItsRequestedAddressBeforeItsOldAddressIsReassigned(t *te
 	)
 }
 
-func TestOfTwoServicesWithTheSameAddressTheOlderKeepsIt(t *testing.T) {
+func TestTheOlderServiceKeepsADuplicateAddress(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.2"),
 		service("older", 0, holding("192.0.2.1", "blue")), service("younger", 1, holding("192.0.2.1", "blue")))
 	before := c.service("older").ResourceVersion
@@ -226,7 +226,7 @@ func TestServicesThatSwapAddressesDoNotWaitForEachOther(t *testing.T) {
 	)
 }
 
-func TestAServiceThatIsDeletedDuringAWriteIsNoError(t *testing.T) {
+func TestDeletingAServiceDuringAWriteCausesNoError(t *testing.T) {
 	resource := schema.GroupResource{Resource: "services"}
 	for name, refusal := range map[string]error{
 		"deleted":  apierrors.NewNotFound(resource, "web"),

@@ -48,7 +48,7 @@ type cluster struct {
 	announced map[string][]kube.Announcer
 	// running is true if the controller runs in a synctest bubble. Otherwise the test calls the controller's functions directly.
 	running bool
-	// updates is the registry with the metrics that count processed updates.
+	// updates is the registry of the metrics for the number of processed updates.
 	updates *prometheus.Registry
 }
 
@@ -110,7 +110,7 @@ func (c *cluster) restart() {
 	})
 }
 
-// apiCache reads from the API server.
+// apiCache is a fake cache that passes each read on to a client.
 type apiCache struct {
 	cache.Cache
 	api client.Reader
@@ -311,7 +311,7 @@ func pool(name string, addresses ...string) *v1beta1.IPAddressPool {
 	}
 }
 
-// service returns a Service of type LoadBalancer that was created the given number of minutes after a fixed time.
+// service returns a Service of type LoadBalancer. Its creation time is a fixed time plus the given number of minutes.
 func service(name string, minute int, changes ...func(*corev1.Service)) *corev1.Service {
 	svc := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{
@@ -328,7 +328,7 @@ func service(name string, minute int, changes ...func(*corev1.Service)) *corev1.
 	return svc
 }
 
-// holding sets an address and a pool as MetalLB does.
+// holding writes an address to the status of a Service and the pool to its annotation, as MetalLB does.
 func holding(ip, pool string) func(*corev1.Service) {
 	return func(svc *corev1.Service) {
 		vip := corev1.LoadBalancerIPModeVIP
@@ -348,7 +348,7 @@ func annotated(key, value string) func(*corev1.Service) {
 	}
 }
 
-// lead makes the controller lead until the returned function is called. It needs a synctest bubble.
+// lead runs the controller as the leader until the returned function is called. The test must run in a synctest bubble.
 func (c *cluster) lead() (stop func()) {
 	c.t.Helper()
 	if c.snapshots.latest.Load() == nil {

@@ -156,7 +156,7 @@ func TestThePlannerStaysTheSameUntilSomethingChanges(t *testing.T) {
 		t.Errorf("speakers (-want +got):\n%s", diff)
 	}
 	same := snapshotWith(nil)
-	slices.Reverse(same.objects.Nodes) // a cache lists in any order
+	slices.Reverse(same.objects.Nodes) // a cache may return the Nodes in any order
 	if same.addPlanner(before); same.planner != before.planner {
 		t.Error("the planner was replaced, although the cluster did not change")
 	}

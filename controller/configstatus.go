@@ -34,7 +34,7 @@ type configStatuses struct {
 	changed   wake.Signal
 }
 
-// Start writes statuses until ctx ends. ctx ends when this replica stops leading.
+// Start writes statuses until ctx ends, that is, until this replica stops leading.
 func (s *configStatuses) Start(ctx context.Context) error {
 	problems := kube.NewProblemReporter(s.logger, s.events, s.state)
 	kube.KeepWritten(ctx, "configuration objects", s.changed, func(ctx context.Context) (_ time.Duration, err error) {

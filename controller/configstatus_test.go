@@ -150,7 +150,7 @@ func TestTheStatusOfAPeerFollowsTheNodes(t *testing.T) {
 		"a: the node no longer exists | Valid=True")
 }
 
-// The invalid version of the peer selects no node.
+// The invalid version of the peer selects no node. The status must still count node "a", which the last valid version selects.
 func TestTheLastValidVersionOfAPeerDecidesWhichNodesCount(t *testing.T) {
 	c := newCluster(t, append(speakerOn("a"), tor(unchanged), sessionOf("a", up))...)
 	c.writeStatuses()

@@ -139,7 +139,7 @@ func TestANewLeaderDoesNotRepeatWarningsAboutDeprecatedAnnotations(t *testing.T)
 	})
 }
 
-// The replica may renew the Lease a moment later.
+// A write fails while the replica has not renewed its Lease in time. The renewal may succeed a moment later, so the write must be retried.
 func TestAWriteWithoutTheLeaseIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, pool("blue", "192.0.2.1/32"), service("web", 0))

@@ -3,11 +3,11 @@
 // Each replica runs a part named "snapshots". It reads the configuration, Nodes and BGP sessions from one cache, parses the configuration, and
 // publishes an immutable snapshot. The webhook and the metrics read this snapshot.
 // On the leader, two writers read the snapshot:
-//   - services is the only writer of the status of Services. The allocator decides on the addresses, without any I/O. The conditions show
-//     which nodes announce the addresses.
-//   - configStatuses is the only writer of the status of configuration objects.
+//   - "services" is the only writer of the status of Services. Its allocator decides on the addresses, without any I/O. The conditions of a
+//     Service show which nodes announce the addresses.
+//   - "configStatuses" is the only writer of the status of configuration objects.
 //
-// Both writers keep only the last snapshot and their own last writes. After a restart, they read all addresses from the statuses of
+// The only state of the two writers is the last snapshot and their own last writes. After a restart, they read all addresses from the statuses of
 // Services and pools.
 package main
 

@@ -34,15 +34,15 @@ type memberlistSecret struct {
 }
 
 const (
-	// secretCheckInterval is the time between two reads of the Secret. The controller has no permission to watch Secrets.
+	// secretCheckInterval is the time between two reads of the Secret. The controller polls the Secret and does not watch it.
 	secretCheckInterval = 10 * time.Second
 	// secretKey is the name of the key in the Secret.
 	secretKey = "secretkey"
-	// manifestDeployment is the Deployment in the manifests of MetalLB and Herald. The chart gives it another name.
+	// manifestDeployment is the name of the controller's Deployment in the manifests of MetalLB and Herald. The chart uses another name.
 	manifestDeployment = "controller"
 )
 
-// Start creates the Secret or its key whenever one of them is missing, until ctx ends. The elector calls Start again after an error.
+// Start runs until ctx ends, and creates the Secret or its key whenever one of them is missing. The elector calls Start again after an error.
 func (s *memberlistSecret) Start(ctx context.Context) error {
 	if s.options.memberlistSecret == "" {
 		return nil
@@ -58,7 +58,7 @@ func (s *memberlistSecret) Start(ctx context.Context) error {
 }
 
 // ensure creates the Secret or its key if needed. MetalLB and Herald 0.1 made the controller's Deployment the owner of the Secret.
-// ensure removes this owner reference, unless older RBAC roles forbid the change.
+// The function removes this owner reference, unless older RBAC roles forbid the change.
 func (s *memberlistSecret) ensure(ctx context.Context) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.options.Namespace, Name: s.options.memberlistSecret}}
 	hasKey, waiting := false, false

@@ -96,7 +96,7 @@ func TestAnOwnerThatAnotherProgramKeepsAddingIsRemovedWithPauses(t *testing.T) {
 	}
 }
 
-func TestASecretWithoutAKeyGetsTheLastOne(t *testing.T) {
+func TestAMissingKeyIsRestored(t *testing.T) {
 	c, ensure := ensured(t)
 	before := ensure()
 	empty := before.DeepCopy()
@@ -109,7 +109,7 @@ func TestASecretWithoutAKeyGetsTheLastOne(t *testing.T) {
 	}
 }
 
-func TestAKeyThatAUserWritesStays(t *testing.T) {
+func TestAUserDefinedKeyIsKept(t *testing.T) {
 	c, ensure := ensured(t)
 	changed := ensure()
 	changed.Data["secretkey"] = []byte("chosen by hand")
@@ -125,7 +125,7 @@ func TestAKeyThatAUserWritesStays(t *testing.T) {
 	}
 }
 
-// The Secret outlives the Deployment, so that later speakers have the same key.
+// Kubernetes deletes an object together with its owner. The Secret must outlive the Deployment, so that speakers that start later get the same key.
 func TestOnlyDeploymentsAreRemovedFromTheOwnersOfAnExistingSecret(t *testing.T) {
 	other := metav1.OwnerReference{APIVersion: "bitnami.com/v1alpha1", Kind: "SealedSecret", Name: "memberlist", UID: "1"}
 	_, ensure := ensured(t, &corev1.Secret{

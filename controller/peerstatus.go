@@ -17,7 +17,8 @@ import (
 // conditionEstablished is True while all sessions with a peer are established.
 const conditionEstablished = "Established"
 
-// reportedProblems returns the problems and notices that speakers report about a peer. Only speakers read the peer's Secret.
+// reportedProblems returns the problems and notices that speakers report about a peer. The controller cannot find all of these problems itself,
+// because only speakers read the peer's Secret.
 func (s *snapshot) reportedProblems(peer lb.PeerName) (problems, notices []string) {
 	for node, session := range s.sessions[peer] {
 		if s.ready[node] && session.Problem != "" {
@@ -125,7 +126,7 @@ func summarize(problems []string, down []downSession) string {
 	return ""
 }
 
-// listed is the maximum number of sessions in a condition. The full list of a large cluster would not fit.
+// listed is the maximum number of sessions that the message of a condition names. The full list of a large cluster would not fit.
 const listed = 8
 
 func listSessions(sessions []downSession) (out string) {

@@ -57,7 +57,7 @@ func TestPoolStatusesAreWrittenOnlyOnChanges(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.9", "2001:db8::/126"), pool("bad", "nonsense"), service("web", 0))
 	c.reconcileNamed("web")
 	c.wantWrites(1)
-	c.snapshots.complete = false // the controller writes no conditions
+	c.snapshots.complete = false // with an incomplete snapshot, the controller writes no conditions of pools
 	for range 2 {
 		c.readCluster()
 		if err := c.reporter.write(t.Context(), c.snapshots.latest.Load()); err != nil {
@@ -144,7 +144,7 @@ func TestAServiceLosesARemovedAddressAfterTheGracePeriod(t *testing.T) {
 }
 
 // The pool informer may lag behind the Service informer.
-func TestAServiceThatArrivesBeforeAnOlderPoolWaitsForIt(t *testing.T) {
+func TestANewServiceWaitsUntilOlderPoolsAreInTheCache(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, pool("open", "192.0.2.0/24"))
 		defer c.lead()()

@@ -19,7 +19,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// showing sets the addresses in the status, as another load balancer would.
+// showing returns an option that sets the addresses in the status of a Service, as another load balancer would.
 func showing(ingress ...corev1.LoadBalancerIngress) func(*corev1.Service) {
 	return func(svc *corev1.Service) { svc.Status.LoadBalancer.Ingress = ingress }
 }
@@ -37,7 +37,7 @@ func (c *cluster) overwrite(ingress ...corev1.LoadBalancerIngress) {
 	c.writes.Add(-1)
 }
 
-// recordRival adds the managed fields that an API server adds when another load balancer has written its address 203.0.113.9.
+// recordRival adds the managed fields that an API server adds when another load balancer writes 203.0.113.9 into the status.
 func recordRival(svc *corev1.Service) {
 	if slices.ContainsFunc(svc.Status.LoadBalancer.Ingress, func(in corev1.LoadBalancerIngress) bool { return in.IP == "203.0.113.9" }) {
 		svc.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "k3s", FieldsV1: metav1.NewFieldsV1(`{"f:status":{"f:loadBalancer":{"f:ingress":{}}}}`)}}
@@ -88,7 +88,7 @@ func TestAServiceKeepsItsAddressWhileAnotherLoadBalancerWritesItsStatus(t *testi
 	})
 }
 
-func TestAContestedServiceShowsSoonThatItIsUnannounced(t *testing.T) {
+func TestAContestDoesNotDelayTheAnnouncedCondition(t *testing.T) {
 	whileLeading(t, func(_ *testing.T, c *cluster) {
 		c.createAnnounced()
 		for range 6 {
@@ -137,7 +137,8 @@ func TestANewLeaderKeepsAddressesThatAnotherProgramRemovedFromTheStatus(t *testi
 	c.wantStatuses(map[string]string{"web": "192.0.2.2 blue"})
 }
 
-// A condition records the addresses. If this condition is also gone, the new leader uses the addresses that it saw as a standby.
+// The condition AddressAssigned records the addresses, but the other program removes this condition too. The new leader then uses the
+// addresses that it saw as a standby.
 func TestANewLeaderKeepsAddressesAfterAnotherProgramReplacedTheWholeStatus(t *testing.T) {
 	for name, ingress := range map[string]string{"the new status has an address": `[{"ip":"203.0.113.9"}]`, "the new status is empty": "null"} {
 		t.Run(name, func(t *testing.T) {
@@ -165,7 +166,7 @@ func TestANewLeaderKeepsAddressesAfterAnotherProgramReplacedTheWholeStatus(t *te
 	}
 }
 
-// When users copy a Service, they also copy all its annotations.
+// When users copy a Service, they also copy the annotations that Herald wrote. These annotations must not give the copy the original's address.
 func TestACopyOfAServiceGetsItsOwnAddress(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.9"), service("web", 0))
 	c.reconcileNamed("web")

@@ -36,14 +36,14 @@ const (
 	lastRecheck  = 10 * time.Minute
 )
 
-// announcers tracks which nodes announce which Services. Its method Of returns false until all reports have been read.
+// announcers tracks which nodes announce which Services. The method [announcers.Of] returns false until the reports of all speakers have been read.
 type announcers interface {
 	Start(ctx context.Context, changed func(lb.ServiceKey), synced func())
 	Of(key lb.ServiceKey) ([]kube.Announcer, bool)
 }
 
-// conditions keeps the conditions of Services up to date while this replica leads. It has a separate queue with a limited rate, so it does
-// not delay address assignment.
+// conditions is the worker that updates the conditions of Services while this replica leads. It has a separate queue with a limited rate, so it
+// does not delay address assignment.
 type conditions struct {
 	*services
 	pace flowcontrol.RateLimiter
@@ -52,7 +52,8 @@ type conditions struct {
 	unannounced map[lb.ServiceKey]time.Time
 }
 
-// update updates the conditions of a Service. If the addresses in the status are out of date, it only adds the Service to the address queue.
+// update updates the conditions of a Service. If the addresses in the status are out of date, it writes nothing, and adds the Service to
+// the address queue.
 func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
 	if key == allServices {
 		s.allocator.use(func(a *ipam.Allocator) {
@@ -137,8 +138,8 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 	return notAnnounced(why), again, nil
 }
 
-// recheckPause returns how long the Service has been unannounced, but at least firstRecheck and at most lastRecheck. The time between two
-// checks thus doubles.
+// recheckPause returns how long the Service has been unannounced, but at least firstRecheck and at most lastRecheck. The pause therefore
+// doubles with each check of the endpoints.
 func recheckPause(svc *corev1.Service) time.Duration {
 	c := meta.FindStatusCondition(svc.Status.Conditions, kube.Announced)
 	if c == nil || c.Status != metav1.ConditionFalse {
@@ -219,7 +220,7 @@ func (s *snapshot) announcedBy(by []kube.Announcer, addresses []netip.Addr) kube
 	return c
 }
 
-// unannouncedBy describes the addresses that all announcers report as not announced.
+// unannouncedBy describes each address that every announcer of the Service skips.
 func unannouncedBy(all []kube.Announcer) (texts []string) {
 	for _, skipped := range all[0].Unannounced {
 		if !slices.ContainsFunc(all, func(a kube.Announcer) bool { return !a.Skips(skipped.Address) }) {
@@ -239,8 +240,8 @@ func (s *snapshot) withoutSession(by []kube.Announcer, addresses []netip.Addr) (
 	return texts
 }
 
-// allDown lists the sessions that should advertise an address, if none of them does. It returns "" if a session advertises the address, or if a
-// node announces the address over layer 2. The zero address stands for the whole Service: one established session then makes the result empty.
+// allDown lists the sessions that should advertise an address but do not. It returns "" if any session advertises the address, or if a node
+// announces the address over layer 2. The zero address stands for the whole Service: allDown then returns "" if any session is established.
 func (s *snapshot) allDown(by []kube.Announcer, address netip.Addr) string {
 	var down []string
 	for _, a := range by {

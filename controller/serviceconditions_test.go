@@ -101,7 +101,7 @@ func TestANewServiceIsWrittenOnceWithItsAddressAndOnceWhenItIsAnnounced(t *testi
 	})
 }
 
-func TestAServiceThatNoNodeCanAnnounceShowsThatWithItsAddress(t *testing.T) {
+func TestAnUnannounceableServiceGetsAddressAndConditionInOneWrite(t *testing.T) {
 	whileLeading(t, func(_ *testing.T, c *cluster) {
 		c.remove(&v1beta1.L2Advertisement{ObjectMeta: ours("lan")})
 		c.readCluster()
@@ -110,7 +110,7 @@ func TestAServiceThatNoNodeCanAnnounceShowsThatWithItsAddress(t *testing.T) {
 		const why = `no L2Advertisement or BGPAdvertisement selects pool "blue"`
 		c.wantConditions("web", fromBlue, "False NoMatchingAdvertisement "+why)
 		c.wantEvents(`Normal web: IPAllocated: Assigned IP ["192.0.2.1"]`)
-		c.pause() // the warning comes only after the prediction is confirmed
+		c.pause() // the controller warns only when the next update of the conditions confirms the predicted condition
 		c.wantEvents("Warning web: noMatchingAdvertisement: not announced: " + why)
 		c.wantWrites(1)
 	})
@@ -248,7 +248,7 @@ func TestConditionsAreRemovedWhenHeraldNoLongerHandlesTheService(t *testing.T) {
 	})
 }
 
-func TestANewLeaderRemovesTheConditionsOfAServiceThatChangedItsTypeBefore(t *testing.T) {
+func TestANewLeaderRemovesTheConditionsOfAFormerLoadBalancerService(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1/32"), service("web", 0))
 	c.reconcileNamed("web")
 	c.change("web", func(svc *corev1.Service) { svc.Spec.Type = corev1.ServiceTypeClusterIP })
@@ -291,7 +291,8 @@ func TestTheRateOfConditionsIsLimited(t *testing.T) {
 	})
 }
 
-// The update of the conditions can run before the assignment. If both reported the failure, there would be a duplicate event.
+// The controller can update the conditions of a Service before it tries to assign an address. If both steps reported that no address is free,
+// there would be a duplicate event.
 func TestOnlyTheAssignmentReportsAFailure(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1/32"), service("web", 0))
 	c.lookAtPools()

@@ -19,7 +19,7 @@ import (
 // problem, most of them show it only in their conditions.
 const warningsPace, warningsBurst = 1, 100
 
-// serviceReports records each change of a Service once, in an event and in the log.
+// serviceReports reports changes of Services in events and in the log. It avoids reporting the same change twice.
 type serviceReports struct {
 	logger   logger
 	events   *kube.Events
@@ -84,7 +84,7 @@ func (s *serviceReports) update(svc *corev1.Service, change func(*serviceReport)
 	return before
 }
 
-// reportDecision reports a decision after it has been written to the status of the Service. svc is the Service before the write, and seen
+// reportDecision reports a decision after it has been written to the status of the Service. svc is the Service before the write, and "seen"
 // is the time at which the controller read svc.
 func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d lb.Decision) {
 	key, failure := kube.Key(svc), ""
@@ -131,7 +131,7 @@ func (s *serviceReports) reportDeprecated(svc *corev1.Service, annotations []str
 	}
 }
 
-// reportAggregation warns about a route that sends a Service's traffic to the wrong nodes. The argument problem is empty if there is no such route.
+// reportAggregation warns about a route that sends a Service's traffic to the wrong nodes. If there is no such route, "problem" is empty.
 func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) {
 	before := s.update(svc, func(r *serviceReport) { r.aggregated = problem })
 	if problem != "" && problem != before.aggregated && s.warnings.TryAccept() {
@@ -139,8 +139,8 @@ func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) 
 	}
 }
 
-// announced records one warning for each new problem in the condition Announced. The argument shown is true if the status already had this
-// condition. If shown is true and this leader has no earlier report, the leader assumes that a previous leader has recorded the warning.
+// announced records one warning for each new problem in the condition Announced. The argument "shown" is true if the status already had this
+// condition. If "shown" is true and this leader has no earlier report, the leader assumes that a previous leader has recorded the warning.
 func (s *serviceReports) announced(svc *corev1.Service, c kube.Condition, shown bool) {
 	why := string(c.Reason) + ": " + c.Message
 	if c.Reason == lb.Announced || c.Reason == lb.NoAddress {

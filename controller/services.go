@@ -33,14 +33,14 @@ const (
 	pageSize       = 500
 	// cacheWait is the pause before a Service is retried if the pools or its Namespace are not loaded yet.
 	cacheWait = 10 * time.Millisecond
-	// poolsRecheck is how long a new Service waits before the pools are checked again. Loading changed pools ends the wait early.
+	// poolsRecheck is how long a new Service waits before the pools are checked again. The wait ends early when the allocator loads changed pools.
 	poolsRecheck = time.Second
 )
 
 // allServices is the queue key that stands for all Services.
 var allServices = lb.ServiceKey{Namespace: "*", Name: "*"}
 
-// services is the only writer of the status of Services. It writes the addresses that the allocator decides on, and uses [conditions] to
+// services is the only type that writes the status of Services. It writes the addresses that the allocator decides on, and uses [conditions] to
 // write the conditions.
 type services struct {
 	logger     logger
@@ -58,7 +58,7 @@ type services struct {
 	poolCheck sync.Mutex // guards poolsVersion
 	// poolsVersion is a resource version. The allocator knows all changes of pools up to this version: see awaitOlderPools.
 	poolsVersion string
-	// queues exist while this replica leads.
+	// queues holds the work queues. They are processed only while this replica leads.
 	queues atomic.Pointer[serviceQueues]
 }
 
@@ -178,8 +178,8 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 	case loaded == nil, loaded.poolChanges != s.snapshots.poolChanges.Load(): // wait until the allocator has the current pools
 		return nil, cacheWait, nil
 	case !loaded.namespaces[svc.Namespace]:
-		// Wait for the Namespace, because pools select Services by Namespace labels. A Namespace that was deleted by force never arrives, so the
-		// pauses grow with the age of the Service.
+		// Wait for the Namespace, because pools select Services by Namespace labels. A Namespace that was deleted by force never appears in the
+		// cache, so the pauses grow with the age of the Service.
 		return nil, min(max(cacheWait, time.Since(svc.CreationTimestamp.Time)/100), kube.MaxLag), nil
 	case kube.Handled(svc, s.class) && isNew(svc):
 		wait, err := s.awaitOlderPools(ctx, svc)
@@ -194,8 +194,8 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 }
 
 // awaitOlderPools returns how long a new Service has to wait for pool changes that are older than the Service. Services and pools have
-// separate watches, so the Service can arrive first. All resource versions come from one counter. So one list of the pools is enough for
-// all Services whose resource version is not higher than the version of the list.
+// separate watches, so the Service can arrive first. awaitOlderPools therefore lists the pools from the API server. All resource versions come
+// from one counter, so one list covers every Service whose resource version is at most that of the list.
 func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (time.Duration, error) {
 	s.poolCheck.Lock()
 	defer s.poolCheck.Unlock()
@@ -234,12 +234,12 @@ func (s *services) awaitLabels(ctx context.Context, namespace string) (time.Dura
 	return 0, nil
 }
 
-// isNew reports whether the controller has not decided about a Service yet.
+// isNew reports whether a Service still waits for the controller's first decision.
 func isNew(svc *corev1.Service) bool {
 	return len(kube.Held(svc)) == 0 && meta.FindStatusCondition(svc.Status.Conditions, kube.AddressAssigned) == nil
 }
 
-// write stores the status of a Service, and returns the Service as stored, or nil if the write failed or has to wait. If the returned
+// write stores the status of a Service, and returns the stored Service. It returns nil if the write failed or has to wait. If the returned
 // duration is not 0, the caller must reconcile the Service again after that time.
 func (s *services) write(ctx context.Context, svc, want *corev1.Service) (_ *corev1.Service, again time.Duration, err error) {
 	result, again, err := s.writer.Write(ctx, svc, want)
@@ -262,7 +262,8 @@ func (s *services) remove(key lb.ServiceKey) {
 }
 
 // abandon removes Herald's addresses and conditions from a Service that Herald no longer handles. If the type is still LoadBalancer, another
-// load balancer may own the status. In that case, abandon keeps the addresses, and removes the conditions only if Herald had assigned an address.
+// load balancer may own the status. In that case, abandon leaves the addresses in the status. It then removes the conditions only if Herald
+// had assigned an address.
 func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time.Duration, err error) {
 	want := svc.DeepCopy()
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
@@ -278,7 +279,8 @@ func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time
 	return 0, nil
 }
 
-// load assigns addresses to all Services again if the pools have changed. If the pools or the planner have changed, it queues all conditions.
+// load assigns addresses to all Services again if the pools have changed. If the pools or the planner have changed, it queues an update of the
+// conditions of all Services.
 func (s *services) load(ctx context.Context) (wait time.Duration, err error) {
 	latest, before := s.snapshots.latest.Load(), s.loaded.Load()
 	outdated, grace := s.allocator.prepare(latest.config, latest.leftovers)

@@ -44,7 +44,7 @@ type snapshot struct {
 	// ready is true for each Node that is ready. speakers is true for each Node that runs a speaker.
 	ready, speakers map[lb.NodeName]bool
 	sessions        map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus
-	// planner explains why no node announces a Service. The field view is its input.
+	// planner explains why no node announces a Service. Its input is the field "view".
 	planner *plan.Planner
 	view    plan.View
 }
@@ -52,8 +52,8 @@ type snapshot struct {
 // snapshotPause is the pause between two snapshots while the cluster keeps changing.
 const snapshotPause = 50 * time.Millisecond
 
-// snapshots runs on each replica, and reads the cluster whenever it changes. A standby must know the last valid version of each
-// object too, since it may become the leader at any time.
+// snapshots takes a new snapshot whenever the cluster changes. It runs on each replica, because a standby may become the leader at any time,
+// and must then know the last valid version of each object.
 type snapshots struct {
 	logger    logger
 	cache     cache.Cache
@@ -109,7 +109,7 @@ func (s *snapshots) Start(ctx context.Context) error {
 	}
 }
 
-// watch starts to watch the kinds, and waits while a CRD is missing. There is no snapshot during the wait, and Services keep their addresses.
+// watch starts to watch the given kinds, and waits while a CRD is missing. No snapshot is published during the wait, and Services keep their addresses.
 func (s *snapshots) watch(ctx context.Context, kinds []client.Object) error {
 	missing := func(err error) {
 		level.Error(s.logger).Log("msg", "cannot assign addresses: a CRD is missing", "error", err)
@@ -128,7 +128,7 @@ func (s *snapshots) watch(ctx context.Context, kinds []client.Object) error {
 	return nil
 }
 
-// note triggers a new snapshot, unless the change is only the heartbeat of a Node.
+// note handles a change of a watched object. It triggers a new snapshot, unless the change is only the heartbeat of a Node.
 func (s *snapshots) note(before, now client.Object) {
 	if config.Changed(before, now) {
 		switch cmp.Or(now, before).(type) {
@@ -225,7 +225,7 @@ func (s *snapshot) addPlanner(before *snapshot) {
 		s.planner = before.planner
 		return
 	}
-	// The view assumes that speakers respect the label exclude-from-external-load-balancers, although they may ignore it. A wrong assumption
+	// The view assumes that speakers respect the label exclude-from-external-load-balancers, although they may ignore the label. A wrong assumption
 	// matters little: whether a Service counts as announced depends on the reports of speakers, not on the planner.
 	s.planner = plan.New(s.view)
 }

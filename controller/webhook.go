@@ -21,7 +21,7 @@ import (
 	"github.com/herald-lb/herald/internal/webhook"
 )
 
-// addWebhook adds the admission webhook, which runs on every replica, to the manager.
+// addWebhook adds the admission webhook to the manager. The webhook runs on every replica.
 func addWebhook(ctx context.Context, mgr ctrl.Manager, direct client.Client, writer *kube.StatusWriter, snapshots *snapshots, logger logger, o options) error {
 	if _, err := mgr.GetCache().GetInformer(ctx, &corev1.Service{}); err != nil {
 		return fmt.Errorf("watch services: %w", err)
@@ -55,8 +55,9 @@ type reviewSource struct {
 	options options
 }
 
-// Objects returns the configuration of the latest snapshot. If the next snapshot is already due, Objects reads the cache, because waiting
-// would slow down "kubectl apply". If fresh is true, it reads from the API server. The webhook sets fresh before it denies a change.
+// Objects returns the configuration of the latest snapshot. If the configuration has changed since that snapshot, Objects reads the cache,
+// because waiting for the next snapshot would slow down "kubectl apply". If "fresh" is true, Objects reads from the API server. The webhook sets
+// "fresh" before it denies a change.
 func (w reviewSource) Objects(ctx context.Context, fresh bool) (config.Objects, error) {
 	switch latest := w.latest.Load(); {
 	case fresh || latest == nil || !latest.complete:

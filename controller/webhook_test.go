@@ -64,7 +64,7 @@ func TestLosing(t *testing.T) {
 	}
 }
 
-func TestChangesAreCheckedAgainstTheNamespaceOfHeraldAndAllNodesAndNamespaces(t *testing.T) {
+func TestTheWebhookReadsNodesNamespacesAndOnlyHeraldsConfiguration(t *testing.T) {
 	at := func(namespace string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: namespace, Name: "x"} }
 	labelled := metav1.ObjectMeta{Name: "x", Labels: map[string]string{"rack": "a"}}
 	elsewhere := pool("blue", "192.0.2.0/24")

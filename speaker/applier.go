@@ -20,8 +20,8 @@ type applier struct {
 	nextRole time.Time
 }
 
-// apply passes all announcements to layer 2 if any of them changed, and all routes to BGP if any of them changed. The arguments layer2 and
-// bgp force this even if no verdict has changed.
+// apply passes all announcements to layer 2 if any of them changed, and all routes to BGP if any of them changed. If the argument layer2 or bgp is
+// true, that protocol is updated even if no verdict has changed.
 func (a *applier) apply(d *decisions, verdicts []*change, layer2, bgp bool) {
 	for _, c := range verdicts {
 		layer2, bgp = layer2 || c.layer2, bgp || c.bgp

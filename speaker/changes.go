@@ -20,10 +20,10 @@ type changes struct {
 // batch is the set of changes for one round.
 type batch struct {
 	services map[lb.ServiceKey]struct{}
-	// all is set if every decision may change.
+	// all is true if the changes can affect every decision.
 	all bool
-	// lastValid is set if the controller has stored the last valid version of an object. The controller does that after every edit, and it
-	// rarely changes the configuration in use.
+	// lastValid is set if the controller has stored the last valid version of an object. This write follows every edit, but rarely changes the
+	// configuration in use.
 	lastValid bool
 	// since is the time of the first change.
 	since time.Time
@@ -41,7 +41,7 @@ func (c *changes) addService(key lb.ServiceKey) {
 	})
 }
 
-// addServiceLater waits for the pause in the background, and then records a change of a Service.
+// addServiceLater records a change of a Service after the given pause. It does not block.
 func (c *changes) addServiceLater(key lb.ServiceKey, pause time.Duration) {
 	time.AfterFunc(pause, func() { c.addService(key) })
 }

@@ -14,8 +14,8 @@ import (
 type contestMonitor struct {
 	*reporter
 	options options
-	// contestedBy holds functions that return, for each kind of status object, the programs that keep changing it. Each
-	// kind comes from only one function.
+	// contestedBy holds functions that return, for each kind of status object, the programs that keep changing objects of that kind. No two functions
+	// return the same kind.
 	contestedBy []func() map[string][]string
 }
 
@@ -32,7 +32,7 @@ func (m *contestMonitor) Start(ctx context.Context) error {
 }
 
 // contestProblems returns one message for each kind and program. rivals are the nodes that announce the same Services as this node.
-// If there are such nodes, the message about ServiceL2Statuses names them instead of the programs.
+// If there are rivals, the message about ServiceL2Statuses names the rivals instead of the programs.
 func contestProblems(programs map[string][]string, rivals []string, port int) []string {
 	var out []string
 	for _, kind := range slices.Sorted(maps.Keys(programs)) {

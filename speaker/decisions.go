@@ -41,7 +41,7 @@ type verdicts struct {
 	drops bool
 }
 
-// observed is a Service in the informer cache. The field exists is false if the Service was deleted or Herald does not handle it.
+// observed is a Service in the informer cache. The field "exists" is false if the Service was deleted or Herald does not handle it.
 type observed struct {
 	exists bool
 	plan.ServiceEndpoints
@@ -80,8 +80,8 @@ func newDecisions(decideLater func(lb.ServiceKey, time.Duration), rulesMissing f
 func (d *decisions) setView(v plan.View) { d.view, d.planner = v, plan.New(v) }
 
 // learnOwners computes which node would own each address if this node were absent. Call it before the first decision, because this node may be
-// returning from an outage. Also call it when this node learns that other nodes had taken over its addresses. The function kept reports which
-// addresses other nodes cannot have taken.
+// returning from an outage. Also call it when this node learns that other nodes had taken over its addresses. The parameter "kept" reports whether an
+// address stayed with this node. No other node can have taken such an address.
 func (d *decisions) learnOwners(services map[lb.ServiceKey]observed, kept func(netip.Addr) bool) {
 	view, owners := d.view, map[netip.Addr]lb.NodeName{}
 	view.Speakers = slices.DeleteFunc(slices.Clone(view.Speakers), func(n lb.NodeName) bool { return n == view.Node })
@@ -108,7 +108,7 @@ func (d *decisions) decideWith(view plan.View, services map[lb.ServiceKey]observ
 	return other, other.decide(services)
 }
 
-// ownerships returns the current owner of each address of these Services. An address that lost its owner in the changes has an empty entry.
+// ownerships returns the current owner of each address of these Services. If the given changes leave an address without an owner, its entry is empty.
 func (d *decisions) ownerships(services map[lb.ServiceKey]observed, changes []*change) map[netip.Addr]plan.Ownership {
 	out := map[netip.Addr]plan.Ownership{}
 	for _, c := range changes {
@@ -124,7 +124,7 @@ func (d *decisions) ownerships(services map[lb.ServiceKey]observed, changes []*c
 	return out
 }
 
-// addDeleted adds an empty entry to services for each deleted Service that still has verdicts.
+// addDeleted adds an empty entry to the map "services" for each deleted Service that still has verdicts.
 func (d *decisions) addDeleted(services map[lb.ServiceKey]observed) {
 	for key := range d.verdicts {
 		if _, ok := services[key]; !ok {
@@ -133,8 +133,8 @@ func (d *decisions) addDeleted(services map[lb.ServiceKey]observed) {
 	}
 }
 
-// setAddresses updates the addresses of the Services. It returns the other Services that share one of these addresses, or did so until now.
-// Their verdicts may change, too.
+// setAddresses updates the addresses of the Services. It returns the other Services that share an address with them, before or after the update. The
+// verdicts about those other Services may change, too.
 func (d *decisions) setAddresses(services map[lb.ServiceKey]observed) map[lb.ServiceKey]struct{} {
 	sharing := map[lb.ServiceKey]struct{}{}
 	addGroups := func() {
@@ -179,8 +179,8 @@ func (d *decisions) decide(services map[lb.ServiceKey]observed) []*change {
 	return changes
 }
 
-// forwarded returns the endpoints of a Service. It leaves out the endpoints on this node while kube-proxy does not
-// forward to them yet, provided that another node has a serving endpoint.
+// forwarded returns the endpoints of a Service. If another node has a serving endpoint, the result leaves out the endpoints on this node until
+// kube-proxy forwards to them.
 func (d *decisions) forwarded(svc observed) []lb.Endpoint {
 	others := slices.ContainsFunc(svc.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node != d.view.Node })
 	if !others || !d.rulesMissing(svc.Service.Key) {
@@ -189,8 +189,8 @@ func (d *decisions) forwarded(svc observed) []lb.Endpoint {
 	return slices.DeleteFunc(slices.Clone(svc.Endpoints), func(e lb.Endpoint) bool { return e.Node == d.view.Node })
 }
 
-// answered returns the addresses that this node answers for now. holdsBack means that the node leaves some addresses to their last owner, because
-// kube-proxy does not forward yet.
+// answered returns the addresses for which this node currently answers. holdsBack means that the node leaves some addresses to their last owner,
+// because kube-proxy on this node does not forward their packets yet.
 func (d *decisions) answered(now time.Time) (out []lb.Announcement, holdsBack bool) {
 	all := d.moves.Announcements(d.announcements.List(), now)
 	out = slices.DeleteFunc(slices.Clone(all), func(an lb.Announcement) bool {
@@ -210,7 +210,7 @@ var (
 	deletedFromBGP = lb.BGPVerdict{Reason: lb.NotLoadBalancer, Message: whyDeleted}
 )
 
-// layer2 decides about a Service and the Services that share its addresses. If the group has several Services, the map decided caches their verdicts.
+// layer2 decides about a Service and the Services that share its addresses. The map "decided" caches the verdicts about Services that share an address.
 func (d *decisions) layer2(key lb.ServiceKey, services map[lb.ServiceKey]observed, decided map[lb.ServiceKey]lb.Layer2Verdict) lb.Layer2Verdict {
 	if v, ok := decided[key]; ok {
 		return v

@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-func TestAWeightThatChangesTooEarlyIsDecidedAgain(t *testing.T) {
+func TestARapidWeightChangeIsAppliedAfterADelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, nodes := newChanges(), []lb.NodeName{"node-a"}
 		d := newDecisions(c.addServiceLater, nothingMissing)
@@ -48,8 +48,8 @@ func TestAWeightThatChangesTooEarlyIsDecidedAgain(t *testing.T) {
 	})
 }
 
-// A speaker forgets its role when it restarts. After an address has moved to another node, its clients may still use this node, and check whether
-// this node answers. No other client may get an answer, and no answer may lead to a node that drops packets.
+// A speaker forgets its role when it restarts. After an address has moved to another node, some clients may still use this node, and check whether this
+// node answers. This node must answer only these clients, and must not answer if it would drop their packets.
 func TestARestartedSpeakerAnswersTheClientsThatStillUseItsNode(t *testing.T) {
 	address := netip.MustParseAddr("192.0.2.1")
 	both := []lb.NodeName{"node-a", "node-b"}

@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// drain tracks the period in which a node still advertises its BGP routes after it gets the exclude label. A node
-// that had the label when the speaker started advertises no routes.
+// drain tracks the period in which a node still advertises its BGP routes after it gets the exclude label. If the node already has the label when the
+// speaker starts, the node advertises no routes.
 type drain struct {
 	time     time.Duration
 	seen     bool

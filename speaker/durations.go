@@ -48,7 +48,7 @@ type takeover struct {
 	from      lb.NodeName
 	// reason is the cause of the takeover. It is empty if the other node can still announce, but the election prefers this node.
 	reason lb.Reason
-	// after is the time from the loss until this node sent its first frame. It is 0 if the other node still serves its clients.
+	// after is the time from when the other node lost the addresses until this node sent its first frame. It is 0 if the other node still serves its clients.
 	after time.Duration
 }
 
@@ -126,14 +126,15 @@ func (d *durations) frameSent(addr netip.Addr) {
 }
 
 // ownerLost begins the measurement of a failover for an address that has already moved to this node. Call it when the previous owner can no longer
-// serve the clients that it kept after the move.
+// serve the clients that stayed with it after the move.
 func (d *durations) ownerLost(a netip.Addr, l loss) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.unsent[a] = measurement{duration: d.metrics.Failover(string(l.reason)), since: l.since}
 }
 
-// beginMeasurements passes the new verdicts and the ended moves of a round to [durations]. since is the time of the change that caused the round.
+// beginMeasurements passes the new verdicts and the ended moves of a round to [durations]. The parameter "since" is the time of the change that caused
+// the round.
 func (s *speaker) beginMeasurements(verdicts []*change, ended []plan.EndedMove, since time.Time) {
 	for _, c := range verdicts {
 		s.durations.verdictsChanged(*c, func(a netip.Addr) loss { return s.lossOf(*c, a, since) })
@@ -160,7 +161,7 @@ func (s *speaker) lossBy(node lb.NodeName, c change, a netip.Addr, since time.Ti
 	return s.inputs.gossip.completeLoss(node, loss{reason, since}, s.inputs.neighbors.Failed)
 }
 
-// moves returns the addresses that this node took over from other nodes in a round. It skips takeovers that [durations] measures and reports.
+// moves returns the addresses that this node took over from other nodes in a round. It skips failovers, because [durations] measures and reports them.
 func (s *speaker) moves(verdicts []*change, since time.Time) (out []takeover) {
 	type loser struct {
 		node   lb.NodeName

@@ -57,7 +57,7 @@ func newEngines(l logger, o options, d *durations) engines {
 const handoverTime = 500 * time.Millisecond
 
 // maxOverlap limits how long this node and the next owners both answer requests. The next owners take over as soon as they get the leave message.
-// Leaving the ring can take a second longer, because gossip repeats that message.
+// This node can need another second to leave the ring, because gossip repeats that message.
 const maxOverlap = 750 * time.Millisecond
 
 // runAndHandOver runs until ctx ends, and then stops the engines in this order:

@@ -82,9 +82,9 @@ func (g gossip) alive() []members.Member {
 }
 
 // speakers returns the nodes with a speaker that can announce, and what each speaker reports about itself. It leaves out the networks in which a node
-// has failed. The parameter "missing" lists speakers that gossip has lost. They count as alive on all links except their gossip link.
-// If gossip lost a speaker while this node was cut off,
-// that speaker counts on all links as soon as its node answers again. Both results are nil if gossip is off.
+// has failed. The parameter "missing" lists speakers that gossip has lost. These speakers count as alive on all links except their gossip link. If
+// gossip lost a speaker while this node was cut off, that speaker counts as alive on all links as soon as its node answers again. Both results are nil
+// if gossip is off.
 func (g gossip) speakers(missing []members.Member, failed, reconnected func(netip.Addr) bool) (nodes []lb.NodeName, reports map[lb.NodeName]plan.Report) {
 	if g.members == nil {
 		return nil, nil
@@ -166,7 +166,7 @@ func withoutFailed(networks []lb.Network, failed func(netip.Addr) bool) []lb.Net
 	return slices.DeleteFunc(slices.Clone(networks), func(n lb.Network) bool { return links[n.Link] })
 }
 
-// hasSpeaker reports whether a speaker runs on the node. The argument is a node name or its kube.NodeLabel. If gossip is off, every node counts.
+// hasSpeaker reports whether a speaker runs on the node. The argument is a node name or its kube.NodeLabel. If gossip is off, the result is always true.
 func (g gossip) hasSpeaker(node lb.NodeName) bool {
 	return g.members == nil || slices.ContainsFunc(g.members.Alive(), func(m members.Member) bool {
 		return kube.NodeLabel(lb.NodeName(m.Name)) == kube.NodeLabel(node)
@@ -198,8 +198,9 @@ func (g gossip) lastHeard() time.Time {
 }
 
 // neighbors returns the other nodes in the networks of this node. In each network, this speaker watches the next two nodes by name. Each
-// node thus has a second watcher in case the first watcher hangs. On each link, only the first network with other nodes is used. A node
-// with MetalLB does not count as one of the two, because it watches no node. If a speaker is missing in gossip, its node is always watched.
+// node thus has a second watcher in case the first watcher hangs. On each link, only the first network with other nodes is used. A node with a MetalLB
+// speaker does not count as one of the two watched nodes, because MetalLB watches no node. If a speaker is missing in gossip, its node is always
+// watched.
 func (g gossip) neighbors(links []lb.Link, missing []members.Member) []neighbors.Node {
 	if g.members == nil {
 		return nil
@@ -315,14 +316,14 @@ func (g gossip) setProxyDown(down bool) {
 	}
 }
 
-// setInPlace reports that this node answers for all addresses that it owns on these networks.
+// setInPlace tells the other speakers that this node answers for all addresses that it owns on these networks.
 func (g gossip) setInPlace(networks []lb.Network) {
 	if g.members != nil {
 		g.members.SetInPlace(networks)
 	}
 }
 
-// completeLoss finds out why and when the owner stopped announcing, if l.reason is MemberDead. Otherwise, it returns l unchanged.
+// completeLoss finds out why and when the given node stopped announcing, if l.reason is MemberDead. Otherwise, it returns l unchanged.
 // failedSince reports whether a node has failed, and since when.
 func (g gossip) completeLoss(node lb.NodeName, l loss, failedSince func(netip.Addr) (since time.Time, failed bool)) loss {
 	if g.members == nil || l.reason != lb.MemberDead {

@@ -13,7 +13,8 @@ func (p fakePings) Answers(a netip.Addr) bool             { return p[a] == "answ
 func (p fakePings) Stopped(a netip.Addr) bool             { return p[a] == "stopped" || p[a] == "failed" }
 func (p fakePings) Failed(a netip.Addr) (time.Time, bool) { return time.Time{}, p[a] == "failed" }
 
-// If the function forwards is wrong, an update of the speakers breaks connections, or no node takes over the addresses of a failed node.
+// If the function "forwards" wrongly returns false, a rolling update of the speakers breaks connections. If it wrongly returns true, no node takes over
+// the addresses of a failed node.
 func TestWhetherANodeWithoutASpeakerForwardsPackets(t *testing.T) {
 	for name, tc := range map[string]struct {
 		restarts    bool

@@ -16,19 +16,20 @@ import (
 )
 
 // gossipKey keeps the gossip key up to date. The key is in a Secret, which the kubelet writes to a file up to two minutes after a change. A speaker
-// that starts during this delay has only the new key. When the other speakers cannot decrypt its messages, they read the Secret from the API server.
-// Otherwise, the new speaker would announce as if it were alone.
+// that starts during this delay has only the new key, so the other speakers cannot decrypt its messages. These speakers then read the Secret from the
+// API server. Otherwise, the new speaker would announce as if it were alone.
 type gossipKey struct {
 	logger  logger
 	options options
 	members *members.Members // nil if gossip is off
 	api     client.Reader
-	// file is the last content of the key file. It may be older than the field key, which is the key in use.
+	// file is the last content of the key file. It may be older than the field "key", which is the key in use.
 	file, key []byte
 }
 
 // keyInterval is the time between two reads of the key file. It is also the minimum time between two reads of the Secret, because anybody can trigger
-// a read with a wrongly encrypted message. As the timeout of that read, it must be long: a new speaker is alone until a read succeeds.
+// a read with a wrongly encrypted message. keyInterval is also the timeout for reading the Secret. This timeout must be long, because a new speaker is
+// alone until a read succeeds.
 const keyInterval = 10 * time.Second
 
 // Start runs until ctx ends.
@@ -74,7 +75,7 @@ func (k *gossipKey) readSecret(ctx context.Context) {
 	defer cancel()
 	key, err := k.stored(ctx)
 	if err != nil {
-		level.Debug(k.logger).Log("msg", "cannot read the Secret with the gossip key; another speaker may already use a newer key", "error", err)
+		level.Debug(k.logger).Log("msg", "cannot read the Secret that contains the gossip key; this speaker keeps its key, although others may use a newer one", "error", err)
 		return
 	}
 	k.key = key

@@ -55,7 +55,7 @@ func (k *testKey) writeFile(content string) {
 	}
 }
 
-// expect checks the log since the last call. An empty text means that nothing was logged.
+// expect checks what was logged since the last call. If text is empty, the log must be empty.
 func (k *testKey) expect(when, text string) {
 	k.Helper()
 	if got := k.log.String(); !strings.Contains(got, text) || text == "" && got != "" {

@@ -25,13 +25,13 @@ const (
 type gossipEvent uint8
 
 const (
-	// linkFails: the link has failed, and no speaker has answered since. A speaker answered shortly before the failure.
+	// linkFails: the gossip link has failed, and no speaker has answered since then. A speaker answered shortly before the failure.
 	linkFails gossipEvent = iota
 	// lastLinkFails: the link has failed, and no speaker answered shortly before the failure, either.
 	lastLinkFails
 	// othersLost: the link has no carrier, or gossip has lost all other speakers.
 	othersLost
-	// addressClaimed: since the link failed, another node has claimed one of this node's Service addresses on another link.
+	// addressClaimed: after the gossip link failed, another node claimed one of this node's Service addresses on another link.
 	addressClaimed
 	// linkWorks: the link works again, or another speaker answers.
 	linkWorks
@@ -67,8 +67,7 @@ type gossipNetwork struct {
 	noAddress bool
 	// failedAt is zero while the link works. silentAt is the time of the last update in which no speaker answered.
 	failedAt, silentAt, worksSince time.Time
-	// known holds the speakers that were alive when the state was last connected. missing holds those of them that
-	// gossip has lost since the link failed.
+	// known holds the speakers that were alive when the state was last connected. missing holds the known speakers that gossip has lost since the link failed.
 	known, missing []members.Member
 }
 
@@ -88,7 +87,7 @@ func (g *gossipNetwork) update(v gossipView) (begun bool) {
 	missing := slices.DeleteFunc(slices.Clone(g.known), func(m members.Member) bool {
 		return slices.ContainsFunc(v.alive, func(a members.Member) bool { return a.Name == m.Name })
 	})
-	// If gossip loses a speaker only after the link works again, that speaker has really stopped, and does not count as missing.
+	// If no speaker was missing before the link worked again, a speaker that gossip loses later has really stopped. It does not count as missing.
 	for _, e := range g.events(v, len(missing) == 0 || len(g.missing) == 0) {
 		if next, ok := gossipTransitions[g.state][e]; ok {
 			g.state = next
@@ -146,8 +145,8 @@ func (g *gossipNetwork) checkLink(v gossipView) (failed, noCarrier bool) {
 	return noCarrier || v.cutOff[g.link], noCarrier
 }
 
-// kept reports whether this node has kept an address although gossip had lost the other speakers. That is the case if the address is not in
-// the gossip network, but in another network that still worked.
+// kept reports whether this node has kept an address although gossip had lost the other speakers. A node keeps the addresses in its other networks,
+// unless its state is "withdrawn". It does not keep the addresses in the gossip network.
 func (g *gossipNetwork) kept(a netip.Addr, links []lb.Link, now time.Time) bool {
 	return g.state != withdrawn && !g.silentAt.IsZero() && now.Sub(g.worksSince) < rejoinTime && slices.ContainsFunc(links, func(l lb.Link) bool {
 		return l.Name != g.link && slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return p.Contains(a) })

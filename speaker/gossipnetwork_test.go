@@ -151,7 +151,7 @@ func checkGossipStates(t *testing.T, steps []gossipStep) {
 	}
 }
 
-// Outside the gossip network, the nodes kept answering, so the addresses there have not changed their owners.
+// When only the gossip network fails, the nodes keep answering in their other networks. The addresses in those networks therefore keep their owners.
 func TestANodeKeepsOnlyAddressesOfOtherNetworksWhileGossipFails(t *testing.T) {
 	now := time.Now()
 	links := []lb.Link{testLink("eth0", "", "192.0.2.1/24"), testLink("eth1", "", "198.51.100.1/24")}
@@ -165,7 +165,8 @@ func TestANodeKeepsOnlyAddressesOfOtherNetworksWhileGossipFails(t *testing.T) {
 		"this speaker itself hung":       {gossipNetwork{link: "eth0", worksSince: now}, false},
 	} {
 		if tc.network.kept(first, links, now) || tc.network.kept(second, links, now) != tc.want {
-			t.Errorf("%s: kept in the gossip network: %t, want false; kept in the second network: %t", name, tc.network.kept(first, links, now), !tc.want)
+			t.Errorf("%s: kept in the gossip network: %t, want false; kept in the second network: %t, want %t",
+				name, tc.network.kept(first, links, now), tc.network.kept(second, links, now), tc.want)
 		}
 	}
 }

@@ -99,7 +99,7 @@ func (in *inputs) nodeChanged(before, after client.Object) {
 	in.changes.addAll()
 }
 
-// configChanged ignores changes of the status, unless they change the last valid version that the status records.
+// configChanged ignores changes of the status, except for changes of status.lastValid.
 func (in *inputs) configChanged(before, after client.Object) {
 	if config.Edited(before, after) {
 		in.changes.addAll()

@@ -89,8 +89,8 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	}
 	answered := in.links.announcer.WithoutSilent(links)
 	in.gossip.setNetworks(withPoolsFirst(in.networks(answered), in.configuration.Pools))
-	// Call gossip.forwarding both before and after gossip.speakers, because gossip may lose or find a speaker between two calls. If the node of that
-	// speaker were in neither result, it would count as failed.
+	// Call gossip.forwarding both before and after gossip.speakers, because gossip may lose or find a speaker between two calls. With only one call of
+	// gossip.forwarding, the node of that speaker could be in neither result, and would count as failed.
 	forwarding := in.gossip.forwarding(in.neighbors)
 	speakers, reports := in.gossip.speakers(in.gossipNetwork.missing, in.failed, in.neighbors.Reconnected)
 	maps.Copy(forwarding, in.gossip.forwarding(in.neighbors))
@@ -146,7 +146,7 @@ func (in *inputs) failed(a netip.Addr) bool {
 	return failed
 }
 
-// parse replaces the configuration. While one of its Secrets is being read, the last configuration stays in use.
+// parse replaces the configuration. The previous configuration stays in use until all Secrets of the new configuration have been read.
 func (in *inputs) parse(objects config.Objects) {
 	var read bool
 	if objects.Secrets, read = in.secrets.Get(objects.OwnPasswordSecrets()); read {

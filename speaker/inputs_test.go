@@ -26,7 +26,7 @@ func peerWithSecret(name, secret, zone string) *v1beta2.BGPPeer {
 	return p
 }
 
-func TestOnlyPasswordsOfPeersOfThisNodeAreRead(t *testing.T) {
+func TestTheSpeakerReadsOnlyThePasswordsOfItsOwnPeers(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{},
 		node(func(*corev1.Node) {}), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node-b", Labels: map[string]string{"zone": "z2"}}},
 		peerWithSecret("here", "one", "z1"), peerWithSecret("everywhere", "two", ""), peerWithSecret("elsewhere", "three", "z2"),

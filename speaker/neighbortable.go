@@ -31,8 +31,8 @@ func newNeighborTable(l logger, g gossip, a *layer2.Announcer) *neighborTable {
 	return &neighborTable{logger: l, gossip: g, announcer: a, requested: wake.New(), refreshed: wake.New()}
 }
 
-// Start reads the table until ctx ends. It has its own goroutine, because a node can have very many neighbors and routes, and a
-// failover must not wait until they are read.
+// Start reads the table until ctx ends. It has its own goroutine, so that a failover does not wait for a read. A read can be slow, because a node can
+// have very many neighbors and routes.
 func (t *neighborTable) Start(ctx context.Context) error {
 	for {
 		select {

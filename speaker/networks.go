@@ -76,12 +76,13 @@ func (in *inputs) kept(a netip.Addr) bool {
 	return in.gossipNetwork.kept(a, in.links.Links(), time.Now())
 }
 
-// isTaken reports whether another node has claimed an address in a network since this node was separated from the other nodes.
+// isTaken reports whether another node has claimed an address on the link of n after the gossip link failed. It is false unless the gossip state is
+// "separated".
 func (in *inputs) isTaken(n lb.Network) bool {
 	return in.gossipNetwork.state == separated && in.gossipNetwork.isClaim(n.Link, in.links.announcer.Claimed(n.Link))
 }
 
-// withPoolsFirst puts the networks that contain addresses of pools first. Gossip has room for only a few networks, and a node can have many, for
+// withPoolsFirst moves the networks that contain pool addresses to the front. Gossip has room for only a few networks, and a node can have many, for
 // example one for each Docker network.
 func withPoolsFirst(networks []lb.Network, pools []lb.Pool) []lb.Network {
 	hasPool := func(n lb.Network) bool {
@@ -107,8 +108,8 @@ type renewals struct {
 	since map[lb.Network]time.Time
 }
 
-// withLast returns the given networks, but substitutes the last known network for a link that lost its address less than
-// renewalTime ago. begun means that a link has just lost its address.
+// withLast returns the given networks, with one exception: if a link lost its address less than renewalTime ago, the link keeps its last known network.
+// begun means that a link has just lost its address.
 func (r *renewals) withLast(networks []lb.Network, now time.Time) (out []lb.Network, begun bool) {
 	since := map[lb.Network]time.Time{}
 	for i, n := range networks {
@@ -174,8 +175,9 @@ func (in *inputs) neighborMetrics() metrics.Neighbors {
 // maxHosts is the maximum number of hosts that a speaker pings in a network.
 const maxHosts = 5
 
-// hostsNear returns some hosts of each network that has only one other node. If the two nodes lose contact, pings to the hosts show which node is cut
-// off. With more nodes, no hosts are needed. A host is weaker evidence than a node: it may answer although this node is cut off from all clients.
+// hostsNear returns some hosts of each network that has only one other node. If this node and the other node lose contact, pings to the hosts show
+// which node is cut off. With more nodes, no hosts are needed. A host is weaker evidence than a node: a host may answer although this node is cut off from
+// all clients.
 func hostsNear(nodes []neighbors.Node, hosts []netip.Addr) []neighbors.Node {
 	var out []neighbors.Node
 	size := map[netip.Prefix]int{}

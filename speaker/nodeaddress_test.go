@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-func TestASpeakerUsesAnotherAddressOnlyInPlaceOfOneThatIsGone(t *testing.T) {
+func TestASpeakerChangesItsAddressOnlyIfTheOldAddressIsGone(t *testing.T) {
 	for name, tc := range map[string]struct {
 		old               string
 		reported, present []string

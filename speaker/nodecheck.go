@@ -190,8 +190,8 @@ func answeredTwice(h serviceAddress, links []lb.Link) []nodeProblem {
 	}}
 }
 
-// dropsRouted reports whether strict reverse path filtering drops packets that a router sends to addr on this link. That happens if the route
-// back to their source uses another link (RFC 3704, section 2.2). Only addresses in the link's own network are checked: packets for other addresses
+// dropsRouted reports whether strict reverse path filtering drops packets that a router sends to addr on this link. That happens if the route back to
+// the source of a packet uses another link (RFC 3704, section 2.2). Only addresses in the link's own network are checked: packets for other addresses
 // may arrive on any link.
 func (s nodeSettings) dropsRouted(addr netip.Addr, l lb.Link) bool {
 	inNetwork := func(p netip.Prefix) bool { return p.Masked().Contains(addr) }
@@ -216,7 +216,7 @@ type nodeCheck struct {
 	cache    client.Reader
 	links    *nodeLinks
 	reporter *reporter
-	// requests asks the goroutine that makes the decisions for the addresses of all Services.
+	// requests is the channel on which nodeCheck asks for the addresses of all Services. The goroutine that makes the decisions replies.
 	requests chan chan<- []serviceAddress
 	root     string // the parent directory of /proc and /sys; "/" if empty
 }

@@ -23,7 +23,7 @@ func (n *nodeLinks) open(links []lb.Link) []lb.Link {
 	return n.announcer.WithoutSilent(links)
 }
 
-// current reports whether layer 2 can still answer on the same links. The argument is the result of an earlier call to open.
+// current reports whether the result of an earlier call to [nodeLinks.open] is still valid: layer 2 can answer on exactly these links.
 func (n *nodeLinks) current(usable []lb.Link) bool {
 	return slices.EqualFunc(n.announcer.WithoutSilent(n.opened), usable, lb.Link.Equal)
 }

@@ -33,7 +33,7 @@ type linkSettings struct {
 }
 
 // bridgeSettings say whether the packet filter of this node sees the IPv4 and IPv6 packets that a bridge forwards between other hosts (module
-// br_netfilter). Both fields are false if the link is not such a bridge.
+// br_netfilter). Both fields are false unless the link is a bridge with at least two ports.
 type bridgeSettings struct{ filters4, filters6 bool }
 
 // readNodeSettings reads the settings from /proc and /sys in the directory root, which is "/" except in tests.

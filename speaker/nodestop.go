@@ -33,8 +33,8 @@ func (n *nodeStop) nodeChanged(_, after client.Object) {
 	}
 }
 
-// hasBegun reports whether the node shuts down. Call it when the speaker stops. It also checks whether the kubelet has stopped, because the Node
-// still looks healthy during a reboot without a drain. If only the speaker stops, the kubelet still runs.
+// hasBegun reports whether the node shuts down. Call it when the speaker stops. During a reboot without a drain, the Node still looks healthy.
+// hasBegun therefore also checks whether the kubelet has stopped: the kubelet keeps running if only the speaker stops.
 func (n *nodeStop) hasBegun() bool { return n.leaves.Load() || n.kubeletHasEnded() }
 
 // kubeletTimeout is long enough to connect to the kubelet on the same node.

@@ -33,13 +33,13 @@ type options struct {
 
 	node   lb.NodeName
 	gossip gossipOptions
-	// ignoreExcludeLabel makes nodes with the exclude label announce, too.
+	// ignoreExcludeLabel lets a node announce addresses even if the node has the label exclude-from-external-load-balancers.
 	ignoreExcludeLabel bool
 	// refresh is the interval at which each address is announced again. 0 turns the repetition off.
 	refresh time.Duration
 	// watchInterval is the pause between the pings that detect failed nodes. If it is 0, only gossip detects failures.
 	watchInterval time.Duration
-	// layer2DrainTime is the time for which the last owner of an address still serves its existing clients.
+	// layer2DrainTime is the time for which the last owner of an address still serves the existing clients.
 	layer2DrainTime time.Duration
 	// restartTime applies when a node has lost its speaker but still forwards packets. For this time, other nodes answer with that node's MAC address.
 	restartTime time.Duration
@@ -51,7 +51,7 @@ type options struct {
 	frr frrOptions
 }
 
-// gossipOptions are the settings of gossip. Gossip is off if labels or bindAddr is empty.
+// gossipOptions are the settings of gossip. Gossip is off if the field "labels" or "bindAddr" is empty.
 type gossipOptions struct {
 	labels        string
 	bindAddr      string
@@ -88,7 +88,7 @@ func parseOptions(args []string) (options, error) {
 	fs.BoolVar(&o.ignoreExcludeLabel, "ignore-exclude-lb", false, "also announce from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers")
 	fs.DurationVar(&o.refresh, "l2-refresh-interval", time.Minute, "how often to repeat the gratuitous ARP or NA of each address, so that switches do not forget the node's MAC address; 0 turns this off")
 	fs.Func("gratuitous-arp-interval", "like --l2-refresh-interval, but in `seconds` (MetalLB's flag); 0 leaves --l2-refresh-interval unchanged", o.setRefreshSeconds)
-	fs.DurationVar(&o.watchInterval, "l2-watch-interval", 50*time.Millisecond, "how often to ping other nodes: 20ms to 1s. A failed node is detected within three intervals, if at least two other nodes answer pings. If the interval is 0, only gossip detects failures. --ml-wan-config sets the interval to 0. If a file with memberlist settings exists, the default is 0")
+	fs.DurationVar(&o.watchInterval, "l2-watch-interval", 50*time.Millisecond, "how often to ping other nodes: 20ms to 1s. A failed node is detected within three intervals, if at least two other nodes answer pings. If the interval is 0, only gossip detects failures. The interval is always 0 with --ml-wan-config, and defaults to 0 if a file with memberlist settings exists")
 	fs.DurationVar(&o.layer2DrainTime, "l2-drain-time", plan.DefaultDrainTime, "time for which a node still serves the existing clients of an address after the address has moved to another node; 0 moves all clients immediately")
 	fs.DurationVar(&o.restartTime, "l2-restart-time", 30*time.Second, "how long a speaker may take to restart after a crash or an upgrade. During this time, other nodes answer with the MAC address of the speaker's node, so that connections through that node stay open; 0 moves the addresses immediately")
 	fs.DurationVar(&o.drainTime, "bgp-drain-time", 5*time.Second, "time for which a node still advertises its BGP routes, with GRACEFUL_SHUTDOWN, after it gets the label node.kubernetes.io/exclude-from-external-load-balancers; 0 withdraws them immediately")
@@ -101,7 +101,7 @@ func parseOptions(args []string) (options, error) {
 	}
 	watches := false
 	fs.Visit(func(f *flag.Flag) { watches = watches || f.Name == "l2-watch-interval" })
-	if _, err := os.Stat(memberlistFile); o.gossip.wan || err == nil && !watches { // in such networks, replies to pings may take longer
+	if _, err := os.Stat(memberlistFile); o.gossip.wan || err == nil && !watches { // WAN or custom gossip settings suggest a slow network
 		o.watchInterval = 0
 	}
 	return o, errors.Join(o.check(), o.Complete())

@@ -174,7 +174,7 @@ func TestOptionalFilesCanBeMissing(t *testing.T) {
 		t.Errorf("without a directory, the key is %q, %v", key, err)
 	}
 	if _, err := (gossipOptions{secretKeyPath: dir}).secretKey(); !os.IsNotExist(err) {
-		t.Errorf("error %v for a directory without the key: gossip would not be encrypted", err)
+		t.Errorf("error %v, want a not-exist error: a missing key file must not turn off gossip encryption", err)
 	}
 }
 

@@ -41,7 +41,7 @@ func (p *paths) changed(key lb.BFDKey, state lb.BFDState) {
 		switch {
 		case state.Status == lb.BFDUp:
 			delete(p.down, peer)
-			p.bgp.PathUp(peer) // even if BGP is down for another reason: the router is reachable, so retry now
+			p.bgp.PathUp(peer) // the router is reachable, so BGP retries now, even if it was not waiting for BFD
 		case state.RemoteStatus != lb.BFDAdminDown:
 			p.down[peer] = key
 			p.bgp.PathDown(peer, state.Diagnostic)
@@ -57,7 +57,7 @@ func (p *paths) release(peer lb.PeerName) {
 	}
 }
 
-// set returns the BFD sessions that the BGP sessions need. If a path has changed or is no longer monitored, its BGP sessions may connect again.
+// set returns the BFD sessions that the BGP sessions need. A peer stops waiting for its old BFD session if it now uses a different BFD session, or none.
 func (p *paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.Link) []lb.BFDSession {
 	var wanted []lb.BFDSession
 	peers := map[lb.BFDKey][]lb.PeerName{}
@@ -86,8 +86,8 @@ func (p *paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.
 	return wanted
 }
 
-// addBFD adds the states of the BFD sessions to the states of the BGP sessions. It reads the BFD states with the lock held, so that they are not
-// older than the last call of paths.changed.
+// addBFD adds the states of the BFD sessions to the states of the BGP sessions. It reads the BFD states with the lock held, so that they are at
+// least as new as the state that paths.changed last received.
 func (p *paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.BFDState) []lb.SessionState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -136,7 +136,7 @@ func pathTo(peer lb.Peer, states []lb.SessionState, links []lb.Link) (lb.BFDSess
 }
 
 // multiHop reports whether routers may be on the path to the peer. For an external peer, ebgpMultiHop decides. For an internal peer, the result is
-// true if the peer is in none of this node's networks. Routers use the same rule, which matters because both ends of a BFD session must agree.
+// true if the peer is in none of this node's networks. Routers use the same rule: both ends of a BFD session must agree on single-hop or multihop.
 func multiHop(peer lb.Peer, links []lb.Link) bool {
 	if peer.Interface != "" {
 		return false

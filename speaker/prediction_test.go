@@ -22,7 +22,7 @@ import (
 )
 
 // "kubectl herald plan" predicts which nodes own the addresses after a change, and which routes this node advertises.
-func TestThePlanIsWhatTheSpeakerDoes(t *testing.T) {
+func TestKubectlPlanPredictsOwnersAndRoutes(t *testing.T) {
 	const worlds, changes = 40, 5
 	for seed := range uint64(worlds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -107,7 +107,7 @@ func (w *randomNetwork) rack() []v1beta1.LabelSelector {
 	return []v1beta1.LabelSelector{{MatchLabels: map[string]string{"rack": fmt.Sprint(w.IntN(2))}}}
 }
 
-// layer2 always selects node-a, because only selected nodes know the owners.
+// layer2 returns an L2Advertisement that always selects node-a, because a speaker knows the owners only if its node is selected.
 func (w *randomNetwork) layer2() *v1beta1.L2Advertisement {
 	ad := &v1beta1.L2Advertisement{ObjectMeta: ours("lan")}
 	if w.IntN(2) == 0 {
@@ -172,7 +172,7 @@ func (w *randomNetwork) change() string {
 	return fmt.Sprintf("%T %+v", next, next)
 }
 
-// read returns what the plugin reads. If the plugin cannot read Pods, it assumes a speaker on each node.
+// read returns the cluster as the kubectl plugin sees it. Pods are marked as unreadable, so that the plugin assumes a speaker on each node.
 func (w *randomNetwork) read() diagnosis.Cluster {
 	w.t.Helper()
 	objects, err := kube.Configuration(w.t.Context(), w.api, "metallb-system", "")

@@ -21,7 +21,7 @@ const (
 	proxyFailures = 3
 	// proxyRefusals is the number of refused connections in a row (10 minutes) after which kube-proxy counts as removed.
 	proxyRefusals = 60
-	// refused is the status of a check if no process listens on the port.
+	// refused is the result of a check when no process listens on the port.
 	refused = -1
 )
 
@@ -31,7 +31,7 @@ type proxyCheck struct {
 	gossip gossip
 	url    string
 
-	// answered is true if kube-proxy has answered with any status, and has not been removed since.
+	// answered is true if kube-proxy has answered at least once, with any status. It is reset when kube-proxy counts as removed.
 	answered           bool
 	failures, refusals int
 }
@@ -53,7 +53,7 @@ func (p *proxyCheck) Start(ctx context.Context) error {
 	return nil
 }
 
-// record records the result of a check: an HTTP status, the constant refused, or 0 for no answer.
+// record records the result of a check: an HTTP status, [refused], or 0 for no answer.
 func (p *proxyCheck) record(status int) {
 	if p.refusals++; status != refused {
 		p.refusals = 0
@@ -65,11 +65,11 @@ func (p *proxyCheck) record(status int) {
 }
 
 // down reports whether kube-proxy has failed. A kube-proxy that never answered does not count as failed, because it may use another port. A removed
-// kube-proxy does not count as failed either, because its replacement may use another port. If it did, only restarted speakers would
-// report no failure, and these would get all addresses.
+// kube-proxy does not count as failed either, because its replacement may use another port. If removal counted as a failure, every speaker that had
+// seen kube-proxy would report one. Speakers that started after the removal would then get all addresses.
 func (p *proxyCheck) down() bool { return p.answered && p.failures >= proxyFailures }
 
-// askHealth returns the HTTP status of a health endpoint, the constant refused, or 0 for no answer.
+// askHealth returns the HTTP status of a health endpoint, [refused], or 0 for no answer.
 func askHealth(ctx context.Context, url string) (status int) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

@@ -19,7 +19,7 @@ import (
 const rulesInterval = 50 * time.Millisecond
 
 // proxyRules tracks each Service with externalTrafficPolicy Local that has a new endpoint on this node, until kube-proxy forwards to that endpoint.
-// This can take a second. Meanwhile, other nodes serve the clients, because this node would drop the packets.
+// kube-proxy may need a second to write its rules. Meanwhile, other nodes serve the clients, because this node would drop the packets.
 //
 // kube-proxy answers at the healthCheckNodePort of such a Service. The status is 503 until kube-proxy forwards to a local endpoint.
 // https://kubernetes.io/docs/tutorials/services/source-ip/#source-ip-for-services-with-type-loadbalancer
@@ -53,7 +53,7 @@ func (r *proxyRules) add(s lb.Service, isNew bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	url := fmt.Sprintf("http://%s/", netip.AddrPortFrom(r.address(s.Addresses[0]), s.HealthCheckPort))
-	r.checks[s.Key] = rulesCheck{url, time.Now().Add(plan.ProxyTime - time.Second), isNew} // the check ends while the last owner still answers
+	r.checks[s.Key] = rulesCheck{url, time.Now().Add(plan.ProxyTime - time.Second), isNew} // ends before the last owner stops answering
 	r.added.Notify()
 }
 
@@ -104,7 +104,7 @@ func (r *proxyRules) askAll(ctx context.Context) bool {
 	return left
 }
 
-// markNew marks an endpoint of a Service with local traffic as new if the endpoint's node did not serve the Service so far, and another node still does.
+// markNew sets Endpoint.New if the endpoint's node has just begun to serve a Service with externalTrafficPolicy Local, and another node still serves it.
 // Each IP family is checked separately, because it has its own EndpointSlice. markNew returns whether this node has a new endpoint.
 func markNew(before, now plan.ServiceEndpoints, node lb.NodeName) (here bool) {
 	if !now.Service.LocalTraffic || before.Service.UID != now.Service.UID {

@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// localService returns a Service with externalTrafficPolicy Local and ready endpoints on these nodes.
+// localService returns a Service with externalTrafficPolicy Local and serving endpoints on the given nodes.
 func localService(nodes ...lb.NodeName) plan.ServiceEndpoints {
 	s := plan.ServiceEndpoints{Service: lb.Service{Key: key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, LocalTraffic: true}}
 	for _, n := range nodes {
@@ -57,7 +57,7 @@ func TestRulesAreMissingUntilKubeProxyForwards(t *testing.T) {
 	}
 }
 
-func TestEndpointsAreNewOnlyWhileOthersServe(t *testing.T) {
+func TestAnEndpointIsMarkedNewOnlyIfAnotherNodeStillServes(t *testing.T) {
 	recreated, cluster := localService("node2"), localService("node1", "node2")
 	recreated.Service.UID, cluster.Service.LocalTraffic = "other", false
 	withIPv6 := func(nodes ...lb.NodeName) plan.ServiceEndpoints {

@@ -74,7 +74,7 @@ func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem, hasSp
 	})
 }
 
-// reportNodeProblems reports all problems of this node that have the given reason. The Node gets the events.
+// reportNodeProblems reports all problems of this node that have the given reason. The events are recorded on the Node object.
 func (r *reporter) reportNodeProblems(reason lb.Reason, messages []string) {
 	problems := make([]kube.NodeProblem, len(messages))
 	for i, m := range messages {
@@ -120,7 +120,7 @@ func (r *reporter) reportPending(ctx context.Context) {
 		for _, move := range result.moves {
 			move.report(r.events, r.node)
 		}
-		if result.complete { // the writers may now delete the objects that an earlier speaker has left on this node
+		if result.complete { // the status objects that an earlier speaker of this node left behind may now be deleted
 			r.layer2Statuses.Decided()
 			r.bgpStatuses.Decided()
 		}

@@ -81,7 +81,7 @@ func (r *ringMonitor) reportOmitted(networks []lb.Network) {
 	r.reportNodeProblems(lb.TooManyNetworks, problems)
 }
 
-// reportSelf reports in the ConfigurationState what the other speakers learn about this node by gossip.
+// reportSelf copies this node's gossip metadata (its networks and the health of kube-proxy) to the ConfigurationState.
 func (r *ringMonitor) reportSelf(alive []members.Member) {
 	for _, m := range alive {
 		if m.Name != string(r.node) {

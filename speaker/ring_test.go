@@ -81,7 +81,7 @@ func (e *nodeEvents) Warning(obj runtime.Object, reason lb.Reason, message strin
 	*e = append(*e, obj.(*corev1.ObjectReference).Name+" "+string(reason)+" "+message)
 }
 
-// recordIn makes the speaker record the events about the problems of its node in the given list.
+// recordIn makes the speaker append its events about node problems to the given list.
 func (s *testSpeaker) recordIn(events *nodeEvents) {
 	s.reporter.problems = kube.NewProblemReporter(s.reporter.logger, events, s.reporter.state)
 }

@@ -49,7 +49,7 @@ func (s *services) read(ctx context.Context, b batch) (out map[lb.ServiceKey]obs
 		return nil, err
 	}
 	if b.all {
-		maps.Copy(out, s.known) // out keeps the deleted Services, too
+		maps.Copy(out, s.known) // the result still includes the deleted Services of the batch
 	}
 	return out, nil
 }
@@ -103,7 +103,7 @@ func (s *services) one(ctx context.Context, key lb.ServiceKey) (observed, error)
 }
 
 // withLostAddresses converts a Service. If another program has replaced the whole status, the result keeps the last known addresses. The controller
-// restores the status, but may do so late, because it backs off while that program keeps overwriting the status.
+// restores the status, but possibly late: the controller backs off while the other program keeps overwriting the status.
 func (s *services) withLostAddresses(svc *corev1.Service) lb.Service {
 	now, before := kube.Service(svc), s.known[kube.Key(svc)].Service
 	if now.StatusReplaced && len(before.Addresses) > 0 && before.UID == now.UID && !before.Foreign {

@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A program that replaces the whole status also removes the condition that records the addresses. The controller may need 30 seconds to restore it.
+// A program that replaces the whole status also removes the condition that records the addresses. The controller may need 30 seconds to restore the status.
 func TestAddressesStayWhileAnotherProgramReplacesTheWholeStatus(t *testing.T) {
 	scheme, err := kube.Scheme()
 	if err != nil {

@@ -32,7 +32,7 @@ func newSessionReporter(l logger, o options, cache client.Reader, events kube.Re
 	return &sessionReporter{logger: l, node: o.node, namespace: o.Namespace, cache: cache, events: events, objects: s, reported: map[lb.PeerName]*reportedSession{}}
 }
 
-// report reports the changes of the sessions. The argument problems describes the BGPPeers that have a problem or a notice.
+// report reports the changes of the sessions. The argument "problems" lists the BGPPeers that have a problem or a notice.
 func (r *sessionReporter) report(ctx context.Context, states, problems []lb.SessionState) {
 	for i, state := range states {
 		if r.reported[state.Peer] == nil {
@@ -100,7 +100,7 @@ type reportedSession struct {
 	// lost is the time when the session went down. outage has the duration and the reason of the last outage.
 	lost   time.Time
 	outage string
-	// failures lists the failures since the session was last established.
+	// failures lists the distinct failures that occurred after the session was last established.
 	failures                  []failure
 	bfdProblem, listenProblem string
 }

@@ -16,11 +16,11 @@ import (
 
 // bgpSpeaker maintains BGP sessions.
 type bgpSpeaker interface {
-	// Set replaces all sessions. It does not block, and keeps the slice.
+	// Set replaces all sessions. It does not block. It retains the slice, so the caller must not change the slice.
 	Set([]lb.Session)
 	// States returns the states of the sessions from the last call of Set.
 	States() []lb.SessionState
-	// Changed signals that States has changed.
+	// Changed signals that the result of States has changed.
 	Changed() <-chan struct{}
 }
 
@@ -30,7 +30,7 @@ type bfdSpeaker interface {
 	Set([]lb.BFDSession)
 	// States returns the states of the sessions from the last call of Set.
 	States() map[lb.BFDKey]lb.BFDState
-	// Changed signals that States has changed.
+	// Changed signals that the result of States has changed.
 	Changed() <-chan struct{}
 }
 
@@ -70,8 +70,8 @@ func (s *sessions) opening() bool {
 	})
 }
 
-// reportBurst is the number of changes that are reported immediately. It covers the state changes of a session that goes down and up again. Later
-// changes are batched every reportInterval, because thousands of nodes may report a failure of the same router at once.
+// reportBurst is the number of changes that are reported immediately. It covers the state changes of a session that goes down and up again. Further
+// changes are reported in batches, one per reportInterval, because thousands of nodes may report a failure of the same router at once.
 const (
 	reportBurst    = 10
 	reportInterval = 500 * time.Millisecond

@@ -203,7 +203,7 @@ func TestEventsAboutSessions(t *testing.T) {
 	}
 }
 
-// routed returns the ordinary objects, a BGPPeer, and a BGPAdvertisement for all addresses.
+// routed returns the objects from [ordinary], a BGPPeer, and a BGPAdvertisement for all addresses.
 func routed() []client.Object {
 	return append(ordinary(),
 		&v1beta2.BGPPeer{

@@ -28,7 +28,7 @@ type speaker struct {
 	durations *durations
 	nodeCheck *nodeCheck
 	started   time.Time
-	// opening is the time when the speaker first had what it needs to open its BGP sessions: a plan, and permission to read the passwords.
+	// opening is the time when the speaker became able to open its BGP sessions. For that, it needs a plan and permission to read the passwords.
 	opening atomic.Pointer[time.Time]
 }
 
@@ -57,7 +57,7 @@ const (
 	// needed because a router may be down.
 	sessionsWait = 10 * time.Second
 	// permissionWait bounds how long a rolling update waits for the permission to read BGP passwords. After an upgrade,
-	// only the new controller grants this permission, and its image may still have to be pulled.
+	// the permission is missing until the new controller runs, and the controller's image may still have to be pulled.
 	permissionWait = 5 * time.Minute
 )
 
@@ -152,7 +152,7 @@ func (s *speaker) round(ctx context.Context) error {
 	return nil
 }
 
-// wasReplaced reports whether, since the last call, other nodes have taken over the addresses of this node because this speaker did not answer.
+// wasReplaced reports whether other nodes have taken over this node's addresses since the last call. They do so if they cannot reach this speaker.
 func (s *speaker) wasReplaced() bool {
 	m := s.inputs.gossip.members
 	return m != nil && m.Replaced()
@@ -184,8 +184,8 @@ func (s *speaker) readServices(ctx context.Context, changed batch) (map[lb.Servi
 	return services, err
 }
 
-// checkInPlace tells the other speakers when this node answers for all addresses that it owns. The other speakers then withdraw these addresses. If
-// this node cannot answer on a link, checkInPlace starts a round instead, which leaves the addresses of that link to other nodes.
+// checkInPlace notifies the other speakers as soon as this node answers for all addresses that it owns. The other speakers then withdraw these
+// addresses. If this node cannot answer on a link, checkInPlace only starts a round. That round leaves the addresses of the link to other nodes.
 func (s *speaker) checkInPlace() {
 	inPlace := s.applier.announcer.InPlace() // read this first, so that links.current then sees all links that failed
 	own := s.decisions.view.Reports[s.inputs.options.node].Networks

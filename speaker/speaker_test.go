@@ -44,7 +44,7 @@ func on(links ...string) lb.Announcement {
 	return lb.Announcement{Address: netip.MustParseAddr("192.0.2.1"), Links: links}
 }
 
-// clients is a manager that provides only a client, and informers that report nothing.
+// clients is a fake manager. It provides only a client and a cache whose informers report nothing.
 type clients struct {
 	ctrl.Manager
 	client client.Client
@@ -180,7 +180,7 @@ func TestProcessedServicesAreCounted(t *testing.T) {
 	}
 }
 
-func TestOtherSpeakersLeaveAddressesToThisNodeOnceItAnswers(t *testing.T) {
+func TestANodeBecomesUsableOnlyAfterItsAnnouncerRuns(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{})
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer stop()
@@ -234,7 +234,7 @@ func TestOtherSpeakersLeaveAddressesToThisNodeOnceItAnswers(t *testing.T) {
 	await("node-b leaves the addresses to node-a", func() bool { now, _ := usable(); return now }, s.applier.announcer.Changed())
 }
 
-// This speaker has no links: it fails to announce the addresses that it owns.
+// The test speaker has no links, so the verdict AnnounceFailed means that the speaker owns the address.
 func TestARoundDecidesAboutTheChangedServices(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
 	want := func(when string, reasons map[string]lb.Reason) {
@@ -264,8 +264,8 @@ func TestARoundDecidesAboutTheChangedServices(t *testing.T) {
 	want("of all Services, after a second Service was deleted", map[string]lb.Reason{"web": lb.AnnounceFailed})
 }
 
-// Only the first round lists all Services.
-func TestARoundForAllServicesKnowsEarlierChanges(t *testing.T) {
+// Only the first round lists all Services. Later rounds for all Services use the stored list, so that list must include every reported change.
+func TestAFullRoundIncludesEarlierServiceChanges(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
 	s.mustRound(t)
 	for _, o := range []client.Object{service("late", "192.0.2.3"), endpoints("late"), endpoints("dark")} {
@@ -379,7 +379,7 @@ func TestASpeakerIsReadyOnceItsFirstPlanIsInPlace(t *testing.T) {
 	}
 }
 
-// If a speaker were ready earlier, a rolling update could restart more speakers before the first speaker has its sessions back.
+// If a speaker were ready before it has tried to open its sessions, a rolling update could take down the sessions of several nodes at the same time.
 func TestASpeakerIsReadyAfterTheFirstAttemptToOpenItsSessions(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
 	s.mustRound(t)
@@ -408,8 +408,8 @@ func TestASpeakerIsReadyAfterTheFirstAttemptToOpenItsSessions(t *testing.T) {
 	}
 }
 
-// During an upgrade, only the new controller permits the speakers to read the passwords. If that controller starts late, the rolling update has
-// to wait. Otherwise, all nodes lose their sessions.
+// During an upgrade, the speakers cannot read the BGP passwords until the new controller grants permission. If that controller starts late, the
+// rolling update has to wait. Otherwise, all nodes lose their sessions.
 func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 	for name, tc := range map[string]struct{ permitted, ready time.Duration }{
 		"a controller that starts late": {3 * time.Minute, 3*time.Minute + 20*time.Second},
@@ -444,7 +444,7 @@ func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 	}
 }
 
-func TestARoundThatCannotReadNamesTheCause(t *testing.T) {
+func TestARoundReturnsTheReadError(t *testing.T) {
 	refuse := interceptor.Funcs{List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
 		if _, ok := list.(*discoveryv1.EndpointSliceList); ok {
 			return errors.New("no")
@@ -516,7 +516,7 @@ func TestSpeakersAreFoundByTheLabelsOfTheirPods(t *testing.T) {
 	}
 }
 
-// While the chart replaces the manifest, or the other way round, the speakers of both installers form one ring.
+// During a switch between the manifest and the Helm chart, the old and the new speakers have different labels, but must form one ring.
 func TestSpeakersOfAnotherInstallerAreFound(t *testing.T) {
 	pod := func(name, ip string, of labels.Set) *corev1.Pod {
 		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: name, Labels: of}, Status: corev1.PodStatus{PodIP: ip}}
@@ -536,7 +536,7 @@ func TestSpeakersOfAnotherInstallerAreFound(t *testing.T) {
 			t.Errorf("a speaker with labels %s finds (-want +got):\n%s%v", own, diff, err)
 		}
 	}
-	if want := 2 + 3; lists != want { // the first speaker needs only two lists, because its selector equals the selector of an installer
+	if want := 2 + 3; lists != want { // one List call per distinct selector; the manifest's labels equal an entry of "installers", the chart's do not
 		t.Errorf("%d List calls, want %d", lists, want)
 	}
 }

@@ -28,7 +28,7 @@ var installers = []labels.Set{
 // addresses returns the addresses of the speakers, sorted. During a switch between the manifest and the Helm chart, the pods
 // have different labels, but must still form one ring.
 func (s speakerPods) addresses(ctx context.Context) ([]string, error) {
-	selectors := map[string]labels.Selector{s.selector.String(): s.selector} // usually the same as one of the installers
+	selectors := map[string]labels.Selector{s.selector.String(): s.selector} // often a duplicate of a selector below
 	for _, installer := range installers {
 		selector := labels.SelectorFromSet(installer)
 		selectors[selector.String()] = selector

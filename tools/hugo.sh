@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs Hugo. If Hugo is not installed, the script gets it from conda-forge with micromamba. If that is not possible, Go builds Hugo from
-# source, which takes minutes the first time.
+# Runs Hugo. If Hugo is not installed, the script gets it from conda-forge with micromamba. If that fails, the script builds Hugo from
+# source. The first build takes minutes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# setup.sh: installs missing Debian packages for the end-to-end tests. The lab itself installs the programs of its cluster.
+# setup.sh: installs missing Debian packages for the end-to-end tests. The lab (e2e/lab) installs the programs for its Kubernetes cluster.
 # setup.sh COMMAND:PACKAGE...: installs each PACKAGE whose COMMAND is missing.
 set -euo pipefail
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs govulncheck on the given modules. It fails if it finds a vulnerability. If the database is unreachable, it only prints a message.
+# Runs govulncheck on the given modules. Fails if a vulnerability is found. If the vulnerability database is unreachable, prints a message and succeeds.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD

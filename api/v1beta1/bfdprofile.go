@@ -3,7 +3,8 @@ package v1beta1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // BFDProfile contains parameters for Bidirectional Forwarding Detection (RFC 5880), which detects the failure of a router
-// within a fraction of a second. BGPPeers refer to it in bfdProfile. It cannot be deleted while a BGPPeer refers to it.
+// within a fraction of a second. A BGPPeer names its profile in the field bfdProfile. A profile cannot be deleted while a BGPPeer
+// refers to it.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

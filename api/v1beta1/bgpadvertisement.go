@@ -23,7 +23,7 @@ type BGPAdvertisement struct {
 
 // BGPAdvertisementSpec selects addresses, nodes and peers, and sets the attributes of the routes.
 //
-// +kubebuilder:validation:XValidation:rule=`!has(self.serviceSelectors) || size(self.serviceSelectors) == 0 || ((!has(self.aggregationLength) || self.aggregationLength == 32) && (!has(self.aggregationLengthV6) || self.aggregationLengthV6 == 128))`,message="serviceSelectors and aggregationLength are mutually exclusive: with serviceSelectors, aggregationLength must be 32 and aggregationLengthV6 128"
+// +kubebuilder:validation:XValidation:rule=`!has(self.serviceSelectors) || size(self.serviceSelectors) == 0 || ((!has(self.aggregationLength) || self.aggregationLength == 32) && (!has(self.aggregationLengthV6) || self.aggregationLengthV6 == 128))`,message="serviceSelectors and aggregationLength are mutually exclusive: with serviceSelectors, aggregationLength must be 32 and aggregationLengthV6 must be 128"
 type BGPAdvertisementSpec struct {
 	// AggregationLength is the prefix length of IPv4 routes: 1 to 32. For example, 24 advertises one route for all
 	// addresses in the same /24. It must not be shorter than the prefixes of the selected pools: otherwise the route would

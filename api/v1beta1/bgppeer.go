@@ -114,8 +114,8 @@ type BGPPeerSpec struct {
 	// +optional
 	EBGPMultiHop bool `json:"ebgpMultiHop,omitempty"`
 
-	// The API server drops fields that a version lacks. These fields exist in v1beta1 so that a client that reads a v1beta1 object
-	// and writes it back does not remove them.
+	// The API server drops fields that a version lacks. Without the following fields, a client would remove their values
+	// when it reads a v1beta1 object and writes it back.
 	BGPPeerAdditions `json:",inline"`
 }
 
@@ -156,7 +156,7 @@ type BGPPeerAdditions struct {
 	// EnableGracefulRestart: see v1beta2.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="enableGracefulRestart is immutable: delete the BGPPeer and create another"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="enableGracefulRestart is immutable: delete the BGPPeer and create it again"
 	EnableGracefulRestart bool `json:"enableGracefulRestart,omitempty"`
 
 	// VRF: see v1beta2.

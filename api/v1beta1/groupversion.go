@@ -2,8 +2,8 @@
 // so on. Herald reports its state in the other kinds.
 //
 // The comments on the fields are the user's reference: `kubectl explain` shows them. The validation markers become schema
-// and CEL rules in the CRDs, so that the API server itself refuses most mistakes. To limit the cost of CEL rules on list items,
-// such lists need a maximum length: 100,000 addresses, 256 communities. The lists are atomic, as in MetalLB.
+// and CEL rules in the CRDs, so that the API server itself refuses most mistakes. The API server limits the cost of CEL rules, so a list
+// with rules for its items needs a maximum length: 100,000 addresses, 256 communities. The lists are atomic, as in MetalLB.
 // If they were sets, server-side apply could not remove the items that date from before a migration from MetalLB.
 //
 // +kubebuilder:object:generate=true

@@ -36,7 +36,7 @@ type IPAddressPoolSpec struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=100000
 	// +kubebuilder:validation:items:MaxLength=100
-	// +kubebuilder:validation:items:XValidation:rule=`self.contains("-") || isCIDR(self)`,message="an item of addresses must be a CIDR such as 198.51.100.0/24 (198.51.100.7/32 is a single address), or a first and a last address such as 198.51.100.10-198.51.100.20"
+	// +kubebuilder:validation:items:XValidation:rule=`self.contains("-") || isCIDR(self)`,message="each item in spec.addresses must be a CIDR such as 198.51.100.0/24 (198.51.100.7/32 is a single address), or a first and a last address such as 198.51.100.10-198.51.100.20"
 	Addresses []string `json:"addresses"`
 
 	// AutoAssign allows assignment to Services that do not request this pool. If it is false, only Services with the
@@ -69,8 +69,8 @@ type ServiceAllocation struct {
 	// +optional
 	Priority int `json:"priority,omitempty"`
 
-	// Namespaces are the names of the selected namespaces. Without namespaces and namespaceSelectors, all namespaces are
-	// selected.
+	// Namespaces are the names of the selected namespaces. If both this field and namespaceSelectors are empty, all
+	// namespaces are selected.
 	//
 	// +optional
 	Namespaces []string `json:"namespaces,omitempty"`
@@ -102,7 +102,7 @@ type IPAddressPoolStatus struct {
 	AvailableIPv6 int64 `json:"availableIPv6"`
 
 	// ReservedIPv4 is the number of free IPv4 addresses that a deleted Service had until recently. If the Service is created again
-	// within a few minutes, it gets its addresses back. Until then, other Services get them only if no other address is free.
+	// within a few minutes, it gets its addresses back. During these minutes, other Services get them only if no other address is free.
 	//
 	// +optional
 	ReservedIPv4 int64 `json:"reservedIPv4,omitempty"`

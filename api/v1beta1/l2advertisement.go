@@ -70,7 +70,7 @@ type L2AdvertisementSpec struct {
 
 // PreferredNodeSelector is a weight for the nodes that match a selector.
 type PreferredNodeSelector struct {
-	// Weight is added to the score of each node that matches preference: 1 to 100.
+	// Weight is added to the score of each node that matches the selector in the field "preference": 1 to 100.
 	//
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100

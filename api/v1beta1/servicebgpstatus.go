@@ -2,8 +2,8 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// ServiceBGPStatus shows to which BGPPeers one node advertises the addresses of a Service. Herald creates one for each
-// Service and node. It has the labels metallb.io/node, metallb.io/service-name and metallb.io/service-namespace.
+// ServiceBGPStatus shows to which BGPPeers one node advertises the addresses of a Service. Herald creates one object for each
+// Service and node. The object has the labels metallb.io/node, metallb.io/service-name and metallb.io/service-namespace.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

@@ -2,8 +2,8 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// ServiceL2Status shows which node announces the addresses of a Service on the local network. Herald creates one for each
-// Service that it announces this way. It has the labels metallb.io/node, metallb.io/service-name and
+// ServiceL2Status shows which node announces the addresses of a Service on the local network. Herald creates one object for each
+// Service that it announces this way. The object has the labels metallb.io/node, metallb.io/service-name and
 // metallb.io/service-namespace.
 //
 // +kubebuilder:object:root=true

@@ -176,7 +176,7 @@ func largeCluster(services, nodes int) client.WithWatch {
 	return out
 }
 
-// "status" and "why" spend most of their time waiting for the API server. This benchmark measures the remaining time.
+// The commands "status" and "why" spend most of their time waiting for the API server. This benchmark measures the time without that wait.
 func BenchmarkLargeCluster(b *testing.B) {
 	b.Setenv("KUBECONFIG", os.DevNull)
 	c := largeCluster(10_000, 100)

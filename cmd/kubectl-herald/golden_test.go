@@ -49,10 +49,10 @@ var update = flag.Bool("update", false, "write the output of the commands to tes
 // By default, the webhook refuses invalid objects.
 // With "# webhook: failed calling webhook", the API server returns that error instead. With an empty "# webhook:", it accepts invalid objects.
 //
-// For each YAML file, a text file of the same name contains commands and their output in that cluster. To add a command, write only its line and run
-// the test with -update.
+// For each YAML file, a text file of the same name contains commands and their output in the changed cluster. To add a command, write the command
+// line without output, and run the test with -update.
 //
-// The tests in e2e/plugin check the output in a real cluster. Add a case to this test if it would take minutes in a real cluster, or cannot be set up there.
+// The tests in e2e/plugin check the output in a real cluster. Use this test for cases that would take minutes in a real cluster, or cannot be set up there.
 func TestCommands(t *testing.T) {
 	t.Setenv("KUBECONFIG", os.DevNull)
 	files, err := filepath.Glob("testdata/*.txt")
@@ -139,7 +139,7 @@ func session(t *testing.T, c client.WithWatch, text string) string {
 	return out.String()
 }
 
-// newWorld returns an API server that contains the objects of a healthy cluster, after the given changes.
+// newWorld returns a fake API server with the objects of a healthy cluster and the given changes to these objects.
 func newWorld(t *testing.T, healthy, changes string) client.WithWatch {
 	t.Helper()
 	scheme, err := kube.Scheme()
@@ -226,7 +226,7 @@ func answerReview(changes string, o client.Object) error {
 
 var limit = regexp.MustCompile(`(?m)^# (forbidden|missing|unreachable|denied|webhook):(.*)$`)
 
-// commented returns the words of each comment that matches limit, indexed by the keyword of the comment.
+// commented parses comments such as "# forbidden: Pod Node". It maps the keyword of each comment to the words after the colon.
 func commented(changes string) map[string][]string {
 	out := map[string][]string{}
 	for _, match := range limit.FindAllStringSubmatch(changes, -1) {
@@ -235,7 +235,7 @@ func commented(changes string) map[string][]string {
 	return out
 }
 
-// limits returns a function that gives the error for a list request, as specified by the comments in a YAML file.
+// limits returns a function that decides whether a List call fails, and with which error. The comments in the YAML file specify the failures.
 func limits(changes string) func(client.ObjectList, []client.ListOption) error {
 	kinds := commented(changes)
 	return func(list client.ObjectList, options []client.ListOption) error {

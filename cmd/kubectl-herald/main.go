@@ -22,7 +22,7 @@ const (
 	exitProblem
 )
 
-// errProblem is the result of a command that has printed a problem.
+// errProblem means that a command found a problem in the cluster and has already printed it.
 var errProblem = errors.New("there is a problem")
 
 func main() {

@@ -18,7 +18,7 @@ import (
 // printer prints answers as human-readable text.
 type printer struct {
 	out io.Writer
-	// problem means that the answer contains a problem.
+	// problem is true if the answer reports a problem.
 	problem     bool
 	wide, color bool
 	now         time.Time

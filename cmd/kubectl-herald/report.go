@@ -130,8 +130,8 @@ func reportObjects(ctx context.Context, r *clusterreader.Reader) ([]reportFile, 
 	return files, nil
 }
 
-// encodeWithoutSecrets returns a list as YAML, without passwords and environment variables of pods. It also removes managedFields,
-// the last-applied-configuration annotation (it may contain a password), and the label metallb.io/peer. That label holds a router's
+// encodeWithoutSecrets returns a list as YAML, without BGP passwords and without the environment variables of pods. It also removes managedFields,
+// the last-applied-configuration annotation (which may contain a password), and the label metallb.io/peer. That label holds a router's
 // address with dashes instead of colons, so --mask-addresses would not recognize the address.
 func encodeWithoutSecrets(list client.ObjectList) (string, error) {
 	if peers, ok := list.(*v1beta2.BGPPeerList); ok {
@@ -176,7 +176,7 @@ func encodeWithoutSecrets(list client.ObjectList) (string, error) {
 	return string(text), err
 }
 
-// maxLog limits the number of lines of each log in the report. A log of this length takes a few megabytes.
+// maxLog limits the number of lines of each log in the report. That many lines are a few megabytes.
 const maxLog = 20_000
 
 // podLogs returns the end of a pod's current logs, and of its logs from before the last restart. If a log cannot be read, its

@@ -23,13 +23,13 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// The manifests and the chart use the same names for the webhook configuration and for the webhook's Service.
+// These names are the same in the manifests and in the chart.
 const (
 	webhookConfiguration = "metallb-webhook-configuration"
 	webhookService       = "metallb-webhook-service"
 )
 
-// readSurroundings reads the objects that "doctor" checks. A field stays nil if the user may not read its objects.
+// readSurroundings reads the objects that the command "doctor" checks. If the user may not read an object, its field in the result stays nil.
 func readSurroundings(ctx context.Context, r *clusterreader.Reader) (diagnosis.Surroundings, error) {
 	var (
 		out       diagnosis.Surroundings

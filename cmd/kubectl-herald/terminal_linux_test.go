@@ -67,11 +67,11 @@ func TestOnlyTerminalsShowColors(t *testing.T) {
 	defer file.Close()
 	run(t.Context(), healthyApp(t, file), []string{"status"})
 	if text := read(t, file.Name()); !strings.HasPrefix(text, plain+"\n") {
-		t.Errorf("a file contains %q", text)
+		t.Errorf("the output in a file is %q, want the verdict without colors", text)
 	}
 }
 
-// Other users of the machine can read the command line of the browser. The URL on that command line therefore works only once.
+// Other users of the machine can read the command line of the browser. The URL on that command line must therefore be a one-time URL.
 func TestThePageOpensInTheBrowser(t *testing.T) {
 	bin := t.TempDir()
 	opened := filepath.Join(bin, "opened")

@@ -23,7 +23,7 @@ func uiCommand(a *app) *cobra.Command {
 	var open bool
 	command := &cobra.Command{
 		Use: "ui", Short: "Show the state of Herald in a browser", Args: cobra.NoArgs,
-		Long: "Show the state of Herald in a browser. The command serves it on this machine only, with your permissions, until you press Ctrl-C.",
+		Long: "Show the state of Herald in a browser. The command reads the cluster with your permissions, and serves the page only on this machine until you press Ctrl-C.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			listener, err := new(net.ListenConfig).Listen(cmd.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", port))
 			if err != nil {
@@ -74,11 +74,11 @@ func openBrowser(url string) {
 	go func() { _ = exec.Command(line[0], line[1:]...).Run() }()
 }
 
-// ui serves the status pages to the user. Other users of this machine can connect, too, so the path contains a secret.
+// ui serves the status pages to the user. Other users of this machine can also connect to the port, so the URL path contains a secret.
 type ui struct {
 	host, path string
-	// link is a one-time URL that redirects to path. Other users can see it in the browser's command line. A second use means that the link
-	// may have been stolen, so the server refuses all further requests.
+	// link is a one-time URL that redirects to the secret path. Other users can see the link in the browser's command line.
+	// A second use means that the link may have been stolen, so the server refuses all further requests.
 	link  string
 	used  atomic.Int32
 	pages *statuspage.Server

@@ -132,8 +132,8 @@ func TestPagesShowTheState(t *testing.T) {
 	}
 }
 
-// The controller serves the pages to several users at the same time.
-func TestPagesAreMadeForSeveralBrowsers(t *testing.T) {
+// With --status-page, the controller serves the same pages to several users, so concurrent requests must be safe.
+func TestPagesServeConcurrentRequests(t *testing.T) {
 	u := changedUI(t, "")
 	var browsers sync.WaitGroup
 	for i := range 8 {

@@ -43,7 +43,8 @@ spec:
       openAPIV3Schema:
         description: |-
           BFDProfile contains parameters for Bidirectional Forwarding Detection (RFC 5880), which detects the failure of a router
-          within a fraction of a second. BGPPeers refer to it in bfdProfile. It cannot be deleted while a BGPPeer refers to it.
+          within a fraction of a second. A BGPPeer names its profile in the field bfdProfile. A profile cannot be deleted while a BGPPeer
+          refers to it.
         properties:
           apiVersion:
             description: |-
@@ -525,7 +526,7 @@ spec:
             x-kubernetes-validations:
             - message: 'serviceSelectors and aggregationLength are mutually exclusive:
                 with serviceSelectors, aggregationLength must be 32 and aggregationLengthV6
-                128'
+                must be 128'
               rule: '!has(self.serviceSelectors) || size(self.serviceSelectors) ==
                 0 || ((!has(self.aggregationLength) || self.aggregationLength == 32)
                 && (!has(self.aggregationLengthV6) || self.aggregationLengthV6 ==
@@ -720,7 +721,7 @@ spec:
                 type: boolean
                 x-kubernetes-validations:
                 - message: 'enableGracefulRestart is immutable: delete the BGPPeer
-                    and create another'
+                    and create it again'
                   rule: self == oldSelf
               gracefulRestartNotification:
                 description: 'GracefulRestartNotification: see v1beta2.'
@@ -1101,11 +1102,11 @@ spec:
               enableGracefulRestart:
                 description: |-
                   EnableGracefulRestart makes the router keep the routes while the speaker on the node restarts (RFC 4724), if the router
-                  supports it. To change the value, delete the BGPPeer and create a new one. Default: false.
+                  supports graceful restart. To change the value, delete the BGPPeer and create a new one. Default: false.
                 type: boolean
                 x-kubernetes-validations:
                 - message: 'enableGracefulRestart is immutable: delete the BGPPeer
-                    and create another'
+                    and create it again'
                   rule: self == oldSelf
               gracefulRestartNotification:
                 description: |-
@@ -1236,13 +1237,13 @@ spec:
                 type: boolean
               password:
                 description: |-
-                  Password is the TCP MD5 password of the session (RFC 2385). Everyone with access to this object can read it, so prefer
+                  Password is the TCP MD5 password of the session (RFC 2385). Everyone who can read this object sees the password, so prefer
                   passwordSecret. Do not set both. Default: no signatures.
                 type: string
               passwordSecret:
                 description: |-
                   PasswordSecret is the Secret with the TCP MD5 password. Its type must be kubernetes.io/basic-auth, with the password in the
-                  key "password". It must be in Herald's namespace; the field namespace is ignored. An empty password means no signatures.
+                  key "password". The Secret must be in Herald's namespace; passwordSecret.namespace is ignored. An empty password means no signatures.
                   Do not set both password and passwordSecret.
                 properties:
                   name:
@@ -1301,7 +1302,7 @@ spec:
                 description: |-
                   TTLSecurity accepts only packets with a TTL of 255, which cannot come from more than one hop away (RFC 5082). This
                   protects the session from attackers in other networks. Configure the same on the router, for example with "neighbor
-                  192.0.2.10 ttl-security hops 1". It cannot be combined with ebgpMultiHop. MetalLB does not have this field. Default:
+                  192.0.2.10 ttl-security hops 1". TTLSecurity cannot be combined with ebgpMultiHop. MetalLB does not have this field. Default:
                   false.
                 type: boolean
               vrf:
@@ -1481,7 +1482,7 @@ spec:
       openAPIV3Schema:
         description: |-
           BGPSessionState shows the state of the BGP session between one node and one router and, if it is down, the reason.
-          Herald creates one for each BGPPeer and node. It has the labels metallb.io/node, metallb.io/peer (status.peer, with
+          Herald creates one object for each BGPPeer and node. The object has the labels metallb.io/node, metallb.io/peer (status.peer, with
           dashes instead of colons) and metallb.io/vrf. The API group frrk8s.metallb.io has a kind with the same name and some of the
           same fields.
         properties:
@@ -1758,8 +1759,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          ConfigurationState shows whether one of Herald's processes considers the configuration valid. Herald creates one named
-          "controller" and one named "speaker-NODE" for each node. They have the labels metallb.io/component-type (controller or
+          ConfigurationState shows whether one of Herald's processes considers the configuration valid. Herald creates one object named
+          "controller" and, for each node, one named "speaker-NODE". The objects have the labels metallb.io/component-type (controller or
           speaker) and metallb.io/node-name.
         properties:
           apiVersion:
@@ -1785,7 +1786,7 @@ spec:
               conditions:
                 description: |-
                   Conditions contain configReconcilerValid from a speaker, or poolReconcilerValid from the controller. The reason is
-                  Reconciled, ConfigurationError or UnknownError. A speaker also sets the condition connected, which lists the networks in which
+                  Reconciled, ConfigurationError or UnknownError. A speaker also sets the condition "connected", which lists the networks in which
                   its node can announce addresses. Each of the following conditions is present only while the speaker has that problem:
                   speakersUnreachable (it cannot reach other speakers), kubeProxyFailed, nodeMisconfigured (a setting of its node prevents
                   traffic to an address) and tooManyNetworks.
@@ -1944,7 +1945,7 @@ spec:
                   maxLength: 100
                   type: string
                   x-kubernetes-validations:
-                  - message: an item of addresses must be a CIDR such as 198.51.100.0/24
+                  - message: each item in spec.addresses must be a CIDR such as 198.51.100.0/24
                       (198.51.100.7/32 is a single address), or a first and a last
                       address such as 198.51.100.10-198.51.100.20
                     rule: self.contains("-") || isCIDR(self)
@@ -2026,8 +2027,8 @@ spec:
                     type: array
                   namespaces:
                     description: |-
-                      Namespaces are the names of the selected namespaces. Without namespaces and namespaceSelectors, all namespaces are
-                      selected.
+                      Namespaces are the names of the selected namespaces. If both this field and namespaceSelectors are empty, all
+                      namespaces are selected.
                     items:
                       type: string
                     type: array
@@ -2217,7 +2218,7 @@ spec:
               reservedIPv4:
                 description: |-
                   ReservedIPv4 is the number of free IPv4 addresses that a deleted Service had until recently. If the Service is created again
-                  within a few minutes, it gets its addresses back. Until then, other Services get them only if no other address is free.
+                  within a few minutes, it gets its addresses back. During these minutes, other Services get them only if no other address is free.
                 format: int64
                 type: integer
               reservedIPv6:
@@ -2490,7 +2491,7 @@ spec:
                       x-kubernetes-map-type: atomic
                     weight:
                       description: 'Weight is added to the score of each node that
-                        matches preference: 1 to 100.'
+                        matches the selector in the field "preference": 1 to 100.'
                       format: int32
                       maximum: 100
                       minimum: 1
@@ -2667,8 +2668,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          ServiceBGPStatus shows to which BGPPeers one node advertises the addresses of a Service. Herald creates one for each
-          Service and node. It has the labels metallb.io/node, metallb.io/service-name and metallb.io/service-namespace.
+          ServiceBGPStatus shows to which BGPPeers one node advertises the addresses of a Service. Herald creates one object for each
+          Service and node. The object has the labels metallb.io/node, metallb.io/service-name and metallb.io/service-namespace.
         properties:
           apiVersion:
             description: |-
@@ -2770,8 +2771,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          ServiceL2Status shows which node announces the addresses of a Service on the local network. Herald creates one for each
-          Service that it announces this way. It has the labels metallb.io/node, metallb.io/service-name and
+          ServiceL2Status shows which node announces the addresses of a Service on the local network. Herald creates one object for each
+          Service that it announces this way. The object has the labels metallb.io/node, metallb.io/service-name and
           metallb.io/service-namespace.
         properties:
           apiVersion:

@@ -19,7 +19,7 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// Without the webhook, the API server accepts invalid changes. The test sends them continuously, to find even a short gap.
+// Without the webhook, the API server accepts invalid changes. The test sends invalid changes continuously, to detect even a short outage.
 func TestTheWebhookIsAlwaysAvailable(t *testing.T) {
 	ctx := testContext(t)
 	t.Cleanup(func() { scale(context.WithoutCancel(ctx), t, 2) })
@@ -28,7 +28,7 @@ func TestTheWebhookIsAlwaysAvailable(t *testing.T) {
 
 	check := func(name string, replicas int, change func(*testing.T, *attempts)) {
 		t.Run(name, func(t *testing.T) {
-			// Repeat is needed on a busy machine: if Kubernetes stalls for two seconds, the API server calls a replica that has stopped.
+			// herald.Repeat is needed on a busy machine: if Kubernetes stalls for two seconds, the API server calls a replica that has stopped.
 			must(t, herald.Repeat(t.Logf, func() error {
 				scale(ctx, t, replicas)
 				attempts := startAttempts(ctx, clients)
@@ -63,7 +63,7 @@ func restart(ctx context.Context, t *testing.T) {
 	scale(ctx, t, 2)
 }
 
-// attempts repeatedly tries to create a pool that overlaps with an existing pool.
+// attempts is a loop that keeps trying to create a pool that overlaps with an existing pool.
 type attempts struct {
 	stop     context.CancelFunc
 	stopped  chan struct{}
@@ -72,7 +72,7 @@ type attempts struct {
 	errors   []error         // errors other than denials
 }
 
-// startAttempts starts the attempts. The caller must call the method end.
+// startAttempts starts the loop. The caller must stop it with [attempts.end].
 func startAttempts(ctx context.Context, clients dynamic.Interface) *attempts {
 	ctx, stop := context.WithCancel(ctx)
 	t := &attempts{stop: stop, stopped: make(chan struct{})}
@@ -108,7 +108,8 @@ func (t *attempts) run(ctx context.Context, pools dynamic.ResourceInterface) {
 	}
 }
 
-// end stops the attempts. It returns an error if an attempt was accepted after the first denial or failed unexpectedly, or if none was denied.
+// end stops the attempts. It returns an error in three cases: an attempt was accepted after the first denial, an attempt failed unexpectedly,
+// or no attempt was denied.
 func (t *attempts) end() error {
 	t.stop()
 	<-t.stopped

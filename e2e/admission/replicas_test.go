@@ -115,7 +115,7 @@ func TestCertificates(t *testing.T) {
 		}))
 		after := awaitBundle(ctx, t, func(b []byte) bool { return !bytes.Equal(b, previousCA) })
 		if !bytes.HasSuffix(after, previousCA) {
-			t.Error("the previous CA is not trusted anymore, although a replica may still use it")
+			t.Error("the caBundle lacks the previous CA, although a replica may still serve a certificate signed by that CA")
 		}
 		awaitReplicas(ctx, t, after)
 		awaitDenial(ctx, t, "create", overlapping, overlaps)
@@ -181,7 +181,7 @@ func TestCertificates(t *testing.T) {
 	})
 }
 
-// awaitBundle waits until the caBundle meets a condition, and returns the caBundle.
+// awaitBundle waits until the function "wanted" accepts the caBundle, and returns that caBundle.
 func awaitBundle(ctx context.Context, t *testing.T, wanted func([]byte) bool) (now []byte) {
 	t.Helper()
 	must(t, herald.Await(ctx, "the caBundle", func(ctx context.Context) error {

@@ -107,7 +107,7 @@ func (e *Environment) OtherLoadBalancer(ctx context.Context, service string, dur
 	})
 }
 
-// countWrites returns how often other programs wrote an object while the function act ran. act returns the number of its own writes.
+// countWrites calls the function "act", and returns how often other programs wrote an object meanwhile. "act" returns the number of its own writes.
 func countWrites(ctx context.Context, objects dynamic.ResourceInterface, name string, act func() (int, error)) (count int, err error) {
 	first, err := objects.Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
@@ -150,7 +150,7 @@ func (a Adversary) value(ctx context.Context) (any, error) {
 	return value, err
 }
 
-// same compares two values of the field. Some fields only have to exist.
+// same compares two values of the field. For some fields, it checks only that x is not empty.
 func (a Adversary) same(x, y any) bool {
 	switch a.field[len(a.field)-1] {
 	case "conditions": // the timestamps differ, and the controller writes the second condition later

@@ -2,8 +2,7 @@ package allocation
 
 import "golang.org/x/sync/errgroup"
 
-// Concurrently calls run for each number below count, and returns the first error. The argument limit is the maximum number of
-// concurrent calls.
+// Concurrently calls run(i) for each i from 0 to count-1, and returns the first error. At most "limit" calls run at the same time.
 func Concurrently(limit, count int, run func(int) error) error {
 	var group errgroup.Group
 	group.SetLimit(limit)

@@ -44,7 +44,7 @@ type Controller struct {
 // healthAddress is the address of /readyz.
 const healthAddress = "127.0.0.1:17472"
 
-// StartController starts a controller. It runs until Stop, Kill or the end of ctx.
+// StartController starts a controller. The controller runs until ctx ends, or until the caller calls Stop or Kill.
 func (e *Environment) StartController(ctx context.Context, s ControllerOptions) (*Controller, error) {
 	binary, err := filepath.Abs(s.Binary)
 	if err != nil {
@@ -70,7 +70,7 @@ func (e *Environment) StartController(ctx context.Context, s ControllerOptions) 
 		return e.Lab.Dial(ctx, host, network, address)
 	}
 	c.http = &http.Client{Transport: &http.Transport{DialContext: dial}}
-	go func() { _ = command.Wait(); close(c.exited) }() // the log contains the reason
+	go func() { _ = command.Wait(); close(c.exited) }() // the controller's log shows why it exited
 	return c, nil
 }
 
@@ -131,7 +131,8 @@ func (c *Controller) stop(signal syscall.Signal) {
 // Memory returns the resident memory in bytes.
 func (c *Controller) Memory() (int64, error) { return c.bytesOf("VmRSS") }
 
-// AnonymousMemory returns the resident memory in bytes. It excludes file-backed pages, such as those of the executable. The kernel can drop those pages at any time.
+// AnonymousMemory returns the resident memory in bytes. It excludes file-backed pages, such as those of the executable, because the kernel can
+// drop them at any time.
 func (c *Controller) AnonymousMemory() (int64, error) { return c.bytesOf("RssAnon") }
 
 // bytesOf returns a field of proc_pid_status(5).

@@ -56,7 +56,7 @@ func NewEnvironment(ctx context.Context, o lab.Options, root string) (*Environme
 // Down removes the lab.
 func (e *Environment) Down(ctx context.Context) error { return lab.Down(ctx, e.Lab.Name) }
 
-// removePods returns the manifest without the parts that start pods or call them. The Deployment stays, with 0 replicas.
+// removePods returns the manifest without the DaemonSet and without the rules of the webhooks. The Deployment stays, with 0 replicas.
 func removePods(manifest string) (string, error) {
 	var kept []string
 	for document := range strings.SplitSeq(manifest, "\n---\n") {

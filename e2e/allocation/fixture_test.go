@@ -26,7 +26,7 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// writePause is the time without a write after which the controller counts as idle.
+// writePause is how long no Service may change before the controller counts as idle.
 const writePause = 300 * time.Millisecond
 
 // fixture creates pools and Services through the API server and deletes them at the end of the test.
@@ -62,7 +62,7 @@ func (f *fixture) noError(err error) {
 	}
 }
 
-// await calls check until it succeeds. It times out before the test does.
+// await calls check() until it returns nil. The timeout of await is shorter than the timeout of the test.
 func (f *fixture) await(what string, check func() error) {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.ctx, 5*time.Minute)
@@ -248,10 +248,10 @@ func (f *fixture) awaitEvent(svc *corev1.Service, kind, reason, message string) 
 	})
 }
 
-// checkNoRepeatedEvents checks that events of a Service were repeated only after changes.
+// checkNoRepeatedEvents checks that the controller did not repeat an event of a Service without a cause: see checkRepeatedEvents.
 func (f *fixture) checkNoRepeatedEvents(svc *corev1.Service) {
 	f.Helper()
-	// The observer may see a change only after the event about this change was recorded.
+	// Retry, because the controller may record an event before the observer sees the change that caused it.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(f.ctx), time.Minute)
 	defer cancel()
 	err := herald.Await(ctx, "a change of Service "+svc.Name+" for each repeated event", func(context.Context) error {
@@ -263,7 +263,7 @@ func (f *fixture) checkNoRepeatedEvents(svc *corev1.Service) {
 }
 
 // checkRepeatedEvents returns an error if an event was repeated too often. One repetition is allowed for each change of the Service, and one
-// for each event with the same reason but another message. A restarted controller creates new events.
+// for each event with the same reason but another message. A restarted controller creates new Event objects, which do not count as repetitions.
 func checkRepeatedEvents(events []corev1.Event, changes int) error {
 	byReason := map[string]int{}
 	for _, e := range events {
@@ -299,7 +299,7 @@ spec: {addresses: [10.255.0.0/24], autoAssign: false}
 `
 
 // awaitProcessed waits until the controller has processed all changes of Services and is idle. It creates a canary Service. When
-// the canary has an address, the controller has seen all earlier changes, because they arrive over the same watch.
+// the canary has an address, the controller has seen all earlier changes, because all Services arrive over the same watch.
 func (f *fixture) awaitProcessed() {
 	f.Helper()
 	canary, err := env.Client.CoreV1().Services("default").Create(f.ctx, newService("", fromPool("canary"), withGenerateName("canary-")), metav1.CreateOptions{})
@@ -330,7 +330,7 @@ func (f *fixture) awaitNoWrites() {
 	for before := observer.resourceVersions(); ; {
 		select {
 		case <-f.ctx.Done():
-			f.Fatal("Services are still changing at the end of the test")
+			f.Fatal("the test timed out while Services were still changing")
 		case <-time.After(writePause):
 		}
 		now := observer.resourceVersions()

@@ -13,10 +13,10 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// change is something that a user does.
+// change is a user's edit of a pool or a Service.
 type change func(*fixture, *corev1.Service)
 
-// pool creates or changes a pool. If no addresses are given, it deletes the pool.
+// pool returns a change that creates or updates a pool. If no addresses are given, the change deletes the pool.
 func pool(name string, addresses ...string) change {
 	return func(f *fixture, _ *corev1.Service) {
 		if len(addresses) == 0 {
@@ -31,7 +31,8 @@ func request(addresses string) change {
 	return func(f *fixture, svc *corev1.Service) { f.updateService(svc, requestAddresses(addresses)) }
 }
 
-// The leader restarts before the Service is created again. The new leader was on standby, and remembers the address.
+// The leader stops after the Service is deleted and before it is created again. The new leader saw the deletion as a standby, so it remembers
+// the address.
 func TestARecreatedServiceGetsItsAddressBack(t *testing.T) {
 	f := newFixture(t)
 	const delay = "--address-reuse-delay=10m"
@@ -45,7 +46,8 @@ func TestARecreatedServiceGetsItsAddressBack(t *testing.T) {
 	f.awaitAddresses(f.createService("returning"), "reserving", "10.41.0.5")
 }
 
-// Each Service must keep addresses while a user changes its pools or its request in two steps. The controller is restarted after each step.
+// Each Service must keep addresses while a user changes the pools or the requested addresses in two steps.
+// The controller is restarted after each step.
 func TestServicesKeepTheirAddressesDuringChangesAndRestarts(t *testing.T) {
 	cases := []struct {
 		service string

@@ -36,7 +36,8 @@ func (f *fixture) countWrites(c *Controller) int {
 	return requests.Writes()
 }
 
-// awaitAnnouncedCondition waits until Services have the condition Announced, which is written some time after the addresses.
+// awaitAnnouncedCondition waits until all Services with a name prefix have the condition Announced. The controller may write this condition later
+// than the addresses.
 func (f *fixture) awaitAnnouncedCondition(prefix string) {
 	f.Helper()
 	f.await("the condition Announced of Services "+prefix, func() error {

@@ -123,7 +123,8 @@ func useSeparateEnvironment(t *testing.T, o lab.Options) {
 	}
 }
 
-// likeMetalLB turns off two delays. A Service immediately loses an address that is in no pool, and a released address is immediately free.
+// likeMetalLB holds flags that turn off two delays. A Service then immediately loses an address that is in no pool,
+// and a released address is immediately free.
 var likeMetalLB = []string{"--pool-grace-period=0s", "--address-reuse-delay=0s"}
 
 // startController starts a controller and waits until it is ready.
@@ -160,7 +161,7 @@ func startSecond(ctx context.Context, t *testing.T, s ControllerOptions) *Contro
 	return c
 }
 
-// restartController stops the controller, calls a function, and starts a new controller.
+// restartController stops the controller, calls betweenRuns, and starts a new controller.
 func restartController(ctx context.Context, t *testing.T, stop func(*Controller), betweenRuns func()) {
 	t.Helper()
 	replaceController(ctx, t, stop, betweenRuns, controllerKubeconfig)
@@ -186,7 +187,7 @@ func replaceController(ctx context.Context, t *testing.T, stop func(*Controller)
 	controller = c
 }
 
-// begin returns a context whose timeout ends a hanging test. If the test fails, the controller's log is printed.
+// begin returns the context for a test. Its timeout stops a test that hangs. If the test fails, the controller's log is printed.
 func begin(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)

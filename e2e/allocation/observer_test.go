@@ -154,7 +154,7 @@ func (o *serviceObserver) addressHistory(uid types.UID) []string {
 	return slices.Compact(all)
 }
 
-// changes returns how often the request of a Service has changed, plus how often its addresses have changed after the first
+// changes returns how often the request of a Service (see sameRequest) has changed, plus how often its addresses have changed after the first
 // assignment.
 func (o *serviceObserver) changes(uid types.UID) int {
 	reassignments := max(0, len(o.addressHistory(uid))-2) // without "" and the first assignment
@@ -203,7 +203,7 @@ func (o *serviceObserver) losses() map[types.UID][]time.Time {
 }
 
 // lostWithoutRequest reports whether the last version lacks an address of the previous version, although the request has not changed since
-// the address was assigned. A reverted change also counts as a change, because the controller may still react to it.
+// the address was assigned. A change that was reverted also counts, because the controller may still react to the temporary request.
 func lostWithoutRequest(versions []version) bool {
 	now, before := versions[len(versions)-1].svc, versions[len(versions)-2].svc
 	for _, a := range addresses(before) {

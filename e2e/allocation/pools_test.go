@@ -95,7 +95,7 @@ func TestPoolSelection(t *testing.T) {
 		f.awaitEvent(svc, corev1.EventTypeNormal, "ClearAssignment", "10.7.0.0")
 		f.checkHistory(svc, "", "10.7.0.0", "10.7.1.0")
 	})
-	f.subtest("a Service changes its pool when its labels change", func(f *fixture) {
+	f.subtest("a Service moves to another pool when the Service's labels change", func(f *fixture) {
 		f.setPool("front", ranges("10.7.0.0/24").with(`{"serviceAllocation": {"serviceSelectors": [{"matchLabels": {"tier": "front"}}]}}`))
 		f.setPool("back", ranges("10.7.1.0/24").with(`{"serviceAllocation": {"serviceSelectors": [{"matchLabels": {"tier": "back"}}]}}`))
 		svc := f.createService("promoted", withLabel("tier", "back"))

@@ -20,8 +20,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// proxy forwards requests of the controller to the API server, and injects faults. It adds the controller's token, because
-// client-go does not send a token without TLS.
+// proxy forwards requests of the controller to the API server, and injects faults. It adds the controller's token itself, because
+// the proxy serves plain HTTP, and client-go sends tokens only over TLS.
 type proxy struct {
 	server *http.Server
 	url    string

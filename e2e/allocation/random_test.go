@@ -157,7 +157,7 @@ func checkSharing(services []corev1.Service) error {
 	return nil
 }
 
-// checkLossesExplained checks that a Service has an event if it lost an address although its request had not changed. The check
+// checkLossesExplained checks the Services that lost an address although their request had not changed: each must have an event. The check
 // ignores losses before the last restart, because the killed controller may have written the status but not yet the event.
 func (f *fixture) checkLossesExplained(restarted time.Time) {
 	f.Helper()
@@ -171,7 +171,7 @@ func (f *fixture) checkLossesExplained(restarted time.Time) {
 			explained = slices.ContainsFunc(f.events(uid, "default"), isClearance) // events arrive later than the status
 		}
 		if !explained {
-			f.Errorf("Service %s (%s) lost an address without an event that explains it: %q", observer.name(uid), uid, observer.addressHistory(uid))
+			f.Errorf("Service %s (%s) lost an address, and no event explains the loss: %q", observer.name(uid), uid, observer.addressHistory(uid))
 		}
 	}
 }

@@ -34,14 +34,14 @@ func (r Requests) Since(earlier Requests) Requests {
 // leaseWrites is the metric for the PUT requests that renew the Lease.
 const leaseWrites = "metallb_controller_lease_writes_total "
 
-// leaseRenewals is the key for the value of leaseWrites in Requests.
+// leaseRenewals is the key under which a Requests map stores the value of the metric leaseWrites.
 const leaseRenewals = "renewals"
 
 // The pattern excludes requests without an answer, which have the code <error>. Most of those requests were never sent.
 var requestMetric = regexp.MustCompile(`^rest_client_requests_total\{code="\d+",.*method="([A-Z]+)".*\} (.+)$`)
 
 // Requests reads client-go's counters from the controller's metrics, and subtracts the Lease renewals. The Lease may be renewed while
-// the counters are read, so Requests reads them again until two results are equal.
+// the counters are read, so the method reads them again until two consecutive reads show the same PUT and renewal counts.
 func (c *Controller) Requests(ctx context.Context) (Requests, error) {
 	before, err := c.requests(ctx)
 	for err == nil {
@@ -77,7 +77,7 @@ func (c *Controller) requests(ctx context.Context) (Requests, error) {
 	return all, nil
 }
 
-// addLine adds the value in one line of the metrics, if that metric counts requests.
+// addLine parses one line of the metrics. If the metric counts requests, addLine adds its value to r.
 func (r Requests) addLine(line string) error {
 	method, value := leaseRenewals, ""
 	if m := requestMetric.FindStringSubmatch(line); m != nil {

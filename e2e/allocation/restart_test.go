@@ -44,7 +44,7 @@ func TestRestartWritesNothing(t *testing.T) {
 			requests, err := controller.Requests(f.ctx)
 			f.noError(err)
 			if requests.Writes() != 0 {
-				f.Errorf("the controller has sent writes after its start: %v", requests)
+				f.Errorf("the controller sent writes after the restart: %v", requests)
 			}
 		})
 	}

@@ -38,7 +38,7 @@ func TestAnotherLoadBalancerWritesTheStatus(t *testing.T) {
 	f.awaitAddresses(svc, "contested", "10.20.0.1")
 }
 
-func TestAServiceThatOnlyAnotherLoadBalancerServesIsLeftAlone(t *testing.T) {
+func TestServiceOfAnotherLoadBalancerIsNotChanged(t *testing.T) {
 	f := newFixture(t)
 	svc := f.createService("theirs") // no pool with autoAssign exists
 	f.awaitFailure(svc, "AllocationFailed", "no pool with autoAssign")

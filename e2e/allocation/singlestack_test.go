@@ -31,6 +31,6 @@ func TestPreferDualStackInSingleStackCluster(t *testing.T) {
 
 	_, err := env.Client.CoreV1().Services("default").Create(f.ctx, newService("requiring", dualStack), metav1.CreateOptions{})
 	if err == nil {
-		t.Error("the API server accepts RequireDualStack, so this test must also cover it")
+		t.Error("the API server accepts RequireDualStack, so this test needs a case for that policy")
 	}
 }

@@ -42,7 +42,7 @@ func TestDelayedWatch(t *testing.T) {
 	waiting := f.createService("waiting")
 	f.awaitFailure(waiting, "AllocationFailed", "lagging")
 
-	// The controller processes these changes before the watch shows the assignment.
+	// The controller receives these changes, and the status writes that they cause, only after the watch delay.
 	changed := f.updateService(all[3], withLabel("touched", "yes"), port(8080))
 	f.updateService(all[4], ipv4)
 	f.deleteService(all[5])

@@ -19,7 +19,7 @@ import (
 func TestWebhookFlags(t *testing.T) {
 	const (
 		defaultName = "metallb-webhook-service.metallb-system.svc"
-		// The role of the controller allows only the Secret with the default name, so another name needs admin permissions.
+		// The controller's Role allows updates only to the Secret with the default name. A test case with another Secret needs admin permissions.
 		admin = true
 	)
 	f := newFixture(t)

@@ -74,7 +74,7 @@ func (s *ndpSocket) read() (packet, bool, error) {
 	return p, ok, nil
 }
 
-// solicitedNode returns the multicast address of all hosts that may have the address (RFC 4291 section 2.7.1).
+// solicitedNode returns the solicited-node multicast address for a unicast address (RFC 4291 section 2.7.1).
 func solicitedNode(a netip.Addr) [16]byte {
 	group := netip.MustParseAddr("ff02::1:ff00:0").As16()
 	own := a.As16()

@@ -62,7 +62,8 @@ func openFor(w OwnerWatch) (asker, error) {
 	return open(w.Link, opReply, w.Interval)
 }
 
-// maxGap is how many consecutive requests may lack a second reply without ending a series. A gap is allowed because a host may reply too late.
+// maxGap is the longest gap in a series of requests to which several hosts replied. A gap consists of consecutive requests without a reply from
+// a second host. Gaps are allowed because a host may reply too late.
 const maxGap = 2
 
 // Overlap returns the duration of the longest series of requests to which several hosts replied.

@@ -19,6 +19,6 @@ func TestTheFirstMessageIsNoticedWhileTheProgramRuns(t *testing.T) {
 	<-noticed
 	input.Close()
 	if err := command.Wait(); err == nil {
-		t.Error("read succeeded without a line")
+		t.Error("the shell command 'read' succeeded, although its input was empty")
 	}
 }

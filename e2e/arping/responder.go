@@ -20,7 +20,7 @@ func NewResponder(link string) (*Responder, error) {
 	return &Responder{s}, nil
 }
 
-// Run answers the requests for which the function owns returns true, until the context ends.
+// Run answers ARP requests until the context ends. It answers only if owns(target address) is true.
 func (r *Responder) Run(ctx context.Context, owns func(netip.Addr) bool) error {
 	defer r.socket.close()
 	for ctx.Err() == nil {

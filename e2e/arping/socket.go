@@ -58,7 +58,7 @@ func open(link string, receive uint32, timeout time.Duration) (*socket, error) {
 	return s, nil
 }
 
-// only returns a filter that accepts only ARP packets with the given operation.
+// only(operation) returns a filter that accepts ARP packets with this operation, and drops all others.
 func only(operation uint32) []unix.SockFilter {
 	return []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_H | unix.BPF_ABS, K: 20},                       // load the operation
@@ -117,7 +117,7 @@ func frame(operation byte, to [6]byte, p packet) []byte {
 	return frame
 }
 
-// packet is an ARP packet. The fields mac and address identify the sender, and the field receiver is the target IP address.
+// packet is an ARP packet. The fields "mac" and "address" identify the sender, and the field "receiver" is the target IP address.
 type packet struct {
 	mac      [6]byte
 	address  netip.Addr

@@ -114,7 +114,8 @@ func checkMED(r router.Route, wanted *uint32) error {
 	return nil
 }
 
-// checkPrepended checks the AS path. Over an external session it must repeat the nodes' ASN as often as given; over an internal one it must be empty.
+// checkPrepended checks the AS path. Over an external session, the path must contain the nodes' ASN the given number of times.
+// Over an internal session, the path must be empty.
 func checkPrepended(r router.Route, external bool, times int) error {
 	var wanted []uint32
 	if external {
@@ -138,7 +139,7 @@ func TestAggregateRemainsUntilTheLastServiceIsDeleted(t *testing.T) {
 }
 
 // checkRouteRemains checks that an earlier change does not remove the route. It adds and removes a marker route. The speakers process
-// changes in order, so the marker shows that they have processed the earlier change.
+// changes in order, so when the marker route appears, they have also processed the earlier change.
 func checkRouteRemains(ctx context.Context, t *testing.T, r bgpRouter, prefix netip.Prefix) {
 	t.Helper()
 	marker := service(ctx, t, "marker")
@@ -174,7 +175,7 @@ func TestAdvertisementSelectors(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			ctx := testContext(t)
 			create(ctx, t, bgpAdvertisement("selected", row.spec...))
-			// The speakers advertise both routes at the same time, so the marker route shows when to check the selected route.
+			// When the marker route appears, the speakers have also processed the advertisement "selected", so the test can check its routes.
 			create(ctx, t, bgpAdvertisement("marker", "serviceSelectors: [{matchLabels: {tier: marker}}]"))
 			for r, from := range map[bgpRouter][]netip.Addr{frr: row.frr, bird: row.bird} {
 				awaitRoutes(ctx, t, r, hostPrefix(marker[0]), nodeAddresses(), anyRoute)

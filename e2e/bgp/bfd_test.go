@@ -40,7 +40,7 @@ const (
 	neighborSignaledDown = "Neighbor Signaled Session Down"
 )
 
-// TestBFDProfile unplugs the router's cable for each profile. Without BFD, the session would end after a hold time of 90 s.
+// TestBFDProfile unplugs the router's cable for each profile. Without BFD, the BGP session would end only after the hold time of 90 s.
 func TestBFDProfile(t *testing.T) {
 	passive := fastBFD
 	passive.Passive = true
@@ -108,8 +108,8 @@ func TestBFDStrict(t *testing.T) {
 	awaitState(ctx, t, "node1", "strict", isEstablishedWithBFD)
 }
 
-// TestBFDAdminDown checks that the BGP session stays up, because AdminDown does not mean that the path is down (RFC 5882, section
-// 3.2).
+// TestBFDAdminDown checks that the BGP session stays up when the router signals the BFD state AdminDown. This state does not mean that the
+// path is down (RFC 5882, section 3.2).
 func TestBFDAdminDown(t *testing.T) {
 	ctx := testContext(t)
 	slow := router.BFD{Interval: 100 * time.Millisecond, Multiplier: 100} // a busy machine must not end the session
@@ -151,7 +151,7 @@ func TestBFDEcho(t *testing.T) {
 	awaitState(ctx, t, "node1", "echo", isEstablishedWithBFD)
 }
 
-// TestBFDMultiHop uses routers behind other routers (RFC 5883). BIRD sends packets with a TTL of 64, which arrive with 63. The
+// TestBFDMultiHop uses routers behind other routers (RFC 5883). BIRD sends packets with a TTL of 64, so they arrive with a TTL of 63. The
 // default of minimumTtl is 254, so the BFDProfile for BIRD needs another value.
 func TestBFDMultiHop(t *testing.T) {
 	farFRR, farBIRD := router.NewFRR(cluster, lab.Far), router.NewBIRD(cluster, lab.Far2)

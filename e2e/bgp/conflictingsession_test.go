@@ -14,8 +14,9 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// TestConflictingSession runs an FRR on node1 that has a session with the router. Herald reports the conflict, and connects when this FRR has
-// stopped. The router always has a route through the other nodes. With graceful restart, the router also keeps the route through node1.
+// TestConflictingSession runs a leftover FRR on node1. This FRR has a session with the router, so Herald reports a conflict, and connects only
+// after the leftover FRR has stopped. The router always has a route through the other nodes. With graceful restart, the router also keeps the
+// route through node1.
 func TestConflictingSession(t *testing.T) {
 	stop := func(ctx context.Context, f *router.FRR) error { return f.Stop(ctx) }
 	kill := func(_ context.Context, f *router.FRR) error { return f.Kill() }

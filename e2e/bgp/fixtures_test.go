@@ -34,7 +34,7 @@ const (
 	nodesASN  = 64512
 )
 
-// testContext returns a context with a long timeout, meant only for tests that hang. If the test fails, the state of the cluster is
+// testContext returns a context with a long timeout, which expires only if the test hangs. If the test fails, the state of the cluster is
 // logged.
 func testContext(t *testing.T) context.Context {
 	t.Helper()
@@ -66,7 +66,7 @@ func logState(t *testing.T, since time.Time) {
 	}
 }
 
-// linesSince returns the log lines that were written since the given time, but only the last 80.
+// linesSince returns the last 80 of the log lines that were written since the given time.
 func linesSince(logs string, since time.Time) string {
 	var kept []string
 	for line := range strings.Lines(logs) {
@@ -266,7 +266,7 @@ func awaitRoutes(ctx context.Context, t *testing.T, r bgpRouter, prefix netip.Pr
 		senders = append(senders, f.String())
 	}
 	slices.Sort(senders)
-	await(ctx, t, fmt.Sprintf("routes of %s to %s from %v", r.Host(), prefix, senders), func(ctx context.Context) error {
+	await(ctx, t, fmt.Sprintf("%s to have routes to %s from %v", r.Host(), prefix, senders), func(ctx context.Context) error {
 		routes, err := r.Routes(ctx)
 		if err != nil {
 			return err
@@ -284,11 +284,11 @@ func awaitRoutes(ctx context.Context, t *testing.T, r bgpRouter, prefix netip.Pr
 	})
 }
 
-// scriptedAddress returns an address on the client for a scripted router. Each router needs its own address, because the sessions of a node
+// scriptedAddress returns an address for a scripted router on the host "client". Each router needs its own address, because the sessions of a node
 // must have different peer addresses.
 func scriptedAddress(n int) netip.Addr { return netip.AddrFrom4([4]byte{192, 168, 10, byte(100 + n)}) }
 
-// addScriptedAddresses adds the addresses of the scripted routers to the client.
+// addScriptedAddresses adds the addresses of the scripted routers to the host "client".
 func addScriptedAddresses(ctx context.Context) error {
 	for n := range 20 {
 		if _, err := cluster.Exec(ctx, lab.Client, "ip", "address", "replace", scriptedAddress(n).String()+"/24", "dev", "eth0"); err != nil {
@@ -342,7 +342,7 @@ func awaitState(ctx context.Context, t *testing.T, node lab.Host, peer string, c
 				return check(s)
 			}
 		}
-		return fmt.Errorf("it is not in %d BGPSessionStates", len(all))
+		return fmt.Errorf("none of the %d BGPSessionStates is for this session", len(all))
 	})
 }
 
@@ -388,7 +388,7 @@ func readStatuses[S any](ctx context.Context, kind string) (all []S, err error) 
 func awaitAnswers(ctx context.Context, t *testing.T, from lab.Host, address netip.Addr, nodes int) {
 	t.Helper()
 	seen := map[string]bool{}
-	await(ctx, t, fmt.Sprintf("answers to %s at %s", from, address), func(ctx context.Context) error {
+	await(ctx, t, fmt.Sprintf("%s to get answers from %s", from, address), func(ctx context.Context) error {
 		answer, err := httpGet(ctx, from, address, "/node")
 		if err != nil {
 			return err

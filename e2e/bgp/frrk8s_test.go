@@ -62,7 +62,7 @@ func TestRetireFRRK8s(t *testing.T) {
 	await(ctx, t, "the deletion of frr-k8s", func(ctx context.Context) error {
 		left, err := cluster.Kubectl(ctx, "get", "daemonsets,pods,configmaps", "--namespace", herald.Namespace, "--selector", "app=frr-k8s", "--output", "name").Output()
 		if err == nil && len(left) > 0 {
-			err = fmt.Errorf("left:\n%s", left)
+			err = fmt.Errorf("these objects still exist:\n%s", left)
 		}
 		return err
 	})

@@ -21,8 +21,8 @@ import (
 )
 
 // TestRestartsWithInvalidObjects checks that the last valid version of each object survives a restart of all processes. A Service keeps its
-// addresses, its owner and its routes while a pool, both advertisements and the peer are invalid. The invalid peer no longer names the
-// Secret with its password.
+// addresses, its layer 2 owner and its routes while its pool, its L2Advertisement, its BGPAdvertisement and the BGPPeer are invalid. The invalid
+// BGPPeer no longer refers to the Secret that holds the password.
 func TestRestartsWithInvalidObjects(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, passwords)
@@ -144,7 +144,7 @@ nft add rule inet webhook out tcp dport 9443 reject with tcp reset`)
 	change()
 }
 
-// awaitInvalid waits until the condition Valid of an object is False.
+// awaitInvalid waits until the condition "Valid" of an object is False.
 func awaitInvalid(ctx context.Context, t *testing.T, kind, name string) {
 	t.Helper()
 	await(ctx, t, kind+" "+name+" to be invalid", func(ctx context.Context) error {

@@ -29,7 +29,7 @@ var (
 
 func TestMain(m *testing.M) {
 	programs := herald.Programs(root)
-	programs["lab.herald/shell"] = "/bin/sh" // for containers that run programs of this machine
+	programs["lab.herald/shell"] = "/bin/sh" // for containers that run programs installed on the test machine
 	herald.Fixture{Lab: lab.Options{Name: "bgp", Light: true, Programs: programs}, SetUp: setUp, BeforeTests: beforeTests}.Run(m)
 }
 
@@ -63,7 +63,7 @@ func startRouters(ctx context.Context) error {
 	return errors.Join(frr.Kill(), bird.Kill(), frr.Start(ctx, idle), bird.Start(ctx, idle))
 }
 
-// pool has addresses that clients can only reach through routes from BGP.
+// pool has addresses that clients can reach only through BGP routes.
 const pool = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool

@@ -206,7 +206,7 @@ func testUnnumbered(ctx context.Context, t *testing.T, r bgpRouter, name string,
 		for _, address := range addresses {
 			found := router.RoutesTo(routes, hostPrefix(address))
 			if len(found) != 1 || !found[0].NextHops[0].Is6() {
-				return fmt.Errorf("they are %+v", routes)
+				return fmt.Errorf("the routes are %+v", routes)
 			}
 		}
 		return nil

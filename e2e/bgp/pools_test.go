@@ -17,9 +17,9 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// The test renames a pool: it deletes the pool, restarts all processes, and creates a new pool with the same ranges. The router keeps the routes,
-// although the new processes have never seen the old pool, and the advertisement selects that pool by its label.
-func TestRoutesOfARenamedPoolRemain(t *testing.T) {
+// The test renames a pool: it deletes the pool, restarts all processes, and creates a new pool with the same ranges. The advertisement selects
+// the pool by its label. The router keeps the routes, although the new processes have never seen the old pool.
+func TestRoutesRemainWhenPoolIsRenamed(t *testing.T) {
 	ctx := testContext(t)
 	pool := func(name string) string {
 		return fmt.Sprintf("{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: %s, labels: {rack: a}}, spec: {autoAssign: false, addresses: [10.99.0.0/24, \"fd99::/120\"]}}", name)
@@ -37,9 +37,9 @@ func TestRoutesOfARenamedPoolRemain(t *testing.T) {
 	awaitRoutes(ctx, t, frr, hostPrefix(addresses[0]), nodeAddresses(), anyRoute)
 }
 
-// All processes restart twice: while another load balancer writes its own address into the status of a Service, and while an operator
+// All processes restart twice: first while another load balancer writes its own address into the status of a Service, then while an operator
 // renumbers the IPv6 range of the Service's pool. Each time, the router has the routes to the addresses that Herald assigned.
-func TestRestartsDuringAContestAndARenumbering(t *testing.T) {
+func TestRestartsDuringStatusConflictAndPoolRenumbering(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "kept")
 	create(ctx, t, keptPool)
@@ -71,8 +71,8 @@ func TestRestartsDuringAContestAndARenumbering(t *testing.T) {
 	awaitRoutes(ctx, t, frr, hostPrefix(addresses[1]), nil, anyRoute)
 }
 
-// A user deletes all pools, and all processes restart. The Service has endpoints of one family only. It keeps both addresses, and the router
-// keeps the routes of that family.
+// A user deletes all pools, and all processes restart. The Service has only IPv4 endpoints. It keeps both addresses, and the router
+// keeps the IPv4 routes.
 func TestRestartsWithoutPools(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "frr")
@@ -101,7 +101,7 @@ func TestRestartsWithoutPools(t *testing.T) {
 	awaitRoutes(ctx, t, frr, hostPrefix(addresses[1]), nodeAddresses(), anyRoute)
 
 	must(t, cluster.Apply(ctx, pool))
-	service(ctx, t, "later") // the new leader has seen all Services
+	service(ctx, t, "later") // when this Service has addresses, the new leader has seen all Services
 	for _, a := range addresses {
 		awaitRoutes(ctx, t, frr, hostPrefix(a), nodeAddresses(), anyRoute)
 	}

@@ -23,7 +23,7 @@ func TestConnectionsStayOpenWithResilientHashing(t *testing.T) {
 	t.Cleanup(func() { must(t, restore(context.Background())) })
 	peerWithAllNodes(ctx, t, frr, "frr")
 	create(ctx, t, bgpAdvertisement("resilient"))
-	// Connections.Through needs a node without pods of the Service.
+	// The method Connections.Through works only for a node that has no pods of the Service.
 	must(t, cluster.Kubectl(ctx, "label", "pods", "--selector", "app=web", "--field-selector", "spec.nodeName!=node1", "test=resilient").Run())
 	addresses := service(ctx, t, "resilient", func(svc *corev1.Service) { svc.Spec.Selector["test"] = "resilient" })
 	for _, address := range addresses {
@@ -53,7 +53,7 @@ func TestConnectionsStayOpenWithResilientHashing(t *testing.T) {
 	patch(ctx, t, "BGPAdvertisement", "resilient", "spec: {nodeSelectors: [{matchExpressions: [{key: kubernetes.io/hostname, operator: NotIn, values: [node1]}]}]}")
 	await(ctx, t, "the withdrawal to break the connections through node1", func(context.Context) error {
 		if through, _ := open.Through("node1"); through.Broken < through.Opened {
-			return fmt.Errorf("they are %+v", through)
+			return fmt.Errorf("the BFD sessions are %+v", through)
 		}
 		return nil
 	})

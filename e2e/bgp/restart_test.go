@@ -53,8 +53,8 @@ func TestGracefulRestart(t *testing.T) {
 	}
 }
 
-// TestGracefulRestartWhenTheNodeShutsDown checks that the router removes the routes at once. At shutdown, the kubelet stops before the
-// speaker. Light nodes have no real kubelet, so a listener on the kubelet's port stands in for it.
+// TestGracefulRestartWhenTheNodeShutsDown checks that the router removes the node's routes at once, despite graceful restart. The speaker
+// detects a node shutdown because the kubelet stops first. Light nodes have no real kubelet, so the test listens on the kubelet's port.
 func TestGracefulRestartWhenTheNodeShutsDown(t *testing.T) {
 	ctx := testContext(t)
 	const port = 10250
@@ -122,8 +122,8 @@ func TestShutdown(t *testing.T) {
 	awaitState(ctx, t, "node1", "shutdown", isEstablished)
 }
 
-// TestDrain sets the exclude label on node1. Its speaker first marks its routes with GRACEFUL_SHUTDOWN (RFC 8326) and then withdraws them.
-// A scripted router records both steps, because the mark lasts only a few seconds.
+// TestDrain sets the label exclude-from-external-load-balancers on node1. The speaker on node1 first marks its routes with GRACEFUL_SHUTDOWN
+// (RFC 8326) and then withdraws them. A scripted router records both steps, because the mark lasts only a few seconds.
 func TestDrain(t *testing.T) {
 	ctx := testContext(t)
 	peerWithAllNodes(ctx, t, frr, "frr")

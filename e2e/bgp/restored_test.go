@@ -141,7 +141,7 @@ func (o *ownObject) disturb(ctx context.Context) error {
 		if err == nil {
 			err = step.run(object.GetName())
 		}
-		if err == nil || apierrors.IsNotFound(err) { // not found: Herald has replaced the object in between
+		if err == nil || apierrors.IsNotFound(err) { // not found: Herald has replaced the object since the test read it
 			err = o.awaitRestored(ctx)
 		}
 		if err != nil {
@@ -180,7 +180,7 @@ func (o *ownObject) get(ctx context.Context) (*unstructured.Unstructured, error)
 		return nil, err
 	}
 	if len(list.Items) != 1 {
-		return nil, fmt.Errorf("there are %d such objects", len(list.Items))
+		return nil, fmt.Errorf("%d objects match the labels, want 1", len(list.Items))
 	}
 	return &list.Items[0], nil
 }

@@ -65,7 +65,7 @@ func TestReasonOfDownSession(t *testing.T) {
 	}
 }
 
-// awaitEvent waits for an event of a BGPPeer that has this reason and contains all texts.
+// awaitEvent waits until a BGPPeer has an event with the given reason and with all texts in its message.
 func awaitEvent(ctx context.Context, t *testing.T, peer, reason string, texts ...string) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("event %s on BGPPeer %s", reason, peer), func(ctx context.Context) error {
@@ -108,7 +108,7 @@ func TestHoldTimer(t *testing.T) {
 	}
 }
 
-// A busy machine accepts connections late, so the test does not measure each pause, but counts the connections since the start.
+// A busy machine may accept a connection late, so the next pause looks too short. The test therefore counts the connections since its start.
 func TestPauseBetweenConnectionAttempts(t *testing.T) {
 	ctx := testContext(t)
 	start := time.Now()
@@ -177,8 +177,8 @@ func countAnnouncements(t *testing.T, c *router.Connection, prefix netip.Prefix)
 	return times
 }
 
-// TestDefaultLocalPref checks that internal routers receive a LOCAL_PREF of 100 if no localPref is configured, because the
-// attribute is required (RFC 4271, section 5.1.5).
+// TestDefaultLocalPref checks that internal routers receive a LOCAL_PREF of 100 if no localPref is configured.
+// Internal sessions require this attribute (RFC 4271, section 5.1.5).
 func TestDefaultLocalPref(t *testing.T) {
 	ctx := testContext(t)
 	internal := openFrom(scriptedAddress(0))
@@ -278,7 +278,7 @@ func awaitBGPStatuses(ctx context.Context, t *testing.T, service string, peers [
 		all = slices.DeleteFunc(all, func(s bgpStatus) bool { return s.ServiceName != service })
 		wrong := func(s bgpStatus) bool { return !slices.Equal(s.Peers, peers) }
 		if len(all) != nodes || slices.ContainsFunc(all, wrong) {
-			return fmt.Errorf("they are %+v", all)
+			return fmt.Errorf("the BFD sessions are %+v", all)
 		}
 		return nil
 	})

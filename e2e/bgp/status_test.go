@@ -154,7 +154,7 @@ func resourceVersion(ctx context.Context, t *testing.T, peer string) string {
 	return object.GetResourceVersion()
 }
 
-// TestValidCondition checks the condition Valid of other kinds of objects.
+// TestValidCondition checks the condition Valid of a BGPAdvertisement, a Community and an IPAddressPool.
 func TestValidCondition(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bgpAdvertisement("aliased", "communities: [later]"))

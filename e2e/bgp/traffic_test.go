@@ -4,6 +4,7 @@ package bgp
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -44,7 +45,7 @@ func TestTraffic(t *testing.T) {
 				}
 				client, err := netip.ParseAddrPort(seen)
 				if far := lab.AddressesOf(lab.Far); client.Addr().Unmap() != far.V4 && client.Addr().Unmap() != far.V6 {
-					err = fmt.Errorf("it is %q, %w", seen, err)
+					err = errors.Join(fmt.Errorf("the server sees the address %q", seen), err)
 				}
 				return err
 			})
@@ -52,7 +53,7 @@ func TestTraffic(t *testing.T) {
 	})
 }
 
-// restorePods restarts the pods, so that each node has one again.
+// restorePods restarts the web pods, so that each node has a web pod again.
 func restorePods(t *testing.T) {
 	t.Helper()
 	ctx := context.Background()

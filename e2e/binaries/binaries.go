@@ -201,7 +201,7 @@ func requiredVersion(ctx context.Context, source, path string) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// buildInto builds in a temporary directory and renames it, so that the cache never contains an incomplete build.
+// buildInto builds in a temporary directory and then renames that directory to dir, so that the cache never contains an incomplete build.
 func buildInto(dir string, build func(staging string) error) error {
 	staging := dir + ".building"
 	if err := os.RemoveAll(staging); err != nil {

@@ -85,7 +85,7 @@ func installPackages(ctx context.Context, packages []string) error {
 // policyFile decides whether a package may start its service. Exit status 101 forbids it (Debian's invoke-rc.d(8)).
 const policyFile = "/usr/sbin/policy-rc.d"
 
-// preventServiceStart prevents packages from starting routing daemons on the machine itself. It does not change an existing policy.
+// preventServiceStart keeps the installation of packages from starting routing daemons outside the lab. It does not change an existing policy.
 func preventServiceStart() (restore func(), err error) {
 	policy, err := os.OpenFile(policyFile, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o755)
 	if errors.Is(err, fs.ErrExist) {

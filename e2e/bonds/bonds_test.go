@@ -29,7 +29,7 @@ func TestAddressStaysOnABondUntilAllPortsFail(t *testing.T) {
 			for _, port := range []string{"eth1", "eth2"} {
 				must(t, herald.Repeat(t.Logf, func() error {
 					awaitAnswer(ctx, t, "eth1", addresses, mac)
-					awaitPorts(ctx, t, c.owner, c.ready) // must come second: a port that has just returned still shows its old LACP state
+					awaitPorts(ctx, t, c.owner, c.ready) // not before awaitAnswer: a port that has just come up still shows its old LACP state
 					r := record(t)
 					defer unplug(ctx, t, c.owner, port)()
 					awaitAnswer(ctx, t, "eth1", addresses, mac)
@@ -65,7 +65,7 @@ func failOver(ctx context.Context, t *testing.T, link string, addresses []netip.
 	awaitAnswer(ctx, t, link, addresses, from)
 }
 
-// The kernel delivers a tagged request to the sockets of the physical link, too. An answer from such a socket would have no tag.
+// The kernel delivers a tagged request both to the VLAN interface and to its parent. An answer on the parent would have no VLAN tag.
 func TestParentDoesNotAnswerTaggedRequests(t *testing.T) {
 	ctx, mac := begin(t), macOf("node1", "eth3")
 	addresses := service(ctx, t, 102, 230, "node1", "node2", "node3")
@@ -77,7 +77,7 @@ func TestRequestIsAnsweredInItsOwnVLAN(t *testing.T) {
 	ctx, mac := begin(t), macOf("node1", "bond0")
 	addresses := service(ctx, t, 100, 100, "node1", "node2")
 	awaitAnswer(ctx, t, "eth1.100", addresses, mac)
-	// Without a list of interfaces, the owner answers in all its networks.
+	// The L2Advertisement lists no interfaces, so the owner answers in all its networks.
 	awaitAnswer(ctx, t, "eth1", addresses, mac)
 	// No node has an interface in VLAN 103.
 	must(t, ask(ctx, t, "eth1.103", addresses))
@@ -93,7 +93,7 @@ func TestAdvertisementForAVLANInterfaceReachesNoOtherVLAN(t *testing.T) {
 	must(t, r.check(t, addresses, func(c claim) bool { return c.link == "eth1.100" }))
 }
 
-// The first choice for the addresses is node3, which has no interface in VLAN 100.
+// node3 ranks first for the addresses, but has no interface in VLAN 100.
 func TestOnlyNodesInTheVLANOwnItsAddresses(t *testing.T) {
 	ctx, first, second := begin(t), macOf("node1", "bond0"), macOf("node2", "bond0")
 	addresses := service(ctx, t, 100, 160, "node3", "node1", "node2")

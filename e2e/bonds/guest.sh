@@ -1,8 +1,8 @@
-# The first process of the guest. The guest mounts the machine's root file system read-only. This script creates three nodes and a client, each in a
-# network namespace, and three switches:
+# The first process of the guest. The guest mounts the machine's root file system read-only. This script creates three switches, three nodes and a
+# client. The nodes and the client each have a network namespace:
 #
 #   switch    link of the nodes                     network                       link of the client
-#   gossip    eth0                                  as in the lab, and the tap    -
+#   gossip    eth0                                  lab addresses and 198.18.0.0  -
 #   switch1   bond0 of eth1 and eth2                192.168.40.0, fd00:40::       eth1
 #             bond0.100, not on node3               192.168.100.0, fd00:100::     eth1.100
 #             br0 over bond0.101                    192.168.101.0, fd00:101::     eth1.101
@@ -13,10 +13,10 @@
 # The bond of node2 uses LACP; the other bonds are active-backup. The switch port of eth1 on node1 has the name node1-eth1.
 #
 # DIR    directory for logs; the guest sees it as /run/lab
-# TESTS  the test program, which runs commands for the tests
+# TESTS  the test binary; in the guest, it runs the shell commands that the tests send
 set -eu
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
-# A signal handler can change the AVX registers of a process: before Linux 6.13, User-Mode Linux does not restore them.
+# Go preempts goroutines with signals. Turn that off: before Linux 6.13, User-Mode Linux does not restore the AVX registers after a signal handler.
 export GODEBUG=asyncpreemptoff=1
 
 mount -t proc proc /proc
@@ -27,7 +27,7 @@ mount -t hostfs lab /run/lab -o "$DIR"
 ln -s /usr/lib/uml/modules /run/lib/modules
 modprobe --dirname /run --all bonding 8021q bridge veth
 
-# on HOST reads ip commands from standard input and runs them on HOST.
+# "on HOST" reads ip commands from standard input and runs them on HOST.
 on() { ip -netns "$1" -batch -; }
 
 # add_host HOST
@@ -37,21 +37,21 @@ add_host() {
 	ip -netns "$1" link set lo up
 }
 
-# cable HOST LINK MASTER prints the commands that connect a host to a switch.
+# "cable HOST LINK MASTER" prints the commands that connect a host to a switch.
 cable() {
 	echo "link add $1-$2 type veth peer name $2 netns $1"
 	echo "link set $1-$2 master $3"
 	echo "link set $1-$2 up"
 }
 
-# addresses LINK NETWORK HOST prints the commands that bring a link up and give it addresses in a network.
+# "addresses LINK NETWORK HOST" prints the commands that bring a link up and give it addresses in a network.
 addresses() {
 	echo "link set $1 up"
 	echo "address add 192.168.$2.$3/24 dev $1"
 	echo "address add fd00:$2::$3/64 dev $1"
 }
 
-# vlan PARENT ID HOST prints the commands that create a VLAN interface.
+# "vlan PARENT ID HOST" prints the commands that create a VLAN interface.
 vlan() {
 	echo "link add $1.$2 link $1 type vlan id $2"
 	addresses "$1.$2" "$2" "$3"

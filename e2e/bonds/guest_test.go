@@ -106,8 +106,8 @@ func startGuest(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Each system call in the guest switches between two processes of the machine. The switch is much faster if both use the same CPU, and do not
-	// wait for other processes. With autogroups, a nice value counts only within a session: sched(7).
+	// Each system call in the guest switches between two processes of the machine. This is much faster if both processes use the same CPU and
+	// have a high priority. With autogroups, a nice value counts only within a session, so the autogroup needs its own nice value: sched(7).
 	err = cluster.Start(ctx, lab.Control, "guest", "sh", "-c", `echo -15 >/proc/self/autogroup; exec nice -n -15 taskset --cpu-list "$@"`, "sh", lastCPU(),
 		kernel, "mem=768M", "root=/dev/root", "rootfstype=hostfs", "rootflags=/", "ro", "quiet",
 		"init="+guestFile("init"), "uml_dir="+dir, "eth0=tuntap,guest", "con=null", "con0=null,fd:1")
@@ -128,7 +128,7 @@ func lastCPU() string {
 	return strconv.Itoa(cpu)
 }
 
-// errProcessor means that the processor has more registers than User-Mode Linux before 6.13 can save, for example those of AMX.
+// errProcessor means that User-Mode Linux cannot save all registers of this processor. For example, versions before 6.13 cannot save AMX registers.
 var errProcessor = errors.New("this version of User-Mode Linux does not run on this processor")
 
 // awaitBoot waits until the guest accepts commands, or until its kernel panics.

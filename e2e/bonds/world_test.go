@@ -63,7 +63,7 @@ func service(ctx context.Context, t *testing.T, network, start int, nodes ...lab
 	return addresses
 }
 
-// inject runs the fault command in the guest. The returned function runs the repair command, which otherwise runs when the test ends.
+// inject runs the fault command in the guest. The returned function runs the repair command. If nobody calls it, the test's cleanup does.
 func inject(ctx context.Context, t *testing.T, fault, repair string) func() {
 	t.Helper()
 	once := sync.OnceValue(func() error { _, err := inGuest(context.Background(), repair); return err })
@@ -138,7 +138,7 @@ func (r recording) claims(t *testing.T, address netip.Addr) (claims []claim) {
 	return claims
 }
 
-// answerTime is how long the function ask waits for further answers.
+// answerTime is how long the function "ask" waits for further answers.
 const answerTime = 500 * time.Millisecond
 
 // ask sends one request for each address from a link of the client. For each address, the client must receive
@@ -153,7 +153,7 @@ func ask(ctx context.Context, t *testing.T, link string, addresses []netip.Addr,
 			request = fmt.Sprintf("ndisc6 -1 -r 1 -w 1 %s %s", a, link)
 		}
 		all.Go(func() error {
-			// Both programs exit with an error if there is no answer, which is not an error here.
+			// arping and ndisc6 fail if there is no answer. Ignore that failure: some tests expect no answer.
 			output, err := inGuest(ctx, "exec nsenter --net=/run/netns/client "+request)
 			if strings.Contains(output, "Sent 1 probes") || strings.Contains(output, "No response") {
 				return nil
@@ -192,7 +192,7 @@ func (r recording) awaitGratuitous(ctx context.Context, t *testing.T, link strin
 	}
 }
 
-// check returns an error if the function permitted rejects any recorded claim for these addresses.
+// check returns an error if the function "permitted" rejects any recorded claim for these addresses.
 func (r recording) check(t *testing.T, addresses []netip.Addr, permitted func(claim) bool) error {
 	t.Helper()
 	for _, a := range addresses {

@@ -38,7 +38,7 @@ func cutAPIConnections(ctx context.Context, c *cluster, _ fault) error {
 	return nil
 }
 
-// parseConnections returns both endpoints of each connection in the output of ss. A reconnect uses a different port, so it looks different.
+// parseConnections returns both endpoints of each connection in the output of ss. A client that reconnects uses a new port, so it gets a new entry.
 func parseConnections(output string) (all []string) {
 	for line := range strings.Lines(output) {
 		if words := strings.Fields(line); len(words) >= 4 {
@@ -94,7 +94,7 @@ func stopAPI(ctx context.Context, c *cluster, f fault) error {
 	return c.withoutAPI(ctx, f, func() error { return nil })
 }
 
-// stopAPIAndDisconnectNode disconnects a node during an API server outage, until other nodes have taken over the node's addresses.
+// stopAPIAndDisconnectNode disconnects a node during an API server outage. It reconnects the node when other nodes have taken over its addresses.
 func stopAPIAndDisconnectNode(ctx context.Context, c *cluster, f fault) error {
 	return c.withoutAPI(ctx, f, func() error {
 		sleep(ctx, f.duration/4)
@@ -149,8 +149,8 @@ func (c *cluster) awaitSingleResponders(ctx context.Context, cutOff ...lab.Host)
 	})
 }
 
-// startAPI starts etcd and the API server. It waits until a Service can be created, which becomes possible some time after /readyz
-// succeeds. It retries the start, because the port may still be in use.
+// startAPI starts etcd and the API server, and waits until a Service can be created. The API server accepts Services only some time after
+// /readyz succeeds. startAPI retries the start, because the port may still be in use.
 func (c *cluster) startAPI(ctx context.Context) error {
 	return herald.Await(ctx, "the API server to accept Services", func(ctx context.Context) error {
 		if err := errors.Join(c.lab.StartComponent(ctx, lab.Etcd), c.lab.StartComponent(ctx, lab.APIServer)); err != nil {

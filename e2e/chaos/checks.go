@@ -22,7 +22,7 @@ import (
 
 const (
 	// stableTimeout is much longer than the cluster needs to recover. The slowest part is Kubernetes itself: after an outage of
-	// the API server, its controllers and kubelets may reconnect only once a minute, and wait for each other.
+	// the API server, the Kubernetes controllers and the kubelets may retry only once a minute, and they wait for each other.
 	stableTimeout = 10 * time.Minute
 	// stableTime is how long the expected host must have answered for each address.
 	stableTime = time.Second

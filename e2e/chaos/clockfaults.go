@@ -23,7 +23,7 @@ import (
 
 // Faults in which the wall clock of one pod jumps, and jumps back at the repair. Each fault thus has a jump in both directions.
 
-// clockJumps are longer than a BGP hold time and a Lease. The longest backward jump ends before the webhook's certificate is valid.
+// clockJumps are longer than a BGP hold time and a Lease. After the longest backward jump, the webhook's certificate seems not yet valid.
 var clockJumps = []time.Duration{20 * time.Second, 10 * time.Minute, 3 * time.Hour}
 
 func jumpSpeakerClock(ctx context.Context, c *cluster, f fault) error {
@@ -48,7 +48,7 @@ func jumpControllerClock(leading bool) func(context.Context, *cluster, fault) er
 func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error {
 	random := f.rand()
 	offset := choose(random, clockJumps...) * choose[time.Duration](random, 1, -1)
-	var violation error // causes no retry: a busy machine can explain a moved address or an ended session, but not a violated guarantee
+	var violation error // is not retried: a busy machine can move an address or end a session, but it is no excuse for a violated guarantee
 	err := herald.Repeat(c.log.infof, func() error {
 		start := time.Now()
 		before, err := c.describeContinuity(ctx)
@@ -67,7 +67,7 @@ func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error
 	return errors.Join(violation, err)
 }
 
-// runWithClock sets the offset of a pod's clock, lets the users work for some time, and then runs all checks.
+// runWithClock sets the offset of a pod's clock, lets the simulated users work for some time, and then runs all checks.
 func (c *cluster) runWithClock(ctx context.Context, pod *corev1.Pod, offset, duration time.Duration) error {
 	c.log.debugf("setting the clock offset of %s to %v", pod.Name, offset)
 	if err := c.shiftClock(ctx, pod, offset); errors.Is(err, errors.ErrUnsupported) {
@@ -142,7 +142,7 @@ func (c *cluster) describeContinuity(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%s leads since %v, %d restarts, %d ended BGP sessions", leader.Name, lease.Spec.AcquireTime, restarts, downs), errors.Join(err1, err2)
 }
 
-// maxUnanswered is the longest time without an answer that a busy machine can cause.
+// maxUnanswered is the longest outage of an address that a busy machine can explain.
 const maxUnanswered = 3 * time.Second
 
 // requireSameResponders checks that no address of a static Service has changed its responder or had an outage since the given time.

@@ -34,7 +34,7 @@ type cluster struct {
 	services   *serviceHistory
 	endpoints  *endpointHistory
 
-	// Each user read-locks userAccess during a request. Locking it for writing pauses the users.
+	// Each simulated user holds a read lock on userAccess during a request. Locking it for writing pauses the users.
 	userAccess sync.RWMutex
 
 	// protectedController is the pod that no fault restarts; nil before the leak check.
@@ -114,7 +114,7 @@ func (c *cluster) routerConfig() router.Config {
 	})}
 }
 
-// staticServices are never changed, except for the addresses that "renumbered" requests. Static Services must keep their addresses.
+// staticServices are never changed, except that the Service "renumbered" requests other addresses. Static Services must keep their addresses.
 // The outages of these addresses show the effect of each fault.
 var staticServices = []struct {
 	name      string

@@ -23,7 +23,7 @@ func shutDownController(ctx context.Context, c *cluster, f fault) error {
 	return c.restartController(ctx, f.random%2 == 0, func(p *corev1.Pod) error { return c.deletePod(ctx, p) })
 }
 
-// freezeLeader suspends the leader for a time shorter or longer than its lease. Another controller may take over meanwhile.
+// freezeLeader suspends the leader for a random time, which may be longer than its lease. Another controller may take over meanwhile.
 func freezeLeader(ctx context.Context, c *cluster, f fault) error {
 	pod, err := c.controller(ctx, true)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package chaos injects random faults into a cluster while users create, change and delete Services, and checks that Herald
+// Package chaos injects random faults into a cluster while simulated users create, change and delete Services. It checks that Herald
 // keeps its guarantees.
 //
 // Faults come in rounds. In each round one to four faults happen at the same time and are repaired. Then the users pause. The

@@ -79,7 +79,7 @@ func (c *cluster) blockGossip(ctx context.Context, node lab.Host, packets []stri
 // gossipSecret is the name of the Secret with the key, and also the name of the Secret's volume in the speaker pods.
 const gossipSecret = "memberlist"
 
-// changeGossipKey replaces the key.
+// changeGossipKey replaces the key in the Secret and on all nodes.
 func changeGossipKey(ctx context.Context, c *cluster, f fault) error {
 	random := f.rand()
 	key := make([]byte, 32)
@@ -105,7 +105,7 @@ func deleteGossipSecret(ctx context.Context, c *cluster, f fault) error {
 	return errors.Join(killLeader(ctx, c, f), c.distributeGossipKey(ctx, f))
 }
 
-// readGossipKey waits for the Secret, and remembers its key for the check of the logs.
+// readGossipKey waits for the Secret, and remembers its key, so that checkLogs can search for the key.
 func (c *cluster) readGossipKey(ctx context.Context) (key string, err error) {
 	err = herald.Await(ctx, "the Secret with the gossip key", func(ctx context.Context) error {
 		secret, err := c.client.CoreV1().Secrets(herald.Namespace).Get(ctx, gossipSecret, metav1.GetOptions{})

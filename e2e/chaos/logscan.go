@@ -33,7 +33,7 @@ func (c *cluster) checkLogs(ctx context.Context) (violations []string, err error
 		"the BGP password":       encodings(routerPassword),
 		"the gossip key":         gossipKeys,
 		"a private key":          keys,
-		"a token":                {"eyJhbGciOi"}, // {"alg": in base64, the start of every service account token
+		"a token":                {"eyJhbGciOi"}, // every service account token starts with this text, which is `{"alg":` in base64
 		"the message of a panic": {"panic: ", "fatal error: "},
 	} {
 		files, err := c.searchLogs(ctx, texts)

@@ -36,7 +36,7 @@ func newService(name string, mutations ...mutation) *corev1.Service {
 	return svc
 }
 
-// families sets the IP families of a new Service. It does not change an existing Service, whose first family is immutable.
+// families sets the IP families of a new Service. It does not change an existing Service, because the first family is immutable.
 func families(policy corev1.IPFamilyPolicy, families ...corev1.IPFamily) mutation {
 	return func(svc *corev1.Service) {
 		if svc.Spec.ClusterIP == "" {

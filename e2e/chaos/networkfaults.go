@@ -43,8 +43,8 @@ var networkLosses = []networkLoss{
 	{"the second link does not exist", []lab.Network{lab.LAN2}, (*lab.Lab).DeleteInterface, (*lab.Lab).AddInterface},
 }
 
-// loseNetwork disconnects a node from a network until the checks pass. For each address, exactly one node must answer: the winner of the
-// election among the nodes that are connected to the network of the address.
+// loseNetwork disconnects a node from a network, and reconnects it when the checks pass. For each address, exactly one node must answer:
+// the winner of the election among the nodes that are connected to the network of the address.
 func loseNetwork(ctx context.Context, c *cluster, f fault) error {
 	loss := choose(f.rand(), networkLosses...)
 	c.log.debugf("%s: %s", f.node, loss.name)
@@ -54,7 +54,7 @@ func loseNetwork(ctx context.Context, c *cluster, f fault) error {
 	return errors.Join(c.awaitRespondersWithout(ctx, f.node, loss), loss.restore(c.lab, ctx, f.node))
 }
 
-// awaitRespondersWithout pauses the users and waits until the other nodes announce the addresses that a node cannot announce.
+// awaitRespondersWithout pauses the users and waits until other nodes have taken over the given node's addresses on the lost networks.
 func (c *cluster) awaitRespondersWithout(ctx context.Context, node lab.Host, loss networkLoss) error {
 	c.userAccess.Lock()
 	defer c.userAccess.Unlock()

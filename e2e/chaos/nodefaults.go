@@ -66,7 +66,7 @@ func losePackets(ctx context.Context, c *cluster, f fault) error {
 	return c.shell(ctx, f.node, "nft delete table netdev loss")
 }
 
-// flapLink disconnects the cable repeatedly, for times shorter and longer than gossip needs to detect a failure.
+// flapLink disconnects the cable repeatedly. Some outages are long enough for gossip to detect them, and some are not.
 func flapLink(ctx context.Context, c *cluster, f fault) error {
 	random := f.rand()
 	for end := time.Now().Add(f.duration); time.Now().Before(end); {
@@ -146,7 +146,7 @@ func drainNode(ctx context.Context, c *cluster, f fault) error {
 	)
 }
 
-// nodeWithPod returns the preferred node if it has a pod, or any node with a pod.
+// nodeWithPod returns the preferred node if it has a pod. Otherwise it returns any node with a pod.
 func nodeWithPod(pods []corev1.Pod, preferred lab.Host) (other lab.Host) {
 	for i := range pods {
 		switch node := lab.Host(pods[i].Spec.NodeName); {
@@ -275,7 +275,7 @@ func cutOffWithWatchers(disturb disturbance) func(context.Context, *cluster, fau
 	}
 }
 
-// watchers returns the two nodes whose speakers watch a node: the node's two predecessors in the order of names, which wraps around.
+// watchers returns the two nodes whose speakers watch a node: the node's two predecessors in the ring of nodes, sorted by name.
 func watchers(nodes []lab.Host, node lab.Host) []lab.Host {
 	i, n := slices.Index(nodes, node), len(nodes)
 	return []lab.Host{nodes[(i+n-1)%n], nodes[(i+n-2)%n]}

@@ -14,8 +14,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// invalidObject conflicts with the rest of the configuration. Objects that are invalid by themselves cannot be stored, because
-// the API server rejects them.
+// invalidObject conflicts with the rest of the configuration. The faults use conflicts, because the API server does not store
+// an object that is invalid by itself.
 type invalidObject struct {
 	manifest string
 	// message is a part of the reported error. The error may name this object or the conflicting object.

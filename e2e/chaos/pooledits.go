@@ -16,8 +16,9 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// Faults in which an operator moves and renumbers addresses of Services, following the documented steps. These faults count as
-// faults of the API server, because each step must reach the API server within the grace period for pool changes.
+// Faults in which an operator moves and renumbers addresses of Services, following the documented steps. Each step must reach
+// the API server within the grace period for pool changes. These faults therefore have the target targetAPIServer, so that no API server
+// fault happens in the same round.
 
 const (
 	editedPools     = 3
@@ -69,7 +70,7 @@ func (l poolLayout) changeTo(ctx context.Context, c *cluster, next poolLayout) e
 	})
 }
 
-// each calls edit once per pool. It passes the pool's current addresses, the addresses that stay, and the pool's addresses in the next layout.
+// each calls the function "edit" once per pool. It passes the pool's current addresses, the addresses that stay, and the pool's addresses in the next layout.
 func (l poolLayout) each(next poolLayout, edit func(pool int, now, remaining, after []int) error) error {
 	for pool := range editedPools {
 		var now, remaining, after []int
@@ -112,8 +113,8 @@ var renumbering = []struct{ ranges, request string }{
 
 const renumberedService = staticPrefix + "renumbered-0"
 
-// renumber replaces the IPv6 range of a pool and the IPv6 address that a Service requests, in a random order. Then it reverts both
-// changes. The Service must keep its IPv4 address.
+// renumber makes two changes in a random order: it replaces the IPv6 range of a pool, and the IPv6 address that a Service requests.
+// Then it reverts both changes. The Service must keep its IPv4 address.
 func renumber(ctx context.Context, c *cluster, f fault) error {
 	random := f.rand()
 	for _, n := range []int{1, 0} {
@@ -157,7 +158,7 @@ func (c *cluster) awaitRequested(ctx context.Context, service string) error {
 	})
 }
 
-// requestedAddresses returns the addresses that the annotation of a Service names.
+// requestedAddresses returns the addresses in the loadBalancerIPs annotation of a Service.
 func requestedAddresses(svc *corev1.Service) (requested []netip.Addr) {
 	for text := range strings.SplitSeq(svc.Annotations[addressesAnnotation], ",") {
 		if a, err := netip.ParseAddr(strings.TrimSpace(text)); err == nil {

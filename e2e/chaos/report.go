@@ -26,8 +26,8 @@ type roundResult struct {
 	violations []string
 }
 
-// measurements are the results of a round. The first two are the longest times for which an address of a static Service had no responder,
-// or several responders. The third is the time from the last repair until the cluster was stable.
+// measurements are the results of a round. The fields "unanswered" and "duplicate" are the longest times for which an address of a static
+// Service had no responder and several responders, respectively. stableAfter is the time from the last repair until the cluster was stable.
 type measurements struct{ unanswered, duplicate, stableAfter time.Duration }
 
 func (r *Report) add(injected round, m measurements, violations []string) {
@@ -65,7 +65,7 @@ func (r *Report) Write(out io.Writer) error {
 	for _, f := range r.withoutEffect {
 		fmt.Fprintln(out, "no effect, not counted:", f)
 	}
-	fmt.Fprintln(out, "\nIdle processes at the start of the leak check and at the end.")
+	fmt.Fprintln(out, "\nResource usage of the idle processes, before and after the leak check.")
 	if err := growthTable(r.growth).Write(out, ""); err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ type responderMonitor struct {
 	probes [lab.MaxNetworks]*networkProbe
 	nodes  map[string]lab.Host // by MAC address
 
-	mu       sync.Mutex // guards what is below, and the targets
+	mu       sync.Mutex // guards the fields below, and the targets of the probes
 	timeline *timeline
 	err      error // set when the probe fails
 }
@@ -76,7 +76,7 @@ func (m *responderMonitor) readResults(p *networkProbe) {
 	}
 }
 
-// nodesWithMACs returns the nodes with these MAC addresses. If a MAC address is unknown, it serves as the host name.
+// nodesWithMACs returns the nodes with these MAC addresses. For an unknown MAC address, it returns the MAC address as the host name.
 func (m *responderMonitor) nodesWithMACs(macs []string) (hosts []lab.Host) {
 	for _, mac := range macs {
 		hosts = append(hosts, cmp.Or(m.nodes[mac], lab.Host(mac)))

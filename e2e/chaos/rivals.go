@@ -20,9 +20,8 @@ import (
 const (
 	// rivalInterval is how often a rival checks whether Herald has restored an object.
 	rivalInterval = 50 * time.Millisecond
-	// maxRestored is how often Herald may restore an object during a fault. The leader restores it a few times immediately, and then with
-	// growing pauses. A new leader starts without pauses again. If Herald never paused, it would restore the object more than ten times a
-	// second.
+	// maxRestored is how many times Herald may restore an object during a fault. The leader restores the object a few times immediately, and then
+	// backs off. A new leader starts with no backoff. Without the backoff, Herald would restore the object more than ten times a second.
 	maxRestored = 20
 )
 
@@ -89,7 +88,7 @@ func overwriteAddresses(ctx context.Context, c *cluster, f fault) error {
 	return errors.Join(err, c.awaitSingleResponders(ctx))
 }
 
-// heraldPrefix is the prefix of the conditions and annotations that Herald writes. Users set other annotations with this prefix.
+// heraldPrefix is the prefix of the conditions and annotations that Herald writes. Some annotations that users set have the same prefix.
 const (
 	heraldPrefix     = "metallb.io/"
 	poolOfAddresses  = heraldPrefix + "ip-allocated-from-pool"

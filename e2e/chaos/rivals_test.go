@@ -43,7 +43,7 @@ func TestTooManyRestoresAreAViolation(t *testing.T) {
 	}
 }
 
-// The status shows other addresses for a while. Herald must restore the original addresses.
+// A rival overwrites the addresses in the status. This counts as a violation only if Herald then writes an address other than the original one.
 func TestOverwrittenAddressesAreNotLost(t *testing.T) {
 	const own = "10.0.0.1"
 	for n, overwrite := range rivalStatuses {
@@ -74,6 +74,6 @@ func TestMissingConditions(t *testing.T) {
 	}
 	s.services = []corev1.Service{serviceWith("incomplete", "10.0.0.1")}
 	if got := s.missingConditions(); len(got) != 2 {
-		t.Errorf("got %q, want the condition and the annotation", got)
+		t.Errorf("got %q, want two violations: the missing condition and the missing annotation", got)
 	}
 }

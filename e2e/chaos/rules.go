@@ -63,7 +63,7 @@ func addressRequest(svc *corev1.Service) *corev1.Service {
 }
 
 const (
-	// eventTolerance is how far an event's time may precede the change that the event explains. Event times have whole seconds,
+	// eventTolerance is how much earlier an event's timestamp may be than the change that the event explains. Timestamps are truncated to seconds,
 	// and a watch shows changes with a delay.
 	eventTolerance = 5 * time.Second
 	// maxEvents is the number of events that a program can record for one object in a burst. client-go drops most further events:
@@ -71,7 +71,7 @@ const (
 	maxEvents = 25
 )
 
-// isExplained reports whether an event explains the loss, or whether client-go may have dropped that event.
+// isExplained returns true if a ClearAssignment event explains the loss, or if there are so many events that client-go may have dropped one.
 func (l addressLoss) isExplained(events []corev1.Event) bool {
 	written := 0
 	for i := range events {
@@ -99,7 +99,7 @@ type snapshot struct {
 	services []corev1.Service
 	slices   []discoveryv1.EndpointSlice
 	eligible []lab.Host // nodes that are not excluded from load balancers
-	// disconnected is the node that cannot announce in a network, if there is one.
+	// disconnected maps a network to the node that has lost that network and cannot announce in it.
 	disconnected map[lab.Network]lab.Host
 }
 
@@ -162,9 +162,9 @@ func (s snapshot) holders() map[netip.Addr][]*corev1.Service {
 	return all
 }
 
-// expectedResponders returns a list of nodes for each address on the LAN. Exactly one of these nodes must answer, or no node if the list
-// is empty. Usually the list contains only the winner of the election. If the Service shares an address, the list contains all
-// candidates, because the election also depends on other Services.
+// expectedResponders returns a list of nodes for each address on the LAN. Exactly one of these nodes must answer. If the list is empty,
+// no node may answer. Usually the list contains only the winner of the election. If the address belongs to a Service that shares any address,
+// the list contains all candidates, because the election also depends on other Services.
 func (s snapshot) expectedResponders() map[netip.Addr][]lab.Host {
 	all := map[netip.Addr][]lab.Host{}
 	for address, holders := range s.holders() {
@@ -180,13 +180,13 @@ func (s snapshot) expectedResponders() map[netip.Addr][]lab.Host {
 	return all
 }
 
-// electedNode returns the node with the lowest SHA-256 of node#address.
+// electedNode returns the node with the lowest SHA-256 hash of the string "<node>#<address>".
 func electedNode(address netip.Addr, nodes []lab.Host) lab.Host {
 	hash := func(h lab.Host) []byte { s := sha256.Sum256(fmt.Appendf(nil, "%s#%s", h, address)); return s[:] }
 	return slices.MinFunc(nodes, func(a, b lab.Host) int { return bytes.Compare(hash(a), hash(b)) })
 }
 
-// sharesAddress reports whether another Service has one of the addresses of a Service.
+// sharesAddress reports whether svc shares one of its addresses with another Service.
 func (s snapshot) sharesAddress(svc *corev1.Service) bool {
 	holders := s.holders()
 	return slices.ContainsFunc(addresses(svc), func(a netip.Addr) bool { return len(holders[a]) > 1 })
@@ -226,7 +226,7 @@ func (s snapshot) wrongAddressCount() (violations []string) {
 		}
 		got, least := addresses(svc), want
 		if policy := svc.Spec.IPFamilyPolicy; policy != nil && *policy == corev1.IPFamilyPolicyPreferDualStack {
-			least = min(want, 1) // the Service does not give up its address to get two addresses from another pool
+			least = min(want, 1) // a Service with one address keeps it, even if another pool could provide both families
 		}
 		if len(got) < least || len(got) > want {
 			violations = append(violations, fmt.Sprintf("Service %s has the addresses %v, want %d (families %v)", svc.Name, got, want, svc.Spec.IPFamilies))

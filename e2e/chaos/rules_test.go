@@ -141,7 +141,7 @@ func TestSameRequest(t *testing.T) {
 	}
 }
 
-// A node that has lost one of its networks announces only in the other one.
+// A node that has lost one of its two networks announces only in the remaining network.
 func TestExpectedRespondersWithoutANetwork(t *testing.T) {
 	s := snapshot{
 		eligible:     []lab.Host{"node1"},

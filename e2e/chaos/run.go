@@ -27,7 +27,7 @@ type Options struct {
 	Log       io.Writer // receives all events
 }
 
-// maxViolations ends a run early: a lasting violation would be found again in each round.
+// maxViolations is the number of violations that ends a run early. Otherwise each later round would report a persistent violation again.
 const maxViolations = 10
 
 // Run creates a lab, runs all rounds and removes the lab. The report contains the violations that the checks found. An error
@@ -167,8 +167,8 @@ func (r *runner) injectFault(ctx context.Context, f fault) error {
 	return nil
 }
 
-// longestOutages looks at all LAN addresses of static Services. It returns the longest time without an answer, and the longest time
-// with several responders. A missing answer counts only while the Service has endpoints.
+// longestOutages looks at all LAN addresses of static Services. It returns the longest gap without an answer, and the longest total time
+// that one address had several responders. A missing answer counts only while the Service has endpoints.
 func (c *cluster) longestOutages(t *timeline, static map[string][]netip.Addr, since time.Time) (unanswered, duplicate time.Duration) {
 	for service, addresses := range static {
 		excluded := c.endpoints.noEndpointIntervals(service)
@@ -205,7 +205,7 @@ func (r *runner) startLeakCheck(ctx context.Context) error {
 	return err
 }
 
-// idleTime is long enough for requests to the API server and their connections to end.
+// idleTime is the pause before a measurement. During the pause, requests to the API server finish and their connections close.
 const idleTime = 5 * time.Second
 
 // measureIdle measures all processes while there are only static Services.

@@ -52,7 +52,7 @@ const (
 	targetRouter
 )
 
-// restarts tells which processes of Herald a fault restarts.
+// restarts specifies which processes of Herald a fault restarts.
 type restarts int
 
 const (
@@ -117,7 +117,7 @@ type schedule struct {
 	leakCheckFrom int
 }
 
-// skips reports whether a run with a time limit skips a round, so that the leak check gets the last two thirds of the time.
+// skips reports whether to skip a round. After a third of the time limit, a run skips ahead to the leak check, which gets the remaining time.
 func (s schedule) skips(index int, elapsed, limit time.Duration) bool {
 	return limit > 0 && elapsed > limit/3 && index < s.leakCheckFrom && s.leakCheckFrom < len(s.rounds)
 }
@@ -125,8 +125,8 @@ func (s schedule) skips(index int, elapsed, limit time.Duration) bool {
 // protectedNode is the node whose speaker is not restarted during the leak check.
 const protectedNode lab.Host = "node1"
 
-// newSchedule creates a random schedule with the given number of faults and at least one of each kind. The first third of the
-// faults, and all faults that restart the leading controller, come before the leak check.
+// newSchedule creates a random schedule with the given number of faults and at least one of each kind. At least a third of the faults
+// come before the leak check. They include all faults that restart the leading controller or several speakers.
 func newSchedule(kinds []faultKind, seed uint64, count int, nodes []lab.Host) schedule {
 	g := generator{random: rand.New(rand.NewPCG(seed, 0)), nodes: nodes}
 	var early, late []faultKind

@@ -82,7 +82,7 @@ func TestLeakCheckBeginsBeforeTimeLimit(t *testing.T) {
 			}
 		}
 		if before != want || s.skips(s.leakCheckFrom, limit, limit) {
-			t.Errorf("limit %v: got %d rounds before the leak check, want %d and no skipped round after them", limit, before, want)
+			t.Errorf("limit %v: got %d rounds before the leak check, want %d; the first round of the leak check must not be skipped", limit, before, want)
 		}
 	}
 }

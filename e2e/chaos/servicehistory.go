@@ -29,7 +29,7 @@ type serviceHistory struct {
 	services   map[types.UID]*serviceRecord
 	violations []string
 	losses     []addressLoss
-	collected  time.Time // last call of collect
+	collected  time.Time // time of the last call to collect()
 }
 
 // serviceRecord is the history of one Service.
@@ -54,7 +54,7 @@ func newServiceHistory(setHeld func(netip.Addr, bool), log *runLog) *serviceHist
 	return &serviceHistory{setHeld: setHeld, log: log, services: map[types.UID]*serviceRecord{}}
 }
 
-// watchServices starts to record the Services in the namespace default.
+// watchServices starts to record the Services in the namespace "default".
 func watchServices(ctx context.Context, client kubernetes.Interface, setHeld func(netip.Addr, bool), log *runLog) *serviceHistory {
 	h := newServiceHistory(setHeld, log)
 	services := client.CoreV1().Services(metav1.NamespaceDefault)
@@ -134,7 +134,7 @@ func (h *serviceHistory) update(services ...*corev1.Service) {
 			r = &serviceRecord{}
 			h.services[svc.UID] = r
 		}
-		if len(r.versions) > 0 && isOverwritten(svc) { // the addresses that Herald assigned are still the previous ones
+		if len(r.versions) > 0 && isOverwritten(svc) { // ignore the rival's addresses: the Service still has those of the previous version
 			svc = svc.DeepCopy()
 			svc.Status.LoadBalancer = r.latest().Status.LoadBalancer
 		}
@@ -229,11 +229,11 @@ func mayHaveShared(as, bs []version) bool {
 }
 
 // checkLoss records the loss of an address. For a static Service, the loss is a violation unless the Service requests another address.
-// For other Services, an event must explain the loss, unless the user requested other addresses after the Service received this address.
-// A request cannot explain the loss if the cluster was stable after the request.
+// For other Services, an event must explain the loss, unless the user changed the address request after the Service received this address.
+// That change no longer explains a loss if the cluster was found stable at least controllerDelay after the change.
 func (h *serviceHistory) checkLoss(r *serviceRecord, address netip.Addr) {
 	svc, lastWithAddress := r.latest(), len(r.versions)-2
-	applied := h.collected.Add(-controllerDelay) // requests before this time were applied when the cluster was stable
+	applied := h.collected.Add(-controllerDelay) // the controller had applied all earlier requests when the cluster was last found stable
 	from := lastWithAddress
 	for from > 0 && r.versions[from].at.After(applied) && slices.Contains(addresses(r.versions[from-1].svc), address) {
 		from--

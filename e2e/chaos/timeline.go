@@ -23,7 +23,7 @@ type span struct {
 
 func newTimeline() *timeline { return &timeline{spans: map[netip.Addr][]span{}} }
 
-// add records the changes that a probe found. Each network has a probe, and their results can arrive in the wrong order.
+// add records the changes that a probe found. Each network has its own probe, so results can arrive out of order.
 func (t *timeline) add(at time.Time, changes map[netip.Addr][]lab.Host) {
 	if at.After(t.end) {
 		t.end = at
@@ -64,7 +64,7 @@ func (t *timeline) currentOfAny(addresses []netip.Addr) (all []lab.Host) {
 	return slices.Compact(all)
 }
 
-// tolerance is the longest gap that does not count as an outage. Such a gap comes from a late answer, which the next probe receives.
+// tolerance is the longest gap that does not count as an outage. A gap this short means that an answer came late, during the next probe.
 const tolerance = arpprobe.Interval + arpprobe.Interval/2
 
 // longestUnanswered returns the longest period in which no host answered for an address. It ignores the excluded intervals and

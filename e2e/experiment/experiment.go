@@ -1,4 +1,4 @@
-// Package experiment contains the common parts of the benchmark programs: selection of experiments by name, and main.
+// Package experiment contains the common parts of the benchmark programs: the selection of experiments by name, and the main function.
 package experiment
 
 import (
@@ -19,8 +19,8 @@ type Experiment[Measure any] struct {
 	Measure    Measure
 }
 
-// Main is the main function of a program that requires root. It cancels the context on SIGINT and SIGTERM. If run fails, it
-// prints the error and exits with status 1.
+// Main is the main function of a program that requires root. It cancels the context on SIGINT and SIGTERM. If the function run fails,
+// Main prints the error and exits with status 1.
 func Main(run func(context.Context) error) {
 	if err := runUntilSignal(run); err != nil {
 		fmt.Fprintf(os.Stderr, "%s: %v\n", filepath.Base(os.Args[0]), err)
@@ -37,7 +37,7 @@ func runUntilSignal(run func(context.Context) error) error {
 	return run(ctx)
 }
 
-// Choose returns the experiments that a comma-separated list names. If the list is empty, it returns all experiments.
+// Choose returns the experiments whose names are in a comma-separated list. If the list is empty, Choose returns all experiments.
 func Choose[Measure any](all []Experiment[Measure], names string) (chosen []Experiment[Measure], err error) {
 	if names == "" {
 		return all, nil

@@ -16,7 +16,7 @@ import (
 )
 
 // implementations are the BGP implementations that the benchmarks compare. The package comment of internal/bgp has the results.
-// Each function establishes a session with every router, and returns a function that counts the UPDATEs received.
+// Each establish function opens a session with every router, and returns a function that counts the UPDATEs received.
 var implementations = []struct {
 	name      string
 	establish func(b *testing.B, routers []netip.AddrPort) (updatesReceived func() uint64)

@@ -32,7 +32,7 @@ type AssignmentWatch struct {
 	assigned map[string]time.Time // first event with addresses
 }
 
-// Assignment contains the times of one Service.
+// Assignment records when a Service was created and when it got its addresses.
 type Assignment struct {
 	Called   time.Time // start of the create request
 	Returned time.Time // end of the create request
@@ -152,8 +152,8 @@ func (w *AssignmentWatch) Stop() {
 	<-w.ended
 }
 
-// CreateServices creates a Service every 100 ms, NAME-0, NAME-1 and so on, with addresses from a pool. The returned function stops
-// creating Services, and waits until all of them have addresses.
+// CreateServices creates a Service every 100 ms. The Services are named NAME-0, NAME-1 and so on, and get addresses from the given pool.
+// The returned function stops creating Services, and waits until all of them have addresses.
 func CreateServices(ctx context.Context, l *lab.Lab, name, pool string) (stop func() ([]Assignment, error), err error) {
 	watch, err := WatchAssignments(ctx, l, "default")
 	if err != nil {

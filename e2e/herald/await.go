@@ -13,8 +13,8 @@ import (
 // defaultTimeout limits Await if the context has no deadline. Its only purpose is to end tests that hang.
 const defaultTimeout = 10 * time.Minute
 
-// Await calls check until it succeeds. On timeout it returns the last error of check. The error starts with "wait for", followed by the
-// text in the parameter "what".
+// Await calls the function check until it succeeds. On timeout, Await returns the last error of that function. The error starts with
+// "wait for", followed by the text in the parameter "what".
 func Await(ctx context.Context, what string, check func(context.Context) error) error {
 	if _, limited := ctx.Deadline(); !limited {
 		var cancel context.CancelFunc
@@ -41,8 +41,8 @@ func Await(ctx context.Context, what string, check func(context.Context) error) 
 // repetitions is how often Repeat tries.
 const repetitions = 5
 
-// Repeat calls attempt until it succeeds, at most five times. Use it for checks that fail if a process stalls for a moment. A busy
-// machine makes only some attempts fail, but a bug in Herald makes all attempts fail. log receives the errors.
+// Repeat calls the function attempt until it succeeds, at most five times. Use Repeat for checks that fail if a process stalls for a moment.
+// A busy machine makes only some attempts fail, but a bug in Herald makes all attempts fail. The function log receives the errors.
 func Repeat(log func(format string, args ...any), attempt func() error) (err error) {
 	for n := range repetitions {
 		if err = attempt(); err == nil {

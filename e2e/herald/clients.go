@@ -18,7 +18,8 @@ func StartClients(ctx context.Context, l *lab.Lab, from lab.Host, addresses []ne
 	return startClients(ctx, l, from, addresses, false)
 }
 
-// StartSlowClients is for tests in which no connection may fail, even on a busy machine. Only lost packets make a connection fail.
+// StartSlowClients is for tests in which no connection may fail, even on a busy machine. A connection may take up to 5 s,
+// but it fails if a packet is lost.
 func StartSlowClients(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr) (Clients, error) {
 	return startClients(ctx, l, from, addresses, true)
 }
@@ -42,7 +43,7 @@ func startClients(ctx context.Context, l *lab.Lab, from lab.Host, addresses []ne
 	return clients, nil
 }
 
-// awaitAnswers waits until each address has accepted a connection. A node may announce a new Service before kube-proxy knows it.
+// awaitAnswers waits until each address has accepted a connection. A node may announce a new Service before kube-proxy has rules for the Service.
 func awaitAnswers(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr) error {
 	for _, a := range addresses {
 		err := Await(ctx, fmt.Sprintf("%s to accept a connection from %s", a, from), func(ctx context.Context) error {

@@ -22,7 +22,7 @@ const requestPause = 200 * time.Millisecond
 type Connections struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
-	// requests is held for reading during each request, so that Broken can wait for the results.
+	// requests is read-locked during each request, so that the method Broken can wait for the running requests.
 	requests sync.RWMutex
 
 	mu     sync.Mutex
@@ -107,8 +107,8 @@ func request(conn net.Conn, answers *bufio.Reader) (netip.Addr, error) {
 	return source.Addr().Unmap(), err
 }
 
-// Through counts the connections that go through a node, and separately all others. The source NAT of kube-proxy tells them apart. So the
-// externalTrafficPolicy must be Cluster, and the node must have no pod of the Service.
+// Through counts the connections that go through a node, and separately all others. It recognizes the node by the source address that
+// kube-proxy's source NAT sets. This works only if externalTrafficPolicy is Cluster and the node has no pod of the Service.
 func (c *Connections) Through(node lab.Host) (through, others Count) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

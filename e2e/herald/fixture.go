@@ -22,7 +22,7 @@ type Fixture struct {
 // Tests is implemented by *testing.M.
 type Tests interface{ Run() int }
 
-// Run is the body of TestMain. It takes the lab down after the tests, unless they run with the flag -keep.
+// Run is the body of TestMain. It takes the lab down after the tests, unless the flag -keep is set.
 func (f Fixture) Run(tests Tests) {
 	keep := flag.Bool("keep", false, "keep the lab after the tests, and reuse a lab that an earlier run has kept")
 	flag.StringVar(&f.Lab.Name, "lab", f.Lab.Name, "name of the lab")

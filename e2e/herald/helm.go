@@ -16,7 +16,7 @@ type Helm struct {
 	files   string // directory for the files that helm writes
 }
 
-// NewHelm builds the current version of helm in build/bin. helm keeps its files in the given directory.
+// NewHelm builds Helm 4 and writes the binary to build/bin. Helm keeps its cache, configuration and data in the directory "files".
 func NewHelm(ctx context.Context, root, files string) (Helm, error) {
 	return NewHelmVersion(ctx, root, files, 4)
 }

@@ -1,5 +1,5 @@
 // Package herald installs Herald in a lab and observes it from outside: through the API server, through ARP and NDP on the
-// LAN, and as a client of Services. It shares no code with Herald.
+// LAN, and as a client of Services. The package shares no code with Herald.
 package herald
 
 import (
@@ -21,7 +21,7 @@ const Namespace = "metallb-system"
 // Manifest returns the file that installs Herald. root is the root directory of the repository.
 func Manifest(root string) string { return filepath.Join(root, "config", "manifests", "herald.yaml") }
 
-// Install loads the images built by "make image" on all nodes, applies the manifest, and waits until Herald is ready.
+// Install loads Herald's images on all nodes, applies the manifest, and waits until Herald is ready. "make image" builds the images.
 func Install(ctx context.Context, l *lab.Lab, root string) error {
 	if err := LoadImages(ctx, l, root); err != nil {
 		return err

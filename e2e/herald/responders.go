@@ -17,7 +17,7 @@ import (
 )
 
 // Responders returns the hosts that answer ARP requests or neighbour solicitations for an address within a second. Normally
-// only one host answers. The requests come from the client in the network of the address, and do not use its neighbour cache.
+// only one host answers. The requests come from the client host in the same network as the address. They bypass that host's neighbour cache.
 func Responders(ctx context.Context, l *lab.Lab, address netip.Addr) ([]lab.Host, error) {
 	return ask(ctx, l, address, []string{"-c", "2"}, []string{"-m"})
 }
@@ -43,7 +43,7 @@ func ask(ctx context.Context, l *lab.Lab, address netip.Addr, arping, ndisc6 []s
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	// Both programs also fail if there is no answer.
+	// arping and ndisc6 also exit with an error if no host answers.
 	if err != nil && !isResult(string(output)) {
 		return nil, fmt.Errorf("run %s: %w: %s", strings.Join(request, " "), err, output)
 	}
@@ -65,8 +65,8 @@ func respondersIn(output string, all []lab.Host) (responders []lab.Host) {
 	return slices.Compact(responders)
 }
 
-// hostWithMAC finds a host by the last byte of its MAC address. In the lab, the IPv4 address ends with the same byte. hostWithMAC
-// returns the MAC address itself if there is no such host.
+// hostWithMAC finds a host by the last byte of its MAC address. In the lab, a host's IPv4 address ends with the same byte. If no host
+// matches, hostWithMAC returns the MAC address itself.
 func hostWithMAC(address string, all []lab.Host) lab.Host {
 	mac, err := net.ParseMAC(address)
 	if err != nil {
@@ -80,7 +80,7 @@ func hostWithMAC(address string, all []lab.Host) lab.Host {
 	return lab.Host(address)
 }
 
-// AwaitOwner waits until exactly one host answers for an address, and the function wanted accepts that host. It returns the host.
+// AwaitOwner waits until exactly one host answers for an address, and the filter "wanted" accepts that host. AwaitOwner returns the host.
 func AwaitOwner(ctx context.Context, l *lab.Lab, address netip.Addr, wanted func(lab.Host) bool) (lab.Host, error) {
 	var hosts []lab.Host
 	err := Await(ctx, fmt.Sprintf("one owner of %s", address), func(ctx context.Context) (err error) {

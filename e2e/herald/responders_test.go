@@ -59,7 +59,7 @@ func TestRespondersIn(t *testing.T) {
 	}
 }
 
-func TestErrorMessageIsNoResult(t *testing.T) {
+func TestIsResultRejectsErrorMessages(t *testing.T) {
 	for _, output := range []string{"", "arping: Device eth0 not available.", "ndisc6: command not found"} {
 		if isResult(output) {
 			t.Errorf("%q is treated as a result", output)

@@ -11,7 +11,7 @@ import (
 const SharingAnnotation = "metallb.io/allow-shared-ip"
 
 // MayShare reports whether two Services may have the same address. They need the same sharing key and different ports.
-// If either has externalTrafficPolicy Local, both must have it and select the same pods.
+// If either has externalTrafficPolicy Local, both must have this policy and select the same pods.
 func MayShare(a, b *corev1.Service) bool {
 	key := a.Annotations[SharingAnnotation]
 	return key != "" && key == b.Annotations[SharingAnnotation] && localPods(a) == localPods(b) && !portsOverlap(a.Spec.Ports, b.Spec.Ports)

@@ -29,7 +29,7 @@ type goBGP struct {
 	*process[goBGPRequest, goBGPState]
 }
 
-// goBGPRequest starts the server, resets a session, or only reads the state.
+// goBGPRequest starts the server or resets a session. An empty request only reads the state.
 type goBGPRequest struct {
 	Start *router.Config
 	Reset netip.Addr
@@ -67,7 +67,7 @@ func (g *goBGP) Routes(context.Context) ([]router.Route, error) {
 }
 
 func (g *goBGP) Refresh(context.Context, netip.Addr) error {
-	return errors.New("GoBGP never sends this request")
+	return errors.New("GoBGP cannot send ROUTE-REFRESH")
 }
 
 func (g *goBGP) Reset(_ context.Context, neighbour netip.Addr) error {

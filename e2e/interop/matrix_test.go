@@ -30,7 +30,7 @@ const (
 	nodeASN   = 64512
 	longASN   = 4200000000
 	routerASN = 64513
-	// routerHost runs the router under test. It is two hops away from the host far.
+	// routerHost runs the router under test. It is two hops away from the host "far".
 	routerHost = lab.Router2
 )
 
@@ -48,7 +48,7 @@ type target interface {
 var implementations = []struct {
 	name   string
 	router func(*testing.T, *lab.Lab) target
-	// lacks lists the capabilities that the router does not have. The page gives the reasons.
+	// lacks lists the capabilities that the router does not have. The documentation page gives the reasons.
 	lacks []string
 }{
 	{"FRR", func(_ *testing.T, l *lab.Lab) target { return router.NewFRR(l, routerHost) }, nil},
@@ -460,7 +460,7 @@ func markdown(t *table.Table) string {
 	return out.String()
 }
 
-// checkPage checks that the page has the table, or writes the table into the page.
+// checkPage checks that the documentation page shows the result. With the flag -update, it writes the result into the page.
 func checkPage(t *testing.T, result string) {
 	t.Helper()
 	text, err := os.ReadFile(page)

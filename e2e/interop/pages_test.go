@@ -105,7 +105,8 @@ func setWeights(t *testing.T, speakers []*speaker, weights []int) {
 	}
 }
 
-// documentedPeer returns the router that the objects on the page "Routers" describe. Another test compares the page with bgp.yaml.
+// documentedPeer returns the peer that is configured on the page "Routers". It reads the objects from bgp.yaml. A test in readme_test.go
+// checks that the page shows the same objects.
 func documentedPeer(t *testing.T) lb.Peer {
 	t.Helper()
 	text, err := os.ReadFile("../manifests/bgp.yaml")

@@ -67,7 +67,7 @@ type process[Request, Reply any] struct {
 	ended    sync.Once
 }
 
-// start starts a program on a host. The program runs until end is called or the test t ends. t may be a parent of the current test.
+// start starts a program on a host. The program runs until the method end is called or the test t ends. t may be a parent of the current test.
 func start[Request, Reply any](t *testing.T, l *lab.Lab, host lab.Host, program string) (*process[Request, Reply], error) {
 	command, err := l.Command(context.Background(), host, programCommand(program)...)
 	if err != nil {
@@ -94,7 +94,8 @@ func (p *process[Request, Reply]) ask(r Request) (reply Reply, err error) {
 	if err := p.requests.Encode(r); err != nil {
 		return reply, err
 	}
-	return reply, p.replies.Decode(&reply)
+	err = p.replies.Decode(&reply)
+	return reply, err
 }
 
 func (p *process[Request, Reply]) end(s syscall.Signal) {
@@ -138,7 +139,8 @@ type speaker = process[wanted, current]
 // handoverTime is how long BFD keeps running after BGP has stopped, as in Herald's speaker.
 const handoverTime = 500 * time.Millisecond
 
-// runSpeaker runs until it gets SIGTERM. Requests that do not change anything only read the state.
+// runSpeaker runs until it gets SIGTERM. Each request sets the wanted state and returns the current state.
+// To read the state without a change, repeat the last request.
 func runSpeaker() error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	logger := log.NewLogfmtLogger(log.NewSyncWriter(os.Stderr))

@@ -29,7 +29,7 @@ func TestWeights(t *testing.T) {
 	before := service.connect(t)
 	checkSpread(t, before, weights)
 	if moved := countMoved(before, service.connect(t)); moved > 0 {
-		t.Errorf("%d connections move although no weight changed", moved)
+		t.Errorf("%d connections moved although no weight changed", moved)
 	}
 
 	weights = []int{2, 2, 3}
@@ -49,8 +49,8 @@ const (
 	firstPort   = 10_000
 )
 
-// service receives packets to the same address on all nodes. Each connection is one UDP packet: the router chooses the node by the
-// addresses and ports alone. With TCP, the router would reuse the random hash of the client's socket, because all hosts share one kernel.
+// service listens on the same address on all nodes. Each connection is one UDP packet: the router chooses the node by the
+// addresses and ports alone. With TCP, the router would choose by the random hash of the client's socket, because all hosts share one kernel.
 type service struct {
 	lab *lab.Lab
 
@@ -128,7 +128,7 @@ func sendFromOtherPorts(received map[int]lab.Host) error {
 	return nil
 }
 
-// checkSpread checks that each node gets the share that its weight gives it. The tolerance is 5 percent of all connections.
+// checkSpread checks that each node gets connections in proportion to its weight. The tolerance is 5 percent of all connections.
 func checkSpread(t *testing.T, nodes map[int]lab.Host, weights []int) {
 	t.Helper()
 	counts := map[lab.Host]int{}

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 )
 
-// The address plan. All labs use the same addresses: their networks are connected neither to each other nor to the machine.
+// The address plan. All labs use the same addresses: a lab is connected neither to other labs nor to the machine's network.
 //
 //	192.168.10.0/24, fd00:10::/64    the LAN: router .1, control plane .2, router2 .3, client .5, nodes from .11
 //	192.168.20.0/24, fd00:20::/64    behind router: far .2, nodes from .111

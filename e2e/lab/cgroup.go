@@ -114,8 +114,8 @@ func labGroups(lab string) ([]string, error) {
 	return dirs, nil
 }
 
-// delegated returns the nearest group, from this process's group upwards, that can enable controllers for its children. A group that
-// contains processes cannot enable them, unless it is the root (cgroups(7), "no internal processes").
+// delegated returns the nearest group that can enable controllers for its children. It searches upwards from this process's group. A group
+// that contains processes cannot enable controllers, unless it is the root (cgroups(7), "no internal processes").
 func delegated(h hierarchy) (string, error) {
 	for dir := h.dir; ; dir = filepath.Dir(dir) {
 		err := enableControllers(dir)
@@ -183,8 +183,8 @@ func prepareV2(top, group string) error {
 // leaf is the subgroup for the processes of the node itself (cgroup v2).
 const leaf = "host"
 
-// inheritCPUs copies the CPUs and memory nodes of the parent group. In cgroup v1 a new cpuset group has none and accepts no
-// processes.
+// inheritCPUs copies the CPUs and memory nodes of the parent group. In cgroup v1 a new cpuset group has neither,
+// and accepts no processes until both are set.
 func inheritCPUs(group string) error {
 	for _, file := range []string{"cpuset.cpus", "cpuset.mems"} {
 		value, err := os.ReadFile(filepath.Join(filepath.Dir(group), file))

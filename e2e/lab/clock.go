@@ -19,7 +19,7 @@ import (
 // On processors other than amd64, ShiftClock returns errors.ErrUnsupported.
 //
 // Linux has no namespace for the wall clock, and libfaketime needs libc. Go calls clock_gettime in the vDSO through a pointer, so
-// ShiftClock redirects that pointer to a wrapper. The wrapper is in the unused end of the process's private copy of the vDSO.
+// ShiftClock redirects that pointer to a wrapper. It writes the wrapper to unused space at the end of the process's private copy of the vDSO.
 // ShiftClock changes no instruction that may be running, so the process does not have to stop.
 func ShiftClock(pid int, offset time.Duration) error {
 	if err := shiftClock(pid, offset); err != nil {
@@ -113,7 +113,8 @@ func findVDSO(pid int) (start, end int64, err error) {
 	return 0, 0, fmt.Errorf("%w: the process has no vDSO", errors.ErrUnsupported)
 }
 
-// findPointer returns the address of runtime.vdsoClockgettimeSym, by searching for the given values. Herald's programs have no symbol table.
+// findPointer returns the address of runtime.vdsoClockgettimeSym. Herald's programs have no symbol table, so findPointer searches their
+// memory for a variable that has one of the given values.
 func findPointer(pid int, memory io.ReaderAt, values ...int64) (int64, error) {
 	program, err := elf.Open(fmt.Sprintf("/proc/%d/exe", pid))
 	if err != nil {

@@ -9,10 +9,10 @@ import (
 	"syscall"
 )
 
-// HostDir returns a directory in which the programs of a host keep their files. It is removed together with the lab.
+// HostDir returns a directory in which the programs of a host keep their files. The directory is removed together with the lab.
 func (l *Lab) HostDir(host Host) string { return filepath.Join(l.dir(), "hosts", string(host)) }
 
-// hostBin returns the directory for the commands that AddCommand creates. It comes first in the PATH of the host.
+// hostBin returns the directory for the commands that AddCommand creates. The directory comes first in the PATH of the host.
 func (l *Lab) hostBin(host Host) string { return filepath.Join(l.HostDir(host), "bin") }
 
 // Start starts a background program on a host. The program runs until Stop is called or the lab is taken down. LogFile returns the file

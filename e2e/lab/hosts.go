@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Host is the name of a host: node1 to nodeN on the LAN, node101 and higher behind the host router, or one of the constants below.
+// Host is the name of a host: node1 to nodeN on the LAN, node101 and higher behind the host "router", or one of the constants below.
 type Host string
 
 // Hosts that are not nodes.
@@ -17,9 +17,9 @@ const (
 	Control Host = "control" // etcd and the control plane
 	Client  Host = "client"  // a client on the LAN
 	Router  Host = "router"  // the default gateway of the LAN
-	Far     Host = "far"     // a client behind router
+	Far     Host = "far"     // a client behind Router
 	Router2 Host = "router2" // a second router on the LAN
-	Far2    Host = "far2"    // a client behind router2
+	Far2    Host = "far2"    // a client behind Router2
 )
 
 // DefaultName is the name of a lab if no name is given.
@@ -62,10 +62,10 @@ func hosts(nodes []Host) []Host {
 	return slices.Concat([]Host{Router, Router2, Control, Client}, nodes, []Host{Far, Far2})
 }
 
-// firstFarNode is the number of the first node behind router.
+// firstFarNode is the number of the first node behind the host "router".
 const firstFarNode = 101
 
-// nodeNames lists the nodes on the LAN, then those behind router.
+// nodeNames lists the nodes on the LAN, then the nodes behind the host "router".
 func nodeNames(onLAN, far int) (names []Host) {
 	for n := range onLAN {
 		names = append(names, NodeName(1+n))

@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-// connect creates the Kubernetes clients. They dial from the host control, because the machine has no route into the lab.
+// connect creates the Kubernetes clients. They dial from the host "control", because the real machine has no route into the lab.
 func (l *Lab) connect() error {
 	config, err := clientcmd.BuildConfigFromFlags("", l.Kubeconfig())
 	if err != nil {
@@ -122,8 +122,8 @@ func notReady(hosts []Host, nodes []corev1.Node, since time.Time) (waiting []str
 	return waiting
 }
 
-// nodeIsReady requires a Ready heartbeat after the given time, and no not-ready or unreachable taint. A heartbeat in the same second as that
-// time counts: heartbeat times have whole seconds, and an idle kubelet sends the next heartbeat only after five minutes.
+// nodeIsReady requires a Ready heartbeat after the given time, and no not-ready or unreachable taint. It also accepts a heartbeat in the same
+// second, because heartbeat times are truncated to whole seconds. An idle kubelet would not send the next heartbeat for five minutes.
 func nodeIsReady(n corev1.Node, since time.Time) bool {
 	for _, t := range n.Spec.Taints {
 		if t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable {

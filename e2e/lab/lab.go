@@ -9,8 +9,8 @@
 //	far ─ router                    node1 … nodeN
 //	far2 ─ router2
 //
-// With the option Networks: 2, the nodes and the host client also have a link eth1 to a second LAN. With the option FarNodes, there are
-// also nodes behind the host router, in the network of the host far.
+// If Options.Networks is 2, the nodes on the LAN and the host "client" also have a link eth1 to a second LAN. Options.FarNodes adds
+// nodes behind the host "router", in the network of the host "far".
 //
 // Everything that a lab creates on the machine carries the lab's name, so several labs can run side by side. The state of
 // a lab is on disk: any program can use a lab and take it down, even if the program that created it has crashed.
@@ -40,7 +40,7 @@ import (
 type Options struct {
 	Name      string   // default: herald
 	Nodes     int      // default: 3
-	FarNodes  int      // more nodes, behind router: node101 and so on
+	FarNodes  int      // more nodes, behind the host "router": node101 and so on
 	Families  Families // default: IPv4First
 	ProxyMode string   // of kube-proxy: nftables (default) or iptables
 
@@ -49,7 +49,7 @@ type Options struct {
 	Light    bool
 	Programs map[string]string // for light nodes: image without tag → program file
 
-	Networks int // 1 (default), or 2: nodes and client also have a link to LAN2
+	Networks int // 1 (default), or 2: the nodes on the LAN and the host "client" also have a link to LAN2
 
 	// NetworkOnly creates the network and its hosts, but no cluster.
 	NetworkOnly bool
@@ -332,7 +332,7 @@ func (l *Lab) saveProcess(name string, p Process) error {
 	return l.store().change(func(st *state) { st.Processes[name] = p })
 }
 
-// NetnsOnly returns the same lab, but its commands on a node enter only the node's network namespace. These commands see the file
+// NetnsOnly returns a copy of the Lab. With this copy, commands on a node enter only the node's network namespace. They see the file
 // system and the processes of this machine, and run outside the PID namespace of the node.
 func (l *Lab) NetnsOnly() *Lab {
 	other := *l

@@ -61,7 +61,7 @@ func up(t *testing.T, options lab.Options) *lab.Lab {
 	return l
 }
 
-// deployWeb deploys web and waits until the hosts client and far can connect to the node port on each node.
+// deployWeb applies the manifest "web" and waits until the hosts "client" and "far" can connect to the node port on each node.
 func deployWeb(t *testing.T, l *lab.Lab) {
 	t.Helper()
 	must(t, l.Apply(t.Context(), web))
@@ -146,7 +146,7 @@ func TestLab(t *testing.T) {
 }
 
 // awaitProgram waits until a program runs on node1 with a PID other than the given one, and returns the new PID. It takes the lowest PID,
-// because a child process has the name of its parent for a moment.
+// because pidof may also list children of the program: between fork and exec, a child has its parent's name.
 func awaitProgram(t *testing.T, l *lab.Lab, program, before string) (pid string) {
 	t.Helper()
 	for pid == "" || pid == before {
@@ -191,7 +191,7 @@ func cable(t *testing.T, l *lab.Lab) {
 		failed = probe.Summarize(p.Attempts()).Failed
 	}
 	must(t, l.CableIn(t.Context(), "node3"))
-	// One success is enough: on a busy machine, a delayed attempt may still fail afterwards.
+	// Require only one success: on a busy machine, a delayed attempt may still fail after the first success.
 	must(t, p.AwaitSuccess(t.Context(), time.Now()))
 	if r := p.Stop(); r.Failed == 0 {
 		t.Errorf("got no failed connection: %v", r)

@@ -110,7 +110,7 @@ func routesTo(v4, v6 netip.Prefix, via Addresses) []string {
 }
 
 // podRoutes returns the ip commands for routes to the pods of other nodes in the same network. The control plane needs them too, because
-// the API server connects to webhooks by pod IP. If there are nodes behind the host router, that host gets routes to all pods.
+// the API server connects to webhooks by pod IP. If any node is in [FarLAN], [Router] gets routes to the pods of all nodes.
 func (l *Lab) podRoutes(host Host) (commands []string) {
 	forwards := host == Router && slices.ContainsFunc(l.nodes, FarLAN.Has)
 	for _, node := range l.nodes {

@@ -11,18 +11,18 @@ import (
 type Network int
 
 const (
-	// LAN connects eth0 of all hosts that are not behind a router. The InternalIPs of the nodes are in this network, and so are
-	// the API server and the gossip of speakers.
+	// LAN connects eth0 of all hosts that are not behind a router. The InternalIPs of the nodes are in this network, and so is
+	// the API server. The speakers gossip over this network.
 	LAN Network = iota
-	// LAN2 connects eth1 of the host client and of the nodes on LAN. Only labs with the option Networks: 2 have it.
+	// LAN2 connects eth1 of the host "client" and of the nodes on LAN. It exists only if Options.Networks is 2.
 	LAN2
-	// FarLAN connects eth0 of the host far and of the nodes that the option FarNodes adds. Router connects it to LAN.
+	// FarLAN connects eth0 of the host "far" and of the nodes that Options.FarNodes adds. The host "router" connects FarLAN to LAN.
 	FarLAN
-	// Far2LAN connects eth0 of far2. Router2 connects it to LAN.
+	// Far2LAN connects eth0 of the host "far2". The host "router2" connects Far2LAN to LAN.
 	Far2LAN
 )
 
-// MaxNetworks is the maximum of the option Networks.
+// MaxNetworks is the maximum of Options.Networks.
 const MaxNetworks = 2
 
 // segments are the properties of each Network.
@@ -39,7 +39,7 @@ var segments = [...]struct {
 	Far2LAN: {bridge: "far2lan", link: "eth0", number: 30, client: Far2, router: Router2},
 }
 
-// networks lists the networks of a lab for the given value of the option Networks.
+// networks lists the networks of a lab for the given value of Options.Networks.
 func networks(option int) []Network {
 	all := []Network{LAN, FarLAN, Far2LAN}
 	if option > 1 {

@@ -17,8 +17,8 @@ import (
 //go:embed node.sh
 var nodeScript string
 
-// joinAndUnshare starts node.sh. The root of a new cgroup namespace is the current group of the process. On cgroup v2 the
-// process then moves to a leaf group, so that the kubelet can create sibling groups for pods.
+// joinAndUnshare starts node.sh. The process first joins the node's control group, because a new cgroup namespace has the
+// current group as its root. On cgroup v2 the process then moves to a leaf group, so that the kubelet can create sibling groups for pods.
 const joinAndUnshare = `
 for group in $GROUPS_OF_NODE; do echo $$ >$group/cgroup.procs; done
 exec unshare --cgroup sh -c '

@@ -58,8 +58,8 @@ END
 # Volumes that the kubelet mounts later must appear in running containers.
 mount --make-rshared /
 
-# Delete the links of pods that ran before a power cut. Otherwise the kernel deletes these links and their routes a moment later. A new
-# pod that reuses the address of an old pod would lose its route.
+# Delete the links of pods that ran before a power cut. Otherwise the kernel deletes these links and their routes a moment later. By then,
+# a new pod may have reused the address of an old pod, and the new pod would lose its route.
 for link in $(ip -oneline link show type veth | sed -n 's/^[0-9]*: \(veth[^@:]*\).*/\1/p'); do
 	ip link delete "$link" 2>/dev/null || true
 done

@@ -16,7 +16,7 @@ func TestDisturbPackets(t *testing.T) {
 	l := up(t, lab.Options{Name: "labpackets", Networks: 2, NetworkOnly: true})
 	for _, network := range []lab.Network{lab.LAN, lab.LAN2} {
 		checkPing := func(packets, want string) {
-			output, _ := l.Exec(t.Context(), lab.Client, "ping", "-c2", "-i0.2", "-W3", network.AddressesOf("node1").V4.String()) // no reply is an error
+			output, _ := l.Exec(t.Context(), lab.Client, "ping", "-c2", "-i0.2", "-W3", network.AddressesOf("node1").V4.String()) // ping fails on loss
 			if !strings.Contains(output, want) || strings.Contains(output, "duplicates") != (packets == "duplicated") {
 				t.Errorf("%s, packets %s: ping printed %q", network.Link(), packets, output)
 			}
@@ -40,7 +40,8 @@ func TestDisturbPackets(t *testing.T) {
 	}
 }
 
-// Kernels leave checksums and the segmentation of large packets to the network card.
+// The kernel leaves checksums and the segmentation of large packets to the network card. So DisturbPackets must forward packets that
+// are larger than the MTU or have an incomplete checksum.
 func TestDisturbPacketsForwardsLargeTransfers(t *testing.T) {
 	l := up(t, lab.Options{Name: "labpackets", NetworkOnly: true})
 	sent := bytes.Repeat([]byte("0123456789abcdef"), 1<<16)

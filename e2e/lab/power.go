@@ -93,7 +93,7 @@ func (l *Lab) checkNode(node Host) error {
 	return nil
 }
 
-// stopNode kills the first process of a node. The kernel then kills all other processes in the PID namespace.
+// stopNode kills the unshare process of a node. The kernel then kills the node's PID 1 (--kill-child) and all other processes in the PID namespace.
 func (l *Lab) stopNode(node Host) error {
 	st, err := l.store().load()
 	if err != nil {

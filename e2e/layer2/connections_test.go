@@ -25,7 +25,8 @@ func TestConnectionsStayOpenWhenAddressesMove(t *testing.T) {
 	ctx := begin(t)
 	const count = 50
 	addresses, owner, next := announce(ctx, t, "connections", dualStack)
-	// Connect from the router, not from the client: awaitOwner sends its requests from the client, whose kernel learns from the replies.
+	// Connect from the router, because awaitOwner sends its requests from the host "client". That host learns the new owner's MAC
+	// address from the replies, so its connections would move too early.
 	open, err := herald.OpenConnections(ctx, cluster, lab.Router, addresses, count)
 	must(t, err)
 	defer open.Stop()
@@ -46,7 +47,7 @@ func TestConnectionsStayOpenWhenAddressesMove(t *testing.T) {
 	})
 }
 
-// An operator runs kubectl drain and kubectl uncordon, without the exclude label. The connections go through the node to pods on other nodes.
+// An operator runs kubectl drain and kubectl uncordon, without the exclude label. The connections go through the drained node to pods on other nodes.
 func TestConnectionsStayOpenWhenANodeIsCordonedAndDrained(t *testing.T) {
 	ctx := begin(t)
 	const count = 50
@@ -96,7 +97,8 @@ func checkOpen(t *testing.T, open *herald.Connections, count int) {
 	}
 }
 
-// A node cannot tell a short isolation of its port from a failure of all other nodes. Once back, it must not take the clients of the others.
+// A node cannot distinguish a short isolation of its switch port from a failure of all other nodes, so it takes over their addresses.
+// When the isolation ends, the node must not redirect the clients of these addresses to itself.
 func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 	ctx := begin(t)
 	const count = 20
@@ -108,7 +110,8 @@ func TestConnectionsStayOpenWhenAnIsolatedNodeReturns(t *testing.T) {
 	takeovers := func(node lab.Host) string { // an isolated node cannot write a status
 		return onNode(ctx, t, node, "cat /var/log/"+herald.Namespace+`_speaker-*.log | grep 'service announced.*default/isolation' | wc -l`)
 	}
-	// End each isolation between two gratuitous frames. The node notices the end only after a few milliseconds, and might still send a frame.
+	// End each isolation in the pause between two gratuitous frames. The node needs a few milliseconds to notice the end, and a frame
+	// sent in that time would redirect the clients.
 	for _, isolation := range []struct {
 		node          lab.Host
 		afterTakeover time.Duration
@@ -173,7 +176,7 @@ func metric(ctx context.Context, t *testing.T, node lab.Host, series string) str
 
 // With spanning tree, the port of a switch drops all packets for some time after a cable is plugged in. externalTrafficPolicy is Local, so
 // that no connection depends on the disconnected node.
-func TestConnectionsStayOpenWhenAPortForwardsLate(t *testing.T) {
+func TestConnectionsStayOpenWhileSpanningTreeBlocksAPort(t *testing.T) {
 	ctx := begin(t)
 	const count = 20
 	addresses, owner, next := announce(ctx, t, "spanning-tree", dualStack, local)
@@ -191,10 +194,10 @@ func TestConnectionsStayOpenWhenAPortForwardsLate(t *testing.T) {
 	checkOpen(t, open, 2*count)
 }
 
-// The clients are behind a router, and all their connections go to one node, called home. externalTrafficPolicy is Local, so no other node takes part.
+// The clients are behind a router, and all their connections go to one node, "home". externalTrafficPolicy is Local, so no other node takes part.
 //
-// The kernel of the router first asks home whether it still has an address. If home does not answer, the router asks all hosts. The test triggers
-// this check after each step.
+// To check a neighbor entry, the router's kernel first sends a unicast request to "home". If "home" does not answer, the router asks all hosts.
+// The test triggers this check after each step.
 func TestConnectionsStayOpenWhileNodesAndSpeakersRestart(t *testing.T) {
 	ctx := begin(t)
 	const count = 20
@@ -232,7 +235,7 @@ func TestConnectionsStayOpenWhileNodesAndSpeakersRestart(t *testing.T) {
 	probe := "ip neigh replace %s lladdr " + mac(home).String() + " dev eth0 nud probe"
 	crash := func() {
 		crashSpeaker(ctx, t, home, func() {
-			// The other speakers need some milliseconds to notice the crash. Until then, the owner answers with its own MAC address.
+			// The other speakers need some milliseconds to notice the crash. Until then, the current owner does not use the MAC address of the node "home".
 			awaitOwner(ctx, t, addresses, home)
 			setEntries("ip neigh delete %s dev eth0")
 			check("while the speaker is gone")

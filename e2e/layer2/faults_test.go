@@ -20,7 +20,7 @@ func fromClient(ctx context.Context, args ...string) (*exec.Cmd, error) {
 	return cluster.Command(ctx, lab.Client, args...)
 }
 
-// watchOwners sends an ARP request from the client every 20 ms. stop returns the replies.
+// watchOwners sends an ARP request from the client every 20 ms. The returned function stops the requests and returns the replies.
 func watchOwners(ctx context.Context, t *testing.T, address netip.Addr) (stop func() []arping.Reply) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
@@ -65,7 +65,7 @@ func ownersOf(replies []arping.Reply) (owners []string) {
 	return owners
 }
 
-// While a speaker process is stopped, another speaker answers with the MAC address of the frozen speaker's node, and later takes over. When the
+// While a speaker is frozen (SIGSTOP), another speaker answers with the MAC address of the frozen speaker's node, and later takes over. When the
 // frozen speaker continues, its addresses move back exactly once.
 func TestFrozenSpeaker(t *testing.T) {
 	ctx := begin(t)
@@ -107,7 +107,7 @@ func changedOnce(owners []string, from, to string) bool {
 	return last < 0 || strings.Count(text[:last], to) <= 1
 }
 
-// While kube-proxy hangs, the node does not learn of new pods.
+// While kube-proxy hangs, its node does not learn of new pods. So another node must take over the addresses.
 func TestKubeProxyHangs(t *testing.T) {
 	ctx := begin(t)
 	addresses, owner, next := announce(ctx, t, "proxy", dualStack)
@@ -179,7 +179,7 @@ func awaitUnreachable(ctx context.Context, t *testing.T, node lab.Host, want boo
 	})
 }
 
-// The node that would take over cannot tell a broken path from a dead owner. The third node can.
+// The path from the second-ranked node to the owner is broken, so the owner looks dead to that node. The third node still reaches the owner.
 func TestABrokenPathBetweenTwoNodesMovesNoAddress(t *testing.T) {
 	ctx := begin(t)
 	addresses, owner, next := announce(ctx, t, "path", dualStack)
@@ -189,7 +189,7 @@ func TestABrokenPathBetweenTwoNodesMovesNoAddress(t *testing.T) {
 	stop := watchOwners(ctx, t, addresses[0])
 	onNode(ctx, t, owner, fmt.Sprintf("nft add table netdev path && nft add chain netdev path in '{ type filter hook ingress device eth0 priority 0; }' && "+
 		"nft add rule netdev path in ip saddr %s icmp type echo-request drop", lab.AddressesOf(next).V4))
-	time.Sleep(8 * time.Second) // gossip has confirmed a failure by then
+	time.Sleep(8 * time.Second) // longer than gossip needs to confirm a failure
 	heal(ctx)
 	if owners := ownersOf(stop()); len(owners) != 1 || owners[0] != string(owner) {
 		t.Errorf("owners: %v, want only %s", owners, owner)

@@ -12,8 +12,8 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// The Secret with the gossip key is deleted while no controller runs. The next controller cannot know the old key. A restarted speaker has only the
-// new key. The other speakers' key files never change on light nodes. If the speakers did not find each other, two nodes would answer.
+// The Secret with the gossip key is deleted while no controller runs, so the next controller creates a new key. A restarted speaker has only the
+// new key. Light nodes never update key files, so the other speakers must read the new key from the API server. Otherwise, two nodes would answer.
 func TestANewGossipKeyDoesNotSplitTheSpeakers(t *testing.T) {
 	ctx := begin(t)
 	addresses := service(ctx, t, "new-key", dualStack)

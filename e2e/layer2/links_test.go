@@ -71,7 +71,7 @@ func TestInterfaces(t *testing.T) {
 	advertise(ctx, t, "interfaces", "interfaces: [eth0]")
 	awaitOwner(ctx, t, addresses, owner)
 	awaitStatus(ctx, t, "interfaces", owner, "eth0")
-	advertise(ctx, t, "interfaces") // lan1 has no address, and eth0 is in the network
+	advertise(ctx, t, "interfaces") // only eth0 answers: it is in the subnet of the addresses, and lan1 is not
 	awaitOwner(ctx, t, addresses, owner)
 	awaitStatus(ctx, t, "interfaces", owner)
 }

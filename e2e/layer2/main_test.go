@@ -26,7 +26,7 @@ var (
 
 func TestMain(m *testing.M) {
 	arping.RunJob()
-	// The tests mostly wait.
+	// The tests mostly wait, so many of them can run in parallel.
 	if err := flag.Set("test.parallel", "12"); err != nil {
 		panic(err)
 	}
@@ -46,7 +46,7 @@ func enter(_ context.Context, l *lab.Lab) (err error) {
 	return err
 }
 
-// pools is the layer 2 configuration. Most Services use the pool lan. Services that request shared addresses use the pool shared.
+// pools is the layer 2 configuration. Most Services use the pool "lan". Services that request shared addresses use the pool "shared".
 const pools = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool

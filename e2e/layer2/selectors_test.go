@@ -207,7 +207,7 @@ func TestSharedAddresses(t *testing.T) {
 	awaitOwner(ctx, t, pair[1:], first(pair[1], all()...))
 	share("both", 82, pair[0].String()+","+pair[1].String(), dualStack)
 	awaitOwner(ctx, t, pair[:1], first(pair[0], all()...))
-	awaitOwner(ctx, t, pair[1:], first(pair[1], all()...)) // the owner of the older Service keeps the address
+	awaitOwner(ctx, t, pair[1:], first(pair[1], all()...)) // the node that announces the older Service, "six", keeps the IPv6 address
 	removeService(t, "six")
 	awaitOwner(ctx, t, pair, first(pair[0], all()...))
 	share("six", 81, pair[1].String(), families["IPv6"])

@@ -37,7 +37,7 @@ func (r *recording) Write(text []byte) (int, error) {
 	return r.file.Write(text)
 }
 
-// capture starts a recording. The caller must end it with stop.
+// capture starts a recording. The caller must end the recording with its stop method.
 func capture(ctx context.Context, t *testing.T) *recording {
 	t.Helper()
 	command, err := cluster.Command(ctx, lab.Client, "tcpdump", "--immediate-mode", "-i", "eth0", "-U", "-w", "-", "arp or icmp6")
@@ -166,7 +166,7 @@ func TestBursts(t *testing.T) {
 	time.Sleep(1500 * time.Millisecond)
 	frames := recorded.stop(ctx, t)
 
-	// The periodic refresh can add a request and an advertisement every 45 seconds: one minute minus 25 % jitter.
+	// Each periodic refresh adds a gratuitous ARP request and an unsolicited NA. Its shortest interval is 45 seconds: one minute minus 25 % jitter.
 	refreshes := 1 + int(time.Since(began)/(45*time.Second))
 	if sent := countBurst(frames, addresses, owner); sent[0] > burstLength+refreshes || sent[1] > burstLength || sent[2] > burstLength+refreshes {
 		t.Errorf("%v frames of each kind are sent, want %d, plus up to %d from the periodic refresh", sent, burstLength, refreshes)
@@ -214,7 +214,7 @@ func TestNoBurstAfterTheCableIsBack(t *testing.T) {
 	owner := first(addresses[0], all()...)
 	awaitOwner(ctx, t, addresses, owner)
 	t.Cleanup(func() { must(t, cluster.CableIn(context.Background(), owner)) })
-	must(t, herald.Repeat(t.Logf, func() error { // a node that stalls for a moment counts as failed
+	must(t, herald.Repeat(t.Logf, func() error { // retry, because a node that stalls for a moment counts as failed and causes a burst
 		must(t, cluster.CableOut(ctx, owner))
 		awaitOwner(ctx, t, addresses, first(addresses[0], others(owner)...))
 		recorded := capture(ctx, t)

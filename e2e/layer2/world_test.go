@@ -50,7 +50,7 @@ func explain(t *testing.T) {
 	}
 }
 
-// families are the address families that tests of announcements run for.
+// families has a Service option for each IP family that the announcement tests cover.
 var families = map[string]func(*corev1.Service){
 	"IPv4":       withFamilies(corev1.IPFamilyPolicySingleStack, corev1.IPv4Protocol),
 	"IPv6":       withFamilies(corev1.IPFamilyPolicySingleStack, corev1.IPv6Protocol),
@@ -85,7 +85,7 @@ func service(ctx context.Context, t *testing.T, name string, options ...func(*co
 	return addresses
 }
 
-// create is like service, but does not wait for addresses.
+// create is like the function "service", but does not wait for addresses.
 func create(ctx context.Context, t *testing.T, name string, options ...func(*corev1.Service)) *corev1.Service {
 	t.Helper()
 	svc := herald.WebService(name)
@@ -109,7 +109,7 @@ func removeService(t *testing.T, name string) {
 
 var advertisements = schema.GroupVersionResource{Group: "metallb.io", Version: "v1beta1", Resource: "l2advertisements"}
 
-// advertise creates an L2Advertisement for the named Service. The lines are added to the spec of the advertisement.
+// advertise creates an L2Advertisement for the named Service. The arguments in "lines" are added as YAML to the spec of the advertisement.
 func advertise(ctx context.Context, t *testing.T, service string, lines ...string) {
 	t.Helper()
 	lines = append(lines, fmt.Sprintf("serviceSelectors: [{matchLabels: {test: %s}}]", service), "ipAddressPools: [lan]")
@@ -165,7 +165,7 @@ func awaitOwner(ctx context.Context, t *testing.T, addresses []netip.Addr, want 
 	must(t, err)
 }
 
-// announce creates a Service, and waits until its owner answers. next is the node that ranks second.
+// announce creates a Service, and waits until its owner answers. The result "next" is the node that ranks second.
 func announce(ctx context.Context, t *testing.T, name string, options ...func(*corev1.Service)) (addresses []netip.Addr, owner, next lab.Host) {
 	t.Helper()
 	addresses = service(ctx, t, name, options...)

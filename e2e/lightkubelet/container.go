@@ -145,7 +145,7 @@ func (c *container) start(ctx context.Context) (command *exec.Cmd, err error) {
 }
 
 // arguments returns the arguments of the container, with $(NAME) expanded (kubernetes.io/docs/tasks/inject-data-application).
-// The first word of the command is the program itself.
+// It leaves out the first word of the command, because that word names the program itself.
 func (c *container) arguments() []string {
 	var all []string
 	if len(c.spec.Command) > 1 {

@@ -23,7 +23,7 @@ func (n *Node) addNetwork(ctx context.Context, pod string) ([]string, error) {
 			return nil, fmt.Errorf("create network namespace: %w: %s", err, output)
 		}
 	}
-	// Without the loopback link, programs find no IPv6. Duplicate address detection would delay the pod's address.
+	// While the loopback link is down, programs assume that IPv6 is unavailable. Duplicate address detection would delay the pod's address.
 	setUp := "ip link set lo up; echo 0 >/proc/sys/net/ipv6/conf/default/accept_dad"
 	if output, err := exec.CommandContext(ctx, "ip", "netns", "exec", pod, "sh", "-c", setUp).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("configure network namespace: %w: %s", err, output)

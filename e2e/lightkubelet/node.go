@@ -106,7 +106,7 @@ func (n *Node) handleUpdate(ctx context.Context, pod *corev1.Pod) {
 	if pod.DeletionTimestamp != nil {
 		r.stop()
 	}
-	r.notify() // other components also write the pod status, for example the node controller while the node is unreachable
+	r.notify() // restore the pod status if another component changed it, as the node controller does while the node is unreachable
 }
 
 func (n *Node) handleDelete(object any) {

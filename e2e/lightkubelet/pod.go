@@ -18,12 +18,12 @@ import (
 // podWorker runs one pod.
 type podWorker struct {
 	node *Node
-	pod  *corev1.Pod // the first version; the relevant fields of its spec are immutable
+	pod  *corev1.Pod // as first seen; the spec fields that the worker reads are immutable
 	ips  []string    // the pod IPs; empty with the host network
 
 	stopped  chan struct{} // closed by stop
 	stopOnce sync.Once
-	changed  chan struct{} // capacity 1: the status must be written again
+	changed  chan struct{} // capacity 1; signals that the status must be written again
 
 	containers []*container
 }

@@ -135,7 +135,7 @@ func (r *podWorker) fillFields(dir string, items []corev1.DownwardAPIVolumeFile)
 	return nil
 }
 
-// writeFiles writes each key as a file. If items are given, it writes only the keys of the items, each to the path of its item.
+// writeFiles writes each key as a file. If items are given, it writes only the keys that they list, to the paths that they specify.
 func writeFiles(dir string, files map[string][]byte, items []corev1.KeyToPath) error {
 	chosen := files
 	if len(items) > 0 {

@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// frrK8s has the objects of frr-k8s that hold the BGP sessions. Its pods are not needed here.
+// frrK8s has the CRD and the DaemonSet of frr-k8s, which runs MetalLB's BGP sessions. The DaemonSet selects no node, because the test needs no pods.
 const frrK8s = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

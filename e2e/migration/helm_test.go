@@ -17,16 +17,16 @@ import (
 	"github.com/herald-lb/herald/e2e/manifests"
 )
 
-// settings are Helm values for a cluster without the Prometheus operator, and for a short test.
+// settings are Helm values for a cluster without the Prometheus operator. Frequent readiness probes keep the test short.
 const settings = "prometheus.serviceMonitor.enabled=false,prometheus.prometheusRule.enabled=false,prometheus.serviceAccount=,prometheus.namespace=," +
 	"controller.readinessProbe.periodSeconds=1,speaker.readinessProbe.periodSeconds=1"
 
-// Helm 3 sends patches, and Helm 4 uses server-side apply.
+// The test runs both versions of Helm, because Helm 3 sends patches and Helm 4 uses server-side apply.
 func TestHelmUpgradeAndRollback(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
 	for _, document := range documents() {
-		// MetalLB's controller creates the Secret, so it is not in the chart.
+		// MetalLB's controller creates the gossip Secret, so the chart does not contain that Secret.
 		if strings.Contains(document, "kind: Namespace") || strings.Contains(document, gossipSecret) {
 			must(t, cluster.Apply(ctx, document))
 		}
@@ -58,7 +58,7 @@ func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 		must(t, cluster.AwaitRollout(ctx, herald.Namespace, "deployment/metallb-controller"))
 		must(t, cluster.AwaitRollout(ctx, herald.Namespace, "daemonset/metallb-speaker"))
 	}
-	// The stand-in has no webhook, so the configuration can only be created with the policy Ignore. The upgrade restores MetalLB's default, Fail.
+	// The stand-in has no webhook, so creating the configuration needs failurePolicy "Ignore". The upgrade restores MetalLB's default, "Fail".
 	chart := metallbChart(ctx, t)
 	run("install", "metallb", chart, "--set", settings+",crds.validationFailurePolicy=Ignore")
 	must(t, cluster.Apply(ctx, strings.Join([]string{manifests.Pool, configuration}, "---\n")))
@@ -96,8 +96,8 @@ func awaitOnly(ctx context.Context, t *testing.T, objects []string) {
 	}))
 }
 
-// readAll reads the objects of all CRDs. The API server may fail to delete a CRD, without a retry, if its objects were not read since
-// the last change of the CRD.
+// readAll reads the objects of all CRDs. If nobody has read a CRD's objects since the CRD last changed, the API server may fail to
+// delete the CRD, and does not retry.
 func readAll(ctx context.Context, t *testing.T) {
 	t.Helper()
 	crds := strings.Fields(kubectl(ctx, t, "get", "crds", "--output", "jsonpath={.items[*].metadata.name}"))

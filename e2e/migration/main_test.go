@@ -63,7 +63,8 @@ func enter(_ context.Context, l *lab.Lab) error {
 	return nil
 }
 
-// firstLANAddress is the last byte of the first Service address on the LAN. Each node owns at least one of the four addresses that begin here.
+// firstLANAddress is the last byte of the first Service address on the LAN. The Services have four consecutive addresses, and each
+// node owns at least one of them.
 const firstLANAddress = 207
 
 // setUp starts the router, and creates Services with the addresses that MetalLB's controller has assigned.
@@ -90,7 +91,7 @@ func installMetalLB(ctx context.Context, l *lab.Lab) error {
 	if err != nil {
 		return err
 	}
-	// The configuration comes first: the webhook of the stand-in does not answer, and has the failurePolicy Fail.
+	// Apply the configuration before the installation: the stand-in's webhook does not answer, and its failurePolicy is "Fail".
 	namespace, _, _ := strings.Cut(installation, "---\n")
 	for _, objects := range []string{crds, strings.Join([]string{namespace, manifests.Pool, configuration}, "---\n"), installation} {
 		if err := l.Apply(ctx, objects); err != nil {
@@ -103,8 +104,8 @@ func installMetalLB(ctx context.Context, l *lab.Lab) error {
 	return herald.AwaitReady(ctx, l)
 }
 
-// metalLBCRDs returns the CRDs of the stand-in. They have Herald's schemas, but only MetalLB's kinds, and MetalLB's settings for the conversion
-// webhook.
+// metalLBCRDs returns the CRDs of the stand-in. They are Herald's CRDs, without the kind that MetalLB lacks, and with MetalLB's settings for the
+// conversion webhook.
 func metalLBCRDs(ctx context.Context, l *lab.Lab) (string, error) {
 	crds, err := l.Kubectl(ctx, "kustomize", root+"/config/crd").Output()
 	if err != nil {
@@ -118,7 +119,7 @@ func metalLBCRDs(ctx context.Context, l *lab.Lab) (string, error) {
 	return before + "conversionReviewVersions: [v1beta1, v1beta2]\n" + after, nil
 }
 
-// lanServices returns Services for clients on the LAN. Their addresses have different owners.
+// lanServices returns Services for clients on the LAN. Their addresses are spread over all nodes.
 func lanServices() string {
 	var all []string
 	for n := range 4 {

@@ -59,7 +59,7 @@ func TestMigrationAndReturn(t *testing.T) {
 		returnToMetalLB(ctx, t, "--filename", metalLB)
 	})
 	step(t, "server-side apply after apply, and return", func(t *testing.T) {
-		// The earlier "kubectl apply" also owns fields with default values, such as the number of replicas. Changing them needs --force-conflicts.
+		// The field manager of the earlier "kubectl apply" also owns defaulted fields, such as replicas. Changing them needs --force-conflicts.
 		migrate(ctx, t, "--server-side", "--force-conflicts")
 		returnToMetalLB(ctx, t, "--server-side", "--force-conflicts", "--filename", metalLB)
 	})
@@ -158,7 +158,7 @@ func transition(ctx context.Context, t *testing.T, services map[string]lab.Host,
 		requests := arping.OverlapRequests(replies)
 		t.Logf("%s: two nodes answered at most %d requests in a row, over %v", service, requests, arping.Overlap(replies).Round(time.Millisecond))
 		if requests > requestsPerSecond {
-			t.Errorf("two nodes answered for %s for more than a second, which is %d requests", service, requestsPerSecond)
+			t.Errorf("two nodes answered for %s for more than a second (more than %d requests in a row)", service, requestsPerSecond)
 		}
 	}
 
@@ -228,8 +228,8 @@ func addresses(ctx context.Context, t *testing.T, services map[string]lab.Host) 
 	return out
 }
 
-// objects returns the UIDs of the user's objects, the Secrets and the workloads, and the generations of the user's objects. A
-// change of the installation changes the workloads, but must not replace them.
+// objects returns what a migration must not change: the UIDs and generations of the user's objects, the UIDs and data of the Secrets, and
+// the UIDs of the workloads. A migration updates the workloads, but must not recreate them.
 func objects(ctx context.Context, t *testing.T) string {
 	t.Helper()
 	kinds := "ipaddresspools,l2advertisements,bgppeers,bgpadvertisements,bfdprofiles,communities"

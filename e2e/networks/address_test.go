@@ -12,7 +12,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// As soon as Kubernetes knows the new address, the speaker restarts and finds the other speakers.
+// As soon as Kubernetes knows the node's new address, the speaker restarts and finds the other speakers.
 func TestNodeGetsAnotherAddress(t *testing.T) {
 	const node, other = lab.Host("node3"), "192.168.10.190"
 	ctx := begin(t)

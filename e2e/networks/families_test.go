@@ -51,7 +51,7 @@ func TestANodeLosesOneAddressFamily(t *testing.T) {
 			defer open.Stop()
 			restore := inject(ctx, t, "node1", run(tc.remove), run(tc.add))
 			awaitOwners(ctx, t, lost, herald.OtherThan("node1"))
-			for range 10 { // gossip remembers lost networks for some seconds
+			for range 10 { // keep checking, because gossip remembers a lost network for some seconds
 				awaitOwners(ctx, t, kept, herald.Only("node1"))
 				awaitOwners(ctx, t, lost, herald.OtherThan("node1"))
 			}

@@ -51,7 +51,7 @@ func useCluster(t *testing.T, options lab.Options, pools string) {
 	cluster = l
 }
 
-// restricted is the node that may use only eth0 for the pool "restricted". The other nodes may use all interfaces.
+// restricted is the node that may announce the pool "restricted" only on eth0. The other nodes may use all interfaces.
 const restricted lab.Host = "node3"
 
 // pools has a pool in each network, a pool outside both networks, and the pool "restricted". The advertisement of the first three pools permits

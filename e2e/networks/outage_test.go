@@ -43,14 +43,15 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// The bridge has carrier as long as a virtual machine uses it. The only sign of the fault is that the other nodes do not answer.
+// The node's second interface is a port of a bridge. Without the cable, the bridge keeps its carrier, because a virtual machine uses another port.
+// The only sign of the fault is that the other nodes do not answer.
 func TestBridgeWithoutItsCable(t *testing.T) {
 	inject(t.Context(), t, "node1", replaceWithBridge, removeBridge)
 	checkTakeover(t, "bridge", "node1", onSecond(cluster.Unplug), onSecond(cluster.PlugIn))
 }
 
-// Gossip uses the first network. The node answers in the second network until the other nodes take over. Clients may see errors until
-// Kubernetes notices the fault, because some connections still go to the pod on that node.
+// Gossip uses the first network. The unplugged node answers in the second network until the other nodes take over. Clients may see errors until
+// Kubernetes notices the fault, because some connections still go to the pod on the unplugged node.
 func TestCableOfTheFirstNetwork(t *testing.T) {
 	ctx := begin(t)
 	addresses := service(ctx, t, "first-cable", "node1", "192.168.40.200", "fd00:40::200")
@@ -137,7 +138,7 @@ func checkSwitchFailure(t *testing.T, fault, repair func(context.Context, lab.Ho
 	for _, node := range cluster.NodeNames() {
 		restore = append(restore, inject(ctx, t, node, fault, repair))
 	}
-	for range 3 { // the nodes lose contact with each other after two seconds
+	for range 3 { // keep checking: the nodes need two seconds to notice that they have lost contact
 		awaitOwners(ctx, t, addresses, herald.Only("node1"))
 		awaitOwners(ctx, t, others, herald.Only("node2"))
 	}
@@ -148,25 +149,26 @@ func checkSwitchFailure(t *testing.T, fault, repair func(context.Context, lab.Ho
 	awaitOwners(ctx, t, others, herald.Only("node2"))
 }
 
-// No other node could take over.
-func TestTheOnlyNodeInTheNetworkLosesTheFirstOne(t *testing.T) {
+// The only node in the second network loses the first network. The node keeps its addresses, because no other node can take over.
+func TestOnlyNodeInSecondNetworkLosesFirstNetwork(t *testing.T) {
 	ctx := begin(t)
 	addresses := service(ctx, t, "only", "node3", "192.168.40.200", "fd00:40::200")
 	inject(ctx, t, "node1", cluster.DeleteInterface, cluster.AddInterface)
 	inject(ctx, t, "node2", cluster.DeleteInterface, cluster.AddInterface)
 	inject(ctx, t, "node3", cluster.CableOut, cluster.CableIn)
-	for range 5 { // the other nodes lose contact with the node after two seconds
+	for range 5 { // keep checking: the other nodes need two seconds to notice that they have lost node3
 		awaitOwners(ctx, t, addresses, herald.Only("node3"))
 	}
 }
 
-// Gossip runs over the first network, so both nodes know that the other one works. Only the hosts in the second network can tell which node
-// is isolated.
+// Gossip runs over the first network, so both nodes know that the other one works. To find out which of them is isolated, the nodes ping
+// other hosts in the second network.
 func TestIsolatedPortInANetworkWithTwoNodes(t *testing.T) {
 	ctx := begin(t)
 	inject(ctx, t, "node3", cluster.DeleteInterface, cluster.AddInterface)
 	addresses := service(ctx, t, "pair", "node1", "192.168.40.200", "fd00:40::200")
-	// At first, another node may have answered: in the previous test, all nodes had lost this network.
+	// node1 can ping the client only if the client is in node1's neighbor table. At first, another node may answer the client, because node1
+	// lost this network in the previous test.
 	err := herald.Await(ctx, "the node to know the client", func(ctx context.Context) error {
 		_, err := cluster.Exec(ctx, lab.Client, "ip", "neighbor", "flush", "dev", "eth1")
 		must(t, err)
@@ -187,7 +189,8 @@ func TestIsolatedPortInANetworkWithTwoNodes(t *testing.T) {
 	}
 }
 
-// The port of the first network has carrier. The node loses contact with the other speakers, but must not take over their addresses.
+// The node's port in the first network keeps its carrier, but drops all packets.
+// The node loses contact with the other speakers, but must not take over their addresses.
 func TestIsolatedPortOfTheFirstNetwork(t *testing.T) {
 	ctx := begin(t)
 	first := service(ctx, t, "first", "node1", "192.168.10.200", "fd00:10::200")

@@ -49,7 +49,7 @@ func wonBy(node lab.Host, start string) netip.Addr {
 	return address
 }
 
-// service creates a Service for the web pods, and waits until the node announces it. For each element of starts, the Service gets the
+// service creates a Service for the web pods, and waits until the given node announces its addresses. For each element of starts, the Service gets the
 // address that wonBy returns. The Service is deleted after the test.
 func service(ctx context.Context, t *testing.T, name string, node lab.Host, starts ...string) []netip.Addr {
 	t.Helper()
@@ -73,7 +73,7 @@ func create(ctx context.Context, t *testing.T, name string, node lab.Host, start
 	return addresses
 }
 
-// awaitOwners waits until exactly one host answers for each address, and the function wanted accepts that host. It returns the hosts.
+// awaitOwners waits until exactly one host answers for each address, and wanted(host) is true. It returns the hosts.
 func awaitOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, wanted func(lab.Host) bool) []lab.Host {
 	t.Helper()
 	owners, err := herald.AwaitOwners(ctx, cluster, addresses, wanted)
@@ -81,11 +81,11 @@ func awaitOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, want
 	return owners
 }
 
-// awaitNewOwners waits until another node announces each address, and checks that no second host answers in the next seconds. On a
-// busy machine, an answer can arrive after a call of herald.Responders has returned.
+// awaitNewOwners waits until each address has moved away from the old owner, and checks that no second host answers in the next seconds.
+// A call of herald.Responders without any answer is not an error: on a busy machine, the answer can arrive too late.
 //
 // The check is repeated, because the first new MAC address may not be the new owner's. Suppose that the old owner has just gained the address and
-// then loses contact with the other speakers. For a moment, it answers with the MAC address of its own predecessor.
+// then loses contact with the other speakers. For a moment, it answers with the MAC address of the node that owned the address before.
 func awaitNewOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, old lab.Host) {
 	t.Helper()
 	must(t, herald.Repeat(t.Logf, func() error {
@@ -109,7 +109,7 @@ func awaitNewOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, o
 	}))
 }
 
-// awaitAnswers waits until each address has accepted a connection from a host.
+// awaitAnswers waits until each address has accepted a connection from the given host.
 func awaitAnswers(ctx context.Context, t *testing.T, from lab.Host, addresses []netip.Addr) {
 	t.Helper()
 	clients, err := herald.StartClients(ctx, cluster, from, addresses)

@@ -78,7 +78,7 @@ func TestChart(t *testing.T) {
 		held = i.served(ctx, t)
 	})
 
-	// A changed value replaces all pods.
+	// The new log levels make the upgrade replace all pods.
 	upgraded := slices.Concat([]string{"herald", chart, "--set", "controller.logLevel=debug,speaker.logLevel=debug"}, monitored)
 	step(t, "upgrade: the CRDs are updated, and the Service loses no address and no connection", func(t *testing.T) {
 		if got := i.kubectl(ctx, t, "get", crd, "--output", columns); !strings.HasPrefix(got, "Earlier") {

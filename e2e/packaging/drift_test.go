@@ -16,7 +16,7 @@ import (
 
 var diffDuration = flag.Duration("diff-duration", 4*time.Second, `how long "kubectl diff" must find no difference, first from the chart and then from the manifest`)
 
-// peerWithPassword makes the controller write the name of a Secret into the rules of a Role. No node has a session with this router.
+// peerWithPassword makes the controller write the name of a Secret into the rules of a Role. The BGPPeer selects no node.
 const peerWithPassword = `
 apiVersion: metallb.io/v1beta2
 kind: BGPPeer

@@ -16,7 +16,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// newPool has the addresses of the Services that are created while the installer changes. No node announces them.
+// newPool has the addresses of the Services that are created during the switch between chart and manifest. No node announces these addresses.
 const newPool = "{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: new, namespace: metallb-system}, spec: {addresses: [10.200.0.0/16], autoAssign: false}}"
 
 // changeInstaller runs the commands in a section of the page "Manifest and chart". Meanwhile, clients open connections to the given

@@ -71,7 +71,7 @@ func (i *installation) awaitReady(ctx context.Context, t *testing.T) {
 	check(t, herald.AwaitRollouts(ctx, i.Lab, "deployment/herald-controller", "daemonset/herald-speaker"))
 }
 
-// served waits until each address has one owner, and returns the addresses of the Service web.
+// served waits until each address of the Service "web" has one owner, and returns these addresses.
 func (i *installation) served(ctx context.Context, t *testing.T) []netip.Addr {
 	t.Helper()
 	addresses := must(herald.AwaitAddresses(ctx, i.Lab, "default", "web", 2))(t)

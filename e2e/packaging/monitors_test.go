@@ -69,8 +69,8 @@ type endpoint struct {
 	} `json:"tlsConfig"`
 }
 
-// operator replaces the Prometheus operator and the Kubernetes service discovery, which Debian's Prometheus lacks. It converts
-// monitors to jobs, and finds their targets with the permissions of Prometheus' service account.
+// operator stands in for the Prometheus operator. It also does the Kubernetes service discovery, because Debian's Prometheus lacks that feature.
+// It converts monitors to jobs, and finds their targets with the permissions of Prometheus' service account.
 type operator struct {
 	*installation
 	token  string // of the service account

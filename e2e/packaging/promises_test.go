@@ -32,7 +32,7 @@ type promises struct {
 	broken   []string
 }
 
-// watchPromises starts the watch. stop ends the watch, and reports the broken promises.
+// watchPromises starts to watch Services and speakers. The returned function ends the watch, and reports each violation as a test error.
 func watchPromises(ctx context.Context, t *testing.T, l *lab.Lab) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
@@ -70,7 +70,7 @@ func watchPromises(ctx context.Context, t *testing.T, l *lab.Lab) (stop func()) 
 	}
 }
 
-// begin starts to count the ready speakers, once all are ready.
+// begin starts to count the nodes with a ready speaker. It returns an error if a node has no ready speaker yet.
 func (p *promises) begin() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

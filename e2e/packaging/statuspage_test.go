@@ -31,7 +31,7 @@ subjects:
 - {kind: ServiceAccount, name: prometheus-k8s, namespace: monitoring}
 `
 
-// checkStatusPage opens the pages of each replica.
+// checkStatusPage opens the status pages of each controller replica.
 func checkStatusPage(ctx context.Context, t *testing.T, i *installation) {
 	check(t, i.Apply(ctx, viewer))
 	permitted, scraper := serviceAccountToken(ctx, t, i, "prometheus-k8s"), serviceAccountToken(ctx, t, i, "prometheus")

@@ -2,5 +2,5 @@
 // predictions come true. The tests require root and the programs of "make build":
 //
 //	go test -tags e2e ./plugin
-//	go test -tags e2e -timeout 30m -run TestPlanIsTrue ./plugin -changes 50 -seed 3
+//	go test -tags e2e -timeout 30m -run TestPlanMatchesTheCluster ./plugin -changes 50 -seed 3
 package plugin

@@ -60,7 +60,7 @@ func enter(ctx context.Context, l *lab.Lab) error {
 	)
 }
 
-// startRouters starts a router that all nodes can use, and a second router whose neighbor settings for two nodes are wrong.
+// startRouters starts a router that all nodes can use, and a second router that has wrong neighbor settings for two of the nodes.
 func startRouters(ctx context.Context) error {
 	healthy := router.NodeNeighbours(cluster, router.Neighbour{ASN: 64512})
 	for _, node := range cluster.NodeNames() {

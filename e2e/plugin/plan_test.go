@@ -27,16 +27,16 @@ import (
 )
 
 var (
-	changes = flag.Int("changes", 12, "how many random changes TestPlanIsTrue applies")
+	changes = flag.Int("changes", 12, "how many random changes TestPlanMatchesTheCluster applies")
 	seed    = flag.Uint64("seed", 1, "seed of the first world")
 )
 
-// changesPerWorld is the number of changes after which TestPlanIsTrue starts over with new objects, generated from the next seed.
+// changesPerWorld is the number of changes after which TestPlanMatchesTheCluster starts over with new objects, generated from the next seed.
 const changesPerWorld = 25
 
 // "kubectl herald plan" predicts the effect of each change to the configuration, nodes or Services: which addresses the Services have
 // afterwards, which nodes answer for them, and which routes the router gets.
-func TestPlanIsTrue(t *testing.T) {
+func TestPlanMatchesTheCluster(t *testing.T) {
 	const usual = " -f ../manifests/service.yaml -f ../manifests/pool.yaml"
 	run(t, lab.Client, "kubectl delete"+usual)
 	t.Cleanup(func() { run(t, lab.Client, "kubectl apply"+usual) })
@@ -111,7 +111,7 @@ func awaitState(ctx context.Context, want state) error {
 	return herald.Await(ctx, "what the plan says", func(ctx context.Context) error {
 		got, err := observe(ctx)
 		if err == nil && maps.EqualFunc(got.addresses, want.addresses, slices.Equal) && maps.Equal(got.routes, want.routes) {
-			got.owners, err = findOwners(ctx, got.assigned()) // last, because each host has a second to answer
+			got.owners, err = findOwners(ctx, got.assigned()) // checked last, because it waits a second for answers
 		}
 		if diff := gocmp.Diff(want.lines(), got.lines()); diff != "" {
 			err = errors.Join(err, errors.New("(-plan +cluster)\n"+diff))
@@ -127,7 +127,7 @@ type state struct {
 	routes    map[string]bool     // each with its node, peer and attributes
 }
 
-// holding is an address of a Service. Hosts that ask for an address do not know the Service.
+// holding is an address of a Service. findOwners leaves the Service empty, because ARP and NDP replies do not name a Service.
 type holding struct{ service, address string }
 
 func (s state) lines() (out []string) {
@@ -177,7 +177,7 @@ func (w world) predict(verb string) (p prediction) {
 	return p
 }
 
-// after returns the state after a change with this prediction.
+// after returns the state that results from applying the prediction to s.
 func (s state) after(p prediction) state {
 	out := state{maps.Clone(s.addresses), maps.Clone(s.owners), maps.Clone(s.routes)}
 	for _, c := range p.Services {
@@ -271,7 +271,7 @@ func (w world) write(object string) {
 	must(w.T, os.WriteFile(w.file, []byte(object), 0o600))
 }
 
-// The first onAllNodes Services have endpoints on all nodes, as the plan assumes for new Services. The others have IPv4 endpoints on some nodes.
+// Services with an index below onAllNodes have endpoints on all nodes, as the plan assumes for new Services. The remaining Services have one IPv4 endpoint each.
 const services, onAllNodes = 8, 6
 
 // initial returns all objects except the pools.

@@ -24,11 +24,11 @@ import (
 
 var update = flag.Bool("update", false, "write the output of the commands to testdata/*.txt")
 
-// Each text file in testdata is a session in a shell on a machine in the LAN, or on another host that the prompt names. The objects in the
-// YAML file of the same name, if there is one, exist during the session. The output of "kubectl herald" must eventually match the text
+// Each text file in testdata is a shell session. Commands run on the client in the LAN, unless the prompt names another host. If a YAML file has
+// the same name, its objects exist during the session. The output of "kubectl herald" must eventually match the text
 // file. The other commands set up or clean up the state under test.
 //
-// To add a command, write only its line, and run this test with -update.
+// To add a command, write its line without any output, and run this test with -update.
 func TestSessions(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
@@ -51,7 +51,7 @@ func TestSessions(t *testing.T) {
 	}
 }
 
-// prompt matches a line with a command, and the host that runs it.
+// prompt matches a line with a command. It captures the host and the command.
 var prompt = regexp.MustCompile(`(?m)^(\w*)\$ (.+)\n`)
 
 // acts matches the commands that change something. Their output differs when they run a second time.
@@ -99,7 +99,7 @@ func run(t *testing.T, host lab.Host, command string) {
 	}
 }
 
-// awaitOutput repeats a command until it prints this text.
+// awaitOutput repeats a command until it prints the wanted text.
 func awaitOutput(t *testing.T, host lab.Host, command, want string) {
 	t.Helper()
 	limit := 3 * time.Minute // speakers report a firewall after a minute

@@ -19,7 +19,8 @@ type Report struct {
 	// Outage is the time from the start of the first failed attempt to the start of the first successful attempt after the last
 	// failure. It is zero if no attempt failed.
 	Outage time.Duration
-	// Over is false if no attempt succeeded after the last failure. Outage then ends with the last failed attempt.
+	// Over reports whether the outage has ended. It is false if no attempt succeeded after the last failure. Outage then ends with the
+	// last failed attempt.
 	Over bool
 	// First is the start of the first failed attempt.
 	First time.Time
@@ -27,7 +28,7 @@ type Report struct {
 	FirstErr error
 }
 
-// Summarize returns the report of the attempts, which must be in the order of their start. Successes between failures do not end an
+// Summarize returns a report of the attempts. The attempts must be sorted by start time. Successes between failures do not end an
 // outage, since the service was not usable.
 func Summarize(attempts []Attempt) Report {
 	r := Report{Attempts: len(attempts), Over: true}

@@ -19,7 +19,7 @@ var emulators = map[string]string{
 
 // The programs start on other CPU architectures. The test uses the programs that "make release" has built. If there are none, it builds for
 // only two architectures, because building for all takes minutes.
-func TestProgramsStartOnOtherProcessors(t *testing.T) {
+func TestProgramsStartOnOtherArchitectures(t *testing.T) {
 	programs := filepath.Join(root, "build", "release", "linux")
 	if _, err := os.Stat(programs); errors.Is(err, fs.ErrNotExist) {
 		programs = t.TempDir()

@@ -34,8 +34,8 @@ const (
 
 var allPlatforms = flag.Bool("all-platforms", false, "build the releases for all platforms, which takes minutes for each")
 
-// platforms returns the platforms that the images must have. Two are enough for an index, and [TestProgramsStartOnOtherProcessors] compiles
-// for riscv64 anyway.
+// platforms returns the platforms that the images must have. Two platforms are enough to test an image index. The second one is riscv64, because
+// [TestProgramsStartOnOtherArchitectures] compiles for riscv64 anyway.
 func platforms() []string {
 	if *allPlatforms {
 		return []string{"linux/amd64", "linux/arm64", "linux/arm/v7", "linux/ppc64le", "linux/riscv64", "linux/s390x"}
@@ -75,7 +75,7 @@ func TestTheSameCommitGivesTheSameRelease(t *testing.T) {
 	}
 }
 
-// The length of an abbreviated hash depends on the clone, and the hash is a part of the image.
+// The image contains the commit hash. The length of an abbreviated hash depends on the clone, so two clones could build different images.
 func TestImagesHaveTheFullCommitHash(t *testing.T) {
 	git := exec.CommandContext(t.Context(), "git", "rev-parse", "HEAD")
 	git.Dir = root
@@ -134,7 +134,7 @@ func checkLinks(t *testing.T, checksums string) {
 		}
 		for _, link := range regexp.MustCompile(`herald/releases/latest/download/([\w.-]+)`).FindAllStringSubmatch(string(must(os.ReadFile(page))(t)), -1) {
 			links++
-			file := strings.Replace(link[1], "linux-amd64", "linux-"+runtime.GOARCH, 1) // may be the only platform of the plugin
+			file := strings.Replace(link[1], "linux-amd64", "linux-"+runtime.GOARCH, 1) // the test may have built the plugin only for this machine
 			if !strings.Contains(checksums, "  "+file+"\n") {
 				t.Errorf("%s names %s, which the release does not have", page, link[1])
 			}

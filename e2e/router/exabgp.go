@@ -158,7 +158,7 @@ type exabgpRoute struct {
 	Prefix netip.Prefix `json:"nlri"`
 }
 
-// parseExaBGP replays all messages. The last line may be incomplete. ExaBGP does not escape control characters.
+// parseExaBGP replays all messages, and skips an incomplete last line. It replaces control characters, because ExaBGP does not escape them in JSON.
 func parseExaBGP(messages string) ([]Session, []Route, error) {
 	type key struct {
 		from   string

@@ -45,7 +45,7 @@ func (f *FRR) Host() lab.Host { return f.host }
 
 func (f *FRR) dir(name string) string { return filepath.Join(f.lab.HostDir(f.host), "frr", name) }
 
-// Start starts FRR with the configuration, and returns when it accepts connections.
+// Start starts FRR with the configuration, and returns when FRR accepts connections.
 func (f *FRR) Start(ctx context.Context, c Config) error {
 	if err := f.prepare(); err != nil {
 		return fmt.Errorf("prepare FRR on %s: %w", f.host, err)
@@ -58,7 +58,7 @@ func (f *FRR) Start(ctx context.Context, c Config) error {
 	return f.load(ctx, c)
 }
 
-// prepare creates the directory for the sockets, which the user frr owns. It also adds the command vtysh to the host.
+// prepare creates the directory for the sockets, and makes the user "frr" its owner. It also adds the command vtysh to the host.
 func (f *FRR) prepare() error {
 	if err := os.MkdirAll(f.dir(""), 0o755); err != nil {
 		return err
@@ -139,8 +139,8 @@ func (f *FRR) load(ctx context.Context, c Config) error {
 	return f.awaitAccepting(ctx)
 }
 
-// awaitAccepting waits until FRR accepts connections. FRR refuses connections from a new neighbour for about a second. It never accepts
-// connections from a neighbour to which it has no route, so the wait ends after 3 seconds.
+// awaitAccepting waits until FRR accepts connections. FRR refuses connections from a new neighbour for about a second. If FRR has no route to a
+// neighbour, it never accepts that neighbour's connections. So awaitAccepting stops waiting after 3 seconds, without an error.
 func (f *FRR) awaitAccepting(ctx context.Context) error {
 	for end := time.Now().Add(3 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		sessions, err := f.Sessions(ctx)

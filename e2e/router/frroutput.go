@@ -88,7 +88,7 @@ func (s frrSession) session(neighbour string) Session {
 	return out
 }
 
-// received reports whether the neighbour sent the capability. FRR's values are advertised, received and advertisedAndReceived.
+// received reports whether the neighbour sent the capability. FRR's values are "advertised", "received" and "advertisedAndReceived".
 func received(value string) bool { return strings.Contains(strings.ToLower(value), "received") }
 
 func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }

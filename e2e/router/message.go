@@ -30,7 +30,7 @@ type Message struct {
 
 const headerLength = 19
 
-// encode returns a message: the header with marker, length and type, and the body.
+// encode returns a message: the header (marker, length and type), followed by the body.
 func encode(kind MessageType, body []byte) []byte {
 	out := slices.Repeat([]byte{0xff}, 16)
 	out = binary.BigEndian.AppendUint16(out, uint16(headerLength+len(body)))

@@ -115,7 +115,7 @@ func (c *Connection) Received() []Message {
 	return slices.Clone(c.received)
 }
 
-// Idle reports whether the script has sent all its messages, and now only sends keepalives.
+// Idle reports whether the script has sent all its messages and now sends nothing but keepalives.
 func (c *Connection) Idle() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -33,7 +33,7 @@ const (
 type Resilient struct {
 	frr       *FRR
 	addresses []netip.Addr
-	// drainByWeight gives routes with GRACEFUL_SHUTDOWN the lowest weight instead of removing them. The kernel then moves only their idle buckets.
+	// drainByWeight keeps a next hop with GRACEFUL_SHUTDOWN in its group, at the lowest weight. The kernel then moves only the idle buckets of that next hop.
 	drainByWeight bool
 	// ids has the ID of the group for each of the addresses, and the ID of each next hop.
 	ids map[netip.Addr]uint32
@@ -133,7 +133,7 @@ func (r *Resilient) run(ctx context.Context, commands []string) error {
 	return err
 }
 
-// AwaitNodes waits until each group has the given numbers of nodes with the full weight and of draining nodes, which have the lowest weight.
+// AwaitNodes waits until each group has the given numbers of nodes. "full" counts the nodes with the full weight, and "draining" those with the lowest.
 func (r *Resilient) AwaitNodes(ctx context.Context, full, draining int) error {
 	return herald.Await(ctx, fmt.Sprintf("resilient groups with %d nodes and %d draining nodes", full, draining), func(context.Context) error {
 		for _, address := range r.addresses {

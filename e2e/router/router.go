@@ -1,5 +1,5 @@
-// Package router runs BGP routers on hosts of a lab: FRR, BIRD, OpenBGPD and ExaBGP from Debian's packages. All have the same
-// configuration ([Config]) and return their state as the same types: sessions, routes, BFD sessions and the routes in the kernel.
+// Package router runs BGP routers on hosts of a lab: FRR, BIRD, OpenBGPD and ExaBGP from Debian's packages. All take the same
+// type of configuration ([Config]), and all report their state in the same types: sessions, routes, BFD sessions and the routes in the kernel.
 // A [Peer] is a BGP router that follows a script, for tests with unusual or invalid messages.
 package router
 
@@ -20,7 +20,7 @@ type Config struct {
 	Neighbours []Neighbour
 	Extra      string // appended, in the syntax of the router
 
-	// Text is a complete configuration in the syntax of the router, instead of the fields above.
+	// Text is a complete configuration in the syntax of the router. If set, it replaces the configuration that is generated from the fields above.
 	Text string
 }
 
@@ -52,7 +52,7 @@ type BFD struct {
 	KeepRoutes bool // makes BIRD keep the routes if BFD goes down during a graceful restart; other routers always keep them
 }
 
-// NodeNeighbours returns a neighbour for each node of the lab. Each neighbour has the shared configuration and the node's IPv4 address.
+// NodeNeighbours returns a neighbour for each node of the lab. Each neighbour is a copy of "common" with the node's IPv4 address.
 func NodeNeighbours(l *lab.Lab, common Neighbour) (all []Neighbour) {
 	for _, node := range l.NodeNames() {
 		common.Address = lab.AddressesOf(node).V4

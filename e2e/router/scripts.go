@@ -75,8 +75,8 @@ func RandomDataWhenEstablished(o Open, seed uint64) Script {
 	}
 }
 
-// InvalidMessages establishes the session, sends 100 messages with a valid header and a random body, and closes the connection. Each
-// connection uses a different message type.
+// InvalidMessages establishes the session, sends 100 messages with a valid header and a random body, and closes the connection. The
+// message type changes with each connection.
 func InvalidMessages(o Open, seed uint64) Script {
 	var connections atomic.Uint64
 	return func(c *Connection) {

@@ -17,7 +17,7 @@ var templateFiles embed.FS
 
 var templates = template.Must(template.ParseFS(templateFiles, "*.conf"))
 
-// render returns the configuration of a router on the host. The argument file names the template.
+// render returns the configuration of a router on the host. The argument "file" is the name of the template.
 func render(file string, host lab.Host, c Config) (string, error) {
 	if c.Text != "" {
 		return c.Text, nil

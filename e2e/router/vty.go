@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// vty is a connection to the socket of an FRR daemon, for frequent commands: starting vtysh takes longer than the command
-// itself. In vtysh's protocol, a command ends with a zero byte, and its output ends with three zero bytes and a status.
+// vty is a connection to the socket of an FRR daemon. Frequent commands use it, because starting vtysh takes longer than running a
+// command. In vtysh's protocol, a command ends with a zero byte, and its output ends with three zero bytes and a status.
 type vty struct {
 	conn   net.Conn
 	reader *bufio.Reader
@@ -56,8 +56,8 @@ func (v *vty) run(command string) ([]byte, error) {
 	return output[:len(output)-3], err
 }
 
-// AwaitPath waits until bgpd has a path to a prefix (if wanted is false: no path), and returns the time of that change. It checks every
-// millisecond. The route reaches the kernel at least 50 ms later, because FRR batches changes.
+// AwaitPath waits until bgpd has a path to a prefix, and returns the time of that change. If "wanted" is false, it waits until bgpd has no path.
+// It checks every millisecond. The route reaches the kernel at least 50 ms later, because FRR batches changes.
 func (f *FRR) AwaitPath(ctx context.Context, prefix netip.Prefix, wanted bool) (time.Time, error) {
 	v, err := f.dial(ctx, bgpd)
 	if err != nil {
@@ -70,7 +70,7 @@ func (f *FRR) AwaitPath(ctx context.Context, prefix netip.Prefix, wanted bool) (
 		if err != nil {
 			return time.Time{}, err
 		}
-		// FRR removes a withdrawn path later, but marks it as invalid immediately.
+		// FRR marks a withdrawn path as invalid immediately, and removes it later.
 		if bytes.Contains(output, []byte(`"valid":true`)) == wanted {
 			return time.Now(), nil
 		}

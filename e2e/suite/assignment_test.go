@@ -77,7 +77,7 @@ func TestAssignment(t *testing.T) {
 	t.Run("a Service with another load balancer class gets no address", func(t *testing.T) {
 		class := "example.com/other"
 		other := service(ctx, t, "other", func(svc *corev1.Service) { svc.Spec.LoadBalancerClass = &class })
-		awaitAddresses(ctx, t, service(ctx, t, "ours"), 1) // created later, so the other Service has been processed
+		awaitAddresses(ctx, t, service(ctx, t, "ours"), 1) // the controller processes "other" before "ours", which is newer
 		awaitAddresses(ctx, t, other, 0)
 	})
 

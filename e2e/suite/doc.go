@@ -1,4 +1,4 @@
-// Package suite contains end-to-end tests on nodes with real kubelets. Herald is installed only with the manifest that users
+// Package suite contains end-to-end tests on nodes with real kubelets. Herald is installed with nothing but the manifest that users
 // apply, and the tests see only what users and their clients see. The tests require root:
 //
 //	go test -tags e2e ./suite

@@ -50,7 +50,7 @@ func TestControllerFaults(t *testing.T) {
 	}
 }
 
-// checkKept checks that the addresses and annotations of a Service are the same in all resource versions since svc was read. Conditions may change.
+// checkKept checks that every later resource version of a Service has the same addresses and annotations as svc. Conditions may change.
 func checkKept(ctx context.Context, t *testing.T, svc *corev1.Service) {
 	t.Helper()
 	services := cluster.Client().CoreV1().Services(svc.Namespace)
@@ -159,8 +159,8 @@ func freezeKubelet(ctx context.Context, t *testing.T, node lab.Host) (continueKu
 	return continueKubelet
 }
 
-// withoutFailures calls run, keeps opening connections meanwhile, and reports the connections that fail. Connections may be
-// reset when an address moves to another node (see Clients.Failures).
+// withoutFailures keeps opening connections while it calls "run", and reports the connections that fail. A reset does not count as a failure,
+// because connections may be reset when an address moves to another node (see Clients.Failures).
 func withoutFailures(ctx context.Context, t *testing.T, addresses []netip.Addr, run func()) {
 	t.Helper()
 	clients := must(herald.StartSlowClients(ctx, cluster, lab.Client, addresses))(t)
@@ -175,7 +175,7 @@ func withoutFailures(ctx context.Context, t *testing.T, addresses []netip.Addr, 
 	}
 }
 
-// awaitReachable waits until exactly one node answers for the addresses, and the client can connect. wanted must return true for that node.
+// awaitReachable waits until exactly one node answers for the addresses, and the client can connect. The filter "wanted" must accept that node.
 func awaitReachable(ctx context.Context, t *testing.T, addresses []netip.Addr, wanted func(lab.Host) bool) {
 	t.Helper()
 	owner(ctx, t, addresses, wanted)
@@ -211,7 +211,7 @@ func TestNodeFaults(t *testing.T) {
 	}
 }
 
-// restore starts the node and waits until all pods run, for the tests that follow.
+// restore prepares the cluster for the next tests: it starts the node and waits until all pods run.
 func restore(t *testing.T, node lab.Host) {
 	t.Helper()
 	ctx := context.Background()

@@ -20,7 +20,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// begin returns a context with a timeout, so that a hanging test ends. If the test fails, begin prints the cluster's state and Herald's logs.
+// begin returns a context with a timeout, so that a hanging test ends. If the test fails, a cleanup prints the cluster's state and Herald's logs.
 func begin(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
@@ -42,7 +42,7 @@ func printDiagnostics(t *testing.T, since time.Time) {
 		{"logs", "--namespace", herald.Namespace, "--selector", "app=metallb", "--prefix", "--tail", "100", seconds},
 		{"events", "--all-namespaces"},
 	} {
-		// The context of the test has ended.
+		// Use a new context, because the context of the test has ended.
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 		output, _ := cluster.Kubectl(ctx, args...).CombinedOutput()
 		cancel()
@@ -143,7 +143,7 @@ func get(ctx context.Context, from lab.Host, address netip.Addr, path string) (a
 	return strings.TrimSpace(answer), err
 }
 
-// owner waits until exactly one node answers for all addresses, and returns that node. wanted must return true for the node.
+// owner waits until exactly one node answers for all addresses, and returns that node. The filter "wanted" must accept the node.
 func owner(ctx context.Context, t *testing.T, addresses []netip.Addr, wanted func(lab.Host) bool) lab.Host {
 	t.Helper()
 	var node lab.Host

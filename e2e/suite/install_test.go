@@ -102,7 +102,7 @@ func checkProcess(ctx context.Context, t *testing.T, p *corev1.Pod, want map[str
 	}
 }
 
-// fingerprint returns all objects of the manifest, and the names and restart counts of Herald's pods. It omits the statuses of the
+// fingerprint returns all objects of the manifest, and the name and restart count of each Herald pod. It omits the statuses of the
 // objects, because statuses change by themselves.
 func fingerprint(ctx context.Context, t *testing.T) string {
 	t.Helper()

@@ -57,7 +57,7 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// endpoints returns the metrics endpoints of the controller and of a speaker, each with the start of an expected line.
+// endpoints returns the metrics endpoints of the controller and of a speaker. It maps each endpoint to the start of a line that the endpoint must serve.
 func endpoints(ctx context.Context, t *testing.T) map[string]string {
 	t.Helper()
 	controller := must(herald.LeadingController(ctx, cluster))(t)

@@ -85,7 +85,7 @@ func replace(ctx context.Context, t *testing.T, version string) {
 	t.Logf("update took %v; %d new Services, longest wait for an address %v", took, len(created), slices.MaxFunc(created, longer).Took())
 }
 
-// explain prints events, nodes and pods if the test has failed. On a busy machine, Kubernetes may wrongly consider pods dead.
+// explain prints events, nodes and pods if the test has failed. They show whether Kubernetes wrongly considered pods dead on a busy machine.
 func explain(ctx context.Context, t *testing.T) {
 	if !t.Failed() {
 		return

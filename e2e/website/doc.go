@@ -1,3 +1,3 @@
-// Package website does what the documentation tells its readers: it applies the manifests of all pages and runs their commands, in one
+// Package website follows the instructions in the documentation: it applies the manifests and runs the commands of all pages in one
 // cluster.
 package website

@@ -25,7 +25,7 @@ type step struct {
 	text     string
 }
 
-// The pages that must run first and last, because they install and remove Herald.
+// These pages must run first and last, because the first installs Herald and the last removes it.
 const first, last = "start/_index.md", "upgrade.md"
 
 // readPages returns the pages that this package tests, from a directory and its subdirectories.
@@ -64,7 +64,7 @@ var block = regexp.MustCompile("(?ms)^( *)```(yaml|sh)\n(.*?)^ *```$")
 // testedBy matches the parameter "tested" in the front matter of a page.
 var testedBy = regexp.MustCompile(`(?m)^tested: (\S+)$`)
 
-// parse returns the steps of a page. It returns no steps if the front matter says that another test, or no test, covers the page.
+// parse returns the steps of a page. It returns no steps if the front matter names another test or marks the page as untested.
 func parse(text string) (steps []step) {
 	if by := testedBy.FindStringSubmatch(text); by != nil && by[1] != "e2e/website" {
 		return nil

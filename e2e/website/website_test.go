@@ -19,7 +19,7 @@ import (
 
 var (
 	cluster *lab.Lab
-	// workDir is the reader's working directory.
+	// workDir is the directory in which the commands of the pages run.
 	workDir string
 	// mirror is the URL of a server with the manifests of a release.
 	mirror string
@@ -59,7 +59,7 @@ spec:
 `, name, kind)
 }
 
-// enter serves the manifests in place of GitHub, which the lab cannot reach. A test in e2e/release checks that a release has these files.
+// enter starts a local server for the manifests, because the lab cannot reach GitHub. A test in e2e/release checks that a release has these files.
 func enter(ctx context.Context, l *lab.Lab) error {
 	cluster = l
 	listener, err := l.Listen(ctx, lab.Client, "tcp", "127.0.0.1:0")
@@ -134,7 +134,7 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// run performs the step as a reader would, on a machine in the nodes' network.
+// run performs the step as a reader of the documentation would, on a machine in the nodes' network.
 func (s step) run(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()

@@ -28,7 +28,8 @@ func Denied(err error) bool {
 }
 
 // Await repeats the request until it succeeds, and then returns true. Await returns false if ctx ends first. If access is denied, Await calls
-// the callback denied once. It then doubles the pause between requests up to a minute, so that it soon notices the end of a short denial.
+// the callback "denied" once. Await then doubles the pause between requests, up to a minute. The first pauses are short, so Await soon
+// notices the end of a short denial.
 // NotFound also counts as a denial, because a list request returns NotFound if the cluster does not serve the kind.
 func Await(ctx context.Context, request func(context.Context) error, denied func()) bool {
 	for count, pause := 0, retry; ctx.Err() == nil; {

@@ -24,14 +24,14 @@ func Permits(ctx context.Context, c authorization.SubjectAccessReviewInterface, 
 }
 
 const (
-	// reviewPace (per second) and reviewBurst limit the requests to the API server, because any pod can call the webhook.
+	// reviewPace (per second) and reviewBurst limit the requests to the API server, because any pod can cause a review by calling the webhook.
 	reviewPace, reviewBurst = 10, 50
 	// answerTTL is how long an answer is cached. maxAnswers is the size of the cache.
 	answerTTL  = 30 * time.Second
 	maxAnswers = 1000
 )
 
-// Reviews checks with SubjectAccessReviews what users may read, and caches the answers.
+// Reviews uses SubjectAccessReviews to check what users may read, and caches the answers.
 type Reviews struct {
 	client  authorization.SubjectAccessReviewInterface
 	pace    *rate.Limiter
@@ -43,7 +43,7 @@ func NewReviews(c authorization.SubjectAccessReviewsGetter) Reviews {
 	return Reviews{c.SubjectAccessReviews(), rate.NewLimiter(reviewPace, reviewBurst), cache.NewLRUExpireCache(maxAnswers)}
 }
 
-// MayRead reports whether a user may get all objects of a resource in a namespace. An empty namespace means all namespaces. It returns
+// MayRead reports whether a user may get all objects of a resource in a namespace. An empty namespace means all namespaces. MayRead returns
 // false if the review fails or exceeds the rate limit.
 func (r Reviews) MayRead(ctx context.Context, user authenticationv1.UserInfo, group, resource, namespace string) bool {
 	what := authorizationv1.ResourceAttributes{Verb: "get", Group: group, Resource: resource, Namespace: namespace}

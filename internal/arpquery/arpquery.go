@@ -1,5 +1,5 @@
 // Package arpquery finds out which machines in a network answer ARP requests and neighbor solicitations for given addresses. If several machines
-// answer for one address, clients switch between them.
+// answer for one address, clients switch between those machines.
 package arpquery
 
 import (
@@ -104,7 +104,7 @@ func ask(i *net.Interface, dial func(*net.Interface) (protocol, error), addrs []
 	return nil
 }
 
-// collect adds the answers that arrive within the waiting time.
+// collect reads answers for the duration "wait", and adds them to the map.
 func collect(p protocol, answers map[netip.Addr][]string) error {
 	end := time.Now().Add(wait)
 	if err := p.SetReadDeadline(end); err != nil {

@@ -17,11 +17,11 @@
 //
 // A session with 50 ms × 3 goes down if the speaker cannot send for 150 ms. While all CPUs of a node are busy, ordinary threads of a pod with
 // a small CPU request wait longer than that. BFD therefore needs real-time priority (SCHED_RR). One real-time thread in the speaker is not
-// enough: the Go runtime makes that thread wait for ordinary threads during garbage collection, and when they hold all Ps (GOMAXPROCS). A
+// enough: the Go runtime makes that thread wait for ordinary threads during garbage collection, and whenever ordinary threads hold all Ps (GOMAXPROCS). A
 // separate process does so little work that all its threads can have real-time priority without slowing other workloads.
 //
-// We measured this on 2 CPUs under full load. The speaker's heap was as large as with 5,000 Services. Its CPU weight matched a CPU request of
-// 10m, and the weight of the competing load matched a request of 2 CPUs. Within 30 s, one real-time thread in the speaker was up to 0.9 s late,
-// and 10 sessions with 50 ms × 3 went down hundreds of times. In 7 minutes, the child process was never more than 5 ms late, apart from pauses
+// We measured this on 2 CPUs under full load. The speaker's heap was as large as with 5,000 Services. The speaker's CPU weight matched a CPU request of
+// 10m, and the weight of the competing load matched a request of 2 CPUs. In a run of 30 s, one real-time thread in the speaker was up to 0.9 s late,
+// and 10 sessions with 50 ms × 3 went down hundreds of times. In a run of 7 minutes, the child process was never more than 5 ms late, apart from pauses
 // of the virtual machine itself.
 package bfd

@@ -23,8 +23,8 @@ const reflectedTTL = 254
 
 // echoSender is the echo socket of one session.
 //
-// The peer's kernel has to forward our echo packets back to us (RFC 5881 section 4). So we address them to our own IP address, and
-// send them to the peer's MAC address. With a UDP socket, our kernel would deliver the packet locally. Our kernel would also drop the
+// The peer's kernel has to forward our echo packets back to us (RFC 5881 section 4). So the destination IP address is our own, and
+// the destination MAC address is the peer's. With a UDP socket, our kernel would deliver the packet locally. Our kernel would also drop the
 // returned packet, because the source is our own address. A packet socket avoids both problems.
 //
 // RFC 5881 prefers a source address from another subnet, which avoids ICMP redirects. We use our own address, because
@@ -219,8 +219,8 @@ func echoFilter(ipv6 bool) []bpf.Instruction {
 	return append(filter, bpf.RetConstant{Val: 1 << 16})
 }
 
-// openEchoReceiver opens a packet socket on a link. The socket receives nothing until it is bound, so
-// that no packet bypasses the filter.
+// openEchoReceiver opens a packet socket on a link. The socket receives nothing until it is bound, and the filter is attached
+// before that. So no packet bypasses the filter.
 func openEchoReceiver(link string, ipv6 bool) (int, error) {
 	ifi, err := net.InterfaceByName(link)
 	if err != nil {

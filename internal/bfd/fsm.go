@@ -75,8 +75,8 @@ func newFSM(profile lb.BFDProfile, discriminator uint32, random func() float64, 
 }
 
 // configure changes the profile of a running session. While the session is up, a Poll Sequence announces the
-// new intervals. A longer transmit interval or a shorter receive interval could cause a false timeout.
-// These two changes take effect only when the peer has confirmed them (RFC 5880 section 6.8.3).
+// new intervals. A longer transmit interval or a shorter receive interval could cause a false timeout,
+// so these two changes take effect only when the peer has confirmed them (RFC 5880 section 6.8.3).
 func (f *fsm) configure(profile lb.BFDProfile, now time.Time) {
 	f.profile = profile
 	if f.state == stateUp {
@@ -121,8 +121,8 @@ func (f *fsm) receiveEcho(now time.Time) {
 	}
 }
 
-// tick handles the timers that have expired. Call it only after receive has processed every packet that arrived before now. Otherwise, a
-// delay in this process makes the peer seem silent.
+// tick handles the timers that have expired. Call it only after f.receive has processed every packet that arrived before the given time.
+// Otherwise, a delay in this process makes the peer seem silent.
 func (f *fsm) tick(now time.Time) action {
 	var do action
 	if reached(f.detectionExpires(), now) {
@@ -242,7 +242,7 @@ func (f *fsm) detectionTime() time.Duration {
 	return detectionTime(f.peer.multiplier, f.requiredMinRx.current, f.peer.desiredMinTx)
 }
 
-// detectionExpires returns the time at which the Detection Time expires, or zero if it has already expired.
+// detectionExpires returns the time at which the Detection Time expires, or zero if that timer is not running.
 func (f *fsm) detectionExpires() time.Time {
 	if f.received.IsZero() {
 		return time.Time{}
@@ -263,7 +263,7 @@ func (f *fsm) echoExpires() time.Time {
 	return f.echo.received.Add(time.Duration(f.profile.DetectMultiplier) * f.echoInterval())
 }
 
-// report returns the state for users.
+// report returns the state that users see.
 func (f *fsm) report(problem string) lb.BFDState {
 	return lb.BFDState{
 		Status:           f.state.status(),

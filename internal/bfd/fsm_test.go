@@ -38,7 +38,7 @@ func (h *harness) receive(st state, changes ...func(*packet)) action {
 	return h.send(h.f.receive(&p, h.now))
 }
 
-// send schedules the next packet whenever the state machine asks to send a packet.
+// send pretends to send the packets that the state machine asks for, so that the state machine schedules the next packets.
 func (h *harness) send(do action) action {
 	if do&transmit != 0 {
 		h.f.controlSent(h.now)
@@ -210,7 +210,7 @@ func TestPeerWithoutPeriodicPackets(t *testing.T) { // section 6.8.7
 	}
 }
 
-func TestPollSequenceInDemandMode(t *testing.T) { // section 6.8.7: except for a Poll Sequence
+func TestPollSequenceInDemandMode(t *testing.T) { // section 6.8.7: Demand mode stops periodic packets, except during a Poll Sequence
 	h := newUpHarness(t, normal)
 	h.receive(stateUp, withDemand)
 	h.f.configure(normal, h.now)
@@ -250,12 +250,12 @@ func TestDetectionTimeExpires(t *testing.T) { // section 6.8.4
 	}
 	h.expect(stateDown, diagExpired)
 	if p := h.f.packet(false); p.yourDiscriminator != 0 || p.diagnostic != diagExpired {
-		t.Errorf("got packet %+v, want no discriminator of the peer (6.8.1)", p)
+		t.Errorf("got packet %+v, want Your Discriminator 0 (6.8.1)", p)
 	}
 }
 
 // Packets that arrived while the process was suspended are processed before the timers.
-func TestSuspensionIsNotSilenceOfThePeer(t *testing.T) {
+func TestSuspendedProcessDoesNotTimeOutThePeer(t *testing.T) {
 	h := newUpHarness(t, normal)
 	h.now = h.now.Add(5 * time.Second)
 	h.receive(stateUp)

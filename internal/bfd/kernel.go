@@ -26,7 +26,7 @@ const (
 type kernel struct {
 	wakeup    int // an eventfd, open until the process ends
 	listeners map[listenerKey]*listener
-	polled    []unix.PollFd // wakeup, then the listeners
+	polled    []unix.PollFd // first the eventfd, then the sockets of the listeners
 
 	closedDrops uint64 // packets that the kernel dropped for listeners that are now closed
 }
@@ -51,7 +51,7 @@ func (k *kernel) wait(until time.Time) {
 		t := unix.NsecToTimespec(max(0, time.Until(until).Nanoseconds()))
 		timeout = &t
 	}
-	_, _ = unix.Ppoll(k.polled, timeout, nil) // an error only causes a round with nothing to do
+	_, _ = unix.Ppoll(k.polled, timeout, nil) // an error is harmless: it causes a round with nothing to do
 	if k.polled[0].Revents != 0 {
 		var count [8]byte
 		_, _ = unix.Read(k.wakeup, count[:])
@@ -157,8 +157,8 @@ func (k *kernel) updatePolled() {
 	}
 }
 
-// isStale reports whether the listener's device was deleted. The kernel does not connect a socket to a new device with the same
-// name.
+// isStale reports whether the listener's device was deleted. A new device with the same name does not help, because the kernel does not
+// bind the socket to the new device.
 func (l *listener) isStale() bool {
 	if l.device == "" {
 		return false
@@ -219,7 +219,7 @@ func bindShared(fd int, samePort []int, address netip.AddrPort) error {
 }
 
 // maxQueued is the number of packets that fit into the receive buffer. The kernel allocates twice the requested size, and a short packet
-// takes 768 bytes. receive reads at most maxQueued packets per call, so that we keep sending during a flood.
+// takes 768 bytes. listener.receive reads at most maxQueued packets per call, so that we keep sending during a flood.
 const maxQueued = 2 * receiveBuffer / 768
 
 func (l *listener) receive(handle func(*arrival)) {

@@ -18,7 +18,7 @@ func is(status lb.BFDStatus) func(lb.BFDState) bool {
 	return func(s lb.BFDState) bool { return s.Status == status }
 }
 
-// singleHopSessions returns a pair of sessions, one for each end, for each way to configure a single-hop session.
+// singleHopSessions returns the different ways to configure a single-hop session. Each entry has the sessions of both ends.
 func singleHopSessions(w *world) map[string][2]lb.BFDSession {
 	leftLocal, rightLocal := w.linkLocal(0, "r0"), w.linkLocal(1, "l0")
 	profile := profileOf(100*ms, 3)
@@ -40,7 +40,7 @@ func singleHopSessions(w *world) map[string][2]lb.BFDSession {
 		"with the Echo function":             {{Peer: address(0, 2), Profile: echo}, {Peer: address(0, 1), Profile: echo}},
 		"with the Echo function, IPv6":       {{Peer: address6(0, 2), Profile: echo}, {Peer: address6(0, 1), Profile: echo}},
 		"with the Echo function, unnumbered": {{Peer: rightLocal.WithZone("r0"), Profile: echo}, {Peer: leftLocal.WithZone("l0"), Profile: echo}},
-		// Any link can stand for a VRF device, because only the socket option matters here.
+		// An ordinary link can act as the VRF device, because the sockets bind to both in the same way.
 		"in a VRF": {{Peer: address(0, 2), VRF: "r0", Profile: profile}, {Peer: address(0, 1), VRF: "l0", Profile: profile}},
 	}
 }
@@ -168,7 +168,7 @@ func TestLocalAddressIsAddedLater(t *testing.T) {
 	left.awaitStatus(address(0, 2), lb.BFDUp)
 }
 
-// The kernel does not connect sockets of a deleted link to a new link with the same name.
+// The kernel does not bind the sockets of a deleted link to a new link with the same name, so the session has to open new sockets.
 func TestLinkIsDeletedAndCreated(t *testing.T) {
 	w := newWorld(t, 2)
 	left, right := w.start(0), w.start(1)
@@ -185,7 +185,7 @@ func TestLinkIsDeletedAndCreated(t *testing.T) {
 	right.awaitStatus(address(0, 1), lb.BFDUp)
 }
 
-// Sessions in one VRF share the receiving sockets. Any link can stand for a VRF device here.
+// Sessions in one VRF share the receiving sockets. In this test, an ordinary link acts as the VRF device.
 func TestVRFIsDeletedAndCreated(t *testing.T) {
 	w := newWorld(t, 2)
 	left, right := w.start(0), w.start(1)
@@ -296,7 +296,7 @@ func TestInvalidPacketsFromTheNetwork(t *testing.T) {
 	}
 }
 
-// sendFrom sends a packet to port 3784 of the left host.
+// sendFrom sends a packet to port 3784 of host 0.
 func (w *world) sendFrom(host int, from netip.Addr, ttl int, payload []byte) {
 	w.t.Helper()
 	err := inNamespace(w.hosts[host], func() error {

@@ -80,7 +80,7 @@ func TestKernelDropsPacketsThatNoSessionCanUse(t *testing.T) {
 	}
 }
 
-// manyAddresses returns addresses that no host here has.
+// manyAddresses returns n addresses from the ranges reserved for documentation.
 func manyAddresses(n int, ipv6 bool) (all []netip.Addr) {
 	for i := range n {
 		number := binary.BigEndian.AppendUint32(nil, 192<<24|2<<8|uint32(i)) // 192.0.2.0/24

@@ -28,8 +28,8 @@ func BenchmarkFiveHundredSessions(b *testing.B) {
 	measure(b, w, left, right)
 }
 
-// Other processes keep all CPUs busy, and the test process, which reads the reports, produces garbage. The ordinary threads
-// of the BFD processes get nearly no CPU time, as in a pod with a small CPU request. Sessions must not depend on these threads.
+// Other processes keep all CPUs busy, and the test process, which reads the reports, produces garbage. Threads without
+// real-time priority have to wait for a CPU, as in a pod with a small CPU request. Sessions must not depend on such threads.
 func BenchmarkFastSessionsOnABusyNode(b *testing.B) {
 	w := newWorld(b, 2)
 	left, right := w.startMany(20, profileOf(50*ms, 3))

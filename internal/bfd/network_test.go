@@ -21,7 +21,7 @@ import (
 // network connects the transports of several speakers, for tests in a synctest bubble.
 type network struct {
 	random *rand.Rand
-	// Packets take between delay and delay+jitter, and may overtake each other.
+	// Each packet is delayed by a time from n.delay to n.delay+n.jitter, so packets may overtake each other.
 	delay, jitter time.Duration
 	// loss is the share of lost packets. At most maxBurst packets in a row are lost in one direction.
 	loss     float64
@@ -101,7 +101,7 @@ type node struct {
 	listening int           // the value of node.links when the latest control socket was opened
 	sendError error         // returned by sockets that were opened before the link was replaced
 	noRoute   error         // returned by all sockets
-	suspend   time.Duration // how long the next wait oversleeps
+	suspend   time.Duration // how late the next call of node.wait returns
 }
 
 func (n *node) filtered() uint64 { return 0 }

@@ -9,7 +9,7 @@ import (
 type packet struct {
 	diagnostic diagnostic
 	state      state
-	// poll requests an answer, and final marks that answer.
+	// The Poll bit requests an answer, and the Final bit marks that answer.
 	poll, final bool
 	// demand is true if the sender runs in Demand mode, and wants no periodic packets.
 	demand            bool

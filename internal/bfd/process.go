@@ -50,7 +50,7 @@ func NewProcess(logger log.Logger, command []string, onChange func(lb.BFDKey, lb
 }
 
 // Set replaces the wanted sessions. Existing sessions keep running, and negotiate a changed profile with the peer. A session that is no
-// longer wanted sends AdminDown to the peer. Set never blocks. It keeps the slice, so the caller must not change it.
+// longer wanted sends AdminDown to the peer. Set never blocks. The caller must not change the slice afterwards, because Set keeps it.
 func (p *Process) Set(sessions []lb.BFDSession) {
 	p.wanted.Store(&sessions)
 	p.wantedChanged.Notify()
@@ -108,7 +108,8 @@ func (p *Process) Start(ctx context.Context) error {
 	}
 }
 
-// forget removes the sessions of a child process that has ended. Start calls forget if no session is wanted, because then no new child starts.
+// forget removes the sessions of a child process that has ended. Start calls it if no session is wanted, because then no new child
+// starts, and no report replaces the old sessions.
 func (p *Process) forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -212,8 +213,8 @@ func (p *Process) apply(r report) {
 	}
 }
 
-// notify calls onChange if the session came up or went down. A session that went down and came up
-// again between two reports gets both calls.
+// notify calls onChange if the session came up or went down. If the session went down and came up
+// again between two reports, notify calls onChange twice.
 func (p *Process) notify(key lb.BFDKey, old, state lb.BFDState) {
 	if state.Since.Equal(old.Since) {
 		return

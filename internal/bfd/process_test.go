@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Pipes connect a Process with the code of its child process.
+// This test runs the code of the child process in a goroutine, and connects it to a Process with pipes.
 func TestProcessAndChildExchangeSessionsAndReports(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(1)
@@ -100,7 +100,7 @@ func TestChangesBetweenTwoReports(t *testing.T) {
 	}
 }
 
-func TestEndOfChildIsAProblemAndNoChange(t *testing.T) {
+func TestChildExitSetsProblemWithoutCallingOnChange(t *testing.T) {
 	calls := 0
 	p := NewProcess(log.NewNopLogger(), nil, func(lb.BFDKey, lb.BFDState) { calls++ })
 	key := lb.BFDKey{VRF: "red"}

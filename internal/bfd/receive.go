@@ -41,9 +41,9 @@ func (s *speaker) handleControl(a *arrival) drop {
 	return accepted
 }
 
-// find returns the session of a packet. It looks up our discriminator, or the addresses if the peer does not know the discriminator yet (RFC
-// 5880 section 6.8.6, RFC 5881 section 3, RFC 5883 section 4). The addresses have to match in both cases. The RFCs do not require this, but
-// the check stops an attacker who has guessed the discriminator but sends from another address.
+// find returns the session of a packet. It searches by our discriminator, or by the addresses if the peer does not know the discriminator yet
+// (RFC 5880 section 6.8.6, RFC 5881 section 3, RFC 5883 section 4). The addresses have to match even if the discriminator matches. The RFCs do not
+// require this check, but it stops an attacker who has guessed the discriminator but sends from another address.
 func (s *speaker) find(discriminator uint32, a *arrival) (*session, drop) {
 	if discriminator != 0 {
 		session := s.byDiscriminator[discriminator]

@@ -28,7 +28,7 @@ type router struct {
 	kill func()
 }
 
-// frr starts FRR's zebra and bfdd, and adds the lines to the configuration section "bfd".
+// frr starts FRR's zebra and bfdd, and adds the given lines to the configuration section "bfd".
 func (w *world) frr(host int, lines string) *router {
 	w.t.Helper()
 	r := &router{w: w, host: host, dir: w.t.TempDir()}
@@ -294,7 +294,7 @@ func TestFRREcho(t *testing.T) {
 				t.Fatalf("the session went down: %v", changes)
 			}
 
-			// Without forwarding, control packets still arrive, but echo packets do not.
+			// Without forwarding, control packets still arrive, but our echo packets do not come back.
 			w.in(1, "sysctl -qw "+tt.forwarding+"=0")
 			broken := time.Now()
 			eventually(t, "the loss of echo packets is reported", func() bool {
@@ -310,7 +310,7 @@ func TestFRREcho(t *testing.T) {
 	}
 }
 
-// bird starts BIRD with the lines in its section "protocol bfd".
+// bird starts BIRD with the given lines in its section "protocol bfd".
 func (w *world) bird(host int, lines string) *router {
 	w.t.Helper()
 	r := &router{w: w, host: host, dir: w.t.TempDir()}

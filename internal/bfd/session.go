@@ -51,8 +51,8 @@ func (s *session) openTime() time.Time {
 	return earliest(s.openAt, s.opened.Add(renewAfter))
 }
 
-// openSockets replaces the sockets that have failed, and opens the missing sockets. Any error counts as a failure, because no single error
-// code shows that a link was recreated and needs a new socket. Which error the kernel returns depends on the IP family and the routes.
+// openSockets replaces the sockets that have failed, and opens the missing sockets. Any error counts as a failure: a recreated link
+// needs a new socket, and the error that the old socket returns depends on the IP family and the routes.
 func (s *session) openSockets(t transport, now time.Time) {
 	controlFailed, echoFailed := s.controlErr != nil, s.echoErr != nil
 	if controlFailed || s.fsm.state != stateUp {
@@ -69,7 +69,8 @@ func (s *session) openSockets(t transport, now time.Time) {
 	s.fsm.echo.returning = s.echo != nil
 	s.fsm.echo.available = s.echo != nil && s.config.Profile.EchoMode
 	s.reopenAfterError(now)
-	// Send a packet now to test the new socket. Without this test, the reported problem would disappear and return again and again.
+	// Send a packet now to test the new socket. Otherwise, a lasting send error would disappear from the reported state with each new socket,
+	// and return with the next packet.
 	if controlFailed && s.controlErr == nil && s.fsm.periodic() {
 		s.sendControl(false, now)
 	}
@@ -171,8 +172,8 @@ func (s *session) matches(a *arrival) bool {
 		(!s.config.Local.IsValid() || s.config.Local.WithZone("") == a.destination)
 }
 
-// checkTTL checks the TTL of a packet of a multihop session. If all packets of the peer fail the check, the session reports this as its
-// problem. If only some packets fail, the session reports nothing, because those packets may be forged.
+// checkTTL checks the TTL of a packet of a multihop session. If all packets of the peer fail the check, the session reports the low TTL as
+// its problem. If only some packets fail, the session reports nothing, because those packets may be forged.
 func (s *session) checkTTL(ttl int) bool {
 	if ttl >= s.config.Profile.MinimumTTL {
 		s.ttlProblem = ""

@@ -94,7 +94,7 @@ func receiverOptions(ipv6 bool) []option {
 			{unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, 1},
 			{unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO, 1},
 			{unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1},
-			{unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, reflectedTTL}, // this socket only sends the peer's echo packets back
+			{unix.IPPROTO_IPV6, unix.IPV6_UNICAST_HOPS, reflectedTTL}, // this socket sends nothing but the peer's own echo packets
 		}
 	}
 	return []option{
@@ -104,8 +104,8 @@ func receiverOptions(ipv6 bool) []option {
 	}
 }
 
-// openReceiver opens a listener's socket, which accepts packets from the given routers. It leaves the socket unbound, so that no packet arrives
-// before the filter is attached.
+// openReceiver opens a listener's socket, with a filter that accepts packets from the given routers. The caller binds the socket afterwards,
+// so that no packet arrives before the filter is attached.
 func openReceiver(key listenerKey, routers []netip.Addr) (int, error) {
 	fd, err := openUDP(key.ipv6)
 	if err != nil {

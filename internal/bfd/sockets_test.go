@@ -55,7 +55,7 @@ func TestSocketsOfADeletedLinkAreReplaced(t *testing.T) {
 	}
 }
 
-// After a VRF was deleted and created again, its old receiving socket gets no packets, but returns no error.
+// After a VRF was deleted and created again, its old receiving socket gets no packets. No error shows that the socket is broken.
 func TestSocketsThatReceiveNothingAreReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		left, right := startUpPair(t, newNetwork(1), profileOf(100*ms, 3), profileOf(100*ms, 3))

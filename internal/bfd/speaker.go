@@ -17,7 +17,7 @@ import (
 type speaker struct {
 	transport transport
 	random    *mathrand.Rand
-	// reports holds the latest report until it is read.
+	// The channel "reports" holds the latest report until it is read.
 	reports chan report
 
 	wanted atomic.Pointer[[]lb.BFDSession]
@@ -57,11 +57,11 @@ func (s *speaker) set(sessions []lb.BFDSession) {
 	s.transport.wake()
 }
 
-// shutdownTimeout limits the wait at shutdown for all peers to confirm AdminDown. Peers that are alive answer immediately.
+// shutdownTimeout is how long a speaker that shuts down waits for the peers to confirm AdminDown. Peers that are alive answer immediately.
 const shutdownTimeout = time.Second
 
 // run runs the sessions until ctx ends. Then it tells all peers that their sessions are AdminDown, so that
-// they do not report a broken path.
+// the peers do not report a broken path.
 func (s *speaker) run(ctx context.Context) {
 	defer close(s.reports)
 	defer context.AfterFunc(ctx, s.transport.wake)()
@@ -188,8 +188,8 @@ func (s *speaker) update(session *session) {
 // reportEvery is the interval between reports when nothing but counters has changed.
 const reportEvery = 2 * time.Second
 
-// report publishes the state of all sessions if it has changed. It replaces an older report that is still
-// unread: this goroutine must not wait for readers.
+// report publishes the state of all sessions if a session has changed, or if reportEvery has passed. The new report replaces an older
+// report that is still unread, because this goroutine must not wait for readers.
 func (s *speaker) report() {
 	if !s.changed && s.now.Sub(s.reported) < reportEvery {
 		return

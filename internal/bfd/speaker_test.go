@@ -141,8 +141,8 @@ func TestPassiveMode(t *testing.T) {
 	})
 }
 
-// echoMode has no effect in a multihop session. Whether a session is multihop depends on the networks of the node, which the webhook
-// does not know. So the speaker has to report the problem.
+// echoMode has no effect in a multihop session. The webhook cannot tell whether a session is multihop, because it does not know the
+// networks of the node. So the speaker has to report the problem.
 func TestIgnoredEchoModeIsReported(t *testing.T) {
 	for multiHop, want := range map[bool]string{true: "echoMode has no effect: the router may be several hops away", false: ""} {
 		synctest.Test(t, func(t *testing.T) {
@@ -163,7 +163,7 @@ func TestMinimumTTLOfMultihopSessions(t *testing.T) {
 		254: {Status: lb.BFDUp},
 		255: {Status: lb.BFDDown, Problem: "packets arrive with TTL 3, below minimumTtl 255"},
 	} {
-		synctest.Test(t, func(t *testing.T) { // packets arrive with a TTL of 254
+		synctest.Test(t, func(t *testing.T) { // the simulated network delivers multihop packets with a TTL of 254
 			n := newNetwork(1)
 			left, right := n.start(t, "192.0.2.1", 1), n.start(t, "192.0.2.2", 2)
 			profile := profileOf(100*ms, 3)
@@ -312,7 +312,7 @@ func TestStopIsAdminDownForAllPeers(t *testing.T) {
 // A speaker that was suspended must not conclude that the peer is dead.
 func TestSuspendedSpeakerKeepsSessionUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		// The right speaker tolerates 200 missing packets, so only the left speaker can time out.
+		// The left speaker advertises a multiplier of 200, so the right speaker tolerates 200 missing packets. Only the left speaker can time out.
 		left, right := startUpPair(t, newNetwork(1), profileOf(50*ms, 200), profileOf(50*ms, 3))
 		for range 20 {
 			left.node.network.mu.Lock()

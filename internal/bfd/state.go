@@ -81,8 +81,8 @@ const (
 	diagAdministratively
 	diagReverseConcatenatedDown
 
-	// diagKeep is never sent. A transition with diagKeep keeps the previous diagnostic, so the peer can still read why the session went
-	// down while it is coming up again.
+	// diagKeep is never sent. A transition with diagKeep keeps the previous diagnostic, so while the session is coming up again,
+	// the peer can still read why the session went down.
 	diagKeep diagnostic = 0xff
 )
 

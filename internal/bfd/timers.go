@@ -2,7 +2,7 @@ package bfd
 
 import "time"
 
-// slowInterval is the shortest Desired Min TX Interval of a session that is not up. It limits
+// slowInterval is the shortest Desired Min TX Interval of a session that is not up. This minimum limits
 // the cost of sessions that never come up (RFC 5880 section 6.8.3).
 const slowInterval = time.Second
 
@@ -41,7 +41,7 @@ func nextTransmission(due, sent time.Time, interval time.Duration, multiplier in
 	return next
 }
 
-// negotiated is one of our intervals. Some changes take effect only when the peer has confirmed
+// negotiated is our transmit or receive interval. Some changes take effect only when the peer has confirmed
 // them in a Poll Sequence (RFC 5880 section 6.8.3).
 type negotiated struct {
 	// Our packets carry the advertised interval. Our timers use the current interval.
@@ -71,7 +71,7 @@ func (p *poll) start() {
 	p.active = true
 }
 
-// receivedFinal reports whether the Final bit confirms our current intervals.
+// receivedFinal reports whether the Final bit confirms our advertised intervals.
 func (p *poll) receivedFinal() bool {
 	confirmed := p.active && !p.repeat
 	p.active, p.repeat = p.repeat, false

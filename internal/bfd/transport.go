@@ -12,10 +12,10 @@ import (
 type transport interface {
 	// openControl opens a socket for the control packets of a session. It also starts to receive the session's single-hop or multihop packets.
 	openControl(lb.BFDSession) (controlSocket, error)
-	// openEcho opens the sockets for the echo packets of a single-hop session: for the peer's packets and, with echoMode, for our own.
+	// openEcho opens the socket for the peer's echo packets in a single-hop session. With echoMode, it also opens the socket for our own.
 	openEcho(lb.BFDSession, controlSocket) (echoSocket, error)
-	// receive calls handle for all packets that have arrived. It does not wait for more. An arrival is
-	// valid only during the call.
+	// receive calls the function "handle" for each packet that has arrived. It does not wait for more. An arrival is
+	// valid only until that function returns.
 	receive(handle func(*arrival))
 	// filtered returns how many packets the kernel has dropped.
 	filtered() uint64

@@ -69,7 +69,7 @@ func (w *world) connect(i int) {
 	}
 }
 
-// addRoutes adds routes to the links that a host is not on.
+// addRoutes gives a host a route to each network that it is not directly connected to.
 func (w *world) addRoutes(host int) {
 	for link := range len(w.hosts) - 1 {
 		via := host

@@ -16,7 +16,7 @@ type interfaceAddresses struct {
 	index    int
 	running  bool // the interface is up and has carrier
 	prefixes []netip.Prefix
-	// unstable addresses do not work yet, or may be removed soon. They must not be next hops.
+	// unstable lists the addresses that do not work yet, or may be removed soon. They must not be next hops.
 	unstable []netip.Addr
 }
 
@@ -34,7 +34,7 @@ func (i interfaceAddresses) equal(other interfaceAddresses) bool {
 }
 
 // kernelAddresses lists interfaces and addresses with two requests to the kernel; package net needs a request per interface. If an
-// interface changes during a request, the kernel's list may be incomplete. The lists are then read again.
+// interface changes during a request, the kernel's list may be incomplete. kernelAddresses then repeats both requests.
 func kernelAddresses() (interfaces []interfaceAddresses, err error) {
 	for range 5 {
 		links, linkErr := netlink.LinkList()

@@ -18,7 +18,7 @@ import (
 type adjRIBOut struct {
 	encoder encoder
 	routes  []lb.Route // sorted by prefix
-	// outdated lists the address families whose next hop has changed. The next call to set advertises their routes again.
+	// outdated lists the address families whose next hop has changed. The next call to adjRIBOut.set advertises their routes again.
 	outdated []bgp.Family
 }
 
@@ -77,7 +77,7 @@ func diff(before, after []lb.Route) (withdrawn []netip.Prefix, changed []lb.Rout
 }
 
 // replaceNextHops replaces each next hop that is not a stable address of this node anymore, and reports whether it replaced any. The
-// next call to set then advertises the routes again, or withdraws them if there is no other next hop.
+// next call to adjRIBOut.set then advertises the routes again, or withdraws them if there is no other next hop.
 func (a *adjRIBOut) replaceNextHops(current nextHops, isStable func(netip.Addr) bool) (replaced bool) {
 	for _, f := range a.encoder.negotiated.families {
 		hop := a.encoder.nextHops.of(f)
@@ -97,8 +97,8 @@ func (a *adjRIBOut) refresh(families map[bgp.Family]bool) updates {
 	return a.encoder.updates(nil, slices.DeleteFunc(slices.Clone(a.routes), func(r lb.Route) bool { return !families[family(r.Prefix)] }))
 }
 
-// endOfRIB marks the end of the initial routes. A router that kept routes during a restart then removes the routes that were not
-// advertised again (RFC 4724, section 2).
+// endOfRIB marks the end of the initial routes. If the router kept our routes while this speaker restarted, it then removes the routes
+// that were not advertised again (RFC 4724, section 2).
 func (a *adjRIBOut) endOfRIB() updates {
 	return func(yield func([]byte, error) bool) {
 		if !a.encoder.negotiated.endOfRIB {
@@ -115,7 +115,7 @@ func (a *adjRIBOut) endOfRIB() updates {
 // refreshRequests collects the router's requests to send routes again. It limits their rate, because a small request can
 // cause a lot of traffic.
 type refreshRequests struct {
-	ready wake.Signal // signals that the method take has requests to return
+	ready wake.Signal // signals that refreshRequests.take has requests to return
 
 	mu       sync.Mutex
 	families map[bgp.Family]bool

@@ -122,7 +122,7 @@ func TestRoutesWithEqualAttributesShareMessages(t *testing.T) {
 	}
 }
 
-// Routers prefer the link-local next hop, so they must learn its new address.
+// Routers prefer the link-local next hop, so the speaker must advertise the routes again when its link-local address is replaced.
 func TestRoutesAreAdvertisedAgainWithANewLinkLocalNextHop(t *testing.T) {
 	rib := dualStackRIB()
 	current := rib.encoder.nextHops

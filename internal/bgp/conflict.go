@@ -23,7 +23,7 @@ const conflictInterval = 500 * time.Millisecond
 func (c *connector) suspectsConflict() bool {
 	reason := c.session.status.snapshot().DownReason
 	ended := reason == lb.ConnectionLost || reason == lb.NotificationReceived
-	return !c.dialed || ended && c.cut == nil // our own old connection would look like a conflict
+	return !c.dialed || ended && c.cut == nil // c.cut is our own old connection, which would look like a conflict
 }
 
 // awaitEndOfConflict keeps the session idle while another program on this node has a session with the router, for example an frr-k8s
@@ -86,8 +86,8 @@ func findConflict(p lb.Peer, router netip.AddrPort) (netip.Addr, error) {
 }
 
 // isSession reports whether a socket of another program is an established BGP connection between the local address and the
-// router. A connection that the router has opened does not count. It may come from a second BGP daemon on the router, which uses another
-// port and does not conflict with our session.
+// router. A connection that the router has opened does not count. It may come from a second BGP daemon on the router. That daemon uses
+// another port and does not conflict with our session.
 func isSession(s *netlink.Socket, local netip.Addr, router netip.AddrPort) bool {
 	return s.State == netlink.TCP_ESTABLISHED && s.ID.Source.Equal(local.AsSlice()) &&
 		s.ID.Destination.Equal(router.Addr().AsSlice()) && s.ID.DestinationPort == router.Port()

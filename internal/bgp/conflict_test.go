@@ -109,7 +109,7 @@ func TestFindConflict(t *testing.T) {
 	}
 }
 
-// The router is not known when the session starts. The check must follow as soon as the router has advertised itself.
+// The router's address is not known when the session starts. The speaker must check for a conflict as soon as the router has advertised itself.
 func TestUnnumberedSessionWaitsForAConflictingSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &pipeRouter{open: routerOpenWith(func(o *openParams) { o.families = bothFamilies })}
@@ -132,8 +132,9 @@ func TestUnnumberedSessionWaitsForAConflictingSession(t *testing.T) {
 	})
 }
 
-// The router may have stopped BFD. Without bfdStrict, the session then continues without BFD, but it must still wait for the other program.
-func TestAConflictOutlastsAFailureOfBFD(t *testing.T) {
+// BFD may stay down because the router has stopped using it. Without bfdStrict, the session then continues without BFD. In both modes, the
+// session must still wait until the conflicting session has ended.
+func TestSessionKeepsWaitingForAConflictingSessionAfterBFDFails(t *testing.T) {
 	for name, strict := range map[string]bool{"without bfdStrict": false, "with bfdStrict": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -163,7 +164,8 @@ func TestAConflictOutlastsAFailureOfBFD(t *testing.T) {
 	}
 }
 
-// wantSessionOnlyAfterTheConflict checks that the speaker has sent nothing. It then sets removed, and checks that the session is established.
+// wantSessionOnlyAfterTheConflict checks that the speaker has sent nothing. It then ends the conflict by setting the flag "removed",
+// and checks that the session is established.
 func wantSessionOnlyAfterTheConflict(t *testing.T, s *Speaker, removed *atomic.Bool) {
 	t.Helper()
 	if st := s.States()[0]; st.DownReason != lb.ConflictingSession || st.Messages.TotalSent != 0 {

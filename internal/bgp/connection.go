@@ -31,7 +31,7 @@ type connection struct {
 	adjRIBOut  adjRIBOut
 	refresh    refreshRequests
 	refused    [][]byte // capabilities that the router refused
-	// loggedTooMany is true once a route with too many communities has been logged.
+	// loggedTooMany is true if this connection has already logged a route with too many communities.
 	loggedTooMany bool
 }
 
@@ -171,7 +171,7 @@ func (c *connection) notificationReceived(body []byte) *sessionError {
 	return &sessionError{reason: reason, text: "the router closed the session: " + n.String(), vague: n.isVague()}
 }
 
-// established sends and receives messages until either direction fails.
+// established runs the Established state: it sends and receives messages until either direction fails.
 func (c *connection) established(ctx context.Context, end context.CancelCauseFunc) *sessionError {
 	c.session.status.enter(lb.Established)
 	c.session.refuseIncoming() // the router has chosen this connection

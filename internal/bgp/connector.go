@@ -14,7 +14,7 @@ import (
 )
 
 // connector connects a session, and connects it again after a failure. It implements the states Idle, Connect and Active of RFC 4271,
-// section 8. The type connection implements the other states. Only one goroutine uses a connector.
+// section 8. The type "connection" implements the other states. Only one goroutine uses a connector.
 type connector struct {
 	session *session
 	cut     net.Conn // the last connection, kept open while its link is down; otherwise nil
@@ -39,7 +39,7 @@ func (c *connector) run() {
 		c.pause(retryInterval(0, p.ConnectTime, rand.Float64()), s.retryNow) // the router connects first
 	}
 	for failures := 0; s.ctx.Err() == nil; failures++ {
-		suspected := c.suspectsConflict() // before awaitPath, which may change the reason why the session is down
+		suspected := c.suspectsConflict() // check this first: awaitPath may change the reason why the session is down
 		c.awaitPath()
 		if suspected && c.awaitEndOfConflict() {
 			failures = 0
@@ -62,8 +62,8 @@ func (c *connector) run() {
 	}
 }
 
-// recordFailure records why a session ended or an attempt failed. It ignores a failed attempt if the next attempt begins immediately. That
-// happens when the link or the router has changed, or when the router has opened a connection.
+// recordFailure records why a session ended or an attempt failed. It ignores a failed attempt if the next attempt begins immediately. The next
+// attempt begins immediately when the link or the router has changed, or when the router has opened a connection.
 func (c *connector) recordFailure(err *sessionError) {
 	changed := err == errLinkChanged || err == errRouterReplaced || len(c.session.incoming) > 0
 	if !changed || c.session.status.snapshot().Status == lb.Established {
@@ -109,8 +109,8 @@ func (c *connector) awaitPath() {
 	}
 }
 
-// changeRouter switches an unnumbered session to the next discovered router, if there is one. It is called while the session is down. It
-// resets the path state, because BFD has not checked the path to the new router yet.
+// changeRouter switches an unnumbered session to the next discovered router, if there is one. Call changeRouter while the session is down.
+// A switch resets the path state, because BFD has not checked the path to the new router yet.
 func (c *connector) changeRouter() {
 	s := c.session
 	if s.routers == nil {
@@ -157,8 +157,8 @@ func (c *connector) connect() *sessionError {
 	return dialError(dialErr, p, interfacesErr != nil || len(links) > 0)
 }
 
-// beginAttempt records and returns the links to the router. When they change, the session calls disconnect. After an error, the session detects a
-// link failure only by a timeout.
+// beginAttempt records and returns the links to the router. When these links change, the session calls the function "disconnect".
+// If beginAttempt returns an error, the links are unknown, and only a timeout reveals a link failure.
 func (c *connector) beginAttempt(p lb.Peer, disconnect context.CancelCauseFunc) ([]interfaceAddresses, error) {
 	s := c.session
 	interfaces, err := s.speaker.kernel.interfaces()
@@ -229,8 +229,8 @@ func (c *connector) open(ctx context.Context, p lb.Peer, router netip.AddrPort) 
 }
 
 // runConnection uses a connection until it ends, and closes it. If the link is down or deleted, the connection stays open until a link is
-// back. A FIN sent during the outage would be lost, and its retransmission may take a minute. Until then, the router would refuse new
-// connections.
+// back. A FIN sent during the outage would be lost, and its retransmission may take a minute. The router would refuse new
+// connections until the FIN arrives.
 func (c *connector) runConnection(ctx context.Context, p lb.Peer, conn net.Conn) *sessionError {
 	s, connection := c.session, newConnection(c.session, p, conn, c.openParams(p))
 	s.mu.Lock()

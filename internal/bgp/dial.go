@@ -68,7 +68,7 @@ func device(p lb.Peer) string {
 const internetworkControl = 0xc0
 
 // setHopOptions sets the traffic class, the TTL of sent packets, and the minimum TTL of received packets (0 accepts all). Over IPv6, it
-// also avoids temporary source addresses (RFC 8981): they expire after some hours, and the source address is also the next hop.
+// also avoids temporary source addresses (RFC 8981). The source address is also the next hop, so it must not expire after a few hours.
 func setHopOptions(fd int, ipv4 bool, ttl, minTTL int) error {
 	options := []socketOption{
 		{"traffic class", unix.IPPROTO_IP, unix.IP_TOS, internetworkControl},

@@ -19,15 +19,15 @@
 // GoBGP's package github.com/osrg/gobgp/v4/pkg/packet/bgp encodes and decodes the messages. GoBGP's server could also run the
 // sessions, but this package runs them itself, for these reasons:
 //
-//   - Diagnosis: the server logs why a connection fails, but does not report it. It drops a NOTIFICATION that arrives before
-//     the session is established, so a BGPPeer could not show that the router expects another ASN.
+//   - Diagnosis: the server logs why a connection fails, but does not report the reason to its caller. The server also drops a NOTIFICATION
+//     that arrives before the session is established, so a BGPPeer could not show that the router expects another ASN.
 //   - Blast radius: a panic in one of the server's goroutines ends the process and all its sessions. In this package, a panic ends
 //     only one session.
 //   - Cost of received routes: the server keeps each route that a router sends, even if a policy rejects it. The only protection is a
 //     prefix limit, which ends the session. This package does not even decode an UPDATE.
 //   - Identity: a server has one router ID for all peers, but each BGPPeer can have its own. (A server does allow a local ASN for each peer.)
 //
-// These figures were measured with GoBGP v4.8.0 in November 2026, on two cores with other load (the benchmarks are in e2e/gobgp):
+// These figures were measured with GoBGP v4.8.0 in November 2026, on two cores that also ran other programs (the benchmarks are in e2e/gobgp):
 //
 //	                                   this package   one server   one server for each session
 //	memory of an idle session          53 KiB         440 KiB      10 MiB

@@ -20,7 +20,7 @@ type sessionError struct {
 	reason lb.Reason
 	text   string
 	notify *notification // the NOTIFICATION to send to the router, or nil
-	// withdraws is true if the router must remove the routes, even if graceful restart keeps them after other NOTIFICATIONs.
+	// withdraws is true if the router must remove the routes, even if it normally keeps them after a NOTIFICATION (RFC 8538).
 	withdraws bool
 	// linkDown is true if no packet can reach the router, because the link to the router is down or has lost the local address.
 	linkDown bool
@@ -81,7 +81,7 @@ func errProtocol(code, subcode uint8, data []byte, format string, a ...any) *ses
 }
 
 // errASNRefused returns the error for a router that refuses this node's ASN. The router does not say which ASN it expects. The parameter
-// router is the router's own ASN, or 0 if it is not known.
+// "router" is the router's own ASN, or 0 if it is not known.
 func errASNRefused(own, router uint32, n *notification) *sessionError {
 	text := fmt.Sprintf("the router does not accept this node's ASN %d", own)
 	if router != 0 {

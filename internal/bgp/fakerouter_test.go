@@ -16,7 +16,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// startFakeRouter accepts connections on a loopback address, and calls serve for each of them.
+// startFakeRouter accepts connections on a loopback address, and calls the function "serve" for each connection.
 func startFakeRouter(t testing.TB, address string, serve func(net.Conn)) netip.AddrPort {
 	t.Helper()
 	l, err := net.Listen("tcp", net.JoinHostPort(address, "0"))

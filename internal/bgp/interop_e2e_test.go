@@ -64,7 +64,7 @@ func TestFRROverIPv6(t *testing.T) {
 	f.await("show bgp ipv6 unicast 2001:db8:100::2/128", "64500 64500 64500\n", "2001:db8::1 from 2001:db8::1 (192.0.2.1)", "Large Community: 64500:2:3")
 }
 
-func TestFRRWithBothFamiliesOverEachFamily(t *testing.T) {
+func TestFRRReceivesDualStackRoutesOverIPv4AndIPv6(t *testing.T) {
 	for node, router := range map[string]string{"192.0.2.1": "192.0.2.2", "2001:db8::1": "2001:db8::2"} {
 		f := startFRR(t, fmt.Sprintf(` neighbor %[1]s remote-as 64500
  address-family ipv4 unicast
@@ -117,7 +117,7 @@ func TestFRRWithTTLSecurity(t *testing.T) {
 	}
 }
 
-func TestTTLSecurityWithBIRDThatHasNone(t *testing.T) {
+func TestTTLSecurityFailsIfBIRDDoesNotUseIt(t *testing.T) {
 	startBIRD(t, `
 protocol bgp node { local 192.0.2.2 as 64512; neighbor 192.0.2.1 as 64500; ipv4 { import all; export none; }; }
 `)
@@ -192,7 +192,7 @@ func TestSessionWithFRRFollowsItsLink(t *testing.T) {
 			if link.name == "down" && st.LastError != "the link is down: lan0" {
 				t.Errorf("the last error is %q", st.LastError)
 			}
-			time.Sleep(time.Second) // a packet that is lost during this outage would be retransmitted only after a backoff
+			time.Sleep(time.Second) // long enough that TCP would back off before it retransmits a lost packet
 			changed = time.Now()
 			link.up()
 			st = awaitState(t, s, "tor", established(0))
@@ -203,8 +203,8 @@ func TestSessionWithFRRFollowsItsLink(t *testing.T) {
 	}
 }
 
-// DHCPv6 assigns addresses with the prefix length 128. Only the route then shows that the router is on the link.
-func TestSessionFromAnAddressWithoutNetworkFollowsItsLink(t *testing.T) {
+// DHCPv6 assigns addresses with the prefix length 128. Such an address has no network, so only the route shows that the router is on the link.
+func TestSessionWithHostPrefixAddressFollowsItsLink(t *testing.T) {
 	for node, router := range map[string]string{"192.0.2.1/32": "192.0.2.2", "2001:db8::1/128": "2001:db8::2"} {
 		address, _, _ := strings.Cut(node, "/")
 		f := startFRR(t, fmt.Sprintf(" neighbor %[1]s remote-as 64500\n address-family ipv6 unicast\n neighbor %[1]s activate\n", address))
@@ -253,7 +253,7 @@ func TestFRRReceivesShutdown(t *testing.T) {
 	f := startFRR(t, " neighbor 192.0.2.1 remote-as 64500\n")
 	s, stop := start(t, lb.Session{Peer: routerPeer("192.0.2.2"), Routes: []lb.Route{plain4}})
 	awaitState(t, s, "tor", established(1))
-	// Wait for the route first: FRR may miss the NOTIFICATION if the session ends right after it was established.
+	// Wait for the route first: FRR may miss the NOTIFICATION if the session ends right after the handshake.
 	f.await("show bgp ipv4 unicast", "198.51.100.1/32")
 	stop()
 	f.await("show bgp neighbors 192.0.2.1", "Cease/Administrative Shutdown")

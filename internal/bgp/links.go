@@ -83,7 +83,7 @@ func (s *Speaker) checkLinks() error {
 	for _, session := range s.allSessions() {
 		session.checkLinks(interfaces)
 	}
-	s.callersChanged.Notify() // a VRF may have been created again
+	s.callersChanged.Notify() // a VRF may have been recreated, and then needs a new listener
 	return nil
 }
 
@@ -126,7 +126,7 @@ func (s *Speaker) checkPaths(before map[*session]path) map[*session]path {
 	return now
 }
 
-// pathChanged handles a new path to the router. A session that is down connects immediately. An established session sends a KEEPALIVE to
+// pathChanged handles a new path to the router. If the session is down, it connects immediately. An established session sends a KEEPALIVE to
 // check that it still reaches the same router.
 func (s *session) pathChanged(now path) {
 	if s.status.snapshot().Status == lb.Established {
@@ -180,7 +180,7 @@ func downLink(links []interfaceAddresses) string {
 	return links[0].name
 }
 
-// lost returns an error if the links of the connection are down. It returns nil if the session may use several hops: it may find another path.
+// lost returns an error if the links of the connection are down. A numbered session with ebgpMultiHop is never lost: it may take another path.
 func (a attempt) lost(p lb.Peer, interfaces []interfaceAddresses) *sessionError {
 	stillRuns := func(before interfaceAddresses) bool {
 		return slices.ContainsFunc(interfaces, func(now interfaceAddresses) bool { return now.index == before.index && now.running })
@@ -234,7 +234,7 @@ var errLinkChanged = &sessionError{reason: lb.Connecting, text: "a link to the r
 // errRouterReplaced ends an attempt to connect to the old router of an unnumbered session.
 var errRouterReplaced = &sessionError{reason: lb.Connecting, text: "another router has advertised itself"}
 
-// checkLinks ends the connection if its link is down, as routers do ("fast external failover"). A session that is down
+// checkLinks ends the connection if its link is down, as routers do ("fast external failover"). If the session is down, it
 // connects immediately when a link to the router comes back or gets a different address.
 func (s *session) checkLinks(interfaces []interfaceAddresses) {
 	s.mu.Lock()

@@ -19,7 +19,8 @@ import (
 // bgpPort is the TCP port on which BGP speakers listen (RFC 4271, section 8.2.1).
 const bgpPort = 179
 
-// listenerKey identifies a listener. Each address family and VRF has its own listener. A recreated VRF has a new interface index.
+// listenerKey identifies a listener. Each address family and VRF has its own listener. The key includes the VRF's interface index, so
+// that a recreated VRF gets a new listener.
 type listenerKey struct {
 	ipv6  bool
 	vrf   string
@@ -187,8 +188,8 @@ func lowestTTL(callers []caller) int {
 	return lowest
 }
 
-// acceptPause is the pause after each connection that is passed to a session, because a faulty router may connect again and again. It is also
-// the pause after an error, such as too many open files.
+// acceptPause is the pause after a listener has passed a connection to a session, because a faulty router may connect again and again. The
+// listener also pauses after an error, such as too many open files.
 const acceptPause = 10 * time.Millisecond
 
 // accept passes each connection to the session of its router, until the listener is closed.
@@ -204,7 +205,7 @@ func (l *listeners) accept(from net.Listener, vrf string) {
 	}
 }
 
-// pass passes a connection to the session of its router. If no session takes the connection, pass resets it and returns false.
+// pass gives a connection to the session of its router. If no session takes the connection, this method resets it and returns false.
 func (l *listeners) pass(conn *net.TCPConn, vrf string) bool {
 	session := sessionFor(l.speaker.allSessions(), address(conn.RemoteAddr()), address(conn.LocalAddr()), vrf)
 	if session == nil || setAcceptedOptions(conn, session.peer()) != nil {

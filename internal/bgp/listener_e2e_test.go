@@ -107,7 +107,7 @@ func TestPortThatAnotherProgramUses(t *testing.T) {
 }
 
 func TestListenerWithoutPermission(t *testing.T) {
-	runtime.LockOSThread() // the thread ends with the test, because it has lost its capabilities
+	runtime.LockOSThread() // never unlocked: the thread loses its capabilities, so it must end with the test
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	var none [2]unix.CapUserData
 	if err := unix.Capset(&header, &none[0]); err != nil {

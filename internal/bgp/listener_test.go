@@ -143,8 +143,8 @@ func TestNewConnectionDuringAnEstablishedSession(t *testing.T) {
 	}
 }
 
-// Some routers do not sign the resets of old connections, so the node's kernel ignores these resets. In this test, the router reads nothing, so
-// its kernel acknowledges only what fits into the small buffer.
+// Some routers do not sign the resets of old connections, so the node's kernel ignores these resets. The old connection then seems silent.
+// To simulate this silence, the router has a small receive buffer and stops reading, so its kernel stops acknowledging data.
 func TestRouterReconnectsAndDoesNotAnswerOnTheOldConnection(t *testing.T) {
 	small := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
 		return c.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF, 1) })

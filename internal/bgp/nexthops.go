@@ -22,8 +22,8 @@ func (n *nextHops) of(f bgp.Family) *netip.Addr {
 }
 
 // findNextHops returns the next hops for a connection with this local address. Routes of the connection's own family use the local
-// address. Routes of the other family use an address of the same interface. If the router supports RFC 8950, IPv4 routes use the IPv6
-// address when the session is unnumbered or the interface has no IPv4 address.
+// address. Routes of the other family use an address of the same interface. If the session is unnumbered or the interface has no IPv4
+// address, IPv4 routes use the local IPv6 address, provided that the router supports RFC 8950.
 func findNextHops(interfaces []interfaceAddresses, p lb.Peer, local netip.Addr, extendedNextHop bool) nextHops {
 	if local.Is4() {
 		return nextHops{ipv4: local, ipv6: addressBeside(interfaces, local, isGlobalIPv6)}

@@ -21,8 +21,8 @@ type openParams struct {
 	families []bgp.Family
 	// extendedNextHop offers IPv4 routes with an IPv6 next hop (RFC 8950).
 	extendedNextHop bool
-	// gracefulRestart asks the router to keep the routes during a restart. restarting is true until the first session after a restart is
-	// established (RFC 4724).
+	// gracefulRestart asks the router to keep the routes during a restart. The field "restarting" is true from the start of the
+	// speaker until the session is first established (RFC 4724).
 	gracefulRestart, restarting bool
 	restartTime                 time.Duration // how long the router keeps the routes
 	restartNotification         bool          // the N bit of RFC 8538
@@ -83,7 +83,8 @@ func (o openParams) bytes() ([]byte, error) {
 	return m.Serialize()
 }
 
-// restartCapability returns the graceful restart capability. Its Forwarding State bit is set: the kernel forwards while the speaker restarts.
+// restartCapability returns the graceful restart capability. Its Forwarding State bit is set, because the kernel keeps forwarding packets
+// while the speaker restarts.
 func (o openParams) restartCapability() bgp.ParameterCapabilityInterface {
 	tuples := []*bgp.CapGracefulRestartTuple{}
 	for _, f := range o.families {
@@ -92,7 +93,8 @@ func (o openParams) restartCapability() bgp.ParameterCapabilityInterface {
 	return bgp.NewCapGracefulRestart(o.restarting, o.restartNotification, uint16(o.restartTime/time.Second), tuples)
 }
 
-// omit removes an encoded capability (RFC 5492, section 4). It returns false if the capability is not in the OPEN, or is mandatory.
+// omit removes a capability from the OPEN. The argument is the encoded capability (RFC 5492, section 4).
+// The result is false if the capability is not in the OPEN, or is mandatory.
 func (o *openParams) omit(capability []byte) bool {
 	before := *o
 	switch bgp.BGPCapabilityCode(capability[0]) {

@@ -60,7 +60,7 @@ func (d *routerDiscovery) updates() <-chan struct{} {
 	return d.updated
 }
 
-// await waits for the router's address and returns it. While no router is known, it calls the function report with the reason.
+// await waits for the router's address and returns it. While no router is known, it calls the function "report" with the reason.
 func (d *routerDiscovery) await(ctx context.Context, report func(why string)) (netip.Addr, *sessionError) {
 	for {
 		router, problem := d.current()
@@ -118,8 +118,8 @@ func (d *routerDiscovery) acknowledge() {
 	}
 }
 
-// next forgets the router in use if another router is known, and returns the router to use now. Call this method while the session is down.
-// A forgotten router is added again with its next advertisement.
+// next returns the router for the next attempt. If another router is known, this method first forgets the current router. Call this method
+// while the session is down. A forgotten router is added again with its next advertisement.
 func (d *routerDiscovery) next() netip.Addr {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -142,7 +142,7 @@ func (d *routerDiscovery) setProblem(problem string) {
 	}
 }
 
-// run discovers routers until ctx ends. After an error, it opens the link again.
+// run discovers routers until ctx ends. After an error, it opens a new NDP socket.
 func (d *routerDiscovery) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := d.open(ctx); err != nil && ctx.Err() == nil {
@@ -172,8 +172,8 @@ func (d *routerDiscovery) open(ctx context.Context) error {
 	return d.exchange(ctx, conn, link, own)
 }
 
-// withIndexAsName returns a copy of the interface with its index as its name. This bypasses the interface cache of package net, which keeps
-// the old index for up to a minute after an interface is recreated with the same name.
+// withIndexAsName returns a copy of the interface with its index as its name. A numeric name bypasses the interface cache of package net.
+// That cache keeps the old index for up to a minute after an interface is recreated with the same name.
 func withIndexAsName(link *net.Interface) *net.Interface {
 	renamed := *link
 	renamed.Name = strconv.Itoa(link.Index)
@@ -208,8 +208,8 @@ func (d *routerDiscovery) readNeighborTable(link *net.Interface) {
 	}
 }
 
-// exchange sends advertisements, both at intervals and in answer to solicitations. It also solicits routers while the session is down, and
-// receives their advertisements.
+// exchange sends advertisements, both at intervals and in answer to solicitations. It also receives the advertisements of routers, and
+// sends solicitations while the session is down.
 func (d *routerDiscovery) exchange(ctx context.Context, conn *ndp.Conn, link *net.Interface, own netip.Addr) error {
 	var advertised, solicited time.Time
 	for next := time.Now(); ; {
@@ -229,7 +229,7 @@ func (d *routerDiscovery) exchange(ctx context.Context, conn *ndp.Conn, link *ne
 		if err := conn.SetReadDeadline(earlier(next, now.Add(solicitInterval))); err != nil {
 			return err
 		}
-		if ctx.Err() != nil { // SetReadDeadline may have overwritten the expired deadline that d.open sets when ctx ends
+		if ctx.Err() != nil { // when ctx ends, d.open sets a past deadline; the call above may have overwritten that deadline
 			return context.Cause(ctx)
 		}
 		unaware, err := d.receive(conn, own)

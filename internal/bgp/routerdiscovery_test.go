@@ -39,7 +39,7 @@ func TestRouterMessage(t *testing.T) {
 	}
 }
 
-func TestRouterIsReplacedOnlyByOneThatAdvertisedItselfSince(t *testing.T) {
+func TestOnlyALaterDiscoveredRouterReplacesTheCurrentRouter(t *testing.T) {
 	first, second, third := netip.MustParseAddr("fe80::1%lan0"), netip.MustParseAddr("fe80::2%lan0"), netip.MustParseAddr("fe80::3%lan0")
 	d := newRouterDiscovery("lan0", func() bool { return true })
 	for _, step := range []struct {

@@ -124,7 +124,7 @@ type frr struct {
 	zebra, bgpd *daemon
 }
 
-// startFRR starts FRR with the lines in its section "router bgp 64512".
+// startFRR starts FRR, and adds the given lines to the section "router bgp 64512" of its configuration.
 func startFRR(t testing.TB, lines string) *frr { return startFRROnPort(t, "179", lines) }
 
 // startFRROnPort starts FRR with the given BGP port. With port 0, FRR does not listen, and only opens connections.

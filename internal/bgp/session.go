@@ -22,7 +22,7 @@ type session struct {
 	stop  context.CancelCauseFunc
 	ended chan struct{} // closed after the last connection has ended
 
-	updated  wake.Signal      // the field desired has changed
+	updated  wake.Signal      // the field "desired" has changed
 	retryNow wake.Signal      // connect without a pause
 	probe    wake.Signal      // check whether the router still has the established connection
 	incoming chan net.Conn    // the last connection that the router has opened, until the session uses or refuses it
@@ -108,7 +108,7 @@ func (s *session) setPathUp() {
 
 // offer gives the session a connection that the router has opened. The session uses only one connection at a time, and switches to
 // conn only when the current connection fails. So this node never has to resolve a collision (RFC 4271, section 6.8). If the router
-// prefers conn, it closes the other connection.
+// prefers conn, the router itself closes the current connection.
 func (s *session) offer(conn net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -125,7 +125,7 @@ func (s *session) offer(conn net.Conn) {
 	}
 }
 
-// endIncoming closes a waiting connection from the router. It is called after the session has ended. The lock makes sure that offer does
+// endIncoming closes a waiting connection from the router. It is called after the session has ended. The lock makes sure that s.offer does
 // not add another connection.
 func (s *session) endIncoming() {
 	s.mu.Lock()

@@ -76,7 +76,7 @@ func (c *pipeConn) Close() error {
 	return c.Conn.Close()
 }
 
-// newPipeSpeaker returns a peer with a hold time of 0, and a speaker that uses the dial function.
+// newPipeSpeaker returns a speaker that uses the given dial function, and a peer with a hold time of 0.
 func newPipeSpeaker(t *testing.T, dial func(context.Context, lb.Peer, netip.AddrPort) (net.Conn, error)) (*Speaker, lb.Peer) {
 	s := newSpeaker(t)
 	s.kernel.dial = dial
@@ -197,12 +197,12 @@ func TestStrictSessionWaitsForBFD(t *testing.T) {
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if st := s.States()[0]; st.DownReason != lb.BFDSessionDown || len(r.connectedAt()) != 0 {
-			t.Errorf("without BFD, %d connections, and the state is %+v", len(r.connectedAt()), st)
+			t.Errorf("before BFD is up, %d connections, and the state is %+v", len(r.connectedAt()), st)
 		}
 		s.PathUp("tor")
 		synctest.Wait()
 		if st := s.States()[0]; st.Status != lb.Established {
-			t.Errorf("with BFD, the state is %+v", st)
+			t.Errorf("after BFD is up, the state is %+v", st)
 		}
 	})
 }
@@ -223,7 +223,7 @@ func TestBFDStrictOfAnExistingPeer(t *testing.T) {
 			time.Sleep(time.Minute)
 			synctest.Wait()
 			if st := s.States()[0]; st.Status != step.want {
-				t.Errorf("without BFD, and with bfdStrict %t, the state is %+v, want %s", step.strict, st, step.want)
+				t.Errorf("before BFD is up, with bfdStrict %t, the state is %+v, want %s", step.strict, st, step.want)
 			}
 		}
 	})
@@ -293,7 +293,7 @@ func TestStrictUnnumberedSessionWithTwoAdvertisingRouters(t *testing.T) {
 	})
 }
 
-// The kernel needs seconds to notice that the old router does not answer.
+// The kernel needs seconds to notice that the old router does not answer. The session must switch to the new router without that delay.
 func TestAttemptToConnectToAReplacedRouterEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &pipeRouter{open: routerOpenWith(func(o *openParams) { o.families = bothFamilies })}
@@ -320,7 +320,7 @@ func TestAttemptToConnectToAReplacedRouterEnds(t *testing.T) {
 }
 
 // If a router answers BFD control packets but does not forward, the Echo function fails every time BFD comes up.
-func TestASessionThatBFDEndsAgainAndAgainIsRetriedSlowly(t *testing.T) {
+func TestSessionRetriesSlowlyWhileBFDFlaps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, r, _ := establishPipe(t)
 		for range 100 {
@@ -349,7 +349,7 @@ func TestPathUpEndsThePause(t *testing.T) {
 	})
 }
 
-// A router would treat a second connection as a collision.
+// If the new session connected before the old session has ended, the router would treat the two connections as a collision.
 func TestRenamedPeerConnectsAfterTheOldSessionEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, r, peer := establishPipe(t)
@@ -365,7 +365,7 @@ func TestRenamedPeerConnectsAfterTheOldSessionEnded(t *testing.T) {
 	})
 }
 
-// The Restart State bit is about the speaker, not about the session (RFC 4724, section 3).
+// The Restart State bit means that the speaker has restarted, not that a session was reset (RFC 4724, section 3).
 func TestChangedConfigurationIsNotARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _, peer := establishPipe(t)
@@ -463,7 +463,7 @@ func TestHoldTimerRestartsWithEachReceivedMessage(t *testing.T) {
 	})
 }
 
-func TestReasonOfTheRouterRemainsWhenItClosesLaterConnections(t *testing.T) {
+func TestVagueErrorsDoNotReplaceTheNotificationReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		connections, accept := atomic.Int32{}, atomic.Bool{}
 		s, peer := newPipeSpeaker(t, func(context.Context, lb.Peer, netip.AddrPort) (net.Conn, error) {

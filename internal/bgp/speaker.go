@@ -75,8 +75,8 @@ func New(logger log.Logger, c Config) *Speaker {
 	}
 }
 
-// Start runs the sessions until ctx ends, closes them, and returns. Routers receive a shutdown message (RFC 9003). Routers with graceful
-// restart receive this message only if the node shuts down. If only the speaker restarts, they keep the routes (RFC 4724).
+// Start runs the sessions until ctx ends. Then it closes them and returns. Routers receive a shutdown message (RFC 9003). Routers with graceful
+// restart receive this message only if the node shuts down. If only the speaker restarts, these routers keep the routes (RFC 4724).
 func (s *Speaker) Start(ctx context.Context) error {
 	s.mu.Lock()
 	s.started = true
@@ -215,14 +215,15 @@ func (s *Speaker) States() []lb.SessionState {
 func (s *Speaker) Changed() <-chan struct{} { return s.changed }
 
 // PathDown closes the session with a peer immediately, because BFD reports that the path is down. The session stays down until PathUp is
-// called. Without bfdStrict, it stays down for at most maxPathWait. diagnostic is BFD's reason. Peers without a session are ignored.
+// called. Without bfdStrict, it stays down for at most maxPathWait. The parameter "diagnostic" is BFD's reason.
+// Peers without a session are ignored.
 func (s *Speaker) PathDown(p lb.PeerName, diagnostic string) {
 	if session := s.session(p); session != nil {
 		session.setPathDown(errPathDown(diagnostic))
 	}
 }
 
-// PathUp lets the session with a peer connect again, without the usual pause.
+// PathUp allows the peer's session to connect again, without the usual pause.
 func (s *Speaker) PathUp(p lb.PeerName) {
 	if session := s.session(p); session != nil {
 		session.setPathUp()

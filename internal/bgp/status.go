@@ -43,8 +43,8 @@ func newStatus(logger log.Logger, changed wake.Signal, desired lb.Session) *stat
 	return s
 }
 
-// inherit copies state from the previous session of the same peer. It copies the address only if the router is the same, and the path
-// state only if bfdStrict is also the same.
+// inherit copies state from the previous session of the same peer. It copies the router's address only if the router is the same.
+// It copies pathDown and the last error only if bfdStrict is unchanged too.
 func (s *status) inherit(previous *status, sameRouter, sameStrict bool) {
 	previous.mu.Lock()
 	defer previous.mu.Unlock()
@@ -71,7 +71,7 @@ func (s *status) snapshot() lb.SessionState {
 	return state
 }
 
-// update applies change to the state. If the state differs afterwards, update signals and logs the change.
+// update calls the function change on the state. If the state differs afterwards, update notifies s.changed and logs the change.
 func (s *status) update(change func(*lb.SessionState)) {
 	s.mu.Lock()
 	before := s.state
@@ -122,8 +122,8 @@ func (s *status) wait(reason lb.Reason, text string) {
 	s.update(func(state *lb.SessionState) { state.Status, state.DownReason, state.LastError = lb.Idle, reason, text })
 }
 
-// fail records why a connection ended, or could not be opened. A router often gives its reason only once, for example after too many
-// prefixes. Afterwards, it refuses or closes each connection without a reason. These vague errors do not replace the reason that the router
+// fail records why a connection ended, or could not be opened. A router often gives its reason only once, for example when its prefix limit
+// is exceeded. Afterwards, it refuses or closes each connection without a reason. These vague errors do not replace the reason that the router
 // gave.
 func (s *status) fail(err *sessionError) {
 	s.update(func(state *lb.SessionState) {
@@ -140,7 +140,7 @@ func (s *status) fail(err *sessionError) {
 }
 
 // refusesNow is appended to the router's last reason while the router refuses TCP connections.
-const refusesNow = "; now it refuses connections"
+const refusesNow = "; the router now refuses connections"
 
 // isExplained reports whether the reason comes from a message of the router: a NOTIFICATION, a wrong ASN or a protocol error.
 func isExplained(r lb.Reason) bool {
@@ -189,7 +189,7 @@ func (s *status) wasEstablished() bool {
 	return s.everEstablished
 }
 
-// messageCounters count messages by type. The registered types are 1 to 5. Higher types share the counter of type 5.
+// messageCounters holds one counter for each BGP message type. IANA has assigned types 1 to 5. Higher types share the counter of type 5.
 type messageCounters [6]atomic.Uint64
 
 func (c *messageCounters) add(kind uint8, n int) { c[min(int(kind), len(c)-1)].Add(uint64(n)) }

@@ -13,7 +13,7 @@ import (
 )
 
 // Operators still see why the router ended the session, even after the router has refused further connections.
-func TestTheCauseRemainsUntilTheSessionIsEstablished(t *testing.T) {
+func TestVagueErrorsDoNotReplaceTheRoutersReason(t *testing.T) {
 	c := connection{session: &session{status: newStatus(log.NewNopLogger(), wake.New(), lb.Session{})}}
 	const maxPrefixes, rejected = 1, 5
 	cause := c.notificationReceived([]byte{6, maxPrefixes})
@@ -29,8 +29,8 @@ func TestTheCauseRemainsUntilTheSessionIsEstablished(t *testing.T) {
 		{"too many prefixes", cause, lb.NotificationReceived, cause.text},
 		{"the router closes the next connection", connectionError("read", io.EOF), lb.NotificationReceived, cause.text},
 		{"the router rejects a connection with a NOTIFICATION", c.notificationReceived([]byte{6, rejected}), lb.NotificationReceived, cause.text},
-		{"the router's port is closed", refused, lb.NotificationReceived, cause.text + "; now it refuses connections"},
-		{"the router's port is still closed", refused, lb.NotificationReceived, cause.text + "; now it refuses connections"},
+		{"the router's port is closed", refused, lb.NotificationReceived, cause.text + "; the router now refuses connections"},
+		{"the router's port is still closed", refused, lb.NotificationReceived, cause.text + "; the router now refuses connections"},
 		{"the router's port is open again", connectionError("read", syscall.ECONNRESET), lb.NotificationReceived, cause.text},
 		{"the router is gone", dialError(syscall.EHOSTUNREACH, lb.Peer{}, true), lb.NoRoute, "no route to host"},
 		{"the router expects another ASN", wrongASN, lb.WrongASN, wrongASN.text},

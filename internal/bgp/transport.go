@@ -23,7 +23,7 @@ type transport struct {
 	status *status // counts the messages
 	from   *bufio.Reader
 	buffer [maxMessageLength]byte
-	// sendHoldTime limits how long a write may block because the router does not read (RFC 9687).
+	// sendHoldTime limits how long a write may block when the router stops reading (RFC 9687).
 	sendHoldTime time.Duration
 	// truncated is true if only a part of a message was sent. No other message can follow in that case.
 	truncated bool
@@ -205,8 +205,8 @@ func (t *transport) send(ctx context.Context, kind uint8, messages []byte, count
 	return connectionError("write to the router", err)
 }
 
-// sendAndClose sends a last message, and waits until the router closes the connection. Closing first with unread data in the receive buffer would
-// make the kernel send a reset, and the router could lose the message.
+// sendAndClose sends a last message, and waits until the router closes the connection. If the speaker closed first and still had unread
+// data, the kernel would send a reset, and the router could lose the message.
 func (t *transport) sendAndClose(n *notification) {
 	b, err := n.bytes()
 	if err != nil || t.truncated {

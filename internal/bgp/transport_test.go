@@ -33,7 +33,7 @@ func TestTruncatedMessage(t *testing.T) {
 	}
 }
 
-// The source address is also the next hop, and temporary addresses disappear after some hours (RFC 8981).
+// The source address is also the next hop of the routes, so it must be stable. Temporary addresses disappear after some hours (RFC 8981).
 func TestIPv6ConnectionsDoNotUseTemporaryAddresses(t *testing.T) {
 	fd, err := unix.Socket(unix.AF_INET6, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

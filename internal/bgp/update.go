@@ -39,8 +39,8 @@ func (e *encoder) supports(r lb.Route) bool {
 	return e.negotiated.has(f) && e.nextHops.of(f).IsValid() && fitsMessage(r.Attributes)
 }
 
-// fitsMessage reports whether the attributes fit into a message. They can be too long, because a route has the communities of all its
-// BGPAdvertisements.
+// fitsMessage reports whether the attributes fit into a message. The attributes can be too long, because a route has the communities of all
+// its BGPAdvertisements.
 func fitsMessage(a lb.Attributes) bool {
 	const reserved = 256 // for the header, one prefix and the attributes of fixed length
 	return 6*a.Prepend+4*len(a.Communities)+12*len(a.LargeCommunities) <= maxMessageLength-reserved
@@ -76,7 +76,8 @@ func serialize(m *bgp.BGPMessage, err error) ([]byte, error) {
 	return m.Serialize()
 }
 
-// chunks splits prefixes so that each chunk fits into one message together with the path attributes. attributes is their length in bytes.
+// chunks splits prefixes so that each chunk fits into one message together with the path attributes. The parameter "attributes" is the length
+// of the path attributes in bytes.
 func chunks(prefixes []netip.Prefix, f bgp.Family, attributes int) iter.Seq[[]netip.Prefix] {
 	const overhead = 64 // the header, the length fields, and MP_REACH_NLRI with the longest next hop
 	perPrefix := 5
@@ -93,7 +94,7 @@ type group struct {
 	prefixes   []netip.Prefix
 }
 
-// groups returns the groups in the order of their first routes.
+// groups splits the routes by family and attributes. The groups are in the order of their first routes.
 func groups(routes []lb.Route) []*group {
 	var all []*group
 	byKey := map[string]*group{}
@@ -157,8 +158,8 @@ func (e *encoder) linkBandwidth(weight int) bgp.ExtendedCommunityInterface {
 	return bgp.NewTwoOctetAsSpecificExtended(bgp.EC_SUBTYPE_LINK_BANDWIDTH, twoOctetASN(e.asn), bandwidth, true)
 }
 
-// localPref returns the LOCAL_PREF for internal peers. It is 0 for routes with the community GRACEFUL_SHUTDOWN. The speaker must lower the
-// preference itself, because routers do so only for routes from external peers (RFC 8326, section 4).
+// localPref returns the LOCAL_PREF for internal peers. It is 0 for routes with the community GRACEFUL_SHUTDOWN. Routers lower the
+// preference of these routes only if they come from external peers, so the speaker must set the 0 itself (RFC 8326, section 4).
 func localPref(a lb.Attributes) uint32 {
 	const gracefulShutdown = 65535 << 16
 	if slices.Contains(a.Communities, gracefulShutdown) {
@@ -192,7 +193,7 @@ func (e *encoder) asPath(prepend int) []bgp.PathAttributeInterface {
 	return out
 }
 
-// twoOctetASN returns the AS number, or AS_TRANS if it does not fit (RFC 6793).
+// twoOctetASN returns the AS number, or AS_TRANS if the number does not fit into two octets (RFC 6793).
 func twoOctetASN(asn uint32) uint16 {
 	if asn > 0xffff {
 		return bgp.AS_TRANS

@@ -38,7 +38,7 @@ type Reader struct {
 	watchables []watchable
 }
 
-// New returns a Reader that has read nothing yet. herald is the namespace of Herald, and user is the namespace of the user.
+// New returns a Reader that has read nothing yet. The parameters "herald" and "user" are the namespaces of Herald and of the user.
 func New(c client.WithWatch, herald, user string) *Reader {
 	return &Reader{WithWatch: c, User: user, Cluster: diagnosis.Cluster{Namespace: herald}}
 }
@@ -155,8 +155,8 @@ func Service(svc *corev1.Service) diagnosis.Service {
 	}
 }
 
-// WhyIgnored returns why Herald ignores a Service, or "" if Herald handles it. class is the loadBalancerClass that Herald handles. If known is false,
-// WhyIgnored does not check the class.
+// WhyIgnored returns why Herald ignores a Service, or "" if Herald handles it. The parameter "class" is the loadBalancerClass that Herald
+// handles. If "known" is false, WhyIgnored does not check the class.
 func WhyIgnored(svc *corev1.Service, class string, known bool) string {
 	switch {
 	case svc.Spec.Type != corev1.ServiceTypeLoadBalancer:

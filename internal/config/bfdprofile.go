@@ -23,7 +23,7 @@ func checkBFDProfiles(all *report, o Objects) map[string]*v1beta1.BFDProfileSpec
 	return out
 }
 
-// parseBFDProfile uses the defaults of FRR, which existing profiles rely on.
+// parseBFDProfile uses the defaults of FRR, because existing profiles rely on these defaults.
 func parseBFDProfile(r *objectReport, name string, s v1beta1.BFDProfileSpec) lb.BFDProfile {
 	return lb.BFDProfile{
 		Name:             name,

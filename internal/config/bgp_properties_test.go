@@ -134,7 +134,7 @@ func TestParseTwiceChangesNothing(t *testing.T) {
 		if diff := cmp.Diff(parts(first), parts(again), byValue); diff != "" {
 			t.Errorf("configuration (-first +second time):\n%s", diff)
 		}
-		// The second Parse may find more problems in an invalid object, because it conflicts with the versions that are now in use.
+		// The second Parse may find more problems in an invalid object, because the object conflicts with the versions that are now in use.
 		if diff := cmp.Diff(withProblems(problems), withProblems(same)); diff != "" {
 			t.Errorf("objects with problems (-first +second time):\n%s", diff)
 		}
@@ -149,7 +149,7 @@ func withProblems(problems []lb.Problem) []lb.ObjectRef {
 	return slices.Compact(out)
 }
 
-// A session and its routes stay in use whatever mistakes users make, unless they delete the objects.
+// No configuration mistake removes a session or its routes, as long as the BGPPeer, the BGPAdvertisement and the pool exist.
 func TestSessionSurvivesMistakes(t *testing.T) {
 	good := bgpObjects()
 	for seed := range uint64(rounds) {

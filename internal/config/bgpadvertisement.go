@@ -59,7 +59,7 @@ func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, o Obje
 		r.add("spec.weighted", "%q is not supported: the only value is %s", s.Weighted, weightedByEndpoints)
 	}
 	if len(ad.ServiceSelectors) > 0 && (ad.AggregationLength != 32 || ad.AggregationLengthV6 != 128) {
-		r.add("spec.serviceSelectors", "serviceSelectors and aggregationLength are mutually exclusive: with serviceSelectors, aggregationLength must be 32 and aggregationLengthV6 128")
+		r.add("spec.serviceSelectors", "serviceSelectors and aggregationLength are mutually exclusive: with serviceSelectors, aggregationLength must be 32 and aggregationLengthV6 must be 128")
 	}
 	r.checkDuplicates("spec.peers", s.Peers)
 	for _, name := range s.Peers {
@@ -69,7 +69,7 @@ func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, o Obje
 	return ad
 }
 
-// aggregationLength checks and returns a prefix length. If length is nil, it returns longest.
+// aggregationLength checks and returns a prefix length. If the field is not set, it returns the longest allowed length.
 func (r *objectReport) aggregationLength(field string, length *int32, shortest, longest int, family string) int {
 	if length == nil {
 		return longest

@@ -81,7 +81,7 @@ func TestServiceSelectorsOfBGPAdvertisements(t *testing.T) {
 }
 
 func TestProblemsOfBGPAdvertisements(t *testing.T) {
-	exclusive := "serviceSelectors and aggregationLength are mutually exclusive: with serviceSelectors, aggregationLength must be 32 and aggregationLengthV6 128"
+	exclusive := "serviceSelectors and aggregationLength are mutually exclusive: with serviceSelectors, aggregationLength must be 32 and aggregationLengthV6 must be 128"
 	var many []string
 	for i := range 64 {
 		many = append(many, fmt.Sprintf("64512:%d", i))

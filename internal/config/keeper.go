@@ -31,17 +31,17 @@ const maxDeletedPools = 1000
 
 // history holds what a Keeper knows about earlier versions of the objects.
 type history struct {
-	// inUse marks the objects whose spec was already in use. In a conflict, they take precedence even over older objects.
+	// inUse marks the objects whose spec was already in use. In a conflict, a marked object wins even if the other object is older.
 	inUse map[lb.ObjectRef]bool
 	// replaced marks the objects whose current spec was replaced by their last valid spec.
 	replaced map[lb.ObjectRef]bool
 	// references holds the references of each last valid version that is in use.
 	references map[lb.ObjectRef]references
 	// leaving marks the objects that no longer select Objects.Node, although their last valid version does. Only a valid change may
-	// remove an object from a node, so these objects are checked, also for conflicts with the objects of other nodes.
+	// remove an object from a node. The node therefore still validates these objects, and checks them for conflicts with the objects of other nodes.
 	leaving map[lb.ObjectRef]bool
-	// deletedPools holds the name and labels of deleted pools. Advertisements still select these pools, so the pools' addresses stay announced
-	// until a new pool contains them.
+	// deletedPools holds the name and labels of deleted pools. Advertisements still select these pools, so each of their addresses stays announced
+	// until a new pool contains that address.
 	deletedPools []v1beta1.IPAddressPool
 }
 
@@ -94,7 +94,7 @@ func (k *Keeper) deletedPools(o Objects) (deleted []v1beta1.IPAddressPool) {
 	return deleted
 }
 
-// causes returns the new problems, except problems that may be a consequence of other problems. For example, the problem
+// causes returns the problems that are not known yet, except those that may be a consequence of other problems. For example, the problem
 // of a peer may disappear when the last valid version of its BFDProfile is used.
 func causes(found, known []lb.Problem, h history) []lb.Problem {
 	before := setOf(known)

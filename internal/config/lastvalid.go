@@ -30,7 +30,7 @@ type storedVersion struct {
 }
 
 // LastValid returns the text to store in status.lastValid of each object. Call it after Parse, with the same objects. The controller stores
-// the text with [SetLastValid], in the same write as the condition Valid. If the installed CRDs lack the field, the API server drops the text
+// the text with [SetLastValid], in the same write as the "Valid" condition. If the installed CRDs lack the field, the API server drops the text
 // silently.
 func (k *Keeper) LastValid(o Objects) map[lb.ObjectRef]string {
 	out := map[lb.ObjectRef]string{}
@@ -53,7 +53,7 @@ func Changed(before, after metav1.Object) bool {
 	return a.IsValid() && b.IsValid() && a.String() != b.String()
 }
 
-// Edited reports whether an object was created (before is nil) or deleted (after is nil), or whether its spec or labels differ.
+// Edited reports whether an object was created (before == nil) or deleted (after == nil), or whether its spec or labels differ.
 func Edited(before, after metav1.Object) bool {
 	return before == nil || after == nil || before.GetGeneration() != after.GetGeneration() || !maps.Equal(before.GetLabels(), after.GetLabels())
 }
@@ -128,7 +128,7 @@ func lacksSecret(spec any, current []Secret, remembered map[string]Secret) bool 
 	return ok && name != "" && !remembered[name].usable() && !secretsByName(current)[name].usable()
 }
 
-// readVersion reads the stored version of an object. valid is false if the stored text cannot be parsed.
+// readVersion reads the stored version of an object. The result "valid" is false if the stored text cannot be parsed.
 func readVersion(o metav1.Object) (v version, generation int64, valid bool) {
 	var stored storedVersion
 	if err := json.Unmarshal([]byte(lastValidOf(o).String()), &stored); err != nil {

@@ -97,7 +97,7 @@ func onceValid(c lb.Config, o config.Objects) lb.Config {
 }
 
 // A process that has just started uses the same configuration as a process that has seen all changes. The comparison leaves out
-// BGPAdvertisements that were never valid: a restarted process finds the labels of a deleted pool only in status.lastValid of advertisements.
+// BGPAdvertisements that were never valid. They store no pool labels, so a restarted process may not know that they select a deleted pool.
 func TestRestartedProcessDecidesLikeOthers(t *testing.T) {
 	replaced := 0
 	for seed := range uint64(rounds) {
@@ -178,7 +178,8 @@ func TestStoredVersionReplacesMemory(t *testing.T) {
 	}
 }
 
-// The controller does not read Secrets, so it considers every passwordSecret valid.
+// The controller does not read Secrets, so it stores a version as valid even if its Secret is missing. A running speaker must then keep
+// the version in its memory.
 func TestSessionSurvivesChangeToMissingSecret(t *testing.T) {
 	var controller, running config.Keeper
 	o := store(&controller, bgpObjects())
@@ -195,7 +196,7 @@ func TestSessionSurvivesChangeToMissingSecret(t *testing.T) {
 	}
 }
 
-// An invalid change may also drop the Secret of a BGPPeer, or select other nodes. The last valid version still needs that Secret.
+// An invalid change of a BGPPeer may also change passwordSecret or select other nodes. The last valid version still needs the original Secret.
 func TestSessionWithSecretSurvivesRestart(t *testing.T) {
 	for name, change := range map[string]func(*v1beta2.BGPPeerSpec){
 		"the same Secret": func(*v1beta2.BGPPeerSpec) {},

@@ -86,7 +86,7 @@ func passwordIn(secret string) func(*v1beta2.BGPPeer) {
 	return spec(func(s *v1beta2.BGPPeerSpec) { s.PasswordSecret.Name = secret })
 }
 
-// compiled returns the lb.Peer that Parse makes of the default BGPPeer, after applying the changes.
+// compiled returns the lb.Peer that Parse produces for the default BGPPeer. It applies the changes to this lb.Peer.
 func compiled(name, address string, changes ...func(*lb.Peer)) lb.Peer {
 	p := lb.Peer{
 		Name: lb.PeerName(name), ASNumbers: lb.ASNumbers{MyASN: 64512, ASN: 64513},
@@ -106,7 +106,7 @@ func bgp(name string, spec v1beta1.BGPAdvertisementSpec) v1beta1.BGPAdvertisemen
 	return v1beta1.BGPAdvertisement{ObjectMeta: meta(name), Spec: spec}
 }
 
-// later returns the advertisement with its creation time set relative to monday.
+// later returns the advertisement with its creation time set relative to the variable "monday".
 func later(after time.Duration, a v1beta1.BGPAdvertisement) v1beta1.BGPAdvertisement {
 	a.CreationTimestamp = metav1.NewTime(monday.Add(after))
 	return a

@@ -1,7 +1,7 @@
 // Package config compiles the objects that users write into an [lb.Config], and reports what is wrong with them.
 //
 // An invalid object is not used, and affects only the objects that refer to it. If two objects conflict, the older one is used
-// and the newer one is invalid. If a valid advertisement conflicts with one pool, it still applies to its other pools. Adding a pool therefore
+// and the newer one is invalid. A valid advertisement that conflicts with one pool still applies to its other pools. Adding a pool therefore
 // never withdraws routes or resets a session.
 //
 // A [Keeper] also keeps the last valid version of an object in use until the object is corrected or deleted. If two
@@ -66,7 +66,7 @@ type Secret struct {
 	Password lb.Secret
 	// Empty is true if the Secret has the key "password" with an empty value. The session then uses no TCP MD5 signatures.
 	Empty bool
-	// Error says why the Secret cannot be read. It is set only if no read has succeeded so far. In that case, Type is empty.
+	// Error says why the Secret cannot be read. It is set only if no read has succeeded so far. If Error is set, Type is empty.
 	Error string
 }
 

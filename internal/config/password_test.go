@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-func TestALineBreakAtTheEndOfAPasswordIsNotUsed(t *testing.T) {
+func TestTrailingNewlineInPasswordIsIgnored(t *testing.T) {
 	for stored, want := range map[lb.Secret]lb.Secret{
 		"hunter2": "hunter2", "hunter2\n": "hunter2", "hunter2\r\n": "hunter2", " two\nlines \n": " two\nlines ", "\n": "",
 	} {

@@ -218,7 +218,8 @@ func (o Objects) isForOtherNodes(nodes []lb.NodeName) bool {
 }
 
 // reportForOtherNodes returns the report for an object that selects only other nodes, or nil if the object need not be parsed. Objects
-// for other nodes are parsed only if some object is leaving this node, because it may conflict with them. Only its problems are reported.
+// for other nodes are parsed only while some object is leaving this node, to find conflicts with the leaving object. Of all objects for other
+// nodes, only the leaving objects have their problems reported.
 func (o Objects) reportForOtherNodes(r *objectReport) *objectReport {
 	switch {
 	case len(o.history.leaving) == 0:

@@ -320,7 +320,7 @@ func peerNames(c lb.Config) []lb.PeerName {
 	return out
 }
 
-// A speaker ignores the problems of objects for other nodes.
+// A speaker ignores the problems of objects that select only other nodes.
 func TestConfigurationOfOneNode(t *testing.T) {
 	o := config.Objects{
 		Nodes: []lb.Node{node("a", "zone=z1"), node("b", "zone=z2")},

@@ -45,7 +45,8 @@ func (p poolPrefixes) hasIPv6() bool {
 	return slices.ContainsFunc(p, func(r rangePrefix) bool { return r.shortest.Addr().Is6() })
 }
 
-// checkPool reports whether an advertisement can be used for a pool. The slice "before" holds the advertisements that take precedence.
+// checkPool reports whether an advertisement can be used for a pool.
+// The slice "before" holds the advertisements that take precedence over "ad".
 func (o Objects) checkPool(r *objectReport, ad lb.BGPAdvertisement, pool lb.PoolName, prefixes poolPrefixes, before []lb.BGPAdvertisement) bool {
 	for _, p := range prefixes {
 		length, field := ad.Prefix(p.shortest.Addr()).Bits(), "spec.aggregationLength"

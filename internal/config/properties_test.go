@@ -112,7 +112,7 @@ func TestParseDoesNotModifyObjects(t *testing.T) {
 	})
 }
 
-// Removing the invalid objects does not change the result. Invalid pools are an exception, because advertisements also select them.
+// Removing the invalid objects does not change the result. Invalid pools are compared separately, because advertisements select even invalid pools.
 func TestInvalidObjectsDoNotAffectOthers(t *testing.T) {
 	forRandomObjects(t, func(t *testing.T, _ *rand.Rand, o config.Objects) {
 		with, problems := config.Parse(o)
@@ -134,7 +134,7 @@ func bad(problems []lb.Problem, kind, name string) bool {
 	return slices.ContainsFunc(problems, func(p lb.Problem) bool { return p.Object.Kind == kind && p.Object.Name == name })
 }
 
-// Every object is either used or has a problem. It can be both only if a part of it conflicts with another object.
+// Every object is either used or has a problem. Both can be true only if a part of the object conflicts with another object.
 func TestEveryObjectIsUsedOrHasAProblem(t *testing.T) {
 	forRandomObjects(t, func(t *testing.T, _ *rand.Rand, o config.Objects) {
 		c, problems := config.Parse(o)
@@ -163,7 +163,7 @@ func TestPoolsInUseDoNotOverlap(t *testing.T) {
 			c, problems := keeper.Parse(o)
 			checkDisjoint(t, seed, c.Pools)
 			if _, now := config.Parse(config.Objects{Pools: o.Pools, Namespaces: o.Namespaces}); !subset(now, problems) {
-				t.Fatalf("seed %d: problems %v, but without history they are %v", seed, problems, now)
+				t.Fatalf("seed %d: problems %v, want them to include the problems that Parse finds without a Keeper: %v", seed, problems, now)
 			}
 		}
 	}
@@ -205,7 +205,7 @@ func TestPoolThatWasValidStaysInUse(t *testing.T) {
 	}
 }
 
-// and returns the pool with an additional range.
+// and(p, addresses) returns the pool p with an additional range.
 func and(p v1beta1.IPAddressPool, addresses string) v1beta1.IPAddressPool {
 	return with(p, func(p *v1beta1.IPAddressPool) { p.Spec.Addresses = append(slices.Clone(p.Spec.Addresses), addresses) })
 }

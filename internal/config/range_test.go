@@ -75,7 +75,7 @@ func TestInvalidRanges(t *testing.T) {
 	}
 }
 
-// FuzzParseRange compares the result with package net.
+// FuzzParseRange compares the results of ParseRange with the results of package net.
 func FuzzParseRange(f *testing.F) {
 	for _, text := range []string{
 		"198.51.100.0/24", "198.51.100.10/24", "0.0.0.0/0", "2001:db8::/64", "::/0", "::ffff:198.51.100.0/120", "fe80::%eth0/64",
@@ -87,7 +87,7 @@ func FuzzParseRange(f *testing.F) {
 		got, err := config.ParseRange(text)
 		want, ok := oracle(text)
 		if (err == nil) != ok {
-			t.Fatalf("ParseRange(%q): error %v, but package net accepts it: %t", text, err, ok)
+			t.Fatalf("ParseRange(%q): error %v, but package net accepts the text: %t", text, err, ok)
 		}
 		if err != nil {
 			return
@@ -121,10 +121,10 @@ func oracle(text string) (lb.Range, bool) {
 	}
 	ip, network, err := net.ParseCIDR(strings.TrimSpace(text))
 	if _, length, _ := strings.Cut(text, "/0"); err != nil || strings.TrimSpace(length) != "" {
-		return lb.Range{}, false // package net accepts leading zeros in the length
+		return lb.Range{}, false // unlike package net, ParseRange rejects leading zeros in the prefix length
 	}
 	if ones, bits := network.Mask.Size(); bits == 128 && ip.To4() != nil && ones < 96 {
-		return lb.Range{}, false // contains both IPv4-mapped and other addresses
+		return lb.Range{}, false // the network contains both IPv4-mapped and other addresses
 	}
 	last := make(net.IP, len(network.IP))
 	for i := range last {

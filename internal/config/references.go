@@ -66,7 +66,7 @@ func only[V any](all map[string]V, names ...string) map[string]V {
 	return out
 }
 
-// withFallback returns a copy of the references. Where an entry is missing or invalid, the copy uses the earlier entry.
+// withFallback returns a copy of the references. Where an entry is missing or invalid, the copy uses the entry from "earlier".
 func (r references) withFallback(earlier references) references {
 	out := references{BFDProfiles: maps.Clone(r.BFDProfiles), Communities: maps.Clone(r.Communities), Secrets: maps.Clone(r.Secrets)}
 	for name, profile := range earlier.BFDProfiles {
@@ -87,7 +87,7 @@ func (r references) withFallback(earlier references) references {
 	return out
 }
 
-// community resolves an item of spec.communities: a community, an alias, or a well-known name, in this order.
+// community resolves an item of spec.communities. It tries the text as a community value, then as an alias, then as a well-known name.
 func (r references) community(text string) (community, error) {
 	c, err := parseCommunity(text)
 	if err == nil {
@@ -156,13 +156,13 @@ func (o Objects) WithPlaceholderSecrets() Objects {
 	return o
 }
 
-// PasswordSecrets returns the sorted names of the Secrets that BGPPeers name in passwordSecret. It includes the Secrets of the last valid
-// versions, because a process needs them to use these versions after a restart.
+// PasswordSecrets returns the sorted names of the Secrets that BGPPeers name in passwordSecret. It includes the Secret of each peer's last valid
+// version, because a restarted process needs the Secret to use that version.
 func PasswordSecrets(peers []v1beta2.BGPPeer) []string {
 	return passwordSecrets(peers, func(v1beta2.BGPPeerSpec) bool { return true })
 }
 
-// OwnPasswordSecrets is like [PasswordSecrets], but only for the versions of BGPPeers that select the node o.Node.
+// OwnPasswordSecrets is like [PasswordSecrets], but considers a current or last valid BGPPeer spec only if that spec selects the node o.Node.
 func (o Objects) OwnPasswordSecrets() []string {
 	return passwordSecrets(o.Peers, func(spec v1beta2.BGPPeerSpec) bool { return o.selectsNode(spec) })
 }

@@ -19,7 +19,7 @@ func (r *report) forObject(ref lb.ObjectRef) *objectReport { return &objectRepor
 type objectReport struct {
 	object lb.ObjectRef
 	all    *report
-	// invalid is true once the object has a problem.
+	// invalid is true if the object has at least one problem.
 	invalid bool
 	count   int
 }
@@ -68,7 +68,7 @@ func (r *objectReport) selector(field string, raw *v1beta1.LabelSelector) (lb.Se
 	return lb.NewSelector(s), true
 }
 
-// checkDuplicates reports the names that a list contains twice.
+// checkDuplicates adds a problem for each repeated name in a list.
 func (r *objectReport) checkDuplicates(field string, names []string) {
 	seen := map[string]bool{}
 	for i, n := range names {

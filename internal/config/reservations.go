@@ -30,7 +30,7 @@ func SetReservations(o metav1.Object, reserved []lb.Reservation) {
 		if i < len(reserved)-maxReserved {
 			continue
 		}
-		listed := v1beta1.ReservedAddress{Address: r.Address.String(), Until: metav1.NewTime(r.Until).Rfc3339Copy()} // as the API server returns it
+		listed := v1beta1.ReservedAddress{Address: r.Address.String(), Until: metav1.NewTime(r.Until).Rfc3339Copy()} // the API server stores whole seconds
 		for _, service := range r.Services {
 			listed.Services = append(listed.Services, service.String())
 		}

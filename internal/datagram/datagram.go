@@ -1,8 +1,8 @@
 // Package datagram sends and receives datagrams with less CPU time than package net.
 //
-// For each system call of package net, the Go runtime may wake a thread that checks for a while whether the call blocks. In a process that is
+// For each system call of package net, the Go runtime may wake a thread. That thread then checks for a while whether the call blocks. In a process that is
 // mostly idle, this check costs more than the call itself. The system calls of this package never block, so they can bypass the runtime.
-// With this package and the kernel timer of package neighbors, an idle speaker needed 0.86 % of a core instead of 1.24 %.
+// Two changes reduced the CPU use of an idle speaker from 1.24 % to 0.86 % of a core: this package, and a kernel timer in internal/neighbors.
 package datagram
 
 import (

@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Address is an address of a Service, together with the nodes that report announcing it.
+// Address is an address of a Service, together with the nodes that announce the address according to their reports.
 type Address struct {
 	Address netip.Addr `json:"address"`
 	Service string     `json:"service"`
@@ -60,8 +60,8 @@ func (a Address) Announcers() string {
 	return text
 }
 
-// addressesOf returns the addresses of a Service with the nodes that announce them. It ignores peers without a session, and the stale reports
-// of NotReady nodes.
+// addressesOf returns the addresses of a Service with the nodes that announce them. It ignores peers whose session is down. It also ignores the
+// reports of NotReady nodes, because these reports are stale.
 func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	out, service, layer2 := make([]Address, len(s.Addresses)), s.Key.String(), c.Layer2[s.Key]
 	for i, addr := range s.Addresses {
@@ -104,7 +104,7 @@ func (a *Address) skippedBy(node lb.NodeName, unannounced []v1beta1.UnannouncedA
 	return false
 }
 
-// addBGP adds the reporting node and its peers. A peer counts only if its session is established and carries the IP family of the address.
+// addBGP adds the node and the peers of the report r to the Address. A peer counts only if its session is established and carries the IP family of the address.
 func (a *Address) addBGP(r v1beta1.ServiceBGPStatusStatus, down downSessions, c Cluster) {
 	peers := slices.DeleteFunc(slices.Clone(r.Peers), func(name string) bool {
 		session := nodePeer{node: lb.NodeName(r.Node), peer: lb.PeerName(name)}
@@ -112,7 +112,7 @@ func (a *Address) addBGP(r v1beta1.ServiceBGPStatusStatus, down downSessions, c 
 		return down[session] != "" || down[omitted] != "" || !carries(c.Objects.Peers, name, a.Address)
 	})
 	if len(peers) == 0 {
-		a.reason, a.Unannounced = lb.SessionsDown, "no established BGP session carries its route"
+		a.reason, a.Unannounced = lb.SessionsDown, "no established BGP session carries the route for this address"
 		return
 	}
 	a.BGP = append(a.BGP, lb.NodeName(r.Node))
@@ -222,7 +222,7 @@ type NodeLoad struct {
 	BGP    int         `json:"bgp"`
 }
 
-// announcements returns the sorted addresses that the given function selects.
+// announcements returns the addresses for which the function "selects" returns true, sorted.
 func (c Cluster) announcements(selects func(Address) bool) Announcements {
 	all := slices.DeleteFunc(c.addressesByService(), func(a Address) bool { return !selects(a) })
 	slices.SortFunc(all, func(a, b Address) int { return cmp.Or(a.Address.Compare(b.Address), cmp.Compare(a.Service, b.Service)) })
@@ -277,7 +277,7 @@ func nodeLoads(nodes []lb.Node, addresses []Address) []NodeLoad {
 	return slices.SortedFunc(maps.Values(loads), func(a, b NodeLoad) int { return cmp.Compare(a.Node, b.Node) })
 }
 
-// WhoHas returns the Services that have addr, and the nodes that announce addr.
+// WhoHas returns the Services that have the given address, and the nodes that announce that address.
 func (c Cluster) WhoHas(addr netip.Addr) Announcements {
 	out := c.announcements(func(a Address) bool { return a.Address == addr })
 	found := mergeShared(out.Addresses)

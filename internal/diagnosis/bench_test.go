@@ -48,7 +48,7 @@ func BenchmarkOverview(b *testing.B) {
 	}
 }
 
-// The change replaces all addresses, so that all routes change, too.
+// The predicted change replaces all addresses of the pool, so all routes change too.
 func BenchmarkPredict(b *testing.B) {
 	before := large()
 	peer, ad := v1beta2.BGPPeer{}, v1beta1.BGPAdvertisement{}
@@ -63,7 +63,7 @@ func BenchmarkPredict(b *testing.B) {
 	}
 }
 
-// In a large cluster, the overview names only one Service for each reason.
+// Services that fail for the same cause share one Problem, so the overview of a large cluster stays short.
 func TestOverviewIsShort(t *testing.T) {
 	o := diagnosis.New(large()).Overview()
 	if o.Services.WithoutAddress != 1000 || len(o.Problems) > 10 {

@@ -117,7 +117,7 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 	case s.Refusal != nil && strings.Contains(*s.Refusal, "failed calling webhook"):
 		return problem(fmt.Sprintf("the API server cannot reach the webhook: %s", *s.Refusal), "Allow connections from the API server to port 9443 of the controller pods.")
 	case s.Refusal != nil && *s.Refusal == "":
-		return problem("the API server accepts an invalid IPAddressPool: it does not ask the webhook, or cannot reach it", "Allow connections from the API server to port 9443 of the controller pods, and check the rules of the webhook.")
+		return problem("the API server accepts an invalid IPAddressPool: the webhook is not called or is unreachable", "Allow connections from the API server to port 9443 of the controller pods, and check the rules of the webhook.")
 	case s.WebhookEndpoints == nil && s.Refusal == nil:
 		out.Skipped = "could neither read the webhook's endpoints nor test it with an invalid object"
 	}

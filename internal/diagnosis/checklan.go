@@ -25,13 +25,14 @@ func checkLAN(c Cluster, s Surroundings) Check {
 	slices.SortFunc(addresses, func(a, b Address) int { return a.Address.Compare(b.Address) })
 	for _, a := range addresses {
 		machines, asked := s.LAN[a.Address]
-		// Expect no answer if this machine is the announcing node: it does not receive its own requests.
+		// Expect no answer if this machine is the announcing node: a machine does not receive its own requests.
 		expected := a.Layer2 != "" && a.Layer2 != s.ThisNode
 		if !asked || a.Unknown || len(machines) == 0 && !expected {
 			continue
 		}
 		out.Skipped = ""
-		// The InternalIP of the announcing node may be in another network. In that case, the node's hardware address is unknown.
+		// The InternalIP of the announcing node may be in another network. Then the node's hardware address is unknown,
+		// so assume that a single answer from an unknown machine comes from that node.
 		if expected && !slices.Contains(known, a.Layer2) && len(machines) == 1 && nodes[machines[0]] == "" {
 			continue
 		}

@@ -36,8 +36,8 @@ func checkExcludedNodes(view plan.View) Check {
 	return out
 }
 
-// checkProxy checks that kube-proxy does not make every node answer ARP. In IPVS mode, kube-proxy adds the addresses to an interface of each node.
-// The kernel answers ARP for them unless strictARP is set.
+// checkProxy checks that kube-proxy does not make every node answer ARP. In IPVS mode, kube-proxy adds Service addresses to an interface of each node.
+// The kernel answers ARP for these addresses unless strictARP is set.
 func checkProxy(c lb.Config, proxy *corev1.ConfigMap) Check {
 	out := Check{Name: "kube-proxy leaves ARP to Herald"}
 	if proxy == nil {
@@ -66,7 +66,7 @@ func checkProxy(c lb.Config, proxy *corev1.ConfigMap) Check {
 // maxSkew is the largest accepted difference between the clocks of a node and the API server. The API server records only whole seconds.
 const maxSkew = 5 * time.Second
 
-// checkClocks compares the clock of each kubelet with the clock of the API server: a heartbeat has timestamps from both clocks.
+// checkClocks compares the clock of each kubelet with the clock of the API server. A kubelet's Lease (its heartbeat) has timestamps from both clocks.
 func checkClocks(heartbeats []coordinationv1.Lease) Check {
 	out := Check{Name: "The clocks of the nodes agree"}
 	out.Skipped = "could not read the heartbeats of the nodes"

@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// otherPrograms lists programs that also assign or announce Service addresses. The check recognizes them by their image names.
+// otherPrograms lists programs that also assign or announce Service addresses. checkOtherPrograms recognizes these programs by their image names.
 var otherPrograms = []struct{ image, name, remedy string }{
 	{"klipper-lb", "ServiceLB of k3s", "Start k3s with --disable=servicelb."},
 	{"kube-vip", "kube-vip", "Let kube-vip serve only the control plane (svc_enable=false), or give either kube-vip or Herald a loadBalancerClass."},
@@ -53,7 +53,7 @@ func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigM
 func kubeVIPServesServices(c corev1.Container) bool {
 	return slices.Contains(c.Args, "--services") || slices.Contains(c.Args, "--services=true") || slices.ContainsFunc(c.Env, func(e corev1.EnvVar) bool {
 		enabled, err := strconv.ParseBool(e.Value)
-		return e.Name == "svc_enable" && (enabled || err != nil) // the value may come from a ConfigMap
+		return e.Name == "svc_enable" && (enabled || err != nil) // a value that does not parse may come from a ConfigMap, so assume true
 	})
 }
 

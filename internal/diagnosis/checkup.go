@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Surroundings are objects of other programs. Herald depends on them, or they can interfere with Herald. A field is nil if it could not be read.
+// Surroundings holds data about things that Herald depends on, or that can interfere with Herald. A field is nil if its data could not be read.
 type Surroundings struct {
 	// ProxyConfiguration is the ConfigMap kube-system/kube-proxy.
 	ProxyConfiguration *corev1.ConfigMap
@@ -30,11 +30,11 @@ type Surroundings struct {
 	// Webhook is Herald's webhook configuration; it is empty if the cluster has none. WebhookEndpoints lists the pods that serve the webhook.
 	Webhook          *admissionv1.ValidatingWebhookConfiguration
 	WebhookEndpoints *discoveryv1.EndpointSliceList
-	// Refusal is the error with which the API server refused an invalid object. It is "" if the object was accepted.
+	// Refusal is the API server's error for a deliberately invalid test object. It is "" if the API server accepted the object.
 	Refusal *string
 	// Heartbeats are the Leases of the kubelets.
 	Heartbeats []coordinationv1.Lease
-	// LAN holds the MAC addresses that answered this machine's ARP and NDP requests, by queried address.
+	// LAN maps each IP address that this machine queried with ARP or NDP to the MAC addresses that answered.
 	LAN map[netip.Addr][]string
 	// ThisNode is the node on which kubectl herald runs, or "" if this machine is not a node.
 	ThisNode lb.NodeName
@@ -101,7 +101,7 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 	return out
 }
 
-// needs marks a check as skipped if the check found no problem, but at least one of the given kinds is unreadable.
+// needs marks a check as skipped if at least one of the given kinds is unreadable and the check found no problem.
 func (c Cluster) needs(check Check, kinds ...string) Check {
 	missing := slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return !c.lacks(kind) })
 	if len(missing) > 0 && len(check.Problems) == 0 && check.Skipped == "" {

@@ -78,7 +78,7 @@ func TestCheckupAcceptsASharedAddress(t *testing.T) {
 	compare(t, checks[len(checks)-1], nil, false)
 }
 
-// Without its kubelet, a node is NotReady, but its speaker still answers.
+// If only the kubelet fails, the node is NotReady, but the speaker on that node still answers ARP requests.
 func TestCheckupAcceptsAnswersOfANodeThatIsNotReady(t *testing.T) {
 	announced, node1, web := netip.MustParseAddr("192.0.2.200"), netip.MustParseAddr("192.0.2.1"), lb.ServiceKey{Namespace: "default", Name: "web"}
 	c := diagnosis.Cluster{
@@ -91,7 +91,7 @@ func TestCheckupAcceptsAnswersOfANodeThatIsNotReady(t *testing.T) {
 	compare(t, checks[len(checks)-1], nil, true)
 }
 
-// In k3s and MicroK8s, the field manager that updates the Lease is not called "kubelet".
+// In k3s and MicroK8s, the field manager that updates the Lease is not called "kubelet". So the check must not depend on that name.
 func TestCheckupComparesTheClocksOfAllKubelets(t *testing.T) {
 	now := time.Date(2026, 7, 20, 10, 0, 0, 0, time.UTC)
 	change := func(manager string, at time.Time) metav1.ManagedFieldsEntry {
@@ -125,6 +125,6 @@ func compare(t *testing.T, check diagnosis.Check, problems []string, skipped boo
 		t.Errorf("problems (-want +got):\n%s", diff)
 	}
 	if (check.Skipped != "") != skipped {
-		t.Errorf("skipped %q, want %v", check.Skipped, skipped)
+		t.Errorf("reason for skipping: %q; want the check to be skipped: %v", check.Skipped, skipped)
 	}
 }

@@ -27,12 +27,12 @@ type Cluster struct {
 	States   map[lb.NodeName]v1beta1.ConfigurationStateStatus
 	Sessions []v1beta1.BGPSessionState
 	Services []Service
-	// If the question is about one Service, the next four fields may lack the data of the other Services.
+	// If the user asks about one Service, the next four fields may lack the data of the other Services.
 	Layer2    map[lb.ServiceKey][]Layer2Report
 	BGP       map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus
 	Endpoints map[lb.ServiceKey][]lb.Endpoint
 	Events    []corev1.Event
-	// Ignored maps each Service that Herald no longer handles after a change to the reason. Package clusterreader does not set this field.
+	// Ignored holds the Services that Herald no longer handles after a planned change, each with the reason. Package clusterreader does not set this field.
 	Ignored map[lb.ServiceKey]string
 
 	Unreadable []Unreadable

@@ -2,8 +2,8 @@
 // announces an address.
 //
 // A [Cluster] holds the objects that the user may read. [New] runs the decision code of the controller and the speakers on
-// these objects. If the controller has already written a reason into a condition, that reason takes precedence. Each question
-// has its own method, which is in the same file as its result type.
+// these objects. If the controller has already written a reason into a condition, that reason takes precedence over the computed reason.
+// Each question has its own method. The method and its result type are in the same file.
 package diagnosis
 
 import (

@@ -12,7 +12,7 @@ import (
 // or the events cannot be read, DrainTime assumes that the node served all Services until now.
 func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 	uncertain := d.lacks("Event") || slices.ContainsFunc(d.view.Nodes, func(n lb.Node) bool { return n.Name == node && n.Excluded })
-	lost := map[string]time.Time{} // when the node lost each Service
+	lost := map[string]time.Time{} // for each Service, the last time that it moved away from the node
 	for _, m := range slices.Backward(movesIn(d.Events)) {
 		if m.From == node {
 			lost[m.Service] = m.Time.Time
@@ -29,7 +29,7 @@ func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 	return longest
 }
 
-// drainTime returns the drain time for L2Advertisements that do not set their own. It returns 0 for MetalLB, which moves all clients at once.
+// drainTime returns the drain time for L2Advertisements that do not set one. It returns 0 for MetalLB, which moves all clients at once.
 func drainTime(c Cluster) time.Duration {
 	if runsMetalLB(c) {
 		return 0

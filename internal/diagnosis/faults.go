@@ -83,7 +83,7 @@ func (d *Diagnosis) whyNoAddress(s Service) *fault {
 	if c := s.Assigned; c != nil && c.Status == metav1.ConditionFalse {
 		return &fault{effect: withoutAddress, reason: c.Reason, message: withoutPrefix(s, c.Message)}
 	}
-	waiting := &fault{effect: withoutAddress, message: "the controller has not assigned one yet", remedy: "Wait a few seconds; then check the controller pods."}
+	waiting := &fault{effect: withoutAddress, message: "the controller has not assigned an address yet", remedy: "Wait a few seconds; then check the controller pods."}
 	if d.oldConditions {
 		waiting.message, waiting.remedy = "no controller pod is Ready", "Check the Deployment and the pods of the controller."
 	}
@@ -103,8 +103,8 @@ func withoutPrefix(s Service, message string) string {
 	return strings.TrimPrefix(message, fmt.Sprintf("Failed to allocate IP for %q: ", s.Key))
 }
 
-// NeedsReports reports whether the speakers' reports are needed because the conditions do not show which Services are announced. Conditions are
-// missing with MetalLB, and stale if no controller is Ready.
+// NeedsReports returns true if the conditions do not show which Services are announced. The caller must then read the speakers' reports.
+// Conditions are missing with MetalLB, and stale if no controller is Ready.
 func (c Cluster) NeedsReports() bool {
 	old := c.hasOldConditions()
 	return slices.ContainsFunc(c.Services, func(s Service) bool { return len(s.Addresses) > 0 && (old || s.Announced == nil) })
@@ -123,7 +123,7 @@ func (d *Diagnosis) whyUnannounced(s Service) *fault {
 		switch {
 		case c.Status != metav1.ConditionTrue:
 			f := &fault{effect: unannounced, reason: c.Reason, message: c.Message}
-			if d.complete && lb.Explain(c.Reason).Reason == lb.AnnounceFailed { // the controller does not know the interfaces of the nodes
+			if d.complete && lb.Explain(c.Reason).Reason == lb.AnnounceFailed { // unlike the controller, the planner knows the nodes' interfaces
 				if why := d.planner.ExplainUnannounceable(s.Service); why.Reason == lb.AnnounceFailed {
 					f.message = cmp.Or(why.Message, c.Message)
 				}
@@ -159,7 +159,7 @@ func whyOtherAddress(s Service) *fault {
 		return nil
 	}
 	switch lb.Explain(s.Assigned.Reason).Reason {
-	case lb.AllocationFailed, lb.LoadBalancerFailed: // the message names the current address first
+	case lb.AllocationFailed, lb.LoadBalancerFailed: // the message names the current address, then gives the cause after "; "
 		_, why, _ := strings.Cut(s.Assigned.Message, "; ")
 		return &fault{effect: otherAddress, reason: s.Assigned.Reason, message: withoutPrefix(s, why)}
 	}
@@ -183,7 +183,7 @@ func countServices(total int, faults []fault) ServiceCounts {
 const maxCauses = 8
 
 // serviceProblems returns one Problem for each group of Services with the same effect and cause. A cause is the message of a fault. If a reason has
-// more than maxCauses causes, the rarest are merged into one Problem.
+// more than maxCauses causes, the rarest causes are merged into one Problem.
 func serviceProblems(faults []fault) []Problem {
 	slices.SortStableFunc(faults, func(a, b fault) int {
 		return cmp.Or(cmp.Compare(a.effect, b.effect), cmp.Compare(a.reason, b.reason), a.service.Compare(b.service))

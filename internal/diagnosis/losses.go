@@ -73,7 +73,7 @@ func lostWithNodes(c Cluster, recorded []SessionLoss) (out []SessionLoss) {
 			}
 			if ready && s.BGPStatus == string(lb.Established) {
 				if s.Since == nil || !s.Since.After(loss.Time.Time) {
-					continue // only the kubelet had failed
+					continue // the session stayed up, so only the kubelet had failed
 				}
 				loss.Outage = &metav1.Duration{Duration: s.Since.Sub(loss.Time.Time)}
 			}

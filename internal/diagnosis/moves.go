@@ -13,8 +13,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Moves lists the moves of addresses between nodes, and the BGP sessions that went down. It is based on events, which
-// Kubernetes usually keeps for one hour.
+// Moves lists the moves of addresses between nodes, and the BGP sessions that went down. Both lists come from events.
+// Kubernetes usually keeps events for one hour.
 type Moves struct {
 	Verdict    string        `json:"verdict"`
 	Moves      []Move        `json:"moves"`
@@ -32,11 +32,12 @@ type Move struct {
 	Reason string `json:"reason,omitempty"`
 	// Outage says how long no node answered. It is nil if the speaker did not measure the outage.
 	Outage *metav1.Duration `json:"outage,omitempty"`
-	// Why explains why the previous node cannot announce the Service now. It is empty if that node can announce the Service.
+	// Why holds the reason that the previous node cannot announce the Service now. It is empty if that node can announce the Service.
 	Why string `json:"why,omitempty"`
 }
 
-// MoveEvents returns the reasons of the Service events that Moves needs. Moves also needs all BGPPeer events, and the NodeNotReady events of Nodes.
+// MoveEvents returns the reasons of the Service events that [Diagnosis.Moves] needs. That method also needs all BGPPeer events, and the
+// NodeNotReady events of Nodes.
 func MoveEvents() []string { return []string{string(lb.NodeAssigned), string(lb.TookOver)} }
 
 // These patterns match the messages of the events that MoveEvents names.
@@ -106,7 +107,7 @@ func movesIn(events []corev1.Event) []Move {
 	return out
 }
 
-// timesOf returns when an event happened first and last. Kubernetes merges equal events into one object, and keeps only these two times.
+// timesOf returns the times of the first and the last occurrence of an event. Kubernetes merges equal events into one object, and keeps only these two times.
 func timesOf(e *corev1.Event) []metav1.Time {
 	if e.Count > 1 && !e.FirstTimestamp.IsZero() {
 		return []metav1.Time{e.FirstTimestamp, lastSeen(e)}
@@ -114,7 +115,7 @@ func timesOf(e *corev1.Event) []metav1.Time {
 	return []metav1.Time{lastSeen(e)}
 }
 
-// recordedMove builds a Move from a takeover event. parts holds the submatches of tookOver.
+// recordedMove builds a Move from a takeover event. The slice "parts" holds the submatches of the pattern tookOver.
 func recordedMove(at metav1.Time, service string, parts []string) Move {
 	out := Move{Time: at, Service: service, From: lb.NodeName(parts[2]), To: lb.NodeName(parts[1]), Reason: parts[4]}
 	if outage, err := time.ParseDuration(parts[3]); err == nil {

@@ -12,7 +12,7 @@ import (
 type NodeMap struct {
 	// Networks lists the networks in which speakers can announce addresses. An invalid prefix stands for all addresses outside these networks.
 	Networks []netip.Prefix
-	// Totals holds, for each entry of Networks, the number of addresses that all nodes together answer for.
+	// Totals holds, for each entry of Networks, the sum of NodeState.Layer2 over all nodes.
 	Totals []int
 	Peers  []lb.PeerName
 	// Nodes is empty if the user may not read Nodes.
@@ -100,7 +100,8 @@ func networksIn(reports map[lb.NodeName]plan.Report, addresses []Address) []neti
 	return out
 }
 
-// networkOf returns the index of the smallest network that contains the address. Otherwise, it returns the index of the invalid prefix, or -1.
+// networkOf returns the index of the smallest network that contains the address. If no network contains the address, networkOf returns the index
+// of the invalid prefix, or -1 if the list has no invalid prefix.
 func networkOf(networks []netip.Prefix, a netip.Addr) int {
 	found := -1
 	for i, n := range networks {

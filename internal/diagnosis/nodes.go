@@ -19,7 +19,7 @@ import (
 // Health rates a state for display: good, bad or unknown.
 type Health string
 
-// A state that cannot be read is Unknown, never Good.
+// If a state cannot be read, its Health is Unknown, never Good.
 const (
 	Good    Health = "good"
 	Bad     Health = "bad"
@@ -104,7 +104,7 @@ func (n NodeSummary) DescribeNetworks() string {
 	return strings.Join(out, ", ")
 }
 
-// reportsOf returns the networks and kube-proxy state of each node. The election of owners needs them. MetalLB's speakers report nothing.
+// reportsOf returns the networks and kube-proxy state of each node. The election of owners needs this data. MetalLB's speakers report nothing.
 func reportsOf(states map[lb.NodeName]v1beta1.ConfigurationStateStatus) map[lb.NodeName]plan.Report {
 	out := map[lb.NodeName]plan.Report{}
 	for node, state := range states {

@@ -42,7 +42,7 @@ func (d *Diagnosis) Overview() Overview {
 		o.Verdict = "Herald is not installed."
 		o.Problems = []Problem{{
 			Message: fmt.Sprintf("the CRD of IPAddressPools is missing, and there is no Herald pod in namespace %s", d.Namespace),
-			Remedy:  "Install Herald, or name its namespace with --herald-namespace.",
+			Remedy:  "Install Herald, or pass its namespace with --herald-namespace.",
 		}}
 		return o
 	}
@@ -70,7 +70,7 @@ func (o Overview) verdict() string {
 	return "Herald works. All Services of type LoadBalancer are announced."
 }
 
-// configProblems reports invalid objects, and pools that are missing or not announced.
+// configProblems reports invalid objects, a cluster without pools, and pools that no advertisement selects.
 func (d *Diagnosis) configProblems() []Problem {
 	if !d.complete {
 		return nil

@@ -57,7 +57,7 @@ func (c Cluster) podsOf(component string) []*corev1.Pod {
 	return out
 }
 
-// ServiceAccount returns the service account of a component, or "" if it has no pod.
+// ServiceAccount returns the service account of a component, or "" if the component has no pod.
 func (c Cluster) ServiceAccount(component string) string {
 	if pods := c.podsOf(component); len(pods) > 0 {
 		return pods[0].Spec.ServiceAccountName
@@ -96,7 +96,7 @@ func flagOf(pods []*corev1.Pod, name string) string {
 	return value
 }
 
-// argsFrom finds the first container that has the given flag, and returns its arguments from that flag on. It returns nil if no container has the flag.
+// argsFrom finds the first container that has the given flag, and returns that flag and all later arguments. It returns nil if no container has the flag.
 func argsFrom(pods []*corev1.Pod, name string) []string {
 	for _, pod := range pods {
 		for _, container := range pod.Spec.Containers {
@@ -174,7 +174,7 @@ func missingPods(c Cluster, component string) Problem {
 	p := Problem{Message: fmt.Sprintf("there is no %s pod in namespace %s", component, c.Namespace)}
 	switch {
 	case len(c.podsOf(controller))+len(c.podsOf(speaker)) == 0:
-		p.Remedy = "Install Herald, or name its namespace with --herald-namespace."
+		p.Remedy = "Install Herald, or pass its namespace with --herald-namespace."
 		p.Command = "kubectl get pods --all-namespaces --selector app=metallb"
 	case component == controller:
 		p.Remedy = "Check that the Deployment of the controller exists, and has at least one replica."

@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-func TestFlagsOfPodsAreReadAsTheProgramsReadThem(t *testing.T) {
+func TestPodFlagsAreParsedLikePackageFlag(t *testing.T) {
 	for args, want := range map[string]struct {
 		class   string
 		ignores bool
@@ -29,7 +29,7 @@ func TestFlagsOfPodsAreReadAsTheProgramsReadThem(t *testing.T) {
 			})
 		}
 		if class, _ := c.LoadBalancerClass(); class != want.class || c.IgnoresExcludeLabel() != want.ignores {
-			t.Errorf("%s: class %q, ignores the label: %t; want %+v", args, class, c.IgnoresExcludeLabel(), want)
+			t.Errorf("%s: class %q, ignores the exclude label: %t; want %+v", args, class, c.IgnoresExcludeLabel(), want)
 		}
 	}
 }

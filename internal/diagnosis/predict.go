@@ -24,7 +24,7 @@ type Prediction struct {
 	Services []ServiceChange `json:"services"`
 	Owners   []OwnerChange   `json:"owners"`
 	Routes   []RouteChange   `json:"routes"`
-	// Uncertain counts the addresses whose owner cannot be predicted, because their current owner is not the node that the election would choose.
+	// Uncertain counts the addresses whose future owner cannot be predicted, because the current owner is not the node that the election would choose.
 	Uncertain int `json:"uncertain,omitempty"`
 
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
@@ -83,7 +83,7 @@ func Predict(before, after Cluster) Prediction {
 	return p
 }
 
-// reuseDelay returns for how long the addresses of deleted Services are reserved. MetalLB reserves none.
+// reuseDelay returns how long the addresses of deleted Services stay reserved. MetalLB reserves no addresses.
 func reuseDelay(c Cluster) time.Duration {
 	if runsMetalLB(c) {
 		return 0
@@ -91,7 +91,7 @@ func reuseDelay(c Cluster) time.Duration {
 	return durationFlag(c.podsOf(controller), "address-reuse-delay", ipam.DefaultReuseDelay)
 }
 
-// serviceChanges compares the addresses of all Services, and whether a node can announce them.
+// serviceChanges returns the Services that get other addresses or become less reachable. "now" is the state before the change, "then" the state after it.
 func serviceChanges(now, then settled) []ServiceChange {
 	before := map[lb.ServiceKey]Service{}
 	for _, s := range now.Services {

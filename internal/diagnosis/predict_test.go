@@ -6,7 +6,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// The first Service has the only address, and the second Service waits for that address. Both Services are deleted.
+// The first Service has the only address of the pool, and the second Service waits for that address. Both Services are deleted.
 func TestPredictTheDeletionOfAllServices(t *testing.T) {
 	before := large()
 	before.Objects.Pools[0].Spec.Addresses = []string{"10.0.0.0/32"}

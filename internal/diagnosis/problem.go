@@ -57,7 +57,7 @@ func count(n int, one, many string) string {
 	return fmt.Sprintf("%d %s", n, many)
 }
 
-// getCommand returns the command that shows objects of Herald.
+// getCommand returns the command that shows the given objects in Herald's namespace.
 func getCommand(namespace, objects string) string {
 	return "kubectl -n " + namespace + " get " + objects
 }

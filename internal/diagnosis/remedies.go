@@ -6,7 +6,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// remedyFor returns a remedy that fits the message better than the default remedy for the reason. It returns "" if there is none.
+// remedyFor returns a specific remedy for the message, or "" if there is none. A specific remedy replaces the default remedy for the reason.
 func remedyFor(reason, message string) string {
 	if lb.Explain(reason).Reason != lb.AllocationFailed {
 		return ""

@@ -16,7 +16,7 @@ type ServiceState struct {
 }
 
 // Search returns the Services whose name or address contains the given text. If the text is a node name, Search also returns the Services
-// that this node announces. Services with a problem come first. Within each group, Services are sorted by name.
+// that this node announces. Services with a problem come first, then the others. Both groups are sorted by name.
 func (d *Diagnosis) Search(text string) []ServiceState {
 	var failed, fine []ServiceState
 	for _, s := range d.Services {

@@ -10,8 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// settled is a cluster after the controller has assigned all addresses and the speakers have announced them. It assumes that all nodes work and are
-// connected to the networks of the addresses.
+// settled is the predicted state of a cluster after the controller has assigned all addresses and the speakers have announced them. The prediction
+// assumes that Ready speakers work. A node with unknown networks counts as connected to the networks of the addresses.
 type settled struct {
 	*Diagnosis
 	// refusals holds, for each Service, why it lost an address or got none.
@@ -28,7 +28,7 @@ type serviceAddress struct {
 	address netip.Addr
 }
 
-// owner is a node that announces an address over layer 2. The fields quality and problem come from [plan.Planner.ExplainOwner].
+// owner is a node that announces an address over layer 2. The fields "quality" and "problem" come from [plan.Planner.ExplainOwner].
 type owner struct {
 	node    lb.NodeName
 	quality int
@@ -55,7 +55,7 @@ func (s settled) announces(key lb.ServiceKey, a netip.Addr) bool {
 func (s settled) whyUnannounced(service Service, addresses []netip.Addr) string {
 	service.Addresses = addresses
 	why := s.planner.ExplainUnannounced(service.Service, s.Endpoints[service.Key])
-	if why.Reason == lb.AnnounceFailed { // settled assumes that all speakers work, so the cause is a missing interface
+	if why.Reason == lb.AnnounceFailed { // the prediction assumes that Ready speakers work, so the cause is a missing interface
 		return "no selected node has a usable interface"
 	}
 	return why.Message
@@ -109,7 +109,7 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 	return out
 }
 
-// electOwners returns the node that wins the election for each address. It omits an address if the winner has no interface for it.
+// electOwners returns the node that wins the election for each address. It omits an address if the winner has no usable interface for that address.
 func electOwners(view plan.View, services []plan.ServiceEndpoints) map[serviceAddress]owner {
 	index, byKey := plan.NewAddressIndex(), map[lb.ServiceKey]plan.ServiceEndpoints{}
 	for _, s := range services {
@@ -127,7 +127,7 @@ func electOwners(view plan.View, services []plan.ServiceEndpoints) map[serviceAd
 			decided[member] = true
 			group = append(group, byKey[member])
 		}
-		// Ask the planner of each node in turn. If the group has only one Service, stop as soon as its first address has an owner.
+		// Ask the planner of each node in turn. If the group has only one Service, stop as soon as the first address of that Service has an owner.
 		for i := 0; i < len(planners) && (out[serviceAddress{key, addresses[0]}].node == "" || len(group) > 1); i++ {
 			if planners[i] == nil {
 				planners[i] = plannerOf(view.Nodes[i].Name, view)

@@ -17,7 +17,7 @@ type UsageMap struct {
 	Used []float64
 	// Excluded marks the addresses that the pool never assigns. It marks nothing if the parts are larger than one address.
 	Excluded []bool
-	// Reserved marks each unused part that contains an address of a recently deleted Service.
+	// Reserved marks each unused part that contains an address that is reserved for a recently deleted Service.
 	Reserved []bool
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-func TestUsageMapHasThePartsInUse(t *testing.T) {
+func TestUsageMapShowsUsedFractionOfEachPart(t *testing.T) {
 	pool := v1beta1.IPAddressPool{}
 	pool.Name, pool.Namespace = "lan", "metallb-system"
 	for name, test := range map[string]struct {

@@ -123,7 +123,7 @@ func whyNotForwarded(states map[lb.NodeName]v1beta1.ConfigurationStateStatus, s 
 	return nil
 }
 
-// nodeVerdicts returns a verdict for each node. The text for a protocol is empty if no advertisement of that protocol selects the pool.
+// nodeVerdicts returns a verdict for each node. The text for a protocol is empty if no advertisement of that protocol selects the Service's pool.
 func (d *Diagnosis) nodeVerdicts(s Service, addresses []Address) []NodeVerdict {
 	var layer2, bgp []string
 	for _, a := range addresses {
@@ -147,7 +147,7 @@ func (d *Diagnosis) nodeVerdicts(s Service, addresses []Address) []NodeVerdict {
 	return out
 }
 
-// describeLayer2 says that a node announces a Service, that the node could take over, or why the node cannot announce the Service.
+// describeLayer2 describes the layer 2 role of a node for a Service: the node announces it, could take over, or cannot announce it (with the reason).
 func describeLayer2(node lb.NodeName, addresses []Address, why plan.Unannounced) string {
 	var announced []string
 	for _, a := range addresses {
@@ -202,7 +202,7 @@ func readyEndpoints(all []lb.Endpoint, onlyLocal bool) *Endpoints {
 // maxEvents limits the number of events in an Explanation.
 const maxEvents = 5
 
-// newestEvents returns the newest events about the Service with the given UID. Events about an earlier Service of the same name would mislead.
+// newestEvents returns the newest events about the Service with the given UID. It filters by UID, because an earlier Service may have had the same name.
 func newestEvents(all []corev1.Event, uid string) []Event {
 	var out []Event
 	for i := range all {
@@ -210,7 +210,7 @@ func newestEvents(all []corev1.Event, uid string) []Event {
 			out = append(out, Event{Time: lastSeen(e), Type: e.Type, Reason: e.Reason, Message: e.Message})
 		}
 	}
-	// Timestamps have only whole seconds. The API server sorts events by name, and the name contains the exact time.
+	// Timestamps have only whole seconds. The API server sorts events by name, and an event's name contains its exact creation time.
 	// Reversing the list therefore puts the newest event of each second first.
 	slices.Reverse(out)
 	slices.SortStableFunc(out, func(a, b Event) int { return b.Time.Compare(a.Time.Time) })

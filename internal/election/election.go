@@ -18,7 +18,7 @@ type Candidate struct {
 	Score int
 }
 
-// Owner returns the candidate with the highest score. If scores are equal, the lowest SHA-256 of "node#address" wins, as with MetalLB.
+// Owner returns the candidate with the highest score. If scores are equal, the candidate with the lowest SHA-256 of "node#address" wins, as in MetalLB.
 // Owner returns "" if there are no candidates.
 func Owner(addr netip.Addr, candidates []Candidate) lb.NodeName {
 	var owner Candidate
@@ -37,7 +37,7 @@ func Owner(addr netip.Addr, candidates []Candidate) lb.NodeName {
 }
 
 func hash(node lb.NodeName, address string) [sha256.Size]byte {
-	text := make([]byte, 0, 128) // long enough for any node name in practice, to avoid an allocation
+	text := make([]byte, 0, 128) // avoids a heap allocation: in practice, 128 bytes are enough for any node name
 	text = append(text, node...)
 	text = append(text, '#')
 	return sha256.Sum256(append(text, address...))

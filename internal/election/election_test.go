@@ -32,8 +32,8 @@ func ranked(addr netip.Addr, cs []election.Candidate) []lb.NodeName {
 	return out
 }
 
-// During a migration, MetalLB and Herald must choose the same owner. These are MetalLB's results.
-func TestOwnerIsThatOfMetalLB(t *testing.T) {
+// During a migration, MetalLB and Herald must choose the same owner. The expected orders below are MetalLB's results.
+func TestOwnerMatchesMetalLB(t *testing.T) {
 	kind := []string{"kind-control-plane", "kind-worker", "kind-worker2"}
 	kindOrder := []lb.NodeName{"kind-worker2", "kind-worker", "kind-control-plane"}
 	for _, tc := range []struct {
@@ -59,7 +59,7 @@ func TestOwnerIsThatOfMetalLB(t *testing.T) {
 }
 
 func TestHigherScoreWins(t *testing.T) {
-	cs := candidates("node-a", "node-b", "node-c") // b, a, c by hash
+	cs := candidates("node-a", "node-b", "node-c") // with equal scores, the hashes give the order b, a, c
 	cs[2].Score = 10
 	got := ranked(netip.MustParseAddr("10.0.0.1"), cs)
 	if want := []lb.NodeName{"node-c", "node-b", "node-a"}; !slices.Equal(got, want) {

@@ -35,8 +35,8 @@ func (a *Allocator) Reset() {
 	a.reuse = reuse
 }
 
-// Load replaces the pools, and assigns all Services: Services with addresses first, and older Services before newer ones. As a result,
-// no Service gets an address that another Service has. Load sorts the given Services in this order, and returns the decisions in the same order.
+// Load replaces the pools, and assigns all Services: Services with addresses first, and older Services before newer ones.
+// No Service takes an address from another Service. Load sorts the given Services in this order, and returns the decisions in the same order.
 func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service) []lb.Decision {
 	slices.SortFunc(services, func(x, y lb.Service) int {
 		return cmp.Or(cmp.Compare(min(1, len(y.Addresses)), min(1, len(x.Addresses))), compareAge(&x, &y))
@@ -45,7 +45,7 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 	a.Restore(services)
 	decisions := make([]lb.Decision, len(services))
 	for i, svc := range services {
-		// Treat the previous addresses as if they were in the status, because a pending write may still put them there.
+		// Treat the addresses in the ledger as if they were in the Service's status, because a pending write may still put them there.
 		had := a.Addresses(svc.Key)
 		decisions[i] = a.assignShown(svc, append(without(svc.Addresses, had), had...))
 	}
@@ -53,7 +53,7 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 }
 
 // Losers returns a sorted list of the Services that would lose an address with these pools. If there is no pool at all, Services keep their
-// addresses until a pool is created, but still count as losers. Addresses of another load balancer are ignored. Losers reorders holders.
+// addresses until a pool is created, but still count as losers. Addresses of another load balancer are ignored. Losers reorders the slice "holders".
 func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb.ServiceKey) {
 	for i, d := range NewAllocator().Load(pools, incomplete, holders) {
 		if !d.KeepStatus && (len(without(holders[i].Addresses, d.Addresses)) > 0 || len(pools) == 0 && !incomplete) {
@@ -69,7 +69,7 @@ func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb
 // pool at all, because the pools may not have been created yet.
 //
 // Existing assignments stay until the caller assigns each Service again, in the order of [Allocator.Load]. SetPools also empties the list of
-// waiting Services. Otherwise, they could take the free addresses that a Service needs in order to move to another pool.
+// waiting Services. Otherwise, a waiting Service could take a free address that another Service needs to replace a lost address.
 func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.incomplete = incomplete || len(pools) == 0
 	a.pools, a.ranges = newPools(pools)
@@ -77,9 +77,9 @@ func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.countAgain()
 }
 
-// Restore records the addresses in the status of each Service, unless the Allocator already knows that Service. After a restart, call it with all
-// Services before the first Assign. Otherwise, a Service could get the address of another Service. If two Services have an address that they
-// may not share, the older Service keeps it.
+// Restore records the addresses in the status of each Service, unless the Allocator already knows that Service. After a restart, call Restore
+// with all Services before the first Assign. Otherwise, a Service could get the address of another Service. If two Services have an address that
+// they may not share, the older Service keeps it.
 func (a *Allocator) Restore(services []lb.Service) {
 	byAge := make([]*lb.Service, len(services))
 	for i := range services {
@@ -155,8 +155,8 @@ func (a *Allocator) remove(key lb.ServiceKey) {
 	a.free(key)
 }
 
-// NewlyAssigned returns the Services that got addresses while waiting, and those whose addresses can now be written to their status. It covers the
-// changes since the last call, in the order in which they happened. To get the decision, the caller must call Assign for each of these Services.
+// NewlyAssigned returns the Services that got addresses while waiting, and the Services whose status may now show an address that Showable omitted.
+// It covers the changes since the last call, oldest first. To get the decision, the caller must call Assign for each of these Services.
 func (a *Allocator) NewlyAssigned() []lb.ServiceKey {
 	keys := a.newlyAssigned
 	a.newlyAssigned = nil

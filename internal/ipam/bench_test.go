@@ -150,7 +150,7 @@ func BenchmarkAssignWithoutFreeAddress(b *testing.B) {
 	})
 }
 
-// Other Services wait for a full pool.
+// Many Services wait for an address from a full pool, while the measured Service uses another pool.
 func BenchmarkAssignWhileManyWaitForAnotherPool(b *testing.B) {
 	perSize(b, func(b *testing.B, n int) {
 		l := ipam.NewAllocator()

@@ -45,7 +45,7 @@ func (c *cluster) write(svc lb.Service, d lb.Decision) {
 	c.services[svc.Key], c.last[svc.Key] = svc, d
 }
 
-// assignNewly assigns the waiting Services that got addresses, and returns them.
+// assignNewly assigns the waiting Services that got addresses, and returns their keys.
 func (c *cluster) assignNewly() []lb.ServiceKey {
 	keys := c.allocator.NewlyAssigned()
 	for _, key := range keys {
@@ -341,7 +341,7 @@ func restart(services ...lb.Service) step {
 	return func(_ *testing.T, c *cluster) { c.restart(services) }
 }
 
-// nowServed checks which waiting Services got addresses, in this order.
+// nowServed checks that exactly the named waiting Services got addresses, in the given order.
 func nowServed(names ...string) step {
 	return func(t *testing.T, c *cluster) {
 		t.Helper()
@@ -355,7 +355,7 @@ func nowServed(names ...string) step {
 	}
 }
 
-// is checks the latest decision for a Service.
+// is returns a step that checks the latest decision for a Service.
 func is(name, want string) step {
 	return func(t *testing.T, c *cluster) {
 		t.Helper()

@@ -59,8 +59,8 @@ func clearMessage(svc lb.Service, now []netip.Addr, why string) string {
 	return fmt.Sprintf("released %s: %s", lb.JoinAddresses(lost), why)
 }
 
-// describeNew sets Reason and Message if the decision has addresses that the status does not show yet. Repeated decisions therefore have the
-// same message until the status is written.
+// describeNew sets Reason and Message if the decision has addresses that the status does not show yet. A repeated decision therefore has the
+// same message until the controller writes the status.
 func describeNew(d lb.Decision, inStatus []netip.Addr) lb.Decision {
 	added := without(d.Addresses, inStatus)
 	if len(added) == 0 || d.Reason != lb.IPKept && d.Reason != lb.AdditionalAssignFailed {
@@ -74,7 +74,7 @@ func describeNew(d lb.Decision, inStatus []netip.Addr) lb.Decision {
 }
 
 // choose returns the addresses for a Service. The argument "kept" lists the current addresses that the Service may keep. choose replaces them only to
-// satisfy the request of the Service, or to give the Service more addresses. In that case, choose also returns the reason.
+// satisfy the request of the Service, or to give the Service more addresses. If choose replaces them, it also returns the reason.
 func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
 	held := lb.Decision{Addresses: kept, Pool: a.poolName(svc, kept), Reason: lb.IPKept}
 	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
@@ -122,8 +122,8 @@ func checkRequest(svc lb.Service, wanted families) lb.Decision {
 }
 
 // allocate finds addresses for a Service that has none. It uses the requested addresses or the requested pool. Without a request, it uses the
-// first pool with free addresses. It also returns what the Service still needs.
-// On success, the reason is IPKept. describeNew changes it to IPAllocated if the status does not show the addresses yet.
+// first pool with free addresses. allocate also returns what the Service still needs.
+// On success, Reason is IPKept. Later, describeNew changes Reason to IPAllocated if the status does not show the addresses yet.
 func (a *Allocator) allocate(svc lb.Service, wanted families) (lb.Decision, need) {
 	n, why := a.needOf(svc, wanted)
 	if why == "" {

@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// PoolVerdict says whether a Service without an address could get an address from a pool now.
+// PoolVerdict says whether a pool could give an address now to a Service that has none.
 type PoolVerdict struct {
 	Pool lb.PoolName
 	// WhyNot is empty if the Service could get an address.

@@ -33,7 +33,7 @@ func TestExplainPools(t *testing.T) {
 		}},
 		"with a requested address": {service("web", requests("192.0.2.2")), map[lb.PoolName]string{
 			"prod": "pool prod not compatible for ip assignment: its serviceAllocation does not select the service",
-			"full": `can't share "192.0.2.2" with default/first: it is in use and not shared`, "free": "the Service requests 192.0.2.2",
+			"full": `can't share "192.0.2.2" with default/first: the address is in use and not shared`, "free": "the Service requests 192.0.2.2",
 			"manual": "the Service requests 192.0.2.2", "six": "the Service requests 192.0.2.2",
 		}},
 	} {

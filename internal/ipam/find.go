@@ -11,7 +11,7 @@ import (
 // finder looks for addresses that a Service can have now. It records nothing.
 type finder struct{ ledger }
 
-// find returns the addresses that satisfy the need now, or nil.
+// find returns addresses that satisfy n and are available now, or nil.
 func (f *finder) find(n need) []netip.Addr {
 	if len(n.addresses) > 0 {
 		if slices.ContainsFunc(n.addresses, func(addr netip.Addr) bool { return !f.users[addr].accept(n.sharing) }) {
@@ -21,7 +21,7 @@ func (f *finder) find(n need) []netip.Addr {
 	}
 	var formerPool [][]*pool // the Service's former pool is tried first, even if other pools now have free addresses
 	if former := f.formerAddresses(n); len(former) > 0 {
-		if n.families.oneIsEnough && n.families.match(former) { // checked here, because the search below needs both addresses in one pool
+		if n.families.oneIsEnough && n.families.match(former) { // the former addresses may now be in two pools; the search below looks in one at a time
 			return former
 		}
 		formerPool = [][]*pool{{f.poolOf(former[0])}}
@@ -58,7 +58,7 @@ func (f *finder) whyNotFound(n need) string {
 }
 
 // findInFirst returns addresses from the first pool that can provide them. It uses a resting (recently released) address only if no pool of
-// the same priority has any other free address. The exception is an address that the Service itself has released: it gets that address back.
+// the same priority has any other free address. However, a Service gets back an address that it has released itself.
 func (f *finder) findInFirst(pools []*pool, wanted families, n need) []netip.Addr {
 	for len(pools) > 0 {
 		next := slices.IndexFunc(pools, func(p *pool) bool { return p.priority() != pools[0].priority() })
@@ -124,7 +124,7 @@ func (f *finder) lowest(p *pool, v4 bool, s sharing) (netip.Addr, bool) {
 	return best.addr, found
 }
 
-// lowestShared returns the first address in the pool that is in use under the sharing key and can be shared.
+// lowestShared returns the first address in the pool that Services with the sharing key s.key use and can share with s.
 func (f *finder) lowestShared(p *pool, v4 bool, s sharing) (position, bool) {
 	var best position
 	found := false

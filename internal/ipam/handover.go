@@ -9,7 +9,7 @@ import (
 )
 
 // handovers records the addresses that Services have lost, but may still show in their status. The next Service shows such an address only
-// after it is gone from the status of the previous Service. So, whatever the order of the writes, two Services show the same
+// after the status of the previous Service no longer shows it. So, whatever the order of the status writes, two Services show the same
 // address at the same time only if they are allowed to share it.
 type handovers struct {
 	lost map[lb.ServiceKey]loss
@@ -20,7 +20,7 @@ type handovers struct {
 
 type loss struct {
 	addresses []netip.Addr
-	// why is the reason for the first loss since the status was last up to date.
+	// why says why the Service lost the addresses. After several losses, it holds the first reason until the status is up to date.
 	why string
 }
 
@@ -28,7 +28,7 @@ func newHandovers() handovers {
 	return handovers{lost: map[lb.ServiceKey]loss{}, shownBy: map[netip.Addr][]lb.ServiceKey{}, awaitedBy: map[netip.Addr][]lb.ServiceKey{}}
 }
 
-// setLost replaces the addresses that a Service has lost and may still show.
+// setLost replaces the list of addresses that a Service has lost and may still show.
 func (h *handovers) setLost(key lb.ServiceKey, lost []netip.Addr, why string) {
 	before := h.lost[key]
 	if len(lost) > 0 {

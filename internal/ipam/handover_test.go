@@ -92,7 +92,7 @@ func TestTwoServicesNeverShowOneAddress(t *testing.T) {
 		}
 		for writes := 0; len(w.queue) > 0; writes++ {
 			if writes > 100 {
-				t.Fatalf("seed %d: %v are written again and again", seed, w.queue)
+				t.Fatalf("seed %d: the status writes never end, still queued: %v", seed, w.queue)
 			}
 			w.write(slices.SortedFunc(maps.Keys(w.queue), lb.ServiceKey.Compare)[0], false)
 		}
@@ -105,7 +105,7 @@ func TestTwoServicesNeverShowOneAddress(t *testing.T) {
 }
 
 // The pools change after an address is assigned, but before the status write completes.
-func TestAnAddressThatIsLostDuringItsWriteIsExplained(t *testing.T) {
+func TestClearMessageForAddressLostDuringStatusWrite(t *testing.T) {
 	a, svc := ipam.NewAllocator(), service("web")
 	a.SetPools([]lb.Pool{pool("blue", "192.0.2.1-192.0.2.1")}, false)
 	a.Assign(svc)

@@ -29,7 +29,7 @@ func TestFreedAddressIsStoredOnce(t *testing.T) {
 	}
 }
 
-func TestSharedAddressesAreFullForAPortInUseOnAll(t *testing.T) {
+func TestSharedAddressesAreFullIfEveryAddressUsesThePort(t *testing.T) {
 	a, b := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
 	web := sharing{key: "k", ports: []lb.Port{{Protocol: "TCP", Number: 80}}}
 	dns := sharing{key: "k", ports: []lb.Port{{Protocol: "UDP", Number: 53}}}
@@ -38,7 +38,7 @@ func TestSharedAddressesAreFullForAPortInUseOnAll(t *testing.T) {
 	s.add(a, dns)
 	s.add(b, web)
 	if !s.full(web) || s.full(dns) {
-		t.Errorf("web uses both addresses, dns uses one: full for web %t, for dns %t", s.full(web), s.full(dns))
+		t.Errorf("web uses both addresses, dns uses one: full(web) = %t, full(dns) = %t, want true and false", s.full(web), s.full(dns))
 	}
 	if s.remove(b, web, true); !s.full(dns) {
 		t.Error("dns uses the only address, but full(dns) is false")

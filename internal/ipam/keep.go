@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// keep returns the current addresses that the Service may keep, and why the Service loses the others. keep ignores the Service's request. It does
-// not check addresses of a family that the Service no longer needs, because another Service may already have those addresses.
+// keep returns the current addresses that the Service may keep, and why the Service loses the others. keep ignores the Service's request. It drops
+// the addresses of a family that the Service no longer needs, without checking them: another Service may already have those addresses.
 func (f *finder) keep(svc lb.Service, wanted families) (kept []netip.Addr, why string) {
 	needed := slices.DeleteFunc(slices.Clone(svc.Addresses), func(addr netip.Addr) bool { return !wanted.contains(addr) })
 	v4, v6 := countFamilies(needed)

@@ -16,7 +16,7 @@ type ledger struct {
 	// shared holds the addresses in use under each sharing key.
 	shared map[string]*sharedAddresses
 	reuse  reuse
-	// freed lists the addresses that may have become available since the last call of serveWaiting: they were released, or their sharing has changed.
+	// freed lists the addresses that may have become available after the last call of serveWaiting. A Service released them, or changed how it shares them.
 	freed []netip.Addr
 }
 
@@ -127,8 +127,8 @@ func (l *ledger) isForeign(svc lb.Service) bool {
 	return svc.Foreign && !known && !slices.ContainsFunc(svc.Addresses, func(addr netip.Addr) bool { return l.rangeOf(addr) != nil })
 }
 
-// withCurrent returns the Service with the addresses and the pool from the ledger, if the ledger has any. The status of the Service may be
-// outdated, or another program may have changed it.
+// withCurrent returns the Service with the addresses and the pool from the ledger, if the ledger has any. The ledger takes precedence,
+// because the status of the Service may be outdated or changed by another program.
 func (l *ledger) withCurrent(svc lb.Service) lb.Service {
 	if recorded, ok := l.assignments[svc.Key]; ok && recorded.uid == svc.UID {
 		svc.Addresses, svc.Pool = recorded.addresses, recorded.pool

@@ -13,7 +13,7 @@ type model struct {
 	incomplete bool
 	services   map[lb.ServiceKey]lb.Service
 	assigned   map[lb.ServiceKey][]netip.Addr
-	// decided marks the Services that were assigned since the pools were set.
+	// decided marks the Services for which assign was called since the last setPools.
 	decided       map[lb.ServiceKey]bool
 	newlyAssigned []lb.ServiceKey
 }
@@ -55,7 +55,7 @@ func (m *model) assign(svc lb.Service) []netip.Addr {
 	return decision
 }
 
-// record stores the addresses of a Service, and their pool. If the Service requests its current pool, it keeps that pool,
+// record stores the addresses of a Service, and their pool. If svc.Pool is already the requested pool, record leaves svc.Pool unchanged,
 // even if the addresses now belong to another pool.
 func (m *model) record(svc lb.Service, addrs []netip.Addr) {
 	if len(addrs) == 0 {
@@ -73,7 +73,7 @@ func (m *model) release(key lb.ServiceKey) {
 	m.serve()
 }
 
-// serve gives addresses to the oldest Service that can get more or better addresses. It repeats this until no such Service is left.
+// serve gives addresses to the oldest Service that can get more or better addresses. It repeats until no Service can get any.
 func (m *model) serve() {
 	for {
 		svc, addrs, ok := m.next()
@@ -85,7 +85,7 @@ func (m *model) serve() {
 	}
 }
 
-// byAge returns the Services that were assigned since the pools were set, the oldest first.
+// byAge returns the Services for which assign was called since the last setPools, the oldest first.
 func (m *model) byAge() (all []lb.Service) {
 	for key := range m.decided {
 		all = append(all, m.services[key])
@@ -165,7 +165,7 @@ func (m *model) choices(svc lb.Service) [][]netip.Addr {
 	return all
 }
 
-// alternatives returns the acceptable combinations of families (true is IPv4), best first. Each combination is in the order of the status.
+// alternatives returns the acceptable combinations of families (true is IPv4), best first. A combination lists IPv4 first, as the status does.
 func alternatives(svc lb.Service) [][]bool {
 	if len(svc.ClusterIPs) == 1 {
 		return [][]bool{{svc.ClusterIPs[0].Is4()}}
@@ -205,7 +205,7 @@ func walk(p lb.Pool, v4 bool) []netip.Addr {
 	return all
 }
 
-// mayKeep returns the addresses that the Service may keep, whatever it requests.
+// mayKeep returns the addresses that the Service may keep. It ignores the Service's request.
 func (m *model) mayKeep(svc lb.Service, current []netip.Addr) (kept []netip.Addr) {
 	current = slices.DeleteFunc(slices.Clone(current), func(a netip.Addr) bool {
 		return !slices.ContainsFunc(svc.ClusterIPs, func(c netip.Addr) bool { return c.Is4() == a.Is4() })
@@ -233,7 +233,7 @@ func (m *model) satisfied(svc lb.Service, current []netip.Addr) bool {
 	return (svc.Request.Pool == "" || svc.Request.Pool == svc.Pool || fromRequested) && subset(svc.Request.Addresses, current)
 }
 
-// onePool reports whether all addresses are in one pool that the Service may use. If the Service requests a pool, it must be that pool.
+// onePool reports whether all addresses are in one pool that the Service may use. If the Service requests a pool, they must be in that pool.
 func (m *model) onePool(svc lb.Service, choice []netip.Addr) bool {
 	return !slices.ContainsFunc(choice, func(a netip.Addr) bool {
 		p, _ := m.poolOf(a)

@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// need describes which addresses a Service needs, and which pools may provide them. Equal needs get equal addresses.
+// need describes which addresses a Service needs, and which pools may provide them. Services with equal needs can get the same addresses.
 type need struct {
 	// service is the Service whose former addresses are preferred. This field does not affect which addresses are available.
 	service lb.ServiceKey
@@ -29,7 +29,7 @@ func (n need) allows(p *pool) bool {
 	return slices.ContainsFunc(n.pools, func(list []*pool) bool { return slices.Contains(list, p) })
 }
 
-// String returns a key for the need: two needs have the same key only if they are equal.
+// String returns a key for the need: two needs have the same key only if they are equal, apart from the field "service".
 func (n need) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %t %t %q %q %v", n.families, n.families.oneIsEnough, n.families.preferV6, n.sharing.key, n.sharing.podSelector, n.sharing.ports)
@@ -55,7 +55,7 @@ func (ps *poolSet) whyNoPools() string {
 	return fmt.Sprintf("%s: replace %s, which Herald does not read", text, lb.JoinNames(ps.leftovers))
 }
 
-// needOf returns what a Service without addresses needs. If no pool could serve the Service even with all addresses free, it returns the reason.
+// needOf returns what a Service without addresses needs. If no pool could serve the Service even with all addresses free, needOf returns the reason.
 func (ps *poolSet) needOf(svc lb.Service, wanted families) (need, string) {
 	n := need{service: svc.Key, families: wanted, sharing: sharingOf(svc)}
 	var why string

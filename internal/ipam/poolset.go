@@ -8,7 +8,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// poolSet holds the configured pools, and checks what they allow. It does not know which Services have the addresses.
+// poolSet holds the configured pools, and checks what they allow. It does not know which Service has which address.
 type poolSet struct {
 	pools []*pool
 	// ranges are the ranges of all pools, sorted by their first address.
@@ -52,7 +52,8 @@ func Removes(before, now []lb.Pool) bool {
 // rename, split and merge pools in several steps. Assign all Services again afterwards.
 func (ps *poolSet) SetGrace(active bool) { ps.inGrace = active }
 
-// SetLeftovers sets the names of the configuration objects that another load balancer left behind. While there is no pool, messages list them.
+// SetLeftovers sets the names of the configuration objects that another load balancer left behind. While there is no pool,
+// the message of a decision lists these names.
 func (ps *poolSet) SetLeftovers(names []string) { ps.leftovers = names }
 
 // rangeOf returns the range that contains the address, or nil.
@@ -124,8 +125,8 @@ func (ps *poolSet) whyNotRequested(svc lb.Service, current []netip.Addr) string 
 	return ""
 }
 
-// hadRequestedPool reports whether a Service got its addresses from the pool that it requests. If the addresses are now in another pool, the
-// cause is a change of the pools, not of the request. The Service then keeps the addresses, and still records the requested pool.
+// hadRequestedPool reports whether a Service got its addresses from the pool that it requests. If it did, and the addresses are now in another
+// pool, then someone has edited the pools. The Service then keeps the addresses, and its annotation still names the requested pool.
 func hadRequestedPool(svc lb.Service) bool {
 	return svc.Request.Pool != "" && svc.Request.Pool == svc.Pool
 }
@@ -136,8 +137,8 @@ func (ps *poolSet) requestsUnknown(r lb.Request) bool {
 		slices.ContainsFunc(r.Addresses, func(addr netip.Addr) bool { return ps.rangeOf(addr) == nil })
 }
 
-// secondFamily returns what a dual-stack Service with one address still needs. The second address must be from the same
-// pool, so the need is empty while that pool is unknown.
+// secondFamily returns what a dual-stack Service with one address still needs. The second address must be from the pool
+// of the first address, so the result is empty while that pool is unknown.
 func (ps *poolSet) secondFamily(svc lb.Service, wanted families, current []netip.Addr) need {
 	p := ps.poolOf(current[0])
 	if !wanted.dual() || len(current) == 2 || p == nil {
@@ -156,8 +157,8 @@ func (ps *poolSet) whyLostLater(svc lb.Service, kept []netip.Addr) string {
 	return ""
 }
 
-// poolName returns the pool of the first address. If that address is in no known pool, or if the Service got it from its requested pool,
-// poolName returns the pool that is recorded in the Service.
+// poolName returns the pool of the first address. It returns svc.Pool instead if that address is in no known pool, or if the Service
+// got the address from the pool that the Service requests.
 func (ps *poolSet) poolName(svc lb.Service, addrs []netip.Addr) lb.PoolName {
 	if len(addrs) == 0 {
 		return ""

@@ -27,7 +27,7 @@ func TestAllocatorAgreesWithTheModel(t *testing.T) {
 		}
 		return nil
 	})
-	// Both cases must be frequent for the test to be meaningful.
+	// The test is meaningful only if it sees many Services with addresses and many waiting Services.
 	if assigned < 20_000 || waiting < 20_000 {
 		t.Errorf("%d Services had addresses and %d waited, want at least 20,000 each", assigned, waiting)
 	}
@@ -79,7 +79,7 @@ func TestAssignAllAgainChangesNothing(t *testing.T) {
 	})
 }
 
-// A new Service with the same needs as a waiting Service must not get an address either.
+// If a new Service with the same needs as a waiting Service gets an address, then the waiting Service has missed a free address.
 func TestNoServiceWaitsForAFreeAddress(t *testing.T) {
 	simulate(t, 30, 100, func(s *simulation, _ event) error {
 		for key, svc := range s.services {
@@ -127,7 +127,7 @@ func TestAnotherProgramCannotMoveAService(t *testing.T) {
 	})
 }
 
-func TestARequestThatCannotBeFulfilledCostsNoAddress(t *testing.T) {
+func TestServiceKeepsAddressesAfterImpossibleRequest(t *testing.T) {
 	simulate(t, 30, 100, func(s *simulation, _ event) error {
 		for key, svc := range s.services {
 			own, before := s.allocator.Addresses(key), svc

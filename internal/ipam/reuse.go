@@ -10,8 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// reuse remembers which addresses Services had until recently. A recreated Service gets its addresses back. Other Services get these
-// addresses only if nothing else is free, because clients and DNS may still use them to reach the former Service.
+// reuse records the addresses that Services have released recently. A recreated Service gets its addresses back. Other Services get these
+// addresses only if nothing else is free, because clients and DNS records may still point to them.
 type reuse struct {
 	// delay is how long addresses are remembered; 0 turns reservations off.
 	delay time.Duration
@@ -61,7 +61,7 @@ func (l *ledger) endRest(old release) {
 	}
 }
 
-// dropUsed removes releases from the front of a pool's list until it finds an address that is still resting.
+// dropUsed removes entries from the front of p.resting until it finds an address that is still resting.
 func (u *reuse) dropUsed(p *pool, v4 bool) {
 	for len(p.resting[v4]) > 0 && !u.isResting(p.resting[v4][0]) {
 		p.resting[v4] = p.resting[v4][1:]
@@ -75,14 +75,14 @@ func (l *ledger) makeAvailable(addr netip.Addr) {
 	}
 }
 
-// isResting reports whether the address has been unused since this release.
+// isResting reports whether r is the last release of its address, and no Service has used the address after it.
 func (u *reuse) isResting(r release) bool {
 	last, ok := u.resting[r.address]
 	return ok && last.at.Equal(r.at)
 }
 
-// Remember records addresses that a Service had until now, as [Allocator.Release] does. Use Remember for Services that are unknown to the
-// Allocator because they were deleted, or because another program has replaced their status.
+// Remember records addresses that a Service had until now, as [Allocator.Release] does. The Allocator may not know these addresses,
+// for example on a standby replica. Use Remember when a Service is deleted, or when another program replaces its status.
 func (l *ledger) Remember(service lb.ServiceKey, addrs []netip.Addr) {
 	if l.reuse.delay == 0 || len(addrs) == 0 { // an empty list does not erase the former addresses of the Service
 		return
@@ -99,7 +99,7 @@ func (l *ledger) Remember(service lb.ServiceKey, addrs []netip.Addr) {
 	}
 }
 
-// withLostAddresses returns the Service with its former addresses if another program has replaced its whole status.
+// withLostAddresses returns the Service with its former addresses if another program has replaced the Service's whole status.
 func (l *ledger) withLostAddresses(svc lb.Service) lb.Service {
 	former := l.reuse.former[svc.Key]
 	if len(former) == 0 || !svc.StatusReplaced {
@@ -191,7 +191,8 @@ func (l *ledger) RestoreReservations(recorded []lb.Reservation) {
 		}
 		// Limit the reservation to the delay: the delay may have been reduced, or the previous leader's clock may have been wrong.
 		remaining := min(reserved.Until.Sub(l.reuse.now), l.reuse.delay)
-		// Compute the time from l.reuse.now, which has a monotonic clock reading. Otherwise, if the wall clock jumps back, later releases would expire late.
+		// Compute the time from l.reuse.now, which has a monotonic clock reading. Without that reading, a backward jump of the wall clock
+		// would delay the end of this reservation, and of all reservations behind it in l.reuse.released.
 		r := release{address: reserved.Address, at: l.reuse.now.Add(remaining - l.reuse.delay)}
 		l.reuse.resting[r.address] = r
 		l.reuse.released = append(l.reuse.released, r)

@@ -12,10 +12,10 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// reserves sets a reuse delay of five minutes.
+// reserves is a step that sets a reuse delay of five minutes.
 func reserves(_ *testing.T, c *cluster) { c.allocator.SetReuseDelay(5 * time.Minute) }
 
-// at sets the time.
+// at returns a step that sets the time.
 func at(d time.Duration) step {
 	return func(_ *testing.T, c *cluster) { c.allocator.SetTime(time.Unix(0, 0).Add(d)) }
 }
@@ -275,7 +275,7 @@ func TestARecreatedServiceGetsItsAddressesBack(t *testing.T) {
 				return fmt.Errorf("%s had %v; after it was created again, the decision is %+v", svc.Key, had, d)
 			}
 			now.release(other.Key)
-			if !taken { // otherwise, nothing else was free
+			if !taken { // the other Service takes a reserved address only if nothing else is free
 				returned++
 			}
 		}
@@ -286,7 +286,8 @@ func TestARecreatedServiceGetsItsAddressesBack(t *testing.T) {
 	}
 }
 
-// sameChoice returns addresses that the Service could have got instead of "got", from pools of the same rank, or nil. It skips the addresses in "without".
+// sameChoice returns an alternative to the addresses in "got", or nil. The alternative has the same families, and is from the same kind of pool
+// (reserved or general). sameChoice skips the addresses in "without".
 func (m *model) sameChoice(svc lb.Service, got, without []netip.Addr) []netip.Addr {
 	isReserved := func(addrs []netip.Addr) bool {
 		p, _ := m.poolOf(addrs[0])

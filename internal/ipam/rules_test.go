@@ -38,7 +38,7 @@ func TestRequests(t *testing.T) {
 		{"a requested address must be free", []step{
 			pools(blue),
 			assign(service("web", requests("192.0.2.7")), "gets 192.0.2.7 from blue"),
-			assign(service("api", requests("192.0.2.7")), `pending: can't share "192.0.2.7" with default/web: it is in use and not shared`),
+			assign(service("api", requests("192.0.2.7")), `pending: can't share "192.0.2.7" with default/web: the address is in use and not shared`),
 		}},
 		{"a dual-stack Service must request both addresses, even with PreferDualStack", []step{
 			pools(blue),
@@ -73,8 +73,8 @@ func TestRequests(t *testing.T) {
 			pools(blue),
 			assign(service("a", requests("192.0.2.1")), "gets 192.0.2.1 from blue"),
 			assign(service("b", requests("192.0.2.2")), "gets 192.0.2.2 from blue"),
-			assign(service("a", requests("192.0.2.2")), `keeps 192.0.2.1 from blue, but pending: can't share "192.0.2.2" with default/b: it is in use and not shared`),
-			assign(service("b", requests("192.0.2.1")), `keeps 192.0.2.2 from blue, but pending: can't share "192.0.2.1" with default/a: it is in use and not shared`),
+			assign(service("a", requests("192.0.2.2")), `keeps 192.0.2.1 from blue, but pending: can't share "192.0.2.2" with default/b: the address is in use and not shared`),
+			assign(service("b", requests("192.0.2.1")), `keeps 192.0.2.2 from blue, but pending: can't share "192.0.2.1" with default/a: the address is in use and not shared`),
 			nowServed(),
 			assign(service("a", requests("192.0.2.3")), "gets 192.0.2.3 from blue; lost its addresses: the Service requests 192.0.2.3"),
 			nowServed("b"),
@@ -91,7 +91,7 @@ func TestRequests(t *testing.T) {
 			pools(blue),
 			assign(service("api", requests("192.0.2.7")), "gets 192.0.2.7 from blue"),
 			assign(service("web"), "gets 192.0.2.1 from blue"),
-			assign(service("web", requests("192.0.2.7")), `keeps 192.0.2.1 from blue, but pending: can't share "192.0.2.7" with default/api: it is in use and not shared`),
+			assign(service("web", requests("192.0.2.7")), `keeps 192.0.2.1 from blue, but pending: can't share "192.0.2.7" with default/api: the address is in use and not shared`),
 			release("api"),
 			nowServed("web"),
 			is("web", "gets 192.0.2.7 from blue; lost its addresses: the Service requests 192.0.2.7"),
@@ -167,7 +167,7 @@ func TestSharing(t *testing.T) {
 		{"Services with an empty key do not share", []step{
 			one,
 			assign(service("web", shares("", "TCP/80")), "gets 192.0.2.1 from one"),
-			assign(service("dns", shares("", "UDP/53"), requests("192.0.2.1")), `pending: can't share "192.0.2.1" with default/web: it is in use and not shared`),
+			assign(service("dns", shares("", "UDP/53"), requests("192.0.2.1")), `pending: can't share "192.0.2.1" with default/web: the address is in use and not shared`),
 		}},
 		{"Services with the same key and a common port do not share", []step{
 			one,
@@ -562,7 +562,7 @@ func TestChangesOfPools(t *testing.T) {
 			pools(),
 			assign(service("a"), "keeps 192.0.2.1 from blue"),
 			assign(service("b", requestsPool("blue"), has("192.0.2.2")), "keeps 192.0.2.2 from "),
-			assign(service("c", has("192.0.2.1")), "pending: there is no IPAddressPool; lost its addresses: default/a also has 192.0.2.1: it is in use and not shared"),
+			assign(service("c", has("192.0.2.1")), "pending: there is no IPAddressPool; lost its addresses: default/a also has 192.0.2.1: the address is in use and not shared"),
 			pools(blue),
 			assign(service("a"), "keeps 192.0.2.1 from blue"),
 		}},
@@ -687,7 +687,7 @@ func TestChangesOfPools(t *testing.T) {
 		{"while a pool is invalid, two Services still cannot have the same address", []step{
 			poolsBesideInvalid(blue),
 			assign(service("a", hasLost("203.0.113.1")), "keeps 203.0.113.1 from lost"),
-			assign(service("b", hasLost("203.0.113.1")), "gets 192.0.2.1 from blue; lost its addresses: default/a also has 203.0.113.1: it is in use and not shared"),
+			assign(service("b", hasLost("203.0.113.1")), "gets 192.0.2.1 from blue; lost its addresses: default/a also has 203.0.113.1: the address is in use and not shared"),
 		}},
 		{"when an invalid pool becomes valid again, all addresses are unchanged", []step{
 			poolsBesideInvalid(blue),
@@ -724,7 +724,7 @@ func TestRestart(t *testing.T) {
 		{"if two Services have the same address, the older Service keeps it", []step{
 			pools(blue),
 			restart(service("young", created(2), has("192.0.2.1")), service("old", created(1), has("192.0.2.1"))),
-			assign(service("young", created(2), has("192.0.2.1")), "gets 192.0.2.2 from blue; lost its addresses: default/old also has 192.0.2.1: it is in use and not shared"),
+			assign(service("young", created(2), has("192.0.2.1")), "gets 192.0.2.2 from blue; lost its addresses: default/old also has 192.0.2.1: the address is in use and not shared"),
 			assign(service("old", created(1), has("192.0.2.1")), "keeps 192.0.2.1 from blue"),
 		}},
 		{"Restore does not affect known Services", []step{
@@ -749,11 +749,11 @@ func TestStatusesOfOtherPrograms(t *testing.T) {
 			assign(service("web", has("192.0.2.1")), "gets 192.0.2.2 from blue"),
 			assign(service("web", has("203.0.113.9")), "gets 192.0.2.2 from blue"),
 		}},
-		{"an address of another load balancer is replaced if a pool is open to the Service", []step{
+		{"an address of another load balancer is replaced if a pool accepts the Service", []step{
 			pools(blue),
 			assign(service("web", has("203.0.113.9"), foreign), "gets 192.0.2.1 from blue"),
 		}},
-		{"an address of another load balancer stays if no pool is open to the Service", []step{
+		{"an address of another load balancer stays if no pool accepts the Service", []step{
 			pools(with(blue, onRequestOnly)),
 			assign(service("web", has("203.0.113.9"), foreign), "pending: no pool with autoAssign accepts the Service"+stays),
 			assign(service("host-name", foreign), "pending: no pool with autoAssign accepts the Service"+stays),
@@ -844,7 +844,7 @@ func TestWaiting(t *testing.T) {
 			pools(pool("two", "192.0.2.1-192.0.2.2")),
 			assign(service("x"), "gets 192.0.2.1 from two"),
 			assign(service("y"), "gets 192.0.2.2 from two"),
-			assign(service("web", requests("192.0.2.2")), `pending: can't share "192.0.2.2" with default/y: it is in use and not shared`),
+			assign(service("web", requests("192.0.2.2")), `pending: can't share "192.0.2.2" with default/y: the address is in use and not shared`),
 			release("x"),
 			nowServed(),
 			release("y"),
@@ -888,7 +888,7 @@ func TestWaiting(t *testing.T) {
 	})
 }
 
-// Events show these messages.
+// Users see these messages in Kubernetes events.
 func TestMessages(t *testing.T) {
 	both := pool("both", "192.0.2.1-192.0.2.2", "2001:db8::1")
 	cases := []struct {

@@ -35,7 +35,7 @@ func (s sharing) equal(o sharing) bool {
 func (s sharing) conflict(o sharing) string {
 	switch {
 	case s.key == "" || o.key == "":
-		return "it is in use and not shared"
+		return "the address is in use and not shared"
 	case s.key != o.key:
 		return "the sharing keys differ"
 	case s.podSelector != o.podSelector:
@@ -60,8 +60,8 @@ type user struct {
 // noService stands for a Service that has no address yet, in calls of users.conflict.
 var noService lb.ServiceKey
 
-// conflict returns a Service that uses the address and cannot share it with the given Service, and the reason. If there are several, it
-// returns the first by name.
+// conflict returns a Service in u that cannot share its address with the given Service. It also returns the reason. If several Services
+// conflict, it returns the first by name.
 func (u users) conflict(key lb.ServiceKey, s sharing) (other lb.ServiceKey, why string) {
 	for _, o := range u {
 		if o.key == key {
@@ -74,7 +74,7 @@ func (u users) conflict(key lb.ServiceKey, s sharing) (other lb.ServiceKey, why 
 	return other, why
 }
 
-// accept reports whether a Service without an address can share the address of these users.
+// accept reports whether a Service without an address can share the address of the Services in u.
 func (u users) accept(s sharing) bool {
 	_, why := u.conflict(noService, s)
 	return why == ""
@@ -102,7 +102,7 @@ func (a *sharedAddresses) add(addr netip.Addr, s sharing) {
 	}
 }
 
-// remove removes the ports of one Service at an address. It reports whether no address is left.
+// remove removes the ports that one Service uses on an address. It reports whether the sharing key has no address left.
 func (a *sharedAddresses) remove(addr netip.Addr, s sharing, lastUser bool) bool {
 	for _, p := range s.ports {
 		if a.ports[p]--; a.ports[p] == 0 {
@@ -115,7 +115,7 @@ func (a *sharedAddresses) remove(addr netip.Addr, s sharing, lastUser bool) bool
 	return len(a.addrs) == 0
 }
 
-// full reports whether one of the ports is in use on every address. Without this check, thousands of Services with the
+// full reports whether one of the ports of s is in use on every address. Without this check, thousands of Services with the
 // same port and key would each search all addresses.
 func (a *sharedAddresses) full(s sharing) bool {
 	return slices.ContainsFunc(s.ports, func(p lb.Port) bool { return a.ports[p] == len(a.addrs) })

@@ -87,7 +87,7 @@ func (s *simulation) decide(svc lb.Service) {
 	d := s.assign(svc)
 	s.model.assign(svc)
 	s.note("%s: %s", text(svc), describe(d))
-	// With only some of the addresses in the status, a second decision may differ.
+	// Skip the check if the status has addresses but lacks a recorded address: a second decision may then differ.
 	if len(svc.Addresses) == 0 || subset(recorded, svc.Addresses) {
 		s.again(svc, d)
 	}

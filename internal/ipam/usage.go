@@ -28,7 +28,7 @@ func (ps *poolSet) Usage() []Usage {
 	return usage
 }
 
-// ServiceCounts returns for each pool the number of Services whose first address is in that pool. Pools without Services are left out.
+// ServiceCounts returns, for each pool, the number of Services whose first address is in that pool. Pools without Services are left out.
 func (l *ledger) ServiceCounts() map[lb.PoolName]int {
 	counts := map[lb.PoolName]int{}
 	for _, assigned := range l.assignments {
@@ -41,7 +41,7 @@ func (l *ledger) ServiceCounts() map[lb.PoolName]int {
 
 type familyCount struct{ v4, v6 int64 }
 
-// count adds n to the number of assigned addresses of the pool that contains the address.
+// count finds the pool that contains addr, and adds n to that pool's number of assigned addresses.
 func (ps *poolSet) count(addr netip.Addr, n int64) {
 	r := ps.rangeOf(addr)
 	switch {
@@ -102,7 +102,7 @@ func buggyIPs(r lb.Range) int64 {
 	return n
 }
 
-// buggyIPsUpTo counts the addresses that end in .0 or .255, from 0.0.0.0 up to and including a.
+// buggyIPsUpTo counts the addresses that end in .0 or .255, from 0.0.0.0 up to and including the address "a".
 func buggyIPsUpTo(a netip.Addr) int64 {
 	b := a.As4()
 	n := 2*(int64(b[0])<<16|int64(b[1])<<8|int64(b[2])) + 1

@@ -33,7 +33,7 @@ func newWaitingServices() waitingServices {
 }
 
 func (w *waitingServices) add(svc lb.Service, n need) {
-	svc.Addresses = nil // these come from the status and may become stale; serveWaiting uses the addresses in the ledger
+	svc.Addresses = nil // the addresses come from the status and may become stale; serveWaiting uses the addresses in the ledger
 	s := &waitingService{svc: svc, group: n.String()}
 	if w.groups[s.group] == nil {
 		w.groups[s.group] = &waitingGroup{need: n}
@@ -90,7 +90,7 @@ func (a *Allocator) interestedGroups() []*waitingGroup {
 	return groups
 }
 
-// canUse reports whether the address could satisfy the need or a part of it.
+// canUse reports whether the address could satisfy n, fully or in part.
 func (f *finder) canUse(n need, addr netip.Addr) bool {
 	if !f.users[addr].accept(n.sharing) {
 		return false

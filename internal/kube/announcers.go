@@ -35,13 +35,13 @@ func (a Announcer) Skips(address netip.Addr) bool {
 	return slices.ContainsFunc(a.Unannounced, func(s lb.SkippedAddress) bool { return s.Address == address })
 }
 
-// Announcers knows which nodes announce which Services, from ServiceL2Statuses and ServiceBGPStatuses. Each node can have such an object
-// for every Service, so Announcers keeps only a few fields of each object.
+// Announcers reads ServiceL2Statuses and ServiceBGPStatuses to learn which nodes announce which Services. There can be one object per node
+// and Service, so Announcers keeps only a few fields of each object.
 type Announcers struct {
 	logger    log.Logger
 	client    client.WithWatch
 	namespace string
-	// claims holds one index of claims for each of the two kinds. It is nil until all objects have been read.
+	// claims holds two indexes: one for ServiceL2Statuses and one for ServiceBGPStatuses. It is nil until Start has read all objects.
 	claims atomic.Pointer[[]toolscache.Indexer]
 }
 
@@ -50,8 +50,8 @@ func NewAnnouncers(l log.Logger, c client.WithWatch, namespace string) *Announce
 	return &Announcers{logger: l, client: c, namespace: namespace}
 }
 
-// Of returns the nodes that announce the Service: layer 2 before BGP, each sorted by name. It returns false until all
-// objects have been read.
+// Of returns the nodes that announce the Service: layer 2 nodes first, then BGP nodes, each group sorted by name. It returns false until
+// Start has read all status objects.
 func (a *Announcers) Of(key lb.ServiceKey) ([]Announcer, bool) {
 	claims := a.claims.Load()
 	if claims == nil {
@@ -99,7 +99,7 @@ func (a *Announcers) Start(ctx context.Context, changed func(lb.ServiceKey), syn
 	}
 }
 
-// byService is the index of claims by the Service that they are about.
+// byService names the index that finds the claims for a Service.
 const byService = "service"
 
 func (a *Announcers) informer(kind client.ObjectList, changed func(lb.ServiceKey)) (toolscache.Indexer, toolscache.Controller) {
@@ -135,7 +135,8 @@ func (a *Announcers) informer(kind client.ObjectList, changed func(lb.ServiceKey
 	return store.(toolscache.Indexer), informer
 }
 
-// claim is the part of a status object that says which node announces a Service. The node is empty while the object has no status yet.
+// claim is the part of a status object that says which node announces a Service. by.Node is empty while the object has no status yet,
+// and for a ServiceBGPStatus without peers.
 type claim struct {
 	object  string // the name of the status object
 	service lb.ServiceKey

@@ -22,7 +22,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// withoutWatchList makes an informer list objects, because the fake client cannot send them as events.
+// withoutWatchList forces an informer to use a List request, because the fake client cannot send the initial objects as watch events.
 type withoutWatchList struct{ client.WithWatch }
 
 func (withoutWatchList) IsWatchListSemanticsUnSupported() bool { return true }

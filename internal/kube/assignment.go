@@ -12,12 +12,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// fromPool separates the addresses from the pool in the condition AddressAssigned.
+// fromPool is the text between the addresses and the pool name in the message of the condition AddressAssigned.
 const fromPool = " from pool "
 
 // AssignmentMessage returns the message of the condition AddressAssigned for a Service that has addresses. The message is also the
-// record of these addresses, because other programs may overwrite status.loadBalancer. Unlike an annotation, the message can only be changed
-// with the permission for services/status.
+// record of these addresses, because other programs may overwrite status.loadBalancer. An annotation would not be safe: users can write it,
+// but changing the message requires the permission for services/status.
 func AssignmentMessage(addrs []netip.Addr, pool lb.PoolName, note string) string {
 	message := lb.JoinAddresses(addrs) + fromPool + strconv.Quote(string(pool))
 	if note != "" {
@@ -46,8 +46,8 @@ func AssignmentLost(svc *corev1.Service) bool {
 	return svc.Annotations[annotationAllocatedFrom] != "" && meta.FindStatusCondition(svc.Status.Conditions, AddressAssigned) == nil && overwritten(svc)
 }
 
-// overwritten reports whether another load balancer wrote or cleared the status last. MetalLB does not count as another load balancer,
-// because users migrate from MetalLB to Herald and back.
+// overwritten reports whether the status has no addresses, or another load balancer wrote them. MetalLB does not count as another load
+// balancer, because users migrate from MetalLB to Herald and back.
 func overwritten(svc *corev1.Service) bool {
 	return len(svc.Status.LoadBalancer.Ingress) == 0 || len(foreignIngress(svc.ManagedFields)) > 0
 }
@@ -55,7 +55,7 @@ func overwritten(svc *corev1.Service) bool {
 // metalLBManager is the field manager of MetalLB's controller.
 const metalLBManager = "controller"
 
-// ingressField is the field status.loadBalancer.ingress, as managed fields name it.
+// ingressField is the field status.loadBalancer.ingress, as it appears in metadata.managedFields.
 const ingressField = `"f:ingress"`
 
 var onlyIngress = metav1.NewFieldsV1("{" + ingressField + ":{}}")

@@ -31,7 +31,7 @@ func forged(svc *corev1.Service) {
 	svc.Annotations["metallb.io/ip-allocated-from-pool"], svc.Annotations["metallb.io/assignment"] = "blue", string(svc.UID)+"/192.0.2.1"
 }
 
-func TestTheStatusOfAnotherLoadBalancerIsNotBelieved(t *testing.T) {
+func TestAStatusWrittenByAnotherLoadBalancerIsNotTrusted(t *testing.T) {
 	managed := func(manager, fields string) metav1.ManagedFieldsEntry {
 		return metav1.ManagedFieldsEntry{Manager: manager, FieldsV1: metav1.NewFieldsV1(fields)}
 	}
@@ -69,7 +69,7 @@ func TestTheStatusOfAnotherLoadBalancerIsNotBelieved(t *testing.T) {
 				transformed(t, kube.CacheOptions("metallb-system", kube.SpeakerReporter("", "node-a")), svc.DeepCopy()),
 			} {
 				if diff := cmp.Diff(kube.Service(svc).Addresses, kube.Service(o.(*corev1.Service)).Addresses, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
-					t.Errorf("in a cache, the Service holds other addresses (-stored +cached):\n%s", diff)
+					t.Errorf("the cached Service holds different addresses than the stored Service (-stored +cached):\n%s", diff)
 				}
 			}
 		})
@@ -110,7 +110,7 @@ func TestAnotherProgramThatWritesTheStatusIsRecognized(t *testing.T) {
 
 // Users can write annotations. If a speaker trusted the pool annotation, it would announce an address that another load balancer wrote,
 // for example the address of a node.
-func TestAnAnnotationDoesNotMakeAnAddressOneOfHerald(t *testing.T) {
+func TestThePoolAnnotationIsIgnoredForAForeignAddress(t *testing.T) {
 	const address = `{"f:status":{"f:loadBalancer":{"f:ingress":{}}}}`
 	for manager, want := range map[string]lb.PoolName{"k3s": "", "herald": "blue", "controller": "blue"} {
 		svc := holding(map[string]string{"metallb.io/ip-allocated-from-pool": "blue"}, "192.168.10.11")

@@ -19,7 +19,7 @@ import (
 // BGPSessionStates writes one BGPSessionState for each peer of this node.
 type BGPSessionStates struct {
 	*statusObjects[v1beta1.BGPSessionStateStatus]
-	// reported holds the names of the objects that the last Report set.
+	// reported holds the names of the objects from the last call of Report.
 	reported map[string]bool
 }
 

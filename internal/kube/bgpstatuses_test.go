@@ -66,7 +66,7 @@ func TestAServiceBGPStatusShowsThePeersOfOneNode(t *testing.T) {
 	})
 }
 
-// A rollout must not create all objects again.
+// A rollout of the speakers must not recreate the status objects.
 func TestTheNextPodTakesOverStatusObjects(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
@@ -143,7 +143,7 @@ func TestABGPSessionStateShowsTheSession(t *testing.T) {
 			synctest.Wait()
 		}
 		if n := c.writes.Load(); n != 2 {
-			t.Errorf("%d writes of two statuses", n)
+			t.Errorf("%d writes, want one for each of the two statuses", n)
 		}
 		for _, step := range []struct{ lastError, want string }{
 			{"connection refused", "connection refused; BFD: port 3784 is taken"},

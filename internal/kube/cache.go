@@ -60,8 +60,8 @@ func CacheOptions(namespace string, r Reporter) cache.Options {
 	}
 }
 
-// NewCache creates the cache of a speaker, even if the CRD of a status kind is missing. The selectors of that kind apply once the CRD exists.
-// Without them, the speaker would take the objects of other nodes for its own leftovers, and delete them.
+// NewCache creates the cache of a speaker, even if the CRD of a status kind is missing. When the CRD appears, the cache uses the selectors for
+// that kind. Without the selectors, the speaker would treat the objects of other nodes as its own leftovers, and delete them.
 func NewCache(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
 	known := map[schema.GroupKind]*meta.RESTMapping{}
 	for object := range o.ByObject {
@@ -78,7 +78,7 @@ func NewCache(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
 	return cache.New(cfg, o)
 }
 
-// knownKinds asks the API server only about the kinds that it does not know.
+// knownKinds is a RESTMapper that asks the API server only about kinds that are not in the map "known".
 type knownKinds struct {
 	meta.RESTMapper
 	known map[schema.GroupKind]*meta.RESTMapping
@@ -101,8 +101,8 @@ func ofNode(namespace string, node lb.NodeName) cache.ByObject {
 	}
 }
 
-// strip removes the fields that Herald never reads. They make up most of an object. Texts that thousands of Services have in
-// common are stored once.
+// strip removes the fields that Herald never reads. These fields make up most of an object. It also interns the strings of
+// conditions, which thousands of Services have in common.
 func strip(obj any) (any, error) {
 	switch o := obj.(type) {
 	case *corev1.Node:
@@ -138,7 +138,7 @@ func stripNode(obj any) (any, error) {
 }
 
 // stripService keeps only the fields that decide which node announces a Service. It drops all annotations except Herald's, because kubectl's
-// last-applied annotation is as large as the object. Of the conditions, it keeps only AddressAssigned, and only if another program has
+// last-applied annotation is as large as the object. It drops the conditions too, but keeps AddressAssigned if another program has
 // overwritten the addresses in the status.
 func stripService(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Service); ok {

@@ -47,8 +47,8 @@ func RemoveConditions(svc *corev1.Service) bool {
 	return len(svc.Status.Conditions) < before
 }
 
-// RemoveAllConditions removes Herald's conditions from all Services of a load balancer class. It sends updates, because MetalLB's roles do
-// not permit patches.
+// RemoveAllConditions removes Herald's conditions from all Services of a load balancer class. It uses Update requests, because MetalLB's
+// roles do not permit patches.
 func RemoveAllConditions(ctx context.Context, c client.Client, class string) error {
 	var list corev1.ServiceList
 	if err := c.List(ctx, &list); err != nil {
@@ -83,7 +83,7 @@ func conditionsOf(o client.Object) *[]metav1.Condition {
 	panic(fmt.Sprintf("%T has no conditions", o))
 }
 
-// inCamelCase returns a reason as conditions spell it: "NoMatchingPool" for noMatchingPool.
+// inCamelCase returns a reason in the spelling that conditions use: "NoMatchingPool" for noMatchingPool.
 func inCamelCase(r lb.Reason) string {
 	words := strings.Fields(string(r))
 	for i, w := range words {

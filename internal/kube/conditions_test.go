@@ -56,7 +56,7 @@ func TestSetConditions(t *testing.T) {
 	}
 }
 
-func TestConditionsShowTheGenerationTheyAreAbout(t *testing.T) {
+func TestConditionsHaveTheObservedGeneration(t *testing.T) {
 	pool := &v1beta1.IPAddressPool{ObjectMeta: metav1.ObjectMeta{Generation: 3}}
 	pool.Status.Conditions = []metav1.Condition{{Type: "Valid", Status: metav1.ConditionFalse, Reason: "Other", LastTransitionTime: longAgo}}
 	kube.SetConditions(pool, kube.Condition{Type: "Valid", Status: metav1.ConditionFalse, Reason: lb.NodeNotReady, Message: "it is bad"})

@@ -22,7 +22,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// Herald applies ConfigurationStates with the same field manager names as MetalLB.
+// Herald writes ConfigurationStates by server-side apply, and uses the same field manager names as MetalLB.
 const (
 	controllerManager = "poolReconciler"
 	speakerManager    = "configReconciler"
@@ -31,7 +31,7 @@ const (
 // LabelNodeName is the label of a speaker's ConfigurationState that names its node.
 const LabelNodeName = "metallb.io/node-name"
 
-// Reporter describes a process that reports in a ConfigurationState. It uses the same names as MetalLB.
+// Reporter describes a process that writes a ConfigurationState. Name, Condition and FieldManager have the same values as in MetalLB.
 type Reporter struct {
 	// Name of the ConfigurationState: "controller" or "speaker-NODE".
 	Name string
@@ -44,7 +44,7 @@ type Reporter struct {
 	FieldManager string
 	// Pod is the name of the pod that owns the object. If it is empty, the object has no owner.
 	Pod string
-	// Events records an event if another program keeps changing the object. The field is nil for speakers, which record that event on their Node.
+	// Events records an event if another program keeps changing the object. The field is nil for speakers: they record that event on their Node.
 	Events Recorder
 }
 
@@ -100,14 +100,14 @@ func (s *ConfigurationState) Report(problems []lb.Problem) {
 	s.changed.Notify()
 }
 
-// Start writes the object whenever it differs from the last Report, until ctx ends. It waits while the CRD is missing: MetalLB has it only since 0.15.3.
+// Start keeps the object up to date with the last Report until ctx ends. It waits while the CRD is missing: MetalLB before 0.15.3 lacks this CRD.
 func (s *ConfigurationState) Start(ctx context.Context) error {
 	return s.watch.run(ctx, func(client.Object) { s.changed.Notify() }, func() {
 		KeepWritten(ctx, s.Name, s.changed, s.write, log.With(s.logger, "kind", "ConfigurationState"))
 	})
 }
 
-// write creates or updates the object. If another program keeps changing the object, write returns how long to wait.
+// write creates or updates the object. If another program keeps changing the object, it returns the pause before the next attempt.
 func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 	s.mu.Lock()
 	reported, problems, nodeProblems, connected := s.reported, s.problems, s.nodeProblems, s.connected
@@ -145,7 +145,7 @@ func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 			return 0, err
 		}
 	}
-	if created { // record it now: somebody may delete the object before it has a status
+	if created { // record the creation now: somebody may delete the object before it has a status
 		s.contests.Created(ref, content)
 	}
 	if !equality.Semantic.DeepEqual(want, stored.Status) {
@@ -199,8 +199,8 @@ func (s *ConfigurationState) create(ctx context.Context) (created bool, err erro
 	return created, err
 }
 
-// apply sends a part of the object by server-side apply. This kind does not use [WriteStatus], because tools for MetalLB expect that
-// MetalLB's field managers apply the status.
+// apply sends a part of the object by server-side apply. This kind does not use [WriteStatus], because tools for MetalLB expect
+// the status to be owned by MetalLB's field managers.
 func (s *ConfigurationState) apply(part map[string]any, send func(client.Object, client.Patch) error) error {
 	part["apiVersion"], part["kind"] = v1beta1.GroupVersion.String(), "ConfigurationState"
 	body, err := json.Marshal(part)
@@ -244,7 +244,7 @@ func Summary(problems []lb.Problem) string {
 	return Lines("configuration error: ", lines)
 }
 
-// longestMessage is the limit of the message of a metav1.Condition, in characters. A text of at most this many bytes always fits.
+// longestMessage is the maximum length of a metav1.Condition message, in characters. A text of at most this many bytes always fits.
 const longestMessage = 32768
 
 // Lines joins lines into a text that fits into the message of a condition. If the text is too long, it ends with the number of omitted lines.

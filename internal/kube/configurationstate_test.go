@@ -149,10 +149,10 @@ func TestTheSummaryEndsWithTheNumberOfProblemsLeftOut(t *testing.T) {
 		if rest, cut := strings.CutPrefix(lines[len(lines)-1], "… and "); cut {
 			left, err := strconv.Atoi(strings.TrimSuffix(rest, " more"))
 			if err != nil || left+len(lines)-1 != count {
-				t.Fatalf("of %d problems %d are listed, and %q", count, len(lines)-1, rest)
+				t.Fatalf("%d problems, but the summary lists %d and ends with %q", count, len(lines)-1, rest)
 			}
 		} else if len(lines) != count {
-			t.Fatalf("of %d problems %d are listed", count, len(lines))
+			t.Fatalf("%d problems, but the summary lists %d", count, len(lines))
 		}
 	}
 }

@@ -30,15 +30,15 @@ const fieldManager = "herald"
 // ConditionValid is a condition type of configuration objects. The condition is False while the object has a problem.
 const ConditionValid = "Valid"
 
-// StatusWriter writes statuses that other programs may write, too. While another program keeps changing an object, the writer restores it
-// with backoff, and names the program in an event and in a condition.
+// StatusWriter writes statuses that other programs may write, too. While another program keeps changing an object, the writer restores the
+// object with backoff, and names the program in an event and in a condition.
 type StatusWriter struct {
 	client   client.Client
 	stored   client.Reader // reads from the API server
 	events   Recorder
 	contests *Contests
-	// addresses tracks writes of Service addresses separately. The controller writes addresses and conditions in turn, so a single Contests
-	// would never see the same content twice in a row.
+	// addresses tracks writes of Service addresses separately. The controller alternates between writing addresses and conditions, so a
+	// shared Contests value would never see the same content twice in a row.
 	addresses *Contests
 }
 
@@ -67,8 +67,8 @@ func (w *StatusWriter) rival(ref lb.ObjectRef) (name string, remaining time.Dura
 }
 
 // Write writes status and annotations like [WriteStatus], and returns the stored object. If nothing differs, it returns the argument
-// "before". If the write has to wait, it returns nil. If the result "again" is not 0, repeat the call after that time. Write may add a
-// message to the argument "want".
+// "before". If the write has to wait, it returns nil. If the result "again" is not 0, repeat the call after that time. Write may add the
+// name of the other program to a condition in the argument "want".
 func (w *StatusWriter) Write(ctx context.Context, before, want client.Object) (stored client.Object, again time.Duration, err error) {
 	ref := refOf(before)
 	rival, again := w.rival(ref)
@@ -132,8 +132,8 @@ func findRival(ctx context.Context, stored client.Reader, key client.ObjectKey, 
 
 func contestMessage(rival string) string { return rival + " keeps changing the status" }
 
-// lastManager returns the field manager that last changed an object, or "". It ignores Herald and old changes. A program that
-// only removes fields does not appear in the managed fields.
+// lastManager returns the field manager that last changed an object, or "". It ignores Herald's own changes, and changes older than
+// contestEnd. A program that only removes fields does not appear in the managed fields.
 func lastManager(fields []metav1.ManagedFieldsEntry) string {
 	others := slices.DeleteFunc(slices.Clone(fields), func(e metav1.ManagedFieldsEntry) bool {
 		own := strings.HasPrefix(e.Manager, fieldManager) || e.Manager == controllerManager || e.Manager == speakerManager
@@ -147,7 +147,7 @@ func lastManager(fields []metav1.ManagedFieldsEntry) string {
 	}).Manager
 }
 
-// addMessage adds a text to the main condition of an object, if that condition exists.
+// addMessage appends a text to the condition AddressAssigned of a Service, or to the condition Valid of another object, if the condition exists.
 func addMessage(o client.Object, text string) {
 	kind := ConditionValid
 	if _, ok := o.(*corev1.Service); ok {
@@ -158,7 +158,7 @@ func addMessage(o client.Object, text string) {
 	}
 }
 
-// contentOf returns the text of the fields that Herald writes, without times. Other programs may write the other fields of a Service. The
+// contentOf returns the fields that Herald writes as JSON, without timestamps. Other programs may write the other fields of a Service. The
 // text contains the UID, because a recreated object needs a new status.
 func contentOf(o client.Object) string {
 	part := writable(o).DeepCopyObject().(client.Object)

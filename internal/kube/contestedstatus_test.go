@@ -25,7 +25,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// recorder keeps events.
+// recorder is a kube.Recorder that stores events in memory.
 type recorder struct {
 	mu     sync.Mutex
 	events []string
@@ -47,7 +47,7 @@ type rivalry struct {
 	api    client.Client
 	writer *kube.StatusWriter
 	recorder
-	// revert makes the change of the other program.
+	// revert changes an object as the other program would.
 	revert func(client.Object)
 }
 
@@ -202,7 +202,7 @@ func TestAnObjectThatAnotherProgramKeepsChangingIsRestoredWithPauses(t *testing.
 			t.Errorf("%d writes in 10 minutes", writes)
 		}
 		if !r.writer.MayRestore(webhooks, "a new CA") {
-			t.Error("a new CA has to wait")
+			t.Error("the write of a new CA is delayed, want no delay")
 		}
 		if diff := cmp.Diff(map[string]int{"ValidatingWebhookConfiguration": 1}, r.writer.Contested()); diff != "" {
 			t.Errorf("contested objects (-want +got):\n%s", diff)
@@ -247,7 +247,7 @@ func TestUsersAreNotDelayedDuringAContest(t *testing.T) {
 			t.Error("the Service does not get the address that its user requests now")
 		}
 		if meta.FindStatusCondition(svc.Status.Conditions, kube.AddressAssigned) != nil {
-			t.Error("a contest creates a condition")
+			t.Error("the writer added the condition AddressAssigned during the contest, want no new condition")
 		}
 	})
 }

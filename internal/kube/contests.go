@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// freeRewrites is how often Herald restores an object without a pause, in case somebody deleted or edited it by mistake.
+	// freeRewrites is how many times Herald restores an object without a pause, in case somebody deleted or edited the object by mistake.
 	freeRewrites = 3
 	// firstPause is the first pause after the free rewrites. It doubles with each rewrite.
 	firstPause = 10 * time.Second
-	// contestEnd is the time without a rewrite after which an object is no longer contested.
+	// contestEnd is how long an object still counts as contested after its last rewrite.
 	contestEnd = 5 * time.Minute
-	// eventTime is the interval at which Herald repeats the event that names the rival, because API servers delete events after an hour.
+	// eventTime is how often Herald repeats the event that names the other program (the rival). API servers delete events after an hour.
 	eventTime = 30 * time.Minute
 )
 
@@ -43,7 +43,7 @@ type contest struct {
 	recreated time.Time
 	// pause is the time from the last write to the next rewrite.
 	pause time.Duration
-	// until is when the contest ends if there is no other rewrite.
+	// until is the end time of the contest. Each rewrite extends the contest.
 	until time.Time
 	rival string
 	// named is the time of the last event that named the rival.
@@ -66,7 +66,7 @@ func (c *Contests) Wait(o lb.ObjectRef, content string) time.Duration {
 	return max(0, last.pause-time.Since(last.at))
 }
 
-// WaitToCreate returns how long to wait before a missing object is created, with any content.
+// WaitToCreate returns how long to wait before a missing object is created. Unlike in Wait, the pause also applies to new content.
 func (c *Contests) WaitToCreate(o lb.ObjectRef) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,7 +98,7 @@ func (c *Contests) record(o lb.ObjectRef, content string, created bool) {
 	if last.remaining() > 0 {
 		now.until, now.rival, now.named = last.until, last.rival, last.named
 	}
-	// New content resets the count only while there is no sign of a rival. Otherwise, each change would allow more free rewrites.
+	// New content resets the rewrite count only while there is no sign of a rival. Otherwise, each change would allow more free rewrites.
 	if last.remaining() > 0 || time.Since(last.recreated) < contestEnd {
 		now.rewrites, now.pause = last.rewrites, last.pause
 	}
@@ -156,7 +156,8 @@ func (c *Contests) Rival(o lb.ObjectRef) (name string, remaining time.Duration) 
 	return "", 0
 }
 
-// nameRival finds out which program keeps changing an object, and returns the program's name if a new event is due. It reads the object again.
+// nameRival finds out which program keeps changing an object, and returns the program's name if a new event is due.
+// It reads the object from the API server.
 func (c *Contests) nameRival(ctx context.Context, stored client.Reader, ref lb.ObjectRef, o client.Object) string {
 	if rival, remaining := c.Rival(ref); remaining == 0 || rival != "" && !c.needsNewEvent(ref) {
 		return ""
@@ -195,7 +196,7 @@ func (c contest) remaining() time.Duration { return max(0, time.Until(c.until)) 
 // Count returns the number of contested objects of each kind.
 func (c *Contests) Count() map[string]int { return countContested(c) }
 
-// countContested counts each object once, even if there are several contests about it.
+// countContested counts each object once, even if the object is contested in several of the arguments.
 func countContested(all ...*Contests) map[string]int {
 	counts, counted := map[string]int{}, map[lb.ObjectRef]bool{}
 	for _, c := range all {

@@ -56,7 +56,7 @@ func TestOtherContentIsWrittenImmediately(t *testing.T) {
 			c.Wrote(web, "192.0.2.1")
 		}
 		if c.Wait(web, "192.0.2.1") == 0 || c.Wait(web, "192.0.2.2") != 0 {
-			t.Error("during a contest, a user's change has to wait")
+			t.Error("during a contest, want a pause for the same content and no pause for a user's change")
 		}
 	})
 }
@@ -95,7 +95,7 @@ func TestOtherContentDoesNotEndThePauses(t *testing.T) {
 		}
 		c.Wrote(web, "192.0.2.2")
 		if wait := c.Wait(web, "192.0.2.2"); wait < 30*time.Second {
-			t.Errorf("the rival reverts the new content, and the pause is %s", wait)
+			t.Errorf("the pause before restoring the new content is %s, want at least 30s", wait)
 		}
 		for i := range 6 { // the rival has stopped
 			time.Sleep(time.Minute)

@@ -49,7 +49,7 @@ func TestAStatusThatAProgramKeepsDeletingIsCreatedWithPauses(t *testing.T) {
 					for i := range 600 {
 						report(i / period) // also simulates the watch event
 						time.Sleep(time.Second / 10)
-						synctest.Wait() // a pause of the writer can end at the same instant
+						synctest.Wait() // the writer's pause can end at the same instant as this sleep
 						if err := c.api.DeleteAllOf(t.Context(), reporter.object, client.InNamespace("metallb-system")); err != nil {
 							t.Fatal(err)
 						}

@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Events records Events on the objects that they are about. It is safe for concurrent use, and never blocks: client-go
+// Events records Kubernetes events on objects. It is safe for concurrent use, and never blocks: client-go
 // drops events that come too fast.
 type Events struct {
 	broadcaster record.EventBroadcaster
@@ -26,7 +26,8 @@ type Events struct {
 // enough, because Herald rarely repeats an event.
 const correlated = 256
 
-// NewEvents returns Events whose source is the given component, such as "metallb-speaker". It uses core/v1 Events, which MetalLB's roles permit.
+// NewEvents returns a recorder that names the given component, such as "metallb-speaker", as the source of each event. It uses core/v1 Events,
+// which MetalLB's roles permit.
 func NewEvents(cfg *rest.Config, scheme *runtime.Scheme, component, node string) (*Events, error) {
 	clients, err := kubernetes.NewForConfig(cfg)
 	if err != nil {
@@ -41,7 +42,7 @@ func NewEvents(cfg *rest.Config, scheme *runtime.Scheme, component, node string)
 	}, nil
 }
 
-// Start writes events to the API server until ctx ends.
+// Start waits until ctx ends, and then stops the recording that NewEvents started.
 func (e *Events) Start(ctx context.Context) error {
 	<-ctx.Done()
 	e.recording.Stop()

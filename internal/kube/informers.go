@@ -19,7 +19,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// OnChange calls changed() whenever an object of a kind is created ("before" is nil), updated,
+// OnChange calls changed() whenever an object of the given kind is created ("before" is nil), updated,
 // or deleted ("after" is nil). It does not wait until the cache has read the objects.
 func OnChange(ctx context.Context, informers cache.Informers, kind client.Object, changed func(before, after client.Object)) error {
 	informer, err := informers.GetInformer(ctx, kind, cache.BlockUntilSynced(false))
@@ -45,7 +45,7 @@ func deletedObject(o any) any {
 // crdRetry is the pause between two checks for a missing CRD. A CRD can also seem missing because the API server has just started.
 const crdRetry = 5 * time.Second
 
-// OnChangeOnceDefined is like OnChange, but waits while the CRD of the kind is missing, and calls missing() with the error of each
+// OnChangeOnceDefined is like OnChange, but waits while the CRD of the kind is missing. It calls missing() with the error of each failed
 // attempt. If ctx ends first, it returns the error of ctx.
 func OnChangeOnceDefined(ctx context.Context, informers cache.Informers, kind client.Object, changed func(before, after client.Object), missing func(error)) error {
 	err := OnChange(ctx, informers, kind, changed)
@@ -59,14 +59,14 @@ func OnChangeOnceDefined(ctx context.Context, informers cache.Informers, kind cl
 	return err
 }
 
-// OnEach calls look() whenever an object of a kind is created, updated or deleted. Use it instead of OnChange if the type of change does
-// not matter.
+// OnEach calls look() whenever an object of the given kind is created, updated or deleted. Use it instead of OnChange if the type of change
+// does not matter.
 func OnEach(ctx context.Context, informers cache.Informers, kind client.Object, look func(client.Object)) error {
 	return OnChange(ctx, informers, kind, func(before, after client.Object) { look(cmp.Or(after, before)) })
 }
 
-// statusWatch watches one kind of status objects. The CRD and the permission to read it may be missing when the process starts: older
-// manifests lack both, and an API server that has just started does not list its CRDs yet.
+// statusWatch watches one kind of status objects. The CRD and the permission to read the objects may be missing when the process starts:
+// older manifests lack both, and an API server that has just started does not list its CRDs yet.
 type statusWatch struct {
 	logger    log.Logger
 	cluster   cluster.Cluster
@@ -88,10 +88,10 @@ func (w *statusWatch) run(ctx context.Context, look func(client.Object), write f
 }
 
 func (w *statusWatch) await(ctx context.Context, look func(client.Object)) error {
-	if !w.started { // a controller calls run each time it becomes the leader
+	if !w.started { // the controller calls run() each time it becomes the leader
 		name := refOf(w.kind).Kind
 		missing := func() {
-			level.Info(w.logger).Log("msg", "status objects are not written yet: the CRD or the permission to read it is missing", "kind", name)
+			level.Info(w.logger).Log("msg", "status objects are not written yet: the CRD is missing, or RBAC forbids listing the objects", "kind", name)
 		}
 		if !AwaitReadable(ctx, w.cluster.GetAPIReader(), w.namespace, missing, metadataList(name)) {
 			return ctx.Err()

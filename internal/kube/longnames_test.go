@@ -40,7 +40,7 @@ func validated(t *testing.T, api client.WithWatch) client.WithWatch {
 }
 
 // The name of a Node or configuration object may have 253 characters, but a label value may have only 63.
-func TestStatusObjectsOfLongNames(t *testing.T) {
+func TestStatusObjectsAreValidWithLongNames(t *testing.T) {
 	for name, node := range map[string]string{
 		"63 characters":  strings.Repeat("n", 63),
 		"64 characters":  strings.Repeat("n", 45) + "." + strings.Repeat("n", 18),

@@ -24,7 +24,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// An API server that has just started does not list its CRDs yet. A speaker deletes each object in its cache that it does not want.
+// An API server that has just started does not list its CRDs yet. The selectors must still apply when the CRDs appear: a speaker deletes
+// each cached status object that it has not reported, so it would delete the objects of other nodes.
 func TestASpeakerCachesOnlyItsOwnStatusesEvenIfTheCRDsAppearLater(t *testing.T) {
 	for resource, tc := range map[string]struct {
 		kind     client.Object

@@ -30,7 +30,7 @@ func Ready(n *corev1.Node) bool {
 	})
 }
 
-// SpeakerStates returns the status of the ConfigurationStates that speakers write, by node. It needs the Nodes because the label of a
+// SpeakerStates returns the status of each speaker's ConfigurationState, keyed by node name. It needs the Nodes because the label of a
 // ConfigurationState may hold a shortened node name.
 func SpeakerStates(states []v1beta1.ConfigurationState, nodes []corev1.Node) map[lb.NodeName]v1beta1.ConfigurationStateStatus {
 	names := map[string]lb.NodeName{}

@@ -23,7 +23,7 @@ func (s *ConfigurationState) SetNodeProblems(reason lb.Reason, problems []string
 	if s.nodeProblems[reason] == text {
 		return
 	}
-	s.nodeProblems = maps.Clone(s.nodeProblems) // the method write may still be reading the old map
+	s.nodeProblems = maps.Clone(s.nodeProblems) // write() may still be reading the old map
 	if s.nodeProblems == nil {
 		s.nodeProblems = nodeProblems{}
 	}
@@ -45,8 +45,8 @@ func (s *ConfigurationState) SetNetworks(networks []lb.Network) {
 	}
 }
 
-// addTo adds the conditions to the desired status, and their messages to the error summary, which "kubectl get" shows. It does not change
-// Result, which describes only the configuration.
+// addTo adds one condition for each reason to the desired status. It also appends the messages to the error summary, which "kubectl get" shows.
+// It does not change the field Result, which describes only the configuration.
 func (p nodeProblems) addTo(want *v1beta1.ConfigurationStateStatus, stored []metav1.Condition) {
 	for _, reason := range slices.Sorted(maps.Keys(p)) {
 		message := p[reason]

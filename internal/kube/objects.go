@@ -42,8 +42,8 @@ func Scheme() (*runtime.Scheme, error) {
 	return s, nil
 }
 
-// Configuration reads the configuration of the speaker on a node, without the Secrets that BGPPeers name. If the node name is empty, it reads the
-// configuration of the controller, which also includes the Namespaces.
+// Configuration reads the configuration of the speaker on a node, without the Secrets that BGPPeers refer to. If the node name is empty, it
+// reads the configuration of the controller, which also includes the Namespaces.
 func Configuration(ctx context.Context, r client.Reader, namespace string, node lb.NodeName) (config.Objects, error) {
 	var (
 		pools       v1beta1.IPAddressPoolList
@@ -75,8 +75,8 @@ func Configuration(ctx context.Context, r client.Reader, namespace string, node 
 	return o, nil
 }
 
-// AwaitReadable waits until this process may list the given kinds. It calls denied() once if RBAC forbids listing or a CRD is missing,
-// and returns false if ctx ends first.
+// AwaitReadable waits until this process may list the given kinds. If RBAC forbids listing or a CRD is missing, it calls denied() one time.
+// It returns false if ctx ends first.
 func AwaitReadable(ctx context.Context, r client.Reader, namespace string, denied func(), lists ...client.ObjectList) bool {
 	return access.Await(ctx, func(ctx context.Context) error {
 		for _, list := range lists {

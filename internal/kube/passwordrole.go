@@ -28,7 +28,7 @@ const (
 	passwordRoleInterval = 30 * time.Second
 )
 
-// PasswordRole permits the speakers to read the Secrets that BGPPeers name in passwordSecret, and no others. To do so, it writes the rules of a Role.
+// PasswordRole permits the speakers to read only the Secrets that BGPPeers refer to in passwordSecret. To do so, it writes the rules of a Role.
 // Herald's manifests contain this Role without rules. MetalLB's manifests lack the Role, and permit the speakers to read all Secrets.
 type PasswordRole struct {
 	logger  log.Logger
@@ -43,7 +43,8 @@ func NewPasswordRole(l log.Logger, w *StatusWriter, namespace string) *PasswordR
 	return &PasswordRole{logger: l, writer: w, key: types.NamespacedName{Namespace: namespace, Name: passwordRole}, changed: wake.New()}
 }
 
-// SetPeers takes all BGPPeers of the namespace, and permits the speakers to read their [config.PasswordSecrets]. It does not wait for the API server.
+// SetPeers takes all BGPPeers of the namespace, and permits the speakers to read the Secrets that [config.PasswordSecrets] returns for these peers.
+// It does not wait for the API server.
 func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 	secrets := config.PasswordSecrets(peers)
 	if last := r.secrets.Swap(&secrets); last == nil || !slices.Equal(*last, secrets) {
@@ -51,7 +52,7 @@ func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 	}
 }
 
-// Start keeps the rules up to date until ctx ends, even if somebody else changes them. The elector calls Start again after an error.
+// Start keeps the rules up to date until ctx ends, even if somebody else changes them. The leader elector calls Start again after an error.
 func (r *PasswordRole) Start(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := r.writeOncePermitted(ctx); err != nil && ctx.Err() == nil {
@@ -102,7 +103,7 @@ func (r *PasswordRole) write(ctx context.Context) error {
 	return nil
 }
 
-// passwordRules returns no rule if there are no Secrets, because a rule without names would permit access to all Secrets.
+// passwordRules returns no rule if there are no Secrets, because a rule without resourceNames would permit access to all Secrets.
 func passwordRules(secrets []string) []rbacv1.PolicyRule {
 	if len(secrets) == 0 {
 		return nil

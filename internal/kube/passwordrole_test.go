@@ -108,7 +108,7 @@ func TestTheRoleOfTheSpeakersNamesThePasswordsOfAllPeers(t *testing.T) {
 }
 
 // MetalLB's manifests have no such Role, and MetalLB's controller may not change Roles.
-func TestAMissingRoleIsLoggedOnceAndUsedOnceItExists(t *testing.T) {
+func TestAMissingRoleIsLoggedOnceAndUpdatedWhenItAppears(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer synctest.Wait()

@@ -39,7 +39,7 @@ func NewProblemReporter(l log.Logger, events Recorder, state *ConfigurationState
 	return &ProblemReporter{logger: l, events: events, state: state, reported: map[lb.Reason]map[any]bool{}}
 }
 
-// Report takes all current problems of the configuration, and the objects that they are about. Several processes see the same problem, so
+// Report takes the configuration objects and the full list of their current problems. Several processes see the same problem, so
 // recordsEvent() decides whether this process records the event on the object.
 func (r *ProblemReporter) Report(o config.Objects, problems []lb.Problem, recordsEvent func(lb.ObjectRef) bool) {
 	for _, p := range newProblems(r, lb.ConfigurationError, problems, func(p lb.Problem) any { return p }) {
@@ -63,12 +63,12 @@ type NodeProblem struct {
 	Service *corev1.ObjectReference
 }
 
-// ReportNode takes all current problems of the node that have the given reason.
+// ReportNode takes the full list of this node's current problems for one reason.
 func (r *ProblemReporter) ReportNode(reason lb.Reason, problems []NodeProblem) {
 	node := r.state.Node
 	for _, p := range newProblems(r, reason, problems, func(p NodeProblem) any { return cmp.Or(p.ID, p.Message) }) {
 		logger := log.WithSuffix(level.Error(r.logger), "reason", reason, "detail", p.Message)
-		if p.Service == nil { // like the kubelet, use the name as the UID, and do not read the Node
+		if p.Service == nil { // like the kubelet, use the node name as the UID, so that there is no need to read the Node
 			r.events.Warning(&corev1.ObjectReference{Kind: "Node", Name: node, UID: types.UID(node)}, reason, p.Message)
 		} else {
 			r.events.Warning(p.Service, reason, fmt.Sprintf("node %q: %s", node, p.Message))

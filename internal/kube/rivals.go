@@ -21,10 +21,10 @@ import (
 const (
 	// replaceTime is how long another node may take between deleting an object and creating its own.
 	replaceTime = 200 * time.Millisecond
-	// An object that is younger than recent suggests that its node is alive, even if gossip does not know that node's speaker. This node also waits
-	// this long before it replaces such an object.
+	// recent is the age up to which an object suggests that its node is alive, even if gossip does not know that node's speaker. It is also
+	// how long this node waits before it replaces an object of that age.
 	recent = 5 * time.Second
-	// rivalCheck is the pause between two checks of the objects that rivals hold. It grows by rivalCheckEach for each such object, because
+	// rivalCheck is the pause between two checks of the objects that rivals hold. The pause grows by rivalCheckEach per object, because
 	// all nodes may have rivals at the same time.
 	rivalCheck, rivalCheckEach = 2 * time.Second, 20 * time.Millisecond
 	// contestedAfter is how long a rival must keep an object before the object counts as contested. Until then, the address may just be
@@ -33,15 +33,15 @@ const (
 )
 
 // rival is another node that reports the same Service as this node. Both believe that they own the Service, because their speakers do not see each
-// other. If both restored their objects, they would overwrite each other forever, with more writes for each further node and Service.
+// other. If both kept restoring the status object, they would overwrite each other forever, and the writes would multiply with nodes and Services.
 // So this node leaves the object to the rival until the rival withdraws the Service or fails.
 type rival struct {
 	node  string // as in the label of the object; empty if there is no rival
 	since time.Time
 }
 
-// yield decides whether this node may create an object now. If not, it returns the pause before the next attempt. It also returns the
-// existing object, if this node has to replace one.
+// yield decides whether this node may create an object now. If not, it returns the pause before the next attempt. If this node has to replace an
+// existing object, it also returns that object.
 func (s *statusObjects[S]) yield(ctx context.Context, name string, want desired[S]) (existing client.Object, pause time.Duration, err error) {
 	if !s.kind.shared {
 		return nil, 0, nil
@@ -92,7 +92,7 @@ func (s *statusObjects[S]) Rivals() []string {
 	return slices.Sorted(maps.Keys(nodes))
 }
 
-// followRivals queues the objects that rivals no longer report, until ctx ends.
+// followRivals runs until ctx ends. It queues each object that a rival no longer reports.
 func (s *statusObjects[S]) followRivals(ctx context.Context) {
 	for rivals := s.rivals(); ; rivals = s.rivals() {
 		pause := rivalCheck + time.Duration(len(rivals))*rivalCheckEach

@@ -30,8 +30,8 @@ const (
 	secretJitter = 0.5
 	// secretTimeout limits one read.
 	secretTimeout = time.Second
-	// grantTime is how long the controller may take to permit the speakers to read the Secret of a new BGPPeer: see [PasswordRole]. During
-	// this time, a denial does not count as an error.
+	// grantTime is how long the controller may take to give the speakers access to the Secret of a new BGPPeer: see [PasswordRole]. During
+	// this time, an RBAC denial does not count as an error.
 	grantTime = 2 * time.Second
 )
 
@@ -51,7 +51,7 @@ type Secrets struct {
 	failing map[string]error
 }
 
-// NewSecrets returns Secrets of a namespace. The client must not read from a cache. changed() is called, from several goroutines, when a
+// NewSecrets returns an empty cache for the Secrets of a namespace. The client must not read from a cache. changed() is called, from several goroutines, when a
 // Secret was read for the first time or has changed.
 func NewSecrets(l log.Logger, c client.WithWatch, namespace string, changed func()) *Secrets {
 	return &Secrets{logger: l, client: c, namespace: namespace, changed: changed, requested: wake.New(), failing: map[string]error{}}
@@ -83,7 +83,7 @@ func (s *Secrets) Get(names []string) (secrets []config.Secret, complete bool) {
 	return secrets, complete
 }
 
-// Missing reports whether a requested Secret could not be read yet.
+// Missing reports whether any requested Secret has not been read successfully yet.
 func (s *Secrets) Missing() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,7 +122,7 @@ func (s *Secrets) Start(ctx context.Context) error {
 		}
 		s.mu.Lock()
 		for name, stop := range watches {
-			if s.secrets[name] == nil { // it was dropped, and may have been requested again
+			if s.secrets[name] == nil { // Get dropped the Secret; if Get has requested it again, the loop below starts a new watch
 				stop()
 				delete(watches, name)
 			}
@@ -138,7 +138,7 @@ func (s *Secrets) Start(ctx context.Context) error {
 	}
 }
 
-// readAndWatch keeps a Secret up to date until ctx ends. If RBAC forbids the watch, it reads the Secret every few seconds.
+// readAndWatch keeps a Secret up to date until ctx ends. If RBAC forbids the watch, the method reads the Secret every few seconds.
 func (s *Secrets) readAndWatch(ctx context.Context, name string) {
 	start := time.Now()
 	for pause := firstSecretRetry; ; pause = min(pause*5/4, secretRetry) {
@@ -200,8 +200,8 @@ func (s *Secrets) watch(ctx context.Context, name string) {
 	}
 }
 
-// store keeps a new or changed Secret. If the read failed, the last version stays in use. If there is no last version, store keeps the
-// error until a read succeeds.
+// store saves a new or changed Secret. If the read failed, the previous version stays in use. If there is no previous version, the entry holds
+// the error until a read succeeds.
 func (s *Secrets) store(secret config.Secret, err error) {
 	if s.replace(secret, err) {
 		s.changed()

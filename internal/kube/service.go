@@ -18,7 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The annotations of a Service. Users may also set them with legacyPrefix. If both forms are set, the metallb.io/ form takes precedence.
+// The annotations of a Service. Users may also set them with the prefix metallb.universe.tf/. If both forms are set, the metallb.io/ form takes precedence.
 const (
 	prefix       = "metallb.io/"
 	legacyPrefix = "metallb.universe.tf/"
@@ -46,8 +46,8 @@ func Handled(svc *corev1.Service, class string) bool {
 	return class != "" && *svc.Spec.LoadBalancerClass == class
 }
 
-// Created estimates the creation time of a Service, given the time when it was first seen. Kubernetes stores only whole seconds. The
-// result is never too early, and less than a second too late.
+// Created estimates the creation time of a Service, given the time when this process first saw the Service. Kubernetes stores only whole
+// seconds. The result is never too early, and less than a second too late.
 func Created(svc *corev1.Service, seen time.Time) time.Time {
 	// The result keeps the monotonic reading of the argument "seen". A later jump of the clock then cannot make a duration negative.
 	return seen.Add(min(0, svc.CreationTimestamp.Add(time.Second).Sub(seen)))
@@ -125,7 +125,7 @@ func request(svc *corev1.Service) lb.Request {
 	r.Pool = lb.PoolName(strings.TrimSpace(pool))
 	r.SharingKey, r.HasSharingKey = annotation(svc, annotationSharingKey, &r)
 	addresses, _ := annotation(svc, annotationAddresses, &r)
-	// An empty annotation counts as not set: a template without a value produces it.
+	// An empty annotation counts as not set: a template produces an empty annotation when its value is missing.
 	annotated := strings.TrimSpace(addresses) != ""
 	slices.Sort(r.Deprecated)
 

@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// The types of the conditions that Herald sets in the status of Services. Other controllers may set more.
+// The types of the conditions that Herald sets in the status of Services. Other controllers may set other types.
 const (
 	// AddressAssigned: the Service has an address.
 	AddressAssigned = prefix + "AddressAssigned"

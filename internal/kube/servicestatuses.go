@@ -10,7 +10,7 @@ import (
 )
 
 // ServiceL2Statuses writes a ServiceL2Status for each Service that this node announces over layer 2. The object's name depends only on
-// the Service, so that a new owner replaces the object of the previous one. If the two addresses of a Service have different owners,
+// the Service, so that a new owner replaces the previous owner's object. If the two addresses of a Service have different owners,
 // there are two objects.
 type ServiceL2Statuses struct {
 	*statusObjects[v1beta1.ServiceL2StatusStatus]
@@ -35,7 +35,7 @@ func (s *ServiceL2Statuses) Announced(key lb.ServiceKey, links []string, skipped
 	s.deleteIfSet(secondL2StatusName(key))
 }
 
-// AnnouncedSecond is like Announced for a node that announces only the second address of the Service.
+// AnnouncedSecond is like [ServiceL2Statuses.Announced], but for a node that announces only the second address of the Service.
 func (s *ServiceL2Statuses) AnnouncedSecond(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
 	s.set(secondL2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
 	s.deleteIfSet(l2StatusName(key))

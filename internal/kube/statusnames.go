@@ -17,7 +17,7 @@ const (
 	labelVRF              = "metallb.io/vrf"
 )
 
-// nameOf computes an object name from a hash of the subject. The subject itself may be too long for a name, or contain invalid characters.
+// nameOf computes an object name from a hash of the subject (what the object describes). The subject itself may be too long or invalid as a name.
 func nameOf(prefix, subject string) string {
 	sum := sha256.Sum256([]byte(subject))
 	return prefix + hex.EncodeToString(sum[:8])

@@ -32,13 +32,13 @@ type statusObjects[S any] struct {
 	contests *Contests
 	// isMember reports whether the speaker of a node is in the ring.
 	isMember func(lb.NodeName) bool
-	// complete is closed when the node has reported everything once.
+	// complete is closed when the node has finished its first full report: see the method Decided.
 	complete     chan struct{}
 	completeOnce sync.Once
 
 	mu sync.Mutex
-	// desired holds the objects that should exist, by name. The name is computed from the subject of the object, so that a subject never has
-	// more than one object.
+	// desired holds the objects that should exist, by name. The name is computed from what the object describes, for example a Service, so that
+	// there are no duplicates.
 	desired map[string]desired[S]
 	// writing is true once the workers take names from the queue. Until then, nothing is queued: while the CRD is missing, the
 	// queue would grow with each new Service.
@@ -51,9 +51,9 @@ type desired[S any] struct {
 	status S
 	// created is true once this node has created the object.
 	created bool
-	// restore is the earliest time to create a deleted object again, or to replace the object of the unseen node (see the next field).
+	// restore is the earliest time to recreate a deleted object, or to replace the object of the node that the field "unseen" names.
 	restore time.Time
-	// unseen names a node that has just written the object, although gossip does not know its speaker. The name is as in the object's label.
+	// unseen names a node that has just written the object, although gossip does not know that node's speaker. The name comes from the object's label.
 	unseen string
 	rival  rival
 }
@@ -103,7 +103,7 @@ func (s *statusObjects[S]) delete(name string) {
 	}
 }
 
-// Decided records that the node has reported everything once. Objects that the node has not reported so far are deleted.
+// Decided records that the node has finished its first full report of what should exist. The node's other objects are then deleted.
 func (s *statusObjects[S]) Decided() { s.completeOnce.Do(func() { close(s.complete) }) }
 
 // Contested returns the number of objects that another program keeps changing, by kind.
@@ -112,7 +112,7 @@ func (s *statusObjects[S]) Contested() map[string]int { return s.contests.Count(
 // ContestedBy returns the programs that keep changing objects, by the kind of the objects.
 func (s *statusObjects[S]) ContestedBy() map[string][]string { return s.contests.Rivals() }
 
-// Start writes objects until ctx ends. It begins when the CRD exists and the node has reported everything once. It restores objects that others
+// Start writes objects until ctx ends. It begins when the CRD exists and the method Decided has been called. It restores objects that others
 // change, and deletes the leftovers of an earlier process.
 func (s *statusObjects[S]) Start(ctx context.Context) error {
 	defer s.queue.ShutDown()

@@ -171,7 +171,7 @@ func wantLabels(t *testing.T, o client.Object, want map[string]string) {
 // splitRing is an isMember function for a ring without other speakers.
 func splitRing(lb.NodeName) bool { return false }
 
-// decided starts the ServiceL2Statuses of a node that has reported everything once.
+// decided starts the ServiceL2Statuses of a node, and calls the method Decided so that writing begins.
 func (c *statusCluster) decided(start func(func(context.Context) error), node lb.NodeName) *kube.ServiceL2Statuses {
 	s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager(string(node)), "metallb-system", "speaker-x", node, splitRing)
 	start(s.Start)
@@ -265,7 +265,7 @@ func TestAnObjectThatShowsAnotherNodeIsReplaced(t *testing.T) {
 	})
 }
 
-func TestAnObjectThatAUserCreatesInItsPlaceIsReplaced(t *testing.T) {
+func TestAStatusThatAUserRecreatedIsReplaced(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, web := c.decided(start, "node-a"), lb.ServiceKey{Namespace: "shop", Name: "web"}
 		a.Announced(web, nil)
@@ -306,7 +306,7 @@ func TestAServiceL2StatusShowsTheNodeThatAnnounces(t *testing.T) {
 	})
 }
 
-// Two nodes may consider each other dead, for example while both start.
+// Two nodes may consider each other dead, for example while both start. Then both announce the Service.
 func TestAServiceL2StatusIsCreatedAgainWhenTheOtherNodeWithdraws(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		a, b := c.decided(start, "node-a"), c.decided(start, "node-b")
@@ -355,7 +355,7 @@ func TestTwoSpeakersThatContendForAStatusWriteItRarely(t *testing.T) {
 			keeps, other, waits = b, "node-a", a
 		}
 		if diff := cmp.Diff([]string{c.l2Statuses(t)["shop/web"]}, waits.Rivals()); diff != "" || len(keeps.Rivals()) > 0 {
-			t.Errorf("only the node without the object must have a rival (-want +got):\n%s", diff)
+			t.Errorf("the node without the object must have a rival, and the other node must have none (-want +got):\n%s", diff)
 		}
 		keeps.Withdrawn(web)
 		waits.Announced(web, nil)
@@ -474,8 +474,8 @@ func TestAWithdrawnServiceL2StatusIsNotContested(t *testing.T) {
 	})
 }
 
-// Kubernetes notices only after 40 s that a node has failed, and never notices that a speaker is in a crash loop.
-func TestTheNewServiceL2StatusOfASpeakerThatCrashedIsReplaced(t *testing.T) {
+// The new owner cannot wait until the other Node is NotReady. That takes 40 s if the node fails, and never happens if only the speaker crashes.
+func TestARecentServiceL2StatusOfACrashedSpeakerIsReplaced(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
 		c.decided(start, "node-b").Announced(web, nil) // node-b does nothing after this, as if it had crashed
@@ -545,7 +545,7 @@ func TestAServiceL2StatusIsWrittenOnlyOnChanges(t *testing.T) {
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
 		s.Announced(web, []string{"eth0"})
 		if got := c.l2Statuses(t); len(got) > 0 {
-			t.Errorf("written before everything was reported once: %v", got)
+			t.Errorf("statuses were written before the call of Decided: %v", got)
 		}
 		s.Decided()
 		for range 3 {

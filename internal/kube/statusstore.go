@@ -38,7 +38,7 @@ type statusKind[S any] struct {
 	name   string
 	object func() client.Object
 	status func(client.Object) *S
-	// shared means that an object has the same name on all nodes: a new owner replaces the object of the previous one.
+	// shared means that an object has the same name on all nodes: a new owner replaces the previous owner's object.
 	shared bool
 }
 
@@ -49,7 +49,7 @@ func (s *statusStore[S]) read(ctx context.Context, name string) (client.Object, 
 }
 
 // create creates an object, and replaces another node's object of the same name. Another node may replace the new object
-// before the cache shows it. The informer does not report this, so the caller checks the object again after the delay createRecheck.
+// before the cache shows it. The informer then reports nothing, so the caller checks the object again after the delay createRecheck.
 func (s *statusStore[S]) create(ctx context.Context, name string, labels map[string]string, owner []metav1.OwnerReference, existing client.Object) (client.Object, error) {
 	obj := s.kind.object()
 	obj.SetNamespace(s.namespace)
@@ -78,8 +78,8 @@ func (s *statusStore[S]) create(ctx context.Context, name string, labels map[str
 	return obj, s.client.Create(ctx, obj)
 }
 
-// adopt makes this pod the owner of an object that an earlier pod created. Otherwise the object would be deleted with
-// that pod, and created again.
+// adopt makes this pod the owner of an object that an earlier pod created. Otherwise Kubernetes would delete the object with
+// the earlier pod, and this pod would have to create the object again.
 func (s *statusStore[S]) adopt(ctx context.Context, stored client.Object, owner []metav1.OwnerReference) (client.Object, error) {
 	if equality.Semantic.DeepEqual(owner, stored.GetOwnerReferences()) {
 		return stored, nil
@@ -113,7 +113,7 @@ func (s *statusStore[S]) shows(o client.Object, status S) bool {
 	return equality.Semantic.DeepEqual(*s.kind.status(o), status)
 }
 
-// remove deletes the object with this UID, and never a later object of the same name.
+// remove deletes obj. It checks the UID, so it never deletes a later object of the same name.
 func (s *statusStore[S]) remove(ctx context.Context, obj client.Object) error {
 	s.written.Forget(client.ObjectKeyFromObject(obj))
 	err := s.client.Delete(ctx, obj, client.Preconditions{UID: new(obj.GetUID())})

@@ -46,8 +46,8 @@ func WriteStatus[O client.Object](ctx context.Context, c client.Client, before, 
 	return stored, err
 }
 
-// withWholeStatus adds the unchanged fields of the status to a merge patch. If the object has no status yet, the patch would otherwise
-// omit counters that are 0, but the CRD requires them.
+// withWholeStatus adds the unchanged fields of the status to a merge patch. Without these fields, the first patch of a status would
+// omit counters that are 0, and the CRD requires all counters.
 func withWholeStatus[O client.Object](patch []byte, want O) ([]byte, error) {
 	whole, err := json.Marshal(writable(want))
 	if err != nil {
@@ -128,8 +128,8 @@ func (q Queue[K]) Run(ctx context.Context, workers int, handle func(context.Cont
 	running.Wait()
 }
 
-// KeepWritten is a [Queue] with only one key, which is the given name. It calls write() at the start and after each signal, until ctx ends.
-// It logs all errors, and the first retry follows after a second.
+// KeepWritten runs a [Queue] whose only key is the given name. It calls write() at the start and after each signal, until ctx ends.
+// It logs all errors. The first retry comes one second after an error.
 func KeepWritten(ctx context.Context, name string, changed wake.Signal, write func(context.Context) (time.Duration, error), l log.Logger) {
 	q := newQueue[string](time.Second, func(error) bool { return false })
 	var signals sync.WaitGroup
@@ -147,7 +147,7 @@ func KeepWritten(ctx context.Context, name string, changed wake.Signal, write fu
 }
 
 // IsOutdated reports whether a write failed because the cache did not show the latest version of the object, or because this replica is
-// not the leader.
+// not the leader (leader.ErrNotLeading is a conflict, too).
 func IsOutdated(err error) bool {
 	return apierrors.IsConflict(err) || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err)
 }

@@ -85,7 +85,7 @@ func TestSetAddressesChangesOnlyWhatDiffers(t *testing.T) {
 // request is a request that reached the API server.
 type request struct{ Method, Path, Type, Body string }
 
-// apiServer answers with these HTTP status codes in order, and records the requests. It echoes an accepted body as the stored object.
+// apiServer answers with the given HTTP status codes in order, and records the requests. With status 200, it returns the request body as the stored object.
 func apiServer(t *testing.T, statuses ...int) (client.Client, *[]request) {
 	t.Helper()
 	var seen []request
@@ -273,7 +273,7 @@ func version(uid, resourceVersion string) *corev1.Service {
 	return svc
 }
 
-func TestACacheIsBehindUntilItShowsTheLastOwnWrite(t *testing.T) {
+func TestAWriteIsPendingUntilTheCacheShowsIt(t *testing.T) {
 	for name, tc := range map[string]struct {
 		written, cached *corev1.Service
 		want            bool

@@ -19,8 +19,8 @@ import (
 
 // Config configures an Announcer.
 type Config struct {
-	// Refresh is the interval at which each address is announced again while nothing changes. It varies randomly by up to 25 %. Switches forget
-	// the port of a MAC address after 5 minutes (IEEE 802.1D-2004 section 7.9.2). Zero turns the refresh off.
+	// Refresh is the interval at which each address is announced again while nothing changes. It varies randomly by up to 25 %. Without a refresh,
+	// switches may forget the port of a MAC address after 5 minutes (IEEE 802.1D-2004 section 7.9.2). Zero turns the refresh off.
 	Refresh time.Duration
 	// Segment opens the connections to links. The default is the kernel.
 	Segment Segment
@@ -62,7 +62,7 @@ type applied struct {
 	silent map[endpoint]string
 }
 
-// New returns an Announcer that answers for no address until Set and Start are called.
+// New returns an Announcer. The Announcer does not answer until Set and Start have been called.
 func New(logger log.Logger, cfg Config) *Announcer {
 	if cfg.Segment == nil {
 		cfg.Segment = kernel{}
@@ -99,7 +99,7 @@ func (a *Announcer) Set(links []lb.Link, announcements []lb.Announcement) {
 // sockets that cannot be opened: see [Announcer.WithoutSilent].
 func (a *Announcer) Ready() bool { return a.applied.Load() != nil }
 
-// InPlace reports whether this node answers requests for all addresses of the last Set, on each link with
+// InPlace reports whether this node answers requests for all addresses from the last call of Set, on each link with
 // an open socket.
 func (a *Announcer) InPlace() bool {
 	applied, want := a.applied.Load(), a.desired.Load()
@@ -109,10 +109,10 @@ func (a *Announcer) InPlace() bool {
 	return !slices.ContainsFunc(applied.responders, func(r *responder) bool { return r.inPlace.Load() != want })
 }
 
-// Changed signals that Ready, InPlace or Claimed may have changed.
+// Changed signals that the result of [Announcer.Ready], [Announcer.InPlace] or [Announcer.Claimed] may have changed.
 func (a *Announcer) Changed() <-chan struct{} { return a.changed }
 
-// Quiet stops all gratuitous frames permanently. The Announcer still answers requests. A speaker calls Quiet at shutdown, so that it does not
+// Quiet stops all gratuitous frames permanently. The Announcer still answers requests. A speaker calls Quiet at shutdown, so that this node does not
 // pull clients away from the new owner.
 func (a *Announcer) Quiet() { a.quiet.Store(true) }
 

@@ -211,7 +211,7 @@ func TestBurstOnlyForWhatIsGained(t *testing.T) {
 	}
 }
 
-func TestBurstEndsWithTheAnnouncement(t *testing.T) {
+func TestBurstStopsWhenTheAddressIsWithdrawn(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		links := []lb.Link{device("eth0", 1)}
 		w.set(links, announcement("2001:db8::1"))
@@ -436,7 +436,7 @@ func TestOpeningASocketIsRetried(t *testing.T) {
 		w.mu.Unlock()
 		time.Sleep(time.Minute)
 		if got := len(w.take(&w.sent)); got != 2*len(rounds) {
-			t.Errorf("%d frames once the socket is open, want a burst of %d", got, 2*len(rounds))
+			t.Errorf("%d frames after the socket was opened, want a burst of %d", got, 2*len(rounds))
 		}
 	})
 }
@@ -481,7 +481,7 @@ func TestALinkWithoutASocketIsNotUsable(t *testing.T) {
 		close(w.conn("NDP eth0").broken)
 		synctest.Wait()
 		if got := w.Silent(); !slices.Equal(got, []string{"no ARP"}) {
-			t.Errorf("errors %q before NDP was opened again", got)
+			t.Errorf("errors %q before the retry to open the NDP socket, want only the ARP error", got)
 		}
 		time.Sleep(time.Second)
 		if got := w.Silent(); !slices.Equal(got, []string{"no ARP", "no NDP"}) {
@@ -522,7 +522,7 @@ func TestSendErrorsAreCountedAndLoggedOnce(t *testing.T) {
 	})
 }
 
-// After a pause of the process, the address may belong to another node.
+// After a pause of the process, the address may belong to another node. Sending all missed rounds at once would pull clients away from that node.
 func TestMissedRoundsAreNotSentTogether(t *testing.T) {
 	start := time.Now()
 	s := newSchedule(0, start)
@@ -566,7 +566,7 @@ func TestInPlaceMeansThatRequestsAreAnswered(t *testing.T) {
 			w.mu.Lock() // the Announcer cannot change its sockets meanwhile
 			w.Set(step.links, step.announcements)
 			if w.InPlace() {
-				t.Errorf("%s: in place before Set took effect", step.what)
+				t.Errorf("%s: InPlace() is true before Set took effect", step.what)
 			}
 			w.mu.Unlock()
 			for !w.InPlace() {
@@ -575,13 +575,13 @@ func TestInPlaceMeansThatRequestsAreAnswered(t *testing.T) {
 			for _, a := range step.announcements {
 				for _, link := range step.links {
 					if name := protocolOf(a.Address) + " " + link.Name; w.refuse[name] == nil && !w.receives(name, a.Address) {
-						t.Errorf("%s: in place, but %s does not receive requests for %s", step.what, name, a.Address)
+						t.Errorf("%s: InPlace() is true, but %s does not receive requests for %s", step.what, name, a.Address)
 					}
 				}
 			}
 			w.Set(step.links, step.announcements)
 			if !w.InPlace() {
-				t.Errorf("%s: not in place after the same state was set again", step.what)
+				t.Errorf("%s: InPlace() is false after the same state was set again", step.what)
 			}
 		}
 	})

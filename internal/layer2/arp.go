@@ -85,7 +85,7 @@ func gratuitousRequest(buf *frameBuffer, p *endpoint, addr netip.Addr) []byte {
 }
 
 // gratuitousReply returns an ARP announcement in the form of a broadcast reply. Its sender and target hardware addresses are equal.
-// Otherwise, Linux would not update a neighbor entry that is less than a second old.
+// If they differed, Linux would not update a neighbor entry that is less than a second old.
 func gratuitousReply(buf *frameBuffer, p *endpoint, addr netip.Addr) []byte {
 	return putARP(buf, arpPacket{to: broadcast, op: arpReply, sender: p.mac, senderIP: addr, target: p.mac, targetIP: addr})
 }

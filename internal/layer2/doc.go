@@ -1,10 +1,10 @@
-// Package layer2 makes this node answer on its links for addresses that no interface has: IPv4 by ARP
+// Package layer2 makes this node answer on its links for addresses that are not assigned to any interface: IPv4 by ARP
 // (RFC 826, RFC 5227), IPv6 by Neighbor Discovery (RFC 4861).
 //
 //   - [Announcer] receives the whole desired state through its Set method. It keeps one responder for each usable link and
 //     protocol.
 //   - A responder has one packet socket. One goroutine answers requests from an immutable table, without
-//     locks. Another goroutine sends gratuitous frames for gained addresses, repeats the frames periodically, and maintains the
+//     locks. Another goroutine sends gratuitous frames for addresses that this node gains, repeats the frames periodically, and maintains the
 //     socket's filter and multicast groups.
 //   - replyARP and replyNDP process a received frame: they return a reply, or the reason to drop the frame.
 //   - [Segment] opens the sockets: real packet sockets, or simulated sockets in tests.

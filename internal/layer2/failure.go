@@ -56,7 +56,7 @@ func (a *Announcer) silent() map[endpoint]string {
 	return out
 }
 
-// Silent returns the sorted error messages of the sockets that cannot be opened. This node cannot answer on these sockets' links.
+// Silent returns the sorted error messages of the sockets that cannot be opened. This node cannot answer on the affected links.
 func (a *Announcer) Silent() []string {
 	applied := a.applied.Load()
 	if applied == nil {
@@ -66,7 +66,7 @@ func (a *Announcer) Silent() []string {
 }
 
 // WithoutSilent returns the links, with ARP or NDP turned off where the Announcer cannot open the socket for that protocol. Other nodes must
-// announce on these links' networks. Pass the original links to Set, so that the Announcer retries. [Announcer.Changed] signals a new result.
+// then announce on the networks of the affected links. Pass the original links to Set, so that the Announcer retries. [Announcer.Changed] signals a new result.
 func (a *Announcer) WithoutSilent(links []lb.Link) []lb.Link {
 	applied := a.applied.Load()
 	if applied == nil || len(applied.silent) == 0 {

@@ -10,7 +10,7 @@ import (
 )
 
 // span is a range of target addresses, both ends included. A target is represented by the last 32 bits of its
-// address, which are nearly always enough to tell IPv6 addresses apart.
+// address. These bits are nearly always enough to tell IPv6 addresses apart.
 type span struct{ first, last uint32 }
 
 // maxSpans limits the length of the filter, because a BPF jump can skip at most 255 instructions.
@@ -33,7 +33,7 @@ func spansOf(keys []uint32) []span {
 	}
 }
 
-// join merges sorted keys into spans. Keys that are at most gap apart share a span. It stops when there are more than maxSpans spans.
+// join merges sorted keys into spans. Keys that differ by at most "gap" share a span. The function stops when there are more than maxSpans spans.
 func join(keys []uint32, gap uint32) []span {
 	var spans []span
 	for _, key := range keys {
@@ -53,12 +53,12 @@ func join(keys []uint32, gap uint32) []span {
 // allTargets passes requests for any address.
 var allTargets = []span{{0, ^uint32(0)}}
 
-// The kernel runs a filter on each frame before the frame reaches the socket, so that requests for foreign
+// The kernel runs a filter on each frame before the frame reaches the socket, so that requests for other hosts'
 // addresses do not wake the speaker. The filter first drops frames that are not for this link:
 //   - frames for other hosts, which arrive in promiscuous mode, and frames of a VLAN without an interface
 //     on this node;
-//   - frames of a VLAN with an interface on this node. The kernel delivers them to sockets on the parent
-//     link, too, without their tag, and a reply from there would leave untagged.
+//   - frames of a VLAN with an interface on this node. The kernel also delivers these frames, without their tag, to sockets
+//     on the parent link. A reply from such a socket would have no VLAN tag.
 
 // arpFilter passes ARP requests for these targets.
 func arpFilter(link int, targets []span) []bpf.Instruction {

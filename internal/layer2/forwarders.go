@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// nodeMemory is how long the Announcer remembers the hardware address of another node after it was last passed to SetNodes. This is needed because
-// the kernel forgets its neighbors while a link is down.
+// nodeMemory is how long the Announcer remembers the hardware address of another node after SetNodes last received that address. The Announcer
+// must remember it, because the kernel forgets its neighbors while a link is down.
 const nodeMemory = time.Hour
 
 // neighbor is the hardware address of another node on a link, in comparable form.
@@ -20,8 +20,9 @@ type neighbor struct {
 	mac  mac
 }
 
-// SetNodes sets the hardware addresses of the other nodes. If kube-proxy on such a node does not know the connection of a client's packet, the
-// kernel there tries to forward the packet, and solicits its IPv6 destination address. The Announcer does not answer these solicitations.
+// SetNodes sets the hardware addresses of the other nodes. Another node may receive a client's packet for a connection that its kube-proxy does not know.
+// That node's kernel then tries to forward the packet, and sends a neighbor solicitation for the packet's IPv6 destination. The Announcer does not
+// answer these solicitations.
 //
 // If that kernel got an answer, it would redirect the client to this node with an ICMPv6 Redirect (RFC 4861 section 8). It would keep sending
 // Redirects even after this node has failed and the other node owns the address. The client would then keep using the failed node.
@@ -59,7 +60,8 @@ func (a *Announcer) forwards(frame []byte) bool {
 	return false
 }
 
-// macOf returns the last known hardware address of another node on a local link. known is false if that node has none or several on the link.
+// macOf returns the last known hardware address of another node on a local link. The result "known" is false if that node has no address
+// on the link, or if several of its addresses were last seen at the same time.
 func (a *Announcer) macOf(node lb.NodeName, link int) (last mac, known bool) {
 	nodes := a.nodes.Load()
 	if nodes == nil {
@@ -74,8 +76,8 @@ func (a *Announcer) macOf(node lb.NodeName, link int) (last mac, known bool) {
 	return last, known
 }
 
-// replaceMAC puts the hardware address of an absent owner into a reply. The clients then keep using the owner's node, and no connection
-// breaks. The Ethernet source is still this node, so that switches do not learn the owner's address on the wrong port. If the request comes
+// replaceMAC puts the hardware address of the last owner, whose speaker is absent, into a reply. The clients then keep using the owner's node, and no
+// connection breaks. The Ethernet source is still this node, so that switches do not learn the owner's address on the wrong port. If the request comes
 // from the owner's node itself, the reply keeps the hardware address of this node.
 func (r *responder) replaceMAC(reply []byte, owner lb.NodeName) {
 	m, known := r.announcer.macOf(owner, r.index)

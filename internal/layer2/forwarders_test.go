@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-func TestOtherNodesGetNoAnswerInOrderToForward(t *testing.T) {
+func TestSolicitationsFromForwardingNodesAreNotAnswered(t *testing.T) {
 	inWorld(t, time.Minute, func(t *testing.T, w *world) {
 		w.set([]lb.Link{device("eth0", 1)}, announcement(vip6.String()))
 		time.Sleep(time.Minute)
@@ -40,7 +40,8 @@ func TestOtherNodesGetNoAnswerInOrderToForward(t *testing.T) {
 	})
 }
 
-// While an owner's speaker is gone, its node still forwards packets. A client that asks again must stay with that node, or its connections break.
+// While an owner's speaker is gone, its node still forwards packets. A client that resolves the address again must stay with that node,
+// or the client's connections break.
 func TestClientsStayWithTheNodeOfAnAbsentOwner(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		owner, eth0 := mac{2, 0, 0, 0, 0, 9}, device("eth0", 1)

@@ -252,7 +252,7 @@ func TestNdiscIsAnswered(t *testing.T) {
 }
 
 // The kernel's unreachability detection sends unicast solicitations to the
-// announced address itself, which no interface of this node has.
+// announced address itself. That address is not assigned to any interface of this node.
 func TestUnreachabilityProbeIsAnswered(t *testing.T) {
 	n := startNode(t)
 	mac := ownAddress(t)
@@ -575,7 +575,7 @@ func askFor(b testing.TB, conn *packetConn, own net.HardwareAddr, addr netip.Add
 	}
 }
 
-// clientRequest returns an ARP request for addr. own is the MAC address of the client's link.
+// clientRequest returns an ARP request for addr. The argument "own" is the MAC address of the client's link.
 func clientRequest(b testing.TB, own net.HardwareAddr, addr netip.Addr) []byte {
 	b.Helper()
 	request := requestFrame(b, broadcast, client4, addr)

@@ -151,7 +151,7 @@ func (r *responder) maintain() {
 }
 
 // setFilter makes the kernel's filter pass requests for the addresses of this protocol's IP family. The filter also passes requests for
-// addresses that are announced only on other links, so that the responder can count them.
+// addresses that are announced only on other links, so that the responder can count these requests.
 func (r *responder) setFilter(t table) {
 	keys := make([]uint32, 0, len(t))
 	for _, e := range t {
@@ -170,8 +170,8 @@ func (r *responder) setFilter(t table) {
 	r.targets = targets
 }
 
-// sendBurst sends the next frames for entries that this node still owns. If the link's send queue stays full, sendBurst leaves the remaining
-// entries to the next round, because waiting for the queue would delay joining the multicast groups.
+// sendBurst sends the next frames for entries that this node still owns. If the link's send queue stays full, sendBurst skips the remaining
+// entries in this round, because waiting for the queue would delay joining the multicast groups.
 func (r *responder) sendBurst(entries []*entry) {
 	var buf frameBuffer
 	for _, e := range entries {
@@ -188,7 +188,7 @@ func (r *responder) sendBurst(entries []*entry) {
 	}
 }
 
-// sendRefresh sends one frame for each entry, if this node announces the entry's address as the owner on this link.
+// sendRefresh sends one gratuitous frame for each entry that has the role lb.Owner and is announced on this link.
 func (r *responder) sendRefresh(entries []*entry) {
 	var buf frameBuffer
 	for _, e := range entries {

@@ -25,8 +25,8 @@ type Conn interface {
 	// SetFilter makes the connection receive only requests for these targets. A few other requests may still pass. Before the first call, the
 	// connection receives requests for all targets. SetFilter is called from one goroutine.
 	SetFilter(targets []span) error
-	// Join and Leave change the multicast groups. They are called from one goroutine, and once for
-	// each group. Only connections for NDP have groups.
+	// Join and Leave change the multicast groups. They are called from one goroutine. Join is never called for a group that is already joined,
+	// and Leave is called only for a joined group. Only connections for NDP have groups.
 	Join(group netip.Addr) error
 	Leave(group netip.Addr) error
 }

@@ -21,7 +21,7 @@ type segment struct {
 	refuse map[string]error // by name of the connection or group
 	conns  map[string]*wire // open connections by name
 	sent   []string         // "0s ARP eth0: who-has 192.0.2.1 tell 192.0.2.1"
-	groups []string         // "0s eth0: join ff02::1:ff00:1"
+	groups []string         // "0s NDP eth0: join ff02::1:ff00:1"
 	opened []string         // "0s ARP eth0"
 }
 
@@ -50,7 +50,7 @@ func (s *segment) open(name string) (*wire, error) {
 
 func (s *segment) now() time.Duration { return time.Since(s.started) }
 
-// take returns the record, and clears it.
+// take returns one of the recorded lists, such as s.sent, and clears that list.
 func (s *segment) take(record *[]string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

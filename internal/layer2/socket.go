@@ -16,7 +16,7 @@ import (
 )
 
 // kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not work for NDP, because they receive packets only for addresses
-// that an interface has. They would miss the unicast probes of neighbor unreachability detection (RFC 4861 section 7.3).
+// that are assigned to an interface. They would miss the unicast probes of neighbor unreachability detection (RFC 4861 section 7.3).
 type kernel struct{}
 
 // OpenARP opens a socket for ARP requests.
@@ -105,11 +105,11 @@ func (c *packetConn) Leave(group netip.Addr) error { return c.groups.leave(c.ind
 // Close closes the socket and leaves all groups.
 func (c *packetConn) Close() error { return errors.Join(c.File.Close(), c.groups.close()) }
 
-// memberships holds the joined multicast groups of one link. It joins them on IPv6 sockets, because the kernel then also sends the reports
-// that switches with MLD snooping need (RFC 3810). One socket holds a limited number of groups (net.core.optmem_max), so there may be several
+// memberships holds the joined multicast groups of one link. It joins them on IPv6 sockets, because the kernel then also sends MLD reports
+// (RFC 3810). Switches with MLD snooping need these reports. One socket holds a limited number of groups (net.core.optmem_max), so there may be several
 // sockets.
 type memberships struct {
-	mu      sync.Mutex // close may be called while join or leave runs
+	mu      sync.Mutex // close() may be called while join() or leave() runs
 	closed  bool
 	sockets []int
 	joined  map[netip.Addr]int // for each group, the socket that holds the membership

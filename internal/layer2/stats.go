@@ -9,8 +9,8 @@ import (
 
 // Stats are the counters of an Announcer.
 type Stats struct {
-	// Addresses has the addresses that this node answers for, sorted. It includes addresses that have moved to another node, if clients
-	// may still use this node for them.
+	// Addresses lists the addresses that this node answers for, sorted. It includes an address that has moved to another node, if clients
+	// may still send traffic for that address to this node.
 	Addresses []AddressStats
 	// Drops counts the unanswered frames by reason. It is sorted by reason.
 	Drops []DropStats
@@ -40,7 +40,7 @@ func (a *Announcer) Stats() Stats {
 	s := Stats{Addresses: make([]AddressStats, 0, len(t)), Drops: a.drops.stats()}
 	for _, e := range t {
 		if e.Role == lb.LastOwner && e.requests.Load()+e.gratuitous.Load() == 0 {
-			continue // this node has never answered for or announced the address, so no client uses it
+			continue // this node has never answered for or announced the address, so no client sends its traffic here
 		}
 		s.Addresses = append(s.Addresses, AddressStats{
 			Address:    e.Address,
@@ -83,7 +83,7 @@ func (d drop) String() string {
 		dropOtherDestination: "otherDestination", // sent to the unicast MAC of another host
 		dropOtherOwner:       "otherOwner",       // another node owns the address now, and answers
 		dropOwnFrame:         "ownFrame",         // sent by this node and looped back
-		dropSendError:        "sendError",        // the reply could not be sent
+		dropSendError:        "sendError",        // a reply or a gratuitous frame could not be sent
 		dropUnknownAddress:   "unknownAddress",   // not announced; the kernel filters out most such frames
 	}[d]
 }

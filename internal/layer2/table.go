@@ -9,7 +9,7 @@ import (
 )
 
 // table lists the addresses that this node answers for, sorted by address. A table is never changed, so that readers
-// need no lock. Set makes a new table. The cost of Set grows with the number of addresses: see BenchmarkSetChangingOne.
+// need no lock. [Announcer.Set] makes a new table. Its cost grows with the number of addresses: see BenchmarkSetChangingOne.
 type table []*entry
 
 // entry is one announced address. If the links or the role of the address change, the address gets a new entry with the same counters. If

@@ -12,7 +12,7 @@ type Announcement struct {
 	// Links are the names of the links on which the node may answer, sorted. Nil means all usable links.
 	Links []string
 	Role  Role
-	// Absent names the last owner if its speaker is temporarily gone but its node still forwards packets. Replies then contain the MAC
+	// Absent names the last owner if that node still forwards packets while its speaker is temporarily gone. Replies then contain the MAC
 	// address of that node.
 	Absent NodeName
 }

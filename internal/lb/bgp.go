@@ -37,7 +37,7 @@ type Peer struct {
 	Restart
 	// MultiHop allows an external router to be more than one hop away.
 	MultiHop bool
-	// TTLSecurity accepts only packets from a router one hop away (RFC 5082).
+	// TTLSecurity accepts packets only if the router is one hop away (RFC 5082).
 	TTLSecurity bool
 	// DualStack exchanges IPv4 and IPv6 routes, whichever family the session uses.
 	DualStack bool
@@ -48,7 +48,7 @@ type Remote struct {
 	// Address is the address of the router. For an unnumbered session, it is invalid in a Peer. In a SessionState, it is
 	// invalid until the node has learned it.
 	Address netip.Addr
-	// Interface is the link of an unnumbered session, on which the node learns the router's link-local address.
+	// Interface is the link of an unnumbered session. The node learns the router's link-local address on this link.
 	Interface string
 	Port      uint16
 	// VRF is the VRF device to which the socket is bound, or empty.
@@ -201,7 +201,7 @@ func (a Attributes) Equal(o Attributes) bool {
 		slices.Equal(a.Communities, o.Communities) && slices.Equal(a.LargeCommunities, o.LargeCommunities) && a.Weight == o.Weight
 }
 
-// Conflict checks the BGPAdvertisement fields for which a route can have only one value. It returns the name of the first field that
+// Conflict compares the BGPAdvertisement fields on which two advertisements of one route must agree. It returns the name of the first field that
 // differs, and both values. Without a conflict, field is "".
 func (a Attributes) Conflict(o Attributes) (field string, value, other uint32) {
 	switch {
@@ -267,7 +267,7 @@ type SessionState struct {
 	OmittedFamily string
 	// BFD is the state of the BFD session with the router; nil if there is none.
 	BFD *BFDState
-	// ListenProblem says why the node cannot accept connections from the router of a Passive peer. It is empty otherwise.
+	// ListenProblem says why the node cannot accept connections from the router although [Peer.Passive] is set. It is empty otherwise.
 	ListenProblem string
 	Messages      SessionMessages
 }

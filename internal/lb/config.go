@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Config is the valid part of what users configured. Names are resolved and selectors evaluated. All lists but Pool.Ranges are sorted.
+// Config is the valid part of what users configured. Names are resolved, and selectors are evaluated. All lists except Pool.Ranges are sorted.
 type Config struct {
 	// Pools is sorted by priority (ascending, 0 last), then by name.
 	Pools []Pool
@@ -38,7 +38,7 @@ type Pool struct {
 type ServiceAllocation struct {
 	// Priority orders reserved pools: the pool with the lowest value is tried first. Pools with 0 are tried last.
 	Priority int
-	// AnyNamespace is true if the user gave neither names nor selectors of namespaces.
+	// AnyNamespace is true if the user set neither namespaces nor namespaceSelectors.
 	AnyNamespace bool
 	// Namespaces lists the selected namespaces, sorted.
 	Namespaces []string
@@ -105,7 +105,7 @@ type L2Advertisement struct {
 	ServiceSelectors Selectors
 	// Preferences add to the score of nodes in the election.
 	Preferences []Preference
-	// After an address has moved, some clients still use the previous owner's MAC address. DrainTime is how long that node serves them.
+	// After an address has moved, some clients still use the previous owner's MAC address. DrainTime is how long that node serves these clients.
 	// Nil means the speakers' default.
 	DrainTime *time.Duration
 }

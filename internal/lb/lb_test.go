@@ -125,7 +125,7 @@ func TestServiceKeysAreSortedByNamespaceThenName(t *testing.T) {
 	}
 }
 
-// Changes are detected by Equal, so it has to compare every field.
+// Herald detects changes with the Equal method, so this method has to compare every field.
 func TestEqualComparesEveryField(t *testing.T) {
 	verdicts := []lb.Layer2Verdict{
 		{},

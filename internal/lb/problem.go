@@ -8,7 +8,7 @@ type Problem struct {
 	Field string
 	// Message describes the error. Users' tests depend on its exact text.
 	Message string
-	// Verbatim means that users' tests compare the whole message, so the message gets no prefix. The message already names the object.
+	// Verbatim means that the message gets no prefix, because users' tests compare the whole text. A verbatim message already names the object.
 	Verbatim bool
 }
 

@@ -53,7 +53,7 @@ var addressReasons = ReasonGroup{
 		{NotEnoughClusterIPs, "The Service has ipFamilyPolicy RequireDualStack, but it has a cluster IP of only one family.", "Use PreferDualStack, or enable dual-stack networking in the cluster."},
 		{NoClusterIPFamily, "The Service has no cluster IP, so its IP family is unknown.", "Do not set clusterIP to None for a Service of type LoadBalancer."},
 		{DeprecatedAnnotation, "The Service has an annotation with the old prefix metallb.universe.tf/.", "Write the annotation with the prefix metallb.io/."},
-		{StatusContested, "Another program, or an unreachable speaker, keeps changing what Herald writes.", "If the message names a program, stop it, or give the Service a loadBalancerClass that only one of the two handles; if it is a GitOps tool, let it ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
+		{StatusContested, "Another program, or an unreachable speaker, keeps changing what Herald writes.", "If the message names another load balancer, stop that program, or give the Service a loadBalancerClass that only one load balancer handles; if the message names a GitOps tool, make the tool ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
 	},
 }
 
@@ -65,7 +65,7 @@ var announcementReasons = ReasonGroup{
 		{PartlyAnnounced, "Only one of the two addresses of the Service is announced.", "Read the message: often the cluster or the Pods have only one IP family."},
 		{NodeAssigned, "The node in the message announces the Service.", nothingToDo},
 		{NotOwner, "This node does not announce the Service, because another node does or no node can.", "Look for the owner in the ServiceL2Status, or for the cause in the condition metallb.io/Announced."},
-		{NotLoadBalancer, "The Service was deleted, is not of type LoadBalancer, or has another loadBalancerClass.", "Check spec.type and spec.loadBalancerClass if Herald should handle the Service."},
+		{NotLoadBalancer, "The Service was deleted, is not of type LoadBalancer, or has another loadBalancerClass.", "If you want Herald to handle the Service, check spec.type and spec.loadBalancerClass."},
 		{NoAddress, "The Service has no address.", "Look for the cause in the condition metallb.io/AddressAssigned."},
 		{NoPool, "The address of the Service is in no IPAddressPool.", "Add the address to a pool, or wait until the controller assigns another one."},
 		{NoMatchingAdvertisement, "No L2Advertisement or BGPAdvertisement selects all three: the pool, the Service and a node.", "Create an advertisement, or correct the selectors of the existing ones."},
@@ -87,7 +87,7 @@ var announcementReasons = ReasonGroup{
 
 var takeoverReasons = ReasonGroup{
 	Title: "Takeover of an address by another node",
-	Where: "events of the Service; metric metallb_layer2_failover_duration_seconds, which also counts nodeLabeledExcludeBalancers, nodeNetworkUnavailable and noLocalEndpoints",
+	Where: "events of the Service; metric metallb_layer2_failover_duration_seconds, which also records takeovers with the reasons nodeLabeledExcludeBalancers, nodeNetworkUnavailable and noLocalEndpoints",
 	Reasons: []ReasonInfo{
 		{TookOver, "A node took over an address from another node; the message names the node and the reason.", nothingToDo},
 		{MemberDead, "The speaker of the previous owner, or its node, stopped answering.", "Check that node."},
@@ -144,7 +144,7 @@ type Cause struct {
 	Remedy string
 }
 
-// AllocationCauses returns the causes of AllocationFailed. MetalLB has only this reason for all of them, so only the message shows the cause.
+// AllocationCauses returns the causes of AllocationFailed. MetalLB uses this one reason for all causes, so only the message tells them apart.
 func AllocationCauses() []Cause {
 	return []Cause{
 		{"there is no IPAddressPool", CreatePool},

@@ -29,8 +29,8 @@ type Service struct {
 
 	Request Request
 
-	// Addresses lists the addresses in the status, in the same order. If another program has overwritten them, it lists the addresses that
-	// Herald assigned.
+	// Addresses lists the addresses in the Service's status, in the same order. If another program has overwritten them, this field lists the
+	// addresses that Herald assigned.
 	Addresses []netip.Addr
 	// Pool is the pool named in the annotation ip-allocated-from-pool. It is empty if Foreign is true.
 	Pool PoolName
@@ -51,7 +51,7 @@ type Request struct {
 	HasSharingKey bool
 	// InvalidReason says what is wrong with the request. It is empty for a valid request.
 	InvalidReason string
-	// Deprecated lists the annotations with the old prefix, sorted.
+	// Deprecated lists the annotations with the old prefix metallb.universe.tf/, sorted.
 	Deprecated []string
 }
 
@@ -81,7 +81,7 @@ type Endpoint struct {
 	IPv6 bool
 	// Serving is true if the endpoint is ready, or terminating but still serving (KEP-1672).
 	Serving bool
-	// Terminating is true if the endpoint is shutting down. If it still serves, it gets new connections only while no endpoint is ready.
+	// Terminating is true if the endpoint is shutting down. If it still serves, it gets new connections only while no other endpoint is ready.
 	Terminating bool
 	// New marks the first endpoint on a node, if the Service has LocalTraffic and other nodes already serve the Service. kube-proxy on that node may
 	// not forward to the endpoint yet.
@@ -97,7 +97,7 @@ type Decision struct {
 	Message   string
 	// ClearMessage says why the Service lost addresses. It is empty otherwise.
 	ClearMessage string
-	// KeepStatus means that Herald assigns no address to the Service, and that the address that another load balancer assigned must stay in the status.
+	// KeepStatus means that Herald assigns no address to the Service. The address from another load balancer must stay in the status.
 	KeepStatus bool
 }
 
@@ -113,7 +113,7 @@ func JoinAddresses(addrs []netip.Addr) string {
 // Reservation is a free address that one or more Services had until recently. If one of these Services is created again, it gets the address back.
 type Reservation struct {
 	Address netip.Addr
-	// Services lists the Services that had the address, sorted. A Service that later released another address is left out, so the list may be empty.
+	// Services lists the Services that had the address, sorted. If a Service has later released another address, it is left out, so the list may be empty.
 	Services []ServiceKey
 	Until    time.Time
 }

@@ -2,7 +2,7 @@
 //   - A process that loses the lease keeps running, and tries again.
 //   - Nothing is written after the lease has ended, even by a process that was frozen.
 //   - A leader that is stopped hands over immediately.
-//   - It works during a migration from MetalLB: with RBAC roles that do not permit Leases, and next to a controller that does not
+//   - The election works during a migration from MetalLB: with RBAC roles that do not permit Leases, and next to a controller that does not
 //     use Leases.
 package leader
 
@@ -37,7 +37,7 @@ import (
 // LeaseName is the name of the Lease.
 const LeaseName = "metallb-controller"
 
-// partRetry is the pause before the Elector restarts a failed part.
+// partRetry is the pause before the Elector restarts a failed [Part].
 const partRetry = 5 * time.Second
 
 // Part is work that only the leader may do. Start runs until ctx ends, which happens when this replica stops leading. The Elector calls Start
@@ -91,7 +91,7 @@ func (e *Elector) Register(mgr ctrl.Manager, parts ...Part) error {
 	return mgr.Add(e)
 }
 
-// Ready is a readiness check. It passes once any replica holds the Lease, so that a standby does not block a rolling update.
+// Ready is a readiness check. It passes as soon as any replica holds the Lease, so that a standby does not block a rolling update.
 func (e *Elector) Ready(*http.Request) error {
 	if !e.hasLeader.Load() {
 		return errors.New("there is no leader yet")
@@ -182,7 +182,7 @@ func (e *Elector) newLock() *lock {
 // awaitRelease returns true when the leader releases the lease, and false when ctx ends.
 func (e *Elector) awaitRelease(ctx context.Context) bool {
 	for held := false; ctx.Err() == nil; wake.Pause(ctx, e.options.Terms.RetryPeriod) {
-		// The watch names no resource version, so its first event has the current state.
+		// This watch request has no resource version, so the first event shows the current state of the Lease.
 		events, err := e.leases.Leases(e.options.Namespace).Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + LeaseName})
 		if err != nil {
 			continue
@@ -210,7 +210,7 @@ func (e *Elector) noteLeader(identity string) {
 	}
 }
 
-// lead runs the parts until ctx ends. It stops them for as long as a MetalLB controller runs.
+// lead runs the parts until ctx ends. While a MetalLB controller runs, the parts are stopped.
 func (e *Elector) lead(ctx context.Context) {
 	level.Info(e.logger).Log("msg", "leading", "lease", LeaseName, "identity", e.options.Identity)
 	for ctx.Err() == nil {

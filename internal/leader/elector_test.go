@@ -167,7 +167,7 @@ func TestAKilledLeaderIsReplacedWithinFiveSeconds(t *testing.T) {
 }
 
 // The API server is overloaded, or its disk is slow.
-func TestOneReplicaLeadsWhereEachWriteTakesTwoSeconds(t *testing.T) {
+func TestTheLeaderKeepsTheLeaseWhenEachWriteTakesTwoSeconds(t *testing.T) {
 	for name, storeFirst := range map[string]bool{"the write is stored after the delay": false, "the write is stored before the delay": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -198,7 +198,7 @@ func TestOneReplicaLeadsWhereEachWriteTakesTwoSeconds(t *testing.T) {
 	}
 }
 
-// After slow writes, the lease is a little longer, but only until writes are fast again.
+// While writes are slow, the leader extends the lease duration. When writes are fast again, the duration returns to its default.
 func TestTheLeaseIsShortAgainWhenWritesAreFastAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -263,7 +263,7 @@ func TestAReplicaLeadsWithoutALeaseUntilLeasesArePermitted(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		c.wantHistory("2.0s only leads")
 		if r.Ready(nil) == nil {
-			t.Error("the replica is ready before its parts have loaded anything")
+			t.Error("the Elector reports ready although no replica holds the Lease")
 		}
 		r.connection.broken.Store(true) // a failed request does not count as permission
 		time.Sleep(10 * time.Minute)
@@ -361,7 +361,7 @@ func TestALeaderWaitsForAWorkingMetalLBController(t *testing.T) {
 	})
 }
 
-func TestALeaderThatMayNotListPodsGoesOn(t *testing.T) {
+func TestALeaderKeepsLeadingWithoutPermissionToListPods(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		r := c.replica("first")

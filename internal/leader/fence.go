@@ -13,12 +13,12 @@ import (
 )
 
 // ErrNotLeading is the error that a write returns if the replica does not hold the lease, or has not renewed it in time. If the replica still
-// leads, a retry succeeds after the next renewal. The error is a conflict, because another replica may have written meanwhile.
+// leads, a retry succeeds after the next renewal. The error is an API conflict (409), because another replica may have written meanwhile.
 var ErrNotLeading error = apierrors.NewConflict(coordinationv1.Resource("leases"), LeaseName, errors.New("not written: this replica does not hold the leader's Lease"))
 
 // fence lets writes to the API server pass only while this replica holds the lease. The check is in the HTTP transport,
-// immediately before the request is sent: a process can be frozen at any point, for example when its virtual machine is paused, and
-// resume while another replica leads. The zero fence is closed.
+// immediately before the request is sent. An earlier check is not enough: a process can freeze at any point, for example in a paused virtual
+// machine, and resume while another replica leads. The zero fence is closed.
 type fence struct{ until atomic.Pointer[time.Time] }
 
 func (f *fence) openUntil(end time.Time) { f.until.Store(&end) }

@@ -50,7 +50,7 @@ func TestFence(t *testing.T) {
 					response.Body.Close()
 				}
 				if (passed == 1) != tc.passes || errors.Is(err, ErrNotLeading) == tc.passes {
-					t.Errorf("%d requests passed, with error %v; want it to pass: %t", passed, err, tc.passes)
+					t.Errorf("%d requests passed, with error %v; want the request to pass: %t", passed, err, tc.passes)
 				}
 			})
 		})

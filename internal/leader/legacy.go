@@ -26,8 +26,8 @@ const (
 	legacyTimeout = time.Minute
 )
 
-// awaitLegacyControllers returns when no pod of MetalLB's own controller runs in the namespace. Such a controller assigns
-// addresses without a lease. During a migration, the Deployment deletes MetalLB's pod once this replica is ready, so this replica must be
+// awaitLegacyControllers returns when no pod of MetalLB's own controller runs in the namespace. MetalLB's controller assigns
+// addresses without a lease. During a migration, the rolling update deletes MetalLB's pod only after this replica is ready. So this replica must be
 // ready while it waits here. If MetalLB's pod belongs to another Deployment, somebody has to delete that Deployment.
 func (e *Elector) awaitLegacyControllers(ctx context.Context, reader client.Reader) {
 	reported, lastReady := false, time.Now()
@@ -66,8 +66,8 @@ func isReady(p *corev1.Pod) bool {
 	})
 }
 
-// LegacyController returns the name of a running MetalLB controller pod, or "". It ignores pods that are being deleted. identity is the name of
-// the caller's own pod.
+// LegacyController returns the name of a running MetalLB controller pod, or "". It ignores pods that are being deleted. The identity argument is
+// the name of the caller's own pod.
 func LegacyController(ctx context.Context, reader client.Reader, namespace, identity string) (string, error) {
 	p, err := findLegacyController(ctx, reader, namespace, identity)
 	if p == nil {
@@ -85,7 +85,7 @@ func findLegacyController(ctx context.Context, reader client.Reader, namespace, 
 	return legacyController(pods.Items, identity), nil
 }
 
-// legacyController returns a running pod of MetalLB's controller, or nil. Such a pod has MetalLB's environment variables but not
+// legacyController returns a running pod of MetalLB's controller, or nil. Such a pod has MetalLB's environment variables, but lacks the label
 // labelElection. If this replica's pod also lacks the label, Herald's pods look like MetalLB's, and the result is nil.
 func legacyController(pods []corev1.Pod, self string) *corev1.Pod {
 	var found *corev1.Pod

@@ -23,7 +23,7 @@ type lock struct {
 	writes   prometheus.Counter
 	// latency is how long the last write took. It is a pointer, so that the next lock starts with this value.
 	latency *time.Duration
-	// held is set once the lease was taken. transitions is the Lease's count of leader changes at that time.
+	// held is true after this lock has taken the lease. transitions is the Lease's count of leader changes at that time.
 	held        bool
 	transitions int
 }
@@ -57,15 +57,15 @@ func (l *lock) update(ctx context.Context, r resourcelock.LeaderElectionRecord) 
 	return err
 }
 
-// store writes the record, which tells the other replicas how long to wait. If the API server is slow, a renewal may be late by twice the
-// duration of a write. The leader therefore extends the lease by that time.
+// store writes the election record, which tells the other replicas how long to wait before a takeover. If the API server is slow,
+// a renewal may be late by twice the duration of a write. The leader therefore extends the lease by that time.
 func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, write func(context.Context, resourcelock.LeaderElectionRecord) error) error {
 	extension := (2 * *l.latency).Truncate(time.Second)
 	r.LeaseDurationSeconds += int(extension.Seconds())
 	ctx, cancel := context.WithTimeout(ctx, l.deadline)
 	defer cancel()
 	begin := time.Now()
-	// The other replicas start their timers when they see the record. This replica starts its timer earlier, before it sends the record.
+	// The other replicas count the lease duration from the moment they see the record. This replica counts from before the write, so its lease ends first.
 	end := begin.Add(l.deadline + extension)
 	// The new lease may end earlier than the previous lease, and the API server may store the new record even if the response is lost.
 	// So move the fence's deadline to that earlier end before the write.

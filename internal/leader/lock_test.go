@@ -62,8 +62,8 @@ func TestARenewalWhoseAnswerIsLostCanShortenTheLease(t *testing.T) {
 	})
 }
 
-// A leader that was frozen finds the Lease free again. It must not continue with its old state.
-func TestALeaderDoesNotRenewALeaseThatAnotherHasHeld(t *testing.T) {
+// While the leader is frozen, another replica takes the Lease and releases it. The old leader must not continue with its stale state.
+func TestRenewalFailsIfAnotherReplicaLedInBetween(t *testing.T) {
 	c := newCluster(t)
 	first, second := c.replica("first").newLock(), c.replica("second").newLock()
 	if err := first.Create(t.Context(), held("first", 0)); err != nil {

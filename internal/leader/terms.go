@@ -28,7 +28,7 @@ func (t *Terms) Register(fs *flag.FlagSet) {
 	fs.DurationVar(&t.RetryPeriod, "lease-retry-period", 450*time.Millisecond, "time between two renewals of the leader's Lease")
 }
 
-// Check validates the terms. Its error names the flag to change.
+// Check validates the timing settings. Its error names the flag to change.
 func (t Terms) Check() error {
 	switch longestPause := time.Duration(leaderelection.JitterFactor * float64(t.RetryPeriod)); {
 	case t.RetryPeriod <= 0:

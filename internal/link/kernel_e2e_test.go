@@ -142,7 +142,7 @@ func awaitSignal(t *testing.T, w *Watcher, condition func(lb.Link) bool) {
 	}
 }
 
-// A bridge or bond announces instead of its ports. A link in a VRF is not a port.
+// Addresses are announced on a bridge or bond, not on its ports. A link in a VRF is not a port.
 func TestPortsAreUnusable(t *testing.T) {
 	for _, c := range []struct{ kind, options, want string }{
 		{"bridge", "", "port of bridge up0"},
@@ -158,7 +158,7 @@ func TestPortsAreUnusable(t *testing.T) {
 			w := startWatcher(t)
 			ip(t, "link add lan0 type veth peer name lan1")
 			ip(t, "link set lan1 up")
-			ip(t, "link set lan0 master up0") // a bond requires that the link is down
+			ip(t, "link set lan0 master up0") // a link must be down to join a bond
 			ip(t, "link set lan0 up")
 			ip(t, "link set up0 up")
 			await(t, w, "lan0", c.want)
@@ -204,7 +204,7 @@ func TestNeighborsAreNodesOrHosts(t *testing.T) {
 	found, hosts, err := Neighbors(map[lb.NodeName][]netip.Addr{
 		"node-2": {netip.MustParseAddr("192.0.2.2"), netip.MustParseAddr("2001:db8::2")},
 		"node-3": {netip.MustParseAddr("2001:db8::3")},
-		"node-4": {netip.MustParseAddr("192.0.2.4")}, // the gateway answers for it
+		"node-4": {netip.MustParseAddr("192.0.2.4")}, // the gateway answers for node-4
 		"node-5": {netip.MustParseAddr("192.0.2.5")}, // a router answers for node-5 and node-6
 		"node-6": {netip.MustParseAddr("192.0.2.6")},
 	})

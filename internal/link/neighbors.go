@@ -13,8 +13,8 @@ import (
 )
 
 // Neighbors reads the kernel's neighbor table, including stale entries. It returns the MAC addresses of the given nodes, and the IP addresses
-// of other hosts. Default gateways come first in hosts. If a node shares its MAC address with another node or with a default gateway,
-// Neighbors assumes that the MAC address belongs to a router that answers for the node.
+// of other hosts. The list of hosts starts with the default gateways. If a node shares its MAC address with another node or with a default gateway,
+// Neighbors assumes that a router answers for the node, and does not return that MAC address.
 func Neighbors(nodes map[lb.NodeName][]netip.Addr) (found []lb.Neighbor, hosts []netip.Addr, err error) {
 	entries, err := netlink.NeighList(0, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {

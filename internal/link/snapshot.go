@@ -64,7 +64,7 @@ func bondedLinks(links []netlink.Link) map[int]bool {
 }
 
 // usableAddrs returns the sorted addresses of each link. Temporary and deprecated IPv6 addresses come last, because the kernel removes them soon.
-// It leaves out tentative addresses, and addresses that failed duplicate address detection (RFC 4862 sections 5.4 and 5.5.4, RFC 8981).
+// The result has no tentative addresses, and no addresses that failed duplicate address detection (RFC 4862 sections 5.4 and 5.5.4, RFC 8981).
 func usableAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
 	out, ends := map[int][]netip.Prefix{}, map[netip.Addr]int{}
 	for _, a := range addrs {
@@ -107,7 +107,7 @@ func withNetworks(addrs []netlink.Addr, routes []netlink.Route) []netlink.Addr {
 	return out
 }
 
-// networkOf returns the network of an address, based on the routes without a gateway. The kernel learns these routes from router advertisements.
+// networkOf looks up the network of an address in the on-link routes (routes without a gateway). The kernel learns these routes from router advertisements.
 func networkOf(a netlink.Addr, routes []netlink.Route) *net.IPNet {
 	for _, r := range routes {
 		if r.LinkIndex != a.LinkIndex || len(r.Gw) > 0 || isDefault(r) || !r.Dst.Contains(a.IP) {
@@ -120,7 +120,7 @@ func networkOf(a netlink.Addr, routes []netlink.Route) *net.IPNet {
 	return nil
 }
 
-// portOf describes the master of a link that is a port, for example "bridge br0". It returns "" for other links. A link in a VRF does not
+// portOf describes the master of a port, for example "bridge br0". It returns "" if the link is not a port. A link in a VRF does not
 // count as a port: it has its own MAC address and receives its own packets.
 func portOf(masterIndex int, links map[int]netlink.Link) string {
 	if masterIndex == 0 {

@@ -118,8 +118,8 @@ func TestSnapshot(t *testing.T) {
 	}
 }
 
-// DHCPv6 assigns addresses without a network.
-func TestTheNetworkOfAnAddressIsThatOfItsRoute(t *testing.T) {
+// DHCPv6 assigns /128 addresses, so the network is known only from the on-link route.
+func TestA128AddressGetsThePrefixLengthOfItsOnLinkRoute(t *testing.T) {
 	network := func(text string) *net.IPNet {
 		ip, out, err := net.ParseCIDR(text)
 		if err != nil {

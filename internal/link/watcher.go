@@ -55,7 +55,7 @@ const (
 	resyncEvery = time.Minute
 	// retryAfter is the pause after a netlink error.
 	retryAfter = time.Second
-	// maxAttempts limits the attempts to list the links when changes interrupt the listing. listPause is the pause between two attempts.
+	// maxAttempts limits how often the Watcher tries to list the links if changes keep interrupting the listing. listPause is the pause between two attempts.
 	maxAttempts = 5
 	listPause   = 20 * time.Millisecond
 )
@@ -107,8 +107,8 @@ func (w *Watcher) watch(ctx context.Context) error {
 	}
 }
 
-// receive requests an update after every netlink message, until the socket is closed. The content does not matter, since
-// update reads all links. So a buffer overrun (ENOBUFS) loses nothing.
+// receive requests an update after every netlink message, until the socket is closed. The content of a message does not matter, because
+// each update reads all links. So a buffer overrun (ENOBUFS) loses nothing.
 func (w *Watcher) receive(socket *nl.NetlinkSocket) error {
 	for {
 		if _, _, err := socket.Receive(); err != nil && !errors.Is(err, unix.ENOBUFS) {

@@ -32,7 +32,7 @@ func New(w io.Writer, lvl string) (log.Logger, error) {
 	return log.With(l, "ts", log.TimestampFormat(time.Now, time.RFC3339Nano), "caller", log.DefaultCaller), nil
 }
 
-// Logr returns a logr.Logger that writes the messages of libraries to l. lvl is the level of l, one of [Levels]. Info messages of libraries
+// Logr returns a logr.Logger that writes the messages of libraries to the logger l. lvl is that logger's level, one of [Levels]. Info messages of libraries
 // are logged at level debug, because they are meant for developers.
 func Logr(l log.Logger, lvl string) logr.Logger {
 	return logr.New(&sink{logger: l, verbosity: verbosity(lvl)})
@@ -97,12 +97,12 @@ func printable(keysAndValues []any) []any {
 	return out
 }
 
-// WithValues returns a sink that adds the pairs to each line.
+// WithValues returns a sink that adds the key-value pairs to each line.
 func (s *sink) WithValues(keysAndValues ...any) logr.LogSink {
 	return &sink{logger: log.With(s.logger, printable(keysAndValues)...), name: s.name, verbosity: s.verbosity}
 }
 
-// WithName returns a sink whose name is the name of s, followed by name.
+// WithName returns a sink with the given name appended to the current name, separated by a dot.
 func (s *sink) WithName(name string) logr.LogSink {
 	if s.name != "" {
 		name = s.name + "." + name

@@ -33,7 +33,7 @@ func (r *ring) Absent() []Member {
 	return out
 }
 
-// recordAbsence records that gossip has lost a member. If a crash was reported earlier, the absence starts at that report. The caller holds the lock.
+// recordAbsence records that gossip has removed a member. If a crash was reported earlier, the absence starts at that report. The caller holds the lock.
 func (r *ring) recordAbsence(m Member) {
 	a := absence{Member: m, since: time.Now()}
 	if crashed, known := r.absent[m.Name]; known {

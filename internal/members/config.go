@@ -27,15 +27,15 @@ type Config struct {
 	SecretKey []byte
 	// WAN selects timing for links with high latency.
 	WAN bool
-	// Watched means that a faster check, such as pings, detects most failures. Gossip then probes less often, which saves CPU time.
+	// Watched means that pings or another faster check detect most failures. Gossip then probes less often, which saves CPU time.
 	Watched bool
 	// Overrides is the content of the memberlist configuration file, if there is one. It replaces all
 	// timing settings; see [ParseOverrides].
 	Overrides []byte
-	// Returns is called when this member leaves, and reports whether a new speaker will soon replace it on its node. The call may block for a moment.
-	// A nil function counts as false. If the call fails, the result is true only if another node answers pings.
+	// Returns is a callback that runs when this member leaves. It reports whether a new speaker will soon start on this node, and may block for a moment.
+	// A nil function counts as false. After an error, the member assumes true if another node answers pings, and false otherwise.
 	Returns func() (bool, error)
-	// Leaving is called when this member starts to gossip its leave message. It must not block, and may be nil.
+	// Leaving is a callback that runs when this member starts to gossip its leave message. It must not block, and may be nil.
 	Leaving func()
 	// RestartTime is the time that a speaker may need to start again, for example with a new version. See [Members.Absent].
 	RestartTime time.Duration
@@ -100,12 +100,12 @@ func (c Config) profile() (*memberlist.Config, error) {
 }
 
 // lanProfile is the profile for nodes on one LAN. It detects a failed node in about 0.3 s with up to 10 nodes, and 0.5 s with 100. A member
-// becomes suspect if it answers neither a probe within 50 ms, nor an indirect or TCP probe within another 50 ms. With up to 10 nodes,
+// becomes suspect if it does not answer a probe within 50 ms, and then no indirect or TCP probe succeeds within another 50 ms. With up to 10 nodes,
 // the member then has twice the probe interval to refute the suspicion. An overloaded member waits longer before it suspects others
 // (AwarenessMaxMultiplier).
 //
 // If watched is true, probes are five times less frequent, and detection takes five times as long. The process wakes less often and saves CPU time.
-// A suspect member, including a speaker of MetalLB, then has a second to refute the suspicion. That is enough even with 10% packet loss.
+// A suspect member, including a speaker of MetalLB, then has one second to refute the suspicion. That is enough even with 10% packet loss.
 func lanProfile(watched bool) *memberlist.Config {
 	mc := memberlist.DefaultLANConfig()
 	mc.ProbeInterval = 100 * time.Millisecond

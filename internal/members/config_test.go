@@ -142,7 +142,7 @@ func TestParseOverridesErrors(t *testing.T) {
 	}
 }
 
-// FuzzParseOverrides checks that no accepted file makes memberlist's timers invalid.
+// FuzzParseOverrides checks that ParseOverrides accepts a file only if its timer values are valid for memberlist.
 func FuzzParseOverrides(f *testing.F) {
 	f.Add([]byte(completeFile))
 	f.Add([]byte(`{"TCPTimeout": "1h"}`))

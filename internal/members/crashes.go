@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	// guards is the number of other members that keep a connection to each member.
+	// guards is the number of guards per member. A guard is another member that keeps a TCP connection open to detect a crash.
 	guards = 2
-	// guardPause is the pause before a new connection, and between two checks of which member is next in the ring.
+	// guardPause is the pause before a guard opens a new connection. It is also how often the guard checks which member is next in the ring.
 	guardPause = time.Second
 	// refusedPause is the pause after a connection has ended or was refused. It is long, because older speaker versions close every guard connection.
 	refusedPause = 5 * time.Second
@@ -31,7 +31,7 @@ const (
 	// decisivePause apart. With 10% packet loss, a healthy speaker misses that many pings once in ten million checks.
 	decisive      = 10
 	decisivePause = 30 * time.Millisecond
-	// busyTime is how long the guards skip a speaker's hang check after a false alarm, because its node may be too busy to answer in time.
+	// busyTime is how long the guards stop checking a speaker for hangs after a false alarm. The speaker's node may be too busy to answer in time.
 	// Meanwhile, only gossip can detect that the speaker hangs.
 	busyTime = 10 * time.Minute
 	// confirmTime is how long gossip may take to confirm that a speaker has crashed. Without a confirmation, endDoubt checks the speaker.
@@ -87,8 +87,8 @@ func (g guard) next() Member {
 }
 
 // hold keeps a connection to another member while that member is at g.place in the ring. It returns true if the connection has ended, or was refused.
-// If the other side closes a connection that has been open for at least guardPause, the other speaker has crashed: a speaker that stops
-// normally leaves the ring first.
+// If the other side closes a connection that has been open for at least guardPause, the other speaker has crashed. In a normal shutdown,
+// a speaker leaves the ring before it closes its connections.
 // hold reports a crash or a hang to all members.
 func (g guard) hold(ctx context.Context, other Member) (ended bool) {
 	conn, err := g.transport.hold(other.Addr)
@@ -161,7 +161,7 @@ func (g guard) hangs(other Member) (silent time.Duration) {
 	return silent
 }
 
-// nodeAnswers reports whether the node of a member answers pings on the link that it uses for gossip.
+// nodeAnswers reports whether the node of a member answers pings on the link that the member uses for gossip.
 func (d *delegate) nodeAnswers(other Member) bool {
 	own := slices.IndexFunc(other.Networks, func(n lb.Network) bool { return n.Addr.Addr() == other.Addr.Addr() })
 	return d.pinger != nil && own >= 0 && slices.ContainsFunc(other.Networks, func(n lb.Network) bool {
@@ -182,8 +182,8 @@ func (m *Members) reportCrash(other Member, silent time.Duration) {
 	m.recordCrash(other.Name, silent)
 }
 
-// recordCrash records that the speaker of a member has crashed or hangs, before gossip detects it. If name is the local member, this speaker did
-// not answer for a moment, and other nodes have taken over its addresses.
+// recordCrash records that the speaker of a member has crashed or hangs, before gossip detects it. If the report is about the local member, this speaker
+// did not answer for a moment, and other nodes have taken over its addresses.
 func (m *Members) recordCrash(name string, silent time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -221,7 +221,7 @@ func (m *Members) doubt(a absence) {
 }
 
 // endDoubt lets a member count as alive again if gossip has not confirmed that its speaker has crashed. Because gossip may be slow, endDoubt
-// first checks the speaker itself, and keeps waiting if the speaker still seems to be down. If gossip still lists the speaker after doubtTime,
+// first probes the speaker directly, and keeps waiting if the speaker still seems to be down. If gossip still lists the speaker after doubtTime,
 // this node assumes that all other nodes can reach the speaker.
 func (m *Members) endDoubt(a absence) {
 	doubted := func() bool {

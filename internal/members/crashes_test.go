@@ -17,7 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// processVariable is the environment variable that makes the test binary run one member instead of the tests, until stdin is closed.
+// processVariable is the environment variable that makes the test binary run one member instead of the tests. The member runs until stdin is closed.
 const processVariable = "HERALD_TEST_MEMBER"
 
 func TestMain(m *testing.M) {
@@ -28,7 +28,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// hanging is the ring whose last member hangs. That member runs in its own process.
+// hanging is the test network in which the last member hangs. That member runs in its own process, so that the test can freeze it.
 var hanging = &lan{net: 65, nodes: 3}
 
 // network returns the network of the node's gossip address.
@@ -53,7 +53,8 @@ func runProcess() {
 	_, _ = io.Copy(io.Discard, os.Stdin)
 }
 
-// Gossip alone would need longer than the test's timeout. The hanging speaker also learns that other nodes have taken its addresses.
+// The gossip probe interval is longer than the test's timeout, so only the guards can detect the hang.
+// The hanging speaker also learns that other nodes have taken its addresses.
 func TestASpeakerThatHangsIsNoticedBeforeGossipKnows(t *testing.T) {
 	t.Parallel()
 	var others []*Members
@@ -68,7 +69,7 @@ func TestASpeakerThatHangsIsNoticedBeforeGossipKnows(t *testing.T) {
 	}
 	process := exec.CommandContext(t.Context(), os.Args[0])
 	process.Env, process.Stderr = append(os.Environ(), processVariable+"=yes"), os.Stderr
-	process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // a stopped process would keep its port after an interrupted test
+	process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // otherwise, a frozen process keeps its port if the test is interrupted
 	if _, err := process.StdinPipe(); err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +93,7 @@ func TestASpeakerThatHangsIsNoticedBeforeGossipKnows(t *testing.T) {
 		waitUsable(t, m, hanging.nodes, true)
 	}
 
-	// A member counts as hanging only after it has answered pings.
+	// A guard detects a hang only if the member has answered a ping before. So the loop resumes and freezes the process until the hang is detected.
 	noticed := func() bool { return len(others[0].Alive())+len(others[1].Alive()) == 4 }
 	for deadline := time.Now().Add(patience); !noticed(); {
 		if time.Now().After(deadline) {
@@ -122,7 +123,7 @@ func TestASpeakerThatHangsIsNoticedBeforeGossipKnows(t *testing.T) {
 	}
 }
 
-// Gossip alone would need longer than the test's timeout.
+// The gossip probe interval is longer than the test's timeout, so only the guards can detect the crash.
 func TestACrashedSpeakerIsNoticedBeforeGossipKnows(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 63, nodes: 4}
@@ -139,7 +140,7 @@ func TestACrashedSpeakerIsNoticedBeforeGossipKnows(t *testing.T) {
 		waitUsable(t, all[0], node+1, true)
 	}
 	awaitGuards(t, all[3], guards)
-	time.Sleep(5 * guardPause) // an older speaker would have closed the connections by now
+	time.Sleep(5 * guardPause) // older speaker versions close guard connections at once, so only a long-lived connection counts
 
 	// Close the sockets, as the kernel does when a process ends.
 	if err := all[3].transport.Shutdown(); err != nil {
@@ -173,7 +174,7 @@ func awaitGuards(t *testing.T, m *Members, want int) {
 	}
 }
 
-func TestASpeakerThatGossipStillHasCountsAgain(t *testing.T) {
+func TestASpeakerIsAliveAgainIfGossipDoesNotConfirmItsCrash(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 64, nodes: 2}
 	m1, _ := l.serve(t, 1)

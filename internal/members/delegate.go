@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// delegate receives memberlist's events and provides this member's metadata. Memberlist calls it
-// with its own locks held: no method may block or call memberlist.
+// delegate receives memberlist's events and provides this member's metadata. Memberlist holds its own locks while it calls
+// the delegate, so no method may block or call memberlist.
 type delegate struct {
 	ring  *ring
 	self  *self
@@ -69,7 +69,7 @@ func (d *delegate) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []b
 	d.paths.record(addrOf(n), UDP, true)
 }
 
-// silentAfter is the number of unanswered probes over UDP after which answers over TCP no longer count.
+// silentAfter is a number of unanswered UDP probes. After that many, answers over TCP no longer keep a member alive.
 const silentAfter = 3
 
 // isSilent is called when a member did not answer a probe over UDP. If the result is true, memberlist skips the fallback probe over TCP.
@@ -111,7 +111,7 @@ func (d *delegate) NodeMeta(limit int) []byte {
 	return text
 }
 
-// GetBroadcasts returns no data, and neither does LocalState: members gossip only their metadata.
+// GetBroadcasts returns no data: members gossip only their metadata.
 func (d *delegate) GetBroadcasts(int, int) [][]byte { return nil }
 
 // LocalState returns nothing.

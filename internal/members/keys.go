@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// Once per offerPause, a member that still uses an old key gets a second copy of a packet, encrypted with the new key.
+	// offerPause is how often a member that still uses an old key gets a second copy of a packet, encrypted with the new key.
 	offerPause = 10 * time.Second
 	// oldKeyLifetime is how long the key of an old secret is still accepted after the key's last use.
 	oldKeyLifetime = 10 * time.Minute
@@ -33,7 +33,7 @@ type keyring struct {
 	secret []byte
 	keys   []*key // the keys of the current secret come first; empty if gossip is not encrypted
 	peers  map[netip.Addr]*peerKey
-	// unknown signals a message with an unknown key.
+	// unknown signals the arrival of a message that no key can decrypt.
 	unknown wake.Signal
 }
 
@@ -47,7 +47,7 @@ type key struct {
 // peerKey is the key that a member uses.
 type peerKey struct {
 	*key
-	offered time.Time // when a packet was last repeated with the current key
+	offered time.Time // when the member last got a second copy of a packet, encrypted with the current key
 }
 
 func newKeyring(secret []byte) *keyring {
@@ -107,8 +107,8 @@ func (k *keyring) encrypted() bool {
 	return len(k.keys) > 0
 }
 
-// packetKeys returns the keys for a packet. The caller sends one copy for each key. Until the member has sent a
-// message, the result has all keys. While the member uses an old secret, the result sometimes includes the new key.
+// packetKeys returns the keys for a packet. The caller sends one copy for each key. If no message from the receiver has arrived yet,
+// the result has all keys. While the receiver uses an old secret, the result also includes the new key, once per offerPause.
 func (k *keyring) packetKeys(to netip.Addr) []*key {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -166,7 +166,7 @@ func (k *key) encrypt(message, additional []byte) []byte {
 
 var errUnknownKey = errors.New("encrypted with an unknown key")
 
-// decrypt returns the message and its key, and remembers that the member uses this key.
+// decrypt returns the message and its key, and remembers that the sender uses this key.
 func (k *keyring) decrypt(from netip.Addr, sealed, additional []byte) ([]byte, *key, error) {
 	if len(sealed) < overhead || sealed[0] != formatVersion {
 		return nil, nil, errors.New("not encrypted")
@@ -181,7 +181,7 @@ func (k *keyring) decrypt(from netip.Addr, sealed, additional []byte) ([]byte, *
 	return nil, nil, errUnknownKey
 }
 
-// candidates returns all keys, beginning with the key that the member last used.
+// candidates returns all keys, beginning with the key that the sender last used.
 func (k *keyring) candidates(from netip.Addr) []*key {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -191,8 +191,8 @@ func (k *keyring) candidates(from netip.Addr) []*key {
 	return slices.Clone(k.keys)
 }
 
-// heard remembers which key a member uses. A member that has used the key of a newer secret has both keys. A delayed packet with the older
-// key therefore changes nothing.
+// heard remembers which key a member uses. After a member has used the key of a newer secret, heard does not go back to an older key:
+// a packet with the older key was probably delayed.
 func (k *keyring) heard(from netip.Addr, used *key) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

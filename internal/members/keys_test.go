@@ -42,8 +42,8 @@ func TestPaddingDoesNotChangeTheSecret(t *testing.T) {
 	}
 }
 
-// plain starts a member that uses memberlist without our transport, as a speaker of MetalLB does. derive returns the key for the
-// secret of l.config; if derive is nil, gossip is not encrypted.
+// plain starts a member that uses memberlist without our transport, as a speaker of MetalLB does. The function derive computes the key
+// from the secret in l.config. If derive is nil, gossip is not encrypted.
 func (l *lan) plain(t *testing.T, node int, derive func([]byte) []byte) *memberlist.Memberlist {
 	t.Helper()
 	cfg := l.config(node)

@@ -28,13 +28,13 @@ type Members struct {
 	returns func() (bool, error)
 	leaving func()
 
-	// Start sets up the remaining fields.
+	// The Start method sets the remaining fields.
 	list    *memberlist.Memberlist
 	running sync.WaitGroup
 }
 
-// New checks the configuration. discover lists the addresses of the speakers' pods, with or without
-// a port. discover may wait for the API server, and is called from one goroutine.
+// New checks the configuration and returns a member that is not started yet. The function discover lists the addresses of the speakers' pods,
+// with or without a port. That function may wait for the API server, and is called from one goroutine.
 func New(logger log.Logger, cfg Config, discover func(context.Context) ([]string, error)) (*Members, error) {
 	mc, err := cfg.memberlistConfig()
 	if err != nil {
@@ -59,8 +59,8 @@ func New(logger log.Logger, cfg Config, discover func(context.Context) ([]string
 	return m, nil
 }
 
-// Alive returns the members that are alive, sorted by name. The list includes this member once Start has opened its sockets. The entry of this member
-// has the current state, even if gossip has not published it yet.
+// Alive returns the members that are alive, sorted by name. After Start has opened the sockets, the list includes this member.
+// This member's entry has the current state, even if gossip has not published that state yet.
 func (m *Members) Alive() []Member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -88,7 +88,7 @@ func (m *Members) Addr() netip.Addr {
 const leaveTimeout = time.Second
 
 // Start joins the ring, and leaves it when ctx ends. When Start returns, the others know that this
-// member has left. If pinger is nil, this member checks no nodes for the others.
+// member has left. If pinger is nil, this member ignores requests to check a suspected node.
 func (m *Members) Start(ctx context.Context, pinger Pinger) error {
 	m.delegate.pinger = pinger
 	err := m.transport.open()
@@ -109,7 +109,7 @@ func (m *Members) Start(ctx context.Context, pinger Pinger) error {
 	return nil
 }
 
-// publishRetry is the pause before metadata that did not reach the ring is published again.
+// publishRetry is the pause before the next attempt if an update of the metadata did not reach the ring.
 const publishRetry = 100 * time.Millisecond
 
 // publishMetadata sends this member's metadata to the others after each change, until ctx ends.
@@ -134,8 +134,8 @@ func (m *Members) publishMetadata(ctx context.Context) {
 	}
 }
 
-// mayReturn reports whether the other members should wait for a new speaker on this node. If the API server does not answer in time, waiting is
-// better, because connections stay open. But waiting is safe only if pings work: without pings, the members miss a shutdown of this node.
+// mayReturn reports whether the other members should wait for a new speaker on this node. If the API server does not answer in time, they should
+// wait, so that client connections stay open. But waiting is safe only if pings work: otherwise the members would not notice a shutdown of this node.
 func (m *Members) mayReturn() bool {
 	if m.returns == nil {
 		return false

@@ -72,7 +72,7 @@ func (l *lan) member(t *testing.T, cfg Config) *Members {
 // run starts a member, and returns a function that stops it.
 func run(t *testing.T, m *Members) func() { return runWith(t, m, nil) }
 
-// runWith is like run for a member that pings nodes.
+// runWith is like [run], but gives the member a Pinger.
 func runWith(t *testing.T, m *Members, p Pinger) func() {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -181,7 +181,7 @@ func waitNetworks(t *testing.T, m *Members, want []lb.Network) {
 	}
 }
 
-// A speaker of MetalLB publishes no metadata. In this test, the speaker also fails without leaving the ring.
+// A speaker of MetalLB publishes no metadata. In this test, that speaker fails without sending a leave message.
 func TestTheFailureOfAMemberWithoutMetadataIsNoticed(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 4, nodes: 2}

@@ -9,13 +9,14 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// message is sent directly to other members, and gets no answer. Each message is about one thing. Speakers of MetalLB ignore these messages.
+// message is sent directly to other members, and gets no answer. Each message carries only one report or request. Speakers of MetalLB ignore these messages.
 type message struct {
 	// Leaving is the name of a member that is about to leave. Memberlist itself does not report whether a member left or failed.
 	Leaving string `json:"leaving,omitempty"`
 	// Returns is true if the leaving member expects a new speaker to start on its node.
 	Returns bool `json:"returns,omitempty"`
-	// Crashed is the name of a member whose speaker has exited or hangs, while its node works. Silent is how long the speaker has not answered.
+	// Crashed is the name of a member whose speaker has exited or hangs, although the member's node works.
+	// Silent is how long that speaker has not answered.
 	Crashed string        `json:"crashed,omitempty"`
 	Silent  time.Duration `json:"silent,omitempty"`
 	// Check is an address of a node that may have failed. From is the name of the member that suspects the node.
@@ -38,12 +39,12 @@ type outgoing struct {
 type Pinger interface {
 	// Check checks a node that another member suspects, and calls refute if the node answers.
 	Check(node netip.Addr, refute func())
-	// Refute is called when a suspected node answers another member.
+	// Refute is called when another member reports that a suspected node answers pings.
 	Refute(node netip.Addr)
 	// Interrupted reports whether this node recently lost contact with the other nodes of a network. If the result is
 	// false, this member ignores messages that report an interruption in that network.
 	Interrupted(network netip.Prefix) bool
-	// Answers reports whether a node answers pings. This member checks a speaker for hangs only while its node answers.
+	// Answers reports whether a node answers pings. This member checks whether another speaker hangs only while that speaker's node answers.
 	Answers(node netip.Addr) bool
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// repeat repeats a message that may get lost, until it has an effect.
+// repeat sends a message again and again until the message has an effect, because a single message may get lost.
 func repeat(t *testing.T, what string, send func(), done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); !done(); time.Sleep(50 * time.Millisecond) {
@@ -26,7 +26,7 @@ func repeat(t *testing.T, what string, send func(), done func() bool) {
 	}
 }
 
-// fakePinger gets an answer from each node. Its optional channels receive the arguments of Refute and Interrupted.
+// fakePinger behaves as if every node answered pings. Its optional channels receive the arguments of Refute and Interrupted.
 type fakePinger struct {
 	refuted     chan netip.Addr
 	asked       chan netip.Prefix
@@ -42,7 +42,7 @@ func (p fakePinger) Interrupted(n netip.Prefix) bool {
 	return p.interrupted.Load()
 }
 
-func TestTheSuspicionOfANodeThatAnswersAnotherOneIsRefuted(t *testing.T) {
+func TestASuspicionIsRefutedIfTheNodeAnswersAnotherMember(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 60, nodes: 3}
 	m1, m2, m3 := l.member(t, l.config(1)), l.member(t, l.config(2)), l.member(t, l.config(3))
@@ -60,7 +60,7 @@ func TestTheSuspicionOfANodeThatAnswersAnotherOneIsRefuted(t *testing.T) {
 	}
 }
 
-// Other nodes have taken the member's addresses, so the member first has to learn which nodes own them.
+// While the member did not answer, other nodes took its addresses. Before it announces again, the member has to learn which nodes own them.
 func TestAMemberThatDidNotAnswerJoinsItsNetworkAgain(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 61, nodes: 2}
@@ -108,7 +108,7 @@ func TestAMemberThatRestartsIsAbsentUntilItAnnouncesAgain(t *testing.T) {
 	}
 }
 
-// A slow API server must not break the open connections of a speaker that is being replaced.
+// A stopping speaker asks the API server whether a new speaker will replace it. If that request times out, client connections must stay open.
 func TestOthersWaitForASpeakerThatDoesNotKnowWhetherItReturns(t *testing.T) {
 	l := &lan{net: 66, nodes: 2}
 	for _, pings := range []bool{true, false} {
@@ -125,7 +125,8 @@ func TestOthersWaitForASpeakerThatDoesNotKnowWhetherItReturns(t *testing.T) {
 	}
 }
 
-// In a ring of 50 members, the last probe of a failed member may be 25 s old. The metrics and events of a failover use the time of the failure.
+// In a ring of 50 members, the last probe of a failed member may be 25 s old. The metrics and events of a failover need the time of the failure,
+// so that time cannot come from the last probe.
 func TestTheTimeOfAFailureDoesNotDependOnTheLastProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(log.NewNopLogger(), lanProfile(true))
@@ -142,7 +143,7 @@ func TestTheTimeOfAFailureDoesNotDependOnTheLastProbe(t *testing.T) {
 
 // When a speaker is replaced, the new speaker joins some time before it announces. Behind a firewall that drops pings, only the leave message
 // of the old speaker shows that the node works.
-func TestAMemberThatRestartsHasLeftUntilItAnnounces(t *testing.T) {
+func TestARestartingMemberCountsAsLeftUntilItAnnounces(t *testing.T) {
 	r := newRing(log.NewNopLogger(), &memberlist.Config{Name: "node-1"})
 	r.restartTime = time.Minute
 	r.update(Member{Name: "node-2", Usable: true})
@@ -156,7 +157,8 @@ func TestAMemberThatRestartsHasLeftUntilItAnnounces(t *testing.T) {
 	}
 }
 
-// Otherwise the other nodes would let the open connections stay on a node that is shutting down.
+// The other nodes wait for an absent member. If a member that leaves permanently counted as absent, client connections would stay on a node
+// that is shutting down.
 func TestAMemberThatLeavesForGoodIsNotAbsent(t *testing.T) {
 	for _, returns := range []bool{true, false} {
 		message, err := json.Marshal(message{Leaving: "node-2", Returns: returns})
@@ -177,7 +179,7 @@ func TestAMemberThatLeavesForGoodIsNotAbsent(t *testing.T) {
 				d.NotifyLeave(leaving)
 			}
 			if absent := r.Absent(); len(absent) == 1 != returns {
-				t.Errorf("returns %t, gossip was faster than the message %t: absent members: %v", returns, gossipFirst, absent)
+				t.Errorf("returns: %t; gossip was faster than the leave message: %t; absent members: %v", returns, gossipFirst, absent)
 			}
 		}
 	}
@@ -195,7 +197,7 @@ func TestAMemberIsAbsentForTheRestartTime(t *testing.T) {
 				t.Errorf("restart time %s: absent at first: %t", restartTime, absent)
 			}
 			if r.LastSeen("node-2").Hangs {
-				t.Error("a speaker counts as hanging, although gossip has only lost it")
+				t.Error("gossip has lost the speaker, but no hang was reported; want Hangs to be false")
 			}
 			lost := time.Now()
 			if <-r.Changed(); time.Since(lost) != restartTime || len(r.Absent()) > 0 {

@@ -32,8 +32,9 @@ func (m *Member) set(d metadata) {
 	m.Usable, m.Networks, m.ProxyDown = !d.Unusable, d.Networks, d.ProxyDown
 }
 
-// fitting returns as many networks as fit into gossip metadata when all flags are set. Links without an address come last, because there
-// may be many of them. Other members never see the remaining networks, so this member ignores them too: all must elect the same owner.
+// fitting returns the networks that fit into gossip metadata, even when all flags are set. Links without an address come last, because there
+// may be many of them. Other members never see the networks that do not fit. This member ignores those networks too, so that all members
+// elect the same owner for an address.
 func fitting(networks []lb.Network) []lb.Network {
 	networks = slices.SortedStableFunc(slices.Values(networks), addressesFirst)
 	exceeds := func(count int) bool {

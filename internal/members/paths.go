@@ -31,7 +31,7 @@ type Reach struct {
 // Unreachable is another speaker that this speaker cannot reach.
 type Unreachable struct {
 	Addr netip.AddrPort
-	// Obstacles are sorted. A speaker with another key answers nothing, so OtherKey is then the only obstacle.
+	// Obstacles are sorted. If the list has OtherKey, it has no other obstacle: a speaker with a different key cannot answer at all.
 	Obstacles []Obstacle
 }
 
@@ -79,7 +79,7 @@ func (p *paths) record(to netip.AddrPort, o Obstacle, reached bool) (failed int)
 	return f.attempts
 }
 
-// recordKey notes whether a message could be decrypted. Any host can send messages, so it counts only those from unreachable speakers.
+// recordKey notes whether a message could be decrypted. Any host can send messages, so recordKey counts only messages from unreachable speakers.
 func (p *paths) recordKey(from netip.AddrPort, decrypted bool) {
 	if p.failing(from) {
 		p.record(from, OtherKey, decrypted)

@@ -43,7 +43,7 @@ func (l *lan) three(t *testing.T) (m1, m2, m3 *Members) {
 	return m1, m2, m3
 }
 
-// The search for missing speakers continues, but must not bring this speaker back into the ring: it would fail again.
+// The members keep searching for missing speakers. The search must not bring node 3 back into the ring: without UDP, node 3 would fail again.
 func TestASpeakerThatReceivesNoUDPStaysOutOfTheRing(t *testing.T) {
 	t.Parallel()
 	m1, m2, m3 := (&lan{net: 40}).three(t)
@@ -52,7 +52,7 @@ func TestASpeakerThatReceivesNoUDPStaysOutOfTheRing(t *testing.T) {
 		return slices.Equal(names(m1), []string{"node-1", "node-2"}) && slices.Equal(names(m2), names(m1)) && slices.Equal(names(m3), []string{"node-3"})
 	}
 	var since time.Time
-	await(t, "all members settle for longer than the pause between two searches", func() bool {
+	await(t, "node 3 stays out of the ring for longer than the pause between two searches", func() bool {
 		if !settled() {
 			since = time.Now()
 		}
@@ -121,7 +121,7 @@ func addrPort(host byte) netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, host}), DefaultPort)
 }
 
-func TestAMemberKnowsThatAnotherOneHasAnotherKey(t *testing.T) {
+func TestAKeyMismatchIsRecordedAsTheObstacle(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 42, nodes: 2}
 	m1, _ := l.start(t, l.config(1))

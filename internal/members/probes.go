@@ -15,7 +15,7 @@ import (
 // testPause is the pause between tests of members that cannot be reached over TCP or over UDP.
 const testPause = 10 * time.Second
 
-var errUnreachable = errors.New("no answer over TCP or UDP")
+var errUnreachable = errors.New("TCP or UDP does not reach the speaker; both are required")
 
 // join joins the ring of a speaker, but only if both TCP and UDP reach that speaker. If only one protocol worked, the speaker would join, fail the
 // next probes, and join again, without end.
@@ -57,7 +57,8 @@ func (t *transport) ping(ctx context.Context, list *memberlist.Memberlist, speak
 	}
 }
 
-// testPaths regularly tests the members with a failed path, until ctx ends. Memberlist itself may not use that path again for a long time.
+// testPaths regularly tests the members that could not be reached over TCP or UDP, until ctx ends. Without these tests, a failure could stay
+// recorded for a long time, because memberlist may rarely contact that member.
 func (t *transport) testPaths(ctx context.Context, list *memberlist.Memberlist, alive func() []Member) {
 	for wake.Pause(ctx, testPause) {
 		for _, member := range alive() {

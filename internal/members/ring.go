@@ -55,7 +55,7 @@ type ring struct {
 	// restartTime is Config.RestartTime.
 	restartTime time.Duration
 
-	// mu guards all fields below, and the state of this member in self. Do not call memberlist while holding it:
+	// mu guards all fields below, and the state of this member in the [self] struct. Do not call memberlist while holding mu:
 	// memberlist calls the delegate with its own locks held, and the delegate takes mu.
 	mu sync.Mutex
 	// members holds the members that gossip considers alive, including this member.
@@ -64,7 +64,7 @@ type ring struct {
 	absent   map[string]absence
 	// busy records when each member was last wrongly reported as crashed or hung.
 	busy map[string]time.Time
-	// replaced is the result of Replaced.
+	// replaced is the value that [ring.Replaced] returns.
 	replaced bool
 	crashes  Crashes
 }
@@ -123,7 +123,7 @@ func (r *ring) update(m Member) {
 	if _, known := r.members[m.Name]; !known {
 		seen, seenBefore := r.lastSeen[m.Name]
 		alone := len(r.members) < 2
-		r.replaced = r.replaced || alone && seenBefore && !seen.Left && m.Usable // while apart, both members announced all addresses
+		r.replaced = r.replaced || alone && seenBefore && !seen.Left && m.Usable // during the split, both members announced all addresses
 		r.lastSeen[m.Name] = LastSeen{Time: time.Now(), Left: seen.Left}
 	}
 	if seen := r.lastSeen[m.Name]; m.Usable { // until the member is usable, Left describes the previous speaker of its node

@@ -13,12 +13,12 @@ import (
 
 const (
 	// The addresses of the speakers are listed repeatedly. The pause between two discoveries starts at about firstDiscovery, and doubles until
-	// it reaches lastDiscovery. Speakers that start together may not find each other in the first list. The pauses are random,
-	// to spread the load: in a large cluster, each list is long.
+	// it reaches lastDiscovery. The first pauses are short, because speakers that start together may be missing from each other's first list.
+	// The pauses are random, to spread the load on the API server: in a large cluster, each list is long.
 	firstDiscovery = 4 * time.Second
 	lastDiscovery  = time.Minute
 	// steadyDiscovery is the longest pause. If all listed speakers are reachable members, the pause jumps from lastDiscovery to this value.
-	// Otherwise, the pause keeps doubling. Short pauses would make the load on the API server grow with the square of the number of nodes.
+	// Otherwise, the pause keeps doubling up to this value. Short pauses would make the load on the API server grow with the square of the number of nodes.
 	// Long pauses do not delay a new speaker, because that speaker contacts the others itself.
 	steadyDiscovery = time.Hour
 	// discoverTimeout bounds how long the API server may take to list the speakers.
@@ -31,8 +31,8 @@ const (
 	lastRetry  = 5 * time.Second
 	// joinAtOnce is the number of missing speakers that are contacted in parallel. One answer is enough: it lists the other members.
 	joinAtOnce = 5
-	// settleTimeout bounds how long a speaker that was contacted may take to appear as alive. If two members consider
-	// each other dead, each must first refute its death by gossip.
+	// settleTimeout limits the wait for a contacted speaker to appear as alive. If two members consider
+	// each other dead, each must first refute the report of its own death by gossip.
 	settleTimeout = 500 * time.Millisecond
 )
 
@@ -45,7 +45,7 @@ type search struct {
 	nextDiscovery  time.Time
 	discoveryPause time.Duration
 	lastSuccess    time.Time
-	// steadyPause is the pause between two discoveries while the ring does not change. seen is the state of the ring at the last check.
+	// steadyPause is the pause between two discoveries while the ring does not change. The field "seen" is the state of the ring at the last check.
 	steadyPause time.Duration
 	seen        ringState
 }
@@ -74,8 +74,8 @@ func (s *search) run(ctx context.Context) {
 	}
 }
 
-// join contacts missing speakers. It returns false if it was interrupted, by ctx or by a request to
-// start again.
+// join contacts missing speakers. It returns false if it was interrupted, because ctx ended or because this node
+// reconnected to a network and the search has to start again.
 func (s *search) join(ctx context.Context) bool {
 	if s.nextDiscovery.IsZero() { // after a disconnection, the API server may need seconds to answer, so try the known speakers first
 		s.contact(ctx)
@@ -100,7 +100,8 @@ func (s *search) join(ctx context.Context) bool {
 	return true
 }
 
-// contact starts to join some of the missing speakers. The returned channel gets one result per contacted speaker, and has exactly that capacity.
+// contact starts to join some of the missing speakers. The returned channel gets one result per contacted speaker.
+// The capacity of the channel is the number of contacted speakers.
 func (s *search) contact(ctx context.Context) <-chan error {
 	missing := s.missing()
 	rand.Shuffle(len(missing), func(i, j int) { missing[i], missing[j] = missing[j], missing[i] })
@@ -147,7 +148,7 @@ func (s *search) wait(ctx context.Context, pause time.Duration) {
 			return
 		case <-s.joined:
 			if len(s.missing()) > 0 {
-				return // the ring may have been split until now: try the others, too
+				return // the ring may have been split until now: contact the other missing speakers, too
 			}
 		case <-s.lost:
 			timer.Reset(min(time.Until(next), firstRetry)) // the ring may be split
@@ -171,8 +172,8 @@ func (s *search) steady() bool {
 	return !rejoining && s.discoveryPause == lastDiscovery && time.Since(s.lastSuccess) < s.steadyPause
 }
 
-// rediscover lists the addresses of all speakers, if a discovery is due. If the list cannot be read, the
-// known addresses stay.
+// rediscover lists the addresses of all speakers, if a discovery is due. If the list cannot be read, rediscover
+// keeps the known addresses.
 func (s *search) rediscover(ctx context.Context) {
 	if time.Now().Before(s.nextDiscovery) {
 		return

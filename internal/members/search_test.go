@@ -112,7 +112,7 @@ func TestSpeakersAreListedAgainWithGrowingPauses(t *testing.T) {
 	})
 }
 
-// Otherwise, the load on the API server would grow with the square of the number of nodes.
+// Each speaker lists the pods of all speakers. With frequent lists, the load on the API server would grow with the square of the number of nodes.
 func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lists := 0
@@ -138,7 +138,7 @@ func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 		m.update(member(2))
 		listsIn(10 * time.Minute) // discoveries are more frequent at the start
 		if n := listsIn(10 * time.Hour); n < 8 || n > 10 {
-			t.Errorf("a steady ring was listed %d times in 10 hours, want once an hour", n)
+			t.Errorf("in a steady ring, the speakers were listed %d times in 10 hours, want once an hour", n)
 		}
 		for _, change := range []struct {
 			name string

@@ -25,7 +25,7 @@ type self struct {
 	searched bool
 	// networks holds the networks of this node. The keys have no host bits. The map is nil until SetNetworks is called.
 	networks map[lb.Network]network
-	// omitted is the result of Omitted.
+	// omitted is the value that [self.Omitted] returns.
 	omitted   []lb.Network
 	proxyDown bool
 }
@@ -38,15 +38,15 @@ type network struct {
 	recovers time.Time
 }
 
-// recovery is the time that the kernel needs to reach its neighbors again. While a node was cut off, its kernel may have tried to
-// resolve their addresses. The kernel retries only once a second (RFC 4861 section 10, RETRANS_TIMER).
+// recovery is the time that the kernel needs to reach its neighbors again. While a node was cut off, its kernel may have failed to
+// resolve the neighbors' addresses. The kernel retries only once per second (RFC 4861 section 10, RETRANS_TIMER).
 const recovery = 1500 * time.Millisecond
 
 func newSelf(r *ring) *self {
 	return &self{ring: r, rejoin: wake.New(), metadataChanged: wake.New(), recovery: recovery}
 }
 
-// Ready reports whether the first search for the other speakers has ended. Speakers that do not answer do not delay the result.
+// Ready reports whether the first search for the other speakers has ended. The search ends even if some speakers do not answer.
 func (s *self) Ready() bool {
 	s.ring.mu.Lock()
 	defer s.ring.mu.Unlock()
@@ -90,7 +90,7 @@ func (s *self) Omitted() []lb.Network {
 	return s.omitted
 }
 
-// Recovering returns the networks that this node is connected to, and in which it does not announce yet.
+// Recovering returns the networks where this node is connected but does not announce yet.
 func (s *self) Recovering() []lb.Network {
 	s.ring.mu.Lock()
 	defer s.ring.mu.Unlock()
@@ -140,7 +140,7 @@ func (s *self) endRecovery() {
 }
 
 // interrupted is called when this member did not answer in a network for a moment, and other nodes have taken over its addresses there.
-// The member leaves this network and all other networks on the same link. When the speaker sets the networks again, the member rejoins
+// The member leaves this network and all other networks on the same link. At the next call of SetNetworks, the member rejoins
 // those networks as it does after a link failure.
 func (s *self) interrupted(in netip.Prefix) {
 	s.ring.mu.Lock()
@@ -161,7 +161,7 @@ func (s *self) handle(e event, concerns func(network) bool) (changed bool) {
 	return s.apply(e, concerns)
 }
 
-// apply applies an event to the networks for which concerns returns true, and publishes the changes. The caller holds the lock.
+// apply applies an event to each network n for which concerns(n) is true, and publishes the changes. The caller holds the lock.
 func (s *self) apply(e event, concerns func(network) bool) (changed bool) {
 	for key, n := range s.networks {
 		if !concerns(n) || n.state.after(e) == n.state {

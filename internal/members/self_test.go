@@ -59,7 +59,7 @@ func TestAMemberRecoversOnEachNetwork(t *testing.T) {
 	if took := time.Since(linked); took < recovery {
 		t.Errorf("the member took the addresses %s after the network was back, want %s", took, recovery)
 	}
-	m2.SetInPlace(lan6) // the plan that is in place was made without the other network
+	m2.SetInPlace(lan6) // the speaker still runs a plan that it made before lan4 came back
 	waitMember(t, m1, 2, "serves one", serves(lan6))
 	m2.SetInPlace(both)
 	waitMember(t, m1, 2, "serves both", serves(both))
@@ -96,7 +96,7 @@ func TestAMemberCountsOnlyWhatItPublishes(t *testing.T) {
 	first := slices.Clone(networks[:len(own)])
 	slices.Reverse(first) // published in the order of addresses
 	if len(own) < 15 || !slices.Equal(own, first) {
-		t.Errorf("the member counts only %v", own)
+		t.Errorf("the member's own networks are %v, want the first 15 or more, sorted by address", own)
 	}
 	m2.SetInPlace(own)
 	waitMember(t, m1, 2, fmt.Sprintf("announces in %v", own), func(o Member) bool { return slices.Equal(o.Networks, own) })

@@ -35,7 +35,7 @@ const (
 	reconnected
 	// searched: each known speaker has either been reached or failed to answer.
 	searched
-	// recovered: the node can reach its neighbors again, or no other node can announce there.
+	// recovered: the node can reach its neighbors again, or no other node announces in the network.
 	recovered
 	// inPlace: this node answers for all addresses that it owns.
 	inPlace

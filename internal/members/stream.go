@@ -19,13 +19,13 @@ const (
 	holdMessage = 200
 	// maxMessage limits the bytes that are buffered before the sender is authenticated. The states of 5,000 members take about 1 MiB.
 	maxMessage = 4 << 20
-	// maxIncoming limits the connections from hosts that are not members. maxFromOne limits the connections from one such address. A connection lasts
-	// milliseconds, and a member that is refused tries again.
+	// maxIncoming limits the connections from all hosts that are not members. maxFromOne limits the connections from one of these hosts.
+	// Low limits are enough: a connection lasts milliseconds, and a speaker whose connection is refused tries again.
 	maxIncoming, maxFromOne = 16, 4
 	// maxFromMembers and maxFromMember are the corresponding limits for the addresses of members. These addresses need limits too,
 	// because any pod on a member's node may connect from the node's address.
 	maxFromMembers, maxFromMember = 64, 8
-	// maxHeld bounds the connections that stay open. A member needs one connection per guard, and a few more while members join or leave.
+	// maxHeld limits the incoming connections that guards keep open. There is one per guard, and a few more while members join or leave.
 	maxHeld = 16
 )
 
@@ -70,7 +70,7 @@ func (s *stream) Read(b []byte) (int, error) {
 	return s.message.Read(b)
 }
 
-// receive reads the message of the other side. The answer is encrypted with the same key as that message.
+// receive reads the message of the other side. If the answer is encrypted, it uses the key of that message.
 func (s *stream) receive() error {
 	var header [5]byte
 	if _, err := io.ReadFull(s.Conn, header[:1]); err != nil {

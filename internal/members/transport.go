@@ -27,8 +27,8 @@ const (
 	acceptRetry = 100 * time.Millisecond
 )
 
-// transport sends and receives for memberlist. It encrypts the messages itself, because memberlist uses one key for all members. Messages that are
-// not from a member never reach memberlist.
+// transport sends and receives for memberlist. The transport does the encryption, because memberlist cannot use a different key for each member.
+// Messages that are not from a member never reach memberlist.
 type transport struct {
 	*keyring
 	logger log.Logger
@@ -127,7 +127,7 @@ func (t *transport) readPackets() {
 	}
 }
 
-// openPacket returns the message in a packet. Plain text is accepted if gossip is not encrypted or not verified.
+// openPacket returns the message in a packet. Plain text is accepted if gossip is not encrypted, or if GossipVerifyIncoming is false.
 func (t *transport) openPacket(from netip.AddrPort, packet []byte) ([]byte, error) {
 	if !t.encrypted() {
 		return bytes.Clone(packet), nil
@@ -189,7 +189,7 @@ func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Durati
 	return t.newStream(conn, to.Addr()), nil
 }
 
-// hold opens a connection that stays open while the process of the member runs.
+// hold opens a connection to a member. The connection stays open as long as that member's process runs.
 func (t *transport) hold(member netip.AddrPort) (*stream, error) {
 	conn, err := t.DialTimeout(member.String(), t.config.TCPTimeout)
 	if err != nil {

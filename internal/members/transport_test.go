@@ -69,7 +69,7 @@ func wantLimit(t *testing.T, connect func() net.Conn, most int) {
 		}(connect())
 	}
 	if !isClosed(connect(), patience) {
-		t.Error("one connection more than permitted stays open")
+		t.Error("a connection beyond the limit stays open")
 	}
 }
 
@@ -89,7 +89,7 @@ func TestAConnectionThatEndsMakesRoomForAnother(t *testing.T) {
 		t.Error("a closed connection still counts")
 	}
 	if _, ok := l.acquire(one); ok {
-		t.Error("a connection that is closed twice counts twice")
+		t.Error("closing a connection twice makes room for two connections")
 	}
 }
 

@@ -13,7 +13,7 @@ type Pool struct {
 func (p Pool) totalIPv4() float64 { return float64(p.AssignedIPv4) + float64(p.AvailableIPv4) }
 func (p Pool) totalIPv6() float64 { return float64(p.AssignedIPv6) + float64(p.AvailableIPv6) }
 
-// RegisterPools registers the metrics of address pools. It calls pools for each scrape.
+// RegisterPools registers the metrics of address pools. It calls pools() for each scrape.
 func RegisterPools(r prometheus.Registerer, pools func() []Pool) {
 	type value struct {
 		desc *prometheus.Desc
@@ -57,13 +57,13 @@ func NewAssignments(r prometheus.Registerer) prometheus.Observer {
 // creationPrecision is part of the help text of metrics that measure the time since the creation of a Service.
 const creationPrecision = "The value can be up to one second too low, because Kubernetes stores creation times in whole seconds."
 
-// RegisterWaiting registers the number of Services without an address. For each scrape, it calls waiting, which counts these Services by
+// RegisterWaiting registers the number of Services without an address. For each scrape, it calls waiting(), which counts these Services by
 // reason.
 func RegisterWaiting(r prometheus.Registerer, waiting func() map[string]int) {
 	registerCounts(r, desc("allocator", "services_waiting", "Number of Services without an address, by the reason in their events.", "reason"), waiting)
 }
 
-// RegisterProblems registers the number of configuration problems. For each scrape, it calls problems, which counts the problems by
+// RegisterProblems registers the number of configuration problems. For each scrape, it calls problems(), which counts the problems by
 // the kind of the invalid object.
 func RegisterProblems(r prometheus.Registerer, problems func() map[string]int) {
 	registerCounts(r, desc("k8s_client", "config_problems", "Number of configuration problems, by the kind of the invalid object.", "kind"), problems)

@@ -16,7 +16,7 @@ type Session struct {
 	TotalSent, TotalReceived           uint64
 }
 
-// RegisterBGP registers the metrics of BGP sessions. It calls sessions for each scrape.
+// RegisterBGP registers the metrics of BGP sessions. It calls sessions() for each scrape.
 func RegisterBGP(r prometheus.Registerer, sessions func() []Session) {
 	register(r, "bgp", []column[Session]{
 		{"session_up", "1 while the BGP session is established.", func(s Session) float64 { return oneIf(s.Up) }, prometheus.GaugeValue},
@@ -45,7 +45,7 @@ type Path struct {
 	UpEvents, DownEvents, Notifications uint64
 }
 
-// RegisterBFD registers the metrics of BFD sessions. It calls the functions for each scrape.
+// RegisterBFD registers the metrics of BFD sessions. It calls paths() and drops() for each scrape.
 func RegisterBFD(r prometheus.Registerer, paths func() []Path, drops func() []Drop) {
 	dropped := desc("bfd", "packets_dropped_total", "Number of BFD packets that were discarded, by reason.", "reason")
 	r.MustRegister(source{descs: []*prometheus.Desc{dropped}, collect: func(ch chan<- prometheus.Metric) {
@@ -65,7 +65,7 @@ func RegisterBFD(r prometheus.Registerer, paths func() []Path, drops func() []Dr
 	}, func(p Path) []string { return []string{p.Peer, vrf(p.VRF)} }, paths)
 }
 
-// column is a metric with the labels peer and vrf. Its value is a field of T.
+// column is a metric with the labels "peer" and "vrf". Its value is a field of T.
 type column[T any] struct {
 	name, help string
 	of         func(T) float64
@@ -87,7 +87,7 @@ func register[T any](r prometheus.Registerer, subsystem string, columns []column
 	r.MustRegister(s)
 }
 
-// vrf returns the value of the label vrf. As in FRR, the default VRF is "default".
+// vrf returns the value of the label "vrf". As in FRR, the default VRF is "default".
 func vrf(device string) string {
 	if device == "" {
 		return "default"

@@ -19,7 +19,7 @@ type Detection struct {
 	Time     time.Duration
 }
 
-// RegisterNeighbors registers the metrics of the other nodes and their speakers. It calls the function for each scrape.
+// RegisterNeighbors registers the metrics of the other nodes and their speakers. It calls neighbors() for each scrape.
 func RegisterNeighbors(r prometheus.Registerer, neighbors func() Neighbors) {
 	detections := desc("speaker", "failure_detection_seconds", "Time from a failure until this speaker noticed it, by kind: "+
 		"node (the node or its link failed), hang or crash (only the speaker of the node failed). A crash is noticed immediately, and counts as 0.", "kind")

@@ -16,16 +16,16 @@ type Ring struct {
 	Port int
 }
 
-// maxUnreachable limits the number of time series for each reason. In a large cluster, a firewall may separate all nodes.
+// maxUnreachable limits the number of time series for each reason. In a large cluster, a firewall may make every node unreachable.
 const maxUnreachable = 10
 
-// RegisterRing registers the metrics of the gossip ring. It calls the function for each scrape.
+// RegisterRing registers the metrics of the gossip ring. It calls ring() for each scrape.
 func RegisterRing(r prometheus.Registerer, ring func() Ring) {
 	members := desc("speaker", "members", "Number of speakers that this speaker sees as alive in gossip, including itself.")
 	speakers := desc("speaker", "members_expected", "Number of speaker pods that exist.")
 	unreachable := desc("speaker", "members_unreachable",
 		"1 for each speaker that this speaker could not reach for a minute, by node (member), gossip port and reason. "+
-			"The reason is TCP or UDP if the other speaker does not answer over that protocol, or key if it uses a different gossip key. "+
+			"The reason is TCP or UDP if the other speaker does not answer over that protocol, or \"key\" if that speaker uses a different gossip key. "+
 			"At most 10 nodes are listed for each reason.", "member", "port", "reason")
 	r.MustRegister(source{
 		descs: []*prometheus.Desc{members, speakers, unreachable},

@@ -19,7 +19,7 @@ type Drop struct {
 	Count  uint64
 }
 
-// RegisterSpeaker registers the metrics of announced addresses. It calls the functions for each scrape.
+// RegisterSpeaker registers the metrics of announced addresses. It calls announced() and layer2() for each scrape.
 func RegisterSpeaker(r prometheus.Registerer, announced func() []Announced, layer2 func() ([]Layer2, []Drop)) {
 	up := desc("speaker", "announced", "1 for each address of a Service that this node announces.", "service", "protocol", "node", "ip")
 	requests := desc("layer2", "requests_received", "Number of ARP requests and neighbor solicitations for the address.", "ip")

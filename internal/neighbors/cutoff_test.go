@@ -39,8 +39,8 @@ func TestCutOff(t *testing.T) {
 	}
 }
 
-// While this node is cut off, the other nodes announce its addresses. If it took the addresses back because some of those nodes are gone,
-// clients would get no answer.
+// While this node is cut off, the other nodes announce its addresses. A change in the list of nodes does not show that this node is
+// connected again. If this node took its addresses back after such a change, clients would get no answer.
 func TestACutOffNodeNeedsAnAnswerToReturn(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set(watched(b, c))
@@ -59,10 +59,10 @@ func TestACutOffNodeNeedsAnAnswerToReturn(t *testing.T) {
 	})
 }
 
-// In a network of two nodes, each node sees the other fail. The node that still reaches a third machine takes over.
+// In a network of two nodes, each node sees the other fail. The node that still reaches a third machine takes over the other node's addresses.
 func TestAnswersFromAThirdMachineShowWhichOfTwoNodesIsCutOff(t *testing.T) {
 	for name, tc := range map[string]struct {
-		// The addresses in first stop answering a while before the addresses in down.
+		// The addresses in "first" stop answering a while before the addresses in "down".
 		first, down []netip.Addr
 		want        bool
 	}{

@@ -6,8 +6,8 @@ import (
 )
 
 // If no node answers, either all of them have failed, or this node is cut off. This node can tell these cases apart only if it hears the
-// other nodes in another network. Without such a network, it takes over whenever gossip loses contact with a speaker. It has to give the
-// addresses back as soon as the others answer again: any further gratuitous ARP or NA from this node would break the connections of their clients.
+// other nodes in another network. Without a second network, this node takes over the addresses of each speaker that gossip loses. This node has to
+// give those addresses back as soon as the other nodes answer again: any further gratuitous ARP or NA would break the connections of their clients.
 
 const (
 	// announceTime is how long a speaker may send gratuitous ARP or NA for the addresses of a failed node. The speaker sends them for 5 s,
@@ -17,7 +17,7 @@ const (
 	rejoinTime = 10 * time.Second
 )
 
-// isolation holds the state of a silent node. It is needed for recovery if the node was silent only because this node was cut off.
+// isolation holds the state of a silent node. The state is needed for recovery if that node only seemed silent because the local node was cut off.
 type isolation struct {
 	// together means that the node stopped answering at the same time as all others, and has not answered since.
 	together bool
@@ -40,13 +40,13 @@ func (w *Watcher) Reconnected(a netip.Addr) bool {
 	return false
 }
 
-// isSilent reports whether a node that used to answer has not answered for cutOffTime and cutOffRounds.
+// isSilent reports whether a node that used to answer has been silent for at least cutOffTime and at least cutOffRounds requests.
 func (o *node) isSilent(now time.Time) bool {
 	return o.unanswered >= cutOffRounds && now.Sub(o.silent) >= cutOffTime
 }
 
 // isCutOff reports whether this node is cut off from the network: at least two nodes or hosts have stopped answering, and none still answers.
-// In addition, this node must have heard another node since they stopped, by gossip or in another network. A single silent node is not enough:
+// In addition, this node must have heard another node after that, by gossip or in another network. A single silent node is not enough:
 // the fault may be at that node. This node stays cut off until it gets an answer.
 func (n *network) isCutOff(now time.Time, heard func() time.Time) bool {
 	silent, answering := 0, 0
@@ -82,8 +82,8 @@ func (n *network) checkAlone(now time.Time) {
 }
 
 // mayReconnect reports whether a node may answer again at any moment, while this speaker still sends gratuitous ARP or NA for that
-// node's addresses. Rounds then follow without a pause, so that the speaker notices the answer before it sends the next frame. The nodes
-// may come back in different rounds, so the fast rounds continue for cutOffTime after the first answer.
+// node's addresses. Rounds then follow without a pause, so that the speaker notices the answer before it sends the next ARP or NA.
+// The nodes may come back in different rounds, so the fast rounds continue for cutOffTime after the first answer.
 func (n *network) mayReconnect(now time.Time) bool {
 	for _, o := range n.nodes {
 		if o.together && o.failed && now.Sub(o.failedAt) < announceTime && now.Sub(n.alone) < cutOffTime {
@@ -103,7 +103,7 @@ func (o *node) setSpeakerGone(gone bool) {
 	}
 }
 
-// reconnect ends the failure of a node that answers again soon after all nodes were silent. The node has probably worked all the time, and still
+// reconnect clears the failed state of a node that answers again soon after all nodes were silent. That node has probably never failed, and still
 // has its addresses. reconnect returns what has changed, or 0.
 func (o *node) reconnect(began, alone time.Time) eventKind {
 	if !o.rejoins.IsZero() && began.After(o.rejoins) {
@@ -116,7 +116,7 @@ func (o *node) reconnect(began, alone time.Time) eventKind {
 	together := o.together && began.Sub(alone) < returnTime
 	o.together = false
 	switch {
-	case together && o.lost: // lost stays true: this node may be cut off again before gossip finds the speaker
+	case together && o.lost: // o.lost stays true: this node may be cut off again before gossip finds the speaker
 		o.failed, o.rejoins = false, began.Add(rejoinTime)
 		return reconnected
 	case together && o.failed:

@@ -16,11 +16,13 @@ func withoutSpeakers(gone ...netip.Addr) []Node {
 	return nodes
 }
 
-// During an isolation, gossip loses the other nodes one by one. By the end of the isolation, it may have lost some or all of them. The nodes may answer again at different times.
+// While this node is isolated, gossip loses the other nodes one by one. By the end of the isolation, gossip may have lost some or all of them.
+// The nodes may answer again at different times.
 func TestANodeNoticesTheEndOfItsIsolation(t *testing.T) {
 	for name, tc := range map[string]struct {
 		gone []netip.Addr
-		// lasts is how long the isolation lasts after gossip has lost the nodes in gone. c answers first. b answers after the delay "later".
+		// "lasts" is how long the isolation continues after gossip has lost the nodes in "gone".
+		// Node c answers first. Node b answers after the delay in "later".
 		lasts, later time.Duration
 	}{
 		"gossip has lost both nodes":            {gone: []netip.Addr{b, c}, lasts: 2 * time.Second},
@@ -39,7 +41,7 @@ func TestANodeNoticesTheEndOfItsIsolation(t *testing.T) {
 					w.Set(withoutSpeakers(tc.gone...))
 					time.Sleep(tc.lasts + time.Duration(offset)*interval/10)
 					w.set(tc.later, func() { w.down[c] = false })
-					noticed := interval / 4 // before the next gratuitous frame
+					noticed := interval / 4 // before the next gratuitous ARP or NA
 					if tc.later > cutOffTime {
 						noticed = 2 * interval
 					}

@@ -5,20 +5,21 @@
 // Unlike ARP and NDP, ICMP is the same for both IP families, and needs neither a socket on each link nor the MAC addresses of the nodes.
 // A node that has never answered cannot count as failed: a firewall may drop the requests.
 //
-// Requests go out in rounds. While all nodes answer, there is a pause after each round, and only two other nodes watch each node.
+// Requests go out in rounds. While all nodes answer, there is a pause after each round, and each node is watched by only two other nodes.
 // When a node does not answer, the next rounds follow without a pause, and the speaker asks the speakers of all other nodes to check
 // the node as well. Each speaker decides for itself.
 //
 // A node has failed if it misses ten rounds in a row while another node answers. A few lost packets, or a broken link
-// of this node, therefore do not make another node count as failed. Rounds in which this process was late do not count.
+// of this node, therefore do not make another node count as failed. A round does not count if it ended late because this process got no CPU time.
 //
 // If the suspected node answers another speaker, that speaker refutes the suspicion: only some paths to the node are broken. The speakers
-// without an answer from the node leave the decision to gossip. A refutation arrives within the ten rounds, so it delays no failover.
+// that get no answer from the node leave the decision to gossip. A refutation arrives within the ten rounds, so it delays no failover.
 //
 // With only two nodes, no third node can answer. In that case, fifty rounds without an answer count as a failure. Pings to some other hosts of the
 // network show which of the two nodes is cut off.
 //
-// A node behind a bond also gets fifty rounds. When one port of a bond fails, the bond drops packets until it notices, usually within 100 ms.
+// A node behind a bond also has to miss fifty rounds. When one port of a bond fails, the bond drops packets until it detects the failure,
+// usually within 100 ms.
 //
 // Gossip corrects mistakes: if gossip still lists a failed node some seconds later, the node counts as working again.
 package neighbors
@@ -48,10 +49,10 @@ type Node struct {
 	// Network has no host bits.
 	Network netip.Prefix
 	Addr    netip.Addr
-	// Watched nodes get a request in every round. The other nodes get requests in turn.
+	// Watched means that the node gets a request in every round. The other nodes get requests one after another, in different rounds.
 	Watched bool
 	// SpeakerGone means that gossip has lost the speaker of the node, which is a first sign of a failure. If the node then stops
-	// answering pings, it has failed, even if no other node answers.
+	// answering pings, it counts as failed, even if no other node answers.
 	SpeakerGone bool
 	// Bonded means that the local node reaches the other node through a bond. The other node then probably has a bond, too.
 	Bonded bool
@@ -74,7 +75,7 @@ type Config struct {
 	Refute func(netip.Addr)
 	// Returned is called when a failed node answers again. That node's speaker may not know that other nodes have taken its addresses.
 	Returned func(Node)
-	// Reconnected is called instead of Returned in this case: all nodes were silent, gossip lost the speaker of one, and its node answers again.
+	// Reconnected is called instead of Returned in this case: all nodes were silent, gossip lost a speaker, and that speaker's node answers again.
 	// The local node was then probably cut off from the network. See [Watcher.Reconnected].
 	Reconnected func(network netip.Prefix)
 }
@@ -101,7 +102,7 @@ func New(l log.Logger, c Config) *Watcher {
 	return w
 }
 
-// Changed signals that CutOff, Blocked, Failed or Reconnected may have changed.
+// Changed signals that the result of CutOff, Blocked, Failed or Reconnected may have changed.
 func (w *Watcher) Changed() <-chan struct{} { return w.changed }
 
 // Set replaces the nodes to watch.
@@ -176,7 +177,8 @@ func (w *Watcher) Stopped(a netip.Addr) bool {
 }
 
 // Check checks a node that another speaker suspects. If the node answers, Check calls refute, which must not block or call the Watcher. Check also
-// calls refute if the local node had this address until recently: the other speaker pings an old address, and will soon learn the current addresses.
+// calls refute if the local node had this address until recently: the other speaker pings an old address of the local node,
+// and will soon learn the current addresses.
 func (w *Watcher) Check(a netip.Addr, refute func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -186,7 +188,7 @@ func (w *Watcher) Check(a netip.Addr, refute func()) {
 	for _, n := range w.networks {
 		if o := n.nodes[a]; o != nil && !o.failed && n.detects {
 			o.checks, o.alerted = checkRounds, time.Now()
-			if o.refuted { // the node may have failed since then, so this speaker asks the others again
+			if o.refuted { // the node may have failed after the refutation, so this speaker asks the others again
 				o.refuted, o.refute = false, nil
 			} else {
 				o.refute = append(o.refute, refute)
@@ -213,7 +215,7 @@ func (w *Watcher) Refute(a netip.Addr) {
 // Stats counts events since the start.
 type Stats struct {
 	// Suspicions counts how often a node did not answer while other nodes did. Failures counts how often a node failed. Detection is the total
-	// time that the nodes had been silent when they failed.
+	// time that the nodes were silent before they counted as failed.
 	Suspicions, Failures uint64
 	Detection            time.Duration
 	// FalseFailures counts how often a failed node answered again within a second, or was still known to gossip.

@@ -25,7 +25,7 @@ type world struct {
 	random *rand.Rand
 
 	mu sync.Mutex
-	// down are the nodes that do not answer.
+	// down holds the nodes that do not answer.
 	down map[netip.Addr]bool
 	// heard is true if this node hears other nodes by gossip.
 	heard bool
@@ -88,7 +88,7 @@ func (w *world) request(a netip.Addr) {
 	}
 }
 
-// set changes the network, and lets time pass.
+// set changes the network, and then sleeps for the given time.
 func (w *world) set(after time.Duration, change func()) {
 	w.mu.Lock()
 	change()
@@ -165,7 +165,7 @@ func TestANodeDoesNotFailWhileItsBondChangesThePort(t *testing.T) {
 	}
 }
 
-// Without goroutines and timers, an hour takes a fraction of a second.
+// The test uses no goroutines or timers, so a simulated hour takes a fraction of a second.
 func TestNoNodeFailsInAnHourOfLostPackets(t *testing.T) {
 	const loss, pace = .1, interval / roundsPerInterval
 	random := rand.New(rand.NewPCG(7, 8))
@@ -208,7 +208,7 @@ func TestAFailureBeginsWhenTheNodeStopsAnswering(t *testing.T) {
 		time.Sleep(time.Second)
 		since, failed := w.Failed(c)
 		if early := cut.Sub(since); !failed || early < 0 || early > interval {
-			t.Errorf("failed: %t, %v too early", failed, early)
+			t.Errorf("failed: %t; the reported time is %v before the real failure, want at most one interval", failed, early)
 		}
 	})
 }
@@ -274,7 +274,7 @@ func TestTheFailureOfTheOnlyOtherNodeIsNoticed(t *testing.T) {
 }
 
 // If a node stops answering and its speaker is gone too, there are two signs that the node has failed.
-func TestANodeWithoutSpeakerNeedsNoWitness(t *testing.T) {
+func TestANodeWithoutASpeakerFailsEvenIfNoOtherNodeAnswers(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set([]Node{{Network: lan, Addr: b, Watched: true, SpeakerGone: true}})
 		if time.Sleep(time.Second); !w.Answers(b) || w.Answers(c) || w.Stopped(b) || w.Stopped(c) {
@@ -288,7 +288,7 @@ func TestANodeWithoutSpeakerNeedsNoWitness(t *testing.T) {
 }
 
 // Gossip has noticed that the node's speaker is gone, and pings show whether the node still forwards packets.
-func TestANodeWithoutSpeakerFailsAlsoIfOnlyGossipDetectsFailures(t *testing.T) {
+func TestANodeWithoutASpeakerFailsEvenWithIntervalZero(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		w.Set([]Node{{Network: lan, Addr: b, Watched: true, SpeakerGone: true}, {Network: lan, Addr: c, Watched: true}})
 		time.Sleep(time.Second)
@@ -301,7 +301,7 @@ func TestANodeWithoutSpeakerFailsAlsoIfOnlyGossipDetectsFailures(t *testing.T) {
 }
 
 // Before a returning node takes its addresses back, its speaker has to learn that other nodes have taken them.
-func TestANodeThatReturnsIsToldBeforeItCounts(t *testing.T) {
+func TestAReturningNodeIsNotifiedWhileItStillCountsAsFailed(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set(watched(b, c))
 		time.Sleep(time.Second)
@@ -331,7 +331,7 @@ func TestANodeThatReturnsIsToldBeforeItCounts(t *testing.T) {
 }
 
 // A new firewall rule can stop all answers from a working node, and a virtual machine can pause for a moment at each snapshot.
-func TestGossipHasTheLastWord(t *testing.T) {
+func TestGossipCorrectsAFalseFailure(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set(watched(c, b))
 		time.Sleep(time.Second)
@@ -369,7 +369,7 @@ func TestGossipHasTheLastWord(t *testing.T) {
 	})
 }
 
-// A failure may end before gossip notices it.
+// A node may recover before gossip notices its failure. Pings must still detect the next failure.
 func TestEachFailureIsNoticed(t *testing.T) {
 	for name, nodes := range map[string][]Node{"two other nodes": watched(c, b), "one other node": watched(c)} {
 		t.Run(name, func(t *testing.T) {
@@ -388,7 +388,7 @@ func TestEachFailureIsNoticed(t *testing.T) {
 	}
 }
 
-func TestOnlyAnInterruptedNodeBelievesThatOthersTookItForDead(t *testing.T) {
+func TestInterruptedIsTrueOnlyAfterAllNodesWereSilent(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.Set(watched(b, c))
 		time.Sleep(memory)
@@ -409,7 +409,7 @@ func TestOnlyAnInterruptedNodeBelievesThatOthersTookItForDead(t *testing.T) {
 	})
 }
 
-// A process that got no CPU time has read no answers either.
+// A process that got no CPU time could not read the answers, so missing answers say nothing about the other nodes.
 func TestLateRoundsDoNotCount(t *testing.T) {
 	now := time.Unix(1000, 0)
 	w := New(log.NewNopLogger(), Config{Interval: interval, Heard: func() time.Time { return now }})
@@ -428,7 +428,7 @@ func TestLateRoundsDoNotCount(t *testing.T) {
 }
 
 // A virtual machine may be paused between two rounds. Other nodes take its addresses during the pause.
-func TestAProcessThatStoppedWasInterrupted(t *testing.T) {
+func TestAPausedProcessCountsAsInterrupted(t *testing.T) {
 	for name, late := range map[string]time.Duration{"on time": -time.Millisecond, "stopped": time.Second} {
 		t.Run(name, func(t *testing.T) {
 			w := New(log.NewNopLogger(), Config{Interval: interval, Heard: time.Now})
@@ -442,7 +442,7 @@ func TestAProcessThatStoppedWasInterrupted(t *testing.T) {
 	}
 }
 
-// Gossip notices each failure. An answer may get lost soon after gossip lists the node again.
+// In this test, gossip notices each failure, too. A lost answer soon after the node's return must not hide the next failure.
 func TestANodeThatFailsAgainAndAgainIsNoticedEachTime(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		w.set(0, func() { w.loss = .05 })

@@ -8,20 +8,20 @@ import (
 )
 
 const (
-	// decisive is the number of rounds in a row that a node must miss, while another node answers, to count as failed.
+	// decisive is the failure threshold: a node counts as failed if it misses this many rounds in a row while another node answers.
 	// With 10% packet loss, a working node misses that many rounds once in ten million checks.
 	decisive = 10
-	// decisiveInPair replaces decisive in a network of two nodes, where no third node can answer. It is larger, so that
+	// decisiveInPair replaces [decisive] in a network of two nodes, where no third node can answer. It is larger, so that
 	// the two nodes do not take each other's addresses when the switch fails for a moment.
 	decisiveInPair = 5 * decisive
-	// decisiveOnBond replaces decisive for a node with a bond, because a bond may drop packets for 100 ms or more when one of its ports fails.
+	// decisiveOnBond replaces [decisive] for a node with a bond, because a bond may drop packets for 100 ms or more when one of its ports fails.
 	decisiveOnBond = 5 * decisive
 	// checkRounds is the number of consecutive rounds in which a suspected node gets a request.
 	checkRounds = 2 * decisive
 	// spotCheck is the number of rounds between two requests to nodes that this speaker does not watch. These requests
 	// are needed because a node and its watchers may fail together.
 	spotCheck = 5
-	// This node is cut off from a network if the nodes there do not answer for cutOffTime and cutOffRounds.
+	// This node is cut off from a network if the nodes there are silent for at least cutOffTime and at least cutOffRounds requests.
 	cutOffTime   = 300 * time.Millisecond
 	cutOffRounds = 3
 	// returnTime is how long a node still counts as failed after it answers again. During this time, the node's
@@ -33,14 +33,14 @@ const (
 	// interruption is the longest time for which a working node may be silent, for example during a snapshot of its
 	// virtual machine. A longer silence is a failure, even if gossip did not notice it.
 	interruption = time.Second
-	// After a false failure, a node counts as failed again only if its silence is longer than [interruption]. Otherwise it would lose its addresses
-	// at each snapshot. This tolerance lasts for firstDoubt. Each further false failure doubles that time, up to longestDoubt.
+	// After a false failure, a node counts as failed again only if its silence is longer than [interruption]. Without this tolerance, the node
+	// would lose its addresses at each snapshot. The tolerance lasts for firstDoubt. Each further false failure doubles that time, up to longestDoubt.
 	firstDoubt   = time.Minute
 	longestDoubt = time.Hour
 	// hostInterval is the time between two requests to a host while the nodes answer.
 	hostInterval = 5 * time.Second
-	// suspectInterval limits how often this speaker asks the others to check a node that misses only some requests. After lastCall missed
-	// requests in a row, the limit is ignored, so that the others have time to refute the suspicion before the node counts as failed.
+	// suspectInterval limits how often this speaker asks the others to check a node that misses only some requests. When the node has missed
+	// lastCall requests in a row, this speaker ignores the limit. The others then have time to refute the suspicion before the node counts as failed.
 	suspectInterval = time.Second
 	lastCall        = decisive / 2
 )
@@ -70,7 +70,7 @@ func (ns networks) lastAnswerOutside(network netip.Prefix, last time.Time) time.
 	return last
 }
 
-// haveNobodyBehind reports whether no node or host is left that could answer through the port. It returns false while
+// haveNobodyBehind reports whether the port's networks have no node or host that could answer. It returns false while
 // the link has no address, because addresses may appear some time after the carrier.
 func (ns networks) haveNobodyBehind(p *port) bool {
 	watched := func(a netip.Prefix) bool { return ns[a.Masked()] != nil }
@@ -80,7 +80,7 @@ func (ns networks) haveNobodyBehind(p *port) bool {
 // network holds what this speaker knows about the nodes in one network. It has no clock and sends nothing.
 type network struct {
 	nodes map[netip.Addr]*node
-	// unwatched are the nodes that get requests in turn. The first node in the list is next.
+	// unwatched lists the nodes that get requests one after another, in different rounds. The first node in the list is next.
 	unwatched []netip.Addr
 	// round counts the rounds.
 	round int
@@ -102,15 +102,15 @@ type node struct {
 	Node
 	// answered is the time of the last answer. It is zero if the node has never answered.
 	answered time.Time
-	// asked is the time of the last request. silent is the time of the first request after the last answer.
+	// asked is the time of the last request. "silent" is the time of the first request after the last answer.
 	asked, silent time.Time
-	// unanswered counts the requests since the last answer. missed counts only the requests that indicate a failure,
+	// unanswered counts the requests since the last answer. "missed" counts only the requests that indicate a failure,
 	// usually because another node answered in the same round.
 	unanswered, missed int
 	suspicion
 	isolation
 	// failed means that the node counts as failed. failedAt is the time of the failure.
-	// returned is the time of the first answer after the failure, or zero.
+	// "returned" is the time of the first answer after the failure, or zero.
 	failed             bool
 	failedAt, returned time.Time
 	doubt              doubt
@@ -122,7 +122,7 @@ type suspicion struct {
 	checks int
 	// alerted is the last time that any speaker asked the others to check the node.
 	alerted time.Time
-	// reported means that this speaker has requested a check since the last answer. refuted means that the node answers another speaker.
+	// reported means that this speaker has requested a check since the last answer. "refuted" means that the node answers another speaker.
 	reported, refuted bool
 	// refute holds one function for each speaker that suspects the node. The function tells that speaker that the node answers.
 	refute []func()
@@ -242,7 +242,7 @@ func (o *node) failedSince(interval time.Duration) time.Time {
 }
 
 // evaluate evaluates the round that began at the given time. It returns what has changed, and whether the next round has to follow
-// immediately. If this process was late, missing answers do not count: they may not have been read yet. heard returns when this node last
+// immediately. If this process was late, missing answers do not count: they may not have been read yet. heard() returns when this node last
 // heard from another node by gossip or in another network.
 func (n *network) evaluate(began, now time.Time, late bool, heard func() time.Time) (events []event, urgent bool) {
 	wasQuiet, working := n.quiet, 0
@@ -276,7 +276,7 @@ func (n *network) evaluate(began, now time.Time, late bool, heard func() time.Ti
 	return events, n.suspects || n.quiet && !wasQuiet || n.mayReconnect(now)
 }
 
-// count counts the request of this round if it got no answer. conclusive means that the missing answer counts towards a failure of the node.
+// count counts this round's request if the request got no answer. If conclusive is true, the missing answer counts towards a failure of the node.
 func (o *node) count(began time.Time, conclusive bool) {
 	if o.checks = max(0, o.checks-1); o.checks == 0 {
 		o.refute = nil
@@ -301,7 +301,7 @@ func (o *node) evaluateHost(began time.Time, late, quiet bool) {
 	}
 }
 
-// update sets the state of the node after a round, and returns what has changed, or 0. pair means that there is no third node that works.
+// update sets the state of the node after a round, and returns what has changed, or 0. The argument "pair" is true if no working third node exists.
 func (o *node) update(began, now time.Time, pair bool) eventKind {
 	answers, enough := !o.answered.Before(began), decisive
 	if pair {

@@ -18,17 +18,17 @@ type port struct {
 	addrs []netip.Prefix
 	// answered means that another node or a host has answered pings through the port.
 	answered bool
-	// disconnected means that the link has no carrier. back is when the carrier returned; it is zero unless the port counts as blocked.
+	// disconnected means that the link has no carrier. The field "back" is the time when the carrier returned. It is zero unless the port counts as blocked.
 	disconnected bool
 	back         time.Time
 }
 
-// ports are the ports of all links of this node that have or had carrier.
+// ports holds a port for each link of this node that has or had carrier.
 type ports struct {
 	links map[string]*port // by name
 	// removed holds the addresses that this node had until recently, each with the time of its removal.
 	removed map[netip.Addr]time.Time
-	// changed signals that a port may no longer be blocked.
+	// changed signals that a port may have been unblocked.
 	changed wake.Signal
 }
 

@@ -12,7 +12,7 @@ var (
 )
 
 // With spanning tree, a switch port drops all packets for half a minute after its link is back. Other nodes serve the clients meanwhile.
-func TestAPortIsBlockedUntilSomebodyAnswers(t *testing.T) {
+func TestAPortIsBlockedUntilAPingIsAnswered(t *testing.T) {
 	nodes, connected := watched(b, c), map[string][]netip.Prefix{"eth0": {own}}
 	for name, tc := range map[string]struct {
 		firewall, forwards bool
@@ -54,7 +54,8 @@ func TestAPortIsBlockedUntilSomebodyAnswers(t *testing.T) {
 	}
 }
 
-// The other nodes ping only one address of each link. If that address is removed, the node still works in other networks of the link.
+// The other nodes ping only one address of each link. If that address is removed, they suspect the node, although it still works
+// in other networks of the link.
 func TestANodeRefutesASuspicionOfItsFormerAddress(t *testing.T) {
 	inWorld(t, interval, func(t *testing.T, w *world) {
 		refuted := false

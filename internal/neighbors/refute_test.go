@@ -69,8 +69,8 @@ func (c *cluster) watcher(own netip.Addr) *Watcher {
 	return w
 }
 
-// A cable that fails may first lose some packets.
-func TestOthersAreAskedBeforeEachFailure(t *testing.T) {
+// A failing cable may lose some packets, work again, and then break. The speaker must ask the other speakers to check the node both times.
+func TestEachSuspicionIsCheckedByOtherSpeakers(t *testing.T) {
 	inCluster(t, []netip.Addr{b, c, d}, func(t *testing.T, cluster *cluster) {
 		cluster.silence(c, []netip.Addr{b}, interval)
 		cluster.silence(c, nil, 2*interval)
@@ -97,8 +97,8 @@ func (c *cluster) failed(a netip.Addr) []netip.Addr {
 	})
 }
 
-// Otherwise, the node that ranks next would take the addresses of a working node, and break its connections.
-func TestANodeThatAnswersAnotherOneHasNotFailed(t *testing.T) {
+// If a working node counted as failed, the next node in the ranking would take over its addresses. That would break open connections.
+func TestANodeThatAnswersAnySpeakerHasNotFailed(t *testing.T) {
 	e, f := netip.MustParseAddr("192.168.20.5"), netip.MustParseAddr("192.168.20.6")
 	for name, silentFor := range map[string][]netip.Addr{
 		"the watching speaker gets no answer":          {b},
@@ -124,7 +124,7 @@ func TestANodeThatAnswersAnotherOneHasNotFailed(t *testing.T) {
 	}
 }
 
-// Otherwise, only gossip would notice the failure, seconds later.
+// An earlier refutation must not hide a real failure. Otherwise, only gossip would notice the failure, seconds later.
 func TestANodeFailsWhileAPathToItIsBroken(t *testing.T) {
 	e := netip.MustParseAddr("192.168.20.5")
 	inCluster(t, []netip.Addr{b, c, d, e}, func(t *testing.T, cluster *cluster) {
@@ -137,7 +137,8 @@ func TestANodeFailsWhileAPathToItIsBroken(t *testing.T) {
 	})
 }
 
-// One speaker loses a packet and asks the others to check the node. When it gets an answer again, it must tell a speaker that gets no answers.
+// Speaker b misses an answer from node c, and asks the other speakers to check c. When c answers b again, b must refute the suspicion.
+// Otherwise speaker e, which still gets no answers, would count c as failed.
 func TestASpeakerRefutesItsOwnSuspicion(t *testing.T) {
 	e := netip.MustParseAddr("192.168.20.5")
 	for lost := time.Millisecond; lost <= 2*interval; lost += 3 * time.Millisecond {

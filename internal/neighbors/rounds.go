@@ -14,7 +14,7 @@ type rounds struct {
 	interval, timeout time.Duration
 	// request sends a request. It is nil before the first round.
 	request func(netip.Addr)
-	// setTimer sets the time until the next call of tick. due is the time of that call.
+	// setTimer sets the time until the next call of tick. The field "due" is the time of that call.
 	setTimer func(time.Duration)
 	due      time.Time
 	// began is the start time of the current round. It is zero during the pause between two rounds.

@@ -97,14 +97,14 @@ func (all sockets) request(to netip.Addr) {
 	}
 }
 
-// receiveWaiting calls answered with the sender of each answer that has already arrived.
+// receiveWaiting passes the sender of each answer that has already arrived to the function "answered".
 func (all sockets) receiveWaiting(answered func(netip.Addr)) {
 	for _, s := range all {
 		s.receive(s.ReceiveQueued, answered)
 	}
 }
 
-// receive calls answered with the sender of each answer, until next returns an error.
+// receive passes the sender of each answer to the function "answered", until the function "next" returns an error.
 func (s *socket) receive(next func([]byte) (int, netip.AddrPort, error), answered func(netip.Addr)) {
 	packet := make([]byte, 128) // an answer has 8 bytes after the IP header
 	for {

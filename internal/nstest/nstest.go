@@ -22,7 +22,7 @@ func Main(run func() (code int)) {
 	child.Stdout, child.Stderr = os.Stdout, os.Stderr
 	child.Env = append(os.Environ(), childVariable+"=yes")
 	child.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
-	runtime.LockOSThread() // the kernel sends Pdeathsig when this thread ends, not the process
+	runtime.LockOSThread() // the kernel sends Pdeathsig when this thread ends, even if the process still runs
 	var exit *exec.ExitError
 	switch err := child.Run(); {
 	case errors.As(err, &exit):

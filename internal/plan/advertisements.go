@@ -7,7 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// l2Advertisement is an L2Advertisement with a set of its nodes. The planner looks up each node for each Service.
+// l2Advertisement is an L2Advertisement with a set of its nodes. The set saves time, because the planner looks up each node for each Service.
 type l2Advertisement struct {
 	*lb.L2Advertisement
 	selects map[lb.NodeName]bool
@@ -38,8 +38,8 @@ func (p *layer2Planner) selecting(svc lb.Service, addrs ...netip.Addr) []l2Adver
 	return out
 }
 
-// sharesAmbiguously reports whether advertisements with serviceSelectors select a Service that may share its address:
-// such advertisements might select different nodes for Services that have the same address.
+// sharesAmbiguously reports whether a Service has a sharing key and is selected by an advertisement with serviceSelectors.
+// Advertisements with serviceSelectors might select different nodes for Services that have the same address.
 func sharesAmbiguously(svc lb.Service, ads []l2Advertisement) bool {
 	return svc.Request.HasSharingKey && slices.ContainsFunc(ads, func(ad l2Advertisement) bool { return len(ad.ServiceSelectors) > 0 })
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // ExplainAggregation warns if an aggregated route attracts the Service's traffic to nodes without an endpoint, which drop the traffic.
-// Otherwise, it returns "". A node advertises an aggregated route if it has an endpoint for any address that the route covers.
+// Otherwise, it returns "". A node advertises an aggregated route if the node has an endpoint for any address that the route covers.
 // Host routes from the nodes with endpoints avoid the problem, because routers prefer the longer prefix.
 func (p *Planner) ExplainAggregation(svc lb.Service) string {
 	if !svc.LocalTraffic {

@@ -26,7 +26,7 @@ func TestExplainAggregation(t *testing.T) {
 		{"a host route from some of the nodes", true, []lb.BGPAdvertisement{wide, {Nodes: abc[:2]}}, warning},
 		{"host routes from all nodes together", true, []lb.BGPAdvertisement{wide, {Nodes: abc[:2]}, {Nodes: abc[2:]}}, ""},
 		{"a host route for another router", true, []lb.BGPAdvertisement{wide, {Peers: []lb.PeerName{"spine"}}}, warning},
-		{"a host route for the same router", true, []lb.BGPAdvertisement{wide, {Peers: []lb.PeerName{"tor"}}}, ""}, // spine has only IPv6
+		{"a host route for the same router", true, []lb.BGPAdvertisement{wide, {Peers: []lb.PeerName{"tor"}}}, ""}, // the router "spine" carries only IPv6
 		{"an aggregated route from only one node", true, []lb.BGPAdvertisement{{AggregationLength: 24, Nodes: abc[:1]}}, ""},
 		{"an aggregated route for another pool", true, []lb.BGPAdvertisement{{AggregationLength: 24, Pools: []lb.PoolName{"green"}}}, ""},
 	} {

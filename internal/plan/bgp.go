@@ -18,7 +18,7 @@ type bgpPlanner struct {
 	view *View
 	// byPool holds, for each pool, the advertisements that select this node.
 	byPool map[lb.PoolName][]bgpAdvertisement
-	// blocked is the verdict for every Service while the node itself must not advertise. Otherwise, its Reason is empty.
+	// blocked is the verdict for every Service while the node itself must not advertise. If the node may advertise, blocked.Reason is empty.
 	blocked lb.BGPVerdict
 	// draining means that a blocked node still advertises its routes, with GRACEFUL_SHUTDOWN.
 	draining bool
@@ -166,7 +166,8 @@ func notAdvertised(reason lb.Reason, message string) lb.BGPVerdict {
 }
 
 // conflict describes two advertisements that send the same route to the same peer with different attributes, such as localPref.
-// Package config rejects advertisements that always conflict. This check finds conflicts that arise only when both select the same Service.
+// Package config rejects advertisements that always conflict. This check finds the conflicts that arise only if two advertisements
+// select the same Service.
 func (p *bgpPlanner) conflict(svc lb.Service) string {
 	for _, addr := range svc.Addresses {
 		ads := p.matching(svc, addr)

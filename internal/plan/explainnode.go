@@ -65,7 +65,7 @@ func (p *layer2Planner) explainReach(node lb.NodeName, s ServiceEndpoints) Unann
 }
 
 // ExplainOwner rates a node as the layer 2 owner of an address. The higher the quality, the better clients reach the address on that node.
-// Quality 0 means unreachable. problem describes the node's defect, if any. A node with unknown networks counts as connected.
+// Quality 0 means unreachable. The result "problem" describes the node's defect, if any. A node with unknown networks counts as connected.
 func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (quality int, problem string) {
 	report, r := p.view.Reports[node], onLink
 	if report.Networks != nil {

@@ -47,7 +47,7 @@ func TestExplainNode(t *testing.T) {
 	}
 }
 
-func TestExplainNodeHasNothingAgainstANodeThatAnnounces(t *testing.T) {
+func TestExplainNodeReturnsNoReasonForAnAnnouncingNode(t *testing.T) {
 	announcing := 0
 	for seed := range uint64(rounds) {
 		c := randomCluster(rand.New(rand.NewPCG(seed, 0)))

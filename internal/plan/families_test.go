@@ -18,9 +18,9 @@ func TestOneFamilyIsMissing(t *testing.T) {
 	elsewhere := networks("eth1 10.0.0.7/24", "eth1 2001:db8::7/64")
 	for _, tc := range []struct {
 		where string
-		// remove removes one family. left is the family that remains: 0 is IPv4, and 1 is IPv6.
+		// remove removes one family. The parameter "left" is the family that remains: 0 is IPv4, and 1 is IPv6.
 		remove func(c *cluster, left int)
-		// owner is the node that should announce the address of the missing family over layer 2, or empty. route is true if this
+		// owner is the node that should announce the address of the missing family over layer 2, or empty. The field "route" is true if this
 		// address should be advertised over BGP.
 		owner lb.NodeName
 		route bool
@@ -71,7 +71,7 @@ func TestOneFamilyIsMissing(t *testing.T) {
 					return slices.ContainsFunc(routes, func(r lb.AdvertisedRoute) bool { return r.Prefix.Addr() == a })
 				}
 				if !advertised(kept) || advertised(other) != tc.route {
-					t.Errorf("routes are %v, want one for %s, and one for %s: %t", routes, kept, other, tc.route)
+					t.Errorf("routes are %v, want a route for %s; %s should have a route too: %t", routes, kept, other, tc.route)
 				}
 			})
 		}

@@ -15,7 +15,7 @@ type layer2Planner struct {
 	view *View
 	// eligible are the nodes that can announce, sorted.
 	eligible []lb.NodeName
-	// metalLB are the eligible nodes whose speakers report no networks, as MetalLB's speakers do. The list is sorted.
+	// metalLB lists the eligible nodes whose networks are unknown, sorted. These nodes count as MetalLB nodes, because MetalLB does not report networks.
 	metalLB []lb.NodeName
 	// cordoned are the cordoned nodes, sorted.
 	cordoned []lb.NodeName
@@ -53,7 +53,7 @@ func newLayer2Planner(v *View) layer2Planner {
 // Layer2 decides whether this node answers ARP and NDP for the addresses of some Services. The group must contain all
 // Services that share addresses with each other: see [AddressIndex.Group]. The verdicts are in the same order as the group.
 //
-// Each address has one owner. To elect it, Layer2 finds the oldest Service with that address. The first address of this Service is the election key.
+// Each address has one owner. To elect the owner, Layer2 finds the oldest Service with that address. The first address of that Service is the election key.
 // So one node normally announces all addresses of a Service, and a newer Service that joins the group does not change the key.
 func (p *layer2Planner) Layer2(group []ServiceEndpoints) []lb.Layer2Verdict {
 	services := make([]eligibility, len(group))
@@ -128,7 +128,7 @@ type candidates struct {
 	reach reach
 }
 
-// cordonPenalty outweighs all preferences, so that a cordoned node ranks last. It stays a candidate: a cordon must not cause an outage.
+// cordonPenalty outweighs all preferences, so that a cordoned node ranks last. The node stays a candidate: a cordon must not cause an outage.
 func (p *layer2Planner) cordonPenalty(node lb.NodeName) int {
 	if contains(p.cordoned, node) {
 		return 1 << 20
@@ -152,7 +152,7 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a 
 	}
 	best := p.withBestReach(p.withoutMetalLB(permitted, s.Service), ads, a)
 	if len(best.nodes) == 0 && s.Service.LocalTraffic && slices.ContainsFunc(serving, func(n lb.NodeName) bool { return p.view.Forwarding[n] }) {
-		s.Service.LocalTraffic = false // while the speaker on an endpoint's node restarts, any node can answer on its behalf: see [Moves]
+		s.Service.LocalTraffic = false // a node still forwards while its speaker restarts, so any other node can answer in its place: see [Moves]
 		return p.candidates(s, ads, a)
 	}
 	return best
@@ -184,7 +184,7 @@ type ballot struct {
 }
 
 // elect returns the owner of an address. The candidates are the nodes that can serve the most Services with that address:
-// if traffic must stay local, there may be no node that can serve all of them. elect reuses the result of the last
+// if traffic must stay local, there may be no node that can serve all of them. The ballot reuses the result of the last
 // election if the key and the candidates are the same, which is usual for the second address of a Service.
 func (b *ballot) elect(a netip.Addr, group []eligibility) owner {
 	var holders []candidates
@@ -301,7 +301,7 @@ func (p *layer2Planner) skip(s eligibility, i int) lb.SkippedAddress {
 	return out
 }
 
-// summary sets the reason and the message of a verdict. Only a node that announces an address reports the skipped addresses.
+// summary sets the reason and the message of a verdict. The verdict keeps its skipped addresses only if this node announces at least one address.
 func (p *layer2Planner) summary(v lb.Layer2Verdict, busy lb.NodeName) lb.Layer2Verdict {
 	if len(v.Announcements) > 0 {
 		v.Reason = lb.Announced

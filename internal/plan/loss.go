@@ -7,7 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// LossReason returns why a node lost an address of a Service to another node. It returns "" if the only cause is that
+// LossReason returns why a node lost an address of a Service to the node "to". It returns "" if the only cause is that
 // the election prefers the other node. It returns MemberDead for every node that is missing from View.Speakers or View.Nodes.
 func (p *Planner) LossReason(node, to lb.NodeName, s ServiceEndpoints, a netip.Addr) lb.Reason {
 	if p.view.Speakers != nil && !slices.Contains(p.view.Speakers, node) {
@@ -38,7 +38,7 @@ func (p *Planner) forwardingFailure(node, to lb.NodeName, s ServiceEndpoints, a 
 }
 
 // reachesLess reports whether the first node has a worse reach than the second for an address of a Service. The first node counts as
-// selected even if no L2Advertisement selects it any more, because it still serves the clients that know its MAC address.
+// selected even if no L2Advertisement selects it any more, because that node still serves the clients that know its MAC address.
 func (p *Planner) reachesLess(node, other lb.NodeName, svc lb.Service, a netip.Addr) bool {
 	ads := p.selecting(svc, a)
 	here := onNode(ads, node)

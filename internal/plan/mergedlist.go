@@ -6,8 +6,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// mergedList is a sorted list to which Services add values. It merges values with the same key. When one Service
-// changes, the list merges the values again only for the keys of that Service, and copies the other values.
+// mergedList is a sorted list to which Services add values. It merges values with the same key. When a Service
+// changes, only the keys of that Service are merged again. The results for all other keys are copied.
 type mergedList[K comparable, V any] struct {
 	key     func(V) K
 	compare func(a, b K) int
@@ -32,7 +32,7 @@ func newMergedList[K comparable, V any](key func(V) K, compare func(a, b K) int,
 	}
 }
 
-// add keeps v, so the caller must not change it afterwards.
+// add stores the pointer v, so the caller must not change it afterwards.
 func (l *mergedList[K, V]) add(service lb.ServiceKey, v *V) {
 	k := l.key(*v)
 	l.values[k] = append(l.values[k], serviceValue[V]{service, v})

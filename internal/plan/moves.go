@@ -9,7 +9,7 @@ import (
 )
 
 // Moves decides in which role this node answers for an address that moves between two working nodes. An address moves,
-// for example, when the first-ranked node is back. Only the last owner knows the open connections. It therefore goes on
+// for example, when the first-ranked node is back. Only the last (previous) owner knows the open connections. It therefore keeps
 // serving the clients that know its MAC address. The new owner sends no gratuitous frames, because they would redirect
 // these clients. The move ends after the drain time, or as soon as the last owner can no longer serve the address.
 //
@@ -43,8 +43,8 @@ type move struct {
 	absent bool
 }
 
-// recall is a period in which the last owner redirects all clients to itself. Some clients may still use an even earlier
-// owner. The new owner may not know that earlier owner, so the last owner has to redirect these clients.
+// recall is a period in which the last owner redirects all clients to itself. Some clients may still use the node that owned the address
+// before the last owner. The new owner may not know about that node, so the last owner has to redirect these clients.
 type recall struct {
 	until time.Time
 	// failed names the node whose clients the last owner had redirected to itself (see gain). It is "" if the recall has another cause.
@@ -72,7 +72,7 @@ func NewMoves(node lb.NodeName, owners map[netip.Addr]lb.NodeName) *Moves {
 }
 
 // Restarted must be called when a speaker has just started, because its node may have owned addresses before the restart.
-// This node becomes the last owner of each listed address that another node owns. That affects only clients
+// This node becomes the last owner of each address in "announceable" that another node owns. This role affects only clients
 // that know the MAC address of this node. The list must be sorted.
 func (m *Moves) Restarted(announceable []lb.Announcement, now time.Time) {
 	m.announced = announceable
@@ -83,11 +83,11 @@ func (m *Moves) Restarted(announceable []lb.Announcement, now time.Time) {
 	}
 }
 
-// Replaced records which other nodes have briefly owned the addresses of this node, because the speakers did not see each
+// Replaced records which other nodes briefly owned the addresses of this node while the speakers did not see each
 // other. If this node still owns such an address in the next Update, the other node counts as its last owner.
 func (m *Moves) Replaced(by map[netip.Addr]lb.NodeName) { m.replaced = by }
 
-// Ownership holds the owner of an address, or "", and the Services that the owner announces at that address.
+// Ownership holds the owner of an address and the Services that the owner announces at that address. Node is "" if there is no owner.
 type Ownership struct {
 	Node     lb.NodeName
 	Services []ServiceEndpoints
@@ -110,7 +110,7 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 		if by := m.replaced[a]; by != "" && last == m.node && o.Node == m.node && !current.absent {
 			last = by
 		}
-		// o.Node is a proxy if this node is draining an address whose new owner is now absent: o.Node only answers on behalf of that owner.
+		// isProxy is true if this node is the last owner of the address, the new owner is now absent, and o.Node only answers on behalf of the absent owner.
 		// In that case, no new move starts, and this node keeps its clients.
 		isProxy := o.Node != m.node && current.from == m.node && p.isAbsent(last)
 		if !isProxy {
@@ -184,8 +184,8 @@ func (m *Moves) recall(a netip.Addr, owner lb.NodeName, before move, now time.Ti
 	return r
 }
 
-// needed returns r, or an empty recall if the node r.failed can serve clients again. Perhaps r.failed never failed, and this node was
-// cut off instead. In that case, the clients use the present owner, and must not be redirected.
+// needed returns an empty recall if the node r.failed can serve clients again, and otherwise r. Perhaps that node worked all the time, and
+// the local node was cut off. In that case, the clients use the present owner, and must not be redirected.
 func (r recall) needed(p *Planner, a netip.Addr, o Ownership) recall {
 	if r.failed != "" && p.failure(a, r.failed, o) == "" {
 		return recall{}
@@ -197,7 +197,7 @@ func (r recall) needed(p *Planner, a netip.Addr, o Ownership) recall {
 const DefaultDrainTime = 10 * time.Minute
 
 // drainTime returns how long the last owner of an address serves its clients. It returns 0 if the last owner has failed.
-// It also returns 0 if gossip is off, because no speaker would notice a failure.
+// It also returns 0 if gossip is off, because no speaker would notice if the last owner failed during the drain time.
 func (p *Planner) drainTime(a netip.Addr, last lb.NodeName, o Ownership) time.Duration {
 	if last == "" || p.view.Speakers == nil || p.failure(a, last, o) != "" {
 		return 0

@@ -332,8 +332,8 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 	}
 }
 
-// Both nodes have announced the address, and each may have clients. No client must be redirected to the other node.
-func TestNodesThatLostSightOfEachOtherKeepTheirClients(t *testing.T) {
+// Both nodes have announced the address, and each may have clients. A node must not redirect the clients of the other node.
+func TestNodesKeepTheirClientsAfterAPartition(t *testing.T) {
 	c := newMovingCluster()
 	pair := abc[:2]
 	c.view.Speakers = pair
@@ -353,7 +353,7 @@ func TestNodesThatLostSightOfEachOtherKeepTheirClients(t *testing.T) {
 	}
 }
 
-// node-a loses contact with both other speakers. It then sees node-c again, and later node-b.
+// node-a loses contact with both other speakers, and only answers on behalf of the owner, node-b. Then node-a sees node-c again, and later node-b.
 func TestANodeThatWasAloneDoesNotRedirectTheClientsOfAnAbsentOwner(t *testing.T) {
 	c := newMovingCluster()
 	c.decide(0)

@@ -21,7 +21,7 @@ type View struct {
 	Speakers []lb.NodeName
 	// Forwarding has the nodes that had a speaker until a moment ago, and still forward packets. The value is false if
 	// the speaker hangs, because the node's pods may then hang too. A listed node may still have a working speaker: gossip
-	// can drop a live speaker when a node that wrongly declared it dead rejoins.
+	// can drop a live speaker when another node rejoins after wrongly declaring that speaker dead.
 	Forwarding map[lb.NodeName]bool
 	// Reports holds what each speaker reports about its node.
 	Reports map[lb.NodeName]Report
@@ -66,8 +66,8 @@ func (v *View) blocker(n lb.Node) lb.Reason {
 }
 
 // PoolOf returns the pool that contains an address of a Service. After a pool was split, the two addresses of a Service may
-// be in different pools. If no pool contains the address, PoolOf returns svc.Pool, which may be empty. With svc.Pool set, the address
-// stays announced, because its range may be moving to another pool. The controller decides when the Service loses the address.
+// be in different pools. If no pool contains the address, PoolOf returns svc.Pool, which may be empty. If svc.Pool is set, the address
+// therefore stays announced: its range may be moving to another pool. The controller decides when the Service loses the address.
 func (v *View) PoolOf(svc lb.Service, a netip.Addr) lb.PoolName {
 	for _, pool := range v.Config.Pools {
 		if slices.ContainsFunc(pool.Ranges, func(r lb.Range) bool { return r.Contains(a) }) {

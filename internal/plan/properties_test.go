@@ -46,7 +46,7 @@ func randomCluster(r *rand.Rand) randomized {
 	return c
 }
 
-// randomReports returns what speakers report. Either all speakers report their networks, or none does, as with MetalLB.
+// randomReports returns what speakers report. Either all speakers report their networks, or none does. MetalLB's speakers report no networks.
 func randomReports(r *rand.Rand, nodes []lb.Node) map[lb.NodeName]plan.Report {
 	out, known := map[lb.NodeName]plan.Report{}, r.IntN(3) > 0
 	for _, n := range nodes {

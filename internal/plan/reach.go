@@ -34,10 +34,10 @@ const (
 func (r reach) hasLink() bool { return r >= offLink }
 
 // withBestReach returns the permitted nodes that have the best reach for an address. It lowers the score of cordoned nodes.
-// The result overwrites the given slice of candidates.
+// The result reuses the memory of the slice "permitted", and overwrites its elements.
 func (p *layer2Planner) withBestReach(permitted []election.Candidate, ads []l2Advertisement, a netip.Addr) (best candidates) {
 	for _, c := range permitted {
-		c.Score -= p.cordonPenalty(c.Node) // only after withoutMetalLB: MetalLB's election ignores a cordon
+		c.Score -= p.cordonPenalty(c.Node) // must come after withoutMetalLB, because MetalLB's election ignores a cordon
 		r := p.reach(ads, c.Node, a)
 		if len(best.nodes) == 0 || r > best.reach {
 			best = candidates{permitted[:0], r}
@@ -129,9 +129,9 @@ func networksOf(l lb.Link, family netip.Addr) []lb.Network {
 	return out
 }
 
-// answeringLinks returns the links on which this node answers for an address, or nil for all links. It leaves out links without
-// a network if the advertisements permit all links and another link is in the network of the address. A link without a network,
-// such as a macvlan, often leads to the same segment as that other link, so clients would get two MAC addresses.
+// answeringLinks returns the links on which this node answers for an address, or nil for all links. If the advertisements permit all
+// links and one link is in the network of the address, the result omits the links without a network. A link without a network,
+// such as a macvlan, often leads to the same segment. If the node answered on both links, clients would get two MAC addresses.
 func (p *layer2Planner) answeringLinks(a netip.Addr, permitted []string) (out []string) {
 	hasNetwork := func(n lb.Network) bool { return n.HasFamily(a) && n.Addr.Bits() > 0 }
 	if permitted != nil || !slices.ContainsFunc(p.own, func(n lb.Network) bool { return hasNetwork(n) && n.Addr.Contains(a) }) ||

@@ -66,7 +66,7 @@ func TestOwnerOfAService(t *testing.T) {
 			ownedBy("node-b"),
 		},
 		{
-			"an address in no pool is announced as part of the pool that the Service records", func(c *cluster) { c.view.Config.Pools = nil },
+			"an address in no pool is announced if the Service's annotation names a pool", func(c *cluster) { c.view.Config.Pools = nil },
 			ownedBy("node-b"),
 		},
 		{"an address in no pool is not announced if the Service records no pool", func(c *cluster) {
@@ -257,7 +257,7 @@ func TestLinks(t *testing.T) {
 		{"only the named links are used", func(c *cluster) {
 			c.advertise(lb.L2Advertisement{Links: []string{"eth1"}})
 		}, on("announces 10.0.0.1 on eth1")},
-		{"an unnamed link without an address does not count if another link is in the network", func(c *cluster) {
+		{"if all links are permitted and one is in the network, links without an address are not used", func(c *cluster) {
 			c.view.Links = append(c.view.Links, lb.Link{Name: "lan", ARP: true, Addrs: prefixes("10.0.0.9/24")}, lb.Link{Name: "storage", ARP: true, Addrs: prefixes("192.168.7.9/24")})
 		}, on("announces 10.0.0.1 on lan,storage")},
 		{"a link without an address counts if no other link is in the network", func(c *cluster) {

@@ -59,7 +59,7 @@ func (p *Planner) explainedPool(svc lb.Service) lb.PoolName {
 	return p.view.PoolOf(svc, svc.Addresses[0])
 }
 
-// noPool does not name the address: another load balancer may keep changing the address, and each new message would cause a write.
+// noPool does not name the address: another load balancer may keep changing the address, and each new message would cause a status update.
 var noPool = Unannounced{lb.NoPool, "the address of the Service is in no pool"}
 
 // explanation holds the reason why no node announces a Service over one protocol.

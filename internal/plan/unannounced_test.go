@@ -17,7 +17,7 @@ func TestExplainUnannounced(t *testing.T) {
 	for _, r := range []struct {
 		name    string
 		changes []func(*cluster)
-		// always is true if the reason applies regardless of the endpoints.
+		// The field "always" is true if the reason applies regardless of the endpoints.
 		always bool
 		want   string
 	}{

@@ -37,7 +37,7 @@ func TestWeightsAreDamped(t *testing.T) {
 		}
 		again := w.Damp(named("web"), routes, start.Add(step.at))
 		if routes[0].Weight != step.want || routes[1].Weight != step.want || routes[2].Weight != 0 || again != step.decideAgainAfter {
-			t.Errorf("%s: weights %d, %d and %d, want %d twice and 0; decide again after %s, want %s",
+			t.Errorf("%s: weights %d, %d and %d, want %d for the first two and 0 for the third; delay %s, want %s",
 				step.name, routes[0].Weight, routes[1].Weight, routes[2].Weight, step.want, again, step.decideAgainAfter)
 		}
 		other := []lb.AdvertisedRoute{advertised("10.0.0.2/32", lb.Attributes{Weight: 7}, "tor")}

@@ -51,7 +51,7 @@ func (f *Flags) Register(fs *flag.FlagSet) {
 }
 
 // Parse parses arguments. An empty value, as in --port= or --port "", selects the default. Helm charts and scripts pass empty values for
-// settings that are not set.
+// options that the user has not configured.
 func Parse(fs *flag.FlagSet, args []string) error {
 	err := fs.Parse(withoutEmpty(fs, args))
 	if err == nil && fs.NArg() > 0 {

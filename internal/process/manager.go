@@ -56,7 +56,7 @@ func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Opti
 	return mgr, mgr.AddHealthzCheck("ping", healthz.Ping)
 }
 
-// clientConfig disables the client's rate limit, because the API server has its own limit. It also adds retries for the requests of informers.
+// clientConfig adds retries for the requests of informers. It also disables the client's rate limit, because the API server has its own limit.
 func clientConfig(cfg *rest.Config, l log.Logger) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
 	cfg.QPS = -1

@@ -19,8 +19,8 @@ import (
 	k8stesting "k8s.io/client-go/testing"
 )
 
-// apiServer knows all tokens except "unknown". The token is also the name of its user; only prometheus may get /metrics, and only viewer
-// may get /herald/.
+// apiServer is a fake that accepts all tokens except "unknown", and fails for the token "unlucky". The token is also the name of its user.
+// Only the user "prometheus" may read /metrics, and only the user "viewer" may read /herald/.
 type apiServer struct {
 	requests int
 	permit   string // another user with permission to read metrics

@@ -12,9 +12,9 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// retryTransport repeats requests of informers while the API server does not answer. client-go would report the error to the
-// informer, which then waits up to a minute before it tries again. That would delay a failover by up to a minute after the
-// API server is back. client-go does not let informers set this backoff.
+// retryTransport repeats requests of informers while the API server does not answer. Without these retries, the informer would
+// get the error, and wait up to a minute before it tries again. That backoff would delay a failover even after the
+// API server is back. client-go has no option to change the backoff of informers.
 type retryTransport struct {
 	next        http.RoundTripper
 	logger      log.Logger
@@ -59,8 +59,8 @@ func (t retryTransport) logChange(err error) {
 // WrappedRoundTripper lets client-go find the wrapped transport (k8s.io/apimachinery/pkg/util/net).
 func (t retryTransport) WrappedRoundTripper() http.RoundTripper { return t.next }
 
-// isFromInformer recognizes the requests that informers send: watches, and lists with a resourceVersion. It also matches such requests of
-// other callers.
+// isFromInformer recognizes the requests that informers send: watches, and lists with a resourceVersion. It cannot tell them from
+// the same requests of other callers.
 func isFromInformer(r *http.Request) bool {
 	q := r.URL.Query()
 	return r.Method == http.MethodGet && (q.Has("watch") || q.Has("resourceVersion"))

@@ -98,7 +98,7 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 	})
 }
 
-func TestACancelledRequestIsNoOutage(t *testing.T) {
+func TestACancelledRequestIsNotLoggedAsAnOutage(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var lines strings.Builder

@@ -45,7 +45,7 @@ func TestEveryConditionOfASpeakerIsListed(t *testing.T) {
 	}
 }
 
-// findInPrograms returns what the first group of a pattern matches in the source code of the controller and the speaker.
+// findInPrograms searches the source code of the controller and the speaker for a pattern. It returns the matches of the first capture group.
 func findInPrograms(t *testing.T, pattern *regexp.Regexp) map[string]bool {
 	t.Helper()
 	found := map[string]bool{}

@@ -18,7 +18,7 @@ import (
 func objects() (string, error) {
 	files, err := filepath.Glob("config/crd/bases/*.yaml")
 	if err != nil {
-		return "", fmt.Errorf("no definitions in config/crd/bases: %w", err)
+		return "", fmt.Errorf("list config/crd/bases: %w", err)
 	}
 	if len(files) == 0 {
 		return "", errors.New("no CRDs in config/crd/bases: run this from the repository root")
@@ -106,7 +106,7 @@ func describe(p apiextensionsv1.JSONSchemaProps, required bool) string {
 // permissions lists every rule of every role.
 func permissions() (string, error) {
 	var out strings.Builder
-	out.WriteString("These are the names in the manifest. After `helm install herald`, the ClusterRole `metallb-system:controller` is called `herald:controller`, and the Role `controller` is called `herald-controller`. The Role `metallb-bgp-passwords` keeps its name.\n\n")
+	out.WriteString("This page uses the role names from the manifest. After `helm install herald`, the ClusterRole `metallb-system:controller` is called `herald:controller`, and the Role `controller` is called `herald-controller`. The Role `metallb-bgp-passwords` keeps its name.\n\n")
 	out.WriteString("The Role `prometheus` lets Prometheus find the pods. It is in `herald-prometheus.yaml`; the chart creates it together with a PodMonitor or ServiceMonitor.\n\n")
 	for _, section := range []struct{ title, file string }{
 		{"controller", "config/rbac/controller.yaml"},
@@ -129,7 +129,7 @@ func permissions() (string, error) {
 				rows = append(rows, []string{role.Kind + " " + code(role.Name), strings.Join(what, ", "), strings.Join(rule.ResourceNames, ", "), strings.Join(rule.Verbs, ", ")})
 			}
 			if role.Kind == "Role" && role.Rules == nil { // the controller writes the rules of this Role
-				rows = append(rows, []string{"Role " + code(role.Name), "secrets", "those that BGPPeers name in `passwordSecret`, in the current spec or in the last valid version", "get, watch"})
+				rows = append(rows, []string{"Role " + code(role.Name), "secrets", "the `passwordSecret` of each BGPPeer, from its current spec and from its last valid spec", "get, watch"})
 			}
 		}
 		fmt.Fprintf(&out, "## %s\n\n%s", section.title, rows)

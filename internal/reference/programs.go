@@ -14,10 +14,10 @@ import (
 	"github.com/herald-lb/herald/internal/metrics"
 )
 
-// flagLine matches the two lines that package flag prints for each flag.
+// flagLine matches the two lines that Go's "flag" package prints for each flag.
 var flagLine = regexp.MustCompile(`(?m)^  -(\S+)(?: (\S+))?\n\s+\t(.*)$`)
 
-// flags lists what the programs print with --help.
+// flags returns the page about flags, from what the controller and the speaker print with --help.
 func flags(controller, speaker string) (string, error) {
 	var out strings.Builder
 	for _, program := range []struct{ name, path string }{{"controller", controller}, {"speaker", speaker}} {

@@ -91,7 +91,7 @@ func (d *document) row(cells ...any) {
 	d.add("</tr>\n")
 }
 
-// healthOf returns Bad for a problem, and Unknown if something that matters could not be read.
+// healthOf returns diagnosis.Bad for a problem, and diagnosis.Unknown if the necessary objects could not be read.
 func healthOf(problem, unknown bool) diagnosis.Health {
 	switch {
 	case problem:

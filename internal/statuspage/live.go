@@ -12,7 +12,7 @@ import (
 // reconnectPause is how long a browser waits before it reconnects, if the cluster or this program does not answer.
 const reconnectPause = 10 * time.Second
 
-// changes sends an open page the number that identifies the newest state: once immediately, and again after each change in the cluster.
+// changes sends the number of the newest state to an open page: immediately, and again after each change in the cluster.
 // On a new number, static/live.js reloads the page.
 // https://html.spec.whatwg.org/multipage/server-sent-events.html
 func (s *Server) changes(w http.ResponseWriter, r *http.Request) {
@@ -30,7 +30,7 @@ func (s *Server) changes(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// listen changes the number of open pages by the given amount.
+// listen adds the given number, which may be negative, to the count of open pages.
 func (s *Server) listen(pages int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

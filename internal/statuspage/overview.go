@@ -14,7 +14,7 @@ import (
 // maxRows limits the rows of the tables that can have thousands of entries.
 const maxRows = 100
 
-// overviewPage shows the whole cluster, and the Services whose name, address or node matches search.
+// overviewPage shows the whole cluster, and the Services whose name, address or node matches the search text.
 func overviewPage(s *state, search string) string {
 	var d document
 	o := s.diagnosis.Overview()

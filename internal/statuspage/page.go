@@ -22,13 +22,13 @@ type Server struct {
 	mux       *http.ServeMux
 	newReader func() *clusterreader.Reader
 
-	// mu guards state and listeners. It also lets only one page render at a time: a Diagnosis is not safe for concurrent use, and
+	// mu guards the fields "state" and "listeners". It also lets only one page render at a time: a Diagnosis is not safe for concurrent use, and
 	// rendering a large cluster takes a lot of memory.
 	mu    sync.Mutex
 	state *state
 	// listeners counts the open pages that wait for changes. While the count is above 0, the state is kept up to date.
 	listeners int
-	// following is a semaphore. The listener that holds it waits for the next change, and reads the cluster for all listeners.
+	// The field "following" is a semaphore. The listener that holds it waits for the next change, and reads the cluster for all listeners.
 	following chan struct{}
 }
 
@@ -74,7 +74,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mux.ServeHTTP(w, r)
 }
 
-// maxAge is how long a state is reused while no open page waits for changes. Reuse matters because reading a large cluster takes seconds.
+// maxAge is how long a state is reused if no page is waiting for changes. States are reused because reading a large cluster takes seconds.
 const maxAge = 5 * time.Second
 
 // Refresh reads the cluster if the cached state may be too old.

@@ -11,7 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// bar stands for a part of a pool in the pool's picture. The height shows which share of the addresses in that part is in use.
+// bar is a rectangle in the picture of a pool, and stands for a range of addresses. Its height shows what fraction of the range is in use.
 type bar struct {
 	x, width int
 	height   float64
@@ -47,7 +47,7 @@ func (d *document) strip(pool lb.PoolName, family string, assigned, available, r
 	d.add("</svg>")
 }
 
-// bars returns the bars of a pool's picture. Adjacent parts that look the same share one bar. Free addresses get no bar.
+// bars returns the bars of a pool's picture. Adjacent ranges that look the same share one bar. Free addresses get no bar.
 func bars(m diagnosis.UsageMap) (out []bar) {
 	for i, used := range m.Used {
 		b := bar{x: i, width: 1}
@@ -71,7 +71,7 @@ func bars(m diagnosis.UsageMap) (out []bar) {
 	return out
 }
 
-// The coordinates of the time line's plot area, in viewBox units. Moves without a measured outage are drawn below this area.
+// The coordinates of the timeline's plot area, in viewBox units. Events without a measured outage are drawn below this area.
 const (
 	plotLeft, plotRight = 70, 770
 	plotTop, plotBottom = 10, 130
@@ -84,7 +84,7 @@ const (
 	longest  = 100 * time.Second
 )
 
-// event is a point on the time line. The outage is nil if it was not measured, or has not ended.
+// event is a point on the timeline. The outage is nil if it was not measured, or has not ended.
 type event struct {
 	at     time.Time
 	outage *metav1.Duration

@@ -32,7 +32,7 @@ const (
 	convertedCRD      = "bgppeers.metallb.io"
 )
 
-// fieldManager owns only the caBundles of these objects, to avoid conflicts with the manager of the other fields.
+// fieldManager owns only the caBundles in the two objects above. This avoids conflicts with the tool that manages their other fields.
 const fieldManager = "herald-certificates"
 
 // checkPeriod is how often a replica polls the Secret and the webhook configuration. Another replica may have renewed the
@@ -81,8 +81,8 @@ func (c *Certificates) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return nil, errNoCertificate
 }
 
-// Ready is a readiness check: the API server must not call a replica before it has a certificate. A replica without the
-// permission to manage certificates never gets a certificate, and counts as ready anyway.
+// Ready is a readiness check: a replica must have a certificate before the API server calls it. A replica without the
+// permission to manage certificates may never get a certificate, and counts as ready anyway.
 func (c *Certificates) Ready(*http.Request) error {
 	if c.served.Load() == nil && !c.denied.Load() {
 		return errNoCertificate
@@ -100,7 +100,7 @@ func (c *Certificates) Start(ctx context.Context) error {
 		case errors.Is(err, errContested): // an event already reports this
 		case access.Denied(err):
 			if !c.denied.Swap(true) {
-				level.Info(c.logger).Log("msg", "the webhook may not work: RBAC does not allow the controller to manage its certificate or its caBundle", "error", err)
+				level.Info(c.logger).Log("msg", "the webhook may not work: RBAC does not allow the controller to manage the webhook's certificate or caBundle", "error", err)
 			}
 		case err != nil && ctx.Err() == nil:
 			level.Error(c.logger).Log("msg", "cannot update the webhook certificate", "error", err, "retry", checkPeriod)
@@ -227,7 +227,7 @@ func (c *Certificates) trustConversions(ctx context.Context, ca []byte) error {
 	}
 	webhook := applycrdv1.WebhookConversion().WithClientConfig(applycrdv1.WebhookClientConfig().WithCABundle(ca...))
 	spec := applycrdv1.CustomResourceDefinitionSpec().WithConversion(applycrdv1.CustomResourceConversion().WithWebhook(webhook))
-	// With the UID, the request fails if the object was deleted in the meantime, instead of creating it.
+	// The UID makes the request fail if the CRD was deleted in the meantime. Without the UID, the request would try to create the CRD.
 	wanted := applycrdv1.CustomResourceDefinition(stored.Name).WithUID(stored.UID).WithSpec(spec)
 	return c.written(ctx, stored, ca, c.client.Apply(ctx, wanted, client.FieldOwner(fieldManager), client.ForceOwnership))
 }

@@ -47,7 +47,7 @@ type apiServer struct {
 	reported []string
 	// contested lists the names of objects that must not be restored now.
 	contested []string
-	// Reads fail with readError. Writes of the caBundle fail with applyError.
+	// Each read fails with readError. Each write of a caBundle fails with applyError.
 	readError, applyError error
 	// errorsEnd is when both errors end; the zero time means never.
 	errorsEnd time.Time
@@ -280,7 +280,7 @@ func TestADeletedCABundleIsRestored(t *testing.T) {
 	}
 }
 
-func TestAnObjectThatAnotherProgramKeepsChangingHasToWait(t *testing.T) {
+func TestAContestedObjectIsNotRestoredImmediately(t *testing.T) {
 	a := newAPIServer(t)
 	c := a.replica()
 	a.contested, a.writes = []string{secretName.Name, configurationName, convertedCRD}, 0
@@ -313,7 +313,7 @@ func TestAnObjectThatAnotherProgramKeepsChangingHasToWait(t *testing.T) {
 	a.wantTrusted(c)
 }
 
-// MetalLB stores the private key of its CA in the Secret, too.
+// Unlike Herald, MetalLB stores the private key of its CA in the Secret. The renewal must remove that key.
 func TestTheCertificateOfMetalLBIsUsedUntilItsRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer(t)
@@ -379,8 +379,8 @@ func TestARenewedCertificateWaitsForAContestedCABundle(t *testing.T) {
 	}
 }
 
-// Without this permission, the user copies the CA from the Secret into the webhook configuration.
-func TestARenewedCertificateIsServedIfRBACDoesNotPermitToWriteTheCABundle(t *testing.T) {
+// If Herald may not write the caBundle, the user has to copy the CA there from the Secret. Herald does not wait for the user.
+func TestARenewedCertificateIsServedWithoutPermissionToWriteTheCABundle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAPIServer(t)
 		c := a.replica()

@@ -25,12 +25,12 @@ const (
 	handshakeCost = 3
 )
 
-// connections limits the connections of each client, and the CPU time of TLS handshakes.
+// connections is a listener that limits the number of connections per client, and the CPU time of TLS handshakes.
 type connections struct {
 	net.Listener
 	accepts *rate.Limiter
 	limits  *limits
-	// open counts the open connections of each client. A hash of the client's address selects the entry, as in limits.clients.
+	// The field "open" counts the open connections of each client. A hash of the client's address selects the entry, as in limits.clients.
 	open [clientSlots]slots
 }
 
@@ -49,7 +49,7 @@ func listen(ctx context.Context, address string) (*connections, error) {
 	return c, nil
 }
 
-// Accept returns the next connection. It closes new connections of clients that already have maxConnections open.
+// Accept returns the next connection. If a client already has maxConnections connections, Accept closes the new one.
 func (c *connections) Accept() (net.Conn, error) {
 	for {
 		_ = c.accepts.Wait(context.Background())

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-func TestAClientWithTooManyConnectionsKeepsNoOtherOut(t *testing.T) {
+func TestAClientWithTooManyConnectionsDoesNotBlockOthers(t *testing.T) {
 	limited, err := listen(t.Context(), "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestAFloodOfHandshakesHardlyDelaysOtherClients(t *testing.T) {
 		}
 		time.Sleep(time.Hour)
 		if share := float64(handshakes.Load()*handshakeCost) / float64(time.Since(start).Milliseconds()); share < 0.02 || share > 0.04 {
-			t.Errorf("handshakes may use %.1f %% of a core", 100*share)
+			t.Errorf("handshakes used %.1f %% of a core, want 2 to 4 %%", 100*share)
 		}
 		start = time.Now()
 		if err := l.awaitHandshake(2); err != nil || time.Since(start) > time.Second {
@@ -90,7 +90,8 @@ func TestAFloodOfHandshakesHardlyDelaysOtherClients(t *testing.T) {
 	})
 }
 
-// Without a limit, the kernel would queue thousands of connections that a flooding client closed long ago, and the API server would wait.
+// Without a limit, the kernel would queue thousands of connections that a flooding client closed long ago. A connection from the
+// API server would have to wait behind them.
 func TestFewConnectionsWaitToBeAccepted(t *testing.T) {
 	l, err := listen(t.Context(), "127.0.0.1:0")
 	if err != nil {

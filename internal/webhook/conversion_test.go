@@ -44,7 +44,7 @@ func TestBGPPeersAreConvertedWithoutLosingAField(t *testing.T) {
 	}
 }
 
-func TestRequestsThatAreNoConversionAreRefused(t *testing.T) {
+func TestInvalidConversionRequestsAreRefused(t *testing.T) {
 	for _, body := range []string{"", "nonsense", "{}", `{"request": 1}`} {
 		if code, _ := postConversion(t, body); code != http.StatusBadRequest {
 			t.Errorf("%q: status %d, want %d", body, code, http.StatusBadRequest)

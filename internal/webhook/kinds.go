@@ -18,7 +18,7 @@ type kind struct {
 	version string
 	// decode parses the JSON that the API server sends.
 	decode func(raw []byte) (client.Object, error)
-	// replace returns a copy of the objects in which a new version replaces the named object. A nil version removes the object.
+	// replace returns a copy of o with a new version of the named object. If the new version is nil, the copy omits that object.
 	replace func(o config.Objects, name string, with client.Object) config.Objects
 }
 

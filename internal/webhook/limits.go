@@ -14,9 +14,10 @@ import (
 )
 
 const (
-	// maxRequests is how many requests are reviewed at once.
+	// maxRequests is how many requests are reviewed at the same time.
 	maxRequests = 4
-	// clientRequests is how many requests from one client are read or reviewed at once. It is low, because all clients share the CPU limit.
+	// clientRequests is how many requests from one client are read or reviewed at the same time. All clients share the CPU limit, so a
+	// higher value would let one client delay the others.
 	clientRequests = 2
 	// maxSize is the largest request in bytes, as in controller-runtime.
 	maxSize = 7 << 20
@@ -36,14 +37,14 @@ const (
 	clientSlots = 256
 )
 
-// limits protect the controller from clients other than the API server: every pod can reach the webhook.
+// limits holds the limits that protect the controller from clients other than the API server. Every pod can reach the webhook.
 type limits struct {
 	requests slots
-	// clients limits the requests of each client, so that one client cannot delay the API server. The index is a hash of the client's address.
+	// The field "clients" limits the requests of each client, so that no client can delay the API server. The index is a hash of the client's address.
 	clients [clientSlots]slots
 	seed    maphash.Seed
 	cpu     *rate.Limiter // its tokens are milliseconds
-	// used returns the CPU time that the calling thread has used.
+	// The function "used" returns the CPU time that the calling thread has used.
 	used func() time.Duration
 }
 
@@ -55,7 +56,7 @@ func newLimits(cpuShare int) *limits {
 	return l
 }
 
-// slots limit how many requests are handled at once.
+// slots is a semaphore. It limits the number of concurrent requests or connections.
 type slots chan struct{}
 
 // take waits for a slot. It returns false if ctx ends first.
@@ -101,7 +102,7 @@ func (l *limits) handler(next http.Handler) http.Handler {
 			refuse(w)
 			return
 		}
-		_, _ = w.Write(answer.body.Bytes()) // outside of serve, so that a client that never reads the response does not delay other clients
+		_, _ = w.Write(answer.body.Bytes()) // outside of l.serve, so that a client that never reads the response does not delay other clients
 	})
 }
 
@@ -142,7 +143,7 @@ func (l *limits) awaitHandshake(client int) error {
 	return l.cpu.WaitN(ctx, handshakeCost)
 }
 
-// read returns the body of a request. If the connection does not support deadlines, as in tests, read has no timeout.
+// read returns the body of a request. If the connection does not support deadlines, as in tests, there is no timeout.
 func read(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	connection := http.NewResponseController(w)
 	_ = connection.SetReadDeadline(time.Now().Add(readTime))
@@ -154,8 +155,8 @@ func read(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 }
 
 // compute calls f, and counts the CPU time that f uses, plus a millisecond for the cost of the connection. If earlier calls have used too much CPU
-// time, compute waits first. It returns false if ctx would end during that wait. Counting wall-clock time instead would delay the API server's
-// reviews on a busy node.
+// time, compute waits first. It returns false if ctx would end during that wait. It does not count wall-clock time: on a busy node,
+// f takes longer, so the API server's reviews would reach the limit too early.
 func (l *limits) compute(ctx context.Context, f func()) bool {
 	if l.cpu.Wait(ctx) != nil {
 		return false

@@ -116,7 +116,7 @@ type blockedWriter struct {
 
 func (w blockedWriter) Write(b []byte) (int, error) { <-w.read; return len(b), nil }
 
-func TestAConnectionThatSendsNothingIsClosed(t *testing.T) {
+func TestAnIncompleteRequestBodyTimesOut(t *testing.T) {
 	server := httptest.NewServer(newLimits(reviewShare).handler(http.NotFoundHandler()))
 	defer server.Close()
 	client, err := net.Dial("tcp", server.Listener.Addr().String())
@@ -132,7 +132,7 @@ func TestAConnectionThatSendsNothingIsClosed(t *testing.T) {
 	}
 }
 
-func TestRequestsUseATenthOfACore(t *testing.T) {
+func TestRequestsStayWithinTheirCPUShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, used, start := newLimits(100), time.Duration(0), time.Now()
 		l.used = func() time.Duration { return used }
@@ -180,7 +180,7 @@ func TestAllCPUTimeOfARequestCounts(t *testing.T) {
 	}
 }
 
-// With a quadratic check, a single request would occupy a core for minutes.
+// If the check for overlaps compared every pair of ranges, a single request would occupy a core for minutes.
 func TestPoolsWithManyRanges(t *testing.T) {
 	const ranges = 50_000
 	for name, item := range map[string]func(i int) string{

@@ -18,8 +18,8 @@ type Preview struct {
 	Denials, Warnings []string
 }
 
-// NewPreview reviews a new version of a configuration object, or the object's deletion if the version is nil. The result has no
-// warnings about Services that lose their addresses.
+// NewPreview reviews a new version of a configuration object, or the object's deletion if the version is nil. Unlike the webhook, it
+// does not warn about Services that lose their addresses.
 func NewPreview(objects config.Objects, ref lb.ObjectRef, namespace string, version json.RawMessage) (Preview, error) {
 	i := slices.IndexFunc(kinds, func(k kind) bool { return k.name == ref.Kind })
 	if i < 0 {

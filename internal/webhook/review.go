@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// change creates, replaces or deletes one object.
+// change is the creation, replacement or deletion of one object.
 type change struct {
 	kind kind
 	name string
@@ -48,7 +48,7 @@ func newReview(objects config.Objects, c change) review {
 	return r
 }
 
-// withoutField clears Problem.Field, so that a problem that only moved to another item of a list does not count as new.
+// withoutField clears Problem.Field. Otherwise, an old problem would count as new after the invalid item has moved within its list.
 func withoutField(p lb.Problem) lb.Problem {
 	p.Field = ""
 	return p

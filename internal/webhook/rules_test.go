@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// The CRDs have no rules for these mistakes: on lists of unlimited length, such rules would cost the API server too much.
+// The webhook has to find these mistakes, because the CRDs have no validation rules for them. On lists of unlimited length, such rules
+// would exceed the API server's cost limit.
 func TestMistakesInsideOneObject(t *testing.T) {
 	const (
 		pool   = "IPAddressPool p: {addresses: [192.0.2.0/24], serviceAllocation: "

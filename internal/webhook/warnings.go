@@ -135,7 +135,7 @@ func (r review) lostAddresses(ctx context.Context, cluster Cluster) (lost lostAd
 	return lost
 }
 
-// warning names the Services only to users who may read them.
+// warning returns the text of the warning. The text lists the Services only if the user may read them.
 func (l lostAddresses) warning(mayRead bool) string {
 	text := fmt.Sprintf("Services that will lose addresses (%d)", len(l.services))
 	if mayRead {

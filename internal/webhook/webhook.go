@@ -8,12 +8,12 @@
 // # Certificates
 //
 // client-go's util/cert creates the certificate. This package stores it in a Secret for all replicas, serves it, and writes
-// its CA certificate into the webhook configuration. Herald does not use these two libraries, which do the same:
-//   - open-policy-agent/cert-controller v0.16.0 reads the certificate from a mounted Secret, which the kubelet updates up to a
-//     minute late, while the API server already trusts only the new CA. It also watches all Secrets of the namespace, and does
-//     not create a missing Secret.
-//   - cert-manager v1.21.2 also replaces its CA without an overlap. It needs another program to write the caBundle, and
-//     adds a dozen modules.
+// its CA certificate into the webhook configuration. Two libraries do the same, but Herald does not use them:
+//   - open-policy-agent/cert-controller v0.16.0 reads the certificate from a mounted Secret. The kubelet updates the mounted files up
+//     to a minute late. During that time, the API server trusts only the new CA, and rejects the old certificate. The library also
+//     watches all Secrets of the namespace, and does not create a missing Secret.
+//   - cert-manager v1.21.2 also replaces its CA without a period in which both CAs are trusted. It needs another program to write
+//     the caBundle, and adds a dozen modules.
 package webhook
 
 import (
@@ -37,17 +37,18 @@ import (
 
 // Cluster provides the state that a change is checked against. Its methods are called concurrently.
 type Cluster interface {
-	// Objects returns the configuration, which the caller must not change. If the argument fresh is false, the latest changes may be missing.
+	// Objects returns the configuration, which the caller must not change. If the argument "fresh" is false, the latest changes may be missing.
 	Objects(ctx context.Context, fresh bool) (config.Objects, error)
-	// Losing returns a sorted list of the Services that lose an address if the configuration changes. grace is how long they still keep it.
+	// Losing returns a sorted list of the Services that lose an address if the configuration changes.
+	// The result "grace" is how long they still keep the address.
 	Losing(ctx context.Context, before, after lb.Config) (losers []lb.ServiceKey, grace time.Duration)
 	// MayRead reports whether a user may get all objects of a resource in a namespace. An empty namespace means all namespaces.
 	MayRead(ctx context.Context, user authenticationv1.UserInfo, group, resource, namespace string) bool
 }
 
 // Register adds handlers to the server: a reviewer for each kind, and the converter. If onlyVerified is true, changes are reviewed only
-// for clients with a verified certificate. Conversions need no certificate: the API server presents none for them, and a conversion discloses
-// nothing.
+// for clients with a verified certificate. Conversions need no certificate: the API server presents none to a conversion webhook,
+// and a conversion discloses nothing.
 func Register(server webhook.Server, l log.Logger, namespace string, cluster Cluster, onlyVerified bool) {
 	// A flood of reviews must not delay conversions, because each request for an old API version needs a conversion.
 	server.Register(conversionPath, newLimits(conversionShare).handler(http.HandlerFunc(serveConversion)))
@@ -59,7 +60,8 @@ func Register(server webhook.Server, l log.Logger, namespace string, cluster Clu
 			RecoverPanic: new(false),
 		}
 		reviews := limits.handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			// When a replica stops, it closes idle connections. A review that the API server sends at that moment would fail.
+			// Leave no idle connection. When a replica stops, it closes its idle connections, and a review that the API server
+			// sends on one of them at that moment would fail.
 			w.Header().Set("Connection", "close")
 			hook.ServeHTTP(w, r)
 		}))
@@ -123,8 +125,8 @@ func (r reviewer) Handle(ctx context.Context, req admission.Request) admission.R
 // referringResources maps a kind to the resources that refer to objects of that kind by name.
 var referringResources = map[string][]string{"BFDProfile": {"bgppeers"}, "Community": {"bgpadvertisements"}}
 
-// mayReadConfiguration reports whether the user may read the objects that denials and warnings name: objects of the same kind, pools, and
-// objects that refer to the reviewed object.
+// mayReadConfiguration reports whether the user may read the configuration objects that denials and warnings name: objects of the same kind,
+// pools, and objects that refer to the reviewed object.
 func (r reviewer) mayReadConfiguration(ctx context.Context, req admission.Request) bool {
 	for _, resource := range append([]string{req.Resource.Resource, "ipaddresspools"}, referringResources[r.kind.name]...) {
 		if !r.cluster.MayRead(ctx, req.UserInfo, "metallb.io", resource, r.namespace) {

@@ -30,12 +30,12 @@ import (
 // cluster is a fake Cluster that keeps its configuration in memory.
 type cluster struct {
 	objects config.Objects
-	// stale is what the cache shows, if the cache is out of date.
+	// The field "stale" is what the cache shows, if the cache is out of date.
 	stale  *config.Objects
 	err    error
 	losing []lb.ServiceKey
 	grace  time.Duration
-	// hidden are the resources that the user may not read.
+	// The field "hidden" lists the resources that the user may not read.
 	hidden []string
 }
 
@@ -54,7 +54,7 @@ func (c cluster) Losing(context.Context, lb.Config, lb.Config) ([]lb.ServiceKey,
 	return c.losing, c.grace
 }
 
-// with adds objects to the configuration.
+// with returns a copy of the cluster that also has the given objects.
 func (c cluster) with(t *testing.T, manifests ...string) cluster {
 	t.Helper()
 	for _, m := range manifests {
@@ -112,7 +112,7 @@ func TestChanges(t *testing.T) {
 	for name, tc := range map[string]struct {
 		existing []string
 		change   string
-		// denied is a substring of the denial message. It is empty if the change is accepted.
+		// The field "denied" is a substring of the denial message. It is empty if the change is accepted.
 		denied string
 		warned []string
 	}{
@@ -228,7 +228,7 @@ func TestAChangeThatCannotBeCheckedIsAccepted(t *testing.T) {
 	}
 }
 
-func TestAnObjectionHoldsAgainstTheLatestConfiguration(t *testing.T) {
+func TestDenialsAndWarningsAreConfirmedWithTheLatestConfiguration(t *testing.T) {
 	old := cluster{}.with(t, "IPAddressPool old: {addresses: [192.0.2.0/24]}", "L2Advertisement lan: {}")
 	now := cluster{}.with(t, "IPAddressPool new: {addresses: [198.51.100.0/24]}", "L2Advertisement lan: {}")
 	now.stale = &old.objects

@@ -28,7 +28,7 @@ func TestHelmLint(t *testing.T) {
 	}
 }
 
-// everything enables all features that can be enabled at the same time.
+// everything holds the values that enable all features that can be enabled at the same time.
 const everything = everythingPlain + `
 imagePullSecrets: [{name: registry}]
 loadBalancerClass: herald.io/lb
@@ -200,7 +200,7 @@ func TestValuesOfBothPrograms(t *testing.T) {
 	}
 }
 
-// at returns the value at a path, as kubectl get --output jsonpath does. It returns "" if there is no value.
+// at returns the value at a path, as "kubectl get --output jsonpath" does. It returns "" if there is no value.
 func at(t *testing.T, o object, path string) string {
 	t.Helper()
 	p := jsonpath.New(path).AllowMissingKeys(true)
@@ -227,7 +227,7 @@ func TestTheNotesNameValuesWithoutEffect(t *testing.T) {
 	} {
 		notes := render(t, values).notes
 		if !strings.Contains(notes, want) || want == "" && strings.Contains(notes, "effect") {
-			t.Errorf("with %s: notes without %q:\n%s", values, want, notes)
+			t.Errorf("with %s: the notes do not contain %q:\n%s", values, want, notes)
 		}
 	}
 }

@@ -30,7 +30,7 @@ prometheus:
 networkpolicies: {enabled: true, defaultDeny: true}
 `
 
-// Names and labels may differ.
+// The objects of the chart may differ from those of the manifests in their names and labels. See mayDiffer for the other exceptions.
 func TestTheChartHasTheSameObjectsAsTheManifests(t *testing.T) {
 	chart := comparable(render(t, everythingPlain).objects)
 	var plain []object
@@ -38,7 +38,7 @@ func TestTheChartHasTheSameObjectsAsTheManifests(t *testing.T) {
 		plain = append(plain, manifest(t, name)...)
 	}
 	want := comparable(plain)
-	delete(want, "Namespace metallb-system") // helm install --create-namespace creates it
+	delete(want, "Namespace metallb-system") // "helm install --create-namespace" creates the namespace
 	for name := range want {
 		if _, ok := chart[name]; !ok {
 			t.Errorf("%s is in the manifests, but not in the chart", name)

@@ -27,7 +27,7 @@ func metallbValues(t *testing.T) map[string]any {
 	return values
 }
 
-// changes has replacements for the values that accept only certain words or structures. changeOf derives all other replacements from the type.
+// changes holds test values for the settings that accept only certain words or structures. For other settings, changeOf derives one from the type.
 var changes = map[string]any{
 	"imagePullSecrets":                                      []any{map[string]any{"name": "registry"}},
 	"tls.minVersion":                                        "VersionTLS12",
@@ -52,7 +52,8 @@ var changes = map[string]any{
 	"crds.validationFailurePolicy":                          "Ignore",
 }
 
-// Each value of MetalLB's chart must change an object, or Helm's notes must name the value. The chart permits only one kind of monitor at a time.
+// Each value of MetalLB's chart must change an object, or Helm's notes must name the value.
+// The test runs once for each kind of monitor, because the chart permits only one kind at a time.
 func TestEachValueOfMetalLBsChartHasAnEffectOrIsNamed(t *testing.T) {
 	for _, monitor := range []string{"serviceMonitor", "podMonitor"} {
 		values := metallbValues(t)
@@ -77,7 +78,7 @@ func TestEachValueOfMetalLBsChartHasAnEffectOrIsNamed(t *testing.T) {
 	}
 }
 
-// helm upgrade --reuse-values replaces all default values of the new chart by the values of the old release.
+// "helm upgrade --reuse-values" replaces all default values of the new chart by the values of the old release.
 func TestReusedValuesOfMetalLBsChart(t *testing.T) {
 	herald := load(t)
 	herald.Values = metallbValues(t)
@@ -106,7 +107,7 @@ func renderValues(t *testing.T, values map[string]any) rendering {
 	return r
 }
 
-// eachValue calls the function do for each value that is not a section.
+// eachValue calls the given function for each value that is not a section.
 func eachValue(section map[string]any, path []string, do func([]string, any)) {
 	for name, value := range section {
 		inner := append(slices.Clone(path), name)

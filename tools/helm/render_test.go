@@ -77,7 +77,7 @@ func renderRelease(t *testing.T, release, values string) rendering {
 	return r
 }
 
-// try renders the chart, as helm template does.
+// try renders the chart, as "helm template" does.
 func try(release, text string) (r rendering, err error) {
 	herald, err := loader.Load(chart)
 	if err != nil {

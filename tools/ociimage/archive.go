@@ -37,7 +37,7 @@ type Program struct {
 
 // Archive returns the image as a tar file in the OCI image layout, which containerd, podman and docker can load:
 // https://github.com/opencontainers/image-spec/blob/main/image-layout.md
-// The only entry in index.json is the image, or an index with one image for each platform.
+// index.json has exactly one entry: either the image, or an index with one image for each platform.
 func Archive(spec Spec) ([]byte, error) {
 	tag, err := name.NewTag(spec.Name, name.StrictValidation)
 	if err != nil {
@@ -112,7 +112,7 @@ func configure(image v1.Image, spec Spec, platform v1.Platform, tag name.Tag) (v
 	return mutate.ConfigFile(image, config)
 }
 
-// labels returns the labels of the image, which are also the annotations of an index.
+// labels returns the labels of the image. A multi-platform index uses the same values as annotations.
 func (s Spec) labels(tag name.Tag) map[string]string {
 	return map[string]string{
 		"org.opencontainers.image.source":   "https://github.com/herald-lb/herald",

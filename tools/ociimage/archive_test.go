@@ -35,7 +35,7 @@ var spec = Spec{
 	Created:  time.Unix(1_700_000_000, 0).UTC(),
 }
 
-func TestTheArchiveIsAValidImageWithItsName(t *testing.T) {
+func TestArchiveContainsAValidNamedImage(t *testing.T) {
 	image, annotations := read(t, archive(t, spec))
 	if err := validate.Image(image); err != nil {
 		t.Errorf("validate the image: %v", err)

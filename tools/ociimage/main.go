@@ -1,6 +1,6 @@
 // Command ociimage creates a container image with one static binary, and writes it as an OCI archive. Given binaries for several
 // platforms, it creates a multi-platform image. It does not need a container engine. The same binaries and arguments give the same bytes.
-// It also creates an SBOM in CycloneDX format, which it adds to the image and writes next to the archive. If the output file ends in
+// It also creates a CycloneDX SBOM, adds the SBOM to the image, and writes a copy next to the archive. If the output file name ends in
 // .cdx.json, it writes only the SBOM.
 //
 //	ociimage FLAGS BINARY...
@@ -71,7 +71,7 @@ func run(args []string) error {
 	})
 }
 
-// readProgram reads a Go program. The linker has written the platform into it.
+// readProgram reads a Go binary, and gets the platform from the binary's build information.
 func readProgram(file string) (Program, error) {
 	binary, err := os.ReadFile(file)
 	if err != nil {

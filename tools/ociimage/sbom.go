@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// bill is an SBOM in CycloneDX format: https://cyclonedx.org/docs/1.6/json/
+// bill (of materials) is an SBOM in CycloneDX format: https://cyclonedx.org/docs/1.6/json/
 type bill struct {
 	Format      string      `json:"bomFormat"`
 	SpecVersion string      `json:"specVersion"`

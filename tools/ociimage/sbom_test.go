@@ -60,7 +60,7 @@ func TestAProgramWithoutAnImageGetsOnlyAnSBOM(t *testing.T) {
 	}
 }
 
-func TestAFileThatIsNoGoProgramIsAnError(t *testing.T) {
+func TestSBOMRejectsANonGoBinary(t *testing.T) {
 	if _, err := SBOM([]Program{{Binary: []byte("\x7fELF a program")}}, "v1", time.Unix(0, 0)); err == nil {
 		t.Error("no error")
 	}

@@ -19,7 +19,7 @@ metadata:
 spec:
   addresses: []
 ---
-# want: an item of addresses must be a CIDR such as 198.51.100.0/24
+# want: each item in spec.addresses must be a CIDR such as 198.51.100.0/24
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:
@@ -28,7 +28,7 @@ spec:
   addresses:
   - ""
 ---
-# want: an item of addresses must be a CIDR such as 198.51.100.0/24
+# want: each item in spec.addresses must be a CIDR such as 198.51.100.0/24
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:
@@ -37,7 +37,7 @@ spec:
   addresses:
   - lan
 ---
-# want: an item of addresses must be a CIDR such as 198.51.100.0/24
+# want: each item in spec.addresses must be a CIDR such as 198.51.100.0/24
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:
@@ -46,7 +46,7 @@ spec:
   addresses:
   - 198.51.100.7
 ---
-# want: an item of addresses must be a CIDR such as 198.51.100.0/24
+# want: each item in spec.addresses must be a CIDR such as 198.51.100.0/24
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:
@@ -55,7 +55,7 @@ spec:
   addresses:
   - 198.51.100.0/33
 ---
-# want: an item of addresses must be a CIDR such as 198.51.100.0/24
+# want: each item in spec.addresses must be a CIDR such as 198.51.100.0/24
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:
@@ -64,7 +64,7 @@ spec:
   addresses:
   - 198.51.300.0/24
 ---
-# want: an item of addresses must be a CIDR such as 198.51.100.0/24
+# want: each item in spec.addresses must be a CIDR such as 198.51.100.0/24
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:

@@ -15,7 +15,7 @@ spec:
   - 198.51.100.0/28
   - 198.51.100.16/28
 ---
-# want: an item of addresses must be a CIDR such as 198.51.100.0/24
+# want: each item in spec.addresses must be a CIDR such as 198.51.100.0/24
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata:

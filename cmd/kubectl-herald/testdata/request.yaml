@@ -4,7 +4,7 @@ kind: Service
 metadata: {namespace: default, name: web, annotations: {metallb.io/loadBalancerIPs: 192.168.10.201}}
 status:
   conditions:
-  - {type: metallb.io/AddressAssigned, status: "True", reason: AllocationFailed, message: '192.168.10.200 from pool "lan"; Failed to allocate IP for "default/web": can''t share "192.168.10.201" with default/db: it is in use and not shared', lastTransitionTime: "2026-07-20T09:00:00Z"}
+  - {type: metallb.io/AddressAssigned, status: "True", reason: AllocationFailed, message: '192.168.10.200 from pool "lan"; Failed to allocate IP for "default/web": can''t share "192.168.10.201" with default/db: the address is in use and not shared', lastTransitionTime: "2026-07-20T09:00:00Z"}
   - {type: metallb.io/Announced, status: "True", reason: Announced, message: "layer 2: node2", lastTransitionTime: "2026-07-20T09:00:01Z"}
 ---
 apiVersion: v1

@@ -32,7 +32,8 @@ spec:
       openAPIV3Schema:
         description: |-
           BFDProfile contains parameters for Bidirectional Forwarding Detection (RFC 5880), which detects the failure of a router
-          within a fraction of a second. BGPPeers refer to it in bfdProfile. It cannot be deleted while a BGPPeer refers to it.
+          within a fraction of a second. A BGPPeer names its profile in the field bfdProfile. A profile cannot be deleted while a BGPPeer
+          refers to it.
         properties:
           apiVersion:
             description: |-

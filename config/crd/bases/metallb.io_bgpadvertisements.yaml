@@ -328,7 +328,7 @@ spec:
             x-kubernetes-validations:
             - message: 'serviceSelectors and aggregationLength are mutually exclusive:
                 with serviceSelectors, aggregationLength must be 32 and aggregationLengthV6
-                128'
+                must be 128'
               rule: '!has(self.serviceSelectors) || size(self.serviceSelectors) ==
                 0 || ((!has(self.aggregationLength) || self.aggregationLength == 32)
                 && (!has(self.aggregationLengthV6) || self.aggregationLengthV6 ==

@@ -98,7 +98,7 @@ spec:
                 type: boolean
                 x-kubernetes-validations:
                 - message: 'enableGracefulRestart is immutable: delete the BGPPeer
-                    and create another'
+                    and create it again'
                   rule: self == oldSelf
               gracefulRestartNotification:
                 description: 'GracefulRestartNotification: see v1beta2.'
@@ -479,11 +479,11 @@ spec:
               enableGracefulRestart:
                 description: |-
                   EnableGracefulRestart makes the router keep the routes while the speaker on the node restarts (RFC 4724), if the router
-                  supports it. To change the value, delete the BGPPeer and create a new one. Default: false.
+                  supports graceful restart. To change the value, delete the BGPPeer and create a new one. Default: false.
                 type: boolean
                 x-kubernetes-validations:
                 - message: 'enableGracefulRestart is immutable: delete the BGPPeer
-                    and create another'
+                    and create it again'
                   rule: self == oldSelf
               gracefulRestartNotification:
                 description: |-
@@ -614,13 +614,13 @@ spec:
                 type: boolean
               password:
                 description: |-
-                  Password is the TCP MD5 password of the session (RFC 2385). Everyone with access to this object can read it, so prefer
+                  Password is the TCP MD5 password of the session (RFC 2385). Everyone who can read this object sees the password, so prefer
                   passwordSecret. Do not set both. Default: no signatures.
                 type: string
               passwordSecret:
                 description: |-
                   PasswordSecret is the Secret with the TCP MD5 password. Its type must be kubernetes.io/basic-auth, with the password in the
-                  key "password". It must be in Herald's namespace; the field namespace is ignored. An empty password means no signatures.
+                  key "password". The Secret must be in Herald's namespace; passwordSecret.namespace is ignored. An empty password means no signatures.
                   Do not set both password and passwordSecret.
                 properties:
                   name:
@@ -679,7 +679,7 @@ spec:
                 description: |-
                   TTLSecurity accepts only packets with a TTL of 255, which cannot come from more than one hop away (RFC 5082). This
                   protects the session from attackers in other networks. Configure the same on the router, for example with "neighbor
-                  192.0.2.10 ttl-security hops 1". It cannot be combined with ebgpMultiHop. MetalLB does not have this field. Default:
+                  192.0.2.10 ttl-security hops 1". TTLSecurity cannot be combined with ebgpMultiHop. MetalLB does not have this field. Default:
                   false.
                 type: boolean
               vrf:

@@ -28,8 +28,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          ConfigurationState shows whether one of Herald's processes considers the configuration valid. Herald creates one named
-          "controller" and one named "speaker-NODE" for each node. They have the labels metallb.io/component-type (controller or
+          ConfigurationState shows whether one of Herald's processes considers the configuration valid. Herald creates one object named
+          "controller" and, for each node, one named "speaker-NODE". The objects have the labels metallb.io/component-type (controller or
           speaker) and metallb.io/node-name.
         properties:
           apiVersion:
@@ -55,7 +55,7 @@ spec:
               conditions:
                 description: |-
                   Conditions contain configReconcilerValid from a speaker, or poolReconcilerValid from the controller. The reason is
-                  Reconciled, ConfigurationError or UnknownError. A speaker also sets the condition connected, which lists the networks in which
+                  Reconciled, ConfigurationError or UnknownError. A speaker also sets the condition "connected", which lists the networks in which
                   its node can announce addresses. Each of the following conditions is present only while the speaker has that problem:
                   speakersUnreachable (it cannot reach other speakers), kubeProxyFailed, nodeMisconfigured (a setting of its node prevents
                   traffic to an address) and tooManyNetworks.

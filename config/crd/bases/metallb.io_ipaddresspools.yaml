@@ -73,7 +73,7 @@ spec:
                   maxLength: 100
                   type: string
                   x-kubernetes-validations:
-                  - message: an item of addresses must be a CIDR such as 198.51.100.0/24
+                  - message: each item in spec.addresses must be a CIDR such as 198.51.100.0/24
                       (198.51.100.7/32 is a single address), or a first and a last
                       address such as 198.51.100.10-198.51.100.20
                     rule: self.contains("-") || isCIDR(self)
@@ -155,8 +155,8 @@ spec:
                     type: array
                   namespaces:
                     description: |-
-                      Namespaces are the names of the selected namespaces. Without namespaces and namespaceSelectors, all namespaces are
-                      selected.
+                      Namespaces are the names of the selected namespaces. If both this field and namespaceSelectors are empty, all
+                      namespaces are selected.
                     items:
                       type: string
                     type: array
@@ -346,7 +346,7 @@ spec:
               reservedIPv4:
                 description: |-
                   ReservedIPv4 is the number of free IPv4 addresses that a deleted Service had until recently. If the Service is created again
-                  within a few minutes, it gets its addresses back. Until then, other Services get them only if no other address is free.
+                  within a few minutes, it gets its addresses back. During these minutes, other Services get them only if no other address is free.
                 format: int64
                 type: integer
               reservedIPv6:

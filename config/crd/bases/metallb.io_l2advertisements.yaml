@@ -249,7 +249,7 @@ spec:
                       x-kubernetes-map-type: atomic
                     weight:
                       description: 'Weight is added to the score of each node that
-                        matches preference: 1 to 100.'
+                        matches the selector in the field "preference": 1 to 100.'
                       format: int32
                       maximum: 100
                       minimum: 1

@@ -28,8 +28,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          ServiceBGPStatus shows to which BGPPeers one node advertises the addresses of a Service. Herald creates one for each
-          Service and node. It has the labels metallb.io/node, metallb.io/service-name and metallb.io/service-namespace.
+          ServiceBGPStatus shows to which BGPPeers one node advertises the addresses of a Service. Herald creates one object for each
+          Service and node. The object has the labels metallb.io/node, metallb.io/service-name and metallb.io/service-namespace.
         properties:
           apiVersion:
             description: |-

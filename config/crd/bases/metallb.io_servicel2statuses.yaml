@@ -28,8 +28,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          ServiceL2Status shows which node announces the addresses of a Service on the local network. Herald creates one for each
-          Service that it announces this way. It has the labels metallb.io/node, metallb.io/service-name and
+          ServiceL2Status shows which node announces the addresses of a Service on the local network. Herald creates one object for each
+          Service that it announces this way. The object has the labels metallb.io/node, metallb.io/service-name and
           metallb.io/service-namespace.
         properties:
           apiVersion:

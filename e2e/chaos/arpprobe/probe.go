@@ -19,7 +19,7 @@ import (
 const (
 	// Interval is the time between two requests for the same address, and the resolution of the reported times.
 	Interval = 50 * time.Millisecond
-	// RareEvery is the value in Targets for addresses that should be unused.
+	// RareEvery makes the probe ask for an address only rarely. Use it in Targets if no host should answer. They are probed less often.
 	RareEvery = 10
 )
 
@@ -54,7 +54,7 @@ type Probe struct {
 // sourceVariable is the environment variable that tells this program to act as the sending process. It contains a Source.
 const sourceVariable = "HERALD_ARP_PROBE"
 
-// Start starts this program again on a host, to send the requests. There are no targets at first. The new process runs until the context
+// Start starts a second process of this program on a host, to send the requests. There are no targets at first. The new process runs until the context
 // ends.
 func Start(ctx context.Context, command Command, source Source) (*Probe, error) {
 	text, err := json.Marshal(source)

@@ -34,7 +34,7 @@ type bench struct {
 	table   table.Table
 }
 
-// pools have addresses that clients can only reach through routes from BGP.
+// pools is the manifest of a pool and its BGPAdvertisement. Clients can reach the pool's addresses only through BGP routes.
 const pools = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
@@ -115,7 +115,7 @@ func (b *bench) awaitBFD(ctx context.Context) error {
 			}
 		}
 		if up != len(b.cluster.NodeNames()) {
-			return fmt.Errorf("they are %+v", paths)
+			return fmt.Errorf("the BFD sessions are %+v", paths)
 		}
 		return nil
 	})

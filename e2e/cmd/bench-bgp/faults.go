@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// unpluggedNode is the node that the faults affect. It has no web pods, so that only the route to it fails.
+// unpluggedNode is the node that the faults affect. It has no web pods, so a fault breaks only the routes through this node.
 const unpluggedNode lab.Host = "node1"
 
 func (b *bench) unplug(ctx context.Context) error {
@@ -126,8 +126,8 @@ func (b *bench) awaitRoutes(ctx context.Context, addresses []netip.Addr, nodes i
 	})
 }
 
-// measureOutage causes a fault while a client behind the router opens connections. It returns the reports of the client when all
-// connections succeed again.
+// measureOutage causes a fault while a client behind the router opens connections. It waits until all connections succeed again,
+// and returns the client's reports.
 func (b *bench) measureOutage(ctx context.Context, addresses []netip.Addr, fault func() error) ([]probe.Report, error) {
 	clients, err := herald.StartClients(ctx, b.cluster, lab.Far, addresses)
 	if err != nil {

@@ -63,7 +63,7 @@ func (b *bench) flood(ctx context.Context) error {
 	return b.deletePeers(ctx, "frr")
 }
 
-// observe runs a function and returns its result. It also returns how often the session of the flooded node ended meanwhile, and what
+// observe runs a function and returns its result. It also returns how many times the flooded node's BGP session went down during the call, and what
 // fraction of one CPU the node's BFD process used.
 func (b *bench) observe(ctx context.Context, during func(context.Context) (int, error)) (result, downs int, cpu float64, err error) {
 	start := time.Now()

@@ -21,8 +21,8 @@ import (
 const samples = 200
 
 // routes measures the time from the assignment of an address until the router has the route. The measurement starts at the watch event
-// with the new status. The speakers receive this event at the same time. FRR needs at least 50 ms to copy a route from its BGP table to
-// the kernel.
+// with the new status. The speakers receive this event at the same time as this program. FRR needs at least 50 ms to copy a route from its
+// BGP table to the kernel.
 func (b *bench) routes(ctx context.Context) error {
 	var table, kernel []time.Duration
 	err := b.latencies(ctx, corev1.ServiceExternalTrafficPolicyCluster, func(s sample) error {
@@ -167,7 +167,7 @@ func awaitNoEndpoint(ctx context.Context, slices watch.Interface, name string) (
 	}
 }
 
-// endpoints returns an EndpointSlice with one endpoint on node1, or with none. No controller changes it, because the Service has
+// endpoints returns an EndpointSlice with one endpoint on node1, or with none. No controller changes the slice, because the Service has
 // no selector.
 func endpoints(service string, hasEndpoint bool) *discoveryv1.EndpointSlice {
 	slice := &discoveryv1.EndpointSlice{

@@ -14,16 +14,16 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// linkedNode is the only node with its own link to a router. This link is separate from the LAN, so the API server stays reachable.
+// linkedNode is the only node with its own link to a router. The node reaches the API server over the LAN, even when this link is down.
 const linkedNode lab.Host = "node1"
 
-// The links of linkedNode. Any link can stand for the device of a VRF, because the speaker only binds its sockets to the device.
+// The links of linkedNode. vrfLink is an ordinary link in place of a VRF device. This works because the speaker just binds its sockets to the device.
 const (
 	rackLink = "rack"
 	vrfLink  = "red"
 )
 
-// settleTime is the pause between two changes, because the speaker limits how often it reports changes.
+// settleTime is the pause between two link changes. The speaker rate-limits its status updates, which would otherwise add to the measured time.
 const settleTime = 2 * time.Second
 
 const bfdProfile = "bfdProfile: every-100-ms"
@@ -157,7 +157,7 @@ func (b *bench) createLinks(ctx context.Context) error {
 	return nil
 }
 
-// deleteLinks deletes the links that exist. The kernel deletes the router's ends, too.
+// deleteLinks deletes the links of linkedNode, if they exist. The kernel also deletes the router's end of each link.
 func (b *bench) deleteLinks(ctx context.Context) {
 	for _, link := range []string{rackLink, vrfLink} {
 		_, _ = b.cluster.Exec(ctx, linkedNode, "ip", "link", "delete", link)

@@ -30,7 +30,7 @@ func (b *bench) moves(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The speaker of a cordoned node withdraws its routes when it exits, because the node may shut down.
+	// deployWeb has cordoned the node. The speaker of a cordoned node withdraws its routes when it exits, because the node may shut down.
 	if err := herald.Uncordon(ctx, b.cluster, unpluggedNode); err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (b *bench) resilientMoves(ctx context.Context, addresses []netip.Addr) erro
 	return errors.Join(err, groups.Stop(ctx))
 }
 
-// weightedMoves measures with resilient hashing and a long drain time. The router only lowers the weight of a drained node.
+// weightedMoves measures with resilient hashing and a long drain time. The router keeps a drained node as a next hop, but lowers its weight.
 func (b *bench) weightedMoves(ctx context.Context, addresses []netip.Addr) (err error) {
 	restore, err := herald.SetBGPDrainTime(ctx, b.cluster, time.Hour)
 	if err != nil {

@@ -27,7 +27,7 @@ func (b *bench) pluginCommands(ctx context.Context) error {
 			begin := time.Now()
 			output, err := command.CombinedOutput()
 			took = append(took, time.Since(begin))
-			// Status 2 means that the command has found a problem.
+			// Exit status 2 means that the command has found a problem.
 			if failed := new(exec.ExitError); err != nil && (!errors.As(err, &failed) || failed.ExitCode() != 2) {
 				return fmt.Errorf("kubectl herald %s: %w: %s", args[0], err, output)
 			}

@@ -100,7 +100,7 @@ func (b *bench) createServices(ctx context.Context) error {
 }
 
 // apiPath is the path of Herald's API group. The experiment does not use kubectl, because starting kubectl takes longer than the
-// change itself.
+// change that is measured.
 const apiPath = "/apis/metallb.io"
 
 // advertise creates both peers, and returns the time until both routers have all routes.

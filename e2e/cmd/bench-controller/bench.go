@@ -109,7 +109,7 @@ func service(number int) *corev1.Service {
 	}
 }
 
-// result contains the times of all Services, and the number of interruptions of the measuring watch.
+// result contains the creation and assignment times of all Services, and how many times the watch on the Services was interrupted.
 type result struct {
 	assignments   []herald.Assignment
 	interruptions int

@@ -97,7 +97,7 @@ type usage struct {
 	memory    float64 // resident, in MiB
 	anonymous float64 // resident and not from a file, in MiB
 	requests  allocation.Requests
-	events    int // of all controller processes
+	events    int // number of events from all controller processes, including earlier ones
 }
 
 func (b *bench) usage(ctx context.Context, c *allocation.Controller) (u usage, err error) {
@@ -139,8 +139,8 @@ func awaitIdle(ctx context.Context, c *allocation.Controller) error {
 	return nil
 }
 
-// restart kills the controller and starts a new one, while the Services stay. After a second restart, it measures the time until a
-// new Service gets an address, because a ready controller may not be leading yet.
+// restart kills the controller, starts a new one with the same Services, and measures the time until it is ready. A ready controller may not be
+// the leader yet, so the function restarts the controller again and measures the time until a new Service gets an address.
 func restart(ctx context.Context, b *bench, c *allocation.Controller, r *report) error {
 	before, err := b.resourceVersions(ctx)
 	if err != nil {
@@ -224,7 +224,7 @@ func failover(ctx context.Context, b *bench, c *allocation.Controller, r *report
 	return err
 }
 
-// longestWait creates a Service every 20 ms for six seconds, starting at the given number. After half a second it calls the event function.
+// longestWait creates a Service every 20 ms for six seconds. The Services are numbered from first. After half a second it calls event().
 // It returns the longest time that a Service waited for its address.
 func (b *bench) longestWait(ctx context.Context, first int, event func()) (time.Duration, error) {
 	done := make(chan struct{})
@@ -280,7 +280,7 @@ func contest(ctx context.Context, b *bench, c *allocation.Controller, r *report)
 	return err
 }
 
-// resourceVersions returns the resource versions of all Services, which change with every write.
+// resourceVersions returns the resource versions of all Services. Every write changes a Service's resource version.
 func (b *bench) resourceVersions(ctx context.Context) (map[string]string, error) {
 	list, err := b.env.Client.CoreV1().Services(corev1.NamespaceAll).List(ctx, metav1.ListOptions{})
 	if err != nil {

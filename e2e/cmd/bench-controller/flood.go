@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// floodStart is how long a flood runs before the measurement starts, because the webhook's CPU limit allows a short burst.
+	// floodStart is how long a flood runs before the measurement starts. The webhook's CPU limit allows an initial burst, which must not be measured.
 	floodStart = 15 * time.Second
 	floodTime  = 30 * time.Second
 	// floodSenders is how many connections the flooding host opens at the same time.
@@ -88,7 +88,7 @@ func (b *bench) measureFlood(ctx context.Context, c *allocation.Controller, r *r
 	return err
 }
 
-// watchLeader returns the longest time without a renewal of the Lease during a flood. It also sends reviews from another host, and
+// watchLeader returns the longest time without a renewal of the Lease during a flood. It also sends AdmissionReviews from a host that does not flood, and
 // returns the longest time until an answer and the number of failed reviews.
 func (b *bench) watchLeader(ctx context.Context) (renewal, answer time.Duration, refused int, err error) {
 	for end := time.Now().Add(floodTime); time.Now().Before(end); time.Sleep(time.Second) {
@@ -116,7 +116,8 @@ func (b *bench) connect(ctx context.Context, host lab.Host) error {
 	return connection.Close()
 }
 
-// connectSilently leaves the connection open until the webhook closes it. The flooding host can open only a limited number of files, hence the pause.
+// connectSilently leaves the connection open until the webhook closes it. It pauses after each connection, so that the flooding
+// host does not run out of file descriptors.
 func (b *bench) connectSilently(ctx context.Context, host lab.Host) error {
 	connection, err := b.env.Lab.Dial(ctx, host, "tcp", webhookPort)
 	if err != nil {

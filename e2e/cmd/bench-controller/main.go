@@ -1,5 +1,5 @@
-// Bench-controller measures the controller with a real API server: the time until Services get addresses, the CPU time, memory
-// and requests that this takes, and the effect of restarts. It creates its own lab and removes it.
+// Bench-controller measures the controller with a real API server: the time until Services get addresses; the controller's CPU time,
+// memory and API requests; and the effect of restarts. It creates its own lab and removes it.
 package main
 
 import (

@@ -37,7 +37,7 @@ func (r *report) duration(name, wanted string, d time.Duration) {
 	r.add(name, wanted, milliseconds, d.Seconds()*1000)
 }
 
-// latencies adds the time until a Service has an address. It measures from the start of the create request (as a user sees it), and from
+// latencies adds rows for the time until a Service has an address: from the start of the create request (the delay that a user sees), and from
 // the end of the request. The duration of the request itself depends on the API server and shows how busy the machine is.
 func (r *report) latencies(result result, p50, p99 string) {
 	all := result.assignments

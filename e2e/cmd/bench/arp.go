@@ -20,7 +20,7 @@ const (
 	floodRate = 20_000
 )
 
-// The network is quiet, or flooded with requests.
+// Names of the two network conditions: without other ARP requests, and with a flood of them.
 var quiet, flooded = "quiet", fmt.Sprintf("flood of %d/s", floodRate)
 
 // arp measures the latency of Herald's ARP replies. For comparison, it also measures the kernel's replies for the node's own address.
@@ -78,8 +78,8 @@ func (b *bench) measureARP(ctx context.Context, network string, targets []netip.
 	return latencies, err
 }
 
-// senders returns unused sender addresses. A reply counts as lost if it arrives after the next request of the same sender. Each sender
-// sends a request every 200 ms.
+// senders returns unused sender addresses. A reply counts as lost if it arrives after the same sender's next request for the same target.
+// Each sender asks for each target every 200 ms.
 func senders() (all []netip.Addr) {
 	for a := netip.MustParseAddr("192.168.10.90"); len(all) < 100; a = a.Next() {
 		all = append(all, a)

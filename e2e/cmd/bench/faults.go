@@ -136,14 +136,15 @@ func (b *bench) kills(ctx context.Context) error {
 // hangs measures the outage after the owner's speaker is stopped by a signal.
 func (b *bench) hangs(ctx context.Context) error {
 	return b.speakerFailures(ctx, "speaker hangs", b.signalSpeaker("STOP"), func(ctx context.Context) error {
-		// Use a new speaker after each run: after a false alarm, the other speakers suspend their hang check of this speaker for a while.
+		// Use a new speaker after each run: when a stopped speaker continues, the others treat the hang as a false alarm.
+		// They then skip the hang check of that speaker for a while.
 		return errors.Join(b.signalSpeaker("CONT")(ctx), b.stopSpeaker(ctx))
 	})
 }
 
 // speakerFailures measures the outage after the speaker process fails on a working node. A client with the node in its neighbor table would
-// not notice the failure, so its neighbor entries are deleted every 20 ms. The client's kernel queues packets while it resolves the
-// address, and drops the queued packets at the next deletion.
+// not notice the failure, so the test deletes the client's neighbor entries every 20 ms. The client's kernel queues packets while it
+// resolves the address, and drops the queued packets at the next deletion.
 func (b *bench) speakerFailures(ctx context.Context, name string, fail, repair func(context.Context) error) error {
 	flushing, stop := context.WithCancel(ctx)
 	defer stop()
@@ -228,7 +229,7 @@ func (b *bench) stops(ctx context.Context) error {
 	return b.countFailures(ctx, "speaker stopped and started", b.runs, b.stopSpeaker)
 }
 
-// restarts measures rolling restarts. It makes fewer runs, because each run takes more than ten seconds.
+// restarts measures rolling restarts. It makes only a third of the usual runs, because each run takes more than ten seconds.
 func (b *bench) restarts(ctx context.Context) error {
 	return b.countFailures(ctx, "rolling restart", (b.runs+2)/3, b.restartSpeakers)
 }

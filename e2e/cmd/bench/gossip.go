@@ -49,11 +49,11 @@ func (b *bench) ringOf(ctx context.Context, size int) error {
 	return errors.Join(err, command.Process.Signal(syscall.SIGTERM), command.Wait())
 }
 
-// newsTime is the time to wait for each member that has joined. Gossip repeats each join many times, which keeps the speakers busy.
+// newsTime is the pause before the measurement, per member of the ring. Gossip repeats each join many times, which keeps the speakers busy.
 const newsTime = time.Second
 
-// simulated is the host of the simulated members. It is not the client: speakers ignore some solicitations that come from the hardware
-// address of a member.
+// simulated is the host of the simulated members. The client's host cannot be used: speakers ignore some solicitations that come from the
+// MAC address of a member.
 const simulated = lab.Router2
 
 // simulate returns a command that runs the simulated members. The command prints a line when every simulated member sees all members.
@@ -108,7 +108,7 @@ func (b *bench) simulation(ctx context.Context, size int) (s simulation, err err
 // simulationVariable is the environment variable that makes this program run simulated members.
 const simulationVariable = "HERALD_BENCH_SIMULATED"
 
-// runSimulation runs the simulated members and exits, if simulationVariable is set.
+// runSimulation does nothing unless simulationVariable is set. If it is set, runSimulation runs the simulated members and exits.
 func runSimulation() {
 	if os.Getenv(simulationVariable) == "" {
 		return
@@ -130,7 +130,7 @@ func (s simulation) run() error {
 	defer stop()
 	speakers := func(context.Context) ([]string, error) { return s.Speakers, nil }
 	var all []*members.Members
-	// Only the last simulated member gets a watcher. The others would watch only each other.
+	// Only the last simulated member gets a watcher. The watchers of the others would watch only simulated members, and no speaker.
 	var watcher *neighbors.Watcher
 	var running sync.WaitGroup
 	start := func(run func(context.Context) error) {
@@ -142,7 +142,7 @@ func (s simulation) run() error {
 		})
 	}
 	for i, a := range s.Members {
-		// With these names, the last simulated member comes before the first speaker in the ring.
+		// The ring is sorted by name and wraps around. These names sort after the node names, so the first speaker follows the last simulated member.
 		m, err := members.New(log.NewNopLogger(), members.Config{NodeName: fmt.Sprintf("simulated-%03d", i), BindAddr: a.String(), SecretKey: s.Key, Watched: true}, speakers)
 		if err != nil {
 			return err

@@ -22,7 +22,7 @@ var experiments = []experiment.Experiment[func(*bench, context.Context) error]{
 	{Name: "ring100", What: "the owner's cable is pulled, in a gossip ring of 100 members", Measure: (*bench).largeRing},
 	{Name: "powercut", What: "the owner loses power", Measure: (*bench).powerCuts},
 	{Name: "frozen", What: "all processes of the owner are frozen for 10 s; its kernel keeps running", Measure: (*bench).freezes},
-	{Name: "sparelink", What: "the cable is pulled while each node has more usable links, which lead nowhere", Measure: (*bench).spareLink},
+	{Name: "sparelink", What: "the cable is pulled while each node has extra links that are up but reach no other host", Measure: (*bench).spareLink},
 	{Name: "isolated", What: "the switch drops all packets of the owner, whose link keeps its carrier", Measure: (*bench).isolated},
 	{Name: "twonetworks", What: "the owner loses the network of the addresses, and gossip uses another one", Measure: (*bench).twoNetworks},
 	{Name: "blocked", What: "a firewall blocks the gossip between all speakers", Measure: (*bench).blocked},

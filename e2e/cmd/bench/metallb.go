@@ -37,7 +37,7 @@ type metalLB struct {
 // metalLBVariable is the environment variable that makes this program run the stand-in.
 const metalLBVariable = "HERALD_BENCH_METALLB"
 
-// startMetalLB starts the stand-in on the node of the owner. The returned function stops it as the kubelet would.
+// startMetalLB starts the stand-in on the node of the owner. The returned function stops the stand-in with SIGTERM, as the kubelet would.
 func (b *bench) startMetalLB(ctx context.Context) (stop func() error, err error) {
 	s, err := b.simulation(ctx, 0) // without simulated members
 	if err != nil {
@@ -73,7 +73,7 @@ func startProcess(command *exec.Cmd) (stop func() error, err error) {
 	}, nil
 }
 
-// runMetalLB runs the stand-in and exits, if metalLBVariable is set.
+// runMetalLB does nothing unless metalLBVariable is set. If it is set, runMetalLB runs the stand-in and exits.
 func runMetalLB() {
 	text := os.Getenv(metalLBVariable)
 	if text == "" {

@@ -50,7 +50,7 @@ func onNetwork(network lab.Network, change func(context.Context, lab.Network, la
 	return func(ctx context.Context, host lab.Host) error { return change(ctx, network, host) }
 }
 
-// secondNetwork is a Service with addresses in the second network.
+// secondNetwork is the manifest of a pool, an L2Advertisement and a Service with addresses in the second network.
 const secondNetwork = `
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
@@ -81,7 +81,7 @@ func (b *bench) twoNetworks(ctx context.Context) (err error) {
 	if err := b.onNodes(ctx, b.cluster.AddInterface); err != nil {
 		return err
 	}
-	time.Sleep(10 * time.Second) // the nodes join the network at different times, and the owner may be the last
+	time.Sleep(10 * time.Second) // wait for all nodes to join the network; otherwise a node that joins late could take over the addresses
 	if err := b.cluster.Apply(ctx, secondNetwork); err != nil {
 		return err
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// powerCuts measures outages when the owner loses power. Its kernel no longer answers. For a power cut, the lab always disconnects the
-// cables of both networks, so the nodes need their second links in this experiment.
+// powerCuts measures outages when the owner loses power. The owner's kernel then no longer answers. For a power cut, the lab always
+// disconnects the cables of both LANs. So this experiment first adds each node's link to the second LAN.
 func (b *bench) powerCuts(ctx context.Context) (err error) {
 	if err := b.onNodes(ctx, b.cluster.AddInterface); err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// thousand measures memory and CPU with 1,000 Services. It also measures the outage of the Service web when all addresses fail over together.
+// thousand measures memory and CPU with 1,000 Services. It also measures the outage of the Service "web" when all addresses fail over together.
 func (b *bench) thousand(ctx context.Context) error {
 	return b.withBulk(ctx, 1000, func() error {
 		err := b.awaitQuiet(ctx)
@@ -36,7 +36,7 @@ func (b *bench) fiveThousand(ctx context.Context) error {
 	})
 }
 
-// quietFor is the time without a change to any Service after which awaitQuiet returns.
+// quietFor is how long all Services must stay unchanged before awaitQuiet returns.
 const quietFor = 5 * time.Second
 
 // awaitQuiet waits until the Services stop changing. This takes a while, because the controller rate-limits the writes of their

@@ -12,7 +12,7 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-// starts measures the time from the start of a speaker's process until it has applied its first plan and is ready.
+// starts measures the time from the start of a speaker's process until the speaker has applied its first plan and is ready.
 func (b *bench) starts(ctx context.Context) error {
 	var took []time.Duration
 	for run := range b.runs {

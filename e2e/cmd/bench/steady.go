@@ -13,7 +13,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// quiet counts unnecessary failovers while nothing happens.
+// quiet counts unnecessary failovers in an idle cluster.
 func (b *bench) quiet(ctx context.Context) error {
 	return b.steady(ctx, "nothing happens")
 }

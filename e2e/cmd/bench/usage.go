@@ -74,7 +74,7 @@ func (b *bench) consumed(ctx context.Context, pods []corev1.Pod) (all []consumpt
 	return all, nil
 }
 
-// The units of /proc/PID/stat with pages of the usual size: proc_pid_stat(5), sysconf(3).
+// The units of time and memory in /proc/PID/stat, assuming the usual page size: proc_pid_stat(5), sysconf(3).
 const (
 	tick = 10 * time.Millisecond
 	page = 4096
@@ -93,8 +93,8 @@ func parseStat(stat string) (consumption, error) {
 	return consumption{cpu: time.Duration(numbers[0]+numbers[1]) * tick, memory: numbers[2] * page}, nil
 }
 
-// numberIn parses a numeric field of /proc/PID/stat, from the third field on. The second field is the program's name in parentheses and may contain
-// spaces.
+// numberIn parses a numeric field of /proc/PID/stat. The field number must be at least 3. The function skips the first two fields,
+// because the second is the program's name in parentheses and may contain spaces.
 func numberIn(stat string, field int) (int, error) {
 	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
 	if len(fields) < field-2 {

@@ -26,7 +26,7 @@ const (
 	blockedFor      = time.Minute
 )
 
-// blocked counts the writes of the speakers to the API server while a firewall blocks their gossip. Each speaker then assumes that it is
+// blocked counts how often the speakers write to the API server while a firewall blocks their gossip. Each speaker then assumes that it is
 // alone, and announces all addresses.
 func (b *bench) blocked(ctx context.Context) error {
 	return b.withBulk(ctx, blockedServices, func() error {
@@ -55,7 +55,7 @@ func (b *bench) blocked(ctx context.Context) error {
 	})
 }
 
-// deleted counts the writes of the speakers while another program deletes their ServiceL2Statuses ten times a second.
+// deleted counts how often the speakers write to the API server while another program deletes their ServiceL2Statuses ten times a second.
 func (b *bench) deleted(ctx context.Context) error {
 	objects, err := dynamic.NewForConfig(b.cluster.RESTConfig())
 	if err != nil {
@@ -127,7 +127,7 @@ func (b *bench) countWrites(ctx context.Context, when string, rates *[]float64) 
 	sum := 0
 	for _, kind := range slices.Sorted(maps.Keys(after)) {
 		if count := after[kind] - before[kind]; count > 0 {
-			printProgress("%s: %d times %s", when, count, kind)
+			printProgress("%s: %d requests of type %s", when, count, kind)
 			sum += count
 		}
 	}

@@ -22,7 +22,7 @@ type demo struct {
 
 	lab       *lab.Lab
 	addresses []netip.Addr // of the Service on the LAN
-	owner     lab.Host     // the node that announces them
+	owner     lab.Host     // the node that announces these addresses
 
 	frr    *router.FRR
 	routed []netip.Addr // of the Service with BGP routes
@@ -137,7 +137,7 @@ func (d *demo) curlUntilTwoNodes(ctx context.Context, from lab.Host, addresses [
 	return nil
 }
 
-// curlOnce prints the answer if it is the first one from its node. It returns an error until two nodes have answered.
+// curlOnce sends one request. It prints only the first answer from each node, and returns an error until two nodes have answered.
 func (d *demo) curlOnce(ctx context.Context, from lab.Host, url string, nodes map[string]bool) error {
 	answer, err := d.lab.Exec(ctx, from, "curl", "--silent", "--show-error", "--max-time", "1", url)
 	if err != nil {

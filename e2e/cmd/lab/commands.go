@@ -106,7 +106,7 @@ func up(ctx context.Context, i invocation) error {
 	flags.IntVar(&options.Networks, "networks", 1, "number of LANs: with 2, the nodes and client have a second link")
 	flags.StringVar(&options.ProxyMode, "proxy-mode", "nftables", "mode of kube-proxy: nftables or iptables")
 	flags.BoolVar(&options.NetworkOnly, "network-only", false, "create the network and its hosts, but no cluster")
-	flags.BoolVar(&options.Light, "light", false, "light nodes without kubelet and containers, for many nodes")
+	flags.BoolVar(&options.Light, "light", false, "use light nodes (no kubelet, no containers) to run many nodes")
 	flags.StringVar((*string)(&options.Families), "families", string(lab.IPv4First), "IP families of the cluster, the primary one first: IPv4,IPv6 or IPv6,IPv4 or IPv4 or IPv6")
 	if err := flags.Parse(i.args); err != nil {
 		return err

@@ -17,7 +17,7 @@ func main() {
 	defer stop()
 	err := run(ctx, os.Args[1:], os.Stdout)
 	if failed := new(commandFailed); errors.As(err, &failed) {
-		os.Exit(failed.code) // the command has printed its error
+		os.Exit(failed.code) // the failed command has already printed its error
 	}
 	if errors.Is(err, flag.ErrHelp) {
 		os.Exit(2)

@@ -5,8 +5,8 @@
 //	GET /node      name of the node
 //	GET /client    source address of the request
 //
-// It also receives UDP datagrams on PORT, and replies with the name of the pod. The environment variables POD_NAME, NODE_NAME and
-// PORT (default 8080) configure the server. It also listens on port 80, so that it can replace nginx in the documentation's examples.
+// The environment variables POD_NAME, NODE_NAME and PORT (default 8080) configure the server. The server also answers UDP datagrams on
+// PORT with the name of the pod. It serves HTTP on port 80 too, so that it can replace nginx in the documentation's examples.
 package main
 
 import (

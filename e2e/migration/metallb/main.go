@@ -55,7 +55,7 @@ type speaker struct {
 	node     string
 	members  *memberlist.Memberlist
 	services corelisters.ServiceLister
-	changed  chan struct{} // capacity 1: the members or the Services have changed
+	changed  chan struct{} // capacity 1; signals that the members or the Services have changed
 	arp      *arping.Responder
 	owned    atomic.Pointer[[]netip.Addr]
 }

@@ -1,4 +1,4 @@
-// Check reads the built website and reports broken links, images without alt text, and files that a page loads from another
+// Command check reads the built website and reports broken links, images without alt text, and files that a page loads from another
 // host. Usage: check DIRECTORY BASE, where BASE is the path of the site on its host, such as /herald/.
 package main
 
@@ -35,7 +35,7 @@ func main() {
 	fmt.Printf("%d pages: all internal links work, all images have an alt text, and no page loads files from another host.\n", pages)
 }
 
-// document has the parts of a page that are checked.
+// A document holds what this program checks in one HTML page.
 type document struct {
 	ids    map[string]bool
 	links  []string // href of <a>

@@ -1,16 +1,16 @@
-# The values have the same names as in MetalLB's chart, so you can use your values.yaml from MetalLB. Values for its FRR modes
+# The values have the same names as in MetalLB's chart, so you can use your values.yaml from MetalLB. Values for MetalLB's FRR modes
 # (frrk8s, frr-k8s, speaker.frr, speaker.reloader, speaker.frrMetrics, speaker.initContainers) are accepted and have no effect,
 # because the speaker itself implements BGP and BFD. After the installation, Helm lists the FRR values that you have set. Helm
 # refuses values with an unknown name.
 #
-# An empty value means the default. The exceptions are resources, securityContext, rollingUpdate, tlsConfig and the labels of
-# alerts: for these values, null removes the default.
+# An empty value means the default. The exceptions are "resources", "securityContext", "rollingUpdate", "tlsConfig" and the
+# "labels" of alerts: for these values, null removes the default.
 
 imagePullSecrets: []
 # Value of the label app.kubernetes.io/name; the default is "metallb". The selectors of the workloads contain this label and
-# are immutable. With the default, helm upgrade can replace a release of MetalLB's chart, node by node.
+# are immutable. With the default, "helm upgrade" can replace a release of MetalLB's chart, node by node.
 nameOverride: ""
-# Prefix of object names. The default is the release name, plus "-metallb" if the release name contains neither "metallb" nor "herald".
+# Full name: the prefix of object names. The default is the release name, plus "-metallb" if the release name contains neither "metallb" nor "herald".
 fullnameOverride: ""
 
 # Handle only Services with this spec.loadBalancerClass. By default, Herald handles only Services without a class.
@@ -75,7 +75,7 @@ prometheus:
     enabled: false
     additionalLabels: {}
     annotations: {}
-    # An object of the configuration is invalid, and its last valid version is used.
+    # Fires when a configuration object is invalid and Herald uses its last valid version.
     staleConfig:
       enabled: true
       labels:
@@ -84,7 +84,7 @@ prometheus:
       enabled: true
       labels:
         severity: warning
-    # Another program keeps changing what Herald writes, for example the status of Services.
+    # Fires when another program keeps changing what Herald writes, for example the status of Services.
     contestedStatus:
       enabled: true
       labels:
@@ -116,10 +116,10 @@ prometheus:
       enabled: true
       labels:
         severity: critical
-    # Additional rules for the same group.
+    # Additional rules. They are added to the rule group of the alerts above.
     extraAlerts: []
 
-  # A ConfigMap with a Grafana dashboard. The Grafana sidecar finds it by its label.
+  # A ConfigMap with a Grafana dashboard. The Grafana sidecar finds the ConfigMap by the label below.
   grafanaDashboard:
     enabled: false
     labels:
@@ -131,7 +131,7 @@ controller:
   # One replica leads and assigns addresses; the others are on standby. All of them serve the admission webhook.
   replicas: 2
   # Leader election. Another replica takes over when the leader has not renewed its Lease for the lease duration. Increase
-  # the times if a write to the API server takes longer than renewDeadline.
+  # these durations if a write to the API server takes longer than renewDeadline.
   leaderElection:
     # Whole seconds; must be more than renewDeadline. While the API server is slow, the leader increases the duration
     # automatically.
@@ -157,7 +157,7 @@ controller:
     # The default is the appVersion of the chart. A tag that is a MetalLB version is ignored.
     tag: ""
     pullPolicy: IfNotPresent
-  # How many earlier versions of the Deployment Kubernetes keeps for a rollback.
+  # Number of old Deployment revisions that Kubernetes keeps for a rollback.
   revisionHistoryLimit: 3
   strategy:
     type: RollingUpdate
@@ -170,7 +170,7 @@ controller:
     maxUnavailable: 1
   serviceAccount:
     create: true
-    # The default is the full name plus the component.
+    # The default is the full name (see fullnameOverride) plus "-controller".
     name: ""
     annotations: {}
   # Security context of the pod.
@@ -196,7 +196,7 @@ controller:
   topologySpreadConstraints: []
   podAnnotations: {}
   labels: {}
-  # Both probes share one port. To change it, set the port of one probe, or set the same port for both.
+  # Both probes share one port. To change the port, set it for one probe, or set the same value for both.
   livenessProbe:
     enabled: true
     port: 17472
@@ -231,7 +231,7 @@ speaker:
     # The default is the address of the pod.
     mlBindAddrOverride: ""
     mlSecretKeyPath: /etc/ml_secret_key
-  # Do not use the interfaces of container runtimes and pod networks for layer 2: see the ConfigMap metallb-excludel2.
+  # Do not announce over layer 2 on the interfaces of container runtimes and pod networks: see the ConfigMap metallb-excludel2.
   excludeInterfaces:
     enabled: true
   # Announce addresses also from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers.
@@ -259,7 +259,7 @@ speaker:
   securityContext:
     seccompProfile:
       type: RuntimeDefault
-  # The Secret with the key for gossip encryption. The controller creates it. The default is the full name plus "-memberlist".
+  # The Secret with the key for gossip encryption. The controller creates the Secret. The default is the full name plus "-memberlist".
   secretName: ""
   resources:
     requests:
@@ -299,8 +299,8 @@ speaker:
 crds:
   # Install and upgrade the CRDs. "helm uninstall" keeps the CRDs and all their objects.
   enabled: true
-  # What happens to changes of the configuration while no controller answers. Ignore: the changes are accepted, and problems are
-  # reported in the status of the objects. Fail: the changes are refused.
+  # What happens to configuration changes while the webhook is unreachable. With "Ignore", the changes are accepted, and problems are
+  # reported in the status of the objects. With "Fail", the changes are refused.
   validationFailurePolicy: Ignore
 
 # NetworkPolicies work only with a network plugin that enforces them. Speakers use the host network, where no policy applies.
