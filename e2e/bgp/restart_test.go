@@ -53,7 +53,7 @@ func TestGracefulRestart(t *testing.T) {
 	}
 }
 
-// TestGracefulRestartWhenTheNodeShutsDown checks that the router removes the node's routes at once, despite graceful restart. The speaker
+// TestGracefulRestartWhenTheNodeShutsDown checks that the router removes the node's routes immediately, despite graceful restart. The speaker
 // detects a node shutdown because the kubelet stops first. Light nodes have no real kubelet, so the test listens on the kubelet's port.
 func TestGracefulRestartWhenTheNodeShutsDown(t *testing.T) {
 	ctx := testContext(t)

@@ -88,7 +88,7 @@ func (r *runner) run(ctx context.Context) (err error) {
 		if r.report.violations() >= maxViolations {
 			r.log.infof("stopping: too many violations")
 			r.report.duration = time.Since(start)
-			return nil // the final checks would wait in vain for a stable cluster
+			return nil // skip the final checks: they need a stable cluster
 		}
 	}
 	r.report.duration = time.Since(start)
