@@ -33,14 +33,14 @@ const (
 
 // Reviews uses SubjectAccessReviews to check what users may read, and caches the answers.
 type Reviews struct {
-	client  authorization.SubjectAccessReviewInterface
+	client  authorization.AuthorizationV1Interface
 	pace    *rate.Limiter
 	answers *cache.LRUExpireCache
 }
 
 // NewReviews returns a Reviews that sends its requests to the API server.
-func NewReviews(c authorization.SubjectAccessReviewsGetter) Reviews {
-	return Reviews{c.SubjectAccessReviews(), rate.NewLimiter(reviewPace, reviewBurst), cache.NewLRUExpireCache(maxAnswers)}
+func NewReviews(c authorization.AuthorizationV1Interface) Reviews {
+	return Reviews{c, rate.NewLimiter(reviewPace, reviewBurst), cache.NewLRUExpireCache(maxAnswers)}
 }
 
 // MayRead reports whether a user may get all objects of a resource in a namespace. An empty namespace means all namespaces. MayRead returns
@@ -54,12 +54,21 @@ func (r Reviews) MayRead(ctx context.Context, user authenticationv1.UserInfo, gr
 	if !r.pace.Allow() {
 		return false
 	}
-	allowed, err := Permits(ctx, r.client, user, authorizationv1.SubjectAccessReviewSpec{ResourceAttributes: &what})
-	if Denied(err) {
+	allowed, err := Permits(ctx, r.client.SubjectAccessReviews(), user, authorizationv1.SubjectAccessReviewSpec{ResourceAttributes: &what})
+	if Denied(err) && r.forbiddenByRoles(ctx) {
 		allowed = true // MetalLB's roles do not permit access reviews, and MetalLB's webhook hides nothing from any user
 	} else if err != nil {
 		return false
 	}
 	r.answers.Add(key, allowed, answerTTL)
 	return allowed
+}
+
+// forbiddenByRoles reports whether the roles of this process lack the permission for SubjectAccessReviews. A denied request does not prove
+// this: an API server that has just started denies everything. Such a server also denies the SelfSubjectAccessReview, which every user may create.
+func (r Reviews) forbiddenByRoles(ctx context.Context) bool {
+	what := authorizationv1.ResourceAttributes{Verb: "create", Group: authorizationv1.GroupName, Resource: "subjectaccessreviews"}
+	question := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &what}}
+	answer, err := r.client.SelfSubjectAccessReviews().Create(ctx, question, metav1.CreateOptions{})
+	return err == nil && !answer.Status.Allowed
 }

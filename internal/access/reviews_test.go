@@ -13,14 +13,11 @@ import (
 
 // If an access review exceeds the rate limit, the webhook hides why it denies a change. So a burst of changes must not use up that limit.
 func TestManyReviewsForAUserNeedOneRequest(t *testing.T) {
-	api, requests, refuses := fake.NewClientset(), 0, false
+	api, requests := fake.NewClientset(), 0
 	api.PrependReactor("create", "subjectaccessreviews", func(a clienttesting.Action) (bool, runtime.Object, error) {
 		requests++
 		review := a.(clienttesting.CreateAction).GetObject().(*authorizationv1.SubjectAccessReview)
 		review.Status.Allowed = review.Spec.User == "admin"
-		if refuses {
-			return true, nil, apierrors.NewForbidden(authorizationv1.Resource("subjectaccessreviews"), "", nil)
-		}
 		return true, review, nil
 	})
 	reviews := NewReviews(api.AuthorizationV1())
@@ -34,8 +31,31 @@ func TestManyReviewsForAUserNeedOneRequest(t *testing.T) {
 	if requests != 2 {
 		t.Errorf("%d requests, want one for each user", requests)
 	}
-	refuses = true
-	if !reviews.MayRead(t.Context(), authenticationv1.UserInfo{Username: "other"}, "", "services", "") {
-		t.Error("MayRead is false with MetalLB's roles, so the webhook would hide why it denies a change")
+}
+
+func TestADeniedReviewAllowsEveryUserOnlyWithMetalLBsRoles(t *testing.T) {
+	forbidden := apierrors.NewForbidden(authorizationv1.Resource("subjectaccessreviews"), "", nil)
+	for name, tc := range map[string]struct {
+		// rolesAllow and selfError are the result of the SelfSubjectAccessReview.
+		rolesAllow bool
+		selfError  error
+		want       bool
+	}{
+		"MetalLB's roles":                     {want: true},
+		"the API server has no roles yet":     {selfError: forbidden},
+		"the API server has just found roles": {rolesAllow: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			api := fake.NewClientset()
+			api.PrependReactor("create", "subjectaccessreviews", func(clienttesting.Action) (bool, runtime.Object, error) {
+				return true, nil, forbidden
+			})
+			api.PrependReactor("create", "selfsubjectaccessreviews", func(clienttesting.Action) (bool, runtime.Object, error) {
+				return true, &authorizationv1.SelfSubjectAccessReview{Status: authorizationv1.SubjectAccessReviewStatus{Allowed: tc.rolesAllow}}, tc.selfError
+			})
+			if got := NewReviews(api.AuthorizationV1()).MayRead(t.Context(), authenticationv1.UserInfo{Username: "guest"}, "", "services", ""); got != tc.want {
+				t.Errorf("MayRead = %t, want %t", got, tc.want)
+			}
+		})
 	}
 }
