@@ -95,20 +95,26 @@ func (c *Certificates) NeedLeaderElection() bool { return false }
 
 // Start keeps the certificate valid and trusted until ctx ends.
 func (c *Certificates) Start(ctx context.Context) error {
-	for {
-		switch err := c.update(ctx); {
-		case errors.Is(err, errContested): // an event already reports this
+	var err error
+	check := func(ctx context.Context) error {
+		switch err = c.update(ctx); {
 		case access.Denied(err):
-			if !c.denied.Swap(true) {
-				level.Info(c.logger).Log("msg", "the webhook may not work: RBAC does not allow the controller to manage the webhook's certificate or caBundle", "error", err)
-			}
+			return err
+		case errors.Is(err, errContested): // an event already reports this
 		case err != nil && ctx.Err() == nil:
 			level.Error(c.logger).Log("msg", "cannot update the webhook certificate", "error", err, "retry", checkPeriod)
 		}
-		if !wake.Pause(ctx, checkPeriod) {
-			return nil
+		return nil
+	}
+	denied := func() {
+		if !c.denied.Swap(true) {
+			level.Info(c.logger).Log("msg", "the webhook may not work: RBAC does not allow the controller to manage the webhook's certificate or caBundle", "error", err)
 		}
 	}
+	for access.Await(ctx, check, denied) {
+		wake.Pause(ctx, checkPeriod)
+	}
+	return nil
 }
 
 // update reads or renews the certificate, adds its CA to the webhook configuration, and then serves the certificate. Until the API server

@@ -447,18 +447,35 @@ func TestReadiness(t *testing.T) {
 		"without permission for the certificates": {forbidden, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := newAPIServer(t)
-			a.readError = tc.readError
-			c := a.newCertificates()
-			if err := c.Ready(&http.Request{}); err == nil {
-				t.Error("ready before the first check")
-			}
-			ctx, stop := context.WithCancel(t.Context())
-			stop() // Start checks once in any case
-			_ = c.Start(ctx)
-			if err := c.Ready(&http.Request{}); (err == nil) != tc.ready {
-				t.Errorf("ready: %v, want %t", err, tc.ready)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				a := newAPIServer(t)
+				a.readError = tc.readError
+				c := a.newCertificates()
+				if err := c.Ready(&http.Request{}); err == nil {
+					t.Error("ready before the first check")
+				}
+				go func() { _ = c.Start(t.Context()) }()
+				time.Sleep(checkPeriod)
+				if err := c.Ready(&http.Request{}); (err == nil) != tc.ready {
+					t.Errorf("ready: %v, want %t", err, tc.ready)
+				}
+			})
 		})
 	}
+}
+
+// An API server that has just started denies everything until it has read the roles.
+func TestAShortDenialDoesNotMakeAReplicaReadyWithoutACertificate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newAPIServer(t)
+		a.readError, a.errorsEnd = forbidden, time.Now().Add(1500*time.Millisecond)
+		c := a.newCertificates()
+		go func() { _ = c.Start(t.Context()) }()
+		for c.Ready(nil) != nil {
+			time.Sleep(100 * time.Millisecond)
+		}
+		if _, err := c.Get(nil); err != nil {
+			t.Errorf("the replica is ready, but %v", err)
+		}
+	})
 }
