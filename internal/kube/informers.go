@@ -3,11 +3,14 @@ package kube
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"net/url"
 	"time"
 
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	toolscache "k8s.io/client-go/tools/cache"
@@ -45,18 +48,20 @@ func deletedObject(o any) any {
 // crdRetry is the pause between two checks for a missing CRD. A CRD can also seem missing because the API server has just started.
 const crdRetry = 5 * time.Second
 
-// OnChangeOnceDefined is like OnChange, but waits while the CRD of the kind is missing. It calls missing() with the error of each failed
-// attempt. If ctx ends first, it returns the error of ctx.
+// OnChangeOnceDefined is like OnChange, but waits while the CRD of the kind is missing or the API server does not list its CRDs. It calls
+// missing() each time that it finds the CRD missing. If ctx ends first, it returns the error of ctx.
 func OnChangeOnceDefined(ctx context.Context, informers cache.Informers, kind client.Object, changed func(before, after client.Object), missing func(error)) error {
-	err := OnChange(ctx, informers, kind, changed)
-	for meta.IsNoMatchError(err) {
-		missing(err)
+	for {
+		switch err := OnChange(ctx, informers, kind, changed); {
+		case meta.IsNoMatchError(err):
+			missing(err)
+		case !errors.As(err, new(*url.Error)) && !errors.As(err, new(apierrors.APIStatus)):
+			return err // nil, or an error that no retry can correct
+		}
 		if !wake.Pause(ctx, crdRetry) {
 			return ctx.Err()
 		}
-		err = OnChange(ctx, informers, kind, changed)
 	}
-	return err
 }
 
 // OnEach calls look() whenever an object of the given kind is created, updated or deleted. Use it instead of OnChange if the type of change

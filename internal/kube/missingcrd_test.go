@@ -2,11 +2,14 @@ package kube_test
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"path"
 	"sync/atomic"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/go-kit/log"
@@ -17,6 +20,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/api/v1beta1"
@@ -98,4 +102,49 @@ func TestStatusesAreWrittenOnceTheirCRDsAppear(t *testing.T) {
 			t.Errorf("the ConfigurationState is %q", got)
 		}
 	})
+}
+
+// discoveringInformers looks up each kind in the API server, like the real cache.
+type discoveringInformers struct {
+	cache.Informers
+	mapper meta.RESTMapper
+}
+
+func (d discoveringInformers) GetInformer(context.Context, client.Object, ...cache.InformerGetOption) (cache.Informer, error) {
+	_, err := d.mapper.RESTMapping(v1beta1.GroupVersion.WithKind("IPAddressPool").GroupKind(), v1beta1.GroupVersion.Version)
+	return nil, err
+}
+
+type roundTripper func(*http.Request) (*http.Response, error)
+
+func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+func TestTheWaitForACRDSurvivesARestartOfTheAPIServer(t *testing.T) {
+	answer := func(status int) roundTripper {
+		return func(*http.Request) (*http.Response, error) {
+			return &http.Response{StatusCode: status, Body: http.NoBody}, nil
+		}
+	}
+	for name, api := range map[string]roundTripper{
+		"connection refused": func(*http.Request) (*http.Response, error) { return nil, syscall.ECONNREFUSED },
+		"not ready":          answer(http.StatusServiceUnavailable),
+		"no roles yet":       answer(http.StatusForbidden),
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				mapper, err := apiutil.NewDynamicRESTMapper(&rest.Config{Host: "http://api.invalid"}, &http.Client{Transport: api})
+				if err != nil {
+					t.Fatal(err)
+				}
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				err = kube.OnChangeOnceDefined(ctx, discoveringInformers{mapper: mapper}, &v1beta1.IPAddressPool{}, nil, func(err error) {
+					t.Errorf("the CRD is reported as missing: %v", err)
+				})
+				if !errors.Is(err, context.DeadlineExceeded) {
+					t.Errorf("the wait ended early: %v", err)
+				}
+			})
+		})
+	}
 }
