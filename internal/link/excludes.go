@@ -9,7 +9,7 @@ import (
 
 // ParseExcludes parses the file that lists the links to exclude from announcements. The file is a YAML object. Its key
 // announcedInterfacesToExclude has a list of regular expressions (https://golang.org/s/re2syntax). A pattern without anchors matches any part
-// of a name.
+// of a name. Empty patterns are ignored.
 func ParseExcludes(file []byte) ([]*regexp.Regexp, error) {
 	var content struct {
 		AnnouncedInterfacesToExclude []string `json:"announcedInterfacesToExclude"`
@@ -19,6 +19,9 @@ func ParseExcludes(file []byte) ([]*regexp.Regexp, error) {
 	}
 	var out []*regexp.Regexp
 	for _, pattern := range content.AnnouncedInterfacesToExclude {
+		if pattern == "" {
+			continue
+		}
 		re, err := regexp.Compile(pattern)
 		if err != nil {
 			return nil, fmt.Errorf("parse links to exclude: pattern %q: %w", pattern, err)

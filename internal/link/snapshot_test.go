@@ -158,6 +158,7 @@ func TestParseExcludes(t *testing.T) {
 		wantErr string
 	}{
 		"keeps the order of patterns":     {"announcedInterfacesToExclude: ['^docker.*', 'veth']", []string{"^docker.*", "veth"}, ""},
+		"ignores empty patterns":          {"announcedInterfacesToExclude: ['', null, 'veth']", []string{"veth"}, ""},
 		"empty file":                      {"", nil, ""},
 		"unknown key":                     {"somethingElse: true", nil, ""},
 		"invalid pattern is in the error": {"announcedInterfacesToExclude: ['^ok', 'b(d']", nil, `pattern "b(d"`},
