@@ -5,8 +5,6 @@ package bgp
 import (
 	"context"
 	"fmt"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -111,10 +109,7 @@ func residentMemory(ctx context.Context, t *testing.T, node lab.Host) int {
 	t.Helper()
 	pod, err := herald.Speaker(ctx, cluster, node)
 	must(t, err)
-	status, err := herald.ReadProcFile(ctx, cluster, pod, "status")
+	memory, err := herald.ReadMemory(ctx, cluster, pod)
 	must(t, err)
-	_, rest, _ := strings.Cut(status, "VmRSS:")
-	kilobytes, err := strconv.Atoi(strings.Fields(rest)[0])
-	must(t, err)
-	return kilobytes << 10
+	return memory.Resident
 }

@@ -155,6 +155,30 @@ func ReadProcFile(ctx context.Context, l *lab.Lab, p *corev1.Pod, name string) (
 	return l.Exec(ctx, lab.Host(p.Spec.NodeName), "cat", "/proc/"+pid+"/"+name)
 }
 
+// Memory is the memory of a process in bytes, from proc_pid_status(5).
+type Memory struct {
+	// Resident (VmRSS) includes the pages of the program's file. All processes of a program share these pages, and the kernel can drop them.
+	Resident int
+	// Anonymous (RssAnon) is the part of Resident that holds the heap and the stacks.
+	Anonymous int
+}
+
+// ReadMemory returns the memory of the main process of a pod.
+func ReadMemory(ctx context.Context, l *lab.Lab, p *corev1.Pod) (m Memory, err error) {
+	status, err := ReadProcFile(ctx, l, p, "status")
+	if err != nil {
+		return Memory{}, err
+	}
+	for field, bytes := range map[string]*int{"VmRSS": &m.Resident, "RssAnon": &m.Anonymous} {
+		_, rest, _ := strings.Cut(status, field+":")
+		if _, err := fmt.Sscan(rest, bytes); err != nil {
+			return Memory{}, fmt.Errorf("read %s of pod %s: %w", field, p.Name, err)
+		}
+		*bytes <<= 10 // the unit is kB
+	}
+	return m, nil
+}
+
 // Drain cordons a node and evicts the pods with the given label from it. Tests drain a node before they disconnect it, because Kubernetes
 // needs about 50 seconds to notice dead pods. Connections to these pods would fail for that time, whatever Herald does. A cordoned node
 // gives up its layer 2 addresses: call Uncordon when the pods run on other nodes.

@@ -220,11 +220,6 @@ func (b *bench) memory(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	status, err := herald.ReadProcFile(ctx, b.cluster, pod, "status")
-	if err != nil {
-		return 0, err
-	}
-	_, rest, _ := strings.Cut(status, "VmRSS:")
-	kilobytes, err := strconv.Atoi(strings.Fields(rest + " 0")[0])
-	return kilobytes << 10, err
+	memory, err := herald.ReadMemory(ctx, b.cluster, pod)
+	return memory.Resident, err
 }

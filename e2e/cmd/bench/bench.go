@@ -37,7 +37,7 @@ func setUp(ctx context.Context, o options) (*bench, error) {
 		durations: table.Table{Heading: []string{"", "minimum", "median", "p99", "maximum", "of"}},
 		counts:    table.Table{Heading: []string{"", "minimum", "median", "maximum", "of"}},
 		rates:     table.Table{Heading: []string{"", "rate"}},
-		usages:    table.Table{Heading: []string{"", "RSS", "CPU so far", "CPU when idle"}},
+		usages:    table.Table{Heading: []string{"", "RSS", "of which heap and stacks", "CPU so far", "CPU when idle"}},
 	}
 	var err error
 	if b.cluster, err = lab.Up(ctx, lab.Options{Name: o.lab, Networks: 2, Progress: os.Stdout}); err != nil {

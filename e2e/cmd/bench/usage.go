@@ -48,7 +48,8 @@ func (b *bench) usageOf(ctx context.Context, circumstances string) error {
 		rest := float64(after[i].cpu-before[i].cpu) / float64(idle)
 		b.usages.Add(
 			strings.TrimSpace(fmt.Sprintf("%s on %s %s", p.Labels["component"], p.Spec.NodeName, circumstances)),
-			fmt.Sprintf("%d MB", after[i].memory>>20), fmt.Sprintf("%.1f s", before[i].cpu.Seconds()), fmt.Sprintf("%.1f %%", 100*rest))
+			fmt.Sprintf("%d MB", after[i].memory.Resident>>20), fmt.Sprintf("%d MB", after[i].memory.Anonymous>>20),
+			fmt.Sprintf("%.1f s", before[i].cpu.Seconds()), fmt.Sprintf("%.1f %%", 100*rest))
 	}
 	return nil
 }
@@ -56,7 +57,7 @@ func (b *bench) usageOf(ctx context.Context, circumstances string) error {
 // consumption is the memory that a process uses, and its CPU time since it started.
 type consumption struct {
 	cpu    time.Duration
-	memory int
+	memory herald.Memory
 }
 
 func (b *bench) consumed(ctx context.Context, pods []corev1.Pod) (all []consumption, err error) {
@@ -65,32 +66,29 @@ func (b *bench) consumed(ctx context.Context, pods []corev1.Pod) (all []consumpt
 		if err != nil {
 			return nil, err
 		}
-		c, err := parseStat(stat)
-		if err != nil {
+		var c consumption
+		if c.cpu, err = cpuTime(stat); err != nil {
 			return nil, fmt.Errorf("parse the process status of pod %s: %w", p.Name, err)
+		}
+		if c.memory, err = herald.ReadMemory(ctx, b.cluster, &p); err != nil {
+			return nil, err
 		}
 		all = append(all, c)
 	}
 	return all, nil
 }
 
-// The units of time and memory in /proc/PID/stat, assuming the usual page size: proc_pid_stat(5), sysconf(3).
-const (
-	tick = 10 * time.Millisecond
-	page = 4096
-)
+// tick is the usual unit of time in /proc/PID/stat: sysconf(3).
+const tick = 10 * time.Millisecond
 
-// parseStat parses utime, stime and rss: fields 14, 15 and 24 of proc_pid_stat(5).
-func parseStat(stat string) (consumption, error) {
-	var numbers []int
-	for _, i := range []int{14, 15, 24} {
-		n, err := numberIn(stat, i)
-		if err != nil {
-			return consumption{}, err
-		}
-		numbers = append(numbers, n)
+// cpuTime returns the sum of utime and stime: fields 14 and 15 of proc_pid_stat(5).
+func cpuTime(stat string) (time.Duration, error) {
+	user, err := numberIn(stat, 14)
+	if err != nil {
+		return 0, err
 	}
-	return consumption{cpu: time.Duration(numbers[0]+numbers[1]) * tick, memory: numbers[2] * page}, nil
+	system, err := numberIn(stat, 15)
+	return time.Duration(user+system) * tick, err
 }
 
 // numberIn parses a numeric field of /proc/PID/stat. The field number must be at least 3. The function skips the first two fields,
