@@ -53,7 +53,7 @@ func TestConnectionsStayOpenWithResilientHashing(t *testing.T) {
 	patch(ctx, t, "BGPAdvertisement", "resilient", "spec: {nodeSelectors: [{matchExpressions: [{key: kubernetes.io/hostname, operator: NotIn, values: [node1]}]}]}")
 	await(ctx, t, "the withdrawal to break the connections through node1", func(context.Context) error {
 		if through, _ := open.Through("node1"); through.Broken < through.Opened {
-			return fmt.Errorf("the BFD sessions are %+v", through)
+			return fmt.Errorf("the connections through node1 are %+v", through)
 		}
 		return nil
 	})

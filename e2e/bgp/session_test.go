@@ -278,7 +278,7 @@ func awaitBGPStatuses(ctx context.Context, t *testing.T, service string, peers [
 		all = slices.DeleteFunc(all, func(s bgpStatus) bool { return s.ServiceName != service })
 		wrong := func(s bgpStatus) bool { return !slices.Equal(s.Peers, peers) }
 		if len(all) != nodes || slices.ContainsFunc(all, wrong) {
-			return fmt.Errorf("the BFD sessions are %+v", all)
+			return fmt.Errorf("the ServiceBGPStatuses are %+v", all)
 		}
 		return nil
 	})

@@ -19,7 +19,7 @@ import (
 const (
 	// Interval is the time between two requests for the same address, and the resolution of the reported times.
 	Interval = 50 * time.Millisecond
-	// RareEvery makes the probe ask for an address only rarely. Use it in Targets if no host should answer. They are probed less often.
+	// RareEvery is the value in Targets for addresses that no host should answer for. The probe asks for them less often.
 	RareEvery = 10
 )
 

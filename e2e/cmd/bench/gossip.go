@@ -130,7 +130,7 @@ func (s simulation) run() error {
 	defer stop()
 	speakers := func(context.Context) ([]string, error) { return s.Speakers, nil }
 	var all []*members.Members
-	// Only the last simulated member gets a watcher. The watchers of the others would watch only simulated members, and no speaker.
+	// Only the last simulated member gets a watcher. It watches the first speaker. The others would mostly watch each other.
 	var watcher *neighbors.Watcher
 	var running sync.WaitGroup
 	start := func(run func(context.Context) error) {
