@@ -44,11 +44,7 @@ func newConnection(s *session, p lb.Peer, conn net.Conn, open openParams) *conne
 
 // localAddress returns the local address of a connection.
 func localAddress(p lb.Peer, conn net.Conn) netip.Addr {
-	tcp, ok := conn.LocalAddr().(*net.TCPAddr)
-	if !ok {
-		return netip.Addr{}
-	}
-	local := tcp.AddrPort().Addr().Unmap()
+	local := address(conn.LocalAddr())
 	if p.Interface != "" {
 		return local.WithZone(p.Interface)
 	}

@@ -1,6 +1,7 @@
 package bgp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,9 +25,7 @@ func dial(ctx context.Context, p lb.Peer, router netip.AddrPort) (net.Conn, erro
 		Timeout:   dialTimeout,
 		KeepAlive: -1, // BGP has its own keepalives
 		Control: func(_, _ string, c syscall.RawConn) error {
-			var optionErr error
-			err := c.Control(func(fd uintptr) { optionErr = setOptions(int(fd), p, router) })
-			return errors.Join(err, optionErr)
+			return withRawFD(c, func(fd int) error { return setOptions(fd, p, router.Addr()) })
 		},
 	}
 	if p.SourceAddress.IsValid() && p.Interface == "" {
@@ -42,27 +41,49 @@ func dial(ctx context.Context, p lb.Peer, router netip.AddrPort) (net.Conn, erro
 	return d.DialContext(ctx, "tcp", router.String())
 }
 
-func setOptions(fd int, p lb.Peer, router netip.AddrPort) error {
-	if device := device(p); device != "" {
+// withRawFD calls the function "use" with the file descriptor of a socket.
+func withRawFD(socket syscall.RawConn, use func(fd int) error) error {
+	var useErr error
+	err := socket.Control(func(fd uintptr) { useErr = use(int(fd)) })
+	return errors.Join(err, useErr)
+}
+
+// withFD is like withRawFD, for an open connection.
+func withFD(conn *net.TCPConn, use func(fd int) error) error {
+	socket, err := conn.SyscallConn()
+	if err != nil {
+		return err
+	}
+	return withRawFD(socket, use)
+}
+
+func setOptions(fd int, p lb.Peer, router netip.Addr) error {
+	if err := setDeviceAndPasswords(fd, device(p), caller{address: router, password: p.Password}); err != nil {
+		return err
+	}
+	return setHopOptions(fd, router.Is4(), ttl(p), minTTL(p))
+}
+
+// setDeviceAndPasswords binds a socket to the device, and sets the passwords of the routers. It skips an empty device and empty passwords.
+func setDeviceAndPasswords(fd int, device string, routers ...caller) error {
+	if device != "" {
 		if err := unix.BindToDevice(fd, device); err != nil {
 			return fmt.Errorf("bind to device %s: %w", device, err)
 		}
 	}
-	if p.Password != "" {
-		if err := setPassword(fd, p.Password, router.Addr()); err != nil {
-			return fmt.Errorf("set TCP MD5 password of %d bytes: %w", len(p.Password), err)
+	for _, r := range routers {
+		if r.password == "" {
+			continue
+		}
+		if err := setPassword(fd, r.password, r.address); err != nil {
+			return fmt.Errorf("set TCP MD5 password of %d bytes: %w", len(r.password), err)
 		}
 	}
-	return setHopOptions(fd, router.Addr().Is4(), ttl(p), minTTL(p))
+	return nil
 }
 
 // device returns the device to bind the socket to. Binding a socket to a VRF device puts the socket into that VRF.
-func device(p lb.Peer) string {
-	if p.VRF != "" {
-		return p.VRF
-	}
-	return p.Interface
-}
+func device(p lb.Peer) string { return cmp.Or(p.VRF, p.Interface) }
 
 // internetworkControl is the traffic class of routing protocols (RFC 4594, section 3.2).
 const internetworkControl = 0xc0

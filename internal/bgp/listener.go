@@ -140,9 +140,7 @@ func listen(key listenerKey, callers []caller) (net.Listener, error) {
 	config := net.ListenConfig{
 		KeepAlive: -1, // BGP has its own keepalives
 		Control: func(_, _ string, c syscall.RawConn) error {
-			var optionErr error
-			err := c.Control(func(fd uintptr) { optionErr = setListenerOptions(int(fd), key, callers) })
-			return errors.Join(err, optionErr)
+			return withRawFD(c, func(fd int) error { return setListenerOptions(fd, key, callers) })
 		},
 	}
 	config.SetMultipathTCP(false) // Multipath TCP does not support TCP MD5 signatures
@@ -162,18 +160,8 @@ func listen(key listenerKey, callers []caller) (net.Listener, error) {
 }
 
 func setListenerOptions(fd int, key listenerKey, callers []caller) error {
-	if key.vrf != "" {
-		if err := unix.BindToDevice(fd, key.vrf); err != nil {
-			return fmt.Errorf("bind to device %s: %w", key.vrf, err)
-		}
-	}
-	for _, c := range callers {
-		if c.password == "" {
-			continue
-		}
-		if err := setPassword(fd, c.password, c.address); err != nil {
-			return fmt.Errorf("set TCP MD5 password of %d bytes: %w", len(c.password), err)
-		}
+	if err := setDeviceAndPasswords(fd, key.vrf, callers...); err != nil {
+		return err
 	}
 	// The SYN-ACK to a router must already have the maximum TTL (RFC 5082, section 3).
 	return setHopOptions(fd, !key.ipv6, maxTTL, lowestTTL(callers))
@@ -238,13 +226,5 @@ func address(a net.Addr) netip.Addr {
 
 // setAcceptedOptions sets the socket options that depend on the peer. The connection cannot inherit them from the listener.
 func setAcceptedOptions(conn *net.TCPConn, p lb.Peer) error {
-	socket, err := conn.SyscallConn()
-	if err != nil {
-		return err
-	}
-	var optionErr error
-	err = socket.Control(func(fd uintptr) {
-		optionErr = setHopOptions(int(fd), address(conn.RemoteAddr()).Is4(), ttl(p), minTTL(p))
-	})
-	return errors.Join(err, optionErr)
+	return withFD(conn, func(fd int) error { return setHopOptions(fd, address(conn.RemoteAddr()).Is4(), ttl(p), minTTL(p)) })
 }

@@ -60,16 +60,11 @@ func (t *transport) enableTCPKeepalive() error {
 		return nil // a pipe in a test
 	}
 	const idle, interval, count = 30 * time.Second, 10 * time.Second, 3
-	socket, err := tcp.SyscallConn()
-	if err != nil {
-		return err
-	}
 	// The kernel sends no keepalives while it waits for the acknowledgment of data. TCP_USER_TIMEOUT covers that case.
-	var optionErr error
-	err = socket.Control(func(fd uintptr) {
-		optionErr = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int((idle + count*interval).Milliseconds()))
+	err := withFD(tcp, func(fd int) error {
+		return unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int((idle + count*interval).Milliseconds()))
 	})
-	return errors.Join(err, optionErr, tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: idle, Interval: interval, Count: count}))
+	return errors.Join(err, tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: idle, Interval: interval, Count: count}))
 }
 
 // hasUnacknowledged reports whether some sent data still waits for a TCP acknowledgment from the router.
@@ -78,12 +73,11 @@ func (t *transport) hasUnacknowledged() bool {
 	if !ok {
 		return false // a pipe in a test
 	}
-	socket, err := tcp.SyscallConn()
-	if err != nil {
-		return false
-	}
 	unacknowledged := 0
-	err = socket.Control(func(fd uintptr) { unacknowledged, _ = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ) })
+	err := withFD(tcp, func(fd int) (err error) {
+		unacknowledged, err = unix.IoctlGetInt(fd, unix.SIOCOUTQ)
+		return err
+	})
 	return err == nil && unacknowledged > 0
 }
 
