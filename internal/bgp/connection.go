@@ -129,7 +129,7 @@ func (c *connection) expect(ctx context.Context, kind uint8, timeout time.Durati
 	if kind == bgp.BGP_MSG_KEEPALIVE {
 		subcode = 2 // in OpenConfirm
 	}
-	return nil, errProtocol(bgp.BGP_ERROR_FSM_ERROR, subcode, []byte{m.kind}, "%s instead of %s", messageName(m.kind), messageName(kind))
+	return nil, errProtocol(bgp.BGP_ERROR_FSM_ERROR, subcode, []byte{m.kind}, "%s instead of %s", messageTypes[m.kind].name, messageTypes[kind].name)
 }
 
 // explainSilence returns a more specific error if the router did not answer the OPEN. It returns other errors unchanged.
@@ -211,7 +211,7 @@ func (c *connection) receive(ctx context.Context) (err *sessionError) {
 		case bgp.BGP_MSG_NOTIFICATION:
 			return c.notificationReceived(m.body)
 		default:
-			return errProtocol(bgp.BGP_ERROR_FSM_ERROR, 3, []byte{m.kind}, "%s in an established session", messageName(m.kind))
+			return errProtocol(bgp.BGP_ERROR_FSM_ERROR, 3, []byte{m.kind}, "%s in an established session", messageTypes[m.kind].name)
 		}
 	}
 }

@@ -43,10 +43,6 @@ func parseNotification(body []byte) (*notification, *sessionError) {
 	return &notification{code: body[0], subcode: body[1], data: body[2:]}, nil
 }
 
-func (n *notification) bytes() ([]byte, error) {
-	return bgp.NewBGPNotificationMessage(n.code, n.subcode, n.data).Serialize()
-}
-
 // capabilities returns the encoded capabilities in the data of an "unsupported capability" error (RFC 5492, section 5).
 func (n *notification) capabilities() (all [][]byte) {
 	for data := n.data; len(data) >= 2 && len(data) >= 2+int(data[1]); {

@@ -143,7 +143,7 @@ func checkHeader(header []byte, length int) error {
 			return errProtocol(bgp.BGP_ERROR_MESSAGE_HEADER_ERROR, bgp.BGP_ERROR_SUB_CONNECTION_NOT_SYNCHRONIZED, nil, "data that is not BGP")
 		}
 	}
-	limits, ok := messageLengths[header[18]]
+	limits, ok := messageTypes[header[18]]
 	if !ok {
 		return errProtocol(bgp.BGP_ERROR_MESSAGE_HEADER_ERROR, bgp.BGP_ERROR_SUB_BAD_MESSAGE_TYPE, header[18:19],
 			"a message of unknown type %d", header[18])
@@ -155,25 +155,16 @@ func checkHeader(header []byte, length int) error {
 	return nil
 }
 
-// messageLengths are the valid lengths of each type of message, including the header.
-var messageLengths = map[uint8]struct{ min, max int }{
-	bgp.BGP_MSG_OPEN:          {29, maxMessageLength},
-	bgp.BGP_MSG_UPDATE:        {23, maxMessageLength},
-	bgp.BGP_MSG_NOTIFICATION:  {21, maxMessageLength},
-	bgp.BGP_MSG_KEEPALIVE:     {headerLength, headerLength},
-	bgp.BGP_MSG_ROUTE_REFRESH: {23, maxMessageLength}, // only messages with filters (RFC 5291) exceed 23 bytes; we do not offer filters
-}
-
-// messageName returns the name of a message type for error messages.
-func messageName(kind uint8) string {
-	names := map[uint8]string{
-		bgp.BGP_MSG_OPEN: "OPEN", bgp.BGP_MSG_UPDATE: "UPDATE", bgp.BGP_MSG_NOTIFICATION: "NOTIFICATION",
-		bgp.BGP_MSG_KEEPALIVE: "KEEPALIVE", bgp.BGP_MSG_ROUTE_REFRESH: "ROUTE-REFRESH",
-	}
-	if name := names[kind]; name != "" {
-		return name
-	}
-	return fmt.Sprintf("message of type %d", kind)
+// messageTypes holds the name and the valid lengths of each type of message. The lengths include the header.
+var messageTypes = map[uint8]struct {
+	name     string
+	min, max int
+}{
+	bgp.BGP_MSG_OPEN:          {"OPEN", 29, maxMessageLength},
+	bgp.BGP_MSG_UPDATE:        {"UPDATE", 23, maxMessageLength},
+	bgp.BGP_MSG_NOTIFICATION:  {"NOTIFICATION", 21, maxMessageLength},
+	bgp.BGP_MSG_KEEPALIVE:     {"KEEPALIVE", headerLength, headerLength},
+	bgp.BGP_MSG_ROUTE_REFRESH: {"ROUTE-REFRESH", 23, maxMessageLength}, // longer than 23 bytes only with filters (RFC 5291), which we do not offer
 }
 
 // send writes one or more messages of the same type.
@@ -202,7 +193,7 @@ func (t *transport) send(ctx context.Context, kind uint8, messages []byte, count
 // sendAndClose sends a last message, and waits until the router closes the connection. If the speaker closed first and still had unread
 // data, the kernel would send a reset, and the router could lose the message.
 func (t *transport) sendAndClose(n *notification) {
-	b, err := n.bytes()
+	b, err := bgp.NewBGPNotificationMessage(n.code, n.subcode, n.data).Serialize()
 	if err != nil || t.truncated {
 		return
 	}

@@ -103,7 +103,7 @@ func FuzzMessages(f *testing.F) {
 				return
 			}
 			length := int(binary.BigEndian.Uint16(b[read+16:]))
-			if l := messageLengths[m.kind]; length < l.min || length > l.max {
+			if l := messageTypes[m.kind]; length < l.min || length > l.max {
 				t.Fatalf("a message of type %d has %d bytes", m.kind, length)
 			}
 			if m.kind != bgp.BGP_MSG_UPDATE && !bytes.Equal(m.body, b[read+headerLength:read+length]) {

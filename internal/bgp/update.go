@@ -53,7 +53,7 @@ func (e *encoder) updates(withdrawn []netip.Prefix, changed []lb.Route) updates 
 		for _, f := range bothFamilies {
 			prefixes := slices.DeleteFunc(slices.Clone(withdrawn), func(p netip.Prefix) bool { return family(p) != f })
 			for chunk := range chunks(prefixes, f, 0) {
-				if !yield(serialize(withdrawal(f, chunk))) {
+				if !yield(withdrawal(f, chunk)) {
 					return
 				}
 			}
@@ -61,19 +61,12 @@ func (e *encoder) updates(withdrawn []netip.Prefix, changed []lb.Route) updates 
 		for _, g := range groups(changed) {
 			attributes := e.attributes(g.attributes)
 			for chunk := range chunks(g.prefixes, g.family, length(attributes)) {
-				if !yield(serialize(e.announcement(g.family, attributes, chunk))) {
+				if !yield(e.announcement(g.family, attributes, chunk)) {
 					return
 				}
 			}
 		}
 	}
-}
-
-func serialize(m *bgp.BGPMessage, err error) ([]byte, error) {
-	if err != nil {
-		return nil, err
-	}
-	return m.Serialize()
 }
 
 // chunks splits prefixes so that each chunk fits into one message together with the path attributes. The parameter "attributes" is the length
@@ -203,7 +196,7 @@ func twoOctetASN(asn uint32) uint16 {
 
 // announcement returns one UPDATE. IPv4 prefixes with an IPv4 next hop use the fields of RFC 4271. All other prefixes use MP_REACH_NLRI
 // (RFC 4760, RFC 8950).
-func (e *encoder) announcement(f bgp.Family, attributes []bgp.PathAttributeInterface, prefixes []netip.Prefix) (*bgp.BGPMessage, error) {
+func (e *encoder) announcement(f bgp.Family, attributes []bgp.PathAttributeInterface, prefixes []netip.Prefix) ([]byte, error) {
 	routes, err := nlri(prefixes)
 	if err != nil {
 		return nil, err
@@ -214,7 +207,7 @@ func (e *encoder) announcement(f bgp.Family, attributes []bgp.PathAttributeInter
 		if err != nil {
 			return nil, err
 		}
-		return bgp.NewBGPUpdateMessage(nil, byType(append([]bgp.PathAttributeInterface{nextHop}, attributes...)), routes), nil
+		return bgp.NewBGPUpdateMessage(nil, byType(append([]bgp.PathAttributeInterface{nextHop}, attributes...)), routes).Serialize()
 	}
 	hops := []netip.Addr{hop.WithZone("")}
 	if f == bgp.RF_IPv6_UC && e.nextHops.linkLocal.IsValid() {
@@ -225,7 +218,7 @@ func (e *encoder) announcement(f bgp.Family, attributes []bgp.PathAttributeInter
 		return nil, err
 	}
 	// MP_REACH_NLRI should be the first attribute (RFC 7606, section 5.1).
-	return bgp.NewBGPUpdateMessage(nil, append([]bgp.PathAttributeInterface{reach}, byType(attributes)...), nil), nil
+	return bgp.NewBGPUpdateMessage(nil, append([]bgp.PathAttributeInterface{reach}, byType(attributes)...), nil).Serialize()
 }
 
 // byType sorts the attributes as RFC 4271, section 5, recommends.
@@ -234,19 +227,19 @@ func byType(attributes []bgp.PathAttributeInterface) []bgp.PathAttributeInterfac
 	return attributes
 }
 
-func withdrawal(f bgp.Family, prefixes []netip.Prefix) (*bgp.BGPMessage, error) {
+func withdrawal(f bgp.Family, prefixes []netip.Prefix) ([]byte, error) {
 	routes, err := nlri(prefixes)
 	if err != nil {
 		return nil, err
 	}
 	if f == bgp.RF_IPv4_UC {
-		return bgp.NewBGPUpdateMessage(routes, nil, nil), nil
+		return bgp.NewBGPUpdateMessage(routes, nil, nil).Serialize()
 	}
 	unreach, err := bgp.NewPathAttributeMpUnreachNLRI(f, routes)
 	if err != nil {
 		return nil, err
 	}
-	return bgp.NewBGPUpdateMessage(nil, []bgp.PathAttributeInterface{unreach}, nil), nil
+	return bgp.NewBGPUpdateMessage(nil, []bgp.PathAttributeInterface{unreach}, nil).Serialize()
 }
 
 func nlri(prefixes []netip.Prefix) ([]bgp.PathNLRI, error) {
