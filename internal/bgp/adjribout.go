@@ -129,7 +129,7 @@ func (r *refreshRequests) add(f bgp.Family) {
 	defer r.mu.Unlock()
 	if r.families == nil {
 		r.families = map[bgp.Family]bool{}
-		time.AfterFunc(refreshInterval-time.Since(r.last), func() { r.ready.Notify() })
+		time.AfterFunc(refreshInterval-time.Since(r.last), r.ready.Notify)
 	}
 	r.families[f] = true
 }

@@ -34,9 +34,9 @@ func (c *connector) run() {
 	}
 	defer s.endIncoming()
 	defer c.closeCut()
-	if p := s.peer(); p.Passive {
+	if s.peer().Passive {
 		s.status.enter(lb.Active)
-		c.pause(retryInterval(0, p.ConnectTime, rand.Float64()), s.retryNow) // the router connects first
+		c.pause(0, s.retryNow) // the router connects first
 	}
 	for failures := 0; s.ctx.Err() == nil; failures++ {
 		suspected := c.suspectsConflict() // check this first: awaitPath may change the reason why the session is down
@@ -53,10 +53,10 @@ func (c *connector) run() {
 		}
 		if err.reason == lb.BFDSessionDown && lasted < flapTime {
 			failures = max(failures, 0)
-			c.pause(retryInterval(failures, s.peer().ConnectTime, rand.Float64()), nil)
+			c.pause(failures, nil)
 			continue
 		}
-		if !c.pause(retryInterval(failures, s.peer().ConnectTime, rand.Float64()), s.retryNow) {
+		if !c.pause(failures, s.retryNow) {
 			failures = -1 - quickRetries // something has changed, so start the quick retries
 		}
 	}
@@ -275,7 +275,7 @@ func (c *connector) openParams(p lb.Peer) openParams {
 }
 
 // pause waits before the next attempt. It returns false if the pause ended early, for example because of a new router or the signal retryNow.
-func (c *connector) pause(d time.Duration, retryNow <-chan struct{}) (expired bool) {
+func (c *connector) pause(failures int, retryNow <-chan struct{}) (expired bool) {
 	if retryNow != nil && len(c.session.incoming) > 0 {
 		return false
 	}
@@ -283,7 +283,7 @@ func (c *connector) pause(d time.Duration, retryNow <-chan struct{}) (expired bo
 	case <-c.session.ctx.Done():
 	case <-retryNow:
 	case <-c.session.routers.updates():
-	case <-time.After(d):
+	case <-time.After(retryInterval(failures, c.session.peer().ConnectTime, rand.Float64())):
 		return true
 	}
 	return false

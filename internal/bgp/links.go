@@ -24,14 +24,13 @@ func (s *Speaker) watchLinks(ctx context.Context) {
 	var receiver sync.WaitGroup
 	defer receiver.Wait()
 	receiver.Go(func() { s.kernel.receiveLinkChanges(ctx, changed) })
-	routes := time.NewTicker(routeCheckInterval)
-	defer routes.Stop()
+	routes := time.Tick(routeCheckInterval)
 	paths := map[*session]path{}
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-routes.C:
+		case <-routes:
 			paths = s.checkPaths(paths)
 			continue
 		case <-changed:

@@ -1,6 +1,7 @@
 package bgp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,13 +81,10 @@ func (d *routerDiscovery) await(ctx context.Context, report func(why string)) (n
 func (d *routerDiscovery) current() (netip.Addr, string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	switch {
-	case len(d.routers) > 0:
+	if len(d.routers) > 0 {
 		return d.routers[0], ""
-	case d.problem != "":
-		return netip.Addr{}, d.problem
 	}
-	return netip.Addr{}, "no router has advertised itself on interface " + d.link
+	return netip.Addr{}, cmp.Or(d.problem, "no router has advertised itself on interface "+d.link)
 }
 
 // maxRouters limits the number of remembered routers, since any host on the link can pretend to be a router.
