@@ -1,5 +1,7 @@
 package bfd
 
+import "net/netip"
+
 // handle processes a packet that arrived.
 func (s *speaker) handle(a *arrival) {
 	var reason drop
@@ -20,7 +22,7 @@ func (s *speaker) handleControl(a *arrival) drop {
 	if a.kind == singleHop && a.ttl != 255 {
 		return dropTTL
 	}
-	p := &s.received
+	var p packet
 	if reason := p.parse(a.payload); reason != accepted {
 		return reason
 	}
@@ -33,7 +35,7 @@ func (s *speaker) handleControl(a *arrival) drop {
 		return dropTTL
 	}
 	session.stats.ControlPacketsReceived++
-	session.do(session.fsm.receive(p, s.now), s.now)
+	session.do(session.fsm.receive(&p, s.now), s.now)
 	if session.removed() && p.state <= stateDown { // the peer has confirmed our AdminDown
 		session.removeAt = s.now
 	}
@@ -64,8 +66,9 @@ func (s *speaker) find(discriminator uint32, a *arrival) (*session, drop) {
 }
 
 func (s *speaker) handleReturnedEcho(a *arrival) drop {
-	session := s.byDiscriminator[echoDiscriminator(a.payload)]
-	if session == nil || !session.sentEcho(a.payload) {
+	discriminator, cookie := parseEcho(a.payload)
+	session := s.byDiscriminator[discriminator]
+	if session == nil || session.cookie != cookie {
 		return dropUnknownEcho
 	}
 	session.stats.EchoPacketsReceived++
@@ -82,7 +85,7 @@ func (s *speaker) handlePeerEcho(a *arrival) drop {
 	}
 	for _, session := range s.sessions {
 		if session.echo != nil && session.fsm.state == stateUp && session.matches(a) {
-			if session.returnEcho(a) != nil {
+			if session.echo.reflect(a.payload, netip.AddrPortFrom(a.source, a.sourcePort), a.link) != nil {
 				return dropSendError
 			}
 			return accepted

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
-	"net/netip"
 	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
@@ -17,7 +16,7 @@ type session struct {
 
 	control    controlSocket // nil while the socket cannot be opened
 	controlErr error         // the error of the last attempt to open the control socket or to send on it
-	echo       echoSocket    // nil if the session cannot return the peer's echo packets
+	echo       echoSocket    // nil if the session cannot return the peer's echo packets, or has no control socket
 	echoErr    error
 	cookie     uint64    // identifies our own echo packets
 	opened     time.Time // when the sockets were last opened
@@ -163,11 +162,9 @@ func (s *session) accepts(a *arrival) bool {
 	return s.config.MultiHop == (a.kind == multiHop) && s.control != nil && s.matches(a)
 }
 
+// matches reports whether a packet has the session's VRF, link and addresses. The control socket must be open.
 func (s *session) matches(a *arrival) bool {
-	link := 0
-	if s.control != nil {
-		link = s.control.link()
-	}
+	link := s.control.link()
 	return s.config.VRF == a.vrf && s.config.Peer.WithZone("") == a.source && (link == 0 || link == a.link) &&
 		(!s.config.Local.IsValid() || s.config.Local.WithZone("") == a.destination)
 }
@@ -218,18 +215,10 @@ func (s *session) appendEcho(b []byte) []byte {
 	return binary.BigEndian.AppendUint64(b, s.cookie)
 }
 
-func (s *session) sentEcho(payload []byte) bool {
-	return len(payload) == echoLength && binary.BigEndian.Uint64(payload[4:]) == s.cookie
-}
-
-func echoDiscriminator(payload []byte) uint32 {
-	if len(payload) < echoLength {
-		return 0
+// parseEcho decodes the payload that appendEcho has written. If the length is wrong, the discriminator is 0, which no session has.
+func parseEcho(payload []byte) (discriminator uint32, cookie uint64) {
+	if len(payload) != echoLength {
+		return 0, 0
 	}
-	return binary.BigEndian.Uint32(payload)
-}
-
-// returnEcho sends an echo packet of the peer back to the peer.
-func (s *session) returnEcho(a *arrival) error {
-	return s.echo.reflect(a.payload, netip.AddrPortFrom(a.source, a.sourcePort), a.link)
+	return binary.BigEndian.Uint32(payload), binary.BigEndian.Uint64(payload[4:])
 }

@@ -30,7 +30,6 @@ type speaker struct {
 	now             time.Time // when the current round began
 	changed         bool      // whether a session changed since the last report
 	reported        time.Time
-	received        packet
 }
 
 func newSpeaker(t transport, random *mathrand.Rand) *speaker {
