@@ -1,6 +1,7 @@
 package members
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -60,17 +61,11 @@ func (c Config) memberlistConfig() (*memberlist.Config, error) {
 	}
 	mc.Name = c.NodeName
 	mc.BindAddr, mc.AdvertiseAddr = c.BindAddr, advertised
-	mc.BindPort, mc.AdvertisePort = c.port(), c.port()
+	port := cmp.Or(c.BindPort, DefaultPort)
+	mc.BindPort, mc.AdvertisePort = port, port
 	// A node that failed may return with another address.
 	mc.DeadNodeReclaimTime = 5 * time.Second
 	return mc, nil
-}
-
-func (c Config) port() int {
-	if c.BindPort == 0 {
-		return DefaultPort
-	}
-	return c.BindPort
 }
 
 // advertiseAddr returns the address at which the other members reach this member. They cannot connect to a wildcard

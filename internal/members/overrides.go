@@ -1,6 +1,7 @@
 package members
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -49,10 +50,7 @@ func ParseOverrides(file []byte) (*memberlist.Config, error) {
 		return nil, fmt.Errorf("parse memberlist timing: %w", err)
 	}
 	mc := memberlist.DefaultLANConfig()
-	if err := o.durations.set(mc); err != nil {
-		return nil, fmt.Errorf("parse memberlist timing: %w", err)
-	}
-	if err := o.numbers.set(mc); err != nil {
+	if err := cmp.Or(o.durations.set(mc), o.numbers.set(mc)); err != nil {
 		return nil, fmt.Errorf("parse memberlist timing: %w", err)
 	}
 	mc.DisableTcpPings = o.DisableTcpPings

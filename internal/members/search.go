@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/go-kit/log/level"
@@ -39,12 +40,11 @@ const (
 // search looks for speakers that are missing from the ring.
 type search struct {
 	*Members
-	known  []netip.AddrPort // the addresses of all speakers, as last discovered
-	listed bool             // at least one discovery has succeeded
+	known []netip.AddrPort // the addresses of all speakers, as last discovered
 	// nextDiscovery is the earliest time at which the speakers are listed again. discoveryPause is the approximate pause before that time.
 	nextDiscovery  time.Time
 	discoveryPause time.Duration
-	lastSuccess    time.Time
+	lastSuccess    time.Time // zero until a discovery has succeeded
 	// steadyPause is the pause between two discoveries while the ring does not change. The field "seen" is the state of the ring at the last check.
 	steadyPause time.Duration
 	seen        ringState
@@ -61,7 +61,7 @@ func (s *search) run(ctx context.Context) {
 	retry := firstRetry
 	for unlisted := 0; ctx.Err() == nil; unlisted++ {
 		// Without a list of the speakers, this speaker cannot know whether it is alone.
-		if s.join(ctx) && (s.listed || unlisted >= maxUnlisted) {
+		if s.join(ctx) && (!s.lastSuccess.IsZero() || unlisted >= maxUnlisted) {
 			s.endSearch()
 		}
 		if s.complete() {
@@ -193,7 +193,7 @@ func (s *search) rediscover(ctx context.Context) {
 		s.planDiscovery()
 	}
 	if err == nil {
-		s.listed, s.lastSuccess = true, time.Now()
+		s.lastSuccess = time.Now()
 		if s.discoveryPause == lastDiscovery {
 			s.steadyPause = min(max(2*s.steadyPause, lastDiscovery/2), steadyDiscovery)
 		}
@@ -215,13 +215,7 @@ func (s *search) missing() []netip.AddrPort {
 	for _, member := range s.Alive() {
 		alive[member.Addr] = true
 	}
-	var out []netip.AddrPort
-	for _, addr := range s.known {
-		if !alive[addr] {
-			out = append(out, addr)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(s.known), func(addr netip.AddrPort) bool { return alive[addr] })
 }
 
 // parseAddresses returns the addresses that can be parsed, and an error for the invalid addresses. It skips
@@ -232,13 +226,9 @@ func parseAddresses(texts []string, port int) ([]netip.AddrPort, error) {
 	for _, text := range texts {
 		if addr, err := netip.ParseAddr(text); err == nil {
 			out = append(out, netip.AddrPortFrom(addr.Unmap(), uint16(port)))
-			continue
-		}
-		addr, err := netip.ParseAddrPort(text)
-		switch {
-		case err == nil:
-			out = append(out, addr)
-		case text != "":
+		} else if addrPort, err := netip.ParseAddrPort(text); err == nil {
+			out = append(out, addrPort)
+		} else if text != "" {
 			errs = append(errs, fmt.Errorf("parse address %q of a speaker: %w", text, err))
 		}
 	}

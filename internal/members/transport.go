@@ -61,11 +61,8 @@ func newTransport(l log.Logger, mc *memberlist.Config, secret []byte) *transport
 }
 
 // open opens the sockets.
-func (t *transport) open() error {
-	bind, err := netip.ParseAddr(t.config.BindAddr)
-	if err != nil {
-		return err
-	}
+func (t *transport) open() (err error) {
+	bind := netip.MustParseAddr(t.config.BindAddr) // memberlistConfig has checked it
 	addr := netip.AddrPortFrom(bind, uint16(t.config.BindPort))
 	if t.tcp, err = net.ListenTCP("tcp", net.TCPAddrFromAddrPort(addr)); err != nil {
 		return err
@@ -140,9 +137,6 @@ func (t *transport) openPacket(from netip.AddrPort, packet []byte) ([]byte, erro
 	return message, err
 }
 
-// unmapped converts an IPv4-mapped address, as a dual-stack socket reports it, to a plain IPv4 address.
-func unmapped(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(a.Addr().Unmap(), a.Port()) }
-
 // WriteTo sends a packet.
 func (t *transport) WriteTo(message []byte, addr string) (time.Time, error) {
 	return t.WriteToAddress(message, memberlist.Address{Addr: addr})
@@ -181,7 +175,7 @@ func (t *transport) DialAddressTimeout(a memberlist.Address, timeout time.Durati
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", a.Addr)
 	if t.closed.Err() == nil {
-		t.paths.record(unmapped(to), TCP, err == nil)
+		t.paths.record(netip.AddrPortFrom(to.Addr().Unmap(), to.Port()), TCP, err == nil)
 	}
 	if err != nil {
 		return nil, err
