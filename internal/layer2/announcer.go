@@ -39,7 +39,7 @@ type Announcer struct {
 	applied atomic.Pointer[applied]
 	quiet   atomic.Bool                            // if true, no gratuitous frames are sent
 	nodes   atomic.Pointer[map[neighbor]time.Time] // see SetNodes
-	drops   dropCounters
+	drops   [dropReasons]atomic.Uint64
 	claims  sync.Map // see Claimed
 
 	// Only the goroutine of Start uses the following fields.
@@ -79,6 +79,7 @@ func New(logger log.Logger, cfg Config) *Announcer {
 		failures:   map[endpoint]failure{},
 	}
 	a.desired.Store(&desired{})
+	a.nodes.Store(&map[neighbor]time.Time{})
 	return a
 }
 

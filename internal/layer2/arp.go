@@ -32,10 +32,7 @@ func replyARP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *en
 		return nil, nil, dropNotRequest
 	}
 	sender, target := mac(frame[22:28]), netip.AddrFrom4([4]byte(frame[38:42]))
-	if why := checkAddresses(frame, sender, p); why != answered {
-		return nil, nil, why
-	}
-	e, why := lookUp(frame, t, target, p)
+	e, why := lookUp(frame, sender, target, t, p)
 	if why != answered {
 		return nil, nil, why
 	}
@@ -65,7 +62,10 @@ func checkAddresses(frame []byte, sender mac, p *endpoint) drop {
 }
 
 // lookUp returns the entry of the address that a frame asks for, or the reason why this node does not answer the frame.
-func lookUp(frame []byte, t table, target netip.Addr, p *endpoint) (*entry, drop) {
+func lookUp(frame []byte, sender mac, target netip.Addr, t table, p *endpoint) (*entry, drop) {
+	if why := checkAddresses(frame, sender, p); why != answered {
+		return nil, why
+	}
 	e := t.find(target)
 	switch {
 	case e == nil:

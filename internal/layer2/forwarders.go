@@ -29,10 +29,7 @@ type neighbor struct {
 //
 // SetNodes must be called from one goroutine.
 func (a *Announcer) SetNodes(neighbors []lb.Neighbor) {
-	nodes := map[neighbor]time.Time{}
-	if before := a.nodes.Load(); before != nil {
-		maps.Copy(nodes, *before)
-	}
+	nodes := maps.Clone(*a.nodes.Load())
 	now := time.Now()
 	for _, n := range neighbors {
 		if len(n.MAC) == len(mac{}) {
@@ -48,11 +45,10 @@ func (a *Announcer) SetNodes(neighbors []lb.Neighbor) {
 // address of that packet. Probes of a known neighbor also have the link-local source, so they get no answer either. That node's kernel then resolves the
 // neighbor again from the start.
 func (a *Announcer) forwards(frame []byte) bool {
-	nodes := a.nodes.Load()
-	if nodes == nil || len(frame) < ethernetLength+ipv6Length || !netip.AddrFrom16([16]byte(frame[22:38])).IsLinkLocalUnicast() {
+	if len(frame) < ethernetLength+ipv6Length || !netip.AddrFrom16([16]byte(frame[22:38])).IsLinkLocalUnicast() {
 		return false
 	}
-	for n := range *nodes {
+	for n := range *a.nodes.Load() {
 		if n.mac == mac(frame[6:12]) {
 			return true
 		}
@@ -63,12 +59,8 @@ func (a *Announcer) forwards(frame []byte) bool {
 // macOf returns the last known hardware address of another node on a local link. The result "known" is false if that node has no address
 // on the link, or if several of its addresses were last seen at the same time.
 func (a *Announcer) macOf(node lb.NodeName, link int) (last mac, known bool) {
-	nodes := a.nodes.Load()
-	if nodes == nil {
-		return last, false
-	}
 	var newest time.Time
-	for n, seen := range *nodes {
+	for n, seen := range *a.nodes.Load() {
 		if n.node == node && n.link == link && !seen.Before(newest) {
 			last, known, newest = n.mac, seen.After(newest), seen
 		}

@@ -40,10 +40,7 @@ func replyNDP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *en
 	if why != answered {
 		return nil, nil, why
 	}
-	if why := checkAddresses(frame, ns.from, p); why != answered {
-		return nil, nil, why
-	}
-	e, why := lookUp(frame, t, ns.target, p)
+	e, why := lookUp(frame, ns.from, ns.target, t, p)
 	if why != answered {
 		return nil, nil, why
 	}

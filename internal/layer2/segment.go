@@ -110,11 +110,8 @@ func (p *endpoint) reply(frame []byte, t table, buf *frameBuffer) ([]byte, *entr
 	return replyNDP(frame, t, p, buf)
 }
 
-// frameBuffer has room for any frame that is sent.
-type frameBuffer [frameLength]byte
-
-// frameLength is the length of the longest frame that is sent: a neighbor advertisement.
-const frameLength = ethernetLength + ipv6Length + advertisementLength
+// frameBuffer has room for the longest frame that is sent: a neighbor advertisement.
+type frameBuffer [ethernetLength + ipv6Length + advertisementLength]byte
 
 const (
 	ethernetLength = 14

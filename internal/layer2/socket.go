@@ -40,9 +40,8 @@ func openConn(link lb.Link, p protocol) (Conn, error) {
 // packetConn is a packet socket that is bound to a link.
 type packetConn struct {
 	*os.File
-	index  int // of the link
+	*memberships
 	filter func(index int, targets []span) []bpf.Instruction
-	groups memberships
 }
 
 func openPacket(link lb.Link, etherType uint16, filter func(int, []span) []bpf.Instruction) (*packetConn, error) {
@@ -51,7 +50,8 @@ func openPacket(link lb.Link, etherType uint16, filter func(int, []span) []bpf.I
 	if err != nil {
 		return nil, os.NewSyscallError("socket", err)
 	}
-	c := &packetConn{File: os.NewFile(uintptr(fd), "packet:"+link.Name), index: link.Index, filter: filter}
+	groups := &memberships{index: link.Index, joined: map[netip.Addr]int{}}
+	c := &packetConn{File: os.NewFile(uintptr(fd), "packet:"+link.Name), memberships: groups, filter: filter}
 	var protocol [2]byte
 	binary.BigEndian.PutUint16(protocol[:], etherType)
 	to := &unix.SockaddrLinklayer{Protocol: binary.NativeEndian.Uint16(protocol[:]), Ifindex: link.Index}
@@ -96,26 +96,22 @@ func (c *packetConn) Write(frame []byte) (int, error) {
 	return c.File.Write(frame)
 }
 
-// Join joins a multicast group on this link.
-func (c *packetConn) Join(group netip.Addr) error { return c.groups.join(c.index, group) }
-
-// Leave leaves a multicast group.
-func (c *packetConn) Leave(group netip.Addr) error { return c.groups.leave(c.index, group) }
-
 // Close closes the socket and leaves all groups.
-func (c *packetConn) Close() error { return errors.Join(c.File.Close(), c.groups.close()) }
+func (c *packetConn) Close() error { return errors.Join(c.File.Close(), c.leaveAll()) }
 
 // memberships holds the joined multicast groups of one link. It joins them on IPv6 sockets, because the kernel then also sends MLD reports
 // (RFC 3810). Switches with MLD snooping need these reports. One socket holds a limited number of groups (net.core.optmem_max), so there may be several
 // sockets.
 type memberships struct {
-	mu      sync.Mutex // close() may be called while join() or leave() runs
+	index   int        // of the link
+	mu      sync.Mutex // leaveAll may be called while Join or Leave runs
 	closed  bool
 	sockets []int
 	joined  map[netip.Addr]int // for each group, the socket that holds the membership
 }
 
-func (m *memberships) join(link int, group netip.Addr) error {
+// Join joins a multicast group on this link.
+func (m *memberships) Join(group netip.Addr) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {
@@ -123,14 +119,14 @@ func (m *memberships) join(link int, group netip.Addr) error {
 	}
 	err := error(unix.ENOBUFS)
 	if n := len(m.sockets); n > 0 {
-		err = m.joinOn(m.sockets[n-1], link, group)
+		err = m.joinOn(m.sockets[n-1], group)
 	}
 	if errors.Is(err, unix.ENOBUFS) || errors.Is(err, unix.ENOMEM) {
 		fd, socketErr := unix.Socket(unix.AF_INET6, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 		if socketErr != nil {
 			return os.NewSyscallError("socket", socketErr)
 		}
-		if err = m.joinOn(fd, link, group); err == nil {
+		if err = m.joinOn(fd, group); err == nil {
 			m.sockets = append(m.sockets, fd)
 		} else {
 			_ = unix.Close(fd)
@@ -139,19 +135,17 @@ func (m *memberships) join(link int, group netip.Addr) error {
 	return os.NewSyscallError("setsockopt", err)
 }
 
-func (m *memberships) joinOn(fd, link int, group netip.Addr) error {
-	err := unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP, &unix.IPv6Mreq{Multiaddr: group.As16(), Interface: uint32(link)})
+func (m *memberships) joinOn(fd int, group netip.Addr) error {
+	err := unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP, &unix.IPv6Mreq{Multiaddr: group.As16(), Interface: uint32(m.index)})
 	if err != nil {
 		return err
-	}
-	if m.joined == nil {
-		m.joined = map[netip.Addr]int{}
 	}
 	m.joined[group] = fd
 	return nil
 }
 
-func (m *memberships) leave(link int, group netip.Addr) error {
+// Leave leaves a multicast group.
+func (m *memberships) Leave(group netip.Addr) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	fd, ok := m.joined[group]
@@ -159,11 +153,11 @@ func (m *memberships) leave(link int, group netip.Addr) error {
 		return nil
 	}
 	delete(m.joined, group)
-	err := unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_LEAVE_GROUP, &unix.IPv6Mreq{Multiaddr: group.As16(), Interface: uint32(link)})
+	err := unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_LEAVE_GROUP, &unix.IPv6Mreq{Multiaddr: group.As16(), Interface: uint32(m.index)})
 	return os.NewSyscallError("setsockopt", err)
 }
 
-func (m *memberships) close() error {
+func (m *memberships) leaveAll() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.closed = true

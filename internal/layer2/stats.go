@@ -2,7 +2,6 @@ package layer2
 
 import (
 	"net/netip"
-	"sync/atomic"
 
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -37,7 +36,10 @@ type DropStats struct {
 // Stats returns the current counters. It may be called from any goroutine.
 func (a *Announcer) Stats() Stats {
 	t := a.desired.Load().table
-	s := Stats{Addresses: make([]AddressStats, 0, len(t)), Drops: a.drops.stats()}
+	s := Stats{Addresses: make([]AddressStats, 0, len(t))}
+	for d := answered + 1; d < dropReasons; d++ {
+		s.Drops = append(s.Drops, DropStats{Reason: d.String(), Count: a.drops[d].Load()})
+	}
 	for _, e := range t {
 		if e.Role == lb.LastOwner && e.requests.Load()+e.gratuitous.Load() == 0 {
 			continue // this node has never answered for or announced the address, so no client sends its traffic here
@@ -86,15 +88,4 @@ func (d drop) String() string {
 		dropSendError:        "sendError",        // a reply or a gratuitous frame could not be sent
 		dropUnknownAddress:   "unknownAddress",   // not announced; the kernel filters out most such frames
 	}[d]
-}
-
-// dropCounters counts drops by reason.
-type dropCounters [dropReasons]atomic.Uint64
-
-func (c *dropCounters) stats() []DropStats {
-	var out []DropStats
-	for d := answered + 1; d < dropReasons; d++ {
-		out = append(out, DropStats{Reason: d.String(), Count: c[d].Load()})
-	}
-	return out
 }
