@@ -30,11 +30,7 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 		}
 		value := lb.Link{Name: a.Name, Index: a.Index, MAC: a.HardwareAddr, Addrs: prefixes[a.Index], Bonded: bonded[a.Index]}
 		u := usabilityOf(facts{
-			name:      a.Name,
-			mac:       a.HardwareAddr,
-			flags:     a.RawFlags,
-			operState: a.OperState,
-			ethernet:  a.EncapType == "ether",
+			LinkAttrs: *a,
 			portOf:    portOf(a.MasterIndex, byIndex),
 			linkLocal: value.LinkLocal().IsValid(),
 		}, exclude)
@@ -138,11 +134,7 @@ func portOf(masterIndex int, links map[int]netlink.Link) string {
 
 // facts are the properties of a link that decide whether addresses can be announced on it.
 type facts struct {
-	name      string
-	mac       net.HardwareAddr
-	flags     uint32
-	operState netlink.LinkOperState
-	ethernet  bool
+	netlink.LinkAttrs
 	portOf    string
 	linkLocal bool // there is a usable IPv6 link-local address
 }
@@ -155,17 +147,17 @@ type usability struct {
 
 // usabilityOf returns the usability of a link. It checks the exclude patterns first, so that an excluded link always reports the exclusion.
 func usabilityOf(f facts, exclude []*regexp.Regexp) usability {
-	broadcast := f.flags&unix.IFF_BROADCAST != 0
-	switch pattern := excludedBy(f.name, exclude); {
+	broadcast := f.RawFlags&unix.IFF_BROADCAST != 0
+	switch pattern := excludedBy(f.Name, exclude); {
 	case pattern != "":
 		return usability{problem: "excluded by " + pattern}
-	case f.flags&unix.IFF_UP == 0:
+	case f.RawFlags&unix.IFF_UP == 0:
 		return usability{problem: lb.LinkDown}
 	case f.portOf != "":
 		return usability{problem: "port of " + f.portOf}
-	case !f.ethernet || len(f.mac) != 6:
+	case f.EncapType != "ether" || len(f.HardwareAddr) != 6:
 		return usability{problem: "not Ethernet"}
-	case f.flags&unix.IFF_NOARP != 0:
+	case f.RawFlags&unix.IFF_NOARP != 0:
 		return usability{problem: "ARP is disabled (NOARP)"}
 	case !carrier(f):
 		return usability{problem: lb.NoCarrier}
@@ -178,7 +170,7 @@ func usabilityOf(f facts, exclude []*regexp.Regexp) usability {
 // carrier reports whether the link can transmit frames: the lower layer and the operational state are up
 // (RFC 2863 section 3.1.12). If the driver does not report the operational state, the state counts as up.
 func carrier(f facts) bool {
-	return f.flags&unix.IFF_LOWER_UP != 0 && (f.operState == netlink.OperUp || f.operState == netlink.OperUnknown)
+	return f.RawFlags&unix.IFF_LOWER_UP != 0 && (f.OperState == netlink.OperUp || f.OperState == netlink.OperUnknown)
 }
 
 func excludedBy(name string, exclude []*regexp.Regexp) string {

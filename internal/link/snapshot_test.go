@@ -22,7 +22,10 @@ var (
 )
 
 func TestUsability(t *testing.T) {
-	usual := facts{name: "eth0", mac: testMAC, flags: usualFlags, operState: netlink.OperUp, ethernet: true, linkLocal: true}
+	usual := facts{
+		LinkAttrs: netlink.LinkAttrs{Name: "eth0", HardwareAddr: testMAC, RawFlags: usualFlags, OperState: netlink.OperUp, EncapType: "ether"},
+		linkLocal: true,
+	}
 	with := func(change func(*facts)) facts {
 		f := usual
 		change(&f)
@@ -33,21 +36,21 @@ func TestUsability(t *testing.T) {
 		want  usability
 	}{
 		"Ethernet link that is up":               {usual, usability{arp: true, ndp: true}},
-		"driver does not report its state":       {with(func(f *facts) { f.operState = netlink.OperUnknown }), usability{arp: true, ndp: true}},
+		"driver does not report its state":       {with(func(f *facts) { f.OperState = netlink.OperUnknown }), usability{arp: true, ndp: true}},
 		"link without IPv6 allows only ARP":      {with(func(f *facts) { f.linkLocal = false }), usability{arp: true}},
-		"link without broadcast allows only NDP": {with(func(f *facts) { f.flags &^= unix.IFF_BROADCAST }), usability{ndp: true}},
-		"neither broadcast nor IPv6":             {with(func(f *facts) { f.flags &^= unix.IFF_BROADCAST; f.linkLocal = false }), usability{problem: "no broadcast and no IPv6 link-local address"}},
-		"down":                                   {with(func(f *facts) { f.flags &^= unix.IFF_UP }), usability{problem: "down"}},
-		"cable unplugged":                        {with(func(f *facts) { f.flags &^= unix.IFF_LOWER_UP; f.operState = netlink.OperDown }), usability{problem: "no carrier"}},
-		"VLAN on a link that is down":            {with(func(f *facts) { f.operState = netlink.OperLowerLayerDown }), usability{problem: "no carrier"}},
-		"port waits for 802.1X":                  {with(func(f *facts) { f.operState = netlink.OperDormant }), usability{problem: "no carrier"}},
-		"ARP disabled":                           {with(func(f *facts) { f.flags |= unix.IFF_NOARP }), usability{problem: "ARP is disabled (NOARP)"}},
+		"link without broadcast allows only NDP": {with(func(f *facts) { f.RawFlags &^= unix.IFF_BROADCAST }), usability{ndp: true}},
+		"neither broadcast nor IPv6":             {with(func(f *facts) { f.RawFlags &^= unix.IFF_BROADCAST; f.linkLocal = false }), usability{problem: "no broadcast and no IPv6 link-local address"}},
+		"down":                                   {with(func(f *facts) { f.RawFlags &^= unix.IFF_UP }), usability{problem: "down"}},
+		"cable unplugged":                        {with(func(f *facts) { f.RawFlags &^= unix.IFF_LOWER_UP; f.OperState = netlink.OperDown }), usability{problem: "no carrier"}},
+		"VLAN on a link that is down":            {with(func(f *facts) { f.OperState = netlink.OperLowerLayerDown }), usability{problem: "no carrier"}},
+		"port waits for 802.1X":                  {with(func(f *facts) { f.OperState = netlink.OperDormant }), usability{problem: "no carrier"}},
+		"ARP disabled":                           {with(func(f *facts) { f.RawFlags |= unix.IFF_NOARP }), usability{problem: "ARP is disabled (NOARP)"}},
 		"port of a bridge":                       {with(func(f *facts) { f.portOf = "bridge br0" }), usability{problem: "port of bridge br0"}},
-		"tunnel":                                 {with(func(f *facts) { f.ethernet = false; f.mac = nil }), usability{problem: "not Ethernet"}},
-		"InfiniBand":                             {with(func(f *facts) { f.mac = infiniBandMAC }), usability{problem: "not Ethernet"}},
-		"excluded name":                          {with(func(f *facts) { f.name = "veth12" }), usability{problem: "excluded by ^veth.*"}},
-		"excluded name is reported before other problems": {with(func(f *facts) { f.name = "veth12"; f.flags = 0; f.portOf = "bridge br0" }), usability{problem: "excluded by ^veth.*"}},
-		"anchored pattern does not match inside a name":   {with(func(f *facts) { f.name = "myveth" }), usability{arp: true, ndp: true}},
+		"tunnel":                                 {with(func(f *facts) { f.EncapType = "none"; f.HardwareAddr = nil }), usability{problem: "not Ethernet"}},
+		"InfiniBand":                             {with(func(f *facts) { f.HardwareAddr = infiniBandMAC }), usability{problem: "not Ethernet"}},
+		"excluded name":                          {with(func(f *facts) { f.Name = "veth12" }), usability{problem: "excluded by ^veth.*"}},
+		"excluded name is reported before other problems": {with(func(f *facts) { f.Name = "veth12"; f.RawFlags = 0; f.portOf = "bridge br0" }), usability{problem: "excluded by ^veth.*"}},
+		"anchored pattern does not match inside a name":   {with(func(f *facts) { f.Name = "myveth" }), usability{arp: true, ndp: true}},
 	}
 	exclude := []*regexp.Regexp{regexp.MustCompile("^docker.*"), regexp.MustCompile("^veth.*")}
 	for name, tt := range tests {
