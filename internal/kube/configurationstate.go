@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -88,7 +89,7 @@ func NewConfigurationState(l log.Logger, c cluster.Cluster, namespace string, r 
 	return &ConfigurationState{
 		Reporter: r, logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, changed: wake.New(),
 		watch:    statusWatch{logger: l, cluster: c, namespace: namespace, kind: &v1beta1.ConfigurationState{}},
-		contests: NewContests(longestStatusPause),
+		contests: NewContests(), nodeProblems: nodeProblems{},
 	}
 }
 
@@ -110,7 +111,7 @@ func (s *ConfigurationState) Start(ctx context.Context) error {
 // write creates or updates the object. If another program keeps changing the object, it returns the pause before the next attempt.
 func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 	s.mu.Lock()
-	reported, problems, nodeProblems, connected := s.reported, s.problems, s.nodeProblems, s.connected
+	reported, problems, nodeProblems, connected := s.reported, s.problems, maps.Clone(s.nodeProblems), s.connected
 	s.mu.Unlock()
 	if !reported {
 		return 0, nil
@@ -149,10 +150,7 @@ func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 		s.contests.Created(ref, content)
 	}
 	if !equality.Semantic.DeepEqual(want, stored.Status) {
-		err = s.apply(map[string]any{"status": want}, func(obj client.Object, p client.Patch) error {
-			return s.client.Status().Patch(ctx, obj, p, client.FieldOwner(s.FieldManager), client.ForceOwnership)
-		})
-		if err != nil {
+		if _, err := s.apply(ctx, "status", want); err != nil {
 			return 0, err
 		}
 	}
@@ -165,7 +163,7 @@ func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 func (s *ConfigurationState) reportRival(ctx context.Context, ref lb.ObjectRef) {
 	o := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: s.Name}}
 	if rival := s.contests.nameRival(ctx, s.reader, ref, o); rival != "" && s.Events != nil {
-		s.Events.Warning(o, lb.StatusContested, rival+" keeps changing this object; Herald restores it at most once every "+longestStatusPause.String())
+		warnOfRival(s.Events, o, rival, "this object")
 	}
 }
 
@@ -191,28 +189,27 @@ func (s *ConfigurationState) create(ctx context.Context) (created bool, err erro
 		return false, err
 	}
 	metadata := map[string]any{"namespace": s.namespace, "name": s.Name, "labels": labels, "ownerReferences": append([]metav1.OwnerReference{}, owner...)}
-	err = s.apply(map[string]any{"metadata": metadata}, func(obj client.Object, p client.Patch) error {
-		err := s.client.Patch(ctx, obj, p, client.FieldOwner(s.FieldManager), client.ForceOwnership)
-		created = len(obj.(*v1beta1.ConfigurationState).Status.Conditions) == 0
-		return err
-	})
-	return created, err
+	stored, err := s.apply(ctx, "metadata", metadata)
+	return err == nil && len(stored.Status.Conditions) == 0, err
 }
 
-// apply sends a part of the object by server-side apply. This kind does not use [WriteStatus], because tools for MetalLB expect
-// the status to be owned by MetalLB's field managers.
-func (s *ConfigurationState) apply(part map[string]any, send func(client.Object, client.Patch) error) error {
-	part["apiVersion"], part["kind"] = v1beta1.GroupVersion.String(), "ConfigurationState"
-	body, err := json.Marshal(part)
+// apply writes one field, "metadata" or "status", by server-side apply, and returns the stored object. This kind does not use [WriteStatus],
+// because tools for MetalLB expect the status to be owned by MetalLB's field managers.
+func (s *ConfigurationState) apply(ctx context.Context, field string, value any) (*v1beta1.ConfigurationState, error) {
+	body, err := json.Marshal(map[string]any{"apiVersion": v1beta1.GroupVersion.String(), "kind": "ConfigurationState", field: value})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	obj := &v1beta1.ConfigurationState{}
-	obj.Namespace, obj.Name = s.namespace, s.Name
-	if err := send(obj, client.RawPatch(types.ApplyPatchType, body)); err != nil {
-		return fmt.Errorf("write ConfigurationState %s: %w", s.Name, err)
+	obj := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: s.Name}}
+	if patch := client.RawPatch(types.ApplyPatchType, body); field == "status" {
+		err = s.client.Status().Patch(ctx, obj, patch, client.FieldOwner(s.FieldManager), client.ForceOwnership)
+	} else {
+		err = s.client.Patch(ctx, obj, patch, client.FieldOwner(s.FieldManager), client.ForceOwnership)
 	}
-	return nil
+	if err != nil {
+		return nil, fmt.Errorf("write ConfigurationState %s: %w", s.Name, err)
+	}
+	return obj, nil
 }
 
 // status returns the part of the desired status that describes the configuration.

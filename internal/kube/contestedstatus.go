@@ -20,9 +20,6 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// longestStatusPause is the longest pause between two writes of a contested status.
-const longestStatusPause = 30 * time.Second
-
 // fieldManager is the name under which the API server records Herald's writes. The API server derives it from the User-Agent. Writes of
 // the webhook's certificates use a longer name with this prefix.
 const fieldManager = "herald"
@@ -44,9 +41,7 @@ type StatusWriter struct {
 
 // NewStatusWriter returns a StatusWriter. The argument "stored" must read from the API server, not from a cache.
 func NewStatusWriter(c client.Client, stored client.Reader, events Recorder) *StatusWriter {
-	return &StatusWriter{
-		client: c, stored: stored, events: events, contests: NewContests(longestStatusPause), addresses: NewContests(longestStatusPause),
-	}
+	return &StatusWriter{client: c, stored: stored, events: events, contests: NewContests(), addresses: NewContests()}
 }
 
 // Contested returns the number of objects that another program keeps changing, by kind.
@@ -80,14 +75,16 @@ func (w *StatusWriter) Write(ctx context.Context, before, want client.Object) (s
 		contests, content = w.addresses, addresses
 	}
 	if rival != "" {
-		addMessage(want, contestMessage(rival))
+		addMessage(want, rival+" keeps changing the status")
 		if equality.Semantic.DeepEqual(before, want) {
 			return before, again, nil
 		}
 	}
 	if wait := contests.Wait(ref, content); wait > 0 {
 		if rival == "" || contests.needsNewEvent(ref) {
-			contests.SetRival(ref, w.reportRival(ctx, before, "the status"))
+			rival = findRival(ctx, w.stored, before)
+			warnOfRival(w.events, before, rival, "the status")
+			contests.SetRival(ref, rival)
 		}
 		return nil, wait, nil
 	}
@@ -108,29 +105,26 @@ func (w *StatusWriter) MayRestore(o client.Object, content string) bool {
 func (w *StatusWriter) Restored(ctx context.Context, o client.Object, content string) {
 	ref := refOf(o)
 	w.contests.Wrote(ref, content)
-	if rival, remaining := w.contests.Rival(ref); remaining > 0 && (rival == "" || w.contests.needsNewEvent(ref)) {
-		w.contests.SetRival(ref, w.reportRival(ctx, o, "this object"))
+	if rival := w.contests.nameRival(ctx, w.stored, ref, o); rival != "" {
+		warnOfRival(w.events, o, rival, "this object")
 	}
 }
 
-// reportRival finds out which program keeps changing a part of an object, records an event, and returns the program.
-func (w *StatusWriter) reportRival(ctx context.Context, o client.Object, part string) (rival string) {
-	rival = findRival(ctx, w.stored, client.ObjectKeyFromObject(o), newLike(o))
-	w.events.Warning(o, lb.StatusContested, fmt.Sprintf("%s keeps changing %s; Herald restores it at most once every %s", rival, part, longestStatusPause))
-	return rival
+// warnOfRival records an event that names the program that keeps changing a part of an object.
+func warnOfRival(events Recorder, o client.Object, rival, part string) {
+	events.Warning(o, lb.StatusContested, fmt.Sprintf("%s keeps changing %s; Herald restores it at most once every %s", rival, part, longestStatusPause))
 }
 
-// findRival returns the program that last changed an object. It reads the current object into the argument "now".
-func findRival(ctx context.Context, stored client.Reader, key client.ObjectKey, now client.Object) string {
-	if err := stored.Get(ctx, key, now); err == nil {
+// findRival reads an object from the API server, and returns the program that last changed it.
+func findRival(ctx context.Context, stored client.Reader, o client.Object) string {
+	now := newLike(o)
+	if err := stored.Get(ctx, client.ObjectKeyFromObject(o), now); err == nil {
 		if name := lastManager(now.GetManagedFields()); name != "" {
 			return fmt.Sprintf("the field manager %q", name)
 		}
 	}
 	return "another program"
 }
-
-func contestMessage(rival string) string { return rival + " keeps changing the status" }
 
 // lastManager returns the field manager that last changed an object, or "". It ignores Herald's own changes, and changes older than
 // contestEnd. A program that only removes fields does not appear in the managed fields.

@@ -3,6 +3,7 @@ package kube
 import (
 	"context"
 	"hash/maphash"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -18,6 +19,8 @@ const (
 	freeRewrites = 3
 	// firstPause is the first pause after the free rewrites. It doubles with each rewrite.
 	firstPause = 10 * time.Second
+	// longestStatusPause is the longest pause between two rewrites, before jitter.
+	longestStatusPause = 30 * time.Second
 	// contestEnd is how long an object still counts as contested after its last rewrite.
 	contestEnd = 5 * time.Minute
 	// eventTime is how often Herald repeats the event that names the other program (the rival). API servers delete events after an hour.
@@ -27,8 +30,7 @@ const (
 // Contests limits how often Herald restores an object that another program keeps changing or deleting. New content for an existing object
 // is never delayed, so changes by users take effect immediately.
 type Contests struct {
-	longestPause time.Duration
-	seed         maphash.Seed
+	seed maphash.Seed
 
 	mu      sync.Mutex
 	objects map[lb.ObjectRef]contest
@@ -50,9 +52,9 @@ type contest struct {
 	named time.Time
 }
 
-// NewContests returns empty Contests. The pause between two rewrites of an object grows up to longestPause, plus jitter.
-func NewContests(longestPause time.Duration) *Contests {
-	return &Contests{longestPause: longestPause, seed: maphash.MakeSeed(), objects: map[lb.ObjectRef]contest{}}
+// NewContests returns empty Contests.
+func NewContests() *Contests {
+	return &Contests{seed: maphash.MakeSeed(), objects: map[lb.ObjectRef]contest{}}
 }
 
 // Wait returns how long to wait before this content is written to an object.
@@ -104,7 +106,7 @@ func (c *Contests) record(o lb.ObjectRef, content string, created bool) {
 	}
 	if (created || last.content == now.content) && time.Since(last.at) < contestEnd {
 		if now.rewrites = last.rewrites + 1; now.rewrites >= freeRewrites {
-			pause := min(c.longestPause, firstPause<<min(now.rewrites-freeRewrites, 8))
+			pause := min(longestStatusPause, firstPause<<min(now.rewrites-freeRewrites, 8))
 			now.pause = pause + rand.N(pause/2) // jitter, so that two speakers do not write at the same time
 			now.until = now.at.Add(contestEnd)
 		}
@@ -121,11 +123,7 @@ func (c *Contests) clean() {
 		return
 	}
 	c.cleaned = time.Now()
-	for o, last := range c.objects {
-		if time.Since(last.at) >= contestEnd {
-			delete(c.objects, o)
-		}
-	}
+	maps.DeleteFunc(c.objects, func(_ lb.ObjectRef, last contest) bool { return time.Since(last.at) >= contestEnd })
 }
 
 // Forget removes an object that Herald no longer writes.
@@ -162,7 +160,7 @@ func (c *Contests) nameRival(ctx context.Context, stored client.Reader, ref lb.O
 	if rival, remaining := c.Rival(ref); remaining == 0 || rival != "" && !c.needsNewEvent(ref) {
 		return ""
 	}
-	rival := findRival(ctx, stored, client.ObjectKeyFromObject(o), newLike(o))
+	rival := findRival(ctx, stored, o)
 	c.SetRival(ref, rival)
 	return rival
 }

@@ -16,7 +16,7 @@ var web = lb.ObjectRef{Kind: "Service", Namespace: "shop", Name: "web"}
 
 func TestTheSameContentIsWrittenWithGrowingPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := kube.NewContests(30 * time.Second)
+		c := kube.NewContests()
 		var pauses []time.Duration
 		for range 9 {
 			pause := c.Wait(web, "192.0.2.1")
@@ -43,7 +43,7 @@ func TestTheSameContentIsWrittenWithGrowingPauses(t *testing.T) {
 
 func TestOtherContentIsWrittenImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := kube.NewContests(30 * time.Second)
+		c := kube.NewContests()
 		for range 20 {
 			for _, content := range []string{"192.0.2.1", "192.0.2.2"} {
 				if wait := c.Wait(web, content); wait != 0 {
@@ -69,7 +69,7 @@ func TestAContestEnds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := kube.NewContests(30 * time.Second)
+				c := kube.NewContests()
 				for range 10 {
 					c.Wrote(web, "192.0.2.1")
 				}
@@ -89,7 +89,7 @@ func TestAContestEnds(t *testing.T) {
 
 func TestOtherContentDoesNotEndThePauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := kube.NewContests(30 * time.Second)
+		c := kube.NewContests()
 		for range 10 {
 			c.Wrote(web, "192.0.2.1")
 		}
@@ -108,7 +108,7 @@ func TestOtherContentDoesNotEndThePauses(t *testing.T) {
 }
 
 func TestChangesBetweenDeletionsDoNotPreventThePauses(t *testing.T) {
-	c := kube.NewContests(30 * time.Second)
+	c := kube.NewContests()
 	for i := range 4 {
 		if wait := c.WaitToCreate(web); wait != 0 {
 			t.Fatalf("the pause after %d deletions is %s, want none", i, wait)

@@ -20,15 +20,10 @@ func (s *ConfigurationState) SetNodeProblems(reason lb.Reason, problems []string
 	text := Lines("", problems)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.nodeProblems[reason] == text {
-		return
+	if s.nodeProblems[reason] != text {
+		s.nodeProblems[reason] = text
+		s.changed.Notify()
 	}
-	s.nodeProblems = maps.Clone(s.nodeProblems) // write() may still be reading the old map
-	if s.nodeProblems == nil {
-		s.nodeProblems = nodeProblems{}
-	}
-	s.nodeProblems[reason] = text
-	s.changed.Notify()
 }
 
 // SetNetworks sets the networks in which this node can announce addresses. It does not block.

@@ -65,7 +65,7 @@ func newStatusObjects[S any](l log.Logger, c cluster.Cluster, namespace, pod str
 		},
 		watch:    statusWatch{logger: l, cluster: c, namespace: namespace, kind: kind.object()},
 		queue:    NewQueue[string](),
-		contests: NewContests(longestStatusPause),
+		contests: NewContests(),
 		complete: make(chan struct{}),
 		desired:  map[string]desired[S]{},
 	}
