@@ -36,7 +36,7 @@ func NewBGPSessionStates(l log.Logger, c cluster.Cluster, namespace, pod string,
 func (s *BGPSessionStates) Report(states []lb.SessionState) {
 	now := map[string]bool{}
 	for _, state := range states {
-		name := s.nameOf(state.Peer)
+		name := nameOf("session-", string(s.node)+" "+string(state.Peer))
 		now[name] = true
 		status := s.status(state)
 		s.set(name, func() map[string]string {
@@ -50,10 +50,6 @@ func (s *BGPSessionStates) Report(states []lb.SessionState) {
 	}
 	s.reported = now
 	s.Decided()
-}
-
-func (s *BGPSessionStates) nameOf(peer lb.PeerName) string {
-	return nameOf("session-", string(s.node)+" "+string(peer))
 }
 
 func (s *BGPSessionStates) status(state lb.SessionState) v1beta1.BGPSessionStateStatus {

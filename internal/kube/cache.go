@@ -44,7 +44,7 @@ func ControllerCache(namespace string) cache.Options {
 func CacheOptions(namespace string, r Reporter) cache.Options {
 	ours := map[string]cache.Config{namespace: {}}
 	own := cache.ByObject{Namespaces: ours, Field: fields.OneTermEqualSelector("metadata.name", r.Name)}
-	ofNode := ofNode(namespace, lb.NodeName(r.Node))
+	ofNode := cache.ByObject{Namespaces: ours, Label: labels.SelectorFromSet(StatusLabelsOfNode(lb.NodeName(r.Node))), Transform: stripStatus}
 	return cache.Options{
 		DefaultTransform:            strip,
 		ReaderFailOnMissingInformer: true,
@@ -90,15 +90,6 @@ func (m knownKinds) RESTMapping(kind schema.GroupKind, versions ...string) (*met
 		return mapping, nil
 	}
 	return m.RESTMapper.RESTMapping(kind, versions...)
-}
-
-// ofNode selects the status objects of a node.
-func ofNode(namespace string, node lb.NodeName) cache.ByObject {
-	return cache.ByObject{
-		Namespaces: map[string]cache.Config{namespace: {}},
-		Label:      labels.SelectorFromSet(labels.Set(StatusLabelsOfNode(node))),
-		Transform:  stripStatus,
-	}
 }
 
 // strip removes the fields that Herald never reads. These fields make up most of an object. It also interns the strings of

@@ -5,7 +5,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
@@ -19,7 +18,6 @@ import (
 type Events struct {
 	broadcaster record.EventBroadcaster
 	recorder    record.EventRecorder
-	recording   watch.Interface
 }
 
 // correlated is the size of client-go's cache for detecting repeated events. The default is 4,096 entries of 2 KiB each. A small cache is
@@ -34,18 +32,14 @@ func NewEvents(cfg *rest.Config, scheme *runtime.Scheme, component, node string)
 		return nil, err
 	}
 	b := record.NewBroadcaster(record.WithCorrelatorOptions(record.CorrelatorOptions{LRUCacheSize: correlated}))
-	return &Events{
-		broadcaster: b,
-		recorder:    b.NewRecorder(scheme, corev1.EventSource{Component: component, Host: node}),
-		// Recording starts here and not in Start: a broadcaster without a sink drops events.
-		recording: b.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: clients.CoreV1().Events("")}),
-	}, nil
+	// Recording starts here and not in Start: a broadcaster without a sink drops events.
+	b.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: clients.CoreV1().Events("")})
+	return &Events{broadcaster: b, recorder: b.NewRecorder(scheme, corev1.EventSource{Component: component, Host: node})}, nil
 }
 
 // Start waits until ctx ends, and then stops the recording that NewEvents started.
 func (e *Events) Start(ctx context.Context) error {
 	<-ctx.Done()
-	e.recording.Stop()
 	e.broadcaster.Shutdown()
 	return nil
 }

@@ -15,18 +15,16 @@ import (
 func Node(n *corev1.Node) lb.Node {
 	out := lb.Node{Name: lb.NodeName(n.Name), Labels: n.Labels, Cordoned: n.Spec.Unschedulable}
 	_, out.Excluded = n.Labels[corev1.LabelNodeExcludeBalancers]
-	for _, c := range n.Status.Conditions {
-		if c.Type == corev1.NodeNetworkUnavailable && c.Status == corev1.ConditionTrue {
-			out.NetworkUnavailable = true
-		}
-	}
+	out.NetworkUnavailable = isTrue(n, corev1.NodeNetworkUnavailable)
 	return out
 }
 
 // Ready reports whether a Node is Ready.
-func Ready(n *corev1.Node) bool {
+func Ready(n *corev1.Node) bool { return isTrue(n, corev1.NodeReady) }
+
+func isTrue(n *corev1.Node, condition corev1.NodeConditionType) bool {
 	return slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+		return c.Type == condition && c.Status == corev1.ConditionTrue
 	})
 }
 

@@ -94,8 +94,8 @@ func (s *statusObjects[S]) Rivals() []string {
 
 // followRivals runs until ctx ends. It queues each object that a rival no longer reports.
 func (s *statusObjects[S]) followRivals(ctx context.Context) {
-	for rivals := s.rivals(); ; rivals = s.rivals() {
-		pause := rivalCheck + time.Duration(len(rivals))*rivalCheckEach
+	for {
+		pause := rivalCheck + time.Duration(len(s.rivals()))*rivalCheckEach
 		if !wake.Pause(ctx, pause+rand.N(pause/2)) {
 			return
 		}
