@@ -51,10 +51,6 @@ func withVersion(object []byte, version string) ([]byte, error) {
 	if fields == nil {
 		return nil, fmt.Errorf("want a JSON object, got %.20q", object)
 	}
-	text, err := json.Marshal(version)
-	if err != nil {
-		return nil, err
-	}
-	fields["apiVersion"] = text
+	fields["apiVersion"], _ = json.Marshal(version) // cannot fail for a string
 	return json.Marshal(fields)
 }

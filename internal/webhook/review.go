@@ -24,8 +24,8 @@ type review struct {
 	objects config.Objects
 	// These fields hold the parsed configuration before and after the change.
 	before, after lb.Config
-	// problems lists the problems that the change causes.
-	problems []lb.Problem
+	// problems describes the problems that the change causes.
+	problems []string
 }
 
 // newReview parses the configuration before and after the change, in the same way as the controller and the speakers. It ignores problems
@@ -42,7 +42,7 @@ func newReview(objects config.Objects, c change) review {
 	}
 	for _, p := range now {
 		if !known[withoutField(p)] {
-			r.problems = append(r.problems, p)
+			r.problems = append(r.problems, p.String())
 		}
 	}
 	return r
@@ -60,11 +60,7 @@ func (r review) denials() []string {
 	if r.object == nil {
 		return r.profileInUse()
 	}
-	var out []string
-	for _, p := range r.problems {
-		out = append(out, p.String())
-	}
-	return out
+	return r.problems
 }
 
 // ownDenials returns denials that do not reveal the names of other objects.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/lb"
@@ -16,30 +18,23 @@ func (r review) warnings() []string {
 }
 
 func (r review) advertisementWithoutPool() []string {
-	pools, valid := advertisedPools(r.after, r.kind.name, r.name)
+	pools, valid := selectedPools(r.after)[lb.ObjectRef{Kind: r.kind.name, Name: r.name}]
 	if !valid || len(pools) > 0 {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s %s selects no existing IPAddressPool and has no effect", r.kind.name, r.name)}
 }
 
-// advertisedPools returns the pools that an advertisement selects. It returns false if there is no valid advertisement of that name.
-func advertisedPools(c lb.Config, kind, name string) ([]lb.PoolName, bool) {
-	switch kind {
-	case "L2Advertisement":
-		for _, ad := range c.L2Advertisements {
-			if ad.Name == name {
-				return ad.Pools, true
-			}
-		}
-	case "BGPAdvertisement":
-		for _, ad := range c.BGPAdvertisements {
-			if ad.Name == name {
-				return ad.Pools, true
-			}
-		}
+// selectedPools maps the kind and name of each valid advertisement to the pools that it selects.
+func selectedPools(c lb.Config) map[lb.ObjectRef][]lb.PoolName {
+	out := map[lb.ObjectRef][]lb.PoolName{}
+	for _, ad := range c.L2Advertisements {
+		out[lb.ObjectRef{Kind: "L2Advertisement", Name: ad.Name}] = ad.Pools
 	}
-	return nil, false
+	for _, ad := range c.BGPAdvertisements {
+		out[lb.ObjectRef{Kind: "BGPAdvertisement", Name: ad.Name}] = ad.Pools
+	}
+	return out
 }
 
 // poolsWithoutAdvertisement warns if the change removes the last advertisement of a pool. A new pool causes no warning:
@@ -49,24 +44,17 @@ func (r review) poolsWithoutAdvertisement() []string {
 	after := advertised(r.after)
 	var out []string
 	for _, p := range r.after.Pools {
-		if before[p.Name] && !after[p.Name] {
+		if before.Has(p.Name) && !after.Has(p.Name) {
 			out = append(out, fmt.Sprintf("no advertisement selects IPAddressPool %s: no node will announce its addresses", p.Name))
 		}
 	}
 	return out
 }
 
-func advertised(c lb.Config) map[lb.PoolName]bool {
-	out := map[lb.PoolName]bool{}
-	for _, ad := range c.L2Advertisements {
-		for _, p := range ad.Pools {
-			out[p] = true
-		}
-	}
-	for _, ad := range c.BGPAdvertisements {
-		for _, p := range ad.Pools {
-			out[p] = true
-		}
+func advertised(c lb.Config) sets.Set[lb.PoolName] {
+	out := sets.New[lb.PoolName]()
+	for _, pools := range selectedPools(c) {
+		out.Insert(pools...)
 	}
 	return out
 }
@@ -122,29 +110,23 @@ func (r review) ignoredFields() (out []string) {
 	return out
 }
 
-// lostAddresses holds the Services that lose an address because of a change, and the grace period before they lose it.
-type lostAddresses struct {
-	services []lb.ServiceKey
-	grace    time.Duration
-}
-
-func (r review) lostAddresses(ctx context.Context, cluster Cluster) (lost lostAddresses) {
-	if !pools(r.before).Equal(pools(r.after)) {
-		lost.services, lost.grace = cluster.Losing(ctx, r.before, r.after)
+// lostAddresses warns about Services that lose an address because of the change. It names the Services only if the user may read them.
+func (r review) lostAddresses(ctx context.Context, cluster Cluster, user authenticationv1.UserInfo) []string {
+	if pools(r.before).Equal(pools(r.after)) {
+		return nil
 	}
-	return lost
-}
-
-// warning returns the text of the warning. The text lists the Services only if the user may read them.
-func (l lostAddresses) warning(mayRead bool) string {
-	text := fmt.Sprintf("Services that will lose addresses (%d)", len(l.services))
-	if mayRead {
-		text += ": " + lb.JoinNames(l.services)
+	services, grace := cluster.Losing(ctx, r.before, r.after)
+	if len(services) == 0 {
+		return nil
 	}
-	if l.grace > 0 {
-		text += fmt.Sprintf("; to keep the addresses, add them to an IPAddressPool again within %s", l.grace)
+	text := fmt.Sprintf("Services that will lose addresses (%d)", len(services))
+	if cluster.MayRead(ctx, user, "", "services", "") {
+		text += ": " + lb.JoinNames(services)
 	}
-	return text
+	if grace > 0 {
+		text += fmt.Sprintf("; to keep the addresses, add them to an IPAddressPool again within %s", grace)
+	}
+	return []string{text}
 }
 
 // pools returns the part of the configuration that the assignment of addresses depends on.

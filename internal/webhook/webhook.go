@@ -116,9 +116,7 @@ func (r reviewer) Handle(ctx context.Context, req admission.Request) admission.R
 	if len(warnings) > 0 && !r.mayReadConfiguration(ctx, req) {
 		warnings = review.ignoredFields()
 	}
-	if lost := review.lostAddresses(ctx, r.cluster); len(lost.services) > 0 {
-		warnings = append(warnings, lost.warning(r.cluster.MayRead(ctx, req.UserInfo, "", "services", "")))
-	}
+	warnings = append(warnings, review.lostAddresses(ctx, r.cluster, req.UserInfo)...)
 	return admission.Allowed("").WithWarnings(warnings...)
 }
 
