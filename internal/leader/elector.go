@@ -64,7 +64,7 @@ type Elector struct {
 	leases    coordinationv1client.CoordinationV1Interface
 	reader    client.Reader
 	fence     fence
-	latency   time.Duration
+	latency   time.Duration // how long the last write of the Lease took
 	hasLeader atomic.Bool
 }
 
@@ -78,7 +78,10 @@ func New(l log.Logger, o Options, writes prometheus.Counter) *Elector {
 
 // NewClient creates the manager's client. The client's writes return [ErrNotLeading] while this replica does not lead.
 func (e *Elector) NewClient(cfg *rest.Config, o client.Options) (client.Client, error) {
-	return e.fence.newClient(cfg, o)
+	fenced := *o.HTTPClient
+	fenced.Transport = fencedTransport{&e.fence, fenced.Transport}
+	o.HTTPClient = &fenced
+	return client.New(cfg, o)
 }
 
 // Register adds the Elector to the manager. The Elector then joins the election, and runs the parts while this replica leads.
@@ -170,13 +173,10 @@ func (e *Elector) campaign(ctx context.Context) error {
 }
 
 func (e *Elector) newLock() *lock {
-	return &lock{
-		fence: &e.fence, deadline: e.options.Terms.RenewDeadline, writes: e.writes, latency: &e.latency,
-		LeaseLock: &resourcelock.LeaseLock{
-			LeaseMeta: metav1.ObjectMeta{Namespace: e.options.Namespace, Name: LeaseName}, Client: e.leases,
-			LockConfig: resourcelock.ResourceLockConfig{Identity: e.options.Identity},
-		},
-	}
+	return &lock{elector: e, LeaseLock: &resourcelock.LeaseLock{
+		LeaseMeta: metav1.ObjectMeta{Namespace: e.options.Namespace, Name: LeaseName}, Client: e.leases,
+		LockConfig: resourcelock.ResourceLockConfig{Identity: e.options.Identity},
+	}}
 }
 
 // awaitRelease returns true when the leader releases the lease, and false when ctx ends.
@@ -214,11 +214,11 @@ func (e *Elector) noteLeader(identity string) {
 func (e *Elector) lead(ctx context.Context) {
 	level.Info(e.logger).Log("msg", "leading", "lease", LeaseName, "identity", e.options.Identity)
 	for ctx.Err() == nil {
-		e.awaitLegacyControllers(ctx, e.reader)
+		e.awaitLegacyControllers(ctx)
 		alone, stop := context.WithCancel(ctx)
 		go func() {
 			defer stop()
-			e.awaitLegacyStart(alone, e.reader)
+			e.awaitLegacyStart(alone)
 		}()
 		e.run(alone)
 		stop()

@@ -8,8 +8,6 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/client-go/rest"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // ErrNotLeading is the error that a write returns if the replica does not hold the lease, or has not renewed it in time. If the replica still
@@ -35,14 +33,6 @@ func (f *fence) closeBy(end time.Time) {
 func (f *fence) isOpen() bool {
 	until, now := f.until.Load(), time.Now()
 	return until != nil && now.Before(*until) && now.Round(0).Before(until.Round(0))
-}
-
-// newClient is client.New with the fence in the transport.
-func (f *fence) newClient(cfg *rest.Config, o client.Options) (client.Client, error) {
-	fenced := *o.HTTPClient
-	fenced.Transport = fencedTransport{f, fenced.Transport}
-	o.HTTPClient = &fenced
-	return client.New(cfg, o)
 }
 
 type fencedTransport struct {

@@ -29,10 +29,10 @@ const (
 // awaitLegacyControllers returns when no pod of MetalLB's own controller runs in the namespace. MetalLB's controller assigns
 // addresses without a lease. During a migration, the rolling update deletes MetalLB's pod only after this replica is ready. So this replica must be
 // ready while it waits here. If MetalLB's pod belongs to another Deployment, somebody has to delete that Deployment.
-func (e *Elector) awaitLegacyControllers(ctx context.Context, reader client.Reader) {
+func (e *Elector) awaitLegacyControllers(ctx context.Context) {
 	reported, lastReady := false, time.Now()
 	for {
-		legacy, err := findLegacyController(ctx, reader, e.options.Namespace, e.options.Identity)
+		legacy, err := findLegacyController(ctx, e.reader, e.options.Namespace, e.options.Identity)
 		if access.Denied(err) || err == nil && legacy == nil {
 			return
 		}
@@ -51,10 +51,10 @@ func (e *Elector) awaitLegacyControllers(ctx context.Context, reader client.Read
 
 // awaitLegacyStart returns when a pod of MetalLB's own controller is ready, or when ctx ends. Such a pod appears, for example, if
 // somebody applies MetalLB's manifest in addition to Herald's chart.
-func (e *Elector) awaitLegacyStart(ctx context.Context, reader client.Reader) {
+func (e *Elector) awaitLegacyStart(ctx context.Context) {
 	for wake.Pause(ctx, legacyInterval) {
 		// MetalLB's roles do not permit listing pods. With these roles, a MetalLB controller goes unnoticed.
-		if legacy, err := findLegacyController(ctx, reader, e.options.Namespace, e.options.Identity); err == nil && legacy != nil && isReady(legacy) {
+		if legacy, err := findLegacyController(ctx, e.reader, e.options.Namespace, e.options.Identity); err == nil && legacy != nil && isReady(legacy) {
 			return
 		}
 	}

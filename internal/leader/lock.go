@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 	"k8s.io/client-go/util/retry"
@@ -18,11 +17,7 @@ var errNewTerm = errors.New("another replica took the Lease after this replica l
 // one attempt to lead.
 type lock struct {
 	*resourcelock.LeaseLock
-	fence    *fence
-	deadline time.Duration
-	writes   prometheus.Counter
-	// latency is how long the last write took. It is a pointer, so that the next lock starts with this value.
-	latency *time.Duration
+	elector *Elector
 	// held is true after this lock has taken the lease. transitions is the Lease's count of leader changes at that time.
 	held        bool
 	transitions int
@@ -30,7 +25,7 @@ type lock struct {
 
 // Get reads the Lease.
 func (l *lock) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, l.deadline)
+	ctx, cancel := context.WithTimeout(ctx, l.elector.options.Terms.RenewDeadline)
 	defer cancel()
 	return l.LeaseLock.Get(ctx)
 }
@@ -52,7 +47,7 @@ func (l *lock) Update(ctx context.Context, r resourcelock.LeaderElectionRecord) 
 func (l *lock) update(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
 	err := l.LeaseLock.Update(ctx, r)
 	if err == nil || apierrors.IsConflict(err) {
-		l.writes.Inc()
+		l.elector.writes.Inc()
 	}
 	return err
 }
@@ -60,21 +55,22 @@ func (l *lock) update(ctx context.Context, r resourcelock.LeaderElectionRecord) 
 // store writes the election record, which tells the other replicas how long to wait before a takeover. If the API server is slow,
 // a renewal may be late by twice the duration of a write. The leader therefore extends the lease by that time.
 func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, write func(context.Context, resourcelock.LeaderElectionRecord) error) error {
-	extension := (2 * *l.latency).Truncate(time.Second)
+	deadline := l.elector.options.Terms.RenewDeadline
+	extension := (2 * l.elector.latency).Truncate(time.Second)
 	r.LeaseDurationSeconds += int(extension.Seconds())
-	ctx, cancel := context.WithTimeout(ctx, l.deadline)
+	ctx, cancel := context.WithTimeout(ctx, deadline)
 	defer cancel()
 	begin := time.Now()
 	// The other replicas count the lease duration from the moment they see the record. This replica counts from before the write, so its lease ends first.
-	end := begin.Add(l.deadline + extension)
+	end := begin.Add(deadline + extension)
 	// The new lease may end earlier than the previous lease, and the API server may store the new record even if the response is lost.
 	// So move the fence's deadline to that earlier end before the write.
-	l.fence.closeBy(end)
+	l.elector.fence.closeBy(end)
 	err := write(ctx, r)
-	*l.latency = time.Since(begin)
+	l.elector.latency = time.Since(begin)
 	if err == nil {
 		l.held, l.transitions = true, r.LeaderTransitions
-		l.fence.openUntil(end)
+		l.elector.fence.openUntil(end)
 	}
 	return err
 }
@@ -83,7 +79,7 @@ func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, w
 // moment later, so release retries after a conflict.
 // This method does not use client-go's release function, which would end the lease even if another replica has taken it in the meantime.
 func (l *lock) release(ctx context.Context) error {
-	l.fence.close()
+	l.elector.fence.close()
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		stored, _, err := l.Get(ctx)
 		if err != nil || stored.HolderIdentity != l.Identity() {
