@@ -115,7 +115,8 @@ func drain(ctx context.Context, r *clusterreader.Reader, node lb.NodeName) error
 			return err
 		}
 		if !wake.Pause(ctx, time.Second) {
-			return fmt.Errorf("%s still announces %d Services; the node keeps the exclude label, which --undo removes", node, left)
+			services := diagnosis.Count(left, "Service", "Services")
+			return fmt.Errorf("%s still announces %s; the node keeps the exclude label, which --undo removes", node, services)
 		}
 	}
 }

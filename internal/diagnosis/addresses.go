@@ -247,7 +247,7 @@ func (c Cluster) Who() Announcements {
 			unknown++
 		}
 	}
-	out.Verdict = fmt.Sprintf("%d of %d addresses announced", announced, len(addresses))
+	out.Verdict = fmt.Sprintf("%d of %s announced", announced, Count(len(addresses), "address", "addresses"))
 	if unknown > 0 {
 		out.Verdict += fmt.Sprintf(", %d unknown", unknown)
 	}
@@ -298,7 +298,7 @@ func (c Cluster) WhoHas(addr netip.Addr) Announcements {
 func (c Cluster) AnnouncedBy(node lb.NodeName) (_ Announcements, exists bool) {
 	out := c.announcements(func(a Address) bool { return a.Layer2 == node || slices.Contains(a.BGP, node) })
 	_, exists = c.Ready[node]
-	out.Verdict = fmt.Sprintf("%s announces %s.", node, count(len(mergeShared(out.Addresses)), "address", "addresses"))
+	out.Verdict = fmt.Sprintf("%s announces %s.", node, Count(len(mergeShared(out.Addresses)), "address", "addresses"))
 	if c.lacks("Service", "ServiceL2Status", "ServiceBGPStatus") {
 		out.Verdict = fmt.Sprintf("It is unknown which addresses %s announces.", node)
 	}

@@ -95,7 +95,7 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 		out.Verdict = fmt.Sprintf("%d of %d checks found a problem", failed, len(out.Checks))
 	}
 	if skipped > 0 {
-		out.Verdict += ", " + count(skipped, "was skipped", "were skipped")
+		out.Verdict += ", " + Count(skipped, "was skipped", "were skipped")
 	}
 	out.Verdict += "."
 	return out

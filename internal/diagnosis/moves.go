@@ -66,10 +66,10 @@ func (d *Diagnosis) Moves() Moves {
 	case len(out.Moves) == 0:
 		out.Verdict = "No Service has moved to another node recently."
 	default:
-		out.Verdict = count(len(out.Moves), "move", "moves") + " to another node."
+		out.Verdict = Count(len(out.Moves), "move", "moves") + " to another node."
 	}
 	if len(out.Sessions) > 0 {
-		out.Verdict += " " + count(len(out.Sessions), "BGP session", "BGP sessions") + " went down."
+		out.Verdict += " " + Count(len(out.Sessions), "BGP session", "BGP sessions") + " went down."
 	}
 	return out
 }

@@ -75,7 +75,7 @@ func (d *Diagnosis) IPAddressPools() Pools {
 		out.Verdict = "There is no IPAddressPool."
 	default:
 		free := slices.DeleteFunc(slices.Clone(out.Pools), func(p Pool) bool { return max(p.AvailableIPv4, p.AvailableIPv6) == 0 })
-		out.Verdict = fmt.Sprintf("%s, %d with free addresses.", count(len(out.Pools), "pool", "pools"), len(free))
+		out.Verdict = fmt.Sprintf("%s, %d with free addresses.", Count(len(out.Pools), "pool", "pools"), len(free))
 	}
 	return out
 }

@@ -211,7 +211,7 @@ func (p *Prediction) Summarize() {
 	case len(p.Denials) > 0:
 		p.Lost, p.Verdict = true, "The webhook would deny this change."
 	case lost > 0:
-		p.Verdict = fmt.Sprintf("This change disrupts %s.", count(lost, "Service", "Services"))
+		p.Verdict = fmt.Sprintf("This change disrupts %s.", Count(lost, "Service", "Services"))
 	case len(p.Services)+len(p.Owners)+len(p.Routes) == 0:
 		p.Verdict = "This change affects no Service."
 	default:

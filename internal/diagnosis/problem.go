@@ -49,8 +49,8 @@ func summary(first string, count int) string {
 	return first
 }
 
-// count returns a number with its noun: "1 address", "2 addresses".
-func count(n int, one, many string) string {
+// Count returns a number with its noun: "1 address", "2 addresses".
+func Count(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one
 	}

@@ -34,7 +34,7 @@ type Routes struct {
 func (d *Diagnosis) Routes() Routes {
 	out := Routes{Unreadable: d.Unreadable}
 	out.Routes, _ = computeRoutes(d.view, d.withEndpoints())
-	sent, all := len(out.Routes), count(len(out.Routes), "route", "routes")
+	sent, all := len(out.Routes), Count(len(out.Routes), "route", "routes")
 	if !d.lacks("BGPSessionState") {
 		down := maps.Clone(d.down)
 		for _, s := range d.BGPSessions().Sessions {

@@ -75,7 +75,7 @@ func (d *Diagnosis) BGPSessions() Sessions {
 	case out.Total == 0:
 		out.Verdict = "There is no BGP session, because no BGPPeer selects a node with a speaker."
 	default:
-		out.Verdict = fmt.Sprintf("%d of %d BGP sessions established.", out.Established, out.Total)
+		out.Verdict = fmt.Sprintf("%d of %s established.", out.Established, Count(out.Total, "BGP session", "BGP sessions"))
 	}
 	return out
 }
