@@ -127,14 +127,13 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 // mixedVersions returns a Problem if Herald's pods run different versions. That is normal only during an update.
 func mixedVersions(c Cluster) []Problem {
 	controllers, speakers := c.Components()
-	all := slices.Concat(controllers.Versions, speakers.Versions)
-	slices.Sort(all)
-	if all = slices.Compact(all); len(all) < 2 {
+	all := union(controllers.Versions, speakers.Versions)
+	if len(all) < 2 {
 		return nil
 	}
 	return []Problem{{
 		Message: "the Herald pods run different versions: " + strings.Join(all, ", "),
 		Remedy:  "Finish the update.",
-		Command: fmt.Sprintf("kubectl -n %s get pods -o wide", c.Namespace),
+		Command: getCommand(c.Namespace, "pods -o wide"),
 	}}
 }

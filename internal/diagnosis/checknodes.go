@@ -76,9 +76,9 @@ func checkClocks(heartbeats []coordinationv1.Lease) Check {
 			continue
 		}
 		out.Skipped = ""
-		if skew := l.Spec.RenewTime.Sub(changed).Round(time.Second); max(skew, -skew) > maxSkew {
+		if skew := l.Spec.RenewTime.Sub(changed).Round(time.Second).Abs(); skew > maxSkew {
 			out.Problems = append(out.Problems, Problem{
-				Message: fmt.Sprintf("the clock of %s differs by %s from the clock of the API server", l.Name, max(skew, -skew)),
+				Message: fmt.Sprintf("the clock of %s differs by %s from the clock of the API server", l.Name, skew),
 				Remedy:  "Run a time service such as chrony on all nodes.",
 			})
 		}

@@ -50,7 +50,8 @@ func New(c Cluster) *Diagnosis {
 	allocator.SetPools(configuration.Pools, configuration.PoolsIncomplete)
 	allocator.Restore(recorded)
 
-	view := plan.View{Config: configuration, Nodes: slices.Clone(c.Objects.Nodes), Speakers: readySpeakers(c), Reports: reportsOf(c.States), IgnoreExcludeLabel: c.IgnoresExcludeLabel(), DrainTime: drainTime(c)}
+	view := plan.View{Config: configuration, Nodes: slices.Clone(c.Objects.Nodes), Speakers: readySpeakers(c), Reports: reportsOf(c.States), IgnoreExcludeLabel: c.IgnoresExcludeLabel()}
+	view.DrainTime = c.durationFlag(speaker, "l2-drain-time", plan.DefaultDrainTime)
 	slices.SortFunc(view.Nodes, func(a, b lb.Node) int { return cmp.Compare(a.Name, b.Name) })
 	return &Diagnosis{
 		Cluster: c, complete: !c.lacks(append(config.Kinds(), "Node", "Namespace")...), problems: problems,

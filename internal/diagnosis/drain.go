@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/plan"
 )
 
 // DrainTime returns how long a node can still serve open connections after other nodes have taken over its addresses. If the node is already excluded,
@@ -27,12 +26,4 @@ func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 		longest = max(longest, left)
 	}
 	return longest
-}
-
-// drainTime returns the drain time for L2Advertisements that do not set one. It returns 0 for MetalLB, which moves all clients at once.
-func drainTime(c Cluster) time.Duration {
-	if runsMetalLB(c) {
-		return 0
-	}
-	return durationFlag(c.podsOf(speaker), "l2-drain-time", plan.DefaultDrainTime)
 }

@@ -48,8 +48,21 @@ func (f fault) problem() Problem {
 
 func (f fault) problemWith(message string) Problem {
 	p := newProblem(f.reason, message, fmt.Sprintf("kubectl herald why %s -n %s", f.service.Name, f.service.Namespace))
-	p.Remedy = cmp.Or(f.remedy, remedyFor(f.reason, f.message), p.Remedy)
+	p.Remedy = cmp.Or(f.remedy, f.allocationRemedy(), p.Remedy)
 	return p
+}
+
+// allocationRemedy returns the remedy for the cause of a failed allocation, or "" if the message names no known cause.
+func (f fault) allocationRemedy() string {
+	if lb.Explain(f.reason).Reason != lb.AllocationFailed {
+		return ""
+	}
+	for _, cause := range lb.AllocationCauses() {
+		if strings.Contains(f.message, cause.Text) {
+			return cause.Remedy
+		}
+	}
+	return ""
 }
 
 // faults returns the faults of all Services.

@@ -110,9 +110,13 @@ func argsFrom(pods []*corev1.Pod, name string) []string {
 	return nil
 }
 
-// durationFlag returns the value of a flag of these Pods, or byDefault if the flag is missing or invalid.
-func durationFlag(pods []*corev1.Pod, name string, byDefault time.Duration) time.Duration {
-	if d, err := time.ParseDuration(flagOf(pods, name)); err == nil {
+// durationFlag returns the value of a component's flag, or byDefault if the flag is missing or invalid. It returns 0 for MetalLB,
+// which has neither a drain time nor a reuse delay.
+func (c Cluster) durationFlag(component, name string, byDefault time.Duration) time.Duration {
+	if runsMetalLB(c) {
+		return 0
+	}
+	if d, err := time.ParseDuration(flagOf(c.podsOf(component), name)); err == nil {
 		return d
 	}
 	return byDefault

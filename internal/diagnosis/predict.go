@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/ipam"
@@ -71,7 +70,7 @@ func (c Cluster) CheckPredictable() error {
 // the results differ only by the effects of the change.
 func Predict(before, after Cluster) Prediction {
 	allocator := ipam.NewAllocator()
-	allocator.SetReuseDelay(reuseDelay(before))
+	allocator.SetReuseDelay(before.durationFlag(controller, "address-reuse-delay", ipam.DefaultReuseDelay))
 	allocator.RestoreReservations(config.Reservations(before.Objects.Pools))
 	now := settle(allocator, before)
 	after.Services = keepAddresses(allocator, now.Services, after.Services)
@@ -81,14 +80,6 @@ func Predict(before, after Cluster) Prediction {
 	p.Owners, p.Uncertain = ownerChanges(now, then)
 	p.Lost = slices.ContainsFunc(p.Services, func(c ServiceChange) bool { return c.Why != "" })
 	return p
-}
-
-// reuseDelay returns how long the addresses of deleted Services stay reserved. MetalLB reserves no addresses.
-func reuseDelay(c Cluster) time.Duration {
-	if runsMetalLB(c) {
-		return 0
-	}
-	return durationFlag(c.podsOf(controller), "address-reuse-delay", ipam.DefaultReuseDelay)
 }
 
 // serviceChanges returns the Services that get other addresses or become less reachable. "now" is the state before the change, "then" the state after it.

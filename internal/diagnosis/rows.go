@@ -20,16 +20,12 @@ func NodeRows(nodes []NodeVerdict) [][]string {
 // MergeRows merges rows that differ only in their first cell (the node name). This keeps tables short in a cluster with hundreds of nodes.
 func MergeRows(rows [][]string) [][]string {
 	var out [][]string
-	nodes := map[string][]string{}
-	for _, row := range rows {
-		text := strings.Join(row[1:], "\n")
-		if nodes[text] == nil {
-			out = append(out, row)
+	for _, same := range groupBy(rows, func(row []string) string { return strings.Join(row[1:], "\n") }) {
+		var nodes []string
+		for _, row := range same {
+			nodes = append(nodes, row[0])
 		}
-		nodes[text] = append(nodes[text], row[0])
-	}
-	for _, row := range out {
-		row[0] = lb.JoinNames(nodes[strings.Join(row[1:], "\n")])
+		out = append(out, append([]string{lb.JoinNames(nodes)}, same[0][1:]...))
 	}
 	return out
 }

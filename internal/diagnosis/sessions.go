@@ -120,8 +120,7 @@ func sessionDown(s Session, reason, message string) *Problem {
 }
 
 func sessionProblem(reason, message string) *Problem {
-	p := newProblem(reason, strings.ReplaceAll(message, "\n", "; "), "kubectl herald bgp")
-	return &p
+	return new(newProblem(reason, strings.ReplaceAll(message, "\n", "; "), "kubectl herald bgp"))
 }
 
 // familiesOf returns which IP families the sessions with a peer carry.

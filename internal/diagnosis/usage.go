@@ -48,12 +48,10 @@ func (d *Diagnosis) UsageMap(name lb.PoolName, ipv4 bool) UsageMap {
 		for _, addr := range s.Addresses {
 			if r := slices.IndexFunc(ranges, func(r lb.Range) bool { return r.Contains(addr) }); r >= 0 && !counted[addr] {
 				counted[addr] = true
-				out.Used[part(r, addr)] += float64(parts) / total
+				i := part(r, addr)
+				out.Used[i] = min(1, out.Used[i]+float64(parts)/total)
 			}
 		}
-	}
-	for i := range out.Used {
-		out.Used[i] = min(1, out.Used[i])
 	}
 	for _, reserved := range config.Reservations(d.Objects.Pools) {
 		if r := slices.IndexFunc(ranges, func(r lb.Range) bool { return r.Contains(reserved.Address) }); r >= 0 {

@@ -74,13 +74,13 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	f := d.faultOf(s)
 	if f == nil {
 		e.Verdict, e.Unknown = describeAnnounced(s, e.Addresses)
-		if e.Problem = whyNotForwarded(d.States, s, e.Addresses); e.Problem != nil {
-			e.Verdict = e.Problem.Message
-		}
+		e.Problem = whyNotForwarded(d.States, s, e.Addresses)
 	} else {
-		p := f.problem()
-		p.Command = ""
-		e.Problem, e.Verdict = &p, p.Message
+		e.Problem = new(f.problem())
+		e.Problem.Command = ""
+	}
+	if e.Problem != nil {
+		e.Verdict = e.Problem.Message
 	}
 	if d.complete && f != nil && (f.effect == withoutAddress || f.effect == otherAddress) {
 		for _, v := range d.allocator.ExplainPools(s.Service) {
