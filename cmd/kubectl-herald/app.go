@@ -120,29 +120,25 @@ func printAnswer[T any](a *app, answer T, text func(printer, T), problem bool) e
 
 // read reads the configuration, the Services and the state of Herald. Each command then reads the other objects that it needs.
 func (a *app) read(ctx context.Context) (*clusterreader.Reader, error) {
-	r, err := a.newReader()
-	if err != nil {
-		return nil, err
-	}
-	return r, r.Read(ctx)
-}
-
-// readAll is like read, but also reads the announcements and the endpoints of all Services.
-func (a *app) readAll(ctx context.Context) (*clusterreader.Reader, error) {
-	r, err := a.newReader()
-	if err != nil {
-		return nil, err
-	}
-	return r, r.ReadAll(ctx)
-}
-
-func (a *app) newReader() (*clusterreader.Reader, error) {
 	c, err := a.connect()
 	if err != nil {
 		return nil, err
 	}
 	namespace, err := a.userNamespace()
-	return clusterreader.New(c, a.herald, namespace), err
+	if err != nil {
+		return nil, err
+	}
+	r := clusterreader.New(c, a.herald, namespace)
+	return r, r.Read(ctx)
+}
+
+// readAll is like read, but also reads the announcements and the endpoints of all Services.
+func (a *app) readAll(ctx context.Context) (*clusterreader.Reader, error) {
+	r, err := a.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return r, r.AddDetails(ctx)
 }
 
 // userNamespace returns the namespace that the user selected with -n or in the kubeconfig.

@@ -33,10 +33,7 @@ func readForOverview(ctx context.Context, a *app) (*clusterreader.Reader, error)
 	if err != nil || !r.Cluster.NeedsReports() {
 		return r, err
 	}
-	if err := r.AddAnnouncements(ctx); err != nil {
-		return nil, err
-	}
-	return r, r.AddEndpoints(ctx)
+	return r, r.AddDetails(ctx)
 }
 
 func printOverview(p printer, o diagnosis.Overview) {

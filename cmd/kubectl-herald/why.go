@@ -53,10 +53,7 @@ func explain(ctx context.Context, r *clusterreader.Reader, name string) (diagnos
 	if why := clusterreader.WhyIgnored(&svc, class, known); why != "" {
 		return diagnosis.Ignored(key, why), nil
 	}
-	if err := r.AddAnnouncements(ctx, key); err != nil {
-		return diagnosis.Explanation{}, err
-	}
-	if err := r.AddEndpoints(ctx, key); err != nil {
+	if err := r.AddDetails(ctx, key); err != nil {
 		return diagnosis.Explanation{}, err
 	}
 	if r.Cluster.Events, err = r.EventsAbout(ctx, key); err != nil {

@@ -43,17 +43,6 @@ func New(c client.WithWatch, herald, user string) *Reader {
 	return &Reader{WithWatch: c, User: user, Cluster: diagnosis.Cluster{Namespace: herald}}
 }
 
-// ReadAll reads the configuration, the state of Herald, and all Services with their announcements and endpoints.
-func (r *Reader) ReadAll(ctx context.Context) error {
-	if err := r.Read(ctx); err != nil {
-		return err
-	}
-	if err := r.AddAnnouncements(ctx); err != nil {
-		return err
-	}
-	return r.AddEndpoints(ctx)
-}
-
 // List reads a list. If the user may not read the kind, or its CRD is missing, List leaves the list empty and returns no error.
 func (r *Reader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	err := r.list(ctx, list, options...)
@@ -171,6 +160,14 @@ func WhyIgnored(svc *corev1.Service, class string, known bool) string {
 	return fmt.Sprintf("its loadBalancerClass is %s, but Herald handles only the class %s", *svc.Spec.LoadBalancerClass, class)
 }
 
+// AddDetails reads the announcements and the endpoints of all Services. If a key is given, it reads only those of that Service.
+func (r *Reader) AddDetails(ctx context.Context, only ...lb.ServiceKey) error {
+	if err := r.AddAnnouncements(ctx, only...); err != nil {
+		return err
+	}
+	return r.AddEndpoints(ctx, only...)
+}
+
 // AddAnnouncements reads which nodes announce each Service. If a key is given, it reads only the announcements of that Service.
 func (r *Reader) AddAnnouncements(ctx context.Context, only ...lb.ServiceKey) error {
 	options := []client.ListOption{client.InNamespace(r.Cluster.Namespace)}
@@ -227,9 +224,11 @@ func (r *Reader) EventsAbout(ctx context.Context, key lb.ServiceKey) ([]corev1.E
 // MoveEvents returns the events that show which addresses moved to another node, and which BGP sessions went down.
 func (r *Reader) MoveEvents(ctx context.Context) ([]corev1.Event, error) {
 	var out []corev1.Event
-	queries := []client.MatchingFields{{"involvedObject.kind": "BGPPeer"}, {"involvedObject.kind": "Node", "reason": "NodeNotReady"}}
-	for _, reason := range diagnosis.MoveEvents() {
-		queries = append(queries, client.MatchingFields{"reason": reason})
+	queries := []client.MatchingFields{
+		{"involvedObject.kind": "BGPPeer"},
+		{"involvedObject.kind": "Node", "reason": "NodeNotReady"},
+		{"reason": string(lb.NodeAssigned)},
+		{"reason": string(lb.TookOver)},
 	}
 	for _, query := range queries {
 		var events corev1.EventList

@@ -23,21 +23,16 @@ const unwatchedPause = 10 * time.Second
 
 // AwaitChange returns true when something that the Reader has read may have changed, or false when ctx ends.
 func (r *Reader) AwaitChange(ctx context.Context) bool {
-	ctx, stop := context.WithCancel(ctx)
+	watching, stop := context.WithCancel(ctx)
 	defer stop()
-	changed := make(chan struct{}, len(r.watchables))
 	for _, w := range r.watchables {
 		go func() {
-			w.awaitChange(ctx, r.WithWatch)
-			changed <- struct{}{}
+			w.awaitChange(watching, r.WithWatch)
+			stop()
 		}()
 	}
-	select {
-	case <-ctx.Done():
-		return false
-	case <-changed:
-		return ctx.Err() == nil
-	}
+	<-watching.Done()
+	return ctx.Err() == nil
 }
 
 // awaitChange returns when an object of the list changes, when the API server ends the watch, or when ctx ends.

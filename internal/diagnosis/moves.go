@@ -36,11 +36,7 @@ type Move struct {
 	Why string `json:"why,omitempty"`
 }
 
-// MoveEvents returns the reasons of the Service events that [Diagnosis.Moves] needs. That method also needs all BGPPeer events, and the
-// NodeNotReady events of Nodes.
-func MoveEvents() []string { return []string{string(lb.NodeAssigned), string(lb.TookOver)} }
-
-// These patterns match the messages of the events that MoveEvents names.
+// These patterns match the messages of the Service events with the reasons lb.NodeAssigned and lb.TookOver.
 var (
 	announcing = regexp.MustCompile(`^announcing from node "(.+)" with protocol "layer2"$`)
 	tookOver   = regexp.MustCompile(`^node "([^"]+)" took over .+ from node "([^"]+)"(?: after ([^:]+))?(?:: (.+))?$`)

@@ -112,11 +112,14 @@ func (s *Server) forget() {
 
 func (s *Server) read(ctx context.Context) (*state, error) {
 	begin, r := time.Now(), s.newReader()
-	err := r.ReadAll(ctx)
-	if err == nil {
-		r.Cluster.Events, err = r.MoveEvents(ctx)
-	}
+	err := r.Read(ctx)
 	if err != nil {
+		return nil, err
+	}
+	if err := r.AddDetails(ctx); err != nil {
+		return nil, err
+	}
+	if r.Cluster.Events, err = r.MoveEvents(ctx); err != nil {
 		return nil, err
 	}
 	return &state{reader: r, diagnosis: diagnosis.New(r.Cluster), read: begin, took: time.Since(begin)}, nil
