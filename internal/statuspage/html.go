@@ -71,15 +71,31 @@ func (d *document) span(class diagnosis.Health, text string) {
 	d.add(`<span class="%v">%v</span>`, class, text)
 }
 
-// table adds a table, and calls the given function to add the rows.
-func (d *document) table(label string, columns []string, rows func()) {
+// addTable adds a table, and calls addRow for each element of rows. It adds nothing if there are no rows.
+func addTable[T any](d *document, label string, columns []string, rows []T, addRow func(T)) {
+	if len(rows) == 0 {
+		return
+	}
 	d.add(`<div class="wide tall" tabindex="0" role="region" aria-label="%v"><table>`+"\n<thead><tr>", label)
 	for _, column := range columns {
 		d.add(`<th scope="col">%v</th>`, column)
 	}
 	d.add("</tr></thead>\n<tbody>\n")
-	rows()
+	for _, row := range rows {
+		addRow(row)
+	}
 	d.add("</tbody>\n</table></div>\n")
+}
+
+// maxRows limits the rows of the tables that can have thousands of entries.
+const maxRows = 100
+
+// addLongTable is like addTable, but adds at most maxRows rows. A note counts the omitted rows, and ends with the text "more".
+func addLongTable[T any](d *document, label string, columns []string, rows []T, more string, addRow func(T)) {
+	addTable(d, label, columns, rows[:min(maxRows, len(rows))], addRow)
+	if len(rows) > maxRows {
+		d.add("<p>%v more%v</p>\n", len(rows)-maxRows, more)
+	}
 }
 
 // row adds a row of texts. The first cell is the heading of the row.

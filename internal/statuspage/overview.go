@@ -11,9 +11,6 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 )
 
-// maxRows limits the rows of the tables that can have thousands of entries.
-const maxRows = 100
-
 // overviewPage shows the whole cluster, and the Services whose name, address or node matches the search text.
 func overviewPage(s *state, search string) string {
 	var d document
@@ -58,10 +55,8 @@ func (d *document) nodes(m diagnosis.NodeMap) {
 		columns = append(columns, fmt.Sprint("Router ", peer))
 	}
 	d.add(`<div class="map">`)
-	d.table("Nodes", columns, func() {
-		for _, n := range m.Nodes {
-			d.node(n, m)
-		}
+	addTable(d, "Nodes", columns, m.Nodes, func(n diagnosis.NodeState) {
+		d.node(n, m)
 	})
 	d.add("</div>\n")
 }
@@ -116,37 +111,29 @@ func shade(count, total int) string {
 func (d *document) pools(all *diagnosis.Diagnosis) {
 	pools := all.IPAddressPools()
 	d.add(`<h2 id="pools">Pools</h2>`+"\n<p>%v</p>\n", pools.Verdict)
-	if len(pools.Pools) == 0 {
-		return
-	}
-	d.table("Pools", []string{"Pool", "Addresses, from the first to the last", "For", "Advertised by"}, func() {
-		for _, p := range pools.Pools {
-			d.add(`<tr><th scope="row">%v</th><td>`, p.Name)
-			d.strip(p.Name, "IPv4", p.AssignedIPv4, p.AvailableIPv4, p.ReservedIPv4, all.UsageMap(p.Name, true))
-			d.strip(p.Name, "IPv6", p.AssignedIPv6, p.AvailableIPv6, p.ReservedIPv6, all.UsageMap(p.Name, false))
-			if p.Invalid != "" {
-				d.add(`<p><span class="bad">invalid:</span> %v</p>`, p.Invalid)
-			}
-			d.add("</td><td>%v</td><td>", p.For)
-			switch {
-			case p.AdvertisementsUnknown:
-				d.span(diagnosis.Unknown, "unknown")
-			case len(p.Advertisements) == 0:
-				d.span(diagnosis.Bad, "nothing")
-			default:
-				d.add("%v", strings.Join(p.Advertisements, ", "))
-			}
-			d.add("</td></tr>\n")
+	addTable(d, "Pools", []string{"Pool", "Addresses, from the first to the last", "For", "Advertised by"}, pools.Pools, func(p diagnosis.Pool) {
+		d.add(`<tr><th scope="row">%v</th><td>`, p.Name)
+		d.strip(p.Name, "IPv4", p.AssignedIPv4, p.AvailableIPv4, p.ReservedIPv4, all.UsageMap(p.Name, true))
+		d.strip(p.Name, "IPv6", p.AssignedIPv6, p.AvailableIPv6, p.ReservedIPv6, all.UsageMap(p.Name, false))
+		if p.Invalid != "" {
+			d.add(`<p><span class="bad">invalid:</span> %v</p>`, p.Invalid)
 		}
+		d.add("</td><td>%v</td><td>", p.For)
+		switch {
+		case p.AdvertisementsUnknown:
+			d.span(diagnosis.Unknown, "unknown")
+		case len(p.Advertisements) == 0:
+			d.span(diagnosis.Bad, "nothing")
+		default:
+			d.add("%v", strings.Join(p.Advertisements, ", "))
+		}
+		d.add("</td></tr>\n")
 	})
 }
 
 // sessions adds the table of BGP sessions. Sessions with a problem come first.
 func (d *document) sessions(all diagnosis.Sessions) {
 	d.add(`<h2 id="sessions">BGP sessions</h2>`+"\n<p>%v</p>\n", all.Verdict)
-	if len(all.Sessions) == 0 {
-		return
-	}
 	var failed, fine []diagnosis.Session
 	for _, s := range all.Sessions {
 		if s.Problem != nil {
@@ -156,21 +143,12 @@ func (d *document) sessions(all diagnosis.Sessions) {
 		}
 	}
 	sessions := append(failed, fine...)
-	d.table("BGP sessions", []string{"Peer", "Node", "Router", "Families", "State", "BFD", "Routes", "Last error"}, func() {
-		for _, s := range sessions[:min(maxRows, len(sessions))] {
-			d.add(`<tr><th scope="row">%v</th><td>%v</td><td>%v</td><td>%v</td><td>`, s.Peer, s.Node, s.Router, s.Families)
-			d.span(healthOf(s.Problem != nil, false), s.State)
-			d.add("</td><td>%v</td><td>%v</td><td>%v</td></tr>\n", s.BFD, s.Routes, s.LastError)
-		}
+	columns := []string{"Peer", "Node", "Router", "Families", "State", "BFD", "Routes", "Last error"}
+	addLongTable(d, "BGP sessions", columns, sessions, " not shown.", func(s diagnosis.Session) {
+		d.add(`<tr><th scope="row">%v</th><td>%v</td><td>%v</td><td>%v</td><td>`, s.Peer, s.Node, s.Router, s.Families)
+		d.span(healthOf(s.Problem != nil, false), s.State)
+		d.add("</td><td>%v</td><td>%v</td><td>%v</td></tr>\n", s.BFD, s.Routes, s.LastError)
 	})
-	d.more(len(sessions), " not shown.")
-}
-
-// more adds a note with the number of rows that a table omits.
-func (d *document) more(rows int, text string) {
-	if rows > maxRows {
-		d.add("<p>%v more%v</p>\n", rows-maxRows, text)
-	}
 }
 
 func (d *document) services(found []diagnosis.ServiceState, search string) {
@@ -181,27 +159,25 @@ func (d *document) services(found []diagnosis.ServiceState, search string) {
 		d.add("<p>No Service found.</p>\n")
 		return
 	}
-	d.table("Services", []string{"Service", "Address", "Announced by"}, func() {
-		for _, s := range found[:min(maxRows, len(found))] {
-			d.add(`<tr><th scope="row"><a href="why?service=%v">%v</a></th><td>`, url.QueryEscape(s.Service), s.Service)
-			for _, a := range s.Addresses {
-				d.add("<div>%v</div>", a.Address)
-			}
-			if len(s.Addresses) == 0 {
-				d.span(diagnosis.Bad, "none")
-			}
-			d.add("</td><td>")
-			if s.Problem != nil {
-				d.span(diagnosis.Bad, s.Problem.Message)
-			} else {
-				for _, a := range s.Addresses {
-					d.add("<div>%v</div>", a.Announcers())
-				}
-			}
-			d.add("</td></tr>\n")
+	columns := []string{"Service", "Address", "Announced by"}
+	addLongTable(d, "Services", columns, found, ": search for a name, an address or a node.", func(s diagnosis.ServiceState) {
+		d.add(`<tr><th scope="row"><a href="why?service=%v">%v</a></th><td>`, url.QueryEscape(s.Service), s.Service)
+		for _, a := range s.Addresses {
+			d.add("<div>%v</div>", a.Address)
 		}
+		if len(s.Addresses) == 0 {
+			d.span(diagnosis.Bad, "none")
+		}
+		d.add("</td><td>")
+		if s.Problem != nil {
+			d.span(diagnosis.Bad, s.Problem.Message)
+		} else {
+			for _, a := range s.Addresses {
+				d.add("<div>%v</div>", a.Announcers())
+			}
+		}
+		d.add("</td></tr>\n")
 	})
-	d.more(len(found), ": search for a name, an address or a node.")
 }
 
 func (d *document) moves(all diagnosis.Moves, now time.Time) {
@@ -210,24 +186,16 @@ func (d *document) moves(all diagnosis.Moves, now time.Time) {
 		return
 	}
 	d.timeline(all, now)
-	if len(all.Moves) > 0 {
-		d.table("Moves", []string{"Time", "Service", "From", "To", "Outage", "Reason"}, func() {
-			for _, m := range all.Moves[:min(maxRows, len(all.Moves))] {
-				d.add(`<tr><td><time>%v</time></td><td><a href="why?service=%v">%v</a></td><td>%v</td><td>%v</td><td>%v</td><td>%v</td></tr>`+"\n",
-					m.Time.Format("15:04:05"), url.QueryEscape(m.Service), m.Service, m.From, m.To, describeOutage(m.Outage, "not measured"), m.Reason)
-			}
-		})
-		d.more(len(all.Moves), " not shown.")
-	}
-	if len(all.Sessions) > 0 {
-		d.table("BGP sessions that went down", []string{"Time", "Peer", "Node", "Session was down for", "Reason"}, func() {
-			for _, s := range all.Sessions[:min(maxRows, len(all.Sessions))] {
-				d.add("<tr><td><time>%v</time></td><td>%v</td><td>%v</td><td>%v</td><td>%v</td></tr>\n",
-					s.Time.Format("15:04:05"), s.Peer, s.Node, describeOutage(s.Outage, "still down"), s.Reason)
-			}
-		})
-		d.more(len(all.Sessions), " not shown.")
-	}
+	columns := []string{"Time", "Service", "From", "To", "Outage", "Reason"}
+	addLongTable(d, "Moves", columns, all.Moves, " not shown.", func(m diagnosis.Move) {
+		d.add(`<tr><td><time>%v</time></td><td><a href="why?service=%v">%v</a></td><td>%v</td><td>%v</td><td>%v</td><td>%v</td></tr>`+"\n",
+			m.Time.Format("15:04:05"), url.QueryEscape(m.Service), m.Service, m.From, m.To, describeOutage(m.Outage, "not measured"), m.Reason)
+	})
+	columns = []string{"Time", "Peer", "Node", "Session was down for", "Reason"}
+	addLongTable(d, "BGP sessions that went down", columns, all.Sessions, " not shown.", func(s diagnosis.SessionLoss) {
+		d.add("<tr><td><time>%v</time></td><td>%v</td><td>%v</td><td>%v</td><td>%v</td></tr>\n",
+			s.Time.Format("15:04:05"), s.Peer, s.Node, describeOutage(s.Outage, "still down"), s.Reason)
+	})
 }
 
 func describeOutage(outage *metav1.Duration, unknown string) string {

@@ -16,26 +16,20 @@ func whyPage(s *state, e diagnosis.Explanation) string {
 	}
 	if len(e.Addresses) > 0 {
 		d.add("<h2>Addresses</h2>\n")
-		d.table("Addresses", []string{"Address", "Pool", "Announced by"}, func() {
-			for _, a := range e.Addresses {
-				d.row(a.Address, a.Pool, a.Announcers())
-			}
+		addTable(&d, "Addresses", []string{"Address", "Pool", "Announced by"}, e.Addresses, func(a diagnosis.Address) {
+			d.row(a.Address, a.Pool, a.Announcers())
 		})
 	}
 	if len(e.Pools) > 0 {
 		d.add("<h2>Pools</h2>\n")
-		d.table("Pools", []string{"Pool", "Why not"}, func() {
-			for _, p := range e.Pools {
-				d.row(p.Pool, cmp.Or(p.WhyNot, "(this pool can assign an address)"))
-			}
+		addTable(&d, "Pools", []string{"Pool", "Why not"}, e.Pools, func(p diagnosis.PoolVerdict) {
+			d.row(p.Pool, cmp.Or(p.WhyNot, "(this pool can assign an address)"))
 		})
 	}
 	if len(e.Nodes) > 0 {
 		d.add("<h2>Nodes</h2>\n")
-		d.table("Nodes", []string{"Node", "Layer 2", "BGP"}, func() {
-			for _, row := range diagnosis.NodeRows(e.Nodes) {
-				d.row(row[0], cmp.Or(row[1], "not configured"), cmp.Or(row[2], "not configured"))
-			}
+		addTable(&d, "Nodes", []string{"Node", "Layer 2", "BGP"}, diagnosis.NodeRows(e.Nodes), func(row []string) {
+			d.row(row[0], cmp.Or(row[1], "not configured"), cmp.Or(row[2], "not configured"))
 		})
 	}
 	if e.Endpoints != nil {
