@@ -26,19 +26,13 @@ func printMoves(p printer, all diagnosis.Moves) {
 	p.verdict(all.Verdict)
 	var rows [][]string
 	for _, m := range all.Moves {
-		outage := ""
-		if m.Outage != nil {
-			outage = m.Outage.Duration.String()
-		}
+		outage := diagnosis.DescribeOutage(m.Outage, "")
 		rows = append(rows, []string{p.age(m.Time.Time), m.Service, string(m.From), string(m.To), outage, m.Reason, m.Why})
 	}
 	p.table([]string{"AGO", "SERVICE", "FROM", "TO", "OUTAGE", "REASON", "STATE OF OLD NODE"}, rows)
 	rows = nil
 	for _, s := range all.Sessions {
-		outage := "still down"
-		if s.Outage != nil {
-			outage = s.Outage.Duration.String()
-		}
+		outage := diagnosis.DescribeOutage(s.Outage, "still down")
 		rows = append(rows, []string{p.age(s.Time.Time), string(s.Peer), string(s.Node), outage, s.Reason})
 	}
 	p.table([]string{"AGO", "PEER", "NODE", "DOWN FOR", "REASON"}, rows)

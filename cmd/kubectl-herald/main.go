@@ -44,7 +44,7 @@ func run(ctx context.Context, a *app, args []string) int {
 	case errors.Is(err, errProblem):
 		return exitProblem
 	default:
-		if failed := new(url.Error); errors.As(err, &failed) {
+		if failed, ok := errors.AsType[*url.Error](err); ok {
 			err = fmt.Errorf("the API server does not answer: %w", failed.Err)
 		}
 		fmt.Fprintln(a.ErrOut, "error:", err)

@@ -5,12 +5,12 @@ import (
 	"net/netip"
 	"regexp"
 	"strings"
+
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 // mask replaces addresses with numbers. The same address always gets the same number.
-type mask struct{ numbers map[netip.Addr]int }
-
-func newMask() mask { return mask{numbers: map[netip.Addr]int{}} }
+type mask map[netip.Addr]int
 
 // possibleAddress matches all IPv4 and IPv6 addresses, but also times such as 10:00:00.
 var possibleAddress = regexp.MustCompile(`[0-9]+\.[0-9]+\.[0-9]+\.[0-9]+|[0-9a-fA-F]*:[0-9a-fA-F:]*:[0-9a-fA-F]*(\.[0-9]+\.[0-9]+\.[0-9]+)?`)
@@ -39,11 +39,8 @@ func (m mask) match(match string) string {
 }
 
 func (m mask) replacement(addr netip.Addr) string {
-	if _, known := m.numbers[addr]; !known {
-		m.numbers[addr] = len(m.numbers) + 1
+	if _, known := m[addr]; !known {
+		m[addr] = len(m) + 1
 	}
-	if addr.Is4() {
-		return fmt.Sprintf("<IPv4 address %d>", m.numbers[addr])
-	}
-	return fmt.Sprintf("<IPv6 address %d>", m.numbers[addr])
+	return fmt.Sprintf("<%s address %d>", lb.FamilyOf(addr), m[addr])
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"archive/tar"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -37,9 +38,9 @@ func reportCommand(a *app) *cobra.Command {
 				file = "herald-report-" + a.now().Format("20060102-150405") + ".tar.gz"
 			}
 			if maskAddresses {
-				mask := newMask()
+				m := mask{}
 				for i := range files {
-					files[i].content = mask.text(files[i].content)
+					files[i].content = m.text(files[i].content)
 				}
 			}
 			if err := writeArchive(file, files, a.now()); err != nil {
@@ -203,7 +204,7 @@ func orReason(text string, err error) string {
 	return text
 }
 
-func writeArchive(name string, files []reportFile, now time.Time) (err error) {
+func writeArchive(name string, files []reportFile, now time.Time) error {
 	file, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -219,10 +220,5 @@ func writeArchive(name string, files []reportFile, now time.Time) (err error) {
 			break
 		}
 	}
-	for _, closer := range []io.Closer{archive, compressed, file} {
-		if closeErr := closer.Close(); err == nil {
-			err = closeErr
-		}
-	}
-	return err
+	return cmp.Or(err, archive.Close(), compressed.Close(), file.Close())
 }

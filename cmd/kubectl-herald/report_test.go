@@ -169,13 +169,13 @@ func TestMaskReplacesEveryAddress(t *testing.T) {
 		}
 		for _, around := range []string{"%", "at 10:00:00 %: refused", "[%]:179", "%:179", "%:17900", "source:%", "%/24", "ip=%,next", `"%"`, "%-%"} {
 			text := strings.ReplaceAll(around, "%", addr.String())
-			if got := newMask().text(text); strings.Contains(got, addr.String()) || strings.Contains(around, "10:00:00") && !strings.Contains(got, "10:00:00") {
+			if got := make(mask).text(text); strings.Contains(got, addr.String()) || strings.Contains(around, "10:00:00") && !strings.Contains(got, "10:00:00") {
 				t.Fatalf("masking %q gives %q", text, got)
 			}
 		}
 	}
 	const other = "2026-07-20T10:00:00Z v0.2.0 02:42:ac:11:00:02 port 7946/tcp"
-	if got := newMask().text(other); got != other {
+	if got := make(mask).text(other); got != other {
 		t.Errorf("masking %q gives %q, want no change", other, got)
 	}
 }

@@ -42,6 +42,14 @@ var (
 	tookOver   = regexp.MustCompile(`^node "([^"]+)" took over .+ from node "([^"]+)"(?: after ([^:]+))?(?:: (.+))?$`)
 )
 
+// DescribeOutage returns the length of an outage, or ifNil if the outage is nil.
+func DescribeOutage(outage *metav1.Duration, ifNil string) string {
+	if outage == nil {
+		return ifNil
+	}
+	return outage.Duration.String()
+}
+
 // Moves returns the moves that the events show, the newest first.
 func (d *Diagnosis) Moves() Moves {
 	out := Moves{Moves: movesIn(d.Events), Sessions: d.sessionLosses(), Unreadable: d.Unreadable}
