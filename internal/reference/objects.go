@@ -16,10 +16,7 @@ import (
 
 // objects describes every field of every CRD.
 func objects() (string, error) {
-	files, err := filepath.Glob("config/crd/bases/*.yaml")
-	if err != nil {
-		return "", fmt.Errorf("list config/crd/bases: %w", err)
-	}
+	files, _ := filepath.Glob("config/crd/bases/*.yaml") // Glob fails only for an invalid pattern
 	if len(files) == 0 {
 		return "", errors.New("no CRDs in config/crd/bases: run this from the repository root")
 	}

@@ -57,47 +57,38 @@ func chartValues() (string, error) {
 	return "This is the file `values.yaml` of the chart. It contains the default of each value:\n\n```yaml\n" + strings.TrimSpace(string(values)) + "\n```\n", err
 }
 
-// recorder is a prometheus.Registerer that keeps the descriptions of the registered metrics.
-type recorder struct{ descriptions []string }
-
-func (r *recorder) Register(c prometheus.Collector) error {
+// descriptionsOf returns the descriptions of all metrics in a registry, sorted.
+func descriptionsOf(r *prometheus.Registry) []string {
 	descriptions := make(chan *prometheus.Desc)
-	go func() { c.Describe(descriptions); close(descriptions) }()
+	go func() { r.Describe(descriptions); close(descriptions) }()
+	var out []string
 	for d := range descriptions {
-		r.descriptions = append(r.descriptions, d.String())
+		out = append(out, d.String())
 	}
-	return nil
+	slices.Sort(out)
+	return out
 }
-
-func (r *recorder) MustRegister(collectors ...prometheus.Collector) {
-	for _, c := range collectors {
-		_ = r.Register(c)
-	}
-}
-
-func (r *recorder) Unregister(prometheus.Collector) bool { return false }
 
 // description matches what prometheus.Desc prints.
 var description = regexp.MustCompile(`^Desc\{fqName: "([^"]*)", help: "(.*)", unit: "[^"]*", constLabels: \{.*\}, variableLabels: \{(.*)\}\}$`)
 
 func metricsTable() (string, error) {
-	var r recorder
-	metrics.NewClient(&r)
-	metrics.RegisterPools(&r, nil)
-	metrics.NewAssignments(&r)
-	metrics.RegisterWaiting(&r, nil)
-	metrics.RegisterProblems(&r, nil)
-	metrics.RegisterContested(&r)
-	metrics.NewLeaseWrites(&r)
-	metrics.RegisterSpeaker(&r, nil, nil)
-	metrics.RegisterRing(&r, nil)
-	metrics.RegisterNeighbors(&r, nil)
-	metrics.NewDurations(&r, nil, nil)
-	metrics.RegisterBGP(&r, nil)
-	metrics.RegisterBFD(&r, nil, nil)
-	slices.Sort(r.descriptions)
+	r := prometheus.NewRegistry()
+	metrics.NewClient(r)
+	metrics.RegisterPools(r, nil)
+	metrics.NewAssignments(r)
+	metrics.RegisterWaiting(r, nil)
+	metrics.RegisterProblems(r, nil)
+	metrics.RegisterContested(r)
+	metrics.NewLeaseWrites(r)
+	metrics.RegisterSpeaker(r, nil, nil)
+	metrics.RegisterRing(r, nil)
+	metrics.RegisterNeighbors(r, nil)
+	metrics.NewDurations(r, nil, nil)
+	metrics.RegisterBGP(r, nil)
+	metrics.RegisterBFD(r, nil, nil)
 	rows := table{{"metric", "labels", "meaning"}}
-	for _, text := range r.descriptions {
+	for _, text := range descriptionsOf(r) {
 		match := description.FindStringSubmatch(text)
 		if match == nil {
 			return "", fmt.Errorf("cannot parse the description of a metric: %s", text)
