@@ -72,8 +72,8 @@ func Ask(link string, addrs []netip.Addr) (map[netip.Addr][]string, error) {
 
 // protocol is ARP or NDP on a link.
 type protocol interface {
-	// request asks for an address.
-	request(netip.Addr) error
+	// Request asks for an address.
+	Request(netip.Addr) error
 	// answer reads a packet. The result is empty if the packet is not an answer.
 	answer() (netip.Addr, net.HardwareAddr, error)
 	SetReadDeadline(time.Time) error
@@ -92,7 +92,7 @@ func ask(i *net.Interface, dial func(*net.Interface) (protocol, error), addrs []
 	for some := range slices.Chunk(addrs, chunk) {
 		for range rounds {
 			for _, a := range some {
-				if err := p.request(a); err != nil {
+				if err := p.Request(a); err != nil {
 					return fmt.Errorf("send a request for %s: %w", a, err)
 				}
 			}
@@ -134,8 +134,6 @@ func dialARP(i *net.Interface) (protocol, error) {
 	return arpClient{c}, err
 }
 
-func (c arpClient) request(a netip.Addr) error { return c.Request(a) }
-
 func (c arpClient) answer() (netip.Addr, net.HardwareAddr, error) {
 	packet, _, err := c.Read()
 	if err != nil || packet.Operation != arp.OperationReply {
@@ -164,7 +162,7 @@ func dialNDP(i *net.Interface) (protocol, error) {
 	return ndpClient{c, i.HardwareAddr}, nil
 }
 
-func (c ndpClient) request(a netip.Addr) error {
+func (c ndpClient) Request(a netip.Addr) error {
 	group, err := ndp.SolicitedNodeMulticast(a)
 	if err != nil {
 		return err
