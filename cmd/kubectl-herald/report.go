@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
+	kubejson "k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -162,7 +163,7 @@ func encodeWithoutSecrets(list client.ObjectList) (string, error) {
 	var object struct {
 		Items []map[string]any `json:"items"`
 	}
-	if err := json.Unmarshal(encoded, &object); err != nil {
+	if err := kubejson.Unmarshal(encoded, &object); err != nil { // encoding/json would round large integers
 		return "", err
 	}
 	for _, item := range object.Items {

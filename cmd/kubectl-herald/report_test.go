@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"math/rand/v2"
 	"net/netip"
 	"os"
@@ -17,6 +18,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/api/v1beta1"
 )
 
 const secretWorld = `apiVersion: metallb.io/v1beta2
@@ -177,5 +180,13 @@ func TestMaskReplacesEveryAddress(t *testing.T) {
 	const other = "2026-07-20T10:00:00Z v0.2.0 02:42:ac:11:00:02 port 7946/tcp"
 	if got := make(mask).text(other); got != other {
 		t.Errorf("masking %q gives %q, want no change", other, got)
+	}
+}
+
+func TestReportKeepsLargeNumbers(t *testing.T) {
+	pool := v1beta1.IPAddressPool{Status: v1beta1.IPAddressPoolStatus{AvailableIPv6: math.MaxInt64}}
+	text, err := encodeWithoutSecrets(&v1beta1.IPAddressPoolList{Items: []v1beta1.IPAddressPool{pool}})
+	if want := "availableIPv6: 9223372036854775807"; err != nil || !strings.Contains(text, want) {
+		t.Errorf("error %v, want %q in:\n%s", err, want, text)
 	}
 }

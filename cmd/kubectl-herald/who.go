@@ -27,7 +27,7 @@ func whoCommand(a *app) *cobra.Command {
 				return printAnswer(a, r.Cluster.Who(), printAnnouncements, false)
 			}
 			if addr, err := netip.ParseAddr(args[0]); err == nil {
-				answer := r.Cluster.WhoHas(addr)
+				answer := r.Cluster.WhoHas(addr.Unmap())
 				return printAnswer(a, answer, printAnnouncements, answer.Failed())
 			}
 			answer, exists := r.Cluster.AnnouncedBy(lb.NodeName(args[0]))

@@ -65,6 +65,7 @@ func explain(ctx context.Context, r *clusterreader.Reader, name string) (diagnos
 // keyOf returns the key of a Service from "name", "namespace/name" or an address.
 func keyOf(r *clusterreader.Reader, text string) (lb.ServiceKey, error) {
 	if addr, err := netip.ParseAddr(text); err == nil {
+		addr = addr.Unmap()
 		i := slices.IndexFunc(r.Cluster.Services, func(s diagnosis.Service) bool { return slices.Contains(s.Addresses, addr) })
 		if i < 0 {
 			return lb.ServiceKey{}, fmt.Errorf("%s See also: kubectl herald pools find %s", r.Cluster.WhoHas(addr).Verdict, addr)
