@@ -21,8 +21,8 @@ func TestFreedAddressIsStoredOnce(t *testing.T) {
 			t.Fatalf("after the release of the first address, the lowest free one is %s", a)
 		}
 	}
-	if len(r.freed) != 1 {
-		t.Errorf("an address that was released three times is stored %d times", len(r.freed))
+	if r.freed.Len() != 1 {
+		t.Errorf("an address that was released three times is stored %d times", r.freed.Len())
 	}
 	if a, ok := r.lowestFree(inUse); !ok || a != first.Next() {
 		t.Errorf("with the first address in use again, the lowest free one is %s", a)

@@ -1,9 +1,10 @@
 package ipam
 
 import (
-	"container/heap"
 	"fmt"
 	"net/netip"
+
+	"github.com/google/btree"
 
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -20,8 +21,10 @@ type pool struct {
 
 func newPool(p lb.Pool) *pool {
 	np := &pool{Pool: p, capacity: capacity(p), resting: map[bool][]release{}}
+	nodes := btree.NewFreeListG[netip.Addr](btree.DefaultFreeListSize) // the ranges share this list, because a pool can have 100,000 ranges
 	for i, r := range p.Ranges {
-		np.ranges = append(np.ranges, &addressRange{Range: r, pool: np, order: i, next: r.First, isFreed: map[netip.Addr]struct{}{}})
+		freed := btree.NewWithFreeListG(32, netip.Addr.Less, nodes)
+		np.ranges = append(np.ranges, &addressRange{Range: r, pool: np, order: i, next: r.First, freed: freed})
 	}
 	return np
 }
@@ -42,26 +45,24 @@ func (p *pool) notForService() string {
 }
 
 // addressRange finds the lowest free address of one range in O(log n), even if the range is nearly full. The search continues at the
-// address "next". The heap "freed" holds the free addresses below "next".
+// address "next". The tree "freed" holds the free addresses below "next".
 type addressRange struct {
 	lb.Range
 	pool *pool
 	// order is the position of the range in its pool.
 	order int
 	next  netip.Addr
-	freed addrHeap
-	// isFreed is the set of addresses in the heap "freed". It prevents duplicates.
-	isFreed map[netip.Addr]struct{}
+	freed *btree.BTreeG[netip.Addr]
 }
 
 // lowestFree returns the lowest address that is not taken.
 func (r *addressRange) lowestFree(isTaken func(netip.Addr) bool) (netip.Addr, bool) {
 	unavailable := func(a netip.Addr) bool { return isTaken(a) || r.pool.excludes(a) }
-	for len(r.freed) > 0 && unavailable(r.freed[0]) {
-		delete(r.isFreed, heap.Pop(&r.freed).(netip.Addr))
-	}
-	if len(r.freed) > 0 {
-		return r.freed[0], true
+	for r.freed.Len() > 0 {
+		if a, _ := r.freed.Min(); !unavailable(a) {
+			return a, true
+		}
+		r.freed.DeleteMin()
 	}
 	for r.Contains(r.next) && unavailable(r.next) {
 		r.next = r.next.Next()
@@ -70,25 +71,7 @@ func (r *addressRange) lowestFree(isTaken func(netip.Addr) bool) (netip.Addr, bo
 }
 
 func (r *addressRange) release(a netip.Addr) {
-	if r.Contains(r.next) && a.Compare(r.next) >= 0 {
-		return
+	if !r.Contains(r.next) || a.Less(r.next) {
+		r.freed.ReplaceOrInsert(a)
 	}
-	if _, ok := r.isFreed[a]; !ok {
-		r.isFreed[a] = struct{}{}
-		heap.Push(&r.freed, a)
-	}
-}
-
-// addrHeap is a container/heap with the lowest address first.
-type addrHeap []netip.Addr
-
-func (h addrHeap) Len() int           { return len(h) }
-func (h addrHeap) Less(i, j int) bool { return h[i].Less(h[j]) }
-func (h addrHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *addrHeap) Push(x any)        { *h = append(*h, x.(netip.Addr)) }
-func (h *addrHeap) Pop() any {
-	old := *h
-	last := old[len(old)-1]
-	*h = old[:len(old)-1]
-	return last
 }
