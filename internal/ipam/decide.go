@@ -44,8 +44,6 @@ func (a *Allocator) decideForeign(svc lb.Service) (lb.Decision, need) {
 	return d, missing
 }
 
-func subset(some, of []netip.Addr) bool { return len(without(some, of)) == 0 }
-
 // without returns the addresses in addrs that are not in others.
 func without(addrs, others []netip.Addr) []netip.Addr {
 	return slices.DeleteFunc(slices.Clone(addrs), func(a netip.Addr) bool { return slices.Contains(others, a) })

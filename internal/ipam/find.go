@@ -98,8 +98,10 @@ func (f *finder) findIn(p *pool, wanted families, n need, resting bool) []netip.
 
 // findAddress returns the address that the Service had until recently, if it is available. Otherwise, it returns an address that is not resting.
 func (f *finder) findAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
-	if addr, ok := f.formerAddress(p, v4, n); ok {
-		return addr, true
+	for _, r := range f.reuse.former[n.service] {
+		if r.address.Is4() == v4 && f.poolOf(r.address) == p && f.users[r.address].accept(n.sharing) {
+			return r.address, true
+		}
 	}
 	return f.lowest(p, v4, n.sharing)
 }

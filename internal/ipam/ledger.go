@@ -100,7 +100,7 @@ func (l *ledger) free(key lb.ServiceKey) {
 
 func (l *ledger) removeUser(addr netip.Addr, key lb.ServiceKey, s sharing) {
 	l.freed = append(l.freed, addr)
-	rest := l.users[addr].without(key)
+	rest := slices.DeleteFunc(l.users[addr], func(u user) bool { return u.key == key })
 	if shared := l.shared[s.key]; shared != nil && shared.remove(addr, s, len(rest) == 0) {
 		delete(l.shared, s.key)
 	}

@@ -119,7 +119,7 @@ func (ps *poolSet) whyNotRequested(svc lb.Service, current []netip.Addr) string 
 	if name := svc.Request.Pool; name != "" && !moving && !hadRequestedPool(svc) && !slices.Contains(from, name) {
 		return fmt.Sprintf("the Service requests pool %q", name)
 	}
-	if requested := svc.Request.Addresses; !subset(requested, current) {
+	if requested := svc.Request.Addresses; len(without(requested, current)) > 0 {
 		return "the Service requests " + lb.JoinAddresses(requested)
 	}
 	return ""

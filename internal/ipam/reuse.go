@@ -131,18 +131,6 @@ func (f *finder) formerAddresses(n need) (addrs []netip.Addr) {
 	return addrs
 }
 
-// formerAddress returns an address that the Service had until recently, if that address is in the pool and the Service may use it now.
-func (f *finder) formerAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
-	former := f.reuse.former[n.service]
-	i := slices.IndexFunc(former, func(r release) bool {
-		return r.address.Is4() == v4 && f.poolOf(r.address) == p && f.users[r.address].accept(n.sharing)
-	})
-	if i < 0 {
-		return netip.Addr{}, false
-	}
-	return former[i].address, true
-}
-
 // longestResting returns the address in the pool that has been resting for the longest time.
 func (f *finder) longestResting(p *pool, v4 bool) (netip.Addr, bool) {
 	f.reuse.dropUsed(p, v4)

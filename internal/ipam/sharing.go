@@ -80,10 +80,6 @@ func (u users) accept(s sharing) bool {
 	return why == ""
 }
 
-func (u users) without(key lb.ServiceKey) users {
-	return slices.DeleteFunc(u, func(o user) bool { return o.key == key })
-}
-
 // sharedAddresses are the addresses in use under one sharing key.
 type sharedAddresses struct {
 	addrs map[netip.Addr]struct{}
