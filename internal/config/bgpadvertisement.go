@@ -32,7 +32,7 @@ func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes ma
 				continue
 			}
 		}
-		ad := parseBGPAdvertisement(r, raw, o, refs.withFallback(o.history.references[r.object]))
+		ad := parseBGPAdvertisement(r, raw, refs.withFallback(o.history.references[r.object]))
 		ad.Nodes = nodes
 		if r.invalid {
 			continue
@@ -44,11 +44,11 @@ func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes ma
 	return slices.DeleteFunc(ads, func(ad lb.BGPAdvertisement) bool { return o.isForOtherNodes(ad.Nodes) })
 }
 
-func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, o Objects, refs references) lb.BGPAdvertisement {
+func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, refs references) lb.BGPAdvertisement {
 	s := raw.Spec
 	ad := lb.BGPAdvertisement{
 		Name:                raw.Name,
-		Pools:               selectPools(r, s.IPAddressPools, s.IPAddressPoolSelectors, o),
+		Pools:               selectPools(r, s.IPAddressPools, s.IPAddressPoolSelectors, refs),
 		ServiceSelectors:    r.selectors("spec.serviceSelectors", s.ServiceSelectors),
 		AggregationLength:   r.aggregationLength("spec.aggregationLength", s.AggregationLength, 1, 32, "IPv4"),
 		AggregationLengthV6: r.aggregationLength("spec.aggregationLengthV6", s.AggregationLengthV6, 0, 128, "IPv6"),

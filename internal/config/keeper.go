@@ -1,11 +1,12 @@
 package config
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/equality"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
@@ -40,9 +41,9 @@ type history struct {
 	// leaving marks the objects that no longer select Objects.Node, although their last valid version does. Only a valid change may
 	// remove an object from a node. The node therefore still validates these objects, and checks them for conflicts with the objects of other nodes.
 	leaving map[lb.ObjectRef]bool
-	// deletedPools holds the name and labels of deleted pools. Advertisements still select these pools, so each of their addresses stays announced
+	// deletedPools holds the labels of deleted pools by name. Advertisements still select these pools, so each of their addresses stays announced
 	// until a new pool contains that address.
-	deletedPools []v1beta1.IPAddressPool
+	deletedPools map[string]map[string]string
 }
 
 // Parse is like the package-level function Parse, but keeps last valid versions in use. It returns the problems of the current objects,
@@ -75,20 +76,15 @@ func (k *Keeper) rememberPools(pools []v1beta1.IPAddressPool) {
 			}
 		}
 	}
-	for i := range pools {
-		k.poolLabels[pools[i].Name] = pools[i].Labels
-	}
+	maps.Copy(k.poolLabels, poolLabels(pools))
 }
 
-// deletedPools returns the deleted pools that Services still record as the source of their addresses.
-func (k *Keeper) deletedPools(o Objects) (deleted []v1beta1.IPAddressPool) {
-	exists := map[string]bool{}
-	for i := range o.Pools {
-		exists[o.Pools[i].Name] = true
-	}
+// deletedPools returns the labels of the deleted pools that Services still record as the source of their addresses.
+func (k *Keeper) deletedPools(o Objects) map[string]map[string]string {
+	existing, deleted := poolLabels(o.Pools), map[string]map[string]string{}
 	for _, name := range o.RecordedPools {
-		if !exists[name] {
-			deleted = append(deleted, v1beta1.IPAddressPool{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: k.poolLabels[name]}})
+		if _, exists := existing[name]; !exists {
+			deleted[name] = k.poolLabels[name]
 		}
 	}
 	return deleted
@@ -97,8 +93,8 @@ func (k *Keeper) deletedPools(o Objects) (deleted []v1beta1.IPAddressPool) {
 // causes returns the problems that are not known yet, except those that may be a consequence of other problems. For example, the problem
 // of a peer may disappear when the last valid version of its BFDProfile is used.
 func causes(found, known []lb.Problem, h history) []lb.Problem {
-	before := setOf(known)
-	fresh := slices.DeleteFunc(slices.Clone(found), func(p lb.Problem) bool { return h.replaced[p.Object] || before[p] })
+	before := sets.New(known...)
+	fresh := slices.DeleteFunc(slices.Clone(found), func(p lb.Problem) bool { return h.replaced[p.Object] || before.Has(p) })
 	if len(fresh) == 0 {
 		return nil
 	}
@@ -156,7 +152,8 @@ func (k *Keeper) update(o Objects, problems []lb.Problem, refs references) {
 	next, invalid := map[lb.ObjectRef]version{}, objectsOf(problems)
 	for ref, object := range o.All() {
 		if !invalid[ref] {
-			next[ref] = newVersion(object, refs)
+			spec := specOf(object).Interface()
+			next[ref] = version{uid: object.GetUID(), spec: spec, references: refs.usedBy(spec)}
 		} else if last, ok := k.lastValid[ref]; ok {
 			last.Pools = refs.usedBy(last.spec).Pools
 			next[ref] = last
@@ -170,14 +167,6 @@ func objectsOf(problems []lb.Problem) map[lb.ObjectRef]bool {
 	out := map[lb.ObjectRef]bool{}
 	for _, p := range problems {
 		out[p.Object] = true
-	}
-	return out
-}
-
-func setOf(problems []lb.Problem) map[lb.Problem]bool {
-	out := map[lb.Problem]bool{}
-	for _, p := range problems {
-		out[p] = true
 	}
 	return out
 }

@@ -11,11 +11,11 @@ import (
 
 const l2AdvertisementKind = "L2Advertisement"
 
-func parseL2Advertisements(all *report, o Objects) []lb.L2Advertisement {
+func parseL2Advertisements(all *report, o Objects, refs references) []lb.L2Advertisement {
 	var ads []lb.L2Advertisement
 	for _, raw := range o.L2Advertisements {
 		r := all.forObject(refTo(l2AdvertisementKind, &raw))
-		if ad := parseL2Advertisement(r, raw, o); !r.invalid {
+		if ad := parseL2Advertisement(r, raw, o.Nodes, refs); !r.invalid {
 			ads = append(ads, ad)
 		}
 	}
@@ -23,13 +23,13 @@ func parseL2Advertisements(all *report, o Objects) []lb.L2Advertisement {
 	return ads
 }
 
-func parseL2Advertisement(r *objectReport, raw v1beta1.L2Advertisement, o Objects) lb.L2Advertisement {
+func parseL2Advertisement(r *objectReport, raw v1beta1.L2Advertisement, nodes []lb.Node, refs references) lb.L2Advertisement {
 	ad := lb.L2Advertisement{
 		Name:             raw.Name,
-		Pools:            selectPools(r, raw.Spec.IPAddressPools, raw.Spec.IPAddressPoolSelectors, o),
-		Nodes:            selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), o.Nodes),
+		Pools:            selectPools(r, raw.Spec.IPAddressPools, raw.Spec.IPAddressPoolSelectors, refs),
+		Nodes:            selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), nodes),
 		ServiceSelectors: r.selectors("spec.serviceSelectors", raw.Spec.ServiceSelectors),
-		Preferences:      parsePreferences(r, raw.Spec.PreferredNodeSelectors, o.Nodes),
+		Preferences:      parsePreferences(r, raw.Spec.PreferredNodeSelectors, nodes),
 	}
 	if len(raw.Spec.Interfaces) > 0 {
 		ad.Links = sortedSet(slices.Clone(raw.Spec.Interfaces))
@@ -44,16 +44,14 @@ func parseL2Advertisement(r *objectReport, raw v1beta1.L2Advertisement, o Object
 }
 
 // selectPools returns the pools that an advertisement selects. Unknown names are allowed: the pool may be created later.
-func selectPools(r *objectReport, names []string, raw []v1beta1.LabelSelector, o Objects) []lb.PoolName {
+func selectPools(r *objectReport, names []string, raw []v1beta1.LabelSelector, refs references) []lb.PoolName {
 	r.checkDuplicates("spec.ipAddressPools", names)
 	selectors := r.selectors("spec.ipAddressPoolSelectors", raw)
 	all := len(names) == 0 && len(selectors) == 0
 	var out []lb.PoolName
-	for _, pools := range [][]v1beta1.IPAddressPool{o.Pools, o.history.deletedPools} {
-		for i := range pools {
-			if p := &pools[i]; all || slices.Contains(names, p.Name) || selectors.Match(p.Labels) {
-				out = append(out, lb.PoolName(p.Name))
-			}
+	for name, labels := range refs.Pools {
+		if all || slices.Contains(names, name) || selectors.Match(labels) {
+			out = append(out, lb.PoolName(name))
 		}
 	}
 	return sortedSet(out)

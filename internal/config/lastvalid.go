@@ -69,11 +69,6 @@ func lastValidOf(o metav1.Object) reflect.Value {
 
 func specOf(o metav1.Object) reflect.Value { return reflect.ValueOf(o).Elem().FieldByName("Spec") }
 
-func newVersion(o metav1.Object, refs references) version {
-	spec := specOf(o).Interface()
-	return version{uid: o.GetUID(), spec: spec, references: refs.usedBy(spec)}
-}
-
 // maxStored is the maximum size of status.lastValid in bytes. etcd refuses objects of more than 1.5 MiB, and an object
 // contains both this field and the spec. A larger version is kept only in the memory of each process.
 const maxStored = 512 << 10

@@ -11,6 +11,7 @@ package config
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -85,13 +86,14 @@ func parse(o Objects) (lb.Config, []lb.Problem, references) {
 	var r report
 	c.Pools = parsePools(&r, o)
 	c.PoolsIncomplete = len(r.problems) > 0
-	c.L2Advertisements = parseL2Advertisements(&r, o)
 	refs := references{
 		BFDProfiles: checkBFDProfiles(&r, o),
 		Communities: parseCommunities(&r, o),
 		Secrets:     secretsByName(o.Secrets),
-		Pools:       poolLabels(slices.Concat(o.Pools, o.history.deletedPools)...),
+		Pools:       poolLabels(o.Pools),
 	}
+	maps.Copy(refs.Pools, o.history.deletedPools)
+	c.L2Advertisements = parseL2Advertisements(&r, o, refs)
 	c.Peers = parsePeers(&r, o, refs)
 	c.BGPAdvertisements = parseBGPAdvertisements(&r, o, refs, prefixesOf(o.Pools, c.Pools))
 	slices.SortStableFunc(r.problems, compareProblems)

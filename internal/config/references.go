@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"maps"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -48,7 +47,7 @@ func (r references) selectedPools(raw []v1beta1.LabelSelector) map[string]map[st
 }
 
 // poolLabels returns the labels of pools by name.
-func poolLabels(pools ...v1beta1.IPAddressPool) map[string]map[string]string {
+func poolLabels(pools []v1beta1.IPAddressPool) map[string]map[string]string {
 	out := map[string]map[string]string{}
 	for i := range pools {
 		out[pools[i].Name] = pools[i].Labels
@@ -66,9 +65,9 @@ func only[V any](all map[string]V, names ...string) map[string]V {
 	return out
 }
 
-// withFallback returns a copy of the references. Where an entry is missing or invalid, the copy uses the entry from "earlier".
+// withFallback returns a copy of the references. Where a profile, alias or Secret is missing or invalid, the copy uses the one from "earlier".
 func (r references) withFallback(earlier references) references {
-	out := references{BFDProfiles: maps.Clone(r.BFDProfiles), Communities: maps.Clone(r.Communities), Secrets: maps.Clone(r.Secrets)}
+	out := references{BFDProfiles: maps.Clone(r.BFDProfiles), Communities: maps.Clone(r.Communities), Secrets: maps.Clone(r.Secrets), Pools: r.Pools}
 	for name, profile := range earlier.BFDProfiles {
 		if out.BFDProfiles[name] == nil {
 			out.BFDProfiles[name] = profile
@@ -177,6 +176,5 @@ func passwordSecrets(peers []v1beta2.BGPPeer, wanted func(v1beta2.BGPPeerSpec) b
 			}
 		}
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return sortedSet(names)
 }
