@@ -103,7 +103,17 @@ func parse(o Objects) (lb.Config, []lb.Problem, references) {
 // SelectedNodes returns the sorted names of the nodes that the nodeSelectors of a BGPPeer or BGPAdvertisement select. It returns
 // all nodes if the object is of another kind, or if the selectors are invalid.
 func (o Objects) SelectedNodes(ref lb.ObjectRef) []lb.NodeName {
-	return o.selectedBy(o.nodeSelectors(ref))
+	for _, p := range o.Peers {
+		if ref == refTo(peerKind, &p) {
+			return o.selectedBy(p.Spec.NodeSelectors)
+		}
+	}
+	for _, ad := range o.BGPAdvertisements {
+		if ref == refTo(bgpAdvertisementKind, &ad) {
+			return o.selectedBy(ad.Spec.NodeSelectors)
+		}
+	}
+	return o.selectedBy(nil)
 }
 
 // selectsNode reports whether the spec of a BGPPeer or BGPAdvertisement selects o.Node. It returns false for other kinds.
@@ -129,20 +139,6 @@ func (o Objects) selectedBy(raw []v1beta1.LabelSelector) []lb.NodeName {
 		selectors = nil
 	}
 	return selectNodes(selectors, o.Nodes)
-}
-
-func (o Objects) nodeSelectors(ref lb.ObjectRef) []v1beta1.LabelSelector {
-	for _, p := range o.Peers {
-		if ref == refTo(peerKind, &p) {
-			return p.Spec.NodeSelectors
-		}
-	}
-	for _, ad := range o.BGPAdvertisements {
-		if ref == refTo(bgpAdvertisementKind, &ad) {
-			return ad.Spec.NodeSelectors
-		}
-	}
-	return nil
 }
 
 // Object is a pointer to a configuration object.

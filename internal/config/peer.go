@@ -134,8 +134,8 @@ func (r *objectReport) address(field, text, what string) netip.Addr {
 	if text == "" {
 		return netip.Addr{}
 	}
-	a, err := parseAddr(text)
-	if err != nil || a.IsUnspecified() || a.IsMulticast() {
+	a, ok := parseAddr(text)
+	if !ok || a.IsUnspecified() || a.IsMulticast() {
 		r.add(field, "invalid %s %q", what, text)
 		return netip.Addr{}
 	}

@@ -136,15 +136,15 @@ func ParseRange(text string) (lb.Range, error) {
 	if !isRange {
 		return parseCIDR(text)
 	}
-	from, err := parseAddr(first)
-	if err != nil {
+	from, ok := parseAddr(first)
+	if !ok {
 		return lb.Range{}, fmt.Errorf("invalid IP range %q: invalid start IP %q", text, strings.TrimSpace(first))
 	}
-	to, err := parseAddr(last)
+	to, ok := parseAddr(last)
 	if _, notNumber := strconv.Atoi(last); notNumber == nil {
 		return lb.Range{}, fmt.Errorf("invalid IP range %q: invalid end IP %q: write the whole address", text, last)
 	}
-	if err != nil {
+	if !ok {
 		return lb.Range{}, fmt.Errorf("invalid IP range %q: invalid end IP %q", text, strings.TrimSpace(last))
 	}
 	if from.BitLen() != to.BitLen() {
@@ -158,7 +158,7 @@ func ParseRange(text string) (lb.Range, error) {
 
 func parseCIDR(text string) (lb.Range, error) {
 	p, err := netip.ParsePrefix(strings.TrimSpace(text))
-	if err != nil || p.Addr().Zone() != "" {
+	if err != nil {
 		return lb.Range{}, fmt.Errorf("invalid CIDR %q", text)
 	}
 	if p.Addr().Is4In6() {
@@ -171,13 +171,8 @@ func parseCIDR(text string) (lb.Range, error) {
 	return lb.Range{First: r.From(), Last: r.To()}, nil
 }
 
-func parseAddr(text string) (netip.Addr, error) {
+// parseAddr parses an address, and reports whether it is valid. An address with a zone is invalid.
+func parseAddr(text string) (netip.Addr, bool) {
 	a, err := netip.ParseAddr(strings.TrimSpace(text))
-	if err != nil {
-		return netip.Addr{}, err
-	}
-	if a.Zone() != "" {
-		return netip.Addr{}, fmt.Errorf("%q has a zone", text)
-	}
-	return a.Unmap(), nil
+	return a.Unmap(), err == nil && a.Zone() == ""
 }

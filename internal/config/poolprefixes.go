@@ -37,14 +37,6 @@ func shortestPrefix(r lb.Range) netip.Prefix {
 	return slices.MinFunc(prefixes, func(a, b netip.Prefix) int { return a.Bits() - b.Bits() })
 }
 
-func (p poolPrefixes) hasIPv4() bool {
-	return slices.ContainsFunc(p, func(r rangePrefix) bool { return r.shortest.Addr().Is4() })
-}
-
-func (p poolPrefixes) hasIPv6() bool {
-	return slices.ContainsFunc(p, func(r rangePrefix) bool { return r.shortest.Addr().Is6() })
-}
-
 // checkPool reports whether an advertisement can be used for a pool.
 // The slice "before" holds the advertisements that take precedence over "ad".
 func (o Objects) checkPool(r *objectReport, ad lb.BGPAdvertisement, pool lb.PoolName, prefixes poolPrefixes, before []lb.BGPAdvertisement) bool {
@@ -71,7 +63,7 @@ func (o Objects) checkPool(r *objectReport, ad lb.BGPAdvertisement, pool lb.Pool
 // makeSameRoutes reports whether both advertisements would send the same prefixes of a pool from the same node to the same peer.
 // Advertisements with serviceSelectors are compared later, for each Service.
 func (o Objects) makeSameRoutes(a, b lb.BGPAdvertisement, prefixes poolPrefixes) bool {
-	sameLength := prefixes.hasIPv4() && a.AggregationLength == b.AggregationLength || prefixes.hasIPv6() && a.AggregationLengthV6 == b.AggregationLengthV6
+	samePrefix := func(p rangePrefix) bool { return a.Prefix(p.shortest.Addr()) == b.Prefix(p.shortest.Addr()) }
 	samePeer := a.Peers == nil || slices.ContainsFunc(a.Peers, b.SelectsPeer)
-	return len(a.ServiceSelectors) == 0 && len(b.ServiceSelectors) == 0 && sameLength && samePeer && o.shareNode(a.Nodes, b.Nodes)
+	return len(a.ServiceSelectors) == 0 && len(b.ServiceSelectors) == 0 && samePeer && o.shareNode(a.Nodes, b.Nodes) && slices.ContainsFunc(prefixes, samePrefix)
 }
