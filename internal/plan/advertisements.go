@@ -4,21 +4,15 @@ import (
 	"net/netip"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/herald-lb/herald/internal/lb"
 )
 
 // l2Advertisement is an L2Advertisement with a set of its nodes. The set saves time, because the planner looks up each node for each Service.
 type l2Advertisement struct {
 	*lb.L2Advertisement
-	selects map[lb.NodeName]bool
-}
-
-func newL2Advertisement(ad lb.L2Advertisement) l2Advertisement {
-	selects := make(map[lb.NodeName]bool, len(ad.Nodes))
-	for _, node := range ad.Nodes {
-		selects[node] = true
-	}
-	return l2Advertisement{&ad, selects}
+	selected sets.Set[lb.NodeName]
 }
 
 // selecting returns the L2Advertisements that select a Service and the pool of one of these addresses.
@@ -46,14 +40,14 @@ func sharesAmbiguously(svc lb.Service, ads []l2Advertisement) bool {
 
 // selectsNode reports whether any of the advertisements selects a node.
 func selectsNode(ads []l2Advertisement, node lb.NodeName) bool {
-	return slices.ContainsFunc(ads, func(ad l2Advertisement) bool { return ad.selects[node] })
+	return slices.ContainsFunc(ads, func(ad l2Advertisement) bool { return ad.selected.Has(node) })
 }
 
 // onNode returns the advertisements that select a node.
 func onNode(ads []l2Advertisement, node lb.NodeName) []l2Advertisement {
 	var out []l2Advertisement
 	for _, ad := range ads {
-		if ad.selects[node] {
+		if ad.selected.Has(node) {
 			out = append(out, ad)
 		}
 	}
@@ -76,7 +70,7 @@ func score(ads []l2Advertisement, node lb.NodeName) int {
 // permits reports whether one of the advertisements lets a node announce on a link.
 func permits(ads []l2Advertisement, node lb.NodeName, link string) bool {
 	return slices.ContainsFunc(ads, func(ad l2Advertisement) bool {
-		return ad.selects[node] && (ad.Links == nil || slices.Contains(ad.Links, link))
+		return ad.selected.Has(node) && (ad.Links == nil || slices.Contains(ad.Links, link))
 	})
 }
 

@@ -24,8 +24,8 @@ func (p *Planner) ExplainNode(node lb.NodeName, s ServiceEndpoints) Unannounced 
 	case !contains(p.eligible, node):
 		reason := p.blockerOf(node)
 		for _, b := range nodeBlockers {
-			if b.reason == reason {
-				return Unannounced{reason, b.message}
+			if b.Reason == reason {
+				return b
 			}
 		}
 	case s.Service.LocalTraffic && !slices.Contains(servingNodes(s.Endpoints), node):

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/herald-lb/herald/internal/election"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -42,7 +44,7 @@ func newLayer2Planner(v *View) layer2Planner {
 	p.metalLB = slices.DeleteFunc(slices.Clone(p.eligible), func(n lb.NodeName) bool { return v.Reports[n].Networks != nil })
 	p.prefixes = knownPrefixes(v.Reports, p.eligible)
 	for _, ad := range v.Config.L2Advertisements {
-		indexed := newL2Advertisement(ad)
+		indexed := l2Advertisement{&ad, sets.New(ad.Nodes...)}
 		for _, pool := range ad.Pools {
 			p.byPool[pool] = append(p.byPool[pool], indexed)
 		}
@@ -126,14 +128,6 @@ func silent(reason lb.Reason, message string) lb.Layer2Verdict {
 type candidates struct {
 	nodes []election.Candidate
 	reach reach
-}
-
-// cordonPenalty outweighs all preferences, so that a cordoned node ranks last. The node stays a candidate: a cordon must not cause an outage.
-func (p *layer2Planner) cordonPenalty(node lb.NodeName) int {
-	if contains(p.cordoned, node) {
-		return 1 << 20
-	}
-	return 0
 }
 
 // candidates returns the eligible nodes that an advertisement selects. If traffic must stay local, a node also needs a

@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -44,7 +46,7 @@ func (p *Planner) reachesLess(node, other lb.NodeName, svc lb.Service, a netip.A
 	here := onNode(ads, node)
 	if len(here) == 0 {
 		for _, ad := range ads {
-			ad.selects = map[lb.NodeName]bool{node: true}
+			ad.selected = sets.New(node)
 			here = append(here, ad)
 		}
 	}

@@ -3,6 +3,8 @@ package plan
 import (
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -15,7 +17,7 @@ type mergedList[K comparable, V any] struct {
 	merge func(a, b V) V
 
 	values  map[K][]serviceValue[V]
-	changed map[K]struct{}
+	changed sets.Set[K]
 	// merged is never modified, so callers may keep it.
 	merged []V
 }
@@ -28,7 +30,7 @@ type serviceValue[V any] struct {
 func newMergedList[K comparable, V any](key func(V) K, compare func(a, b K) int, merge func(a, b V) V) *mergedList[K, V] {
 	return &mergedList[K, V]{
 		key: key, compare: compare, merge: merge,
-		values: map[K][]serviceValue[V]{}, changed: map[K]struct{}{}, merged: []V{},
+		values: map[K][]serviceValue[V]{}, changed: sets.New[K](), merged: []V{},
 	}
 }
 
@@ -36,7 +38,7 @@ func newMergedList[K comparable, V any](key func(V) K, compare func(a, b K) int,
 func (l *mergedList[K, V]) add(service lb.ServiceKey, v *V) {
 	k := l.key(*v)
 	l.values[k] = append(l.values[k], serviceValue[V]{service, v})
-	l.changed[k] = struct{}{}
+	l.changed.Insert(k)
 }
 
 // remove removes all values that the Service has added under the key k.
@@ -45,17 +47,14 @@ func (l *mergedList[K, V]) remove(service lb.ServiceKey, k K) {
 	if len(l.values[k]) == 0 {
 		delete(l.values, k)
 	}
-	l.changed[k] = struct{}{}
+	l.changed.Insert(k)
 }
 
 func (l *mergedList[K, V]) sorted() []V {
 	if len(l.changed) == 0 {
 		return l.merged
 	}
-	changed := make([]K, 0, len(l.changed))
-	for k := range l.changed {
-		changed = append(changed, k)
-	}
+	changed := l.changed.UnsortedList()
 	slices.SortFunc(changed, l.compare)
 	out := make([]V, 0, len(l.values))
 	rest := l.merged

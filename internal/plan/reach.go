@@ -33,11 +33,16 @@ const (
 // hasLink reports whether the node has a link for the address at all.
 func (r reach) hasLink() bool { return r >= offLink }
 
+// cordonPenalty outweighs all preferences, so that a cordoned node ranks last. The node stays a candidate: a cordon must not cause an outage.
+const cordonPenalty = 1 << 20
+
 // withBestReach returns the permitted nodes that have the best reach for an address. It lowers the score of cordoned nodes.
 // The result reuses the memory of the slice "permitted", and overwrites its elements.
 func (p *layer2Planner) withBestReach(permitted []election.Candidate, ads []l2Advertisement, a netip.Addr) (best candidates) {
 	for _, c := range permitted {
-		c.Score -= p.cordonPenalty(c.Node) // must come after withoutMetalLB, because MetalLB's election ignores a cordon
+		if contains(p.cordoned, c.Node) {
+			c.Score -= cordonPenalty // must come after withoutMetalLB, because MetalLB's election ignores a cordon
+		}
 		r := p.reach(ads, c.Node, a)
 		if len(best.nodes) == 0 || r > best.reach {
 			best = candidates{permitted[:0], r}

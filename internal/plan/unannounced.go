@@ -227,19 +227,16 @@ func (p *Planner) ableNodes(nodes []lb.NodeName) ([]lb.NodeName, explanation) {
 	var first lb.Reason
 	var messages []string
 	for _, b := range nodeBlockers {
-		if names := blocked[b.reason]; len(names) > 0 {
-			first = cmp.Or(first, b.reason)
-			messages = append(messages, lb.JoinNames(names)+": "+b.message)
+		if names := blocked[b.Reason]; len(names) > 0 {
+			first = cmp.Or(first, b.Reason)
+			messages = append(messages, lb.JoinNames(names)+": "+b.Message)
 		}
 	}
 	return nil, because(first, "%s", strings.Join(messages, ", "))
 }
 
 // nodeBlockers lists the reasons why a node cannot announce, in the order in which the message names them.
-var nodeBlockers = []struct {
-	reason  lb.Reason
-	message string
-}{
+var nodeBlockers = []Unannounced{
 	{lb.NodeLabeledExcludeBalancers, "excluded by the label node.kubernetes.io/exclude-from-external-load-balancers"},
 	{lb.NodeNetworkUnavailable, "the condition NetworkUnavailable is True"},
 	{lb.NoSpeaker, "no live speaker"},
