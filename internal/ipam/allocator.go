@@ -39,7 +39,7 @@ func (a *Allocator) Reset() {
 // No Service takes an address from another Service. Load sorts the given Services in this order, and returns the decisions in the same order.
 func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service) []lb.Decision {
 	slices.SortFunc(services, func(x, y lb.Service) int {
-		return cmp.Or(cmp.Compare(min(1, len(y.Addresses)), min(1, len(x.Addresses))), compareAge(&x, &y))
+		return cmp.Or(cmp.Compare(min(1, len(y.Addresses)), min(1, len(x.Addresses))), lb.CompareAge(&x, &y))
 	})
 	a.SetPools(pools, incomplete)
 	a.Restore(services)
@@ -85,7 +85,7 @@ func (a *Allocator) Restore(services []lb.Service) {
 	for i := range services {
 		byAge[i] = new(a.withLostAddresses(services[i]))
 	}
-	slices.SortFunc(byAge, compareAge)
+	slices.SortFunc(byAge, lb.CompareAge)
 	for _, svc := range byAge {
 		if _, known := a.assignments[svc.Key]; known || a.isForeign(*svc) {
 			continue

@@ -136,7 +136,7 @@ func (f *finder) lowestShared(p *pool, v4 bool, s sharing) (position, bool) {
 	}
 	for addr := range shared.addrs {
 		r := f.rangeOf(addr)
-		if addr.Is4() != v4 || r == nil || r.pool != p || p.excludes(addr) || !f.users[addr].accept(s) {
+		if addr.Is4() != v4 || r == nil || r.pool != p || p.Excludes(addr) || !f.users[addr].accept(s) {
 			continue
 		}
 		if at := (position{r.order, addr}); !found || at.compare(best) < 0 {

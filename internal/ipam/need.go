@@ -82,7 +82,7 @@ func (ps *poolSet) requestedAddresses(svc lb.Service) ([]netip.Addr, string) {
 		switch {
 		case r == nil:
 			return nil, fmt.Sprintf("%q is not allowed in config: it is in no pool", addr)
-		case r.pool.excludes(addr):
+		case r.pool.Excludes(addr):
 			return nil, fmt.Sprintf("%q is not allowed in config: pool %q has avoidBuggyIPs", addr, r.pool.Name)
 		case first != nil && r.pool != first:
 			return nil, fmt.Sprintf("%s are in two pools, %q and %q", lb.JoinAddresses(svc.Request.Addresses), first.Name, r.pool.Name)

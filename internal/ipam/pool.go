@@ -29,9 +29,6 @@ func newPool(p lb.Pool) *pool {
 	return np
 }
 
-// excludes reports whether the pool never assigns the address, although it is in a range.
-func (p *pool) excludes(a netip.Addr) bool { return p.AvoidBuggyIPs && lb.IsBuggyIP(a) }
-
 // priority returns the priority from serviceAllocation, or 0 if the pool has none.
 func (p *pool) priority() int {
 	if p.ServiceAllocation == nil {
@@ -57,7 +54,7 @@ type addressRange struct {
 
 // lowestFree returns the lowest address that is not taken.
 func (r *addressRange) lowestFree(isTaken func(netip.Addr) bool) (netip.Addr, bool) {
-	unavailable := func(a netip.Addr) bool { return isTaken(a) || r.pool.excludes(a) }
+	unavailable := func(a netip.Addr) bool { return isTaken(a) || r.pool.Excludes(a) }
 	for r.freed.Len() > 0 {
 		if a, _ := r.freed.Min(); !unavailable(a) {
 			return a, true

@@ -71,7 +71,7 @@ func (ps *poolSet) rangeOf(addr netip.Addr) *addressRange {
 // poolOf returns the pool that can assign the address, or nil.
 func (ps *poolSet) poolOf(addr netip.Addr) *pool {
 	r := ps.rangeOf(addr)
-	if r == nil || r.pool.excludes(addr) {
+	if r == nil || r.pool.Excludes(addr) {
 		return nil
 	}
 	return r.pool
@@ -95,7 +95,7 @@ func (ps *poolSet) whyNotAllowed(svc lb.Service, addr netip.Addr) string {
 		return ""
 	case r == nil:
 		return fmt.Sprintf("%s is in no pool", addr)
-	case r.pool.excludes(addr):
+	case r.pool.Excludes(addr):
 		return fmt.Sprintf("pool %q has avoidBuggyIPs, which excludes %s", r.pool.Name, addr)
 	case !r.pool.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
 		return r.pool.notForService()

@@ -1,7 +1,6 @@
 package ipam
 
 import (
-	"cmp"
 	"container/heap"
 	"net/netip"
 	"slices"
@@ -86,7 +85,7 @@ func (a *Allocator) interestedGroups() []*waitingGroup {
 			groups = append(groups, g)
 		}
 	}
-	slices.SortFunc(groups, func(x, y *waitingGroup) int { return compareAge(&x.services[0].svc, &y.services[0].svc) })
+	slices.SortFunc(groups, func(x, y *waitingGroup) int { return lb.CompareAge(&x.services[0].svc, &y.services[0].svc) })
 	return groups
 }
 
@@ -101,16 +100,11 @@ func (f *finder) canUse(n need, addr netip.Addr) bool {
 	return n.families.contains(addr) && n.allows(f.poolOf(addr)) || n.alternative != nil && f.canUse(*n.alternative, addr)
 }
 
-// compareAge sorts the oldest Service first.
-func compareAge(a, b *lb.Service) int {
-	return cmp.Or(a.Created.Compare(b.Created), a.Key.Compare(b.Key))
-}
-
 // ageHeap is a container/heap with the oldest Service first.
 type ageHeap []*waitingService
 
 func (h ageHeap) Len() int           { return len(h) }
-func (h ageHeap) Less(i, j int) bool { return compareAge(&h[i].svc, &h[j].svc) < 0 }
+func (h ageHeap) Less(i, j int) bool { return lb.CompareAge(&h[i].svc, &h[j].svc) < 0 }
 func (h ageHeap) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
 	h[i].index, h[j].index = i, j

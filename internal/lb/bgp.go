@@ -88,12 +88,7 @@ type Restart struct {
 }
 
 // EffectiveASN returns the AS number that the node uses with this router.
-func (p Peer) EffectiveASN() uint32 {
-	if p.LocalASN != 0 {
-		return p.LocalASN
-	}
-	return p.MyASN
-}
+func (p Peer) EffectiveASN() uint32 { return cmp.Or(p.LocalASN, p.MyASN) }
 
 // Internal reports whether the session is internal (iBGP).
 func (p Peer) Internal() bool {

@@ -57,11 +57,11 @@ func (a *ServiceAllocation) Allows(namespace string, labels map[string]string) b
 
 // Contains reports whether the pool can assign the address.
 func (p Pool) Contains(a netip.Addr) bool {
-	if p.AvoidBuggyIPs && IsBuggyIP(a) {
-		return false
-	}
-	return slices.ContainsFunc(p.Ranges, func(r Range) bool { return r.Contains(a) })
+	return !p.Excludes(a) && slices.ContainsFunc(p.Ranges, func(r Range) bool { return r.Contains(a) })
 }
+
+// Excludes reports whether the pool never assigns the address, even if it is in a range.
+func (p Pool) Excludes(a netip.Addr) bool { return p.AvoidBuggyIPs && IsBuggyIP(a) }
 
 // IsBuggyIP reports whether an IPv4 address ends in .0 or .255. Some clients treat such an address as a network or broadcast address, and
 // refuse to connect.

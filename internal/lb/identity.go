@@ -33,17 +33,17 @@ const maxNames = 5
 
 // JoinNames lists names for a message: "node-a, node-b". For a long list, it returns the first five names and a count: "and 7 more".
 func JoinNames[N any](names []N) string {
-	more := len(names) - maxNames
-	if more > 1 { // "and 1 more" would not be shorter than the name itself
-		names = names[:maxNames]
+	text := func(name N) string { return fmt.Sprint(name) }
+	if more := len(names) - maxNames; more > 1 { // "and 1 more" would not be shorter than the name itself
+		return fmt.Sprintf("%s and %d more", join(names[:maxNames], ", ", text), more)
 	}
-	texts := make([]string, len(names))
-	for i, n := range names {
-		texts[i] = fmt.Sprint(n)
+	return join(names, ", ", text)
+}
+
+func join[T any](values []T, separator string, text func(T) string) string {
+	texts := make([]string, len(values))
+	for i, v := range values {
+		texts[i] = text(v)
 	}
-	text := strings.Join(texts, ", ")
-	if more > 1 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return strings.Join(texts, separator)
 }

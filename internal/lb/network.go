@@ -39,13 +39,7 @@ func (n *Network) UnmarshalText(text []byte) error {
 }
 
 // JoinNetworks returns "eth0 192.0.2.1/24, eth0 2001:db8::1/64".
-func JoinNetworks(networks []Network) string {
-	texts := make([]string, len(networks))
-	for i, n := range networks {
-		texts[i] = n.String()
-	}
-	return strings.Join(texts, ", ")
-}
+func JoinNetworks(networks []Network) string { return join(networks, ", ", Network.String) }
 
 // SplitNetworks parses the result of JoinNetworks.
 func SplitNetworks(text string) ([]Network, error) {

@@ -1,9 +1,9 @@
 package lb
 
 import (
+	"cmp"
 	"net/netip"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -38,6 +38,11 @@ type Service struct {
 	Foreign bool
 	// StatusReplaced is true if another program has replaced the whole status, including Herald's record of the assigned addresses.
 	StatusReplaced bool
+}
+
+// CompareAge sorts the oldest Service first. Services of the same age are sorted by namespace and name.
+func CompareAge(a, b *Service) int {
+	return cmp.Or(a.Created.Compare(b.Created), a.Key.Compare(b.Key))
 }
 
 // Request holds what a Service requests through annotations and spec.loadBalancerIP.
@@ -102,13 +107,7 @@ type Decision struct {
 }
 
 // JoinAddresses returns "192.0.2.1,2001:db8::1".
-func JoinAddresses(addrs []netip.Addr) string {
-	texts := make([]string, len(addrs))
-	for i, a := range addrs {
-		texts[i] = a.String()
-	}
-	return strings.Join(texts, ",")
-}
+func JoinAddresses(addrs []netip.Addr) string { return join(addrs, ",", netip.Addr.String) }
 
 // Reservation is a free address that one or more Services had until recently. If one of these Services is created again, it gets the address back.
 type Reservation struct {

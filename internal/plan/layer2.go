@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -188,7 +187,7 @@ func (b *ballot) elect(a netip.Addr, group []eligibility) owner {
 		if i < 0 {
 			continue
 		}
-		if len(first.Addresses) == 0 || older(s.Service, first) {
+		if len(first.Addresses) == 0 || lb.CompareAge(&s.Service, &first) < 0 {
 			first = s.Service
 		}
 		if s.refusal.Reason == "" && len(s.candidates[i].nodes) > 0 {
@@ -203,11 +202,6 @@ func (b *ballot) elect(a netip.Addr, group []eligibility) owner {
 		*b = ballot{key, common.nodes, election.Owner(key, common.nodes)}
 	}
 	return owner{b.owner, common.reach}
-}
-
-// older reports whether a Service was created before another. Services of the same age are ordered by name.
-func older(a, b lb.Service) bool {
-	return cmp.Or(a.Created.Compare(b.Created), a.Key.Compare(b.Key)) < 0
 }
 
 // commonCandidates returns the nodes that are candidates for the most Services, with the sum of their scores.
