@@ -15,31 +15,15 @@ func (p Pool) totalIPv6() float64 { return float64(p.AssignedIPv6) + float64(p.A
 
 // RegisterPools registers the metrics of address pools. It calls pools() for each scrape.
 func RegisterPools(r prometheus.Registerer, pools func() []Pool) {
-	type value struct {
-		desc *prometheus.Desc
-		of   func(Pool) float64
-	}
-	d := func(name, help string) *prometheus.Desc { return desc("allocator", name, help, "pool") }
-	values := []value{
-		{d("addresses_total", "Number of addresses in the pool."), func(p Pool) float64 { return p.totalIPv4() + p.totalIPv6() }},
-		{d("ipv4_addresses_total", "Number of IPv4 addresses in the pool."), Pool.totalIPv4},
-		{d("ipv6_addresses_total", "Number of IPv6 addresses in the pool."), Pool.totalIPv6},
-		{d("addresses_in_use_total", "Number of addresses in use."), func(p Pool) float64 { return float64(p.AssignedIPv4 + p.AssignedIPv6) }},
-		{d("ipv4_addresses_in_use_total", "Number of IPv4 addresses in use."), func(p Pool) float64 { return float64(p.AssignedIPv4) }},
-		{d("ipv6_addresses_in_use_total", "Number of IPv6 addresses in use."), func(p Pool) float64 { return float64(p.AssignedIPv6) }},
-		{d("services_allocated_total", "Number of Services with an address from the pool."), func(p Pool) float64 { return float64(p.Services) }},
-	}
-	s := source{collect: func(ch chan<- prometheus.Metric) {
-		for _, p := range pools() {
-			for _, v := range values {
-				ch <- gauge(v.desc, v.of(p), p.Name)
-			}
-		}
-	}}
-	for _, v := range values {
-		s.descs = append(s.descs, v.desc)
-	}
-	r.MustRegister(s)
+	registerColumns(r, "allocator", []string{"pool"}, []column[Pool]{
+		{"addresses_total", "Number of addresses in the pool.", func(p Pool) float64 { return p.totalIPv4() + p.totalIPv6() }, prometheus.GaugeValue},
+		{"ipv4_addresses_total", "Number of IPv4 addresses in the pool.", Pool.totalIPv4, prometheus.GaugeValue},
+		{"ipv6_addresses_total", "Number of IPv6 addresses in the pool.", Pool.totalIPv6, prometheus.GaugeValue},
+		{"addresses_in_use_total", "Number of addresses in use.", func(p Pool) float64 { return float64(p.AssignedIPv4 + p.AssignedIPv6) }, prometheus.GaugeValue},
+		{"ipv4_addresses_in_use_total", "Number of IPv4 addresses in use.", func(p Pool) float64 { return float64(p.AssignedIPv4) }, prometheus.GaugeValue},
+		{"ipv6_addresses_in_use_total", "Number of IPv6 addresses in use.", func(p Pool) float64 { return float64(p.AssignedIPv6) }, prometheus.GaugeValue},
+		{"services_allocated_total", "Number of Services with an address from the pool.", func(p Pool) float64 { return float64(p.Services) }, prometheus.GaugeValue},
+	}, func(p Pool) []string { return []string{p.Name} }, pools)
 }
 
 // NewAssignments registers the histogram of the time that Services wait for an address, in seconds.

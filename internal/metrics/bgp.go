@@ -1,6 +1,10 @@
 package metrics
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"cmp"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
 
 // Session has the state and the counters of a BGP session.
 type Session struct {
@@ -18,7 +22,7 @@ type Session struct {
 
 // RegisterBGP registers the metrics of BGP sessions. It calls sessions() for each scrape.
 func RegisterBGP(r prometheus.Registerer, sessions func() []Session) {
-	register(r, "bgp", []column[Session]{
+	registerColumns(r, "bgp", []string{"peer", "vrf"}, []column[Session]{
 		{"session_up", "1 while the BGP session is established.", func(s Session) float64 { return oneIf(s.Up) }, prometheus.GaugeValue},
 		{"announced_prefixes_total", "Number of prefixes that this node has advertised to the router.", func(s Session) float64 { return float64(s.Announced) }, prometheus.GaugeValue},
 		{"pending_prefixes_total", "Number of prefixes that this node has not advertised to the router yet.", func(s Session) float64 { return float64(s.Pending) }, prometheus.GaugeValue},
@@ -53,7 +57,7 @@ func RegisterBFD(r prometheus.Registerer, paths func() []Path, drops func() []Dr
 			ch <- counter(dropped, d.Count, d.Reason)
 		}
 	}})
-	register(r, "bfd", []column[Path]{
+	registerColumns(r, "bfd", []string{"peer", "vrf"}, []column[Path]{
 		{"session_up", "1 while the BFD session is up.", func(p Path) float64 { return oneIf(p.Up) }, prometheus.GaugeValue},
 		{"control_packet_input", "Number of BFD control packets received.", func(p Path) float64 { return float64(p.ControlInput) }, prometheus.CounterValue},
 		{"control_packet_output", "Number of BFD control packets sent.", func(p Path) float64 { return float64(p.ControlOutput) }, prometheus.CounterValue},
@@ -65,35 +69,8 @@ func RegisterBFD(r prometheus.Registerer, paths func() []Path, drops func() []Dr
 	}, func(p Path) []string { return []string{p.Peer, vrf(p.VRF)} }, paths)
 }
 
-// column is a metric with the labels "peer" and "vrf". Its value is a field of T.
-type column[T any] struct {
-	name, help string
-	of         func(T) float64
-	kind       prometheus.ValueType
-}
-
-func register[T any](r prometheus.Registerer, subsystem string, columns []column[T], labels func(T) []string, rows func() []T) {
-	s := source{}
-	for _, c := range columns {
-		s.descs = append(s.descs, desc(subsystem, c.name, c.help, "peer", "vrf"))
-	}
-	s.collect = func(ch chan<- prometheus.Metric) {
-		for _, row := range rows() {
-			for i, c := range columns {
-				ch <- prometheus.MustNewConstMetric(s.descs[i], c.kind, c.of(row), labels(row)...)
-			}
-		}
-	}
-	r.MustRegister(s)
-}
-
 // vrf returns the value of the label "vrf". As in FRR, the default VRF is "default".
-func vrf(device string) string {
-	if device == "" {
-		return "default"
-	}
-	return device
-}
+func vrf(device string) string { return cmp.Or(device, "default") }
 
 func oneIf(so bool) float64 {
 	if so {

@@ -50,10 +50,7 @@ func (c *Client) Processed(changes int, err error) {
 // Loaded records that the configuration has been loaded, and whether the configuration has invalid objects.
 func (c *Client) Loaded(invalid bool) {
 	c.loaded.Set(1)
-	c.stale.Set(0)
-	if invalid {
-		c.stale.Set(1)
-	}
+	c.stale.Set(oneIf(invalid))
 }
 
 // source is a collector that computes its values for each scrape.
@@ -71,6 +68,29 @@ func (s source) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect sends the values.
 func (s source) Collect(ch chan<- prometheus.Metric) { s.collect(ch) }
+
+// column is a metric that has one time series for each row of type T.
+type column[T any] struct {
+	name, help string
+	of         func(T) float64
+	kind       prometheus.ValueType
+}
+
+// registerColumns registers metrics that have the same labels. It calls rows() for each scrape. labels returns the label values of a row.
+func registerColumns[T any](r prometheus.Registerer, subsystem string, labelNames []string, columns []column[T], labels func(T) []string, rows func() []T) {
+	s := source{}
+	for _, c := range columns {
+		s.descs = append(s.descs, desc(subsystem, c.name, c.help, labelNames...))
+	}
+	s.collect = func(ch chan<- prometheus.Metric) {
+		for _, row := range rows() {
+			for i, c := range columns {
+				ch <- prometheus.MustNewConstMetric(s.descs[i], c.kind, c.of(row), labels(row)...)
+			}
+		}
+	}
+	r.MustRegister(s)
+}
 
 func desc(subsystem, name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc(prometheus.BuildFQName(namespace, subsystem, name), help, labels, nil)
