@@ -26,8 +26,8 @@ import (
 const shutdownTimeout = 3 * time.Second
 
 // Manager returns a manager with the endpoints that the flags enable. The health endpoints listen on healthHost, or on all addresses if
-// healthHost is empty. Each optional function may change the manager's options. Manager also redirects the logs of libraries to l.
-func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Options, healthHost string, set ...func(*ctrl.Options)) (ctrl.Manager, error) {
+// healthHost is empty. The function "set" may change the manager's options. Manager also redirects the logs of libraries to l.
+func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Options, healthHost string, set func(*ctrl.Options)) (ctrl.Manager, error) {
 	logr := logging.Logr(l, f.LogLevel)
 	ctrl.SetLogger(logr)
 	klog.SetLogger(logr)
@@ -46,9 +46,7 @@ func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Opti
 		PprofBindAddress:        f.PprofAddress,
 		GracefulShutdownTimeout: new(shutdownTimeout),
 	}
-	for _, set := range set {
-		set(&o)
-	}
+	set(&o)
 	mgr, err := ctrl.NewManager(clientConfig(cfg, l), o)
 	if err != nil {
 		return nil, fmt.Errorf("create the manager: %w", err)
