@@ -35,7 +35,7 @@ func newGossip(l logger, pods client.Reader, o options, leaving func()) (gossip,
 	if err != nil {
 		return gossip{}, fmt.Errorf("--ml-secret-key-path: %w", err)
 	}
-	overrides, err := o.gossip.overrides()
+	overrides, err := readOptional(memberlistFile)
 	if err != nil {
 		return gossip{}, err
 	}

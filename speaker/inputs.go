@@ -78,14 +78,9 @@ func (in *inputs) wait(ctx context.Context) bool {
 // are the pool names in the annotations of the Services.
 func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, error) {
 	node, links := in.options.node, in.links.Links()
-	objects, err := kube.Configuration(ctx, in.cache, in.options.Namespace, node)
-	if err != nil {
+	nodes, err := in.readConfiguration(ctx, recordedPools)
+	if err != nil || in.configuration == nil {
 		return plan.View{}, err
-	}
-	objects.RecordedPools = recordedPools
-	in.parse(objects)
-	if in.configuration == nil {
-		return plan.View{}, nil
 	}
 	answered := in.links.announcer.WithoutSilent(links)
 	in.gossip.setNetworks(withPoolsFirst(in.networks(answered), in.configuration.Pools))
@@ -97,13 +92,13 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 	view := plan.View{
 		Node:               node,
 		Config:             in.configuration.Config,
-		Nodes:              objects.Nodes,
+		Nodes:              nodes,
 		Speakers:           speakers,
 		Forwarding:         forwarding,
 		Reports:            reports,
 		Links:              in.links.open(withoutRecovering(links, reports[node].Networks, in.gossip.recovering())),
 		IgnoreExcludeLabel: in.options.ignoreExcludeLabel,
-		Draining:           in.draining(objects.Nodes),
+		Draining:           in.draining(nodes),
 		DrainTime:          in.options.layer2DrainTime,
 	}
 	if !slices.EqualFunc(answered, in.links.announcer.WithoutSilent(links), lb.Link.Equal) {
@@ -115,12 +110,12 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 // configurationChanged parses the configuration again, and reports whether the result differs. It also returns true if it cannot tell.
 func (in *inputs) configurationChanged(ctx context.Context, recordedPools []string) bool {
 	before := in.configuration
-	objects, err := kube.Configuration(ctx, in.cache, in.options.Namespace, in.options.node)
-	if err != nil || before == nil {
+	if before == nil {
 		return true
 	}
-	objects.RecordedPools = recordedPools
-	in.parse(objects)
+	if _, err := in.readConfiguration(ctx, recordedPools); err != nil {
+		return true
+	}
 	return !before.Equal(in.configuration.Config) || !slices.Equal(before.problems, in.configuration.problems)
 }
 
@@ -146,11 +141,18 @@ func (in *inputs) failed(a netip.Addr) bool {
 	return failed
 }
 
-// parse replaces the configuration. The previous configuration stays in use until all Secrets of the new configuration have been read.
-func (in *inputs) parse(objects config.Objects) {
+// readConfiguration replaces the configuration, and returns the current nodes. The previous configuration stays in use until all Secrets of the new
+// configuration have been read.
+func (in *inputs) readConfiguration(ctx context.Context, recordedPools []string) ([]lb.Node, error) {
+	objects, err := kube.Configuration(ctx, in.cache, in.options.Namespace, in.options.node)
+	if err != nil {
+		return nil, err
+	}
+	objects.RecordedPools = recordedPools
 	var read bool
 	if objects.Secrets, read = in.secrets.Get(objects.OwnPasswordSecrets()); read {
 		c, problems := in.keeper.Parse(objects)
 		in.configuration = &configuration{c, objects, problems}
 	}
+	return objects.Nodes, nil
 }

@@ -181,10 +181,7 @@ func intEnv(name string, fallback int) (int, error) {
 
 // readExcludes reads the name patterns of links that never announce. The file is optional.
 func readExcludes(path string) ([]*regexp.Regexp, error) {
-	text, err := os.ReadFile(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
-	}
+	text, err := readOptional(path)
 	if err != nil {
 		return nil, err
 	}
@@ -206,9 +203,9 @@ func (o gossipOptions) secretKey() ([]byte, error) {
 	return os.ReadFile(filepath.Join(o.secretKeyPath, keyFile))
 }
 
-// overrides reads the optional file with memberlist settings.
-func (o gossipOptions) overrides() ([]byte, error) {
-	text, err := os.ReadFile(memberlistFile)
+// readOptional reads a file. A missing file counts as empty.
+func readOptional(path string) ([]byte, error) {
+	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}

@@ -191,6 +191,9 @@ func TestOptionalFilesAreRead(t *testing.T) {
 	if err != nil || len(excludes) != 1 || !excludes[0].MatchString("veth0") {
 		t.Errorf("excludes are %v, %v", excludes, err)
 	}
+	if excludes, err := readExcludes(filepath.Join(dir, "missing.yaml")); err != nil || excludes != nil {
+		t.Errorf("without a file, excludes are %v, %v", excludes, err)
+	}
 	bad := write("bad.yaml", "announcedInterfacesToExclude: [\"(\"]")
 	if _, err := readExcludes(bad); err == nil || !strings.Contains(err.Error(), bad) {
 		t.Errorf("error %v, want an error that contains %s", err, bad)
