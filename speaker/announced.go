@@ -31,9 +31,6 @@ func (a *announcedAddresses) set(service lb.ServiceKey, protocol string, addrs [
 		delete(a.addresses, key)
 		return
 	}
-	if a.addresses == nil {
-		a.addresses = map[announcedService][]netip.Addr{}
-	}
 	a.addresses[key] = addrs
 }
 

@@ -137,11 +137,11 @@ func (d *durations) ownerLost(a netip.Addr, l loss) {
 // the round.
 func (s *speaker) beginMeasurements(verdicts []*change, ended []plan.EndedMove, since time.Time) {
 	for _, c := range verdicts {
-		s.durations.verdictsChanged(*c, func(a netip.Addr) loss { return s.lossOf(*c, a, since) })
+		s.inputs.durations.verdictsChanged(*c, func(a netip.Addr) loss { return s.lossOf(*c, a, since) })
 	}
 	for _, e := range ended {
 		if e.LastOwner != s.inputs.options.node {
-			s.durations.ownerLost(e.Address, loss{e.Reason, since})
+			s.inputs.durations.ownerLost(e.Address, loss{e.Reason, since})
 		}
 	}
 }

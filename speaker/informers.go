@@ -9,6 +9,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -73,9 +74,7 @@ func (in *inputs) serviceChanged(before, after client.Object) {
 	if svc, ok := after.(*corev1.Service); ok && before == nil && kube.Handled(svc, in.options.LoadBalancerClass) {
 		in.durations.serviceAdded(svc, time.Now())
 	}
-	in.addServices(before, after, func(o client.Object) lb.ServiceKey {
-		return lb.ServiceKey{Namespace: o.GetNamespace(), Name: o.GetName()}
-	})
+	in.addServices(before, after, kube.Key)
 }
 
 // endpointsChanged records both Services if an EndpointSlice moves from one Service to another.
@@ -83,7 +82,7 @@ func (in *inputs) endpointsChanged(before, after client.Object) {
 	in.addServices(before, after, serviceOf)
 }
 
-func (in *inputs) addServices(before, after client.Object, key func(client.Object) lb.ServiceKey) {
+func (in *inputs) addServices(before, after client.Object, key func(metav1.Object) lb.ServiceKey) {
 	for _, o := range []client.Object{before, after} {
 		if o != nil {
 			in.changes.addService(key(o))

@@ -28,23 +28,19 @@ import (
 )
 
 func main() {
-	if err := runCommand(os.Args[1:]); err != nil {
+	if err := run(os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "speaker:", err)
 		os.Exit(1)
 	}
 }
 
-// runCommand runs either the speaker or the speaker's child process for BFD.
-func runCommand(args []string) error {
+// run runs either the speaker or the speaker's child process for BFD.
+func run(args []string) error {
 	if slices.Equal(args, []string{bfdCommand}) {
 		return bfd.Serve(os.Stdin, os.Stdout)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	return run(ctx, args)
-}
-
-func run(ctx context.Context, args []string) error {
 	process.TuneGC(25) // with 10,000 Services, a value of 50 would need 20 MB more memory
 	o, err := parseOptions(args)
 	if errors.Is(err, flag.ErrHelp) {
@@ -128,7 +124,7 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 	key := &gossipKey{logger: l, options: o, members: gossip.members, api: mgr.GetAPIReader()}
 	join := manager.RunnableFunc(func(ctx context.Context) error { return gossip.Start(ctx, inputs.neighbors) })
 	for _, part := range []manager.Runnable{
-		events, secrets, links, join, key, inputs.neighbors, inputs.table, newProxyCheck(l, gossip), sessions, states, contests,
+		events, secrets, links, join, key, inputs.neighbors, inputs.table, &proxyCheck{logger: l, gossip: gossip}, sessions, states, contests,
 		ring, reporter, reporter.state, reporter.layer2Statuses, reporter.bgpStatuses, speaker.services.rules, speaker.nodeCheck, speaker,
 	} {
 		if err := mgr.Add(part); err != nil {

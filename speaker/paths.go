@@ -1,7 +1,6 @@
 package main
 
 import (
-	"maps"
 	"net/netip"
 	"slices"
 	"sync"
@@ -78,7 +77,7 @@ func (p *paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.
 		}
 	}
 	p.peers = peers
-	for peer, key := range maps.Clone(p.down) {
+	for peer, key := range p.down {
 		if !slices.Contains(peers[key], peer) {
 			p.release(peer)
 		}

@@ -29,24 +29,19 @@ const (
 type proxyCheck struct {
 	logger logger
 	gossip gossip
-	url    string
 
 	// answered is true if kube-proxy has answered at least once, with any status. It is reset when kube-proxy counts as removed.
 	answered           bool
 	failures, refusals int
 }
 
-func newProxyCheck(l logger, g gossip) *proxyCheck {
-	return &proxyCheck{logger: l, gossip: g, url: proxyHealth}
-}
-
 // Start checks until ctx ends.
 func (p *proxyCheck) Start(ctx context.Context) error {
 	for wake.Pause(ctx, proxyCheckInterval) {
 		before := p.down()
-		p.record(askHealth(ctx, p.url))
+		p.record(askHealth(ctx, proxyHealth))
 		if down := p.down(); down != before && ctx.Err() == nil {
-			level.Info(p.logger).Log("msg", "kube-proxy health changed", "healthy", !down, "url", p.url)
+			level.Info(p.logger).Log("msg", "kube-proxy health changed", "healthy", !down, "url", proxyHealth)
 			p.gossip.setProxyDown(down)
 		}
 	}

@@ -56,7 +56,7 @@ func newReporter(l logger, c cluster.Cluster, o options, events kube.Recorder, m
 		state: state, problems: kube.NewProblemReporter(l, events, state),
 		layer2Statuses: kube.NewServiceL2Statuses(l, c, o.Namespace, o.PodName, o.node, g.hasSpeaker),
 		bgpStatuses:    kube.NewServiceBGPStatuses(l, c, o.Namespace, o.PodName, o.node),
-		announced:      &announcedAddresses{node: o.node},
+		announced:      &announcedAddresses{node: o.node, addresses: map[announcedService][]netip.Addr{}},
 	}
 }
 

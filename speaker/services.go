@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -65,8 +66,6 @@ func (s *services) pools() []string {
 	return slices.Sorted(maps.Keys(pools))
 }
 
-func (s *services) handled(svc *corev1.Service) bool { return kube.Handled(svc, s.class) }
-
 // some reads the Services with these keys.
 func (s *services) some(ctx context.Context, keys map[lb.ServiceKey]struct{}) (map[lb.ServiceKey]observed, error) {
 	out := make(map[lb.ServiceKey]observed, len(keys))
@@ -89,7 +88,7 @@ func (s *services) one(ctx context.Context, key lb.ServiceKey) (observed, error)
 	svc := &corev1.Service{}
 	err := s.cache.Get(ctx, types.NamespacedName(key), svc, client.UnsafeDisableDeepCopy)
 	switch {
-	case apierrors.IsNotFound(err) || err == nil && !s.handled(svc):
+	case apierrors.IsNotFound(err) || err == nil && !kube.Handled(svc, s.class):
 		return observed{}, nil
 	case err != nil:
 		return observed{}, fmt.Errorf("read service %s: %w", key, err)
@@ -118,34 +117,25 @@ func (s *services) all(ctx context.Context) (map[lb.ServiceKey]observed, error) 
 	if err := s.cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list Services: %w", err)
 	}
-	endpoints, err := s.endpoints(ctx)
-	if err != nil {
-		return nil, err
+	var sliceList discoveryv1.EndpointSliceList
+	if err := s.cache.List(ctx, &sliceList, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list EndpointSlices: %w", err)
+	}
+	endpoints := make(map[lb.ServiceKey][]lb.Endpoint, len(sliceList.Items))
+	for i := range sliceList.Items {
+		key := serviceOf(&sliceList.Items[i])
+		endpoints[key] = append(endpoints[key], kube.Endpoints(sliceList.Items[i:i+1])...)
 	}
 	out := make(map[lb.ServiceKey]observed, len(list.Items))
 	for i := range list.Items {
-		if svc := &list.Items[i]; s.handled(svc) {
+		if svc := &list.Items[i]; kube.Handled(svc, s.class) {
 			out[kube.Key(svc)] = observed{true, plan.ServiceEndpoints{Service: kube.Service(svc), Endpoints: endpoints[kube.Key(svc)]}}
 		}
 	}
 	return out, nil
 }
 
-// endpoints returns all endpoints, grouped by Service.
-func (s *services) endpoints(ctx context.Context) (map[lb.ServiceKey][]lb.Endpoint, error) {
-	var list discoveryv1.EndpointSliceList
-	if err := s.cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
-		return nil, fmt.Errorf("list EndpointSlices: %w", err)
-	}
-	out := make(map[lb.ServiceKey][]lb.Endpoint, len(list.Items))
-	for i := range list.Items {
-		key := serviceOf(&list.Items[i])
-		out[key] = append(out[key], kube.Endpoints(list.Items[i:i+1])...)
-	}
-	return out, nil
-}
-
 // serviceOf returns the Service that an EndpointSlice belongs to.
-func serviceOf(slice client.Object) lb.ServiceKey {
+func serviceOf(slice metav1.Object) lb.ServiceKey {
 	return lb.ServiceKey{Namespace: slice.GetNamespace(), Name: slice.GetLabels()[discoveryv1.LabelServiceName]}
 }

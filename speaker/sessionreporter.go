@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -44,11 +45,9 @@ func (r *sessionReporter) report(ctx context.Context, states, problems []lb.Sess
 	for _, state := range states {
 		r.recordEvents(ctx, state)
 	}
-	for name := range r.reported {
-		if !slices.ContainsFunc(states, func(state lb.SessionState) bool { return state.Peer == name }) {
-			delete(r.reported, name)
-		}
-	}
+	maps.DeleteFunc(r.reported, func(name lb.PeerName, _ *reportedSession) bool {
+		return !slices.ContainsFunc(states, func(state lb.SessionState) bool { return state.Peer == name })
+	})
 }
 
 // recordEvents records that a session was established, why it is down, and what is wrong with BFD.

@@ -25,7 +25,6 @@ type speaker struct {
 	decisions *decisions
 	applier   applier
 	reporter  *reporter
-	durations *durations
 	nodeCheck *nodeCheck
 	started   time.Time
 	// opening is the time when the speaker became able to open its BGP sessions. For that, it needs a plan and permission to read the passwords.
@@ -39,7 +38,7 @@ func newSpeaker(l logger, in *inputs, s *sessions, r *reporter) *speaker {
 		services:  services{cache: in.cache, class: in.options.LoadBalancerClass, node: in.options.node, rules: rules},
 		applier:   applier{announcer: in.links.announcer, sessions: s, links: in.links, startRound: in.changes.addAll},
 		nodeCheck: newNodeCheck(in.cache, in.links, r),
-		reporter:  r, durations: in.durations, started: time.Now(),
+		reporter:  r, started: time.Now(),
 	}
 }
 

@@ -35,30 +35,19 @@ func (s speakerPods) addresses(ctx context.Context) ([]string, error) {
 	}
 	var out []string
 	for _, selector := range selectors {
-		found, err := s.list(ctx, selector)
+		// Read from the cache of the API server, and not from etcd. This limits the load: while a speaker is missing, all other speakers list the pods.
+		var list corev1.PodList
+		err := s.api.List(ctx, &list, client.InNamespace(s.namespace), client.MatchingLabelsSelector{Selector: selector},
+			&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("list the speaker pods: %w", err)
 		}
-		out = append(out, found...)
+		for i := range list.Items {
+			if ip := list.Items[i].Status.PodIP; ip != "" {
+				out = append(out, ip)
+			}
+		}
 	}
 	slices.Sort(out)
 	return slices.Compact(out), nil
-}
-
-// list reads from the cache of the API server, and not from etcd. This limits the load: while a speaker is missing,
-// all other speakers list the pods.
-func (s speakerPods) list(ctx context.Context, selector labels.Selector) ([]string, error) {
-	var list corev1.PodList
-	err := s.api.List(ctx, &list, client.InNamespace(s.namespace), client.MatchingLabelsSelector{Selector: selector},
-		&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
-	if err != nil {
-		return nil, fmt.Errorf("list the speaker pods: %w", err)
-	}
-	var out []string
-	for i := range list.Items {
-		if ip := list.Items[i].Status.PodIP; ip != "" {
-			out = append(out, ip)
-		}
-	}
-	return out, nil
 }
