@@ -189,7 +189,7 @@ func (d *decisions) forwarded(svc observed) []lb.Endpoint {
 	return slices.DeleteFunc(slices.Clone(svc.Endpoints), func(e lb.Endpoint) bool { return e.Node == d.view.Node })
 }
 
-// answered returns the addresses for which this node currently answers. holdsBack means that the node leaves some addresses to their last owner,
+// answered returns the addresses for which this node currently answers. holdsBack means that the node leaves some addresses to their previous owner,
 // because kube-proxy on this node does not forward their packets yet.
 func (d *decisions) answered(now time.Time) (out []lb.Announcement, holdsBack bool) {
 	all := d.moves.Announcements(d.announcements.List(), now)

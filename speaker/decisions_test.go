@@ -59,8 +59,8 @@ func TestARestartedSpeakerAnswersTheClientsThatStillUseItsNode(t *testing.T) {
 	}{
 		"another node is preferred": {func(v *plan.View, _ *observed) {
 			v.Config.L2Advertisements[0].Preferences = []lb.Preference{{Nodes: both[1:], Weight: 1}}
-		}, "[192.0.2.1 on eth0 as last owner]"},
-		"this node is drained": {func(v *plan.View, _ *observed) { v.Nodes[0].Excluded = true }, "[192.0.2.1 on eth0 as last owner]"},
+		}, "[192.0.2.1 on eth0 as previous owner]"},
+		"this node is drained": {func(v *plan.View, _ *observed) { v.Nodes[0].Excluded = true }, "[192.0.2.1 on eth0 as previous owner]"},
 		"this node owns the address again": {func(v *plan.View, _ *observed) {
 			v.Config.L2Advertisements[0].Preferences = []lb.Preference{{Nodes: both[:1], Weight: 1}}
 		}, "[192.0.2.1 on eth0 as quiet owner]"},

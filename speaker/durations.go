@@ -140,13 +140,13 @@ func (s *speaker) beginMeasurements(verdicts []*change, ended []plan.EndedMove, 
 		s.inputs.durations.verdictsChanged(*c, func(a netip.Addr) loss { return s.lossOf(*c, a, since) })
 	}
 	for _, e := range ended {
-		if e.LastOwner != s.inputs.options.node {
+		if e.PreviousOwner != s.inputs.options.node {
 			s.inputs.durations.ownerLost(e.Address, loss{e.Reason, since})
 		}
 	}
 }
 
-// lossOf returns why the last owner of an address cannot announce it any more. The reason is empty if that owner can still serve its clients.
+// lossOf returns why the previous owner of an address cannot announce it any more. The reason is empty if that owner can still serve its clients.
 func (s *speaker) lossOf(c change, a netip.Addr, since time.Time) loss {
 	owner := c.before.layer2.Owner(a)
 	if owner == "" || owner == s.inputs.options.node || !c.service.exists || s.decisions.moves.Quiet(a) {

@@ -73,7 +73,7 @@ func TestMeasuredDurations(t *testing.T) {
 		"an address that moves again before its first frame": {
 			true, []any{verdicts{layer2: there}, died, verdicts{layer2: here}, verdicts{layer2: there}, frame}, nil,
 		},
-		"an address whose last owner is still alive": {true, []any{verdicts{layer2: there}, verdicts{layer2: here}, frame}, nil},
+		"an address whose previous owner is still alive": {true, []any{verdicts{layer2: there}, verdicts{layer2: here}, frame}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

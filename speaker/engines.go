@@ -111,7 +111,7 @@ func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e engines, l logger) 
 func (e engines) layer2Metrics() (addresses []metrics.Layer2, drops []metrics.Drop) {
 	stats := e.layer2.Stats()
 	for _, a := range stats.Addresses {
-		addresses = append(addresses, metrics.Layer2{IP: a.Address.String(), Requests: a.Requests, Responses: a.Responses, Gratuitous: a.Gratuitous, Draining: a.Role == lb.LastOwner})
+		addresses = append(addresses, metrics.Layer2{IP: a.Address.String(), Requests: a.Requests, Responses: a.Responses, Gratuitous: a.Gratuitous, Draining: a.Role == lb.PreviousOwner})
 	}
 	for _, d := range stats.Drops {
 		drops = append(drops, metrics.Drop{Reason: d.Reason, Count: d.Count})

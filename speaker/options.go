@@ -39,7 +39,7 @@ type options struct {
 	refresh time.Duration
 	// watchInterval is the pause between the pings that detect failed nodes. If it is 0, only gossip detects failures.
 	watchInterval time.Duration
-	// layer2DrainTime is the time for which the last owner of an address still serves the existing clients.
+	// layer2DrainTime is the time for which the previous owner of an address still serves the existing clients.
 	layer2DrainTime time.Duration
 	// restartTime applies when a node has lost its speaker but still forwards packets. For this time, other nodes answer with that node's MAC address.
 	restartTime time.Duration

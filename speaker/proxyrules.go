@@ -53,7 +53,7 @@ func (r *proxyRules) add(s lb.Service, isNew bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	url := fmt.Sprintf("http://%s/", netip.AddrPortFrom(r.address(s.Addresses[0]), s.HealthCheckPort))
-	r.checks[s.Key] = rulesCheck{url, time.Now().Add(plan.ProxyTime - time.Second), isNew} // ends before the last owner stops answering
+	r.checks[s.Key] = rulesCheck{url, time.Now().Add(plan.ProxyTime - time.Second), isNew} // ends before the previous owner stops answering
 	r.added.Notify()
 }
 

@@ -181,7 +181,7 @@ func reportAnnouncement[T comparable](r *reporter, c change, protocol string, be
 	}
 }
 
-// report records an event about a takeover by this node: the last owner, the reason, and the time for which no node
+// report records an event about a takeover by this node: the previous owner, the reason, and the time for which no node
 // answered. "kubectl herald failovers" reads this message.
 func (t takeover) report(events kube.Recorder, node lb.NodeName) {
 	message := fmt.Sprintf("node %q took over %s from node %q", node, lb.JoinAddresses(t.addresses), t.from)

@@ -343,8 +343,8 @@ func TestRequestsAreAnsweredAndCounted(t *testing.T) {
 	})
 }
 
-// The last owner answers only clients that know its MAC address.
-func TestTheLastOwnerAnswersOnlyUnicastRequests(t *testing.T) {
+// The previous owner answers only clients that know its MAC address.
+func TestThePreviousOwnerAnswersOnlyUnicastRequests(t *testing.T) {
 	inWorld(t, time.Minute, func(t *testing.T, w *world) {
 		as := func(role lb.Role) []lb.Announcement {
 			return []lb.Announcement{{Address: vip4, Role: role}, {Address: vip6, Role: role}}
@@ -354,7 +354,7 @@ func TestTheLastOwnerAnswersOnlyUnicastRequests(t *testing.T) {
 		time.Sleep(time.Minute)
 		w.take(&w.sent)
 		w.take(&w.groups)
-		w.set([]lb.Link{eth0}, as(lb.LastOwner)...)
+		w.set([]lb.Link{eth0}, as(lb.PreviousOwner)...)
 		time.Sleep(time.Hour)
 		w.conn("ARP eth0").frames <- requestFrame(t, broadcast, client4, vip4)
 		w.conn("NDP eth0").frames <- solicitFrame(t, vip6)
@@ -377,11 +377,11 @@ func TestGratuitousFramesByRole(t *testing.T) {
 		want          bool
 	}{
 		{lb.Owner, lb.QuietOwner, false},
-		{lb.Owner, lb.LastOwner, false},
-		{lb.QuietOwner, lb.LastOwner, false},
-		{lb.LastOwner, lb.QuietOwner, false},
+		{lb.Owner, lb.PreviousOwner, false},
+		{lb.QuietOwner, lb.PreviousOwner, false},
+		{lb.PreviousOwner, lb.QuietOwner, false},
 		{lb.QuietOwner, lb.Owner, true},
-		{lb.LastOwner, lb.Owner, true},
+		{lb.PreviousOwner, lb.Owner, true},
 	} {
 		t.Run(fmt.Sprintf("%s becomes %s", tc.before, tc.after), func(t *testing.T) {
 			inWorld(t, time.Minute, func(t *testing.T, w *world) {

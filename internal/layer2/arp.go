@@ -72,7 +72,7 @@ func lookUp(frame []byte, sender mac, target netip.Addr, t table, p *endpoint) (
 		return nil, dropUnknownAddress
 	case !e.AllowsLink(p.link):
 		return nil, dropNotOnLink
-	case e.Role == lb.LastOwner && mac(frame[0:6]) != p.mac:
+	case e.Role == lb.PreviousOwner && mac(frame[0:6]) != p.mac:
 		return nil, dropOtherOwner
 	}
 	return e, answered

@@ -68,7 +68,7 @@ func (a *Announcer) macOf(node lb.NodeName, link int) (last mac, known bool) {
 	return last, known
 }
 
-// replaceMAC puts the hardware address of the last owner, whose speaker is absent, into a reply. The clients then keep using the owner's node, and no
+// replaceMAC puts the hardware address of the previous owner, whose speaker is absent, into a reply. The clients then keep using the owner's node, and no
 // connection breaks. The Ethernet source is still this node, so that switches do not learn the owner's address on the wrong port. If the request comes
 // from the owner's node itself, the reply keeps the hardware address of this node.
 func (r *responder) replaceMAC(reply []byte, owner lb.NodeName) {

@@ -256,7 +256,7 @@ func TestNdiscIsAnswered(t *testing.T) {
 func TestUnreachabilityProbeIsAnswered(t *testing.T) {
 	n := startNode(t)
 	mac := ownAddress(t)
-	for _, role := range []lb.Role{lb.Owner, lb.QuietOwner, lb.LastOwner} {
+	for _, role := range []lb.Role{lb.Owner, lb.QuietOwner, lb.PreviousOwner} {
 		var announcements []lb.Announcement
 		for _, addr := range []string{"2001:db8::103", "192.0.2.103"} {
 			announcements = append(announcements, lb.Announcement{Address: netip.MustParseAddr(addr), Role: role})
@@ -273,7 +273,7 @@ func TestUnreachabilityProbeIsAnswered(t *testing.T) {
 			})
 		}
 	}
-	eventually(t, "the last owner does not answer broadcast requests", func() bool {
+	eventually(t, "the previous owner does not answer broadcast requests", func() bool {
 		_, ok := run(t, onClient("arping -b -c 1 -w 1 -I lan1 192.0.2.103"))
 		return !ok
 	})

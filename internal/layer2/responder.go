@@ -239,7 +239,7 @@ func (r *responder) syncGroups() bool {
 	}
 	needed := map[netip.Addr]bool{}
 	for _, e := range r.table {
-		if r.announces(e) && e.Role != lb.LastOwner {
+		if r.announces(e) && e.Role != lb.PreviousOwner {
 			needed[solicitedNode(e.Address)] = true
 		}
 	}

@@ -41,7 +41,7 @@ func (a *Announcer) Stats() Stats {
 		s.Drops = append(s.Drops, DropStats{Reason: d.String(), Count: a.drops[d].Load()})
 	}
 	for _, e := range t {
-		if e.Role == lb.LastOwner && e.requests.Load()+e.gratuitous.Load() == 0 {
+		if e.Role == lb.PreviousOwner && e.requests.Load()+e.gratuitous.Load() == 0 {
 			continue // this node has never answered for or announced the address, so no client sends its traffic here
 		}
 		s.Addresses = append(s.Addresses, AddressStats{

@@ -37,7 +37,7 @@ func (t table) with(announcements []lb.Announcement) table {
 	for _, a := range announcements {
 		t = t.from(a.Address)
 		switch {
-		case len(t) == 0 || t[0].Address != a.Address || t[0].Role == lb.LastOwner && a.Role != lb.LastOwner:
+		case len(t) == 0 || t[0].Address != a.Address || t[0].Role == lb.PreviousOwner && a.Role != lb.PreviousOwner:
 			next = append(next, &entry{Announcement: a, counters: &counters{}})
 		case t[0].Equal(a):
 			next = append(next, t[0])

@@ -12,7 +12,7 @@ type Announcement struct {
 	// Links are the names of the links on which the node may answer, sorted. Nil means all usable links.
 	Links []string
 	Role  Role
-	// Absent names the last owner if that node still forwards packets while its speaker is temporarily gone. Replies then contain the MAC
+	// Absent names the previous owner if that node still forwards packets while its speaker is temporarily gone. Replies then contain the MAC
 	// address of that node.
 	Absent NodeName
 }
@@ -23,14 +23,14 @@ type Role uint8
 const (
 	// Owner answers all requests, and sends gratuitous frames to redirect all clients to this node.
 	Owner Role = iota
-	// QuietOwner answers all requests, but sends no gratuitous frames: the last owner still serves its clients.
+	// QuietOwner answers all requests, but sends no gratuitous frames: the previous owner still serves its clients.
 	QuietOwner
-	// LastOwner answers only unicast requests. These requests come from clients that already know the MAC address of this node.
-	LastOwner
+	// PreviousOwner answers only unicast requests. These requests come from clients that already know the MAC address of this node.
+	PreviousOwner
 )
 
 // String returns the name of the role.
-func (r Role) String() string { return [...]string{"owner", "quiet owner", "last owner"}[r] }
+func (r Role) String() string { return [...]string{"owner", "quiet owner", "previous owner"}[r] }
 
 // AllowsLink reports whether the node may answer on the link with that name.
 func (a Announcement) AllowsLink(link string) bool {

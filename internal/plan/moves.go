@@ -11,7 +11,7 @@ import (
 // Moves decides in which role this node answers for an address that moves between two working nodes. An address moves,
 // for example, when the first-ranked node is back. Only the last (previous) owner knows the open connections. It therefore keeps
 // serving the clients that know its MAC address. The new owner sends no gratuitous frames, because they would redirect
-// these clients. The move ends after the drain time, or as soon as the last owner can no longer serve the address.
+// these clients. The move ends after the drain time, or as soon as the previous owner can no longer serve the address.
 //
 // Moves is not safe for concurrent use.
 type Moves struct {
@@ -20,9 +20,9 @@ type Moves struct {
 	owners map[netip.Addr]lb.NodeName
 	// moves holds the current moves from and to this node.
 	moves map[netip.Addr]move
-	// gains has the addresses whose clients this node has redirected to itself, because the last owner failed or the drain time ended.
+	// gains has the addresses whose clients this node has redirected to itself, because the previous owner failed or the drain time ended.
 	gains map[netip.Addr]gain
-	// taken has the addresses that this node took over in the last Update, with their last owners.
+	// taken has the addresses that this node took over in the last Update, with their previous owners.
 	taken map[netip.Addr]lb.NodeName
 	// replaced holds the argument of Replaced. The next Update clears it.
 	replaced map[netip.Addr]lb.NodeName
@@ -30,24 +30,24 @@ type Moves struct {
 	announced []lb.Announcement
 }
 
-// move is the move of an address whose last owner still serves clients.
+// move is the move of an address whose previous owner still serves clients.
 type move struct {
 	from   lb.NodeName
 	began  time.Time
 	ends   time.Time
 	recall recall
-	// answers is the time until which the last owner answers all requests, because the new owner may not forward packets yet.
+	// answers is the time until which the previous owner answers all requests, because the new owner may not forward packets yet.
 	answers time.Time
-	// absent means that the last owner has no speaker at the moment. The new owner then answers with the last owner's MAC
+	// absent means that the previous owner has no speaker at the moment. The new owner then answers with the previous owner's MAC
 	// address. Otherwise, clients would get no reply when they check that MAC address, and would switch to the new owner.
 	absent bool
 }
 
-// recall is a period in which the last owner redirects all clients to itself. Some clients may still use the node that owned the address
-// before the last owner. The new owner may not know about that node, so the last owner has to redirect these clients.
+// recall is a period in which the previous owner redirects all clients to itself. Some clients may still use the node that owned the address
+// before the previous owner. The new owner may not know about that node, so the previous owner has to redirect these clients.
 type recall struct {
 	until time.Time
-	// failed names the node whose clients the last owner had redirected to itself (see gain). It is "" if the recall has another cause.
+	// failed names the node whose clients the previous owner had redirected to itself (see gain). It is "" if the recall has another cause.
 	failed lb.NodeName
 }
 
@@ -72,7 +72,7 @@ func NewMoves(node lb.NodeName, owners map[netip.Addr]lb.NodeName) *Moves {
 }
 
 // Restarted must be called when a speaker has just started, because its node may have owned addresses before the restart.
-// This node becomes the last owner of each address in "announceable" that another node owns. This role affects only clients
+// This node becomes the previous owner of each address in "announceable" that another node owns. This role affects only clients
 // that know the MAC address of this node. The list must be sorted.
 func (m *Moves) Restarted(announceable []lb.Announcement, now time.Time) {
 	m.announced = announceable
@@ -84,7 +84,7 @@ func (m *Moves) Restarted(announceable []lb.Announcement, now time.Time) {
 }
 
 // Replaced records which other nodes briefly owned the addresses of this node while the speakers did not see each
-// other. If this node still owns such an address in the next Update, the other node counts as its last owner.
+// other. If this node still owns such an address in the next Update, the other node counts as its previous owner.
 func (m *Moves) Replaced(by map[netip.Addr]lb.NodeName) { m.replaced = by }
 
 // Ownership holds the owner of an address and the Services that the owner announces at that address. Node is "" if there is no owner.
@@ -93,11 +93,11 @@ type Ownership struct {
 	Services []ServiceEndpoints
 }
 
-// EndedMove is a move from or to this node that ended early, because the last owner failed.
+// EndedMove is a move from or to this node that ended early, because the previous owner failed.
 type EndedMove struct {
-	Address   netip.Addr
-	LastOwner lb.NodeName
-	Reason    lb.Reason
+	Address       netip.Addr
+	PreviousOwner lb.NodeName
+	Reason        lb.Reason
 }
 
 // Update sets the owners of the given addresses. When the view has changed or a move ends, the caller must pass all addresses.
@@ -110,7 +110,7 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 		if by := m.replaced[a]; by != "" && last == m.node && o.Node == m.node && !current.absent {
 			last = by
 		}
-		// isProxy is true if this node is the last owner of the address, the new owner is now absent, and o.Node only answers on behalf of the absent owner.
+		// isProxy is true if this node is the previous owner of the address, the new owner is now absent, and o.Node only answers on behalf of the absent owner.
 		// In that case, no new move starts, and this node keeps its clients.
 		isProxy := o.Node != m.node && current.from == m.node && p.isAbsent(last)
 		if !isProxy {
@@ -154,7 +154,7 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 	return ended
 }
 
-// answersUntil returns the time until which the last owner answers all requests.
+// answersUntil returns the time until which the previous owner answers all requests.
 func (o Ownership) answersUntil(now time.Time) time.Time {
 	for _, s := range o.Services {
 		if slices.ContainsFunc(s.Endpoints, func(e lb.Endpoint) bool { return e.New && e.Node == o.Node }) {
@@ -171,7 +171,7 @@ func (m *Moves) gain(a netip.Addr, owner, from lb.NodeName, now time.Time) {
 	}
 }
 
-// recall returns how long the last owner of an address redirects all clients to itself. The parameter "before" is the previous move of the
+// recall returns how long the previous owner of an address redirects all clients to itself. The parameter "before" is the previous move of the
 // address. A node that only answered on behalf of an absent owner has no clients to redirect.
 func (m *Moves) recall(a netip.Addr, owner lb.NodeName, before move, now time.Time) recall {
 	var r recall
@@ -196,14 +196,14 @@ func (r recall) needed(p *Planner, a netip.Addr, o Ownership) recall {
 // DefaultDrainTime is the default of View.DrainTime.
 const DefaultDrainTime = 10 * time.Minute
 
-// drainTime returns how long the last owner of an address serves its clients. It returns 0 if the last owner has failed.
-// It also returns 0 if gossip is off, because no speaker would notice if the last owner failed during the drain time.
+// drainTime returns how long the previous owner of an address serves its clients. It returns 0 if the previous owner has failed.
+// It also returns 0 if gossip is off, because no speaker would notice if the previous owner failed during the drain time.
 func (p *Planner) drainTime(a netip.Addr, last lb.NodeName, o Ownership) time.Duration {
 	if last == "" || p.view.Speakers == nil || p.failure(a, last, o) != "" {
 		return 0
 	}
 	drain := p.DrainTime(o.Services...)
-	if p.isAbsent(last) { // the last owner keeps its clients until its speaker is back, or until it no longer counts as absent
+	if p.isAbsent(last) { // the previous owner keeps its clients until its speaker is back, or until it no longer counts as absent
 		drain = max(drain, DefaultDrainTime)
 	}
 	return drain
@@ -228,7 +228,7 @@ func (p *Planner) DrainTime(services ...ServiceEndpoints) time.Duration {
 	return slices.Min(times)
 }
 
-// failure returns why the last owner of an address cannot serve clients any more, or "" if it can.
+// failure returns why the previous owner of an address cannot serve clients any more, or "" if it can.
 func (p *Planner) failure(a netip.Addr, last lb.NodeName, o Ownership) lb.Reason {
 	works, forwards := p.view.Forwarding[last]
 	for _, s := range o.Services {
@@ -249,13 +249,13 @@ func (p *Planner) isAbsent(node lb.NodeName) bool {
 	return forwards
 }
 
-// Quiet reports whether this node owns an address whose last owner still serves clients.
+// Quiet reports whether this node owns an address whose previous owner still serves clients.
 func (m *Moves) Quiet(a netip.Addr) bool {
 	_, moved := m.moves[a]
 	return moved && m.owners[a] == m.node
 }
 
-// TakenFrom returns the last owner of an address that this node took over in the last Update, or "".
+// TakenFrom returns the previous owner of an address that this node took over in the last Update, or "".
 func (m *Moves) TakenFrom(a netip.Addr) lb.NodeName { return m.taken[a] }
 
 // Next returns the next time at which this node has to change its role for an address, or the zero time if there is no move.
@@ -277,7 +277,7 @@ func (m *Moves) Next(now time.Time) time.Time {
 	return next
 }
 
-// Announcements returns the addresses for which this node is the owner or the last owner, sorted. The given list must be sorted, too.
+// Announcements returns the addresses for which this node is the owner or the previous owner, sorted. The given list must be sorted, too.
 func (m *Moves) Announcements(owned []lb.Announcement, now time.Time) []lb.Announcement {
 	before := m.announced
 	if m.announced = owned; len(m.moves) == 0 {
@@ -299,7 +299,7 @@ func (m *Moves) Announcements(owned []lb.Announcement, now time.Time) []lb.Annou
 			continue
 		}
 		last := before[i]
-		last.Role, last.Absent = lb.LastOwner, ""
+		last.Role, last.Absent = lb.PreviousOwner, ""
 		if now.Before(moved.answers) {
 			last.Role = lb.QuietOwner
 		}

@@ -104,7 +104,7 @@ func without(nodes []lb.NodeName, node lb.NodeName) []lb.NodeName {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n lb.NodeName) bool { return n == node })
 }
 
-// decide lets all live speakers decide, and returns their roles, such as "a: last owner, b: quiet owner".
+// decide lets all live speakers decide, and returns their roles, such as "a: previous owner, b: quiet owner".
 func (c *movingCluster) decide(after time.Duration) string {
 	c.now = c.now.Add(after)
 	var roles []string
@@ -163,36 +163,36 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 	for name, steps := range map[string][]step{
 		"a node is drained, and used again": {
 			{"at first", 0, nothing, "b: owner"},
-			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
-			{"no longer excluded", time.Second, exclude("node-b", false), "a: last owner, b: quiet owner"},
-			{"almost a minute later", 59 * time.Second, nothing, "a: last owner, b: quiet owner"},
+			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: previous owner"},
+			{"no longer excluded", time.Second, exclude("node-b", false), "a: previous owner, b: quiet owner"},
+			{"almost a minute later", 59 * time.Second, nothing, "a: previous owner, b: quiet owner"},
 			{"a minute later", time.Second, nothing, "b: owner"},
 		},
 		"a drained node stops": {
 			{"at first", 0, nothing, "b: owner"},
-			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
+			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: previous owner"},
 			{"stopped", time.Second, stop("node-b"), "a: owner"},
 		},
 		"a node fails and returns": {
 			{"at first", 0, nothing, "b: owner"},
 			{"failed", time.Second, stop("node-b"), "a: owner"},
-			{"back", time.Second, start("node-b"), "a: last owner, b: quiet owner"},
+			{"back", time.Second, start("node-b"), "a: previous owner, b: quiet owner"},
 			{"failed again", time.Second, stop("node-b"), "a: owner"},
 		},
-		"two nodes return: the last owner first recalls the clients that still use node-c": {
+		"two nodes return: the previous owner first recalls the clients that still use node-c": {
 			{"at first", 0, stop("node-b"), "a: owner"},
 			{"both failed", time.Second, stop("node-a"), "c: owner"},
-			{"node-a is back", time.Second, start("node-a"), "a: quiet owner, c: last owner"},
+			{"node-a is back", time.Second, start("node-a"), "a: quiet owner, c: previous owner"},
 			{"both are back", time.Second, start("node-b"), "a: owner, b: quiet owner"},
-			{"a second later", time.Second, nothing, "a: last owner, b: quiet owner"},
-			{"node-c fails", time.Second, stop("node-c"), "a: last owner, b: quiet owner"},
+			{"a second later", time.Second, nothing, "a: previous owner, b: quiet owner"},
+			{"node-c fails", time.Second, stop("node-c"), "a: previous owner, b: quiet owner"},
 		},
 		"a node fails, and the next owner is drained: that owner first finishes sending gratuitous frames": {
 			{"at first", 0, nothing, "b: owner"},
 			{"failed", time.Second, stop("node-b"), "a: owner"},
 			{"excluded", time.Second, exclude("node-a", true), "a: owner, c: quiet owner"},
 			{"a moment later", 3 * time.Second, nothing, "a: owner, c: quiet owner"},
-			{"five seconds after the failure", time.Second, nothing, "a: last owner, c: quiet owner"},
+			{"five seconds after the failure", time.Second, nothing, "a: previous owner, c: quiet owner"},
 		},
 		"the first pod on a node is ready, but kube-proxy may not forward to the pod yet": {
 			{"at first", 0, func(c *movingCluster) {
@@ -203,7 +203,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 				c.endpoints = append(c.endpoints, lb.Endpoint{Node: "node-b", Serving: true, New: true})
 			}, "a: quiet owner, b: quiet owner"},
 			{"almost 15 seconds later", 14 * time.Second, nothing, "a: quiet owner, b: quiet owner"},
-			{"15 seconds later", time.Second, nothing, "a: last owner, b: quiet owner"},
+			{"15 seconds later", time.Second, nothing, "a: previous owner, b: quiet owner"},
 		},
 		"a speaker restarts": {
 			{"at first", 0, nothing, "b: owner"},
@@ -211,17 +211,17 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 			{"back", time.Second, func(c *movingCluster) {
 				start("node-b")(c)
 				c.view.Forwarding = nil
-			}, "a: last owner, b: quiet owner"},
+			}, "a: previous owner, b: quiet owner"},
 		},
 		"a node is drained, and the speaker of the new owner restarts": {
 			{"at first", 0, nothing, "b: owner"},
-			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
-			{"stopped", 10 * time.Second, forwardOnly("node-a", true), "b: last owner, c: quiet owner for a"},
+			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: previous owner"},
+			{"stopped", 10 * time.Second, forwardOnly("node-a", true), "b: previous owner, c: quiet owner for a"},
 			{"back", time.Second, func(c *movingCluster) {
 				c.view.Forwarding = nil
 				start("node-a")(c)
-			}, "a: quiet owner, b: last owner, c: last owner"},
-			{"a minute after the drain", 50 * time.Second, nothing, "a: quiet owner, c: last owner"},
+			}, "a: quiet owner, b: previous owner, c: previous owner"},
+			{"a minute after the drain", 50 * time.Second, nothing, "a: quiet owner, c: previous owner"},
 		},
 		"a speaker hangs for a moment": {
 			{"at first", 0, nothing, "b: owner"},
@@ -229,7 +229,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 			{"resumes", time.Second, func(c *movingCluster) {
 				c.view.Speakers, c.view.Forwarding = abc, nil
 				c.nodes["node-b"].Replaced(c.ownersWithout("node-b"))
-			}, "a: last owner, b: quiet owner"},
+			}, "a: previous owner, b: quiet owner"},
 		},
 		"a speaker crashes, and traffic is local": {
 			{"at first", 0, local, "b: owner"},
@@ -251,15 +251,15 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 			{"at first", 0, local, "b: owner"},
 			{"hangs", time.Second, forwardOnly("node-b", false), "a: owner"},
 		},
-		"the speaker of the last owner restarts": {
+		"the speaker of the previous owner restarts": {
 			{"at first", 0, nothing, "b: owner"},
-			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
+			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: previous owner"},
 			{"stopped", time.Second, forwardOnly("node-b", true), "a: quiet owner for b"},
 			{"back", time.Second, func(c *movingCluster) {
 				start("node-b")(c)
 				c.view.Forwarding = nil
-			}, "a: quiet owner, b: last owner"},
-			{"a minute after the address moved", 58 * time.Second, nothing, "a: owner, b: last owner"},
+			}, "a: quiet owner, b: previous owner"},
+			{"a minute after the address moved", 58 * time.Second, nothing, "a: owner, b: previous owner"},
 			{"a minute after the restart", 2 * time.Second, nothing, "a: owner"},
 		},
 		"the L2Advertisement selects other nodes": {
@@ -268,17 +268,17 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 					c.report(n, plan.Report{Networks: networks("eth0 10.0.0.7/24")})
 				}
 			}, "b: owner"},
-			{"selects another node", time.Second, func(c *movingCluster) { c.advertise(lb.L2Advertisement{Nodes: abc[:1]}) }, "a: quiet owner, b: last owner"},
-			{"selects all nodes again", time.Second, func(c *movingCluster) { c.advertise(lb.L2Advertisement{}) }, "a: last owner, b: quiet owner"},
+			{"selects another node", time.Second, func(c *movingCluster) { c.advertise(lb.L2Advertisement{Nodes: abc[:1]}) }, "a: quiet owner, b: previous owner"},
+			{"selects all nodes again", time.Second, func(c *movingCluster) { c.advertise(lb.L2Advertisement{}) }, "a: previous owner, b: quiet owner"},
 		},
 		"a speaker stops, and then its node stops": {
 			{"at first", 0, nothing, "b: owner"},
 			{"stopped", time.Second, forwardOnly("node-b", true), "a: quiet owner for b"},
 			{"node down", time.Second, func(c *movingCluster) { c.view.Forwarding = nil }, "a: owner"},
 		},
-		"the last owner loses its network": {
+		"the previous owner loses its network": {
 			{"at first", 0, nothing, "b: owner"},
-			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
+			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: previous owner"},
 			{"cut off", time.Second, func(c *movingCluster) {
 				for _, n := range abc {
 					c.report(n, plan.Report{Networks: networks("eth0 10.0.0.7/24")})
@@ -286,14 +286,14 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 				c.report("node-b", plan.Report{Networks: networks("eth1 ::/0")})
 			}, "a: owner"},
 		},
-		"the last owner loses its endpoint": {
+		"the previous owner loses its endpoint": {
 			{"at first", 0, local, "b: owner"},
-			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
+			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: previous owner"},
 			{"without endpoint", time.Second, func(c *movingCluster) { c.endpoints = c.endpoints[:1] }, "a: owner"},
 		},
 		"the Service loses all endpoints": {
 			{"at first", 0, nothing, "b: owner"},
-			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
+			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: previous owner"},
 			{"without endpoints", time.Second, func(c *movingCluster) { c.endpoints = nil }, ""},
 		},
 		"without drain time": {
@@ -310,7 +310,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 		},
 		"the drain time changes to 0 while an address moves": {
 			{"at first", 0, nothing, "b: owner"},
-			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: last owner"},
+			{"excluded", time.Second, exclude("node-b", true), "a: quiet owner, b: previous owner"},
 			{"without drain time", time.Second, func(c *movingCluster) { c.advertise(lb.L2Advertisement{DrainTime: new(time.Duration)}) }, "a: owner"},
 		},
 		"one of two L2Advertisements has the drain time 0": {
@@ -348,7 +348,7 @@ func TestNodesKeepTheirClientsAfterAPartition(t *testing.T) {
 	for _, n := range pair {
 		c.nodes[n].Replaced(c.ownersWithout(n))
 	}
-	if got, want := c.decide(time.Second), "a: last owner, b: quiet owner"; got != want {
+	if got, want := c.decide(time.Second), "a: previous owner, b: quiet owner"; got != want {
 		t.Errorf("together again: %s, want %s", got, want)
 	}
 }
@@ -363,7 +363,7 @@ func TestANodeThatWasAloneDoesNotRedirectTheClientsOfAnAbsentOwner(t *testing.T)
 	c.nodes["node-a"].Replaced(c.ownersWithout("node-a"))
 	c.decide(time.Second)
 	c.view.Speakers, c.view.Forwarding = abc, nil
-	if got, want := c.decide(100*time.Millisecond), "a: last owner, b: owner"; got != want {
+	if got, want := c.decide(100*time.Millisecond), "a: previous owner, b: owner"; got != want {
 		t.Errorf("together again: %s, want %s", got, want)
 	}
 }
@@ -390,14 +390,14 @@ func TestAnIsolatedNodeDoesNotRedirectClientsAfterItsReturn(t *testing.T) {
 			for _, c.view.Speakers = range slices.Concat([][]lb.NodeName{only("node-a", "node-c"), only("node-c")}, tc.speakers) {
 				roles = c.decide(10 * time.Millisecond)
 			}
-			if !strings.HasSuffix(roles, "c: last owner") {
-				t.Errorf("%s, want c: last owner", roles)
+			if !strings.HasSuffix(roles, "c: previous owner") {
+				t.Errorf("%s, want c: previous owner", roles)
 			}
 		})
 	}
 }
 
-// After any sequence of changes, the owner redirects all clients to itself, or the last owner still serves them. No other node answers.
+// After any sequence of changes, the owner redirects all clients to itself, or the previous owner still serves them. No other node answers.
 func TestEveryClientIsServedWhileAddressesMove(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	for range 300 {
@@ -417,7 +417,7 @@ func TestEveryClientIsServedWhileAddressesMove(t *testing.T) {
 			}
 			c.decide(time.Second)
 			roles := c.decide(5 * time.Second) // after a recall
-			quiet, last := strings.Count(roles, "quiet owner"), strings.Count(roles, "last owner")
+			quiet, last := strings.Count(roles, "quiet owner"), strings.Count(roles, "previous owner")
 			if owners := strings.Count(roles, "owner") - last; quiet != last || owners > 1 {
 				t.Fatalf("%s, excluded: %v", roles, fmt.Sprint(c.view.Nodes))
 			}

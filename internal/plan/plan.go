@@ -32,7 +32,7 @@ type View struct {
 	// Draining means that this node has just received the exclude label. The node keeps advertising its routes for a short
 	// time, with the community GRACEFUL_SHUTDOWN.
 	Draining bool
-	// DrainTime is the default for L2Advertisements without drainTime: how long the last owner of an address keeps serving its clients.
+	// DrainTime is the default for L2Advertisements without drainTime: how long the previous owner of an address keeps serving its clients.
 	DrainTime time.Duration
 }
 

@@ -90,7 +90,7 @@ func (b *bench) interruptions(ctx context.Context, i interruption) error {
 		if err := b.awaitSteady(ctx); err != nil {
 			return err
 		}
-		if err := b.forgetLastOwner(ctx); err != nil {
+		if err := b.forgetPreviousOwner(ctx); err != nil {
 			return err
 		}
 		out, err := b.observe(ctx, func(ctx context.Context) error { return i.inject(ctx, b.owner) })
@@ -112,8 +112,8 @@ func (b *bench) interruptions(ctx context.Context, i interruption) error {
 	return nil
 }
 
-// forgetLastOwner makes the client resolve the addresses again. Otherwise the client might still use the previous owner, and not notice the fault.
-func (b *bench) forgetLastOwner(ctx context.Context) error {
+// forgetPreviousOwner makes the client resolve the addresses again. Otherwise the client might still use the previous owner, and not notice the fault.
+func (b *bench) forgetPreviousOwner(ctx context.Context) error {
 	_, err := b.cluster.Exec(ctx, lab.Client, "ip", "neighbour", "flush", "all")
 	return err
 }
