@@ -68,7 +68,8 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 				pool.Status = status
 			}
 		}
-		if latest.complete { // a cluster with MetalLB's RBAC roles may also have MetalLB's CRDs, which lack these fields
+		// The snapshot is incomplete if the cluster has MetalLB's RBAC roles. The cluster may then also have MetalLB's CRDs, which lack these fields.
+		if latest.complete {
 			config.SetReservations(want, reserved[lb.PoolName(ref.Name)])
 			latest.setConditions(ref, want)
 			config.SetLastValid(want, latest.lastValid[ref])

@@ -45,7 +45,8 @@ func newProxyRules(address func(netip.Addr) netip.Addr, changed func(lb.ServiceK
 	return &proxyRules{address: address, changed: changed, added: wake.New(), checks: map[lb.ServiceKey]rulesCheck{}}
 }
 
-// add adds a Service that has an endpoint on this node. If the endpoint is new, the rules count as missing until kube-proxy has answered.
+// add adds a Service that has an endpoint on this node. If the endpoint is new, the rules count as missing until a request to kube-proxy
+// gives a result other than status 503, or the check expires.
 func (r *proxyRules) add(s lb.Service, isNew bool) {
 	if s.HealthCheckPort == 0 || len(s.Addresses) == 0 {
 		return
@@ -53,7 +54,8 @@ func (r *proxyRules) add(s lb.Service, isNew bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	url := fmt.Sprintf("http://%s/", netip.AddrPortFrom(r.address(s.Addresses[0]), s.HealthCheckPort))
-	r.checks[s.Key] = rulesCheck{url, time.Now().Add(plan.ProxyTime - time.Second), isNew} // ends before the previous owner stops answering
+	// The previous owner of the address keeps announcing it for plan.ProxyTime. The check expires one second earlier.
+	r.checks[s.Key] = rulesCheck{url, time.Now().Add(plan.ProxyTime - time.Second), isNew}
 	r.added.Notify()
 }
 

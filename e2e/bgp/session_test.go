@@ -108,7 +108,8 @@ func TestHoldTimer(t *testing.T) {
 	}
 }
 
-// A busy machine may accept a connection late, so the next pause looks too short. The test therefore counts the connections since its start.
+// The test compares the number of connections with the time since its start. It does not measure each pause: on a busy machine, the router may
+// accept one connection late, and the pause before the next connection would then look too short.
 func TestPauseBetweenConnectionAttempts(t *testing.T) {
 	ctx := testContext(t)
 	start := time.Now()

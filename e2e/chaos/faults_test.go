@@ -115,7 +115,7 @@ func TestPrivateKeys(t *testing.T) {
 	}
 	for _, text := range texts {
 		if text == "" || strings.Contains(text, "\n") || strings.Contains(string(certificate), text) {
-			t.Errorf("%q also matches other texts", text)
+			t.Errorf("the search string %q could match a log that contains no private key", text)
 		}
 	}
 	if _, err := privateKeys(map[string][]byte{"tls.crt": certificate}); err == nil {

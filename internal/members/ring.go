@@ -123,7 +123,8 @@ func (r *ring) update(m Member) {
 	if _, known := r.members[m.Name]; !known {
 		seen, seenBefore := r.lastSeen[m.Name]
 		alone := len(r.members) < 2
-		r.replaced = r.replaced || alone && seenBefore && !seen.Left && m.Usable // during the split, both members announced all addresses
+		// If this speaker was alone and a member that seemed to have failed is back, each of the two has announced all addresses in the meantime.
+		r.replaced = r.replaced || alone && seenBefore && !seen.Left && m.Usable
 		r.lastSeen[m.Name] = LastSeen{Time: time.Now(), Left: seen.Left}
 	}
 	if seen := r.lastSeen[m.Name]; m.Usable { // until the member is usable, Left describes the previous speaker of its node

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestAMemberJoinsThoughNoOtherAnswers(t *testing.T) {
+func TestAMemberJoinsEvenIfNoOtherMemberAnswers(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 3, nodes: 9}
 	m, _ := l.start(t, l.config(1))
@@ -105,7 +105,7 @@ func TestSpeakersAreListedAgainWithGrowingPauses(t *testing.T) {
 			s.rediscover(t.Context()) // not due yet
 			pause := time.Until(s.nextDiscovery)
 			if lists != i+1 || pause < about*3/4 || pause > about*5/4 {
-				t.Errorf("list %d of %d: the next one follows after %s, want about %s", i+1, lists, pause, about)
+				t.Errorf("the speakers were listed %d times, want %d; the next pause is %s, want about %s", lists, i+1, pause, about)
 			}
 			time.Sleep(pause)
 		}
@@ -150,7 +150,7 @@ func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 		} {
 			change.make()
 			if n := listsIn(10 * time.Minute); n < 2 || n > 6 {
-				t.Errorf("with %s, the speakers were listed %d times in 10 minutes, want growing pauses from one minute", change.name, n)
+				t.Errorf("with %s, the speakers were listed %d times in 10 minutes, want 2 to 6 times (the pauses start at one minute and grow)", change.name, n)
 			}
 			listsIn(2 * time.Hour)
 			if n := listsIn(10 * time.Hour); n < 8 || n > 10 {
