@@ -62,8 +62,8 @@ func openFor(w OwnerWatch) (asker, error) {
 	return open(w.Link, opReply, w.Interval)
 }
 
-// maxGap is the longest gap in a series of requests to which several hosts replied. A gap consists of consecutive requests without a reply from
-// a second host. Gaps are allowed because a host may reply too late.
+// maxGap is how many requests in a row may lack a reply from a second host without ending an overlap. An overlap is a series of requests
+// to which several hosts replied. Such gaps are allowed because a host may reply too late.
 const maxGap = 2
 
 // Overlap returns the duration of the longest series of requests to which several hosts replied.

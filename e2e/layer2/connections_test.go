@@ -51,7 +51,7 @@ func TestConnectionsStayOpenWhenAddressesMove(t *testing.T) {
 func TestConnectionsStayOpenWhenANodeIsCordonedAndDrained(t *testing.T) {
 	ctx := begin(t)
 	const count = 50
-	// The Service selects only the pods on other nodes: connections to an evicted pod break whatever Herald does.
+	// The Service selects only the pods on other nodes: Herald cannot keep the connections to an evicted pod open.
 	addresses := service(ctx, t, "cordon", dualStack, func(svc *corev1.Service) { svc.Spec.Selector["test"] = "cordon" })
 	advertise(ctx, t, "cordon")
 	owner := first(addresses[0], all()...)
@@ -235,7 +235,8 @@ func TestConnectionsStayOpenWhileNodesAndSpeakersRestart(t *testing.T) {
 	probe := "ip neigh replace %s lladdr " + mac(home).String() + " dev eth0 nud probe"
 	crash := func() {
 		crashSpeaker(ctx, t, home, func() {
-			// The other speakers need some milliseconds to notice the crash. Until then, the current owner does not use the MAC address of the node "home".
+			// Wait until another speaker answers with the MAC address of the node "home". It does so once it has noticed the crash,
+			// which takes some milliseconds.
 			awaitOwner(ctx, t, addresses, home)
 			setEntries("ip neigh delete %s dev eth0")
 			check("while the speaker is gone")

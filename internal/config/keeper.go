@@ -38,8 +38,8 @@ type history struct {
 	replaced map[lb.ObjectRef]bool
 	// references holds the references of each last valid version that is in use.
 	references map[lb.ObjectRef]references
-	// leaving marks the objects that no longer select Objects.Node, although their last valid version does. Only a valid change may
-	// remove an object from a node. The node therefore still validates these objects, and checks them for conflicts with the objects of other nodes.
+	// leaving marks the objects that no longer select Objects.Node, although their last valid version does. The node may stop using such an object
+	// only if the new spec is valid. The node therefore still validates the new spec, and checks it for conflicts with the objects of other nodes.
 	leaving map[lb.ObjectRef]bool
 	// deletedPools holds the labels of deleted pools by name. Advertisements still select these pools, so each of their addresses stays announced
 	// until a new pool contains that address.

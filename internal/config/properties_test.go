@@ -112,7 +112,8 @@ func TestParseDoesNotModifyObjects(t *testing.T) {
 	})
 }
 
-// Removing the invalid objects does not change the result. Invalid pools are compared separately, because advertisements select even invalid pools.
+// Removing the invalid objects does not change the result. The test removes invalid pools in a separate step and then compares only
+// the pools, because an advertisement can select a pool even if that pool is invalid.
 func TestInvalidObjectsDoNotAffectOthers(t *testing.T) {
 	forRandomObjects(t, func(t *testing.T, _ *rand.Rand, o config.Objects) {
 		with, problems := config.Parse(o)

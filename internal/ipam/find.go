@@ -126,7 +126,7 @@ func (f *finder) lowest(p *pool, v4 bool, s sharing) (netip.Addr, bool) {
 	return best.addr, found
 }
 
-// lowestShared returns the first address in the pool that Services with the sharing key s.key use and can share with s.
+// lowestShared returns the first address in the pool that s can share. It considers only addresses that are in use with the sharing key s.key.
 func (f *finder) lowestShared(p *pool, v4 bool, s sharing) (position, bool) {
 	var best position
 	found := false

@@ -9,7 +9,7 @@ import (
 type Layer2Verdict struct {
 	// Announcements are the addresses that this node announces.
 	Announcements []Announcement
-	// Skipped are the addresses of the Service that no node announces. The list is set only if this node announces the other address.
+	// Skipped is set only for a dual-stack Service. If this node announces one address and no node announces the other, Skipped holds the other address.
 	Skipped []SkippedAddress
 	// Links are the names of the permitted links, sorted. Nil permits all links.
 	Links   []string
@@ -55,7 +55,7 @@ func (v Layer2Verdict) Equal(o Layer2Verdict) bool {
 type BGPVerdict struct {
 	// Routes lists the routes that this node advertises, sorted by prefix. A draining node still has routes, but its Reason is not Announced.
 	Routes []AdvertisedRoute
-	// Skipped lists the addresses that this node cannot advertise. The list is set only if this node advertises the other address.
+	// Skipped is set only for a dual-stack Service. If this node advertises one address but cannot advertise the other, Skipped holds the other address.
 	Skipped []SkippedAddress
 	Reason  Reason
 	Message string

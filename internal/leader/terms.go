@@ -20,8 +20,8 @@ type Terms struct {
 }
 
 // Register adds the lease flags to fs. If the leader is killed, another replica takes over after Duration plus up to 4.4 RetryPeriods. A standby
-// checks the lease every 1 to 2.2 RetryPeriods: one check sees the last renewal, and a later check finds the lease expired. With the
-// defaults, a takeover takes 3.5 s on average and at most 5 s. One renewal may take as long as RenewDeadline, here 2.5 s.
+// checks the lease every 1 to 2.2 RetryPeriods: it can be up to 2.2 late in seeing the last renewal, and up to 2.2 late in seeing the expiry.
+// With the defaults, a takeover takes 3.5 s on average and at most 5 s. One renewal may take as long as RenewDeadline, here 2.5 s.
 func (t *Terms) Register(fs *flag.FlagSet) {
 	fs.DurationVar(&t.Duration, "lease-duration", 3*time.Second, "another replica takes over if the leader does not renew its Lease for this time; whole seconds")
 	fs.DurationVar(&t.RenewDeadline, "lease-renew-deadline", 2500*time.Millisecond, "the leader stops if it cannot renew its Lease for this time; must be longer than one write to the API server")

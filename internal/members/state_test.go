@@ -23,7 +23,7 @@ func TestTransitions(t *testing.T) {
 		{"a serving member that loses its link is cut off", Serving, disconnected, CutOff},
 		{"a serving member that stops hands over its addresses", Serving, stop, Leaving},
 		{"a member whose link is back looks for the others first", CutOff, reconnected, Rejoining},
-		{"a member that has found the others again waits for its kernel", Rejoining, searched, Recovering},
+		{"a member that has found the others again waits until it can reach its neighbors", Rejoining, searched, Recovering},
 		{"a member that loses its link while it looks for the others is cut off", Rejoining, disconnected, CutOff},
 		{"a member that has recovered takes its addresses", Recovering, recovered, Joined},
 		{"a member that loses its link while it recovers is cut off", Recovering, disconnected, CutOff},

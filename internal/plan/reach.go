@@ -134,8 +134,8 @@ func networksOf(l lb.Link, family netip.Addr) []lb.Network {
 	return out
 }
 
-// answeringLinks returns the links on which this node answers for an address, or nil for all links. If the advertisements permit all
-// links and one link is in the network of the address, the result omits the links without a network. A link without a network,
+// answeringLinks returns the links on which this node answers for an address, or nil for all links. The result omits the links without
+// a network if the advertisements do not restrict the links, and if some link is in the network of the address. A link without a network,
 // such as a macvlan, often leads to the same segment. If the node answered on both links, clients would get two MAC addresses.
 func (p *layer2Planner) answeringLinks(a netip.Addr, permitted []string) (out []string) {
 	hasNetwork := func(n lb.Network) bool { return n.HasFamily(a) && n.Addr.Bits() > 0 }

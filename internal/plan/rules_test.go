@@ -257,7 +257,7 @@ func TestLinks(t *testing.T) {
 		{"only the named links are used", func(c *cluster) {
 			c.advertise(lb.L2Advertisement{Links: []string{"eth1"}})
 		}, on("announces 10.0.0.1 on eth1")},
-		{"if all links are permitted and one is in the network, links without an address are not used", func(c *cluster) {
+		{"if all links are permitted and one is in the Service's subnet, links without an address are not used", func(c *cluster) {
 			c.view.Links = append(c.view.Links, lb.Link{Name: "lan", ARP: true, Addrs: prefixes("10.0.0.9/24")}, lb.Link{Name: "storage", ARP: true, Addrs: prefixes("192.168.7.9/24")})
 		}, on("announces 10.0.0.1 on lan,storage")},
 		{"a link without an address counts if no other link is in the network", func(c *cluster) {
