@@ -205,8 +205,8 @@ func (s *status) messages() lb.SessionMessages {
 	in, out := &s.received, &s.sent
 	return lb.SessionMessages{
 		OpensSent: out[bgp.BGP_MSG_OPEN].Load(), OpensReceived: in[bgp.BGP_MSG_OPEN].Load(),
-		NotificationsSent: out[bgp.BGP_MSG_NOTIFICATION].Load(), NotificationsReceived: in[bgp.BGP_MSG_NOTIFICATION].Load(),
-		UpdatesSent: out[bgp.BGP_MSG_UPDATE].Load(), UpdatesReceived: in[bgp.BGP_MSG_UPDATE].Load(),
+		NotificationsSent: out[bgp.BGP_MSG_NOTIFICATION].Load(),
+		UpdatesSent:       out[bgp.BGP_MSG_UPDATE].Load(), UpdatesReceived: in[bgp.BGP_MSG_UPDATE].Load(),
 		KeepalivesSent: out[bgp.BGP_MSG_KEEPALIVE].Load(), KeepalivesReceived: in[bgp.BGP_MSG_KEEPALIVE].Load(),
 		RouteRefreshSent: out[bgp.BGP_MSG_ROUTE_REFRESH].Load(),
 		TotalSent:        out.total(), TotalReceived: in.total(),

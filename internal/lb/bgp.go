@@ -269,12 +269,12 @@ type SessionState struct {
 
 // SessionMessages counts BGP messages since the session was configured.
 type SessionMessages struct {
-	OpensSent, OpensReceived                 uint64
-	NotificationsSent, NotificationsReceived uint64
-	UpdatesSent, UpdatesReceived             uint64
-	KeepalivesSent, KeepalivesReceived       uint64
-	RouteRefreshSent                         uint64
-	TotalSent, TotalReceived                 uint64
+	OpensSent, OpensReceived           uint64
+	NotificationsSent                  uint64
+	UpdatesSent, UpdatesReceived       uint64
+	KeepalivesSent, KeepalivesReceived uint64
+	RouteRefreshSent                   uint64
+	TotalSent, TotalReceived           uint64
 }
 
 // SessionStatus is the state of a BGP session, spelled the way routers show it.
