@@ -93,13 +93,13 @@ func servedMetrics(t *testing.T) (names []string) {
 	metrics.RegisterProblems(r, func() map[string]int { return map[string]int{"": 0} })
 	metrics.RegisterContested(r, func() map[string]int { return map[string]int{"": 0} })
 	metrics.NewDurations(r, []string{""}, []string{""})
-	metrics.RegisterSpeaker(r, func() []metrics.Announced { return []metrics.Announced{{}} }, func() ([]metrics.Layer2, []metrics.Drop) {
-		return []metrics.Layer2{{}}, []metrics.Drop{{}}
+	metrics.RegisterSpeaker(r, func() []metrics.Announced { return []metrics.Announced{{}} }, func() ([]metrics.Layer2, map[string]uint64) {
+		return []metrics.Layer2{{}}, map[string]uint64{"": 0}
 	})
 	metrics.RegisterNeighbors(r, func() metrics.Neighbors { return metrics.Neighbors{Detections: map[string]metrics.Detection{"": {}}} })
 	metrics.RegisterRing(r, func() metrics.Ring { return metrics.Ring{Unreachable: map[string][]string{"": {""}}} })
 	metrics.RegisterBGP(r, func() []metrics.Session { return []metrics.Session{{}} })
-	metrics.RegisterBFD(r, func() []metrics.Path { return []metrics.Path{{}} }, func() []metrics.Drop { return []metrics.Drop{{}} })
+	metrics.RegisterBFD(r, func() []metrics.Path { return []metrics.Path{{}} }, func() map[string]uint64 { return map[string]uint64{"": 0} })
 	families, err := r.Gather()
 	if err != nil {
 		t.Fatal(err)

@@ -108,15 +108,12 @@ func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e engines, l logger) 
 }
 
 // layer2Metrics returns the metrics of layer 2.
-func (e engines) layer2Metrics() (addresses []metrics.Layer2, drops []metrics.Drop) {
+func (e engines) layer2Metrics() (addresses []metrics.Layer2, drops map[string]uint64) {
 	stats := e.layer2.Stats()
 	for _, a := range stats.Addresses {
 		addresses = append(addresses, metrics.Layer2{IP: a.Address.String(), Requests: a.Requests, Responses: a.Responses, Gratuitous: a.Gratuitous, Draining: a.Role == lb.PreviousOwner})
 	}
-	for _, d := range stats.Drops {
-		drops = append(drops, metrics.Drop{Reason: d.Reason, Count: d.Count})
-	}
-	return addresses, drops
+	return addresses, stats.Drops
 }
 
 // bfdMetrics returns the metrics of BFD. Their labels identify only the router. If a router has two sessions, such as a
@@ -138,11 +135,5 @@ func (e engines) bfdMetrics() []metrics.Path {
 	return slices.Collect(maps.Values(byLabels))
 }
 
-// bfdDrops returns how many BFD packets were dropped.
-func (e engines) bfdDrops() []metrics.Drop {
-	var out []metrics.Drop
-	for reason, count := range e.bfd.Stats().Drops {
-		out = append(out, metrics.Drop{Reason: reason, Count: count})
-	}
-	return out
-}
+// bfdDrops returns how many BFD packets were dropped, by reason.
+func (e engines) bfdDrops() map[string]uint64 { return e.bfd.Stats().Drops }

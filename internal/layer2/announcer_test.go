@@ -324,17 +324,17 @@ func TestRequestsAreAnsweredAndCounted(t *testing.T) {
 		got := w.Stats()
 		want := Stats{
 			Addresses: []AddressStats{{Address: vip6, Requests: 1, Responses: 1, Gratuitous: uint64(len(rounds))}},
-			Drops: []DropStats{
-				{"forwarder", 0},
-				{"malformed", 0},
-				{"notOnLink", 0},
-				{"notRequest", 0},
-				{"otherClaims", 0},
-				{"otherDestination", 0},
-				{"otherOwner", 0},
-				{"ownFrame", 0},
-				{"sendError", 0},
-				{"unknownAddress", 2},
+			Drops: map[string]uint64{
+				"forwarder":        0,
+				"malformed":        0,
+				"notOnLink":        0,
+				"notRequest":       0,
+				"otherClaims":      0,
+				"otherDestination": 0,
+				"otherOwner":       0,
+				"ownFrame":         0,
+				"sendError":        0,
+				"unknownAddress":   2,
 			},
 		}
 		if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
@@ -511,10 +511,8 @@ func TestSendErrorsAreCountedAndLoggedOnce(t *testing.T) {
 		if n := got.Addresses[0].Gratuitous; n != 0 {
 			t.Errorf("%d gratuitous frames counted, want none", n)
 		}
-		for _, d := range got.Drops {
-			if d.Reason == "sendError" && d.Count != uint64(2*len(rounds)) {
-				t.Errorf("%d errors counted, want %d", d.Count, 2*len(rounds))
-			}
+		if n := got.Drops["sendError"]; n != uint64(2*len(rounds)) {
+			t.Errorf("%d errors counted, want %d", n, 2*len(rounds))
 		}
 		if got := strings.Count(w.log.String(), "cannot send on link"); got != 1 {
 			t.Errorf("logged %d times, want once:\n%s", got, w.log)

@@ -11,8 +11,8 @@ type Stats struct {
 	// Addresses lists the addresses that this node answers for, sorted. It includes an address that has moved to another node, if clients
 	// may still send traffic for that address to this node.
 	Addresses []AddressStats
-	// Drops counts the unanswered frames by reason. It is sorted by reason.
-	Drops []DropStats
+	// Drops counts the unanswered frames by reason.
+	Drops map[string]uint64
 }
 
 // AddressStats counts the frames of one address since this node gained it.
@@ -27,18 +27,12 @@ type AddressStats struct {
 	Gratuitous uint64
 }
 
-// DropStats is the number of unanswered frames with the same reason.
-type DropStats struct {
-	Reason string
-	Count  uint64
-}
-
 // Stats returns the current counters. It may be called from any goroutine.
 func (a *Announcer) Stats() Stats {
 	t := a.desired.Load().table
-	s := Stats{Addresses: make([]AddressStats, 0, len(t))}
+	s := Stats{Addresses: make([]AddressStats, 0, len(t)), Drops: map[string]uint64{}}
 	for d := answered + 1; d < dropReasons; d++ {
-		s.Drops = append(s.Drops, DropStats{Reason: d.String(), Count: a.drops[d].Load()})
+		s.Drops[d.String()] = a.drops[d].Load()
 	}
 	for _, e := range t {
 		if e.Role == lb.PreviousOwner && e.requests.Load()+e.gratuitous.Load() == 0 {

@@ -50,11 +50,11 @@ type Path struct {
 }
 
 // RegisterBFD registers the metrics of BFD sessions. It calls paths() and drops() for each scrape.
-func RegisterBFD(r prometheus.Registerer, paths func() []Path, drops func() []Drop) {
+func RegisterBFD(r prometheus.Registerer, paths func() []Path, drops func() (byReason map[string]uint64)) {
 	dropped := desc("bfd", "packets_dropped_total", "Number of BFD packets that were discarded, by reason.", "reason")
 	r.MustRegister(source{descs: []*prometheus.Desc{dropped}, collect: func(ch chan<- prometheus.Metric) {
-		for _, d := range drops() {
-			ch <- counter(dropped, d.Count, d.Reason)
+		for reason, count := range drops() {
+			ch <- counter(dropped, count, reason)
 		}
 	}})
 	registerColumns(r, "bfd", []string{"peer", "vrf"}, []column[Path]{

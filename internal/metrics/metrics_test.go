@@ -80,8 +80,8 @@ func TestAnnouncementMetrics(t *testing.T) {
 	r := prometheus.NewRegistry()
 	metrics.RegisterSpeaker(r, func() []metrics.Announced {
 		return []metrics.Announced{{Service: "default/web", Protocol: "layer2", Node: "node-a", IP: "192.0.2.1"}}
-	}, func() ([]metrics.Layer2, []metrics.Drop) {
-		return []metrics.Layer2{{IP: "192.0.2.1", Requests: 3, Responses: 2, Gratuitous: 10}, {IP: "192.0.2.2", Draining: true}}, []metrics.Drop{{Reason: "unknownAddress", Count: 7}}
+	}, func() ([]metrics.Layer2, map[string]uint64) {
+		return []metrics.Layer2{{IP: "192.0.2.1", Requests: 3, Responses: 2, Gratuitous: 10}, {IP: "192.0.2.2", Draining: true}}, map[string]uint64{"unknownAddress": 7}
 	})
 	want(t, r, `
 # TYPE metallb_layer2_draining_addresses gauge
@@ -159,7 +159,7 @@ func TestBGPAndBFDMetrics(t *testing.T) {
 			Peer: "192.0.2.1", VRF: "red", Up: true, ControlInput: 1, ControlOutput: 2, EchoInput: 3, EchoOutput: 4,
 			UpEvents: 5, DownEvents: 6, Notifications: 7,
 		}}
-	}, func() []metrics.Drop { return []metrics.Drop{{Reason: "ttl", Count: 8}} })
+	}, func() map[string]uint64 { return map[string]uint64{"ttl": 8} })
 	want(t, r, `
 # TYPE metallb_bfd_control_packet_input counter
 metallb_bfd_control_packet_input{peer="192.0.2.1",vrf="red"} 1

@@ -13,14 +13,8 @@ type Layer2 struct {
 	Draining bool
 }
 
-// Drop is the number of packets that were discarded for one reason.
-type Drop struct {
-	Reason string
-	Count  uint64
-}
-
 // RegisterSpeaker registers the metrics of announced addresses. It calls announced() and layer2() for each scrape.
-func RegisterSpeaker(r prometheus.Registerer, announced func() []Announced, layer2 func() ([]Layer2, []Drop)) {
+func RegisterSpeaker(r prometheus.Registerer, announced func() []Announced, layer2 func() (addresses []Layer2, dropsByReason map[string]uint64)) {
 	up := desc("speaker", "announced", "1 for each address of a Service that this node announces.", "service", "protocol", "node", "ip")
 	requests := desc("layer2", "requests_received", "Number of ARP requests and neighbor solicitations for the address.", "ip")
 	responses := desc("layer2", "responses_sent", "Number of answers sent for the address.", "ip")
@@ -45,8 +39,8 @@ func RegisterSpeaker(r prometheus.Registerer, announced func() []Announced, laye
 				}
 			}
 			ch <- gauge(draining, float64(left))
-			for _, d := range dropped {
-				ch <- counter(drops, d.Count, d.Reason)
+			for reason, count := range dropped {
+				ch <- counter(drops, count, reason)
 			}
 		},
 	})
