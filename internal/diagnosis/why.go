@@ -22,18 +22,12 @@ type Explanation struct {
 	Unknown   bool      `json:"unknown,omitempty"`
 	Addresses []Address `json:"addresses,omitempty"`
 	// Pools is set if the Service has no address, or does not have the address that it requests.
-	Pools     []PoolVerdict `json:"pools,omitempty"`
-	Nodes     []NodeVerdict `json:"nodes,omitempty"`
-	Endpoints *Endpoints    `json:"endpoints,omitempty"`
+	Pools     []lb.PoolVerdict `json:"pools,omitempty"`
+	Nodes     []NodeVerdict    `json:"nodes,omitempty"`
+	Endpoints *Endpoints       `json:"endpoints,omitempty"`
 	// Events holds the latest events about the Service, the newest first.
 	Events     []Event      `json:"events,omitempty"`
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
-}
-
-// PoolVerdict explains why a Service gets no address from a pool. WhyNot is empty if the pool could assign an address.
-type PoolVerdict struct {
-	Pool   lb.PoolName `json:"pool"`
-	WhyNot string      `json:"whyNot,omitempty"`
 }
 
 // NodeVerdict describes what a node does for a Service, for each protocol that is configured for the Service's pool.
@@ -83,9 +77,7 @@ func (d *Diagnosis) Why(s Service) Explanation {
 		e.Verdict = e.Problem.Message
 	}
 	if d.complete && f != nil && (f.effect == withoutAddress || f.effect == otherAddress) {
-		for _, v := range d.allocator.ExplainPools(s.Service) {
-			e.Pools = append(e.Pools, PoolVerdict(v))
-		}
+		e.Pools = d.allocator.ExplainPools(s.Service)
 	}
 	if d.complete && len(s.Addresses) > 0 && e.Endpoints != nil && e.Endpoints.Ready > 0 {
 		e.Nodes = d.nodeVerdicts(s, e.Addresses)

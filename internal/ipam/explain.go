@@ -9,20 +9,13 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// PoolVerdict says whether a pool could give an address now to a Service that has none.
-type PoolVerdict struct {
-	Pool lb.PoolName
-	// WhyNot is empty if the Service could get an address.
-	WhyNot string
-}
-
 // ExplainPools returns a verdict for each pool, in the order in which pools are tried.
-func (f *finder) ExplainPools(svc lb.Service) []PoolVerdict {
+func (f *finder) ExplainPools(svc lb.Service) []lb.PoolVerdict {
 	wanted, refusal := neededFamilies(svc)
 	refusal.Message = cmp.Or(refusal.Message, checkRequest(svc, wanted).Message)
-	out := make([]PoolVerdict, len(f.pools))
+	out := make([]lb.PoolVerdict, len(f.pools))
 	for i, p := range f.pools {
-		out[i] = PoolVerdict{p.Name, cmp.Or(refusal.Message, f.whyNotFrom(p, svc, wanted))}
+		out[i] = lb.PoolVerdict{Pool: p.Name, WhyNot: cmp.Or(refusal.Message, f.whyNotFrom(p, svc, wanted))}
 	}
 	return out
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -56,7 +55,7 @@ func TestExplainPoolsAgreesWithAssign(t *testing.T) {
 			svc.Key.Name += "-new"
 			svc.Addresses = nil
 			verdicts := s.allocator.ExplainPools(svc)
-			open := slices.ContainsFunc(verdicts, func(v ipam.PoolVerdict) bool { return v.WhyNot == "" })
+			open := slices.ContainsFunc(verdicts, func(v lb.PoolVerdict) bool { return v.WhyNot == "" })
 			d := s.allocator.Assign(svc)
 			s.allocator.Release(svc.Key)
 			if open != (len(d.Addresses) > 0) {

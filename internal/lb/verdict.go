@@ -5,6 +5,13 @@ import (
 	"slices"
 )
 
+// PoolVerdict says whether a pool could give an address now to a Service that has none.
+type PoolVerdict struct {
+	Pool PoolName `json:"pool"`
+	// WhyNot is empty if the Service could get an address.
+	WhyNot string `json:"whyNot,omitempty"`
+}
+
 // Layer2Verdict is the decision of one node about announcing a Service over layer 2.
 type Layer2Verdict struct {
 	// Announcements are the addresses that this node announces.

@@ -22,7 +22,7 @@ func whyPage(s *state, e diagnosis.Explanation) string {
 	}
 	if len(e.Pools) > 0 {
 		d.add("<h2>Pools</h2>\n")
-		addTable(&d, "Pools", []string{"Pool", "Why not"}, e.Pools, func(p diagnosis.PoolVerdict) {
+		addTable(&d, "Pools", []string{"Pool", "Why not"}, e.Pools, func(p lb.PoolVerdict) {
 			d.row(p.Pool, cmp.Or(p.WhyNot, "(this pool can assign an address)"))
 		})
 	}
