@@ -28,9 +28,7 @@ func (s *snapshot) reportedProblems(peer lb.PeerName) (problems, notices []strin
 			notices = append(notices, session.Notice)
 		}
 	}
-	slices.Sort(problems)
-	slices.Sort(notices)
-	return slices.Compact(problems), slices.Compact(notices)
+	return lb.SortedSet(problems), lb.SortedSet(notices)
 }
 
 // sessionNodes returns the nodes that a peer selects and that run a speaker. The selection comes from the last valid version of the

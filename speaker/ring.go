@@ -114,8 +114,7 @@ func unreachableNodes(unreachable []members.Unreachable, nodes []corev1.Node) ma
 		}
 	}
 	for o, all := range names {
-		slices.Sort(all)
-		names[o] = slices.Compact(all) // a node that gets a new address may have two speakers
+		names[o] = lb.SortedSet(all) // a node that gets a new address may have two speakers
 	}
 	return names
 }

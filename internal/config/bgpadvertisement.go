@@ -65,7 +65,7 @@ func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, refs r
 	for _, name := range s.Peers {
 		ad.Peers = append(ad.Peers, lb.PeerName(name))
 	}
-	ad.Peers = sortedSet(ad.Peers)
+	ad.Peers = lb.SortedSet(ad.Peers)
 	return ad
 }
 
@@ -101,7 +101,7 @@ func parseAttributes(r *objectReport, s v1beta1.BGPAdvertisementSpec, refs refer
 			a.Communities = append(a.Communities, c.standard)
 		}
 	}
-	a.Communities = sortedSet(a.Communities)
+	a.Communities = lb.SortedSet(a.Communities)
 	slices.SortFunc(a.LargeCommunities, lb.LargeCommunity.Compare)
 	a.LargeCommunities = slices.Compact(a.LargeCommunities)
 	return a

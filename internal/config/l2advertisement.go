@@ -32,7 +32,7 @@ func parseL2Advertisement(r *objectReport, raw v1beta1.L2Advertisement, nodes []
 		Preferences:      parsePreferences(r, raw.Spec.PreferredNodeSelectors, nodes),
 	}
 	if len(raw.Spec.Interfaces) > 0 {
-		ad.Links = sortedSet(slices.Clone(raw.Spec.Interfaces))
+		ad.Links = lb.SortedSet(slices.Clone(raw.Spec.Interfaces))
 	}
 	if d := raw.Spec.DrainTime; d != nil {
 		ad.DrainTime = &d.Duration
@@ -54,7 +54,7 @@ func selectPools(r *objectReport, names []string, raw []v1beta1.LabelSelector, r
 			out = append(out, lb.PoolName(name))
 		}
 	}
-	return sortedSet(out)
+	return lb.SortedSet(out)
 }
 
 func selectNodes(selectors lb.Selectors, nodes []lb.Node) []lb.NodeName {
@@ -64,7 +64,7 @@ func selectNodes(selectors lb.Selectors, nodes []lb.Node) []lb.NodeName {
 			out = append(out, n.Name)
 		}
 	}
-	return sortedSet(out)
+	return lb.SortedSet(out)
 }
 
 func parsePreferences(r *objectReport, raw []v1beta1.PreferredNodeSelector, nodes []lb.Node) []lb.Preference {

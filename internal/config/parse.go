@@ -201,9 +201,3 @@ func byPrecedence[T any, P object[T]](kind string, items []T, inUse map[lb.Objec
 	})
 	return sorted
 }
-
-// sortedSet sorts the values and removes duplicates.
-func sortedSet[T cmp.Ordered](values []T) []T {
-	slices.Sort(values)
-	return slices.Compact(values)
-}

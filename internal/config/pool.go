@@ -97,7 +97,7 @@ func parseServiceAllocation(r *objectReport, raw v1beta1.ServiceAllocation, name
 			a.Namespaces = append(a.Namespaces, ns.Name)
 		}
 	}
-	a.Namespaces = sortedSet(a.Namespaces)
+	a.Namespaces = lb.SortedSet(a.Namespaces)
 	return a
 }
 

@@ -176,5 +176,5 @@ func passwordSecrets(peers []v1beta2.BGPPeer, wanted func(v1beta2.BGPPeerSpec) b
 			}
 		}
 	}
-	return sortedSet(names)
+	return lb.SortedSet(names)
 }

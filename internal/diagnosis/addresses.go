@@ -77,8 +77,7 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 			}
 		}
 		slices.Sort(a.BGP)
-		slices.Sort(a.Peers)
-		a.Peers = slices.Compact(a.Peers)
+		a.Peers = lb.SortedSet(a.Peers)
 		if a.Announced() {
 			a.reason, a.Unannounced = "", ""
 		}
@@ -201,11 +200,7 @@ func (a Address) merge(b Address) Address {
 	return a
 }
 
-func union[T cmp.Ordered](a, b []T) []T {
-	all := slices.Concat(a, b)
-	slices.Sort(all)
-	return slices.Compact(all)
-}
+func union[T cmp.Ordered](a, b []T) []T { return lb.SortedSet(slices.Concat(a, b)) }
 
 // Announcements are the addresses of Services with the nodes that announce them.
 type Announcements struct {

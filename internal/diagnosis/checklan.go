@@ -60,8 +60,7 @@ func compareAnswers(a Address, machines []string, nodes map[string]lb.NodeName) 
 	for _, mac := range machines {
 		answering = append(answering, cmp.Or(string(nodes[mac]), mac))
 	}
-	slices.Sort(answering)
-	answering = slices.Compact(answering)
+	answering = lb.SortedSet(answering)
 	switch {
 	case len(answering) == 0:
 		return &Problem{

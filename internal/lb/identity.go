@@ -1,7 +1,9 @@
 package lb
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -27,6 +29,12 @@ type NodeName string
 
 // PoolName is the name of an IPAddressPool.
 type PoolName string
+
+// SortedSet sorts the values and removes duplicates, both in place.
+func SortedSet[T cmp.Ordered](values []T) []T {
+	slices.Sort(values)
+	return slices.Compact(values)
+}
 
 // maxNames is the number of names that a message shows from a long list.
 const maxNames = 5

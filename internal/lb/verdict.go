@@ -87,8 +87,7 @@ func (v BGPVerdict) Peers() []PeerName {
 	for _, r := range v.Routes {
 		out = append(out, r.Peers...)
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return SortedSet(out)
 }
 
 // Equal reports whether all fields are equal.

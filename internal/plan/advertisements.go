@@ -83,6 +83,5 @@ func permittedLinks(ads []l2Advertisement) []string {
 		}
 		out = append(out, ad.Links...)
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return lb.SortedSet(out)
 }

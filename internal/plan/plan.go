@@ -104,8 +104,7 @@ func servingNodes(endpoints []lb.Endpoint) []lb.NodeName {
 			out = append(out, e.Node)
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return lb.SortedSet(out)
 }
 
 func contains(sorted []lb.NodeName, node lb.NodeName) bool {

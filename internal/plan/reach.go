@@ -148,8 +148,7 @@ func (p *layer2Planner) answeringLinks(a netip.Addr, permitted []string) (out []
 			out = append(out, n.Link)
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return lb.SortedSet(out)
 }
 
 func (p *layer2Planner) canAnnounce(addr netip.Addr, permitted []string) bool {

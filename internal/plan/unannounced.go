@@ -202,8 +202,7 @@ func nodesOf[A any](ads []A, of func(A) []lb.NodeName) []lb.NodeName {
 	for _, ad := range ads {
 		out = append(out, of(ad)...)
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return lb.SortedSet(out)
 }
 
 // ableNodes returns the nodes that can announce. If there are none, it returns the reason.
