@@ -177,18 +177,13 @@ func describeBGP(node lb.NodeName, down downSessions, verdict lb.BGPVerdict) str
 }
 
 func readyEndpoints(all []lb.Endpoint, onlyLocal bool) *Endpoints {
-	out, ready := &Endpoints{OnlyLocal: onlyLocal}, map[bool]int{}
+	ready := map[bool]int{}
 	for _, e := range all {
-		if !e.Serving {
-			continue
-		}
-		if ready[e.IPv6]++; e.Node != "" && !slices.Contains(out.Nodes, e.Node) {
-			out.Nodes = append(out.Nodes, e.Node)
+		if e.Serving {
+			ready[e.IPv6]++
 		}
 	}
-	out.Ready = max(ready[true], ready[false])
-	slices.Sort(out.Nodes)
-	return out
+	return &Endpoints{Ready: max(ready[true], ready[false]), Nodes: plan.ServingNodes(all), OnlyLocal: onlyLocal}
 }
 
 // maxEvents limits the number of events in an Explanation.

@@ -150,7 +150,7 @@ func (p *bgpPlanner) served(svc lb.Service, endpoints []lb.Endpoint) (addrs []ne
 			kind += " " + lb.FamilyOf(a)
 		}
 		switch {
-		case svc.LocalTraffic && !contains(servingNodes(family), p.view.Node):
+		case svc.LocalTraffic && !contains(ServingNodes(family), p.view.Node):
 			skipped = append(skipped, lb.SkippedAddress{Address: a, Reason: lb.NoLocalEndpoints, Message: "externalTrafficPolicy is Local, and this node has no " + kind + " endpoint"})
 		case !anyServing(family):
 			skipped = append(skipped, lb.SkippedAddress{Address: a, Reason: lb.NoEndpoints, Message: "the Service has no " + kind + " endpoint"})

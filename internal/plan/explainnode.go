@@ -28,7 +28,7 @@ func (p *Planner) ExplainNode(node lb.NodeName, s ServiceEndpoints) Unannounced 
 				return b
 			}
 		}
-	case s.Service.LocalTraffic && !slices.Contains(servingNodes(s.Endpoints), node):
+	case s.Service.LocalTraffic && !slices.Contains(ServingNodes(s.Endpoints), node):
 		return Unannounced{lb.NoLocalEndpoints, "externalTrafficPolicy is Local, and this node has no ready endpoint"}
 	}
 	return p.explainReach(node, s)

@@ -136,7 +136,7 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a 
 	if !anyServing(endpoints) {
 		return candidates{}
 	}
-	serving := servingNodes(endpoints)
+	serving := ServingNodes(endpoints)
 	permitted := make([]election.Candidate, 0, len(p.eligible))
 	for _, node := range p.eligible {
 		if (!s.Service.LocalTraffic || contains(serving, node)) && selectsNode(ads, node) {

@@ -96,8 +96,8 @@ func anyServing(endpoints []lb.Endpoint) bool {
 	return slices.ContainsFunc(endpoints, func(e lb.Endpoint) bool { return e.Serving })
 }
 
-// servingNodes returns the nodes with a serving endpoint, sorted.
-func servingNodes(endpoints []lb.Endpoint) []lb.NodeName {
+// ServingNodes returns the nodes with a serving endpoint, sorted.
+func ServingNodes(endpoints []lb.Endpoint) []lb.NodeName {
 	var out []lb.NodeName
 	for _, e := range endpoints {
 		if e.Serving && e.Node != "" {

@@ -101,7 +101,7 @@ func (e explanation) withEndpoints(svc lb.Service, endpoints []lb.Endpoint) expl
 	}
 	nodes := e.nodes
 	if svc.LocalTraffic {
-		serving := servingNodes(endpoints)
+		serving := ServingNodes(endpoints)
 		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n lb.NodeName) bool { return !contains(serving, n) })
 	}
 	if len(nodes) == 0 {
