@@ -79,7 +79,7 @@ func printPrediction(p printer, all diagnosis.Prediction) {
 		if r.Withdrawn {
 			effect = "withdrawn"
 		}
-		rows = append(rows, []string{effect, string(r.Peer), r.Prefix, join(r.Nodes), r.Attributes})
+		rows = append(rows, []string{effect, string(r.Peer), r.Prefix, lb.JoinAll(r.Nodes), r.Attributes})
 	}
 	p.table([]string{"ROUTE", "PEER", "PREFIX", "NODES", "ATTRIBUTES"}, rows)
 	p.unreadable(all.Unreadable)

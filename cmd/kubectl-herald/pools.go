@@ -48,7 +48,7 @@ func printPools(p printer, all diagnosis.Pools) {
 	for _, pool := range all.Pools {
 		row := []string{
 			string(pool.Name), diagnosis.InUse(pool.AssignedIPv4, pool.AvailableIPv4), diagnosis.InUse(pool.AssignedIPv6, pool.AvailableIPv6),
-			"", pool.For, join(pool.Advertisements), pool.Invalid, "",
+			"", pool.For, strings.Join(pool.Advertisements, ", "), pool.Invalid, "",
 		}
 		if pool.AdvertisementsUnknown {
 			row[5] = "unknown"

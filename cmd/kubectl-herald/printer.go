@@ -116,11 +116,3 @@ func (p printer) unreadable(kinds []diagnosis.Unreadable) {
 
 // age returns how long ago a time was, in the format that kubectl uses.
 func (p printer) age(since time.Time) string { return duration.HumanDuration(p.now.Sub(since)) }
-
-func join[T ~string](names []T) string {
-	texts := make([]string, len(names))
-	for i, name := range names {
-		texts[i] = string(name)
-	}
-	return strings.Join(texts, ", ")
-}

@@ -41,11 +41,15 @@ const maxNames = 5
 
 // JoinNames lists names for a message: "node-a, node-b". For a long list, it returns the first five names and a count: "and 7 more".
 func JoinNames[N any](names []N) string {
-	text := func(name N) string { return fmt.Sprint(name) }
 	if more := len(names) - maxNames; more > 1 { // "and 1 more" would not be shorter than the name itself
-		return fmt.Sprintf("%s and %d more", join(names[:maxNames], ", ", text), more)
+		return fmt.Sprintf("%s and %d more", JoinAll(names[:maxNames]), more)
 	}
-	return join(names, ", ", text)
+	return JoinAll(names)
+}
+
+// JoinAll is like JoinNames, but never shortens the list.
+func JoinAll[N any](names []N) string {
+	return join(names, ", ", func(name N) string { return fmt.Sprint(name) })
 }
 
 func join[T any](values []T, separator string, text func(T) string) string {
