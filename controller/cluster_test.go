@@ -58,10 +58,7 @@ func newCluster(t *testing.T, objects ...client.Object) *cluster {
 		t: t, events: &eventSink{arrived: make(chan string, 1000)},
 		lagging: map[types.NamespacedName]*corev1.Service{}, announced: map[string][]kube.Announcer{},
 	}
-	kinds, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	kinds := kube.Scheme()
 	c.api = fake.NewClientBuilder().WithScheme(kinds).WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "default"}}).WithObjects(objects...).
 		WithStatusSubresource(&v1beta2.BGPPeer{}, &v1beta1.IPAddressPool{}, &v1beta1.L2Advertisement{}, &v1beta1.BGPAdvertisement{}, &v1beta1.BFDProfile{}, &v1beta1.Community{}).
 		WithInterceptorFuncs(interceptor.Funcs{SubResourcePatch: c.patchStatus, SubResourceUpdate: c.updateStatus}).Build()

@@ -20,10 +20,7 @@ import (
 
 func newReviewSource(t *testing.T, objects ...client.Object) reviewSource {
 	t.Helper()
-	kinds, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	kinds := kube.Scheme()
 	api := fake.NewClientBuilder().WithScheme(kinds).WithObjects(objects...).Build()
 	return reviewSource{snapshots: newSnapshots(log.NewNopLogger(), apiCache{api: api}, api, nil, "metallb-system")}
 }

@@ -60,10 +60,7 @@ func run(args []string) error {
 	}
 	process.LogIgnored(logger, unused)
 
-	scheme, err := kube.Scheme()
-	if err != nil {
-		return err
-	}
+	scheme := kube.Scheme()
 	mgr, err := o.Manager(logger, scheme, kube.CacheOptions(o.Namespace, kube.SpeakerReporter(o.PodName, o.node)), "127.0.0.1", func(m *ctrl.Options) { m.NewCache = kube.NewCache })
 	if err != nil {
 		return err

@@ -16,10 +16,7 @@ import (
 
 // A program that replaces the whole status also removes the condition that records the addresses. The controller may need 30 seconds to restore the status.
 func TestAddressesStayWhileAnotherProgramReplacesTheWholeStatus(t *testing.T) {
-	scheme, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	scheme := kube.Scheme()
 	theirs := func(svc *corev1.Service) {
 		svc.Status = corev1.ServiceStatus{LoadBalancer: corev1.LoadBalancerStatus{Ingress: []corev1.LoadBalancerIngress{{IP: "203.0.113.9"}}}}
 	}

@@ -60,10 +60,7 @@ func (m clients) GetCache() cache.Cache {
 // itself: Start is not called.
 func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Object) *testSpeaker {
 	t.Helper()
-	scheme, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	scheme := kube.Scheme()
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1beta1.BGPSessionState{}).WithInterceptorFuncs(funcs).
 		WithIndex(&discoveryv1.EndpointSlice{}, sliceByService, func(o client.Object) []string { return []string{serviceOf(o).Name} }).Build()
 	l, mgr := log.NewNopLogger(), clients{client: c}

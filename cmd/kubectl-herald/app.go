@@ -52,10 +52,7 @@ func newClient(flags *genericclioptions.ConfigFlags) (client.WithWatch, error) {
 	if err != nil {
 		return nil, err
 	}
-	scheme, err := kube.Scheme()
-	if err != nil {
-		return nil, err
-	}
+	scheme := kube.Scheme()
 	if err := authorizationv1.AddToScheme(scheme); err != nil { // for "doctor"
 		return nil, err
 	}

@@ -11,10 +11,7 @@ import (
 )
 
 func TestDrainCountsAServiceOnceIfBothProtocolsAnnounceIt(t *testing.T) {
-	scheme, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	scheme := kube.Scheme()
 	named := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Namespace: "herald", Name: name, Labels: kube.StatusLabelsOfNode("node1")}
 	}

@@ -142,10 +142,7 @@ func session(t *testing.T, c client.WithWatch, text string) string {
 // newWorld returns a fake API server with the objects of a healthy cluster and the given changes to these objects.
 func newWorld(t *testing.T, healthy, changes string) client.WithWatch {
 	t.Helper()
-	scheme, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	scheme := kube.Scheme()
 	decoder := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
 	objects := map[string][]byte{}
 	for document := range strings.SplitSeq(healthy+"\n---\n"+changes, "\n---\n") {

@@ -90,10 +90,7 @@ func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
 
 func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		scheme, err := kube.Scheme()
-		if err != nil {
-			t.Fatal(err)
-		}
+		scheme := kube.Scheme()
 		api := fake.NewClientBuilder().WithScheme(scheme).WithObjects(bgpStatus("bgp-2", "node-b", "tor"), bgpStatus("bgp-1", "node-a", "spine", "tor")).Build()
 		a := kube.NewAnnouncers(log.NewNopLogger(), withoutWatchList{api}, "metallb-system")
 		var mu sync.Mutex
@@ -181,10 +178,7 @@ func (c missingChanges) Watch(context.Context, client.ObjectList, ...client.List
 
 func TestAnnouncersNoticeADeletionThatTheWatchMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		scheme, err := kube.Scheme()
-		if err != nil {
-			t.Fatal(err)
-		}
+		scheme := kube.Scheme()
 		status := l2Status("web", "node-a")
 		api := missingChanges{withoutWatchList{fake.NewClientBuilder().WithScheme(scheme).WithObjects(status).Build()}, make(chan *watch.FakeWatcher, 10)}
 		var changes atomic.Int32

@@ -78,10 +78,7 @@ func TestAStatusWrittenByAnotherLoadBalancerIsNotTrusted(t *testing.T) {
 
 // In this test, the fake API server records the managed fields.
 func TestAnotherProgramThatWritesTheStatusIsRecognized(t *testing.T) {
-	scheme, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	scheme := kube.Scheme()
 	svc := holding(map[string]string{"metallb.io/ip-allocated-from-pool": "blue"})
 	svc.ResourceVersion = ""
 	assign(svc, "192.0.2.1")

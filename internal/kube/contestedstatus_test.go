@@ -53,10 +53,7 @@ type rivalry struct {
 
 func newRivalry(t *testing.T, revert func(client.Object), o client.Object) *rivalry {
 	t.Helper()
-	scheme, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	scheme := kube.Scheme()
 	r := &rivalry{t: t, revert: revert}
 	r.api = fake.NewClientBuilder().WithScheme(scheme).WithObjects(o).WithStatusSubresource(&corev1.Service{}, &v1beta1.IPAddressPool{}).Build()
 	stored := interceptor.NewClient(r.api.(client.WithWatch), interceptor.Funcs{

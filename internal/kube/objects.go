@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -29,17 +30,15 @@ import (
 )
 
 // Scheme returns a scheme with the kinds that Herald uses. A scheme with all Kubernetes kinds would take 3 MB.
-func Scheme() (*runtime.Scheme, error) {
+func Scheme() *runtime.Scheme {
 	s := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		admissionregistrationv1.AddToScheme, apiextensionsv1.AddToScheme, appsv1.AddToScheme, coordinationv1.AddToScheme, corev1.AddToScheme, discoveryv1.AddToScheme,
 		rbacv1.AddToScheme, v1beta1.AddToScheme, v1beta2.AddToScheme,
 	} {
-		if err := add(s); err != nil {
-			return nil, fmt.Errorf("build scheme: %w", err)
-		}
+		utilruntime.Must(add(s)) // these functions never return an error
 	}
-	return s, nil
+	return s
 }
 
 // Configuration reads the configuration of the speaker on a node, without the Secrets that BGPPeers refer to. If the node name is empty, it

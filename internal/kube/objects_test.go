@@ -32,10 +32,7 @@ func in(namespace, name string) metav1.ObjectMeta {
 // cluster returns a fake cluster with objects in Herald's namespace and in another namespace.
 func cluster(t *testing.T) *fake.ClientBuilder {
 	t.Helper()
-	scheme, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	scheme := kube.Scheme()
 	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(
 		&v1beta1.IPAddressPool{ObjectMeta: in("metallb-system", "blue")},
 		&v1beta1.IPAddressPool{ObjectMeta: in("default", "stray")},

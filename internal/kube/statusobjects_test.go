@@ -41,10 +41,7 @@ type statusCluster struct {
 
 func newStatusCluster(t *testing.T) *statusCluster {
 	t.Helper()
-	scheme, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	scheme := kube.Scheme()
 	c := &statusCluster{}
 	var nodes []client.Object
 	for _, name := range []string{"node-a", "node-b", "node-0", "node-1", "node-2", "node-3", "node-4"} {

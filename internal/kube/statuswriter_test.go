@@ -112,10 +112,7 @@ func apiServer(t *testing.T, statuses ...int) (client.Client, *[]request) {
 	}))
 	t.Cleanup(server.Close)
 
-	scheme, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	scheme := kube.Scheme()
 	mapper := meta.NewDefaultRESTMapper(nil)
 	mapper.Add(corev1.SchemeGroupVersion.WithKind("Service"), meta.RESTScopeNamespace)
 	// Use JSON, so that the test can read the requests.
@@ -183,10 +180,7 @@ func TestAPatchContainsTheWholeStatus(t *testing.T) {
 		_, _ = io.WriteString(w, `{"kind":"IPAddressPool","apiVersion":"metallb.io/v1beta1"}`)
 	}))
 	defer server.Close()
-	scheme, err := kube.Scheme()
-	if err != nil {
-		t.Fatal(err)
-	}
+	scheme := kube.Scheme()
 	mapper := meta.NewDefaultRESTMapper(nil)
 	mapper.Add(v1beta1.GroupVersion.WithKind("IPAddressPool"), meta.RESTScopeNamespace)
 	c, err := client.New(&rest.Config{Host: server.URL}, client.Options{Scheme: scheme, Mapper: mapper})
