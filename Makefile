@@ -174,7 +174,7 @@ test-e2e: ## Run the end-to-end tests in a cluster of network namespaces (root)
 		exit $$failed; }
 
 # $(call test-in-clusters,FLAGS,PACKAGES)
-test-in-clusters = $(TEST_AGAIN) --packages="$(2)" -- -tags e2e -vet=off -count=1 -timeout 60m $(1)
+test-in-clusters = $(TEST_AGAIN) --packages="$(2)" -- -exec $(TOOLS)/test-binary.sh -tags e2e -vet=off -count=1 -timeout 60m $(1)
 
 # go test gets no package argument here. With one, it would hide the output of a test that passes.
 .PHONY: interop
