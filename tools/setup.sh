@@ -31,6 +31,9 @@ if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
 	exit 1
 fi
 echo "Installing Debian packages: ${missing[*]}"
+# Tests that run in parallel call this script, and apt-get fails while another apt-get runs.
+exec 9</var/lib/apt
+flock 9
 # Prevents the packages from starting routing daemons on this machine (invoke-rc.d(8)).
 policy=/usr/sbin/policy-rc.d
 if [ ! -e $policy ]; then

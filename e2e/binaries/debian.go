@@ -2,12 +2,9 @@ package binaries
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"os/exec"
-	"strings"
+	"path/filepath"
 )
 
 // packages lists the required tools and the Debian packages that contain them. A tool is a program in PATH or an absolute
@@ -33,70 +30,26 @@ var packages = []struct{ tool, name string }{
 	{"exabgp", "exabgp"},
 }
 
-// EnsurePackages installs missing Debian packages.
+// EnsurePackages installs missing Debian packages with tools/setup.sh. Several processes may call it at the same time.
 func EnsurePackages(ctx context.Context, printf func(format string, args ...any)) error {
-	missing := missingPackages()
+	var missing []string
+	for _, p := range packages {
+		_, err := exec.LookPath(p.tool)
+		if installed := err == nil || filepath.IsAbs(p.tool) && exists(p.tool); !installed {
+			missing = append(missing, p.tool+":"+p.name)
+		}
+	}
 	if len(missing) == 0 {
 		return nil
 	}
-	list := strings.Join(missing, " ")
-	if os.Geteuid() != 0 {
-		return fmt.Errorf("packages are missing; run as root: apt-get install %s", list)
-	}
-	if _, err := exec.LookPath("apt-get"); err != nil {
-		return fmt.Errorf("packages are missing and apt-get is not available; install the equivalents of these Debian packages: %s", list)
-	}
-	printf("installing %s", list)
-	return installPackages(ctx, missing)
-}
-
-func missingPackages() (missing []string) {
-	for _, d := range packages {
-		_, err := exec.LookPath(d.tool)
-		if strings.HasPrefix(d.tool, "/") {
-			_, err = os.Stat(d.tool)
-		}
-		if err != nil {
-			missing = append(missing, d.name)
-		}
-	}
-	return missing
-}
-
-func installPackages(ctx context.Context, packages []string) error {
-	restore, err := preventServiceStart()
+	source, err := sourceDir()
 	if err != nil {
 		return err
 	}
-	defer restore()
-	for _, args := range [][]string{
-		{"update", "-q"},
-		append([]string{"install", "-q", "-y", "--no-install-recommends"}, packages...),
-	} {
-		command := exec.CommandContext(ctx, "apt-get", args...)
-		command.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
-		if output, err := command.CombinedOutput(); err != nil {
-			return errors.Join(fmt.Errorf("apt-get %s: %w", args[0], err), errors.New(strings.TrimSpace(string(output))))
-		}
+	printf("installing Debian packages (first run only)")
+	output, err := exec.CommandContext(ctx, filepath.Join(source, "..", "tools", "setup.sh"), missing...).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("tools/setup.sh: %w\n%s", err, output)
 	}
 	return nil
-}
-
-// policyFile decides whether a package may start its service. Exit status 101 forbids it (Debian's invoke-rc.d(8)).
-const policyFile = "/usr/sbin/policy-rc.d"
-
-// preventServiceStart keeps the installation of packages from starting routing daemons outside the lab. It does not change an existing policy.
-func preventServiceStart() (restore func(), err error) {
-	policy, err := os.OpenFile(policyFile, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o755)
-	if errors.Is(err, fs.ErrExist) {
-		return func() {}, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("prevent services from starting: %w", err)
-	}
-	_, err = policy.WriteString("#!/bin/sh\nexit 101\n")
-	if err := errors.Join(err, policy.Close()); err != nil {
-		return nil, errors.Join(err, os.Remove(policyFile))
-	}
-	return func() { os.Remove(policyFile) }, nil
 }
