@@ -27,7 +27,8 @@ BIN := build/bin
 
 # Duration of each fuzz target.
 FUZZTIME ?= 30s
-# Packages without goroutines (imports_test.go checks only their imports). The race detector would find nothing, and would slow down their many random tests.
+# Packages without goroutines. The race detector would find nothing in them, and would slow down their many random tests.
+# imports_test.go restricts their imports, but does not check that they start no goroutines.
 PURE := ./internal/config ./internal/diagnosis ./internal/election ./internal/ipam ./internal/lb ./internal/plan
 # Packages of e2e whose tests allow no failed connection. A busy machine can make connections fail, so each of these packages runs alone.
 ALONE := ./chaos/ ./layer2/ ./migration/ ./networks/ ./packaging/ ./suite/

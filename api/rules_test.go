@@ -114,8 +114,8 @@ func TestStoredInvalidObjectsCanBeChanged(t *testing.T) {
 	}
 }
 
-// The API server stores up to 1.5 MB for each object, and refuses objects whose CEL rules cost too much. MetalLB's CRDs do not
-// limit the length of lists. Herald must not do so either: a stored object with a longer list could not be edited anymore.
+// The API server stores up to 1.5 MB for each object, and refuses objects whose CEL rules cost too much. MetalLB's CRDs allow
+// lists of any length, so Herald's CRDs must accept very long lists. Otherwise, a stored object with such a list could not be edited anymore.
 func TestLongLists(t *testing.T) {
 	server := newAPIServer(t)
 	names := many(1000, func(i int) any { return fmt.Sprintf("%0253d", i) })

@@ -110,7 +110,7 @@ func TestAnUnannounceableServiceGetsAddressAndConditionInOneWrite(t *testing.T) 
 		const why = `no L2Advertisement or BGPAdvertisement selects pool "blue"`
 		c.wantConditions("web", fromBlue, "False NoMatchingAdvertisement "+why)
 		c.wantEvents(`Normal web: IPAllocated: Assigned IP ["192.0.2.1"]`)
-		c.pause() // the controller warns only when the next update of the conditions confirms the predicted condition
+		c.pause() // the controller sends the warning only after it has checked again that no node can announce the Service
 		c.wantEvents("Warning web: noMatchingAdvertisement: not announced: " + why)
 		c.wantWrites(1)
 	})

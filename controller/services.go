@@ -195,7 +195,7 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 
 // awaitOlderPools returns how long a new Service has to wait for pool changes that are older than the Service. Services and pools have
 // separate watches, so the Service can arrive first. awaitOlderPools therefore lists the pools from the API server. All resource versions come
-// from one counter, so one list covers every Service whose resource version is at most that of the list.
+// from one counter. So once the allocator has the listed pools, Services that are not newer than the list need no further check.
 func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (time.Duration, error) {
 	s.poolCheck.Lock()
 	defer s.poolCheck.Unlock()

@@ -100,7 +100,7 @@ func TestTheWebhookUsesTheSnapshotUntilTheConfigurationChanges(t *testing.T) {
 	green := pool("green", "198.51.100.0/24")
 	c.create(green)
 	check("before the informer reports the new pool", false, 1)
-	check("before a denial", true, 2)
+	check("when the webhook asks for fresh objects", true, 2)
 	c.snapshots.note(nil, green)
 	check("before the next snapshot", false, 2)
 }

@@ -74,6 +74,6 @@ func TestConcurrentChangesAreNotLost(t *testing.T) {
 	}
 	take()
 	if services != 1000 || all < 1 {
-		t.Errorf("took %d Services and %d batches with the field all set, want 1000 and at least 1", services, all)
+		t.Errorf("took %d Services and %d batches with all=true, want 1000 and at least 1", services, all)
 	}
 }

@@ -82,9 +82,11 @@ func (g gossip) alive() []members.Member {
 }
 
 // speakers returns the nodes with a speaker that can announce, and what each speaker reports about itself. It leaves out the networks in which a node
-// has failed. The parameter "missing" lists speakers that gossip has lost. These speakers count as alive on all links except their gossip link. If
-// gossip lost a speaker while this node was cut off, that speaker counts as alive on all links as soon as its node answers again. Both results are nil
-// if gossip is off.
+// has failed. Both results are nil if gossip is off.
+//
+// A speaker that gossip has lost still counts as alive in two cases. The first case takes precedence:
+//   - On all links, if this node was cut off from all other nodes and the speaker's node has just answered pings again ("reconnected").
+//   - On all links except its gossip link, if gossip lost the speaker after this node's gossip link failed ("missing").
 func (g gossip) speakers(missing []members.Member, failed, reconnected func(netip.Addr) bool) (nodes []lb.NodeName, reports map[lb.NodeName]plan.Report) {
 	if g.members == nil {
 		return nil, nil

@@ -87,7 +87,8 @@ func (g *gossipNetwork) update(v gossipView) (begun bool) {
 	missing := slices.DeleteFunc(slices.Clone(g.known), func(m members.Member) bool {
 		return slices.ContainsFunc(v.alive, func(a members.Member) bool { return a.Name == m.Name })
 	})
-	// If no speaker was missing before the link worked again, a speaker that gossip loses later has really stopped. It does not count as missing.
+	// The ring is complete if no speaker is missing now, or if none was missing at the previous update. If gossip loses a speaker only after the
+	// link is back, that speaker has really stopped, so this node does not wait for it.
 	for _, e := range g.events(v, len(missing) == 0 || len(g.missing) == 0) {
 		if next, ok := gossipTransitions[g.state][e]; ok {
 			g.state = next

@@ -104,7 +104,7 @@ const renewalTime = 50 * time.Millisecond
 type renewals struct {
 	// last is the previous result of withLast.
 	last []lb.Network
-	// since holds the time at which each link lost its address. The keys are networks without an address.
+	// since holds the time at which each link lost its address. Each key holds only the link and the IP family: its Addr is 0.0.0.0/0 or ::/0.
 	since map[lb.Network]time.Time
 }
 
@@ -129,7 +129,8 @@ func (r *renewals) withLast(networks []lb.Network, now time.Time) (out []lb.Netw
 	return networks, begun
 }
 
-// withoutRecovering marks a link as unusable while this node recovers on that link, because other nodes still announce the Service addresses there.
+// withoutRecovering marks a link as unusable if this node has reconnected to the link's networks but does not announce in them yet.
+// During that time, other nodes still announce the Service addresses there.
 // The link is usable for an IP family as soon as the node announces in one of the link's networks of that family.
 func withoutRecovering(links []lb.Link, announces, recovering []lb.Network) []lb.Link {
 	if len(recovering) == 0 {

@@ -96,7 +96,7 @@ func TestASpeakerOfMetalLBIsKnownByItsGossipAddress(t *testing.T) {
 	}
 }
 
-func TestSpeakersThatAreMissingInGossipCountInOtherNetworks(t *testing.T) {
+func TestASpeakerThatGossipHasLostCountsAsAliveOnItsOtherLinks(t *testing.T) {
 	m, err := members.New(log.NewNopLogger(), members.Config{NodeName: "node-a", BindAddr: "127.0.0.1"}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -112,7 +112,7 @@ func TestSpeakersThatAreMissingInGossipCountInOtherNetworks(t *testing.T) {
 	}
 }
 
-func TestTwoNodesInOneNetworkOfEachLinkAreWatched(t *testing.T) {
+func TestASpeakerWatchesTwoNodesPerLinkAndUsesOneNetworkPerLink(t *testing.T) {
 	member := func(name string, prefixes ...string) members.Member {
 		m := members.Member{Name: name}
 		for _, p := range prefixes {

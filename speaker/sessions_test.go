@@ -337,7 +337,8 @@ func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 				}
 			}()
 		}
-		for _, part := range []manager.Runnable{s.applier.sessions, s.applier.sessions.reporter.objects, s.reporter.layer2Statuses, s.reporter.bgpStatuses} { // start all, so that all end with ctx
+		// The test does not use layer2Statuses and bgpStatuses. It starts them because their queues shut down only when Start returns.
+		for _, part := range []manager.Runnable{s.applier.sessions, s.applier.sessions.reporter.objects, s.reporter.layer2Statuses, s.reporter.bgpStatuses} {
 			start(part)
 		}
 		s.applier.sessions.set(sessionsWith(peer("tor", func(p *lb.Peer) { p.BFD = nil })), nil)

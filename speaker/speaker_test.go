@@ -225,10 +225,10 @@ func TestANodeBecomesUsableOnlyAfterItsAnnouncerRuns(t *testing.T) {
 	s.applier.announcer.Set(nil, []lb.Announcement{on()})
 	s.checkInPlace()
 	if now, _ := usable(); now {
-		t.Error("node-b leaves the addresses to node-a before the announcer runs")
+		t.Error("node-b sees node-a as usable before the announcer of node-a runs")
 	}
 	running.Go(func() { _ = s.applier.announcer.Start(ctx) })
-	await("node-b leaves the addresses to node-a", func() bool { now, _ := usable(); return now }, s.applier.announcer.Changed())
+	await("node-b sees node-a as usable", func() bool { now, _ := usable(); return now }, s.applier.announcer.Changed())
 }
 
 // The test speaker has no links, so the verdict AnnounceFailed means that the speaker owns the address.
@@ -533,7 +533,9 @@ func TestSpeakersOfAnotherInstallerAreFound(t *testing.T) {
 			t.Errorf("a speaker with labels %s finds (-want +got):\n%s%v", own, diff, err)
 		}
 	}
-	if want := 2 + 3; lists != want { // one List call per distinct selector; the manifest's labels equal an entry of "installers", the chart's do not
+	// Each speaker makes 2 List calls, one for each selector in "installers". The chart's speaker makes a third call, because its own selector
+	// is not in that list.
+	if want := 2 + 3; lists != want {
 		t.Errorf("%d List calls, want %d", lists, want)
 	}
 }

@@ -134,7 +134,7 @@ type IPAddressPoolStatus struct {
 	LastValid string `json:"lastValid,omitempty"`
 }
 
-// ReservedAddress is a free address that deleted Services had until recently.
+// ReservedAddress is a free address whose Services were recently deleted.
 type ReservedAddress struct {
 	// Address is the IP address.
 	Address string `json:"address"`

@@ -27,7 +27,7 @@ func drainCommand(a *app) *cobra.Command {
 		Use:   "drain NODE",
 		Short: "Show where the addresses of a node would move; with --wait, move them",
 		Long: "Show where the addresses of a node would move. With --wait, the command moves them: it sets the label " + corev1.LabelNodeExcludeBalancers + ",\n" +
-			"waits until the node announces nothing any more, and says when you can power it off. Over BGP, open connections through the node break.\n" +
+			"waits until the node announces nothing any more, and says when you can power it off. With BGP, existing connections through the node will break.\n" +
 			"The pods of the node stay: to evict them, use kubectl drain afterwards.",
 		Example: "  kubectl herald drain node2\n  kubectl herald drain node2 --wait\n  kubectl herald drain node2 --undo",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: completeNodes(a),

@@ -13,8 +13,9 @@ import (
 	"github.com/herald-lb/herald/e2e/router"
 )
 
-// TestLinksAreDeletedAndCreated checks that sessions of all kinds recover when their links are recreated with new interface indexes. For an
-// unnumbered peer, BFD needs the router's address, which BGP discovers, while BGP waits for BFD. An ordinary link stands in for the VRF device.
+// TestLinksAreDeletedAndCreated checks that sessions of all kinds recover when their links are recreated with new interface indexes.
+// For an unnumbered peer, BGP and BFD depend on each other: BGP waits for BFD, but BFD cannot start until BGP has discovered the router's address.
+// An ordinary link stands in for the VRF device.
 func TestLinksAreDeletedAndCreated(t *testing.T) {
 	ctx := testContext(t)
 	create(ctx, t, bfdProfile("fast", ""))

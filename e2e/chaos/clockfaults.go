@@ -48,7 +48,8 @@ func jumpControllerClock(leading bool) func(context.Context, *cluster, fault) er
 func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error {
 	random := f.rand()
 	offset := choose(random, clockJumps...) * choose[time.Duration](random, 1, -1)
-	var violation error // is not retried: a busy machine can move an address or end a session, but it is no excuse for a violated guarantee
+	// On a busy machine, an address may move or a session may end, so the test then tries again. A violated guarantee fails the test at once.
+	var violation error
 	err := herald.Repeat(c.log.infof, func() error {
 		start := time.Now()
 		before, err := c.describeContinuity(ctx)

@@ -17,8 +17,8 @@ import (
 )
 
 // Faults in which an operator moves and renumbers addresses of Services, following the documented steps. Each step must reach
-// the API server within the grace period for pool changes. These faults therefore have the target targetAPIServer, so that no API server
-// fault happens in the same round.
+// the API server within the grace period for pool changes. So no API server fault may happen in the same round.
+// A round has at most one fault per target, so these faults use targetAPIServer.
 
 const (
 	editedPools     = 3

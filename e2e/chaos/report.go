@@ -26,8 +26,9 @@ type roundResult struct {
 	violations []string
 }
 
-// measurements are the results of a round. The fields "unanswered" and "duplicate" are the longest times for which an address of a static
-// Service had no responder and several responders, respectively. stableAfter is the time from the last repair until the cluster was stable.
+// measurements are the results of a round. "unanswered" is the longest time for which an address of a static Service had no responder.
+// "duplicate" is the longest time for which such an address had several responders.
+// stableAfter is the time from the last repair until the cluster was stable.
 type measurements struct{ unanswered, duplicate, stableAfter time.Duration }
 
 func (r *Report) add(injected round, m measurements, violations []string) {

@@ -63,8 +63,8 @@ func addressRequest(svc *corev1.Service) *corev1.Service {
 }
 
 const (
-	// eventTolerance is how much earlier an event's timestamp may be than the change that the event explains. Timestamps are truncated to seconds,
-	// and a watch shows changes with a delay.
+	// An event can seem older than the change that it explains, because timestamps are truncated to seconds and a watch shows changes with a delay.
+	// eventTolerance is the largest accepted difference.
 	eventTolerance = 5 * time.Second
 	// maxEvents is the number of events that a program can record for one object in a burst. client-go drops most further events:
 	// https://pkg.go.dev/k8s.io/client-go/tools/record, defaultSpamBurst.

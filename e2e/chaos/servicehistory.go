@@ -229,8 +229,8 @@ func mayHaveShared(as, bs []version) bool {
 }
 
 // checkLoss records the loss of an address. For a static Service, the loss is a violation unless the Service requests another address.
-// For other Services, an event must explain the loss, unless the user changed the address request after the Service received this address.
-// That change no longer explains a loss if the cluster was found stable at least controllerDelay after the change.
+// For other Services, the loss needs an explanation: either an event, or a recent change of the address request while the Service had this address.
+// A change is recent until collect is called at least controllerDelay later. By then, the controller has applied the change.
 func (h *serviceHistory) checkLoss(r *serviceRecord, address netip.Addr) {
 	svc, lastWithAddress := r.latest(), len(r.versions)-2
 	applied := h.collected.Add(-controllerDelay) // the controller had applied all earlier requests when the cluster was last found stable

@@ -89,7 +89,7 @@ func TestServiceHistory(t *testing.T) {
 }
 
 // A Service requests another pool, the cluster is found stable, and later the Service loses its address. The request explains the loss only
-// if the controller may not yet have seen the request when the cluster was found stable.
+// if it came less than controllerDelay before the cluster was found stable. The controller would already have applied an older request.
 func TestRequestExplainsALossOnlyForAWhile(t *testing.T) {
 	for _, c := range []struct {
 		name                        string

@@ -18,8 +18,8 @@ func StartClients(ctx context.Context, l *lab.Lab, from lab.Host, addresses []ne
 	return startClients(ctx, l, from, addresses, false)
 }
 
-// StartSlowClients is for tests in which no connection may fail, even on a busy machine. A connection may take up to 5 s,
-// but it fails if a packet is lost.
+// StartSlowClients is like StartClients, but allows each connection 5 s, so that a busy machine causes no failures. A connection that
+// loses a packet still counts as failed. Use it in tests that expect no failed connections.
 func StartSlowClients(ctx context.Context, l *lab.Lab, from lab.Host, addresses []netip.Addr) (Clients, error) {
 	return startClients(ctx, l, from, addresses, true)
 }

@@ -181,7 +181,7 @@ func ReadMemory(ctx context.Context, l *lab.Lab, p *corev1.Pod) (m Memory, err e
 
 // Drain cordons a node and evicts the pods with the given label from it. Tests drain a node before they disconnect it, because Kubernetes
 // needs about 50 seconds to notice dead pods. Connections to these pods would fail for that time, whatever Herald does. A cordoned node
-// gives up its layer 2 addresses: call Uncordon when the pods run on other nodes.
+// gives up its layer 2 addresses. To let it announce them again, call Uncordon after the evicted pods have been replaced on other nodes.
 func Drain(ctx context.Context, l *lab.Lab, node lab.Host, label string) error {
 	drain := l.Kubectl(ctx, "drain", string(node), "--pod-selector", label)
 	if output, err := drain.CombinedOutput(); err != nil {

@@ -16,8 +16,8 @@ import (
 )
 
 // After a node fails, packets of old connections arrive at the new owner. kube-proxy there does not know these connections, so the kernel
-// forwards the packets. If the new owner's kernel had another node as the neighbor for the address, it would redirect the clients to that node,
-// even for new connections.
+// forwards the packets. If that kernel had resolved the Service address to the MAC address of another node, it would redirect the clients
+// to that node, even for new connections.
 func TestOtherNodesCannotResolveAServiceAddress(t *testing.T) {
 	ctx := begin(t)
 	address := service(ctx, t, "forwarding", families["IPv6"])[0]

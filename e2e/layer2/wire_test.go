@@ -206,7 +206,8 @@ func gratuitous(addresses []netip.Addr, owner lab.Host) (request, reply, adverti
 	return request, reply, advertisement
 }
 
-// When the original owner returns, it sends no burst, so clients keep using the node that took over.
+// When the original owner returns, it answers requests again, but sends no burst. So clients keep using the node that took over until they
+// resolve the address again.
 func TestNoBurstAfterTheCableIsBack(t *testing.T) {
 	ctx := begin(t)
 	addresses := service(ctx, t, "again", dualStack)

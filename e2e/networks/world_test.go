@@ -84,8 +84,9 @@ func awaitOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, want
 // awaitNewOwners waits until each address has moved away from the old owner, and checks that no second host answers in the next seconds.
 // A call of herald.Responders without any answer is not an error: on a busy machine, the answer can arrive too late.
 //
-// The check is repeated, because the first new MAC address may not be the new owner's. Suppose that the old owner has just gained the address and
+// If the check fails, it is repeated, because awaitOwners may have returned the wrong host. Suppose that the old owner has just gained the address and
 // then loses contact with the other speakers. For a moment, it answers with the MAC address of the node that owned the address before.
+// awaitOwners then mistakes that node for the new owner.
 func awaitNewOwners(ctx context.Context, t *testing.T, addresses []netip.Addr, old lab.Host) {
 	t.Helper()
 	must(t, herald.Repeat(t.Logf, func() error {

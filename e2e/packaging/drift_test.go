@@ -14,7 +14,7 @@ import (
 	"github.com/herald-lb/herald/e2e/herald"
 )
 
-var diffDuration = flag.Duration("diff-duration", 4*time.Second, `how long "kubectl diff" must find no difference, first from the chart and then from the manifest`)
+var diffDuration = flag.Duration("diff-duration", 4*time.Second, `how long to run "kubectl diff" against the chart, and then against the manifest`)
 
 // peerWithPassword makes the controller write the name of a Secret into the rules of a Role. The BGPPeer selects no node.
 const peerWithPassword = `

@@ -33,7 +33,7 @@ func TestManyReviewsForAUserNeedOneRequest(t *testing.T) {
 	}
 }
 
-func TestADeniedReviewAllowsEveryUserOnlyWithMetalLBsRoles(t *testing.T) {
+func TestEveryUserMayReadOnlyIfHeraldsRolesForbidAccessReviews(t *testing.T) {
 	forbidden := apierrors.NewForbidden(authorizationv1.Resource("subjectaccessreviews"), "", nil)
 	for name, tc := range map[string]struct {
 		// rolesAllow and selfError are the result of the SelfSubjectAccessReview.

@@ -12,7 +12,8 @@ import (
 type transport interface {
 	// openControl opens a socket for the control packets of a session. It also starts to receive the session's single-hop or multihop packets.
 	openControl(lb.BFDSession) (controlSocket, error)
-	// openEcho opens the socket for the peer's echo packets in a single-hop session. With echoMode, it also opens the socket for our own.
+	// openEcho opens the socket for the peer's echo packets in a single-hop session. If the session's profile has EchoMode set,
+	// it also opens the socket for our own echo packets.
 	openEcho(lb.BFDSession, controlSocket) (echoSocket, error)
 	// receive calls the function "handle" for each packet that has arrived. It does not wait for more. An arrival is
 	// valid only until that function returns.

@@ -143,7 +143,8 @@ func TestNewConnectionDuringAnEstablishedSession(t *testing.T) {
 	}
 }
 
-// Some routers do not sign the resets of old connections, so the node's kernel ignores these resets. The old connection then seems silent.
+// With a TCP MD5 password, the node's kernel ignores TCP resets that have no signature. Some routers send such resets for old connections.
+// The old connection then seems silent.
 // To simulate this silence, the router has a small receive buffer and stops reading, so its kernel stops acknowledging data.
 func TestRouterReconnectsAndDoesNotAnswerOnTheOldConnection(t *testing.T) {
 	small := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {

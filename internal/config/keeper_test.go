@@ -169,6 +169,6 @@ func TestAdvertisementsStillSelectDeletedPools(t *testing.T) {
 	o.RecordedPools = []string{"green"}
 	o = store(&controller, o)
 	if text := o.L2Advertisements[1].Status.LastValid; strings.Contains(text, "blue") {
-		t.Errorf("a deleted pool that no Service records is still stored: %s", text)
+		t.Errorf("the deleted pool is still stored, although no Service has an address from it: %s", text)
 	}
 }

@@ -97,7 +97,8 @@ func onceValid(c lb.Config, o config.Objects) lb.Config {
 }
 
 // A process that has just started uses the same configuration as a process that has seen all changes. The comparison leaves out
-// BGPAdvertisements that were never valid. They store no pool labels, so a restarted process may not know that they select a deleted pool.
+// BGPAdvertisements that were never valid. Only a valid advertisement stores the labels of its pools in status.lastValid. Without these
+// labels, a restarted process may not know that an advertisement selects a deleted pool.
 func TestRestartedProcessDecidesLikeOthers(t *testing.T) {
 	replaced := 0
 	for seed := range uint64(rounds) {

@@ -217,9 +217,9 @@ func (o Objects) isForOtherNodes(nodes []lb.NodeName) bool {
 	return o.Node != "" && !slices.Contains(nodes, o.Node)
 }
 
-// reportForOtherNodes returns the report for an object that selects only other nodes, or nil if the object need not be parsed. Objects
-// for other nodes are parsed only while some object is leaving this node, to find conflicts with the leaving object. Of all objects for other
-// nodes, only the leaving objects have their problems reported.
+// reportForOtherNodes returns the report for an object that selects only other nodes, or nil if the object need not be parsed. An object is
+// "leaving" if its last valid version selects this node, but its new spec does not. Objects for other nodes are parsed only while a leaving object
+// exists, because they may conflict with its new spec. Their problems are discarded, unless they are leaving objects themselves.
 func (o Objects) reportForOtherNodes(r *objectReport) *objectReport {
 	switch {
 	case len(o.history.leaving) == 0:

@@ -27,8 +27,8 @@ type Address struct {
 	// Unannounced explains why no node announces this address. It is set only if a node has a report for the Service.
 	Unannounced string `json:"unannounced,omitempty"`
 	reason      lb.Reason
-	// Unknown means that the user may not read which nodes announce the address, or that the last announcing node is NotReady. The
-	// speaker of a NotReady node may still work.
+	// Unknown means that we cannot tell which nodes announce the address. Either the nodes' reports could not be read, or the last
+	// announcing node is NotReady and its speaker might still work.
 	Unknown bool `json:"unknown,omitempty"`
 }
 

@@ -155,7 +155,8 @@ func (a *Allocator) remove(key lb.ServiceKey) {
 	a.free(key)
 }
 
-// NewlyAssigned returns the Services that got addresses while waiting, and the Services whose status may now show an address that Showable omitted.
+// NewlyAssigned returns the Services that got addresses while waiting. It also returns the Services that can now show an address in their status:
+// Showable had omitted the address because another Service still showed it.
 // It covers the changes since the last call, oldest first. To get the decision, the caller must call Assign for each of these Services.
 func (a *Allocator) NewlyAssigned() []lb.ServiceKey {
 	keys := a.newlyAssigned

@@ -286,8 +286,8 @@ func TestARecreatedServiceGetsItsAddressesBack(t *testing.T) {
 	}
 }
 
-// sameChoice returns an alternative to the addresses in "got", or nil. The alternative has the same families, and is from the same kind of pool
-// (reserved or general). sameChoice skips the addresses in "without".
+// sameChoice returns an alternative to the addresses in "got", or nil. The alternative has the same families, and is from the same kind of pool:
+// either both pools have a ServiceAllocation, or neither has one. sameChoice skips the addresses in "without".
 func (m *model) sameChoice(svc lb.Service, got, without []netip.Addr) []netip.Addr {
 	isReserved := func(addrs []netip.Addr) bool {
 		p, _ := m.poolOf(addrs[0])

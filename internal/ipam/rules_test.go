@@ -580,7 +580,7 @@ func TestChangesOfPools(t *testing.T) {
 			assign(service("a", requestsPool("navy")), "keeps 192.0.2.1 from navy"),
 			assign(service("a", requestsPool("blue")), `keeps 192.0.2.1 from navy, but pending: unknown pool "blue"`),
 		}},
-		{"a Service that requests its pool keeps an address that moves to another pool, until the request changes", []step{
+		{"if an address moves out of the requested pool, the Service keeps the address until its request changes", []step{
 			pools(blue),
 			assign(service("a", requestsPool("blue")), "gets 192.0.2.1 from blue"),
 			pools(pool("blue", "192.0.2.2"), pool("green", "192.0.2.1")),

@@ -87,7 +87,8 @@ func (s *simulation) decide(svc lb.Service) {
 	d := s.assign(svc)
 	s.model.assign(svc)
 	s.note("%s: %s", text(svc), describe(d))
-	// Skip the check if the status has addresses but lacks a recorded address: a second decision may then differ.
+	// Check that a second decision is the same as the first. It may differ if the Service's status has addresses, but lacks an address that the
+	// Allocator had recorded for the Service, so skip the check in that case.
 	if len(svc.Addresses) == 0 || subset(recorded, svc.Addresses) {
 		s.again(svc, d)
 	}
@@ -102,7 +103,7 @@ func (s *simulation) again(svc lb.Service, d lb.Decision) {
 	}
 }
 
-// assignNewlyInBoth assigns the waiting Services that got addresses.
+// assignNewlyInBoth calls decide for each Service that got addresses while it was waiting. This updates both the Allocator and the model.
 func (s *simulation) assignNewlyInBoth() {
 	keys := s.allocator.NewlyAssigned()
 	s.note("newly assigned %v", keys)

@@ -30,7 +30,7 @@ func TestSetConditions(t *testing.T) {
 			kube.Condition{Type: kube.Announced, Status: metav1.ConditionFalse, Reason: lb.NoEndpoints, Message: "none"},
 			[]metav1.Condition{foreign, dark},
 		},
-		"another reason keeps the time of the transition": {
+		"LastTransitionTime stays the same if the reason changes but the status does not": {
 			kube.Condition{Type: kube.Announced, Status: metav1.ConditionFalse, Reason: lb.NoPool, Message: "x"},
 			[]metav1.Condition{foreign, {Type: "metallb.io/Announced", Status: "False", Reason: "NoMatchingPool", Message: "x", LastTransitionTime: longAgo}},
 		},

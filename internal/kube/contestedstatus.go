@@ -152,7 +152,7 @@ func addMessage(o client.Object, text string) {
 	}
 }
 
-// contentOf returns the fields that Herald writes as JSON, without timestamps. Other programs may write the other fields of a Service. The
+// contentOf returns a JSON text of the fields that Herald writes, without timestamps. Other programs may write the other fields of a Service. The
 // text contains the UID, because a recreated object needs a new status.
 func contentOf(o client.Object) string {
 	part := writable(o).DeepCopyObject().(client.Object)

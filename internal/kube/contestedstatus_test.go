@@ -208,7 +208,7 @@ func TestAnObjectThatAnotherProgramKeepsChangingIsRestoredWithPauses(t *testing.
 		if diff := cmp.Diff([]string{event}, r.events); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}
-		restore(360) // the API server deletes events after an hour
+		restore(360) // 30 minutes: Herald then repeats the event, because the API server deletes events after an hour
 		if diff := cmp.Diff([]string{event, event}, r.events); diff != "" {
 			t.Errorf("events after half an hour (-want +got):\n%s", diff)
 		}

@@ -90,7 +90,8 @@ func wantImmediateWrites(t *testing.T, c *statusCluster, report func(n int)) {
 	}
 }
 
-func TestAConfigurationStateThatIsDeletedBeforeItHasAStatusIsCreatedWithPauses(t *testing.T) {
+// Another program keeps deleting the ConfigurationState before the controller can write its status.
+func TestAConfigurationStateWithoutAStatusIsRecreatedWithPauses(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		s := c.controllerState(start)
 		c.refuses.Store(true) // status writes fail, as if the object were gone

@@ -29,7 +29,7 @@ func peersWithSecrets(names ...string) []v1beta2.BGPPeer {
 	return peers
 }
 
-func TestTheRoleOfTheSpeakersNamesThePasswordsOfAllPeers(t *testing.T) {
+func TestTheSpeakerRoleListsThePasswordSecretsOfAllPeers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer synctest.Wait()
@@ -74,7 +74,7 @@ func TestTheRoleOfTheSpeakersNamesThePasswordsOfAllPeers(t *testing.T) {
 		r.SetPeers(peersWithSecrets(""))
 		check("without passwords", nil, 3)
 		if len(events.events) > 0 {
-			t.Errorf("events without a contest: %q", events.events)
+			t.Errorf("got events %q, want none: another program changed the Role only once", events.events)
 		}
 		r.SetPeers(peersWithSecrets("tor"))
 		for range 5 {

@@ -21,8 +21,8 @@ import (
 const (
 	// replaceTime is how long another node may take between deleting an object and creating its own.
 	replaceTime = 200 * time.Millisecond
-	// recent is the age up to which an object suggests that its node is alive, even if gossip does not know that node's speaker. It is also
-	// how long this node waits before it replaces an object of that age.
+	// An object is recent if it is younger than this. The node that created a recent object is probably alive, even if gossip does not know
+	// its speaker. In that case, this node waits for the same duration before it replaces the object.
 	recent = 5 * time.Second
 	// rivalCheck is the pause between two checks of the objects that rivals hold. The pause grows by rivalCheckEach per object, because
 	// all nodes may have rivals at the same time.

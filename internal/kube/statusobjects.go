@@ -51,7 +51,7 @@ type desired[S any] struct {
 	status S
 	// created is true once this node has created the object.
 	created bool
-	// restore is the earliest time to recreate a deleted object, or to replace the object of the node that the field "unseen" names.
+	// restore is the earliest time to recreate a deleted object, or to replace an object that an unseen node has written (see the next field).
 	restore time.Time
 	// unseen names a node that has just written the object, although gossip does not know that node's speaker. The name comes from the object's label.
 	unseen string

@@ -42,8 +42,10 @@ func (a *Announcer) SetNodes(neighbors []lb.Neighbor) {
 
 // forwards reports whether the kernel of another node may have sent the solicitation in order to forward a packet. Such a solicitation has
 // the link-local address of that node as its source. In contrast, when that node sends a packet of its own, the solicitation has the source
-// address of that packet. Probes of a known neighbor also have the link-local source, so they get no answer either. That node's kernel then resolves the
-// neighbor again from the start.
+// address of that packet. The Announcer ignores solicitations for which forwards returns true.
+//
+// That node's kernel also uses its link-local address when it checks that a cached neighbor is still reachable, so the Announcer ignores these checks, too.
+// The kernel then resolves the neighbor again from the start.
 func (a *Announcer) forwards(frame []byte) bool {
 	if len(frame) < ethernetLength+ipv6Length || !netip.AddrFrom16([16]byte(frame[22:38])).IsLinkLocalUnicast() {
 		return false

@@ -106,7 +106,9 @@ func (r *responder) answer() {
 			}
 			continue
 		}
-		if e.Absent != "" && mac(frame[0:6]) != r.mac { // a client that sent its request to this node's MAC address keeps using that MAC address
+		// While the previous owner's speaker is absent, reply with the previous owner's MAC address. The exception is a request that was sent
+		// directly to this node: that client already uses this node, and should keep using it.
+		if e.Absent != "" && mac(frame[0:6]) != r.mac {
 			r.replaceMAC(reply, e.Absent)
 		}
 		e.requests.Add(1)

@@ -45,8 +45,8 @@ type Peer struct {
 
 // Remote says how a node reaches a router.
 type Remote struct {
-	// Address is the address of the router. For an unnumbered session, it is invalid in a Peer. In a SessionState, it is
-	// invalid until the node has learned it.
+	// Address is the address of the router. An unnumbered session has no configured address: Peer.Address is then unset, and
+	// SessionState.Address is unset until the node has learned the router's address.
 	Address netip.Addr
 	// Interface is the link of an unnumbered session. The node learns the router's link-local address on this link.
 	Interface string

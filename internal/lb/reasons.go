@@ -53,7 +53,7 @@ var addressReasons = ReasonGroup{
 		{NotEnoughClusterIPs, "The Service has ipFamilyPolicy RequireDualStack, but it has a cluster IP of only one family.", "Use PreferDualStack, or enable dual-stack networking in the cluster."},
 		{NoClusterIPFamily, "The Service has no cluster IP, so its IP family is unknown.", "Do not set clusterIP to None for a Service of type LoadBalancer."},
 		{DeprecatedAnnotation, "The Service has an annotation with the old prefix metallb.universe.tf/.", "Write the annotation with the prefix metallb.io/."},
-		{StatusContested, "Another program, or an unreachable speaker, keeps changing what Herald writes.", "If the message names another load balancer, stop that program, or give the Service a loadBalancerClass that only one load balancer handles; if the message names a GitOps tool, make the tool ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
+		{StatusContested, "Another program keeps changing what Herald writes, or speakers that cannot reach each other keep overwriting each other's status.", "If the message names another load balancer, stop that program, or give the Service a loadBalancerClass that only one load balancer handles; if the message names a GitOps tool, make the tool ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
 	},
 }
 
@@ -117,7 +117,10 @@ var sessionReasons = ReasonGroup{
 		{NoRouterLearned, "No router has sent a router advertisement on the interface of this unnumbered session.", "Enable IPv6 router advertisements on the router's interface."},
 		{ConflictingSession, "Another program on the node has a BGP session with the same router.", "Remove that program, for example a leftover frr-k8s."},
 		{SourceAddressMissing, "The node does not have the address in sourceAddress.", "Correct sourceAddress, or select only the nodes that have this address."},
-		{ProtocolError, "The router sent a message that violates the BGP specification, or the speaker could not build a message.", "Read the message, and check the software version of the router; report an internal error as a bug."},
+		{
+			ProtocolError, "The router sent a message that violates the BGP specification, or the speaker could not build a message.",
+			"Read the error text, and check the software version of the router. If the text says \"internal error\", report a bug in Herald.",
+		},
 		{SessionNotReported, "The speaker of the node has not reported this session yet.", "Wait a few seconds; then check the speaker Pod on that node."},
 	},
 }

@@ -112,7 +112,7 @@ func JoinAddresses(addrs []netip.Addr) string { return join(addrs, ",", netip.Ad
 // Reservation is a free address that one or more Services had until recently. If one of these Services is created again, it gets the address back.
 type Reservation struct {
 	Address netip.Addr
-	// Services lists the Services that had the address, sorted. If a Service has later released another address, it is left out, so the list may be empty.
+	// Services lists the Services that had the address, sorted. The list omits a Service that has since released another address, so it may be empty.
 	Services []ServiceKey
 	Until    time.Time
 }

@@ -221,8 +221,8 @@ func (m *Members) doubt(a absence) {
 }
 
 // endDoubt lets a member count as alive again if gossip has not confirmed that its speaker has crashed. Because gossip may be slow, endDoubt
-// first probes the speaker directly, and keeps waiting if the speaker still seems to be down. If gossip still lists the speaker after doubtTime,
-// this node assumes that all other nodes can reach the speaker.
+// first probes the speaker directly, and keeps waiting if the speaker still seems to be down. After doubtTime without a confirmation, the member
+// counts as alive even if the probe fails: gossip still lists it, so other nodes can probably reach it.
 func (m *Members) endDoubt(a absence) {
 	doubted := func() bool {
 		now := m.absent[a.Name]

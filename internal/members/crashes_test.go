@@ -140,7 +140,8 @@ func TestACrashedSpeakerIsNoticedBeforeGossipKnows(t *testing.T) {
 		waitUsable(t, all[0], node+1, true)
 	}
 	awaitGuards(t, all[3], guards)
-	time.Sleep(5 * guardPause) // older speaker versions close guard connections at once, so only a long-lived connection counts
+	// A closed guard connection counts as a crash only if it was open for a while, because older speaker versions close such connections at once.
+	time.Sleep(5 * guardPause)
 
 	// Close the sockets, as the kernel does when a process ends.
 	if err := all[3].transport.Shutdown(); err != nil {

@@ -2,8 +2,8 @@
 // and on which networks each of them can announce addresses.
 //
 // Membership uses gossip (SWIM): each member probes others and passes on what it learns. All members know of a dead node within about 2 s.
-// With --l2-watch-interval=0, ICMP pings are off. The members then probe each other more often, and detect a dead node within 0.5 s. See
-// https://github.com/hashicorp/memberlist.
+// By default, speakers also send ICMP pings to other nodes, which detect a dead node sooner. --l2-watch-interval=0 turns these pings off.
+// To compensate, gossip then probes more often, and detects a dead node within 0.5 s. See https://github.com/hashicorp/memberlist.
 //
 // # Parts
 //

@@ -134,8 +134,9 @@ func (m *Members) publishMetadata(ctx context.Context) {
 	}
 }
 
-// mayReturn reports whether the other members should wait for a new speaker on this node. If the API server does not answer in time, they should
-// wait, so that client connections stay open. But waiting is safe only if pings work: otherwise the members would not notice a shutdown of this node.
+// mayReturn reports whether the other members should wait for a new speaker on this node. Waiting keeps client connections open. Normally,
+// the API server knows whether a new speaker will start. If the API server does not answer in time, mayReturn returns true only if another node
+// answers pings. Without working pings, the waiting members would not notice a shutdown of this node.
 func (m *Members) mayReturn() bool {
 	if m.returns == nil {
 		return false

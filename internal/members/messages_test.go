@@ -197,7 +197,7 @@ func TestAMemberIsAbsentForTheRestartTime(t *testing.T) {
 				t.Errorf("restart time %s: absent at first: %t", restartTime, absent)
 			}
 			if r.LastSeen("node-2").Hangs {
-				t.Error("gossip has lost the speaker, but no hang was reported; want Hangs to be false")
+				t.Error("Hangs is true, want false: gossip has lost the speaker, but that alone does not mean that the speaker hangs")
 			}
 			lost := time.Now()
 			if <-r.Changed(); time.Since(lost) != restartTime || len(r.Absent()) > 0 {

@@ -18,8 +18,9 @@ const (
 	// The pauses are random, to spread the load on the API server: in a large cluster, each list is long.
 	firstDiscovery = 4 * time.Second
 	lastDiscovery  = time.Minute
-	// steadyDiscovery is the longest pause. If all listed speakers are reachable members, the pause jumps from lastDiscovery to this value.
-	// Otherwise, the pause keeps doubling up to this value. Short pauses would make the load on the API server grow with the square of the number of nodes.
+	// Once the pause has reached lastDiscovery, discoveries are skipped while the ring does not change. steadyDiscovery is the longest time
+	// without a discovery. It applies immediately if all listed speakers are reachable members. Otherwise, the time doubles up to this value.
+	// Short pauses would make the load on the API server grow with the square of the number of nodes.
 	// Long pauses do not delay a new speaker, because that speaker contacts the others itself.
 	steadyDiscovery = time.Hour
 	// discoverTimeout bounds how long the API server may take to list the speakers.

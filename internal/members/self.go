@@ -106,7 +106,8 @@ func (s *self) SetProxyDown(down bool) {
 	s.ring.changed.Notify()
 }
 
-// SetInPlace records that this node answers for all addresses that it owns on these networks. The other members may then rely on this node.
+// SetInPlace records that this node answers for all addresses that it owns on these networks. This node then lists these networks in its gossip
+// metadata, so that the other members know that it announces there.
 func (s *self) SetInPlace(networks []lb.Network) {
 	s.handle(inPlace, func(n network) bool { return slices.Contains(networks, n.Network) })
 }

@@ -102,7 +102,7 @@ func TestAMemberCountsOnlyWhatItPublishes(t *testing.T) {
 	waitMember(t, m1, 2, fmt.Sprintf("announces in %v", own), func(o Member) bool { return slices.Equal(o.Networks, own) })
 }
 
-func TestAMemberThatIsAloneDoesNotWaitForItsKernel(t *testing.T) {
+func TestAMemberSkipsTheRecoveryPauseIfNoOtherMemberIsUsable(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 10, nodes: 2}
 	m1 := l.member(t, l.config(1))

@@ -70,7 +70,7 @@ func (s *stream) Read(b []byte) (int, error) {
 	return s.message.Read(b)
 }
 
-// receive reads the message of the other side. If the answer is encrypted, it uses the key of that message.
+// receive reads the message of the other side. If this side encrypts its reply, it uses the key that decrypted the received message.
 func (s *stream) receive() error {
 	var header [5]byte
 	if _, err := io.ReadFull(s.Conn, header[:1]); err != nil {

@@ -22,7 +22,8 @@ type Detection struct {
 // RegisterNeighbors registers the metrics of the other nodes and their speakers. It calls neighbors() for each scrape.
 func RegisterNeighbors(r prometheus.Registerer, neighbors func() Neighbors) {
 	detections := desc("speaker", "failure_detection_seconds", "Time from a failure until this speaker noticed it, by kind: "+
-		"node (the node or its link failed), hang or crash (only the speaker of the node failed). A crash is noticed immediately, and counts as 0.", "kind")
+		"node (the node or its link failed), hang (its speaker stopped answering) or crash (its speaker crashed). "+
+		"A crash is noticed immediately, and counts as 0.", "kind")
 	suspicions := desc("speaker", "node_suspicions_total", "Number of times that this speaker suspected a node: the node missed pings while other nodes answered.")
 	falseFailures := desc("speaker", "node_false_failures_total",
 		"Number of times that a node was wrongly detected as failed: it answered again within a second, or gossip still reached it.")

@@ -81,8 +81,9 @@ func (n *network) checkAlone(now time.Time) {
 	}
 }
 
-// mayReconnect reports whether a node may answer again at any moment, while this speaker still sends gratuitous ARP or NA for that
-// node's addresses. Rounds then follow without a pause, so that the speaker notices the answer before it sends the next ARP or NA.
+// mayReconnect reports whether this speaker may still be sending gratuitous ARP or NA for the addresses of a node that stopped answering
+// at the same time as all others. Such a node may answer again at any moment. Rounds then follow without a pause, so that the speaker
+// notices the answer before it sends the next ARP or NA.
 // The nodes may come back in different rounds, so the fast rounds continue for cutOffTime after the first answer.
 func (n *network) mayReconnect(now time.Time) bool {
 	for _, o := range n.nodes {

@@ -151,7 +151,7 @@ const (
 	failed
 	// returned: the node answers again, but still counts as failed.
 	returned
-	// restored: the node no longer counts as failed, or as reconnected.
+	// restored: the node no longer counts as failed. For a reconnected node, it means that gossip did not find the speaker again within rejoinTime.
 	restored
 	// reconnected: gossip lost the node while all nodes were silent, and the node now answers again. It no longer counts as failed.
 	reconnected

@@ -39,8 +39,9 @@ func (p *Planner) forwardingFailure(node, to lb.NodeName, s ServiceEndpoints, a 
 	return ""
 }
 
-// reachesLess reports whether the first node has a worse reach than the second for an address of a Service. The first node counts as
-// selected even if no L2Advertisement selects it any more, because that node still serves the clients that know its MAC address.
+// reachesLess reports whether the first node is less able than the second to serve an address of a Service. That depends on their links and
+// on whether kube-proxy works (see the type reach). The first node counts as selected even if no L2Advertisement selects it any more,
+// because that node still serves the clients that know its MAC address.
 func (p *Planner) reachesLess(node, other lb.NodeName, svc lb.Service, a netip.Addr) bool {
 	ads := p.selecting(svc, a)
 	here := onNode(ads, node)

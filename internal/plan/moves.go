@@ -43,11 +43,12 @@ type move struct {
 	absent bool
 }
 
-// recall is a period in which the previous owner redirects all clients to itself. Some clients may still use the node that owned the address
-// before the previous owner. The new owner may not know about that node, so the previous owner has to redirect these clients.
+// recall is a period in which the previous owner redirects all clients to itself. If an address moves from node A to B and soon afterwards to C,
+// some clients may still use A. The new owner C may not know about A, so the previous owner B has to redirect these clients.
 type recall struct {
 	until time.Time
-	// failed names the node whose clients the previous owner had redirected to itself (see gain). It is "" if the recall has another cause.
+	// failed is node A in the example above, if B was still redirecting the clients of A when the address moved to C (see gain).
+	// It is "" if the recall has another cause.
 	failed lb.NodeName
 }
 
@@ -110,8 +111,8 @@ func (m *Moves) Update(p *Planner, addresses map[netip.Addr]Ownership, now time.
 		if by := m.replaced[a]; by != "" && last == m.node && o.Node == m.node && !current.absent {
 			last = by
 		}
-		// isProxy is true if this node is the previous owner of the address, the new owner is now absent, and o.Node only answers on behalf of the absent owner.
-		// In that case, no new move starts, and this node keeps its clients.
+		// Suppose the address is moving from this node to the node "last", and the speaker of "last" becomes absent. A third node, o.Node,
+		// then answers on behalf of "last": it is only a proxy. No new move starts, and this node keeps its clients.
 		isProxy := o.Node != m.node && current.from == m.node && p.isAbsent(last)
 		if !isProxy {
 			m.owners[a] = o.Node
@@ -184,8 +185,8 @@ func (m *Moves) recall(a netip.Addr, owner lb.NodeName, before move, now time.Ti
 	return r
 }
 
-// needed returns an empty recall if the node r.failed can serve clients again, and otherwise r. Perhaps that node worked all the time, and
-// the local node was cut off. In that case, the clients use the present owner, and must not be redirected.
+// needed returns r if the recall is still needed, and otherwise an empty recall. It is not needed if the node r.failed can serve clients again.
+// That node may only have seemed to fail because this node was cut off. The clients then already use the present owner, and must not be redirected.
 func (r recall) needed(p *Planner, a netip.Addr, o Ownership) recall {
 	if r.failed != "" && p.failure(a, r.failed, o) == "" {
 		return recall{}

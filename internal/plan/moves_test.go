@@ -179,7 +179,7 @@ func TestRolesWhileAnAddressMoves(t *testing.T) {
 			{"back", time.Second, start("node-b"), "a: previous owner, b: quiet owner"},
 			{"failed again", time.Second, stop("node-b"), "a: owner"},
 		},
-		"two nodes return: the previous owner first recalls the clients that still use node-c": {
+		"two nodes return: the previous owner first redirects the clients of node-c to itself": {
 			{"at first", 0, stop("node-b"), "a: owner"},
 			{"both failed", time.Second, stop("node-a"), "c: owner"},
 			{"node-a is back", time.Second, start("node-a"), "a: quiet owner, c: previous owner"},
@@ -353,7 +353,8 @@ func TestNodesKeepTheirClientsAfterAPartition(t *testing.T) {
 	}
 }
 
-// node-a loses contact with both other speakers, and only answers on behalf of the owner, node-b. Then node-a sees node-c again, and later node-b.
+// node-a loses contact with both other speakers. It answers on behalf of the owner, node-b, but does not redirect any clients.
+// Then node-a sees node-c again, and later node-b.
 func TestANodeThatWasAloneDoesNotRedirectTheClientsOfAnAbsentOwner(t *testing.T) {
 	c := newMovingCluster()
 	c.decide(0)

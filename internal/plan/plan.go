@@ -20,8 +20,8 @@ type View struct {
 	// that every Node counts as having a speaker.
 	Speakers []lb.NodeName
 	// Forwarding has the nodes that had a speaker until a moment ago, and still forward packets. The value is false if
-	// the speaker hangs, because the node's pods may then hang too. A listed node may still have a working speaker: gossip
-	// can drop a live speaker when another node rejoins after wrongly declaring that speaker dead.
+	// the speaker hangs, because the node's pods may then hang too. A listed node may still have a working speaker. This
+	// can happen when another node wrongly declares the speaker dead and then rejoins: gossip may then drop the speaker.
 	Forwarding map[lb.NodeName]bool
 	// Reports holds what each speaker reports about its node.
 	Reports map[lb.NodeName]Report
@@ -66,8 +66,9 @@ func (v *View) blocker(n lb.Node) lb.Reason {
 }
 
 // PoolOf returns the pool that contains an address of a Service. After a pool was split, the two addresses of a Service may
-// be in different pools. If no pool contains the address, PoolOf returns svc.Pool, which may be empty. If svc.Pool is set, the address
-// therefore stays announced: its range may be moving to another pool. The controller decides when the Service loses the address.
+// be in different pools. If no pool contains the address, PoolOf returns svc.Pool, which may be empty. So an address in no pool stays
+// announced if svc.Pool is set. This is intended, because the user may be moving its range to another pool.
+// The controller decides when the Service loses the address.
 func (v *View) PoolOf(svc lb.Service, a netip.Addr) lb.PoolName {
 	for _, pool := range v.Config.Pools {
 		if slices.ContainsFunc(pool.Ranges, func(r lb.Range) bool { return r.Contains(a) }) {

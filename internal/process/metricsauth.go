@@ -28,7 +28,8 @@ const (
 	// grantedTTL and deniedTTL are how long an answer is cached.
 	grantedTTL = time.Minute
 	deniedTTL  = 10 * time.Second
-	// trustedTTL is how long a token stays trusted for a path after the API server has permitted the request.
+	// After the API server has permitted a request, its token is trusted for that path: reviewsPerSecond does not limit its TokenReviews.
+	// trustedTTL is how long the token stays trusted.
 	trustedTTL = time.Hour
 	// reviewsPerSecond limits the TokenReviews for untrusted tokens, so that nobody can flood the API server with invented tokens.
 	// reviewBurst is the burst size of this limit.

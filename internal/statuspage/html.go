@@ -90,7 +90,8 @@ func addTable[T any](d *document, label string, columns []string, rows []T, addR
 // maxRows limits the rows of the tables that can have thousands of entries.
 const maxRows = 100
 
-// addLongTable is like addTable, but adds at most maxRows rows. A note counts the omitted rows, and ends with the text "more".
+// addLongTable is like addTable, but adds at most maxRows rows. If it omits rows, it adds a note such as "5 more".
+// The argument "more" is appended to that note.
 func addLongTable[T any](d *document, label string, columns []string, rows []T, more string, addRow func(T)) {
 	addTable(d, label, columns, rows[:min(maxRows, len(rows))], addRow)
 	if len(rows) > maxRows {

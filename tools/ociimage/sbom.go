@@ -42,8 +42,8 @@ type hash struct {
 	Content   string `json:"content"`
 }
 
-// SBOM returns the SBOM for the given version of a Go program. The SBOM lists the modules that at least one platform needs. The linker has
-// written the modules and the Go version into the binaries.
+// SBOM returns the SBOM for the given version of a Go program. The argument programs has one binary for each platform. The SBOM lists
+// the modules of all these binaries. It reads the modules and the Go version from the build information in each binary.
 func SBOM(programs []Program, version string, created time.Time) ([]byte, error) {
 	b := bill{Format: "CycloneDX", SpecVersion: "1.6", Version: 1}
 	for _, program := range programs {

@@ -116,7 +116,7 @@ func (b *bench) countMoves(ctx context.Context, variant string, addresses []neti
 		}
 	}
 	for i, m := range moves {
-		what := fmt.Sprintf("%s: %s: of %d open connections, broken", variant, m.what, openConnections*len(addresses))
+		what := fmt.Sprintf("%s: %s: %d open connections; broken connections", variant, m.what, openConnections*len(addresses))
 		b.addNumbers(what+" through "+string(unpluggedNode), here[i])
 		b.addNumbers(what+" through other nodes", elsewhere[i])
 	}

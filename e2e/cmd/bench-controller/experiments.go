@@ -20,7 +20,7 @@ var experiments = []experiment.Experiment[measure]{
 	{Name: "burst", What: "3,000 Services from 8 clients", Measure: burst},
 	{Name: "scale", What: "5,000 Services from 8 clients", Measure: scale},
 	{Name: "failover", What: "two replicas, 1,000 Services, and a new one every 20 ms", Measure: failover},
-	{Name: "contest", What: "another program, for 2 minutes, …", Measure: contest},
+	{Name: "contest", What: "the controller's writes in 2 minutes, while another program …", Measure: contest},
 	{Name: "flood", What: "a host floods the webhook", Measure: flood},
 }
 

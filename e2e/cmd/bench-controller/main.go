@@ -24,7 +24,7 @@ func run(ctx context.Context) (err error) {
 	binary := flag.String("controller", "", "controller binary to measure (default: the binary from \"make build\")")
 	runs := flag.Int("runs", 3, "number of runs per experiment")
 	only := flag.String("only", "", "comma-separated experiments to run (default: all): "+experiment.Names(experiments))
-	args := flag.String("args", "", "additional controller arguments, for example --pprof-bind-address=127.0.0.1:6060 (on the host control)")
+	args := flag.String("args", "", "additional controller arguments, such as --pprof-bind-address=127.0.0.1:6060 (listens on the lab host \"control\")")
 	flag.Parse()
 	chosen, err := experiment.Choose(experiments, *only)
 	if err != nil {

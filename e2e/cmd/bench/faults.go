@@ -42,8 +42,8 @@ func (b *bench) observe(ctx context.Context, fault func(context.Context) error) 
 	return b.observeWith(ctx, herald.StartClients, fault)
 }
 
-// observeChange is like observe, for changes that should interrupt nothing. A connection fails only if a packet was lost, and not because
-// the machine was busy for a moment.
+// observeChange is like observe, for changes that should interrupt nothing. Its clients allow each connection more time, so that
+// a busy machine causes no failures. A connection that loses a packet still counts as failed.
 func (b *bench) observeChange(ctx context.Context, change func(context.Context) error) ([]probe.Report, error) {
 	reports, err := b.observeWith(ctx, herald.StartSlowClients, change)
 	for i, r := range reports {

@@ -10,7 +10,7 @@ import (
 )
 
 // powerCuts measures outages when the owner loses power. The owner's kernel then no longer answers. For a power cut, the lab always
-// disconnects the cables of both LANs. So this experiment first adds each node's link to the second LAN.
+// disconnects the cables of both LANs, so both links must exist. This experiment therefore first connects each node to the second LAN.
 func (b *bench) powerCuts(ctx context.Context) (err error) {
 	if err := b.onNodes(ctx, b.cluster.AddInterface); err != nil {
 		return err
