@@ -3,9 +3,7 @@ package kube
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/go-kit/log/level"
@@ -57,7 +55,7 @@ func (s *statusObjects[S]) yield(ctx context.Context, name string, want desired[
 		return nil, 0, err
 	}
 	other := existing.GetLabels()[labelNode]
-	if other == "" || other == NodeLabel(s.node) || !want.created && s.isMember(lb.NodeName(other)) {
+	if other == "" || other == NodeLabel(s.node) || !want.created && s.kind.isMember(lb.NodeName(other)) {
 		return existing, 0, nil
 	}
 	// The other node has just replaced the object, so it is alive.
@@ -83,13 +81,13 @@ func (s *statusObjects[S]) untilRestore(name string, want desired[S], pause time
 
 // Rivals returns the sorted names of the nodes that have reported the same objects as this node for at least contestedAfter.
 func (s *statusObjects[S]) Rivals() []string {
-	nodes := map[string]bool{}
+	var nodes []string
 	for _, r := range s.rivals() {
 		if time.Since(r.since) >= contestedAfter {
-			nodes[r.node] = true
+			nodes = append(nodes, r.node)
 		}
 	}
-	return slices.Sorted(maps.Keys(nodes))
+	return lb.SortedSet(nodes)
 }
 
 // followRivals runs until ctx ends. It queues each object that a rival no longer reports.

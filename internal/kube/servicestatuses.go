@@ -18,27 +18,26 @@ type ServiceL2Statuses struct {
 
 // NewServiceL2Statuses returns the ServiceL2Statuses of one node. isMember reports whether the speaker of another node is in the ring.
 func NewServiceL2Statuses(l log.Logger, c cluster.Cluster, namespace, pod string, node lb.NodeName, isMember func(lb.NodeName) bool) *ServiceL2Statuses {
-	s := &ServiceL2Statuses{newStatusObjects(l, c, namespace, pod, node, statusKind[v1beta1.ServiceL2StatusStatus]{
-		name:   "ServiceL2Status",
-		object: func() client.Object { return &v1beta1.ServiceL2Status{} },
-		status: func(o client.Object) *v1beta1.ServiceL2StatusStatus { return &o.(*v1beta1.ServiceL2Status).Status },
-		shared: true,
+	return &ServiceL2Statuses{newStatusObjects(l, c, namespace, pod, node, statusKind[v1beta1.ServiceL2StatusStatus]{
+		name:     "ServiceL2Status",
+		object:   func() client.Object { return &v1beta1.ServiceL2Status{} },
+		status:   func(o client.Object) *v1beta1.ServiceL2StatusStatus { return &o.(*v1beta1.ServiceL2Status).Status },
+		shared:   true,
+		isMember: isMember,
 	})}
-	s.isMember = isMember
-	return s
 }
 
 // Announced reports that this node announces the Service on the given links, or on all links if the list is empty. The argument "skipped" lists the
 // addresses that no node announces. Announced does not block.
 func (s *ServiceL2Statuses) Announced(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
 	s.set(l2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
-	s.deleteIfSet(secondL2StatusName(key))
+	s.delete(secondL2StatusName(key))
 }
 
 // AnnouncedSecond is like [ServiceL2Statuses.Announced], but for a node that announces only the second address of the Service.
 func (s *ServiceL2Statuses) AnnouncedSecond(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
 	s.set(secondL2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
-	s.deleteIfSet(l2StatusName(key))
+	s.delete(l2StatusName(key))
 }
 
 func (s *ServiceL2Statuses) status(key lb.ServiceKey, links []string, skipped []lb.SkippedAddress) v1beta1.ServiceL2StatusStatus {
@@ -53,8 +52,8 @@ func (s *ServiceL2Statuses) status(key lb.ServiceKey, links []string, skipped []
 
 // Withdrawn reports that this node no longer announces the Service. It does not block.
 func (s *ServiceL2Statuses) Withdrawn(key lb.ServiceKey) {
-	s.deleteIfSet(l2StatusName(key))
-	s.deleteIfSet(secondL2StatusName(key))
+	s.delete(l2StatusName(key))
+	s.delete(secondL2StatusName(key))
 }
 
 func l2StatusName(key lb.ServiceKey) string { return nameOf("l2-", key.String()) }
@@ -66,16 +65,6 @@ func secondL2StatusName(key lb.ServiceKey) string { return nameOf("l2-", key.Str
 // the first one.
 func AnnouncesSecond(o *v1beta1.ServiceL2Status) bool {
 	return o.Name == secondL2StatusName(serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName))
-}
-
-// deleteIfSet deletes an object in the background if it is one of this node's desired objects.
-func (s *statusObjects[S]) deleteIfSet(name string) {
-	s.mu.Lock()
-	_, isSet := s.desired[name]
-	s.mu.Unlock()
-	if isSet {
-		s.delete(name)
-	}
 }
 
 func unannounced(skipped []lb.SkippedAddress) []v1beta1.UnannouncedAddress {

@@ -30,8 +30,6 @@ type statusObjects[S any] struct {
 	watch    statusWatch
 	queue    Queue[string]
 	contests *Contests
-	// isMember reports whether the speaker of a node is in the ring.
-	isMember func(lb.NodeName) bool
 	// complete is closed when the node has finished its first full report: see the method Decided.
 	complete     chan struct{}
 	completeOnce sync.Once
@@ -93,12 +91,13 @@ func (s *statusObjects[S]) update(name string, change func(*desired[S])) {
 	}
 }
 
-// delete deletes an object in the background.
+// delete deletes a desired object in the background. It ignores other names: the informer queues the leftovers of an earlier process.
 func (s *statusObjects[S]) delete(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	_, wanted := s.desired[name]
 	delete(s.desired, name)
-	if s.writing {
+	if wanted && s.writing {
 		s.queue.Add(name)
 	}
 }

@@ -40,6 +40,8 @@ type statusKind[S any] struct {
 	status func(client.Object) *S
 	// shared means that an object has the same name on all nodes: a new owner replaces the previous owner's object.
 	shared bool
+	// isMember reports whether the speaker of a node is in the ring. Only a shared kind needs it.
+	isMember func(lb.NodeName) bool
 }
 
 // read reads an object from the API server, because the cache has only the objects of this node.
