@@ -187,13 +187,12 @@ func DescribeAnnouncers(by []Announcer) string {
 		}
 		bgp, peers = append(bgp, a.Node), append(peers, a.Peers...)
 	}
-	slices.Sort(peers)
 	var protocols []string
 	if len(layer2) > 0 {
 		protocols = append(protocols, "layer 2: "+lb.JoinNames(layer2))
 	}
 	if len(bgp) > 0 {
-		protocols = append(protocols, "BGP: "+lb.JoinNames(bgp)+" to "+lb.JoinNames(slices.Compact(peers)))
+		protocols = append(protocols, "BGP: "+lb.JoinNames(bgp)+" to "+lb.JoinNames(lb.SortedSet(peers)))
 	}
 	return strings.Join(protocols, "; ")
 }

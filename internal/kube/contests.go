@@ -5,7 +5,6 @@ import (
 	"hash/maphash"
 	"maps"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"time"
 
@@ -171,12 +170,9 @@ func (c *Contests) Rivals() map[string][]string {
 	defer c.mu.Unlock()
 	out := map[string][]string{}
 	for o, last := range c.objects {
-		if last.remaining() > 0 && last.rival != "" && !slices.Contains(out[o.Kind], last.rival) {
-			out[o.Kind] = append(out[o.Kind], last.rival)
+		if last.remaining() > 0 && last.rival != "" {
+			out[o.Kind] = lb.SortedSet(append(out[o.Kind], last.rival))
 		}
-	}
-	for _, rivals := range out {
-		slices.Sort(rivals)
 	}
 	return out
 }

@@ -139,12 +139,10 @@ func request(svc *corev1.Service) lb.Request {
 	case !annotated:
 		field, addresses = "spec.loadBalancerIP", svc.Spec.LoadBalancerIP
 	}
-	asked, err := ParseAddresses(addresses)
-	if err != nil {
+	var err error
+	if r.Addresses, err = ParseAddresses(addresses); err != nil {
 		r.InvalidReason = fmt.Sprintf("%s: %s", field, err)
-		return r
 	}
-	r.Addresses = asked
 	return r
 }
 
