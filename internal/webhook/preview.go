@@ -36,8 +36,8 @@ func NewPreview(objects config.Objects, ref lb.ObjectRef, namespace string, vers
 		}
 	}
 	r := newReview(objects, change{kind: kinds[i], name: ref.Name, object: object})
-	if denials := r.denials(); len(denials) > 0 {
-		return Preview{After: objects, Denials: denials}, nil
+	if len(r.denials) > 0 {
+		return Preview{After: objects, Denials: r.denials}, nil
 	}
 	return Preview{After: r.objects, Warnings: r.warnings()}, nil
 }

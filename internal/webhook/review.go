@@ -24,8 +24,8 @@ type review struct {
 	objects config.Objects
 	// These fields hold the parsed configuration before and after the change.
 	before, after lb.Config
-	// problems describes the problems that the change causes.
-	problems []string
+	// denials lists the reasons to deny the change. If there are none, the change is accepted.
+	denials []string
 }
 
 // newReview parses the configuration before and after the change, in the same way as the controller and the speakers. It ignores problems
@@ -36,13 +36,17 @@ func newReview(objects config.Objects, c change) review {
 	var existing, now []lb.Problem
 	r.before, existing = keeper.Parse(withReferences(objects))
 	r.after, now = keeper.Parse(withReferences(r.objects))
+	if c.object == nil { // any problem that a deletion reveals belongs to another object, which was already invalid
+		r.denials = r.profileInUse()
+		return r
+	}
 	known := map[lb.Problem]bool{}
 	for _, p := range existing {
 		known[withoutField(p)] = true
 	}
 	for _, p := range now {
 		if !known[withoutField(p)] {
-			r.problems = append(r.problems, p.String())
+			r.denials = append(r.denials, p.String())
 		}
 	}
 	return r
@@ -54,20 +58,10 @@ func withoutField(p lb.Problem) lb.Problem {
 	return p
 }
 
-// denials returns the reasons to deny the change. If there are none, the change is accepted. Problems never prevent a deletion: any problem that a
-// deletion reveals belongs to another object, which was already invalid.
-func (r review) denials() []string {
-	if r.object == nil {
-		return r.profileInUse()
-	}
-	return r.problems
-}
-
 // ownDenials returns denials that do not reveal the names of other objects.
 func (r review) ownDenials() []string {
-	alone := newReview(config.Objects{}, r.change)
-	if own := alone.denials(); len(own) > 0 {
-		return own
+	if alone := newReview(config.Objects{}, r.change); len(alone.denials) > 0 {
+		return alone.denials
 	}
 	return []string{fmt.Sprintf("%s %s conflicts with other objects, which you are not permitted to read", r.kind.name, r.name)}
 }

@@ -104,8 +104,8 @@ func (r reviewer) Handle(ctx context.Context, req admission.Request) admission.R
 		level.Error(r.logger).Log("msg", "change of the configuration accepted without a check", "kind", r.kind.name, "name", req.Name, "error", err)
 		return admission.Allowed("").WithWarnings("accepted without a check against the rest of the configuration; to see whether the configuration is valid, run: kubectl get configurationstates -n " + r.namespace)
 	}
-	if denials := review.denials(); len(denials) > 0 {
-		reason := summary(denials)
+	if len(review.denials) > 0 {
+		reason := summary(review.denials)
 		level.Info(r.logger).Log("msg", "change of the configuration denied", "kind", r.kind.name, "name", req.Name, "user", req.UserInfo.Username, "reason", reason)
 		if !r.mayReadConfiguration(ctx, req) {
 			reason = summary(review.ownDenials())
@@ -160,7 +160,7 @@ func (r reviewer) review(ctx context.Context, req admission.Request) (review, er
 			return review{}, err
 		}
 		out = newReview(objects, c)
-		if len(out.denials())+len(out.warnings()) == 0 {
+		if len(out.denials)+len(out.warnings()) == 0 {
 			break
 		}
 	}
