@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"flag"
@@ -30,23 +31,17 @@ func (f *TLSFlags) register(fs *flag.FlagSet) {
 }
 
 func (f *TLSFlags) check() error {
-	f.version = tls.VersionTLS13
-	if f.minVersion != "" {
-		v, err := cliflag.TLSVersion(f.minVersion)
-		if err != nil {
-			return fmt.Errorf("--tls-min-version: %w", err)
-		}
-		f.version = v
+	var err error
+	if f.version, err = cliflag.TLSVersion(cmp.Or(f.minVersion, "VersionTLS13")); err != nil {
+		return fmt.Errorf("--tls-min-version: %w", err)
 	}
 	if f.ciphers != "" {
 		if f.version >= tls.VersionTLS13 {
 			return errors.New("--tls-cipher-suites: cannot be set for TLS 1.3, only with --tls-min-version=VersionTLS12")
 		}
-		ids, err := cliflag.TLSCipherSuites(strings.Split(f.ciphers, ","))
-		if err != nil {
+		if f.cipherSuites, err = cliflag.TLSCipherSuites(strings.Split(f.ciphers, ",")); err != nil {
 			return fmt.Errorf("--tls-cipher-suites: %w", err)
 		}
-		f.cipherSuites = ids
 	}
 	if f.curves == "" {
 		return nil
