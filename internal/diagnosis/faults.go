@@ -65,15 +65,17 @@ func (f fault) allocationRemedy() string {
 	return ""
 }
 
-// faults returns the faults of all Services.
-func (d *Diagnosis) faults() []fault {
+// faults returns the faults of all Services, and counts the Services.
+func (d *Diagnosis) faults() ([]fault, ServiceCounts) {
 	var out []fault
+	effects := map[effect]int{}
 	for _, s := range d.Services {
 		if f := d.faultOf(s); f != nil {
 			out = append(out, *f)
+			effects[f.effect]++
 		}
 	}
-	return out
+	return out, ServiceCounts{Total: len(d.Services), WithoutAddress: effects[withoutAddress], Unannounced: effects[unannounced]}
 }
 
 // faultOf returns what is wrong with a Service, or nil.
@@ -177,19 +179,6 @@ func whyOtherAddress(s Service) *fault {
 		return &fault{effect: otherAddress, reason: s.Assigned.Reason, message: withoutPrefix(s, why)}
 	}
 	return nil
-}
-
-func countServices(total int, faults []fault) ServiceCounts {
-	counts := ServiceCounts{Total: total}
-	for _, f := range faults {
-		switch f.effect {
-		case withoutAddress:
-			counts.WithoutAddress++
-		case unannounced:
-			counts.Unannounced++
-		}
-	}
-	return counts
 }
 
 // maxCauses limits the number of Problems with the same effect and reason.

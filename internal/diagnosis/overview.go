@@ -47,8 +47,8 @@ func (d *Diagnosis) Overview() Overview {
 		return o
 	}
 	o.Nodes = d.nodeSummaries()
-	faults := d.faults()
-	o.Services = countServices(len(d.Services), faults)
+	faults, counts := d.faults()
+	o.Services = counts
 	o.Problems = append(o.Problems, slices.Concat(
 		podProblems(d.Cluster), nodeProblems(d.Cluster, speakerReasons...), d.configProblems(), sessionProblems(sessions.Sessions), serviceProblems(faults),
 	)...)

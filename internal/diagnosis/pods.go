@@ -38,11 +38,9 @@ func countPods(pods []*corev1.Pod, component string) Pods {
 		if isReady(pod) {
 			out.Ready++
 		}
-		if v := versionOf(pod, component); !slices.Contains(out.Versions, v) {
-			out.Versions = append(out.Versions, v)
-		}
+		out.Versions = append(out.Versions, versionOf(pod, component))
 	}
-	slices.Sort(out.Versions)
+	out.Versions = lb.SortedSet(out.Versions)
 	return out
 }
 
