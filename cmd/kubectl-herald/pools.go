@@ -48,13 +48,10 @@ func printPools(p printer, all diagnosis.Pools) {
 	for _, pool := range all.Pools {
 		row := []string{
 			string(pool.Name), diagnosis.InUse(pool.AssignedIPv4, pool.AvailableIPv4), diagnosis.InUse(pool.AssignedIPv6, pool.AvailableIPv6),
-			"", pool.For, strings.Join(pool.Advertisements, ", "), pool.Invalid, "",
+			unlessZero(int(pool.ReservedIPv4 + pool.ReservedIPv6)), pool.For, strings.Join(pool.Advertisements, ", "), pool.Invalid, "",
 		}
 		if pool.AdvertisementsUnknown {
 			row[5] = "unknown"
-		}
-		if reserved := pool.ReservedIPv4 + pool.ReservedIPv6; reserved > 0 {
-			row[3] = fmt.Sprint(reserved)
 		}
 		if p.wide {
 			row[7] = strings.Join(pool.Addresses, ", ")

@@ -100,17 +100,14 @@ func (p printer) table(header []string, rows [][]string) {
 // unreadable prints the kinds of objects that could not be read. The kinds must be sorted by reason.
 func (p printer) unreadable(kinds []diagnosis.Unreadable) {
 	for i, u := range kinds {
-		if i == 0 {
-			fmt.Fprintln(p.out)
-		}
 		if i == 0 || u.Reason != kinds[i-1].Reason {
-			fmt.Fprintf(p.out, "Not read, because %s: %s", u.Reason, u.Kind)
+			fmt.Fprintf(p.out, "\nNot read, because %s: %s", u.Reason, u.Kind)
 		} else {
 			fmt.Fprintf(p.out, ", %s", u.Kind)
 		}
-		if i == len(kinds)-1 || u.Reason != kinds[i+1].Reason {
-			fmt.Fprintln(p.out)
-		}
+	}
+	if len(kinds) > 0 {
+		fmt.Fprintln(p.out)
 	}
 }
 

@@ -35,9 +35,7 @@ func reportCommand(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if file == "" {
-				file = "herald-report-" + a.now().Format("20060102-150405") + ".tar.gz"
-			}
+			file = cmp.Or(file, "herald-report-"+a.now().Format("20060102-150405")+".tar.gz")
 			if maskAddresses {
 				m := mask{}
 				for i := range files {

@@ -55,7 +55,7 @@ func printAnnouncements(p printer, a diagnosis.Announcements) {
 	p.unreadable(a.Unreadable)
 }
 
-// unlessZero returns n as text, or "" if n is 0. The table then omits the column of a protocol that no node uses.
+// unlessZero returns n as text, or "" if n is 0. A table then omits a column that has only zeros.
 func unlessZero(n int) string {
 	if n == 0 {
 		return ""

@@ -26,40 +26,37 @@ func whyCommand(a *app) *cobra.Command {
 			"  kubectl herald why 192.168.10.200",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: completeServices(a),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			r, err := a.read(cmd.Context())
-			if err != nil {
-				return err
-			}
-			e, err := explain(cmd.Context(), r, args[0])
-			if err != nil {
-				return err
-			}
-			return printAnswer(a, e, printExplanation, e.Problem != nil)
+			return explain(cmd.Context(), a, args[0])
 		},
 	}
 }
 
-// explain explains the state of the Service that has the given name or address.
-func explain(ctx context.Context, r *clusterreader.Reader, name string) (diagnosis.Explanation, error) {
+// explain prints the state of the Service that has the given name or address.
+func explain(ctx context.Context, a *app, name string) error {
+	r, err := a.read(ctx)
+	if err != nil {
+		return err
+	}
 	key, err := keyOf(r, name)
 	if err != nil {
-		return diagnosis.Explanation{}, err
+		return err
 	}
 	var svc corev1.Service
 	if err := r.Get(ctx, types.NamespacedName(key), &svc); err != nil {
-		return diagnosis.Explanation{}, fmt.Errorf("read Service %s: %w", key, err)
+		return fmt.Errorf("read Service %s: %w", key, err)
 	}
 	class, known := r.Cluster.LoadBalancerClass()
 	if why := clusterreader.WhyIgnored(&svc, class, known); why != "" {
-		return diagnosis.Ignored(key, why), nil
+		return printAnswer(a, diagnosis.Ignored(key, why), printExplanation, true)
 	}
 	if err := r.AddDetails(ctx, key); err != nil {
-		return diagnosis.Explanation{}, err
+		return err
 	}
 	if r.Cluster.Events, err = r.EventsAbout(ctx, key); err != nil {
-		return diagnosis.Explanation{}, err
+		return err
 	}
-	return diagnosis.New(r.Cluster).Why(clusterreader.Service(&svc)), nil
+	e := diagnosis.New(r.Cluster).Why(clusterreader.Service(&svc))
+	return printAnswer(a, e, printExplanation, e.Problem != nil)
 }
 
 // keyOf returns the key of a Service from "name", "namespace/name" or an address.
