@@ -100,28 +100,15 @@ func (s *sessions) update(ctx context.Context) {
 	if !isSet {
 		return
 	}
-	states := s.states()
+	states := s.bgp.States()
 	s.bfd.Set(s.paths.set(wanted, states, links))
 	s.reporter.report(ctx, s.paths.addBFD(states, s.bfd.States), problems)
-}
-
-// states returns the states of the BGP sessions, with the interfaces of their peers.
-func (s *sessions) states() []lb.SessionState {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	out := s.bgp.States()
-	for i := range out {
-		if j := slices.IndexFunc(s.wanted, func(w lb.Session) bool { return w.Peer.Name == out[i].Peer }); j >= 0 {
-			out[i].Interface = s.wanted[j].Peer.Interface
-		}
-	}
-	return out
 }
 
 // metrics returns the metrics of the BGP sessions.
 func (s *sessions) metrics() []metrics.Session {
 	var out []metrics.Session
-	for _, state := range s.states() {
+	for _, state := range s.bgp.States() {
 		m := state.Messages
 		out = append(out, metrics.Session{
 			Peer: fmt.Sprintf("%s:%d", routerOf(state), state.Port), VRF: state.VRF,

@@ -297,10 +297,9 @@ func TestRoundsOfferRoutes(t *testing.T) {
 
 func TestBGPMetricsNameTheRouter(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{})
-	s.applier.sessions.set(sessionsWith(peer("spine", func(p *lb.Peer) { p.Interface = "eth1" })), nil)
 	s.bgp.states = []lb.SessionState{
 		{Peer: "tor", Remote: lb.Remote{Address: netip.MustParseAddr("fd00::1"), Port: 179, VRF: "red"}, Status: lb.Established, Advertised: 2, Messages: lb.SessionMessages{UpdatesSent: 3}},
-		{Peer: "spine", Remote: lb.Remote{Port: 179}, Status: lb.Active, Pending: 2},
+		{Peer: "spine", Remote: lb.Remote{Interface: "eth1", Port: 179}, Status: lb.Active, Pending: 2},
 	}
 	want := []metrics.Session{{Peer: "fd00::1:179", VRF: "red", Up: true, Announced: 2, UpdatesSent: 3}, {Peer: "eth1:179", Pending: 2}}
 	if diff := gocmp.Diff(want, s.applier.sessions.metrics()); diff != "" {
