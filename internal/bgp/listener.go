@@ -49,20 +49,17 @@ type listeners struct {
 	open    map[listenerKey]listener
 }
 
-func newListeners(s *Speaker) *listeners {
-	return &listeners{speaker: s, open: map[listenerKey]listener{}}
-}
-
-// run accepts connections until ctx ends.
-func (l *listeners) run(ctx context.Context) {
+// runListeners accepts connections until ctx ends.
+func runListeners(ctx context.Context, s *Speaker) {
+	l := &listeners{speaker: s, open: map[listenerKey]listener{}}
 	for ctx.Err() == nil {
 		var retry <-chan time.Time
-		if !l.update(passiveSessions(l.speaker.allSessions())) {
+		if !l.update(passiveSessions(s.allSessions())) {
 			retry = time.After(listenRetryInterval)
 		}
 		select {
 		case <-ctx.Done():
-		case <-l.speaker.callersChanged:
+		case <-s.callersChanged:
 		case <-retry:
 		}
 	}

@@ -85,7 +85,7 @@ func (s *Speaker) Start(ctx context.Context) error {
 	}
 	s.mu.Unlock()
 	s.running.Go(func() { s.watchLinks(ctx) })
-	s.running.Go(func() { newListeners(s).run(ctx) })
+	s.running.Go(func() { runListeners(ctx, s) })
 
 	<-ctx.Done()
 	cause := errStopped
