@@ -179,7 +179,7 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 		return nil, cacheWait, nil
 	case !loaded.namespaces[svc.Namespace]:
 		// Wait for the Namespace, because pools select Services by Namespace labels. A Namespace that was deleted by force never appears in the
-		// cache, so the pauses grow with the age of the Service.
+		// cache, so this wait may never end. To avoid frequent retries in that case, the pause grows with the age of the Service.
 		return nil, min(max(cacheWait, time.Since(svc.CreationTimestamp.Time)/100), kube.MaxLag), nil
 	case kube.Handled(svc, s.class) && isNew(svc):
 		wait, err := s.awaitOlderPools(ctx, svc)

@@ -14,7 +14,7 @@ type applier struct {
 	links     *nodeLinks
 	// startRound starts a round for all Services.
 	startRound func()
-	// holdsBack means that this node still leaves some of its addresses to their previous owner: see decisions.answered.
+	// holdsBack means that this node does not answer yet for some addresses that have moved to it: see decisions.answered.
 	holdsBack bool
 	// nextRole is the time of the next change of a layer 2 role. scheduleRound has scheduled a round for that time.
 	nextRole time.Time

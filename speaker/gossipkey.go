@@ -15,9 +15,9 @@ import (
 	"github.com/herald-lb/herald/internal/members"
 )
 
-// gossipKey keeps the gossip key up to date. The key is in a Secret, which the kubelet writes to a file up to two minutes after a change. A speaker
-// that starts during this delay has only the new key, so the other speakers cannot decrypt its messages. These speakers then read the Secret from the
-// API server. Otherwise, the new speaker would announce as if it were alone.
+// gossipKey keeps the gossip key up to date. The key is in a Secret that is mounted as a file. After the Secret changes, the kubelet takes up to
+// two minutes to update the file in running pods, but a new pod gets the new key at once. The running speakers then cannot decrypt the messages of
+// the new speaker, so they read the Secret from the API server. Otherwise, the new speaker would announce as if it were alone.
 type gossipKey struct {
 	logger  logger
 	options options

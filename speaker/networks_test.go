@@ -96,7 +96,7 @@ func TestASpeakerOfMetalLBIsKnownByItsGossipAddress(t *testing.T) {
 	}
 }
 
-func TestASpeakerThatGossipHasLostCountsAsAliveOnItsOtherLinks(t *testing.T) {
+func TestASpeakerMissingFromGossipIsConsideredAliveOnItsOtherLinks(t *testing.T) {
 	m, err := members.New(log.NewNopLogger(), members.Config{NodeName: "node-a", BindAddr: "127.0.0.1"}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestASpeakerWatchesTwoNodesPerLinkAndUsesOneNetworkPerLink(t *testing.T) {
 	}
 }
 
-func TestNetworksOfPoolsAreTheFirst(t *testing.T) {
+func TestNetworksThatOverlapAPoolAreSortedFirst(t *testing.T) {
 	network := func(link, addr string) lb.Network { return lb.Network{Link: link, Addr: netip.MustParsePrefix(addr)} }
 	pool := func(first, last string) lb.Pool {
 		return lb.Pool{Ranges: []lb.Range{{First: netip.MustParseAddr(first), Last: netip.MustParseAddr(last)}}}

@@ -1059,7 +1059,7 @@ spec:
               bfdStrict:
                 description: |-
                   BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD even while
-                  BGP is down. Without bfdStrict, the node normally connects without waiting for BFD. After a BFD failure, it waits for
+                  BGP is down. Without bfdStrict, the node normally waits for BFD only after a BFD failure, and then for
                   at most 10 seconds. MetalLB does not have this field. Default: false.
                 type: boolean
               connectTime:
@@ -2191,8 +2191,8 @@ spec:
                   Reserved lists the reserved addresses (see reservedIPv4), at most the newest 256. After a restart, the controller
                   restores the reservations from this list.
                 items:
-                  description: ReservedAddress is a free address that deleted Services
-                    had until recently.
+                  description: ReservedAddress is a free address whose Services were
+                    recently deleted.
                   properties:
                     address:
                       description: Address is the IP address.

@@ -203,7 +203,8 @@ func (o *serviceObserver) losses() map[types.UID][]time.Time {
 }
 
 // lostWithoutRequest reports whether the last version lacks an address of the previous version, although the request has not changed since
-// the address was assigned. A change that was reverted also counts, because the controller may still react to the temporary request.
+// the address was assigned. A request that was changed and then changed back counts as changed, because the controller may still react to the
+// temporary request.
 func lostWithoutRequest(versions []version) bool {
 	now, before := versions[len(versions)-1].svc, versions[len(versions)-2].svc
 	for _, a := range addresses(before) {

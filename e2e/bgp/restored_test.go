@@ -68,7 +68,7 @@ func TestObjectsOfHeraldAreRestored(t *testing.T) {
 			resource: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, name: "metallb-webhook-cert",
 			change: `{"data": {"tls.crt": "aW52YWxpZA=="}}`, field: []string{"data", "tls.crt"}, want: `"LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS`,
 		},
-		{ // Any key is accepted: the test also changes the leader, and a leader that does not know the previous key creates a new key.
+		{ // The restored Secret may hold a different key. The test also replaces the leading controller, and the new leader may not know the old key.
 			resource: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, name: "memberlist",
 			change: `{"data": {"secretkey": null}}`, field: []string{"data", "secretkey"}, want: `"`,
 		},

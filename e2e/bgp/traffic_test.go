@@ -79,6 +79,6 @@ func awaitKernel(ctx context.Context, t *testing.T, on lab.Host, address netip.A
 				return nil
 			}
 		}
-		return fmt.Errorf("it is not in %d routes", len(routes))
+		return fmt.Errorf("the kernel has %d routes, but none to this address", len(routes))
 	})
 }

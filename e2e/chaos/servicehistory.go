@@ -229,8 +229,9 @@ func mayHaveShared(as, bs []version) bool {
 }
 
 // checkLoss records the loss of an address. For a static Service, the loss is a violation unless the Service requests another address.
-// For other Services, the loss needs an explanation: either an event, or a recent change of the address request while the Service had this address.
-// A change is recent until collect is called at least controllerDelay later. By then, the controller has applied the change.
+// Any other Service may lose an address if its user recently changed the address request, while the Service had this address.
+// Otherwise the loss is recorded, and unexplainedLosses later looks for a Kubernetes event that explains it.
+// A change is recent unless it was already controllerDelay old at the last call of collect. The controller has applied all changes of that age.
 func (h *serviceHistory) checkLoss(r *serviceRecord, address netip.Addr) {
 	svc, lastWithAddress := r.latest(), len(r.versions)-2
 	applied := h.collected.Add(-controllerDelay) // the controller had applied all earlier requests when the cluster was last found stable

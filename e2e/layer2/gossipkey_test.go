@@ -13,7 +13,8 @@ import (
 )
 
 // The Secret with the gossip key is deleted while no controller runs, so the next controller creates a new key. A restarted speaker has only the
-// new key. Light nodes never update key files, so the other speakers must read the new key from the API server. Otherwise, two nodes would answer.
+// new key. The lab's light nodes do not update mounted Secrets, so the other speakers must read the new key from the API server.
+// Otherwise, two nodes would answer for the same address.
 func TestANewGossipKeyDoesNotSplitTheSpeakers(t *testing.T) {
 	ctx := begin(t)
 	addresses := service(ctx, t, "new-key", dualStack)

@@ -50,8 +50,8 @@ func (s *session) openTime() time.Time {
 	return earliest(s.openAt, s.opened.Add(renewAfter))
 }
 
-// openSockets replaces the sockets that have failed, and opens the missing sockets. Any error counts as a failure: a recreated link
-// needs a new socket, and the error that the old socket returns depends on the IP family and the routes.
+// openSockets replaces the sockets that have failed, and opens the missing sockets. After any error, a socket counts as failed.
+// A recreated link needs a new socket, but no single error identifies that case: the error depends on the IP family and the routes.
 func (s *session) openSockets(t transport, now time.Time) {
 	controlFailed, echoFailed := s.controlErr != nil, s.echoErr != nil
 	if controlFailed || s.fsm.state != stateUp {

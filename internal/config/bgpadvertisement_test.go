@@ -225,7 +225,7 @@ func TestAdvertisementsAndPools(t *testing.T) {
 	}
 }
 
-func TestInvalidPoolConflictsWithNoAdvertisement(t *testing.T) {
+func TestAnInvalidPoolCausesNoConflictsInAdvertisements(t *testing.T) {
 	c, problems := config.Parse(config.Objects{
 		Pools: []v1beta1.IPAddressPool{pool("broken", "1.1.1.0/28", "nonsense")},
 		BGPAdvertisements: []v1beta1.BGPAdvertisement{

@@ -75,7 +75,8 @@ func parseCommunity(text string) (community, error) {
 		}
 		return community{large: &lb.LargeCommunity{Global: n[0], Local1: n[1], Local2: n[2]}}, nil
 	case len(sections) == 4:
-		return community{}, fmt.Errorf("invalid community value: expected community to be of format large, such as large:64512:1:2, and not %q", text)
+		return community{}, fmt.Errorf("invalid community value: expected community to be of format large, such as large:64512:1:2; "+
+			`%q has four sections, but the first is not "large"`, text)
 	}
 	return community{}, fmt.Errorf("invalid community format: %s", text)
 }

@@ -74,7 +74,8 @@ func TestProblemsOfCommunities(t *testing.T) {
 		":":                    fmt.Sprintf(section, "", ":", 65535),
 		"large:4294967296:1:2": fmt.Sprintf(section, "4294967296", "large:4294967296:1:2", uint32(4294967295)),
 		"large:1:2:x":          fmt.Sprintf(section, "x", "large:1:2:x", uint32(4294967295)),
-		"1:2:3:4":              `invalid community value: expected community to be of format large, such as large:64512:1:2, and not "1:2:3:4"`,
+		"1:2:3:4": `invalid community value: expected community to be of format large, such as large:64512:1:2; ` +
+			`"1:2:3:4" has four sections, but the first is not "large"`,
 	} {
 		t.Run(text, func(t *testing.T) {
 			wantConfig(t,

@@ -97,8 +97,8 @@ func onceValid(c lb.Config, o config.Objects) lb.Config {
 }
 
 // A process that has just started uses the same configuration as a process that has seen all changes. The comparison leaves out
-// BGPAdvertisements that were never valid. Only a valid advertisement stores the labels of its pools in status.lastValid. Without these
-// labels, a restarted process may not know that an advertisement selects a deleted pool.
+// BGPAdvertisements that were never valid. Such an advertisement may select a deleted pool by its labels. A running process remembers these
+// labels. A restarted process reads them from status.lastValid, where they are stored only for advertisements that have been valid.
 func TestRestartedProcessDecidesLikeOthers(t *testing.T) {
 	replaced := 0
 	for seed := range uint64(rounds) {
@@ -180,7 +180,7 @@ func TestStoredVersionReplacesMemory(t *testing.T) {
 }
 
 // The controller does not read Secrets, so it stores a version as valid even if its Secret is missing. A running speaker must then keep
-// the version in its memory.
+// using the previous version, which it still has in memory.
 func TestSessionSurvivesChangeToMissingSecret(t *testing.T) {
 	var controller, running config.Keeper
 	o := store(&controller, bgpObjects())

@@ -11,7 +11,7 @@ import (
 )
 
 // settled is the predicted state of a cluster after the controller has assigned all addresses and the speakers have announced them. The prediction
-// assumes that Ready speakers work. A node with unknown networks counts as connected to the networks of the addresses.
+// assumes that Ready speakers work. If the networks of a node are unknown, it assumes that the node is connected to the network of every Service address.
 type settled struct {
 	*Diagnosis
 	// refusals holds, for each Service, why it lost an address or got none.

@@ -41,7 +41,7 @@ func bgpStatus(name, node string, peers ...string) *v1beta1.ServiceBGPStatus {
 	}
 }
 
-// If no node announces one address of a dual-stack Service, the controller learns this from the statuses.
+// If one of the two addresses of a dual-stack Service is not announced by any node, the controller learns this from the statuses.
 func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
 	web := lb.ServiceKey{Namespace: "shop", Name: "web"}
 	skipped := lb.SkippedAddress{Address: netip.MustParseAddr("2001:db8::1"), Reason: lb.NoMatchingPeer, Message: "no peer carries IPv6"}

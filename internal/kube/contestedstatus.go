@@ -34,8 +34,8 @@ type StatusWriter struct {
 	stored   client.Reader // reads from the API server
 	events   Recorder
 	contests *Contests
-	// addresses tracks writes of Service addresses separately. The controller alternates between writing addresses and conditions, so a
-	// shared Contests value would never see the same content twice in a row.
+	// addresses tracks writes of Service addresses separately. Contests detects another program when Herald writes the same content twice in a row.
+	// The controller alternates between writing addresses and conditions, so one Contests value for both would never detect that program.
 	addresses *Contests
 }
 

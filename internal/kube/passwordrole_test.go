@@ -107,7 +107,7 @@ func TestTheSpeakerRoleListsThePasswordSecretsOfAllPeers(t *testing.T) {
 	})
 }
 
-// MetalLB's manifests have no such Role, and MetalLB's controller may not change Roles.
+// If Herald is installed with MetalLB's manifests, the Role for BGP passwords is missing, and the controller has no permission to change Roles.
 func TestAMissingRoleIsLoggedOnceAndUpdatedWhenItAppears(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())

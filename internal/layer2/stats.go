@@ -71,7 +71,7 @@ const (
 func (d drop) String() string {
 	return [dropReasons]string{
 		answered:             "",
-		dropForwarder:        "forwarder",        // another node asks in order to forward a packet: see SetNodes
+		dropForwarder:        "forwarder",        // a neighbor solicitation from another node that is trying to forward a packet: see SetNodes
 		dropMalformed:        "malformed",        // violates the RFC
 		dropNotOnLink:        "notOnLink",        // announced, but not on this link
 		dropNotRequest:       "notRequest",       // a reply or another protocol

@@ -131,7 +131,11 @@ var configurationReasons = ReasonGroup{
 	Reasons: []ReasonInfo{
 		{Reconciled, "The configuration is valid and in use.", nothingToDo},
 		{ConfigurationError, "The object is invalid, and its last valid version stays in use.", "Correct the field that the message names."},
-		{Connected, "The speaker can announce addresses in the networks that the message lists; ::/0 means that the interface has no IPv6 address, and 0.0.0.0/0 that it has no IPv4 address.", nothingToDo},
+		{
+			Connected, "The speaker can announce addresses on the interfaces that the message lists with their networks; " +
+				"a usable interface without an IPv4 or IPv6 network is listed with the placeholder 0.0.0.0/0 or ::/0.",
+			nothingToDo,
+		},
 		{TooManyNetworks, "The node has more networks than fit into its gossip metadata, so the other speakers do not know about some of them.", "Use the ConfigMap metallb-excludel2 to exclude interfaces that clients do not use."},
 		{SpeakersUnreachable, "The speaker cannot reach some other speakers, so several nodes may answer for the same address.", "Allow port 7946, TCP and UDP, between all nodes; if the message names another gossip key, restart the speakers."},
 	},

@@ -27,7 +27,7 @@ func RegisterNeighbors(r prometheus.Registerer, neighbors func() Neighbors) {
 	suspicions := desc("speaker", "node_suspicions_total", "Number of times that this speaker suspected a node: the node missed pings while other nodes answered.")
 	falseFailures := desc("speaker", "node_false_failures_total",
 		"Number of times that a node was wrongly detected as failed: it answered again within a second, or gossip still reached it.")
-	late := desc("speaker", "node_checks_late_total", "Number of checks of other nodes that did not count, because this speaker got no CPU time.")
+	late := desc("speaker", "node_checks_late_total", "Number of times that this speaker ignored a round of node checks because it got no CPU time.")
 	r.MustRegister(source{
 		descs: []*prometheus.Desc{detections, suspicions, falseFailures, late},
 		collect: func(ch chan<- prometheus.Metric) {

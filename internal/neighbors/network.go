@@ -151,7 +151,8 @@ const (
 	failed
 	// returned: the node answers again, but still counts as failed.
 	returned
-	// restored: the node no longer counts as failed. For a reconnected node, it means that gossip did not find the speaker again within rejoinTime.
+	// restored has two uses. Usually it means that the node no longer counts as failed. It is also sent when a node stops counting as
+	// reconnected, because gossip did not find its speaker again within rejoinTime.
 	restored
 	// reconnected: gossip lost the node while all nodes were silent, and the node now answers again. It no longer counts as failed.
 	reconnected

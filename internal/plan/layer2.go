@@ -145,7 +145,9 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a 
 	}
 	best := p.withBestReach(p.withoutMetalLB(permitted, s.Service), ads, a)
 	if len(best.nodes) == 0 && s.Service.LocalTraffic && slices.ContainsFunc(serving, func(n lb.NodeName) bool { return p.view.Forwarding[n] }) {
-		s.Service.LocalTraffic = false // a node still forwards while its speaker restarts, so any other node can answer in its place: see [Moves]
+		// A node with a serving endpoint still forwards packets while its speaker restarts. So another node can answer ARP and NDP for it,
+		// even without a local endpoint: see [Moves].
+		s.Service.LocalTraffic = false
 		return p.candidates(s, ads, a)
 	}
 	return best

@@ -436,7 +436,7 @@ spec:
               bfdStrict:
                 description: |-
                   BFDStrict keeps the BGP session down whenever the BFD session with the router is not up. The router must run BFD even while
-                  BGP is down. Without bfdStrict, the node normally connects without waiting for BFD. After a BFD failure, it waits for
+                  BGP is down. Without bfdStrict, the node normally waits for BFD only after a BFD failure, and then for
                   at most 10 seconds. MetalLB does not have this field. Default: false.
                 type: boolean
               connectTime:

@@ -319,8 +319,8 @@ spec:
                   Reserved lists the reserved addresses (see reservedIPv4), at most the newest 256. After a restart, the controller
                   restores the reservations from this list.
                 items:
-                  description: ReservedAddress is a free address that deleted Services
-                    had until recently.
+                  description: ReservedAddress is a free address whose Services were
+                    recently deleted.
                   properties:
                     address:
                       description: Address is the IP address.
