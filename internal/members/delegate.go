@@ -12,7 +12,13 @@ import (
 // delegate receives memberlist's events and provides this member's metadata. Memberlist holds its own locks while it calls
 // the delegate, so no method may block or call memberlist.
 type delegate struct {
-	*Members
+	ring  *ring
+	self  *self
+	paths *paths
+	// crashed is called when another member reports that a speaker has crashed or hangs. silent is how long that speaker has not answered.
+	crashed func(member string, silent time.Duration)
+	// send queues a message.
+	send func(outgoing)
 	// pinger is the argument of [Members.Start]. It may be nil.
 	pinger Pinger
 }
@@ -60,7 +66,7 @@ func addrOf(n *memberlist.Node) netip.AddrPort {
 // NotifyPingComplete is called when a member has answered a probe over UDP.
 func (d *delegate) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []byte) {
 	d.ring.recordAnswer(n.Name)
-	d.transport.paths.record(addrOf(n), UDP, true)
+	d.paths.record(addrOf(n), UDP, true)
 }
 
 // silentAfter is a number of unanswered UDP probes. After that many, answers over TCP no longer keep a member alive.
@@ -72,7 +78,7 @@ func (d *delegate) isSilent(member string) bool {
 	d.ring.mu.Lock()
 	addr := d.ring.members[member].Addr
 	d.ring.mu.Unlock()
-	return d.transport.paths.record(addr, UDP, false) >= silentAfter
+	return d.paths.record(addr, UDP, false) >= silentAfter
 }
 
 // NotifyMsg is called with a message that another member sent directly to this member.
@@ -85,10 +91,10 @@ func (d *delegate) NotifyMsg(text []byte) {
 	case received.Leaving != "":
 		d.ring.recordLeave(received.Leaving, received.Returns)
 	case received.Crashed != "":
-		d.recordCrash(received.Crashed, received.Silent)
+		d.crashed(received.Crashed, received.Silent)
 	case d.pinger == nil:
 	case received.Check.IsValid():
-		d.pinger.Check(received.Check, func() { d.outbox.add(outgoing{message{Works: received.Check}, received.From}) })
+		d.pinger.Check(received.Check, func() { d.send(outgoing{message{Works: received.Check}, received.From}) })
 	case received.Works.IsValid():
 		d.pinger.Refute(received.Works)
 	case received.Interrupted.IsValid() && d.pinger.Interrupted(received.Interrupted):

@@ -51,7 +51,7 @@ func New(logger log.Logger, cfg Config, discover func(context.Context) ([]string
 		returns:   cfg.Returns,
 		leaving:   cfg.Leaving,
 	}
-	m.delegate = &delegate{Members: m}
+	m.delegate = &delegate{ring: r, self: m.self, paths: m.transport.paths, crashed: m.recordCrash, send: m.outbox.add}
 	mc.Events, mc.Delegate, mc.Ping, mc.DisableTcpPingsForNode = m.delegate, m.delegate, m.delegate, m.delegate.isSilent
 	mc.Transport = m.transport
 	mc.UDPBufferSize -= overhead // memberlist does not know that its transport encrypts

@@ -130,7 +130,7 @@ func TestOthersWaitForASpeakerThatDoesNotKnowWhetherItReturns(t *testing.T) {
 func TestTheTimeOfAFailureDoesNotDependOnTheLastProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRing(log.NewNopLogger(), lanProfile(true))
-		d := delegate{Members: &Members{ring: r}}
+		d := delegate{ring: r}
 		failed := &memberlist.Node{Name: "node-2", Addr: net.IPv4(192, 0, 2, 2)}
 		d.NotifyJoin(failed)
 		time.Sleep(25 * time.Second)
@@ -168,7 +168,7 @@ func TestAMemberThatLeavesForGoodIsNotAbsent(t *testing.T) {
 		for _, gossipFirst := range []bool{true, false} {
 			r := newRing(log.NewNopLogger(), &memberlist.Config{Name: "node-1"})
 			r.restartTime = time.Minute
-			d := delegate{Members: &Members{ring: r}}
+			d := delegate{ring: r}
 			leaving := &memberlist.Node{Name: "node-2", Addr: net.IPv4(192, 0, 2, 2)}
 			d.NotifyJoin(leaving)
 			if gossipFirst {
