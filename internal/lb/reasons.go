@@ -119,7 +119,7 @@ var sessionReasons = ReasonGroup{
 		{SourceAddressMissing, "The node does not have the address in sourceAddress.", "Correct sourceAddress, or select only the nodes that have this address."},
 		{
 			ProtocolError, "The router sent a message that violates the BGP specification, or the speaker could not build a message.",
-			"Read the error text, and check the software version of the router. If the text says \"internal error\", report a bug in Herald.",
+			"Read the error text, and check the software version of the router; if the text says \"internal error\", report a bug in Herald.",
 		},
 		{SessionNotReported, "The speaker of the node has not reported this session yet.", "Wait a few seconds; then check the speaker Pod on that node."},
 	},
