@@ -95,15 +95,22 @@ func TestAConfigurationStateWithoutAStatusIsRecreatedWithPauses(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		s := c.controllerState(start)
 		c.refuses.Store(true) // status writes fail, as if the object were gone
+		created := 0          // c.writes would also count the retries of a failed status write
 		for range 40 {
 			s.Report(nil) // simulates the watch event
 			time.Sleep(time.Second / 10)
+			synctest.Wait() // a retry of the writer can start at the same instant as this sleep ends
+			var all v1beta1.ConfigurationStateList
+			if err := c.api.List(t.Context(), &all); err != nil {
+				t.Fatal(err)
+			}
+			created += len(all.Items)
 			if err := c.api.DeleteAllOf(t.Context(), &v1beta1.ConfigurationState{}, client.InNamespace("metallb-system")); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if n := c.writes.Load(); n != 4 {
-			t.Errorf("created %d times in 4 s, want 4", n)
+		if created != 4 {
+			t.Errorf("created %d times in 4 s, want 4", created)
 		}
 	})
 }
