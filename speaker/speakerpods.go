@@ -3,12 +3,13 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 // speakerPods finds the speakers by their pods. It asks the API server each time: older RBAC roles let speakers list pods, but not
@@ -48,6 +49,5 @@ func (s speakerPods) addresses(ctx context.Context) ([]string, error) {
 			}
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out), nil
+	return lb.SortedSet(out), nil
 }
