@@ -114,7 +114,7 @@ func TestStoredInvalidObjectsCanBeChanged(t *testing.T) {
 	}
 }
 
-// The API server stores up to 1.5 MB for each object, and refuses objects whose CEL rules cost too much. MetalLB's CRDs allow
+// The API server stores up to 1.5 MB for each object, and refuses an object if its CEL rules cost too much. MetalLB's CRDs allow
 // lists of any length, so Herald's CRDs must accept very long lists. Otherwise, a stored object with such a list could not be edited anymore.
 func TestLongLists(t *testing.T) {
 	server := newAPIServer(t)

@@ -16,7 +16,7 @@ import (
 )
 
 // gossipKey keeps the gossip key up to date. The key is in a Secret that is mounted as a file. After the Secret changes, the kubelet takes up to
-// two minutes to update the file in running pods, but a new pod gets the new key at once. The running speakers then cannot decrypt the messages of
+// two minutes to update the file in running pods, but a new pod starts with the new key. The running speakers then cannot decrypt the messages of
 // the new speaker, so they read the Secret from the API server. Otherwise, the new speaker would announce as if it were alone.
 type gossipKey struct {
 	logger  logger

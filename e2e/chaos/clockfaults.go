@@ -48,7 +48,7 @@ func jumpControllerClock(leading bool) func(context.Context, *cluster, fault) er
 func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error {
 	random := f.rand()
 	offset := choose(random, clockJumps...) * choose[time.Duration](random, 1, -1)
-	// On a busy machine, an address may move or a session may end, so the test then tries again. A violated guarantee fails the test at once.
+	// On a busy machine, an address may move or a session may end, so the test then tries again. A violated guarantee fails the test immediately.
 	var violation error
 	err := herald.Repeat(c.log.infof, func() error {
 		start := time.Now()

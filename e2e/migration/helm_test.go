@@ -58,7 +58,7 @@ func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 		must(t, cluster.AwaitRollout(ctx, herald.Namespace, "deployment/metallb-controller"))
 		must(t, cluster.AwaitRollout(ctx, herald.Namespace, "daemonset/metallb-speaker"))
 	}
-	// The test installs a stand-in for MetalLB, whose webhook does not answer. So the configuration can be created only with failurePolicy "Ignore".
+	// The test installs a stand-in for MetalLB. Its webhook does not answer, so creating the configuration needs failurePolicy "Ignore".
 	// The first "helm upgrade" below then restores MetalLB's default, "Fail".
 	chart := metallbChart(ctx, t)
 	run("install", "metallb", chart, "--set", settings+",crds.validationFailurePolicy=Ignore")

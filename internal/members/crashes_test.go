@@ -140,7 +140,7 @@ func TestACrashedSpeakerIsNoticedBeforeGossipKnows(t *testing.T) {
 		waitUsable(t, all[0], node+1, true)
 	}
 	awaitGuards(t, all[3], guards)
-	// A closed guard connection counts as a crash only if it was open for a while, because older speaker versions close such connections at once.
+	// Older speaker versions close guard connections immediately. So a closed connection counts as a crash only if it was open for a while.
 	time.Sleep(5 * guardPause)
 
 	// Close the sockets, as the kernel does when a process ends.
