@@ -182,6 +182,8 @@ func TestRulesNameExistingPackages(t *testing.T) {
 type listed struct {
 	ImportPath string
 	Imports    []string
+	Dir        string
+	GoFiles    []string
 }
 
 // name returns the path of the package in the module, "." for the root.
@@ -194,7 +196,7 @@ func (p listed) name() string {
 
 func packages(t *testing.T) []listed {
 	t.Helper()
-	output, err := exec.CommandContext(t.Context(), "go", "list", "-e", "-json=ImportPath,Imports", "./...").Output()
+	output, err := exec.CommandContext(t.Context(), "go", "list", "-e", "-json=ImportPath,Imports,Dir,GoFiles", "./...").Output()
 	if err != nil {
 		t.Fatalf("list the packages: %v", err)
 	}

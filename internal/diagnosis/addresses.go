@@ -172,9 +172,6 @@ func (c Cluster) addressesByService() []Address {
 	return out
 }
 
-// addresses returns each address once.
-func (c Cluster) addresses() []Address { return mergeShared(c.addressesByService()) }
-
 // mergeShared returns each address once, with the nodes that announce it for any of its Services.
 func mergeShared(all []Address) []Address {
 	out, index := make([]Address, 0, len(all)), make(map[netip.Addr]int, len(all))

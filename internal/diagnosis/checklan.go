@@ -21,7 +21,7 @@ func checkLAN(c Cluster, s Surroundings) Check {
 	nodes := nodesByMAC(c, s.LAN)
 	known := slices.Collect(maps.Values(nodes))
 	out.Skipped = "nothing to check: no other machine announces a Service address in this network"
-	addresses := c.addresses()
+	addresses := mergeShared(c.addressesByService())
 	slices.SortFunc(addresses, func(a, b Address) int { return a.Address.Compare(b.Address) })
 	for _, a := range addresses {
 		machines, asked := s.LAN[a.Address]

@@ -45,7 +45,7 @@ func (n NodeSummary) IsIn(network netip.Prefix) Health {
 
 // NodeMap returns the state of all nodes, sorted by name.
 func (d *Diagnosis) NodeMap() NodeMap {
-	addresses, sessions := d.addresses(), d.BGPSessions().Sessions
+	addresses, sessions := mergeShared(d.addressesByService()), d.BGPSessions().Sessions
 	out := NodeMap{
 		Networks: networksIn(d.view.Reports, addresses), Nodes: make([]NodeState, len(d.view.Nodes)),
 		Layer2Unknown: d.lacks("ServiceL2Status"), BGPUnknown: d.lacks("ServiceBGPStatus"), SessionsUnknown: d.lacks("BGPSessionState"),
