@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The limits keep each file and each type small enough to read at once.
+// These limits keep files and types easy to read.
 const (
 	maxLinesPerFile   = 400
 	maxFieldsPerType  = 15
