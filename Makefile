@@ -32,7 +32,7 @@ BIN := build/bin
 FUZZTIME ?= 30s
 # Packages without goroutines. The race detector would find nothing in them, and would slow down their many random tests.
 # tools/repocheck restricts their imports, but does not check that they start no goroutines.
-PURE := ./internal/config ./internal/diagnosis ./internal/election ./internal/ipam ./internal/lb ./internal/plan
+PURE := ./internal/config ./internal/diagnosis ./internal/ipam ./internal/lb ./internal/ownership ./internal/ownership/simulator ./internal/plan
 # Kubernetes versions of the lab (e2e/lab/binaries), besides the one that it usually runs.
 OLDEST_KUBERNETES := 1.31
 NEWEST_KUBERNETES := 1.36
@@ -218,7 +218,11 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 30s)
 bench: build image-archives ## Run the Go benchmarks and the measurements in the lab (root)
 	go test -run '^$$' -bench . -benchmem ./...
 	cd e2e && go test -run '^$$' -bench . -benchmem ./tests/gobgp
-	cd e2e && go run ./cmd/bench && go run ./cmd/bench-controller && go run ./cmd/bench-bgp
+	cd e2e && go run ./cmd/bench && go run ./cmd/bench-layer2 && go run ./cmd/bench-controller && go run ./cmd/bench-bgp
+
+.PHONY: simulate
+simulate: ## Simulate layer 2 under random faults for 10 minutes; SEED=N prints the story of one scenario; options: SIMULATE="-for 1h -first N"
+	cd internal/ownership/simulator && go test -count=1 -timeout 0 -v -run '^TestRandomScenarios$$' $(if $(SEED),-seed $(SEED),-for 10m) $(SIMULATE)
 
 .PHONY: chaos
 chaos: build ## Inject 1,000 faults while Services change, and check all guarantees; options: CHAOS="-seed N -faults N" (root)

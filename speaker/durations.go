@@ -12,7 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
-	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/ownership/driver"
 )
 
 // lossReasons are the reasons for which a node loses an address to another node.
@@ -26,13 +27,19 @@ type durations struct {
 	metrics *metrics.Durations
 
 	mu sync.Mutex
-	// created holds the creation time of each Service that has not been announced yet, as far as this node knows.
-	created map[lb.ServiceKey]time.Time
+	// created holds the Services that were created while this speaker runs.
+	created map[lb.ServiceKey]creation
 	// unsent holds the measurements that end with the first frame for an address.
 	unsent map[netip.Addr]measurement
 	// tookOver reports a failover when its measurement ends. It must not block.
 	tookOver func(takeover)
 }
+
+// creation holds the time at which a Service was created, and the time of its first announcement by any node, as far as this node knows.
+type creation struct{ at, announced time.Time }
+
+// bothProtocols is how long the second protocol may announce after the first, and still count as a first announcement.
+const bothProtocols = time.Second
 
 type measurement struct {
 	duration prometheus.Observer
@@ -59,7 +66,7 @@ func newDurations(r prometheus.Registerer, tookOver func(takeover)) *durations {
 	}
 	return &durations{
 		metrics:  metrics.NewDurations(r, reasons, []string{layer2Protocol, bgpProtocol}),
-		created:  map[lb.ServiceKey]time.Time{},
+		created:  map[lb.ServiceKey]creation{},
 		unsent:   map[netip.Addr]measurement{},
 		tookOver: tookOver,
 	}
@@ -72,42 +79,73 @@ func (d *durations) serviceAdded(svc *corev1.Service, now time.Time) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.created[kube.Key(svc)] = kube.Created(svc, now)
+	d.created[kube.Key(svc)] = creation{at: kube.Created(svc, now)}
 }
 
-// loss holds why and when an owner lost an address. The reason is empty if the owner can still announce, but the election prefers another node.
-type loss struct {
-	reason lb.Reason
-	since  time.Time
+// isFirst reports whether an announcement is the first of a new Service, and when the Service was created. The caller holds the lock.
+func (d *durations) isFirst(key lb.ServiceKey, now time.Time) (created time.Time, first bool) {
+	c, known := d.created[key]
+	if known && c.announced.IsZero() {
+		c.announced = now
+		d.created[key] = c
+	}
+	return c.at, known && now.Sub(c.announced) < bothProtocols
 }
 
-// verdictsChanged begins and ends measurements for a Service with new verdicts. Call it before the announcer gets the
-// announcements: the announcer may send the first frame immediately.
-func (d *durations) verdictsChanged(c change, lossOf func(netip.Addr) loss) {
+// bgpChanged measures the first advertisements of new Services.
+func (d *durations) bgpChanged(changes []bgpChange) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	created, isNew := d.created[c.key]
-	before, now := addressesOf(c.before.layer2), addressesOf(c.now.layer2)
-	for _, a := range before {
+	for _, c := range changes {
+		if !c.now.Advertises() || c.before.Advertises() {
+			continue
+		}
+		if created, first := d.isFirst(c.key, time.Now()); first {
+			d.metrics.FirstAnnouncement(bgpProtocol).Observe(time.Since(created).Seconds())
+		}
+	}
+}
+
+// layer2Changed begins the measurements that end with the first frame for an address. It returns the takeovers without such a frame.
+func (d *durations) layer2Changed(r driver.Result) (quiet []takeover) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, v := range r.Verdicts {
+		d.verdictChanged(v)
+	}
+	for _, t := range r.Takeovers {
+		reported := takeover{serviceReference(t.Service), []netip.Addr{t.Address}, t.From, t.Reason, 0}
+		switch last := len(quiet) - 1; {
+		case t.Burst && t.Reason != "" && t.Gained:
+			d.unsent[t.Address] = measurement{d.metrics.Failover(string(t.Reason)), r.Zero.Add(t.Since), reported}
+		case t.Burst && t.Reason != "":
+			d.unsent[t.Address] = measurement{duration: d.metrics.Failover(string(t.Reason)), since: r.Zero.Add(t.Since)}
+		case last >= 0 && *quiet[last].service == *reported.service && quiet[last].from == t.From && quiet[last].reason == t.Reason:
+			quiet[last].addresses = append(quiet[last].addresses, t.Address)
+		default:
+			quiet = append(quiet, reported)
+		}
+	}
+	return quiet
+}
+
+func (d *durations) verdictChanged(v ownership.Verdict) {
+	now := addressesOf(v.Now)
+	for _, a := range addressesOf(v.Before) {
 		if !slices.Contains(now, a) {
 			delete(d.unsent, a)
 		}
 	}
-	for _, a := range now {
-		if slices.Contains(before, a) {
-			continue
-		}
-		if isNew {
+	if v.Service == nil {
+		delete(d.created, v.Key)
+	}
+	if len(v.Now.Owners) == 0 || len(v.Before.Owners) > 0 {
+		return
+	}
+	if created, first := d.isFirst(v.Key, time.Now()); first {
+		for _, a := range now {
 			d.unsent[a] = measurement{duration: d.metrics.FirstAnnouncement(layer2Protocol), since: created}
-		} else if l := lossOf(a); l.reason != "" {
-			d.unsent[a] = measurement{d.metrics.Failover(string(l.reason)), l.since, takeover{c.service.reference(), []netip.Addr{a}, c.before.layer2.Owner(a), l.reason, 0}}
 		}
-	}
-	if isNew && c.now.bgp.Advertises() {
-		d.metrics.FirstAnnouncement(bgpProtocol).Observe(time.Since(created).Seconds())
-	}
-	if len(c.now.layer2.Owners) > 0 || c.now.bgp.Advertises() || c.now.layer2.Reason == lb.NotLoadBalancer {
-		delete(d.created, c.key)
 	}
 }
 
@@ -123,61 +161,4 @@ func (d *durations) frameSent(addr netip.Addr) {
 			d.tookOver(m.takeover)
 		}
 	}
-}
-
-// ownerLost begins the measurement of a failover for an address that has already moved to this node. Call it when the previous owner can no longer
-// serve the clients that stayed with it after the move.
-func (d *durations) ownerLost(a netip.Addr, l loss) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.unsent[a] = measurement{duration: d.metrics.Failover(string(l.reason)), since: l.since}
-}
-
-// beginMeasurements passes the new verdicts and the ended moves of a round to [durations]. The parameter "since" is the time of the change that caused
-// the round.
-func (s *speaker) beginMeasurements(verdicts []*change, ended []plan.EndedMove, since time.Time) {
-	for _, c := range verdicts {
-		s.inputs.durations.verdictsChanged(*c, func(a netip.Addr) loss { return s.lossOf(*c, a, since) })
-	}
-	for _, e := range ended {
-		if e.PreviousOwner != s.inputs.options.node {
-			s.inputs.durations.ownerLost(e.Address, loss{e.Reason, since})
-		}
-	}
-}
-
-// lossOf returns why the previous owner of an address cannot announce it any more. The reason is empty if that owner can still serve its clients.
-func (s *speaker) lossOf(c change, a netip.Addr, since time.Time) loss {
-	owner := c.before.layer2.Owner(a)
-	if owner == "" || owner == s.inputs.options.node || !c.service.exists || s.decisions.moves.Quiet(a) {
-		return loss{}
-	}
-	return s.lossBy(owner, c, a, since)
-}
-
-// lossBy returns why a node cannot announce an address any more. The reason is empty if the node still can.
-func (s *speaker) lossBy(node lb.NodeName, c change, a netip.Addr, since time.Time) loss {
-	reason := s.decisions.planner.LossReason(node, s.inputs.options.node, c.service.ServiceEndpoints, a)
-	return s.inputs.gossip.completeLoss(node, loss{reason, since}, s.inputs.neighbors.Failed)
-}
-
-// moves returns the addresses that this node took over from other nodes in a round. It skips failovers, because [durations] measures and reports them.
-func (s *speaker) moves(verdicts []*change, since time.Time) (out []takeover) {
-	type loser struct {
-		node   lb.NodeName
-		reason lb.Reason
-	}
-	for _, c := range verdicts {
-		moved := map[loser][]netip.Addr{}
-		for _, a := range addressesOf(c.now.layer2) {
-			if from := s.decisions.moves.TakenFrom(a); from != "" && s.lossOf(*c, a, since).reason == "" {
-				l := loser{from, s.lossBy(from, *c, a, since).reason}
-				moved[l] = append(moved[l], a)
-			}
-		}
-		for from, addresses := range moved {
-			out = append(out, takeover{c.service.reference(), addresses, from.node, from.reason, 0})
-		}
-	}
-	return out
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net"
 	"net/netip"
 	"slices"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/layer2"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/ownership/driver"
 	"github.com/herald-lb/herald/internal/process"
 	"github.com/herald-lb/herald/internal/wake"
 )
@@ -23,6 +25,8 @@ import (
 // engines are the parts that send and receive on the network. They outlive the manager: see runAndHandOver.
 type engines struct {
 	layer2 *layer2.Announcer
+	// driver decides what layer2 announces. It stops with the manager. addSpeaker sets it before any engine starts.
+	driver *driver.Driver
 	bgp    *bgp.Speaker
 	bfd    *bfd.Process
 	paths  *paths
@@ -36,20 +40,22 @@ type engines struct {
 // its packets must not wait for other work of the speaker.
 const bfdCommand = "bfd"
 
-func newEngines(l logger, o options, d *durations) engines {
+func newEngines(l logger, o options, d *durations) *engines {
 	nodeStop := &nodeStop{node: o.node, host: o.host}
 	host, _ := netip.ParseAddr(o.host) // without an address, the node's name identifies the speaker
 	bgp := bgp.New(l, bgp.Config{Node: o.node, Address: host, NodeStops: nodeStop.hasBegun})
 	paths := newPaths(bgp)
-	return engines{
-		layer2: layer2.New(l, layer2.Config{Refresh: o.refresh, Gained: d.frameSent}),
-		bgp:    bgp,
-		bfd:    bfd.NewProcess(l, []string{"/proc/self/exe", bfdCommand}, paths.changed),
-		paths:  paths,
+	e := &engines{
+		bgp:   bgp,
+		bfd:   bfd.NewProcess(l, []string{"/proc/self/exe", bfdCommand}, paths.changed),
+		paths: paths,
 
 		nodeStop: nodeStop,
 		leaving:  wake.New(),
 	}
+	claimed := func(a netip.Addr, mac net.HardwareAddr) { e.driver.Claimed(a, mac) }
+	e.layer2 = layer2.New(l, layer2.Config{Refresh: o.refresh, Gained: d.frameSent, Claimed: claimed})
+	return e
 }
 
 // handoverTime is the time for which this node still answers requests after it left the gossip ring. The next owners have
@@ -66,7 +72,7 @@ const maxOverlap = 750 * time.Millisecond
 //     Layer 2 stops earlier if maxOverlap has passed since the speaker began to leave.
 //   - BFD stops when handoverTime has passed. If BFD ends before a router has read the last BGP message, the router assumes
 //     that the path is broken, and drops routes that it should keep during a restart.
-func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e engines, l logger) error {
+func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e *engines, l logger) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	handover, endHandover := context.WithCancel(context.WithoutCancel(ctx))
@@ -108,7 +114,7 @@ func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e engines, l logger) 
 }
 
 // layer2Metrics returns the metrics of layer 2.
-func (e engines) layer2Metrics() (addresses []metrics.Layer2, drops map[string]uint64) {
+func (e *engines) layer2Metrics() (addresses []metrics.Layer2, drops map[string]uint64) {
 	stats := e.layer2.Stats()
 	for _, a := range stats.Addresses {
 		addresses = append(addresses, metrics.Layer2{IP: a.Address.String(), Requests: a.Requests, Responses: a.Responses, Gratuitous: a.Gratuitous, Draining: a.Role == lb.PreviousOwner})
@@ -118,7 +124,7 @@ func (e engines) layer2Metrics() (addresses []metrics.Layer2, drops map[string]u
 
 // bfdMetrics returns the metrics of BFD. Their labels identify only the router. If a router has two sessions, such as a
 // single-hop and a multi-hop one, their counters are added up.
-func (e engines) bfdMetrics() []metrics.Path {
+func (e *engines) bfdMetrics() []metrics.Path {
 	type labels struct{ peer, vrf string }
 	byLabels := map[labels]metrics.Path{}
 	for key, stats := range e.bfd.Stats().Sessions {
@@ -136,4 +142,4 @@ func (e engines) bfdMetrics() []metrics.Path {
 }
 
 // bfdDrops returns how many BFD packets were dropped, by reason.
-func (e engines) bfdDrops() map[string]uint64 { return e.bfd.Stats().Drops }
+func (e *engines) bfdDrops() map[string]uint64 { return e.bfd.Stats().Drops }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"maps"
 	"net/netip"
 	"slices"
 
@@ -11,23 +10,20 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/neighbors"
+	"github.com/herald-lb/herald/internal/link"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// inputs reads all inputs of decisions except the Services: the configuration, Nodes, links and the other speakers.
-// All inputs are in memory, so reading never blocks.
+// inputs reads all inputs of decisions except the Services: the configuration, Nodes and links. All inputs are in memory, so reading never blocks.
 type inputs struct {
 	logger  logger
 	options options
 	cache   client.Reader
 	secrets *kube.Secrets
-	links   *nodeLinks
-	gossip  gossip
-	// neighbors detects when another node fails, and when this node is cut off from a network.
-	neighbors *neighbors.Watcher
-	connectivity
-	changes *changes
+	links   *link.Watcher
+	// linksRead is closed when the links are known.
+	linksRead chan struct{}
+	changes   *changes
 	// undefined has a function for each kind that had no CRD when the speaker started. The function starts the watch of that kind.
 	undefined []func(context.Context) error
 	// durations begins a measurement when a Service is created.
@@ -39,18 +35,10 @@ type inputs struct {
 	configuration *configuration
 }
 
-// connectivity holds what this speaker remembers about its networks and neighbors.
-type connectivity struct {
-	table         *neighborTable
-	gossipNetwork gossipNetwork
-	renewals      renewals
-}
-
-func newInputs(l logger, o options, cache client.Reader, secrets *kube.Secrets, links *nodeLinks, g gossip, c *changes, d *durations) *inputs {
+func newInputs(l logger, o options, cache client.Reader, secrets *kube.Secrets, links *link.Watcher, c *changes, d *durations) *inputs {
 	return &inputs{
-		logger: l, options: o, cache: cache, secrets: secrets, links: links, gossip: g, changes: c, durations: d,
-		neighbors: neighbors.New(l, g.watcherConfig(o.watchInterval)), drain: drain{time: o.drainTime},
-		connectivity: connectivity{table: newNeighborTable(l, g, links.announcer)},
+		logger: l, options: o, cache: cache, secrets: secrets, links: links, linksRead: make(chan struct{}), changes: c, durations: d,
+		drain: drain{time: o.drainTime},
 	}
 }
 
@@ -61,42 +49,16 @@ type configuration struct {
 	problems []lb.Problem
 }
 
-// wait blocks until the links and the other speakers are known. It returns false if ctx has ended.
-func (in *inputs) wait(ctx context.Context) bool {
-	for !in.links.Ready() || !in.gossip.ready() {
-		select {
-		case <-ctx.Done():
-			return false
-		case <-in.links.Changed():
-		case <-in.gossip.changed():
-		}
-	}
-	return true
-}
-
 // read returns everything that decisions depend on besides the Services. The result is empty while there is no configuration. recordedPools
 // are the pool names in the annotations of the Services.
 func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, error) {
-	node, links := in.options.node, in.links.Links()
 	nodes, err := in.readConfiguration(ctx, recordedPools)
 	if err != nil || in.configuration == nil {
 		return plan.View{}, err
 	}
-	answered := in.links.announcer.WithoutSilent(links)
-	in.gossip.setNetworks(withPoolsFirst(in.networks(answered), in.configuration.Pools))
-	// Call gossip.forwarding both before and after gossip.speakers, because gossip may lose or find a speaker between two calls. With only one call of
-	// gossip.forwarding, the node of that speaker could be in neither result, and would count as failed.
-	forwarding := in.gossip.forwarding(in.neighbors)
-	speakers, reports := in.gossip.speakers(in.gossipNetwork.missing, in.failed, in.neighbors.Reconnected)
-	maps.Copy(forwarding, in.gossip.forwarding(in.neighbors))
 	view := plan.NewView(in.configuration.Config, nodes, nil) // gossip has newer reports than the ConfigurationStates
-	view.Speakers, view.Forwarding, view.Reports = speakers, forwarding, reports
-	view.Node, view.Draining = node, in.draining(nodes)
-	view.Links = in.links.open(withoutRecovering(links, reports[node].Networks, in.gossip.recovering()))
+	view.Node, view.Draining, view.Links = in.options.node, in.draining(nodes), in.links.Links()
 	view.IgnoreExcludeLabel, view.DrainTime = in.options.ignoreExcludeLabel, in.options.layer2DrainTime
-	if !slices.EqualFunc(answered, in.links.announcer.WithoutSilent(links), lb.Link.Equal) {
-		in.changes.addAll() // a socket has failed or was opened in the meantime
-	}
 	return view, nil
 }
 
@@ -126,12 +88,6 @@ func (in *inputs) ownAddress(like netip.Addr) netip.Addr {
 		}
 	}
 	return netip.Addr{}
-}
-
-// failed reports whether the node with this address does not answer, although other nodes do.
-func (in *inputs) failed(a netip.Addr) bool {
-	_, failed := in.neighbors.Failed(a)
-	return failed
 }
 
 // readConfiguration replaces the configuration, and returns the current nodes. The previous configuration stays in use until all Secrets of the new

@@ -41,10 +41,11 @@ func TestAStoredVersionCausesDecisionsOnlyIfItChangesTheConfiguration(t *testing
 			if err := s.round(t.Context()); err != nil {
 				t.Fatal(err)
 			}
+			s.layer2.Step()
 			if got := s.decisions.planner != planner; got != tc.decidesAgain {
 				t.Errorf("decided about all Services again: %t, want %t", got, tc.decidesAgain)
 			}
-			if v := s.decisions.verdicts[key("web")].layer2; v.Reason == lb.NoPool {
+			if v := s.layer2Verdicts()["web"]; v.Reason == lb.NoPool {
 				t.Errorf("the pool is not in use: %+v", v)
 			}
 		})

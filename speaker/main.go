@@ -23,6 +23,7 @@ import (
 	"github.com/herald-lb/herald/internal/link"
 	"github.com/herald-lb/herald/internal/logging"
 	herald "github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/ownership"
 	"github.com/herald-lb/herald/internal/process"
 	"github.com/herald-lb/herald/internal/version"
 )
@@ -77,14 +78,16 @@ func run(args []string) error {
 	return runAndHandOver(ctx, mgr, e, logger)
 }
 
-// addSpeaker adds the parts of the speaker to the manager, except for the engines.
-func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e engines, events *kube.Events, d *durations) error {
+// addSpeaker adds the parts of the speaker to the manager, except for the *engines.
+func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e *engines, events *kube.Events, d *durations) error {
 	excludes, err := readExcludes(excludesFile)
 	if err != nil {
 		return err
 	}
 	links := link.New(l, excludes)
-	gossip, err := newGossip(l, mgr.GetAPIReader(), o, e.leaving.Notify)
+	gossip, err := newMembers(l, mgr.GetAPIReader(), mgr.GetClient(), o, gossipHooks{
+		foundPods: func(pods ownership.Pods) { e.driver.Post(pods) }, pinged: func() bool { return e.driver.Status().Pinged }, leaving: e.leaving.Notify,
+	})
 	if err != nil {
 		return err
 	}
@@ -94,7 +97,7 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 	}
 	changes := newChanges()
 	secrets := kube.NewSecrets(l, direct, o.Namespace, changes.addAll)
-	inputs := newInputs(l, o, mgr.GetClient(), secrets, &nodeLinks{Watcher: links, announcer: e.layer2}, gossip, changes, d)
+	inputs := newInputs(l, o, mgr.GetClient(), secrets, links, changes, d)
 	if err := inputs.watch(ctx, mgr.GetCache()); err != nil {
 		return fmt.Errorf("watch Kubernetes: %w", err)
 	}
@@ -103,11 +106,12 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 	}
 	states := kube.NewBGPSessionStates(l, mgr, o.Namespace, o.PodName, o.node)
 	sessions := newSessions(e.bgp, e.bfd, e.paths, newSessionReporter(l, o, mgr.GetClient(), events, states))
-	reporter := newReporter(l, mgr, o, events, herald.NewClient(metrics.Registry), gossip)
+	reporter := newReporter(l, mgr, o, events, herald.NewClient(metrics.Registry), d, hasSpeaker(gossip))
+	e.driver = newDriver(l, o, gossip, e.layer2, reporter)
 	ring := newRingMonitor(o, gossip, mgr.GetClient(), reporter)
 	herald.RegisterRing(metrics.Registry, ring.metrics)
-	herald.RegisterNeighbors(metrics.Registry, inputs.neighborMetrics)
-	speaker := newSpeaker(l, inputs, sessions, reporter)
+	herald.RegisterNeighbors(metrics.Registry, func() herald.Neighbors { return neighborMetrics(e.driver.Status().Stats) })
+	speaker := newSpeaker(l, inputs, sessions, e.driver, reporter)
 	if err := mgr.AddReadyzCheck("announcing", speaker.ready); err != nil {
 		return err
 	}
@@ -118,11 +122,12 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e en
 	herald.RegisterContested(metrics.Registry, reporter.layer2Statuses.Contested, reporter.bgpStatuses.Contested, reporter.state.Contested, states.Contested)
 	herald.RegisterBGP(metrics.Registry, sessions.metrics)
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
-	key := &gossipKey{logger: l, options: o, members: gossip.members, api: mgr.GetAPIReader()}
-	join := manager.RunnableFunc(func(ctx context.Context) error { return gossip.Start(ctx, inputs.neighbors) })
+	key := &gossipKey{logger: l, options: o, members: gossip, api: mgr.GetAPIReader()}
+	proxy := &proxyCheck{logger: l, changed: func(down bool) { e.driver.Post(ownership.ProxyDown(down)) }}
+	node := &nodeCheck{cache: mgr.GetClient(), links: links, layer2: e.driver, reporter: reporter}
 	for _, part := range []manager.Runnable{
-		events, secrets, links, join, key, inputs.neighbors, inputs.table, &proxyCheck{logger: l, gossip: gossip}, sessions, states, contests,
-		ring, reporter, reporter.state, reporter.layer2Statuses, reporter.bgpStatuses, speaker.services.rules, speaker.nodeCheck, speaker,
+		events, secrets, links, manager.RunnableFunc(speaker.followLinks), e.driver, key, proxy, sessions, states, contests,
+		ring, reporter, reporter.state, reporter.layer2Statuses, reporter.bgpStatuses, speaker.services.rules, node, speaker,
 	} {
 		if err := mgr.Add(part); err != nil {
 			return err

@@ -22,7 +22,7 @@ func (r *ringMonitor) newAddress(ctx context.Context) netip.Addr {
 		level.Info(r.logger).Log("msg", "cannot check the address of this node", "error", errors.Join(err, presentErr))
 		return netip.Addr{}
 	}
-	return replacement(r.members.Addr(), node.Status.Addresses, present)
+	return replacement(r.members.Addr().Addr(), node.Status.Addresses, present)
 }
 
 // replacement returns the address that replaces old: the node's new InternalIP of the same family, as Kubernetes reports it. The

@@ -15,6 +15,9 @@ import (
 
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/link"
+	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/ownership/driver"
 	"github.com/herald-lb/herald/internal/wake"
 )
 
@@ -214,39 +217,68 @@ func notAnswering(errors []string) []nodeProblem {
 // nodeCheck finds and reports problems with the settings of this node.
 type nodeCheck struct {
 	cache    client.Reader
-	links    *nodeLinks
+	links    *link.Watcher
+	layer2   *driver.Driver
 	reporter *reporter
-	// requests is the channel on which nodeCheck asks for the addresses of all Services. The goroutine that makes the decisions replies.
-	requests chan chan<- []serviceAddress
 	root     string // the parent directory of /proc and /sys; "/" if empty
-}
-
-func newNodeCheck(cache client.Reader, links *nodeLinks, r *reporter) *nodeCheck {
-	return &nodeCheck{cache: cache, links: links, reporter: r, requests: make(chan chan<- []serviceAddress)}
+	// notForwarding is the last list of sysctls that turn forwarding off.
+	notForwarding []string
 }
 
 // Start checks the node regularly until ctx ends.
 func (c *nodeCheck) Start(ctx context.Context) error {
-	reply := make(chan []serviceAddress, 1)
 	for wake.Pause(ctx, nodeCheckInterval) {
-		select {
-		case <-ctx.Done():
-		case c.requests <- reply:
-			c.report(ctx, c.links.Links(), <-reply)
-		}
+		links := c.links.Links()
+		c.report(ctx, links, c.serviceAddresses(links))
 	}
 	return nil
 }
 
+// serviceAddresses returns the addresses of all Services, with the links on which this node answers for them.
+func (c *nodeCheck) serviceAddresses(links []lb.Link) (out []serviceAddress) {
+	node := c.reporter.node
+	c.layer2.Inspect(func(m *ownership.Machine) {
+		for svc, v := range m.Verdicts() {
+			drops := svc.Service.LocalTraffic && !slices.ContainsFunc(svc.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node == node })
+			answered := slices.Concat(v.Announcements, v.Unreachable)
+			for _, a := range svc.Service.Addresses {
+				h := serviceAddress{service: svc.Service.Key, addr: a, dropped: drops && v.Owner(a) != "" && v.Owner(a) != node}
+				if i := slices.IndexFunc(answered, func(an lb.Announcement) bool { return an.Address == a }); i >= 0 {
+					h.links = usable(answered[i], links)
+				}
+				out = append(out, h)
+			}
+		}
+	})
+	return out
+}
+
+// notForwarding returns the sysctls that keep packets for an announced address from being forwarded, sorted.
+func (s nodeSettings) notForwarding(addresses []serviceAddress) (settings []string) {
+	for _, h := range addresses {
+		for _, name := range h.links {
+			if l, known := s.links[name]; known && (h.addr.Is4() && !l.forwarding || h.addr.Is6() && !s.forwarding6) {
+				settings = append(settings, lb.ForwardingSetting(name, h.addr))
+			}
+		}
+	}
+	return lb.SortedSet(settings)
+}
+
 // report reports the current problems of this node. The event about a problem goes to the first affected Service, if there is one.
 func (c *nodeCheck) report(ctx context.Context, links []lb.Link, addresses []serviceAddress) {
-	found := append(notAnswering(c.links.announcer.Silent()), nodeProblems(readNodeSettings(cmp.Or(c.root, "/"), links), links, addresses)...)
+	settings := readNodeSettings(cmp.Or(c.root, "/"), links)
+	if off := settings.notForwarding(addresses); !slices.Equal(off, c.notForwarding) {
+		c.notForwarding = off
+		c.layer2.Post(ownership.NotForwarding(off))
+	}
+	found := append(notAnswering(c.layer2.Announcer.Silent()), nodeProblems(settings, links, addresses)...)
 	problems := make([]kube.NodeProblem, len(found))
 	for i, p := range found {
 		problems[i] = kube.NodeProblem{ID: p.setting, Message: p.message}
 		var svc corev1.Service
 		if p.service != (lb.ServiceKey{}) && c.cache.Get(ctx, types.NamespacedName(p.service), &svc) == nil {
-			problems[i].Service = serviceReference(kube.Service(&svc))
+			problems[i].Service = serviceReference(new(kube.Service(&svc)))
 		}
 	}
 	c.reporter.problems.ReportNode(lb.NodeMisconfigured, problems)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/link"
+	"github.com/herald-lb/herald/internal/ownership"
 	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/process"
 )
@@ -39,6 +40,9 @@ type options struct {
 	refresh time.Duration
 	// watchInterval is the pause between the pings that detect failed nodes. If it is 0, only gossip detects failures.
 	watchInterval time.Duration
+	pings         ownership.Pings
+	// pauseTolerance is nil if the network cards decide.
+	pauseTolerance *time.Duration
 	// layer2DrainTime is the time for which the previous owner of an address still serves the existing clients.
 	layer2DrainTime time.Duration
 	// restartTime applies when a node has lost its speaker but still forwards packets. For this time, other nodes answer with that node's MAC address.
@@ -88,7 +92,9 @@ func parseOptions(args []string) (options, error) {
 	fs.BoolVar(&o.ignoreExcludeLabel, "ignore-exclude-lb", false, "also announce from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers")
 	fs.DurationVar(&o.refresh, "l2-refresh-interval", time.Minute, "how often to repeat the gratuitous ARP or NA of each address, so that switches do not forget the node's MAC address; 0 turns this off")
 	fs.Func("gratuitous-arp-interval", "like --l2-refresh-interval, but in `seconds` (MetalLB's flag); 0 leaves --l2-refresh-interval unchanged", o.setRefreshSeconds)
-	fs.DurationVar(&o.watchInterval, "l2-watch-interval", 50*time.Millisecond, "how often to ping other nodes: 20ms to 1s. A failed node is detected within three intervals, if at least two other nodes answer pings. If the interval is 0, only gossip detects failures. The interval is always 0 with --ml-wan-config, and defaults to 0 if a file with memberlist settings exists")
+	fs.DurationVar(&o.watchInterval, "l2-watch-interval", 50*time.Millisecond, "how often to ping other nodes: 20ms to 1s. A failed node is detected within three intervals, if at least two other nodes answer pings. If the interval is 0, gossip detects failed nodes, and slower pings only check the links of this node. The interval is always 0 with --ml-wan-config, and defaults to 0 if a file with memberlist settings exists")
+	fs.Func("l2-ping", "`whom` to ping: all (the default), nodes or none. With all, a node also pings up to five other hosts, if it has only one other node in a network or has just got its carrier back. With none, only gossip detects failures, and a crash of a speaker breaks connections", o.setPings)
+	fs.Func("l2-pause-tolerance", "`time` for which other nodes wait for this node while it is silent: 0s to 30s, or auto (the default): 1s with a paravirtual network card, otherwise 0s. The annotation metallb.io/pause-tolerance of the Node overrides it", o.setPauseTolerance)
 	fs.DurationVar(&o.layer2DrainTime, "l2-drain-time", plan.DefaultDrainTime, "time for which a node still serves the existing clients of an address after the address has moved to another node; 0 moves all clients immediately")
 	fs.DurationVar(&o.restartTime, "l2-restart-time", 30*time.Second, "how long a speaker may take to restart after a crash or an upgrade. During this time, other nodes answer with the MAC address of the speaker's node, so that connections through that node stay open; 0 moves the addresses immediately")
 	fs.DurationVar(&o.drainTime, "bgp-drain-time", 5*time.Second, "time for which a node still advertises its BGP routes, with GRACEFUL_SHUTDOWN, after it gets the label node.kubernetes.io/exclude-from-external-load-balancers; 0 withdraws them immediately")
@@ -101,7 +107,7 @@ func parseOptions(args []string) (options, error) {
 	}
 	watches := false
 	fs.Visit(func(f *flag.Flag) { watches = watches || f.Name == "l2-watch-interval" })
-	if _, err := os.Stat(memberlistFile); o.gossip.wan || err == nil && !watches { // WAN or custom gossip settings suggest a slow network
+	if _, err := os.Stat(memberlistFile); o.gossip.wan || o.pings == ownership.Nobody || err == nil && !watches { // WAN or custom gossip settings suggest a slow network
 		o.watchInterval = 0
 	}
 	return o, errors.Join(o.check(), o.Complete())
@@ -117,6 +123,23 @@ func (o *options) setRefreshSeconds(text string) error {
 		o.refresh = time.Duration(seconds) * time.Second
 	}
 	return nil
+}
+
+func (o *options) setPings(text string) error {
+	pings, known := map[string]ownership.Pings{"all": ownership.NodesAndHosts, "nodes": ownership.OnlyNodes, "none": ownership.Nobody}[text]
+	if o.pings = pings; !known {
+		return errors.New("want all, nodes or none")
+	}
+	return nil
+}
+
+func (o *options) setPauseTolerance(text string) error {
+	if o.pauseTolerance = nil; text == "auto" {
+		return nil
+	}
+	tolerance, err := parseTolerance(text)
+	o.pauseTolerance = &tolerance
+	return err
 }
 
 func (o *options) check() error {

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/herald-lb/herald/internal/ownership"
 	"github.com/herald-lb/herald/internal/process"
 )
 
@@ -47,6 +48,11 @@ func TestOptions(t *testing.T) {
 		},
 		"MetalLB's interval for gratuitous ARP":     {nil, []string{"--gratuitous-arp-interval=30"}, func(o *options) { o.refresh = 30 * time.Second }},
 		"a gratuitous ARP interval of 0 is ignored": {nil, []string{"--gratuitous-arp-interval=0"}, func(*options) {}},
+		"only nodes get pings":                      {nil, []string{"--l2-ping=nodes"}, func(o *options) { o.pings = ownership.OnlyNodes }},
+		"nobody gets pings":                         {nil, []string{"--l2-ping=none"}, func(o *options) { o.pings, o.watchInterval = ownership.Nobody, 0 }},
+		"a pause tolerance":                         {nil, []string{"--l2-pause-tolerance=2s"}, func(o *options) { o.pauseTolerance = new(2 * time.Second) }},
+		"no pause tolerance":                        {nil, []string{"--l2-pause-tolerance=0"}, func(o *options) { o.pauseTolerance = new(time.Duration) }},
+		"the automatic pause tolerance":             {nil, []string{"--l2-pause-tolerance=auto"}, func(*options) {}},
 		"flags take precedence over the environment": {
 			map[string]string{"METALLB_ML_BIND_PORT": "7947"},
 			[]string{"--node-name=node-b", "--ml-bindport=7948"},
@@ -106,6 +112,8 @@ func TestInvalidOptionsAreRejected(t *testing.T) {
 		"a negative drain time":                {"", "--bgp-drain-time=-1s", "--bgp-drain-time"},
 		"a watch interval of 5 ms":             {"", "--l2-watch-interval=5ms", "--l2-watch-interval"},
 		"a negative layer-2 drain time":        {"", "--l2-drain-time=-1s", "--l2-drain-time"},
+		"an unknown choice of pings":           {"", "--l2-ping=some", "want all, nodes or none"},
+		"a pause tolerance of a minute":        {"", "--l2-pause-tolerance=1m", "from 0s to 30s"},
 		"a negative restart time":              {"", "--l2-restart-time=-1s", "--l2-restart-time"},
 		"a debounce time of 0":                 {"", "--bgp-debounce-timeout=0", "--bgp-debounce-timeout"},
 		"an unknown flag":                      {"", "--announce-everything", "announce-everything"},

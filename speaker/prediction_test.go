@@ -200,8 +200,8 @@ func (w *randomNetwork) read() diagnosis.Cluster {
 // owners returns the owner of each address according to the speaker.
 func (w *randomNetwork) owners() map[netip.Addr]lb.NodeName {
 	out := map[netip.Addr]lb.NodeName{}
-	for _, v := range w.decisions.verdicts {
-		for _, o := range v.layer2.Owners {
+	for _, v := range w.layer2Verdicts() {
+		for _, o := range v.Owners {
 			out[o.Address] = o.Node
 		}
 	}

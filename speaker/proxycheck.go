@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// proxyHealth is the health endpoint of kube-proxy (its flag --healthz-bind-address) and of its replacements.
-	proxyHealth = "http://127.0.0.1:10256/healthz"
+	// proxyHealth is the health server of kube-proxy (its flag --healthz-bind-address) and of its replacements.
+	proxyHealth = "http://127.0.0.1:10256"
 	// proxyCheckInterval is the pause between checks. It can be long, because the rules stay in the kernel while kube-proxy restarts.
 	proxyCheckInterval = 10 * time.Second
 	// proxyFailures is the number of failed checks in a row after which other nodes take over.
@@ -28,7 +28,8 @@ const (
 // proxyCheck notices that kube-proxy has failed on this node. The node then leaves its addresses to other candidates, if there are any.
 type proxyCheck struct {
 	logger logger
-	gossip gossip
+	// changed is called when kube-proxy has failed or works again.
+	changed func(down bool)
 
 	// answered is true if kube-proxy has answered at least once, with any status. It is reset when kube-proxy counts as removed.
 	answered           bool
@@ -39,10 +40,10 @@ type proxyCheck struct {
 func (p *proxyCheck) Start(ctx context.Context) error {
 	for wake.Pause(ctx, proxyCheckInterval) {
 		before := p.down()
-		p.record(askHealth(ctx, proxyHealth))
+		p.record(askProxy(ctx, proxyHealth))
 		if down := p.down(); down != before && ctx.Err() == nil {
 			level.Info(p.logger).Log("msg", "kube-proxy health changed", "healthy", !down, "url", proxyHealth)
-			p.gossip.setProxyDown(down)
+			p.changed(down)
 		}
 	}
 	return nil
@@ -63,6 +64,14 @@ func (p *proxyCheck) record(status int) {
 // kube-proxy does not count as failed either, because its replacement may use another port. If removal counted as a failure, every speaker that had
 // seen kube-proxy would report one. Speakers that started after the removal would then get all addresses.
 func (p *proxyCheck) down() bool { return p.answered && p.failures >= proxyFailures }
+
+// askProxy asks /livez, because /healthz also fails while the Node is being deleted. Some replacements of kube-proxy have only /healthz.
+func askProxy(ctx context.Context, server string) (status int) {
+	if status = askHealth(ctx, server+"/livez"); status == http.StatusNotFound {
+		return askHealth(ctx, server+"/healthz")
+	}
+	return status
+}
 
 // askHealth returns the HTTP status of a health endpoint, [refused], or 0 for no answer.
 func askHealth(ctx context.Context, url string) (status int) {

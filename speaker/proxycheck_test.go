@@ -42,3 +42,19 @@ func TestKubeProxyIsAskedByHTTP(t *testing.T) {
 		t.Errorf("status %d although nobody listens", status)
 	}
 }
+
+// While a Node is being deleted, kube-proxy works, but fails /healthz.
+func TestKubeProxyIsAskedWhetherItIsAlive(t *testing.T) {
+	for name, tc := range map[string]struct{ livez, healthz, want int }{
+		"the Node is being deleted": {http.StatusOK, http.StatusServiceUnavailable, http.StatusOK},
+		"a replacement has failed":  {http.StatusNotFound, http.StatusServiceUnavailable, http.StatusServiceUnavailable},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.WriteHeader(map[string]int{"/livez": tc.livez, "/healthz": tc.healthz}[r.URL.Path])
+		}))
+		if got := askProxy(t.Context(), server.URL); got != tc.want {
+			t.Errorf("%s: status %d, want %d", name, got, tc.want)
+		}
+		server.Close()
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/ownership"
 	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/wake"
 )
@@ -54,8 +55,7 @@ func (r *proxyRules) add(s lb.Service, isNew bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	url := fmt.Sprintf("http://%s/", netip.AddrPortFrom(r.address(s.Addresses[0]), s.HealthCheckPort))
-	// The previous owner of the address keeps announcing it for plan.ProxyTime. The check expires one second earlier.
-	r.checks[s.Key] = rulesCheck{url, time.Now().Add(plan.ProxyTime - time.Second), isNew}
+	r.checks[s.Key] = rulesCheck{url, time.Now().Add(ownership.ProxyTime), isNew}
 	r.added.Notify()
 }
 
@@ -106,20 +106,13 @@ func (r *proxyRules) askAll(ctx context.Context) bool {
 	return left
 }
 
-// markNew sets Endpoint.New if the endpoint's node has just begun to serve a Service with externalTrafficPolicy Local, and another node still serves it.
-// Each IP family is checked separately, because it has its own EndpointSlice. markNew returns whether this node has a new endpoint.
-func markNew(before, now plan.ServiceEndpoints, node lb.NodeName) (here bool) {
-	if !now.Service.LocalTraffic || before.Service.UID != now.Service.UID {
-		return false
-	}
-	for i, e := range now.Endpoints {
-		others := slices.ContainsFunc(before.Endpoints, func(o lb.Endpoint) bool { return o.Serving && o.IPv6 == e.IPv6 && serves(now, o) })
-		if others && e.Serving && !serves(before, e) {
-			now.Endpoints[i].New = true
-			here = here || e.Node == node
-		}
-	}
-	return here
+// hasNewEndpoint reports whether a node has just begun to serve a Service with externalTrafficPolicy Local, and another node still serves it.
+// Each IP family is checked separately, because it has its own EndpointSlice.
+func hasNewEndpoint(before, now plan.ServiceEndpoints, node lb.NodeName) bool {
+	return now.Service.LocalTraffic && before.Service.UID == now.Service.UID && slices.ContainsFunc(now.Endpoints, func(e lb.Endpoint) bool {
+		stays := func(o lb.Endpoint) bool { return o.Serving && o.IPv6 == e.IPv6 && serves(now, o) }
+		return e.Node == node && e.Serving && !serves(before, e) && slices.ContainsFunc(before.Endpoints, stays)
+	})
 }
 
 // serves reports whether a Service has a serving endpoint with the same node and IP family as the given endpoint.

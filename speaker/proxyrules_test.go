@@ -57,7 +57,7 @@ func TestRulesAreMissingUntilKubeProxyForwards(t *testing.T) {
 	}
 }
 
-func TestAnEndpointIsMarkedNewOnlyIfAnotherNodeStillServes(t *testing.T) {
+func TestAnEndpointIsNewOnlyIfAnotherNodeStillServes(t *testing.T) {
 	recreated, cluster := localService("node2"), localService("node1", "node2")
 	recreated.Service.UID, cluster.Service.LocalTraffic = "other", false
 	withIPv6 := func(nodes ...lb.NodeName) plan.ServiceEndpoints {
@@ -80,8 +80,8 @@ func TestAnEndpointIsMarkedNewOnlyIfAnotherNodeStillServes(t *testing.T) {
 		"no other node serves the Service now": {localService("node2"), localService("node1"), false},
 		"externalTrafficPolicy is Cluster":     {localService("node2"), cluster, false},
 	} {
-		if got := markNew(tc.before, tc.now, "node1"); got != tc.want || got != tc.now.Endpoints[0].New {
-			t.Errorf("%s: the endpoint on node1 is new: %t, want %t; marked: %t", name, got, tc.want, tc.now.Endpoints[0].New)
+		if got := hasNewEndpoint(tc.before, tc.now, "node1"); got != tc.want {
+			t.Errorf("%s: the endpoint on node1 is new: %t, want %t", name, got, tc.want)
 		}
 	}
 }

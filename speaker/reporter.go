@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-kit/log/level"
@@ -15,6 +17,8 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/ownership/driver"
 	"github.com/herald-lb/herald/internal/wake"
 )
 
@@ -35,26 +39,32 @@ type reporter struct {
 	problems       *kube.ProblemReporter
 	metrics        *metrics.Client
 	announced      *announcedAddresses
+	durations      *durations
+	hasSpeaker     func(lb.NodeName) bool
+	// layer2Started is set when layer 2 has decided about all Services.
+	layer2Started atomic.Bool
 
 	added   wake.Signal
 	mu      sync.Mutex
-	pending []roundResult
+	pending []results
 }
 
-// roundResult is what a round has changed.
-type roundResult struct {
-	verdicts []*change
-	moves    []takeover
-	// complete means that the round has decided about all Services.
-	complete bool
+// results are the changes of one round, or of one step of layer 2.
+type results struct {
+	layer2 []ownership.Verdict
+	moves  []takeover
+	status *ownership.Status
+	bgp    []bgpChange
+	// bgpComplete means that the round has decided about all Services.
+	bgpComplete bool
 }
 
-func newReporter(l logger, c cluster.Cluster, o options, events kube.Recorder, m *metrics.Client, g gossip) *reporter {
+func newReporter(l logger, c cluster.Cluster, o options, events kube.Recorder, m *metrics.Client, d *durations, hasSpeaker func(lb.NodeName) bool) *reporter {
 	state := kube.NewConfigurationState(l, c, o.Namespace, kube.SpeakerReporter(o.PodName, o.node))
 	return &reporter{
-		logger: l, node: o.node, events: events, metrics: m, added: wake.New(),
+		logger: l, node: o.node, events: events, metrics: m, added: wake.New(), durations: d, hasSpeaker: hasSpeaker,
 		state: state, problems: kube.NewProblemReporter(l, events, state),
-		layer2Statuses: kube.NewServiceL2Statuses(l, c, o.Namespace, o.PodName, o.node, g.hasSpeaker),
+		layer2Statuses: kube.NewServiceL2Statuses(l, c, o.Namespace, o.PodName, o.node, hasSpeaker),
 		bgpStatuses:    kube.NewServiceBGPStatuses(l, c, o.Namespace, o.PodName, o.node),
 		announced:      &announcedAddresses{node: o.node, addresses: map[announcedService][]netip.Addr{}},
 	}
@@ -62,14 +72,14 @@ func newReporter(l logger, c cluster.Cluster, o options, events kube.Recorder, m
 
 // reportProblems reports the problems of the configuration. All speakers see the problems of a BGP object, but only one speaker records the events:
 // the first live speaker on the nodes that the object selects. The controller records the events for pools and L2Advertisements.
-func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem, hasSpeaker func(lb.NodeName) bool) {
+func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem) {
 	r.metrics.Loaded(len(problems) > 0)
 	r.problems.Report(o, problems, func(ref lb.ObjectRef) bool {
 		if ref.Kind == "IPAddressPool" || ref.Kind == "L2Advertisement" {
 			return false
 		}
 		nodes := o.SelectedNodes(ref)
-		i := slices.IndexFunc(nodes, hasSpeaker)
+		i := slices.IndexFunc(nodes, r.hasSpeaker)
 		return i >= 0 && nodes[i] == r.node
 	})
 }
@@ -83,15 +93,29 @@ func (r *reporter) reportNodeProblems(reason lb.Reason, messages []string) {
 	r.problems.ReportNode(reason, problems)
 }
 
-// add queues the result of a round. Reporting 10,000 Services takes a second or more, and the next round must not wait for that.
-func (r *reporter) add(result roundResult) {
+// addBGP queues the result of a round.
+func (r *reporter) addBGP(changes []bgpChange, complete bool) {
+	r.durations.bgpChanged(changes)
+	r.add(results{bgp: changes, bgpComplete: complete})
+}
+
+// addLayer2 queues the result of a step. Call it before the announcer gets the result: the announcer may send the first frame immediately.
+func (r *reporter) addLayer2(result driver.Result) {
+	r.add(results{layer2: slices.Clone(result.Verdicts), moves: r.durations.layer2Changed(result), status: result.Status})
+	if result.Status != nil && result.Status.Started {
+		r.layer2Started.Store(true)
+	}
+}
+
+// add queues results. Reporting 10,000 Services takes a second or more, and the next decision must not wait for that.
+func (r *reporter) add(result results) {
 	r.mu.Lock()
 	r.pending = append(r.pending, result)
 	r.mu.Unlock()
 	r.added.Notify()
 }
 
-// Start reports the results of the rounds in their order, until ctx ends.
+// Start reports the results in their order, until ctx ends.
 func (r *reporter) Start(ctx context.Context) error {
 	for {
 		select {
@@ -106,78 +130,103 @@ func (r *reporter) Start(ctx context.Context) error {
 // reportPending stops early if ctx ends, so that it does not delay the shutdown.
 func (r *reporter) reportPending(ctx context.Context) {
 	r.mu.Lock()
-	results := r.pending
+	pending := r.pending
 	r.pending = nil
 	r.mu.Unlock()
-	for _, result := range results {
-		for _, c := range result.verdicts {
-			if ctx.Err() != nil {
-				return
-			}
-			r.report(*c)
+	for _, result := range pending {
+		for i := 0; i < len(result.layer2) && ctx.Err() == nil; i++ {
+			r.reportLayer2(result.layer2[i])
+		}
+		for i := 0; i < len(result.bgp) && ctx.Err() == nil; i++ {
+			r.reportBGP(result.bgp[i])
+		}
+		if ctx.Err() != nil {
+			return
 		}
 		// Moves are reported last, because client-go drops events when there are too many at once. The other events matter more.
 		for _, move := range result.moves {
 			move.report(r.events, r.node)
 		}
-		if result.complete { // the status objects that an earlier speaker of this node left behind may now be deleted
+		// After the first complete decision, the status objects that an earlier speaker of this node left behind may be deleted.
+		if result.status != nil && result.status.Started {
+			r.reportNode(*result.status)
 			r.layer2Statuses.Decided()
+		}
+		if result.bgpComplete {
 			r.bgpStatuses.Decided()
 		}
 	}
 }
 
-// report reports the new verdicts about a Service.
-func (r *reporter) report(c change) {
-	if c.layer2 {
-		r.reportLayer2(c, c.before.layer2, c.now.layer2)
+// reportNode copies what this node tells the other speakers to the ConfigurationState.
+func (r *reporter) reportNode(s ownership.Status) {
+	masked := func(networks []lb.Network) (out []lb.Network) {
+		for _, n := range networks {
+			out = append(out, n.Masked())
+		}
+		return out
 	}
-	if c.bgp {
-		r.reportBGP(c, c.before.bgp, c.now.bgp)
+	only := func(exists bool, message string) []string {
+		if exists {
+			return []string{message}
+		}
+		return nil
 	}
+	r.state.SetNetworks(masked(s.Networks))
+	r.state.SetNodeProblems(lb.ProxyFailed, only(s.ProxyDown, "the health check of kube-proxy fails: "+proxyHealth))
+	r.state.SetNodeProblems(lb.ForwardingOff, only(len(s.NotForwarding) > 0, lb.ForwardingOffPrefix+strings.Join(s.NotForwarding, ", ")))
+	r.reportNodeProblems(lb.NetworksLost, only(len(s.Lost) > 0, lb.NetworksLostPrefix+lb.JoinNetworks(masked(s.Lost))))
+	var omitted []string
+	for _, n := range s.Omitted {
+		omitted = append(omitted, fmt.Sprintf("%s (%s)", n.Addr.Masked(), n.Link))
+	}
+	r.reportNodeProblems(lb.TooManyNetworks, only(len(omitted) > 0, "too many networks for gossip metadata: other speakers do not know that this node is connected to "+
+		lb.JoinNames(omitted)+". Use the ConfigMap metallb-excludel2 to exclude interfaces that clients do not use"))
 }
 
-func (r *reporter) reportLayer2(c change, before, now lb.Layer2Verdict) {
-	switch addresses := c.service.Service.Addresses; {
-	case now.Announces() && len(addresses) > 1 && now.Announcements[0].Address != addresses[0]:
-		r.layer2Statuses.AnnouncedSecond(c.key, now.Links, now.Skipped...)
+func (r *reporter) reportLayer2(v ownership.Verdict) {
+	before, now := v.Before, v.Now
+	switch {
+	case now.Announces() && now.Announcements[0].Address != v.Service.Addresses[0]:
+		r.layer2Statuses.AnnouncedSecond(v.Key, now.Links, now.Skipped...)
 	case now.Announces():
-		r.layer2Statuses.Announced(c.key, now.Links, now.Skipped...)
+		r.layer2Statuses.Announced(v.Key, now.Links, now.Skipped...)
 	case before.Announces():
-		r.layer2Statuses.Withdrawn(c.key)
+		r.layer2Statuses.Withdrawn(v.Key)
 	}
-	r.announced.set(c.key, layer2Protocol, addressesOf(now))
-	reportAnnouncement(r, c, layer2Protocol, addressesOf(before), addressesOf(now), now.Reason, now.Message)
+	r.announced.set(v.Key, layer2Protocol, addressesOf(now))
+	reportAnnouncement(r, v.Key, v.Service, layer2Protocol, addressesOf(before), addressesOf(now), now.Reason, now.Message)
 	if now.Reason == lb.AnnounceFailed && before.Reason != lb.AnnounceFailed {
-		r.logFailure(c, layer2Protocol, now.Reason, now.Message)
-		r.events.Warning(c.service.reference(), lb.AnnounceFailed, now.Message)
+		r.logFailure(v.Key, layer2Protocol, now.Reason, now.Message)
+		r.events.Warning(serviceReference(v.Service), lb.AnnounceFailed, now.Message)
 	}
 }
 
-func (r *reporter) reportBGP(c change, before, now lb.BGPVerdict) {
+func (r *reporter) reportBGP(c bgpChange) {
+	before, now := c.before, c.now
 	if now.Advertises() {
 		r.bgpStatuses.Advertised(c.key, now.Peers(), now.Skipped...)
 	} else if before.Advertises() {
 		r.bgpStatuses.Withdrawn(c.key)
 	}
-	r.announced.set(c.key, bgpProtocol, advertisedOf(c.service.Service, now))
-	reportAnnouncement(r, c, bgpProtocol, prefixesOf(before), prefixesOf(now), now.Reason, now.Message)
+	r.announced.set(c.key, bgpProtocol, advertisedOf(c.service, now))
+	reportAnnouncement(r, c.key, c.service, bgpProtocol, prefixesOf(before), prefixesOf(now), now.Reason, now.Message)
 	if now.Reason == lb.ConflictingAdvertisements && before.Reason != lb.ConflictingAdvertisements {
-		r.logFailure(c, bgpProtocol, now.Reason, now.Message)
+		r.logFailure(c.key, bgpProtocol, now.Reason, now.Message)
 	}
 }
 
 // reportAnnouncement logs which addresses or prefixes a protocol announces. It also records an event when the node
 // begins to announce one of them.
-func reportAnnouncement[T comparable](r *reporter, c change, protocol string, before, now []T, reason lb.Reason, why string) {
+func reportAnnouncement[T comparable](r *reporter, key lb.ServiceKey, svc *lb.Service, protocol string, before, now []T, reason lb.Reason, why string) {
 	switch {
 	case slices.ContainsFunc(now, func(added T) bool { return !slices.Contains(before, added) }):
-		level.Info(r.logger).Log("msg", "service announced", "service", c.key, "addresses", fmt.Sprint(now), "protocol", protocol)
-		r.events.Normal(c.service.reference(), lb.NodeAssigned, fmt.Sprintf("announcing from node %q with protocol %q", r.node, protocol))
+		level.Info(r.logger).Log("msg", "service announced", "service", key, "addresses", fmt.Sprint(now), "protocol", protocol)
+		r.events.Normal(serviceReference(svc), lb.NodeAssigned, fmt.Sprintf("announcing from node %q with protocol %q", r.node, protocol))
 	case len(now) == 0 && len(before) > 0:
-		level.Info(r.logger).Log("msg", "service withdrawn", "service", c.key, "addresses", fmt.Sprint(before), "protocol", protocol, "reason", reason, "detail", why)
+		level.Info(r.logger).Log("msg", "service withdrawn", "service", key, "addresses", fmt.Sprint(before), "protocol", protocol, "reason", reason, "detail", why)
 	default:
-		level.Debug(r.logger).Log("msg", "verdict changed", "service", c.key, "protocol", protocol, "reason", reason, "detail", why)
+		level.Debug(r.logger).Log("msg", "verdict changed", "service", key, "protocol", protocol, "reason", reason, "detail", why)
 	}
 }
 
@@ -194,8 +243,8 @@ func (t takeover) report(events kube.Recorder, node lb.NodeName) {
 	events.Normal(t.service, lb.TookOver, message)
 }
 
-func (r *reporter) logFailure(c change, protocol string, reason lb.Reason, why string) {
-	level.Error(r.logger).Log("msg", "service cannot be announced", "service", c.key, "protocol", protocol, "reason", reason, "detail", why)
+func (r *reporter) logFailure(key lb.ServiceKey, protocol string, reason lb.Reason, why string) {
+	level.Error(r.logger).Log("msg", "service cannot be announced", "service", key, "protocol", protocol, "reason", reason, "detail", why)
 }
 
 // addressesOf returns the announced addresses.
@@ -216,7 +265,10 @@ func prefixesOf(v lb.BGPVerdict) []netip.Prefix {
 }
 
 // advertisedOf returns the addresses of the Service that are in an advertised prefix.
-func advertisedOf(svc lb.Service, v lb.BGPVerdict) []netip.Addr {
+func advertisedOf(svc *lb.Service, v lb.BGPVerdict) []netip.Addr {
+	if svc == nil {
+		return nil
+	}
 	var out []netip.Addr
 	for _, a := range svc.Addresses {
 		if slices.ContainsFunc(v.Routes, func(o lb.AdvertisedRoute) bool { return o.Prefix.Contains(a) }) {

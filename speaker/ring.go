@@ -19,7 +19,7 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-// ringMonitor reports the networks of this node, and the speakers that this speaker cannot reach. Without this report, users would not notice a
+// ringMonitor reports the speakers that this speaker cannot reach. Without this report, users would not notice a
 // blocked gossip port: all pods stay Ready, although several nodes answer for the same address.
 type ringMonitor struct {
 	*reporter
@@ -33,8 +33,8 @@ type ringMonitor struct {
 // obstacles lists all reasons why a speaker can be unreachable, in the order in which they are reported.
 var obstacles = []members.Obstacle{members.TCP, members.UDP, members.OtherKey}
 
-func newRingMonitor(o options, g gossip, nodes client.Reader, r *reporter) *ringMonitor {
-	return &ringMonitor{reporter: r, options: o, members: g.members, nodes: nodes}
+func newRingMonitor(o options, m *members.Members, nodes client.Reader, r *reporter) *ringMonitor {
+	return &ringMonitor{reporter: r, options: o, members: m, nodes: nodes}
 }
 
 // ringCheckInterval is the time between two reports of problems.
@@ -45,10 +45,8 @@ const ringCheckInterval = 10 * time.Second
 func (r *ringMonitor) Start(ctx context.Context) error {
 	for r.members != nil && wake.Pause(ctx, ringCheckInterval) {
 		r.report(ctx, r.members.Reach().Unreachable)
-		r.reportOmitted(r.members.Omitted())
-		r.reportSelf(r.members.Alive())
 		if a := r.newAddress(ctx); a.IsValid() {
-			return fmt.Errorf("the address of this node has changed from %s to %s: the speaker has to start again", r.members.Addr(), a)
+			return fmt.Errorf("the address of this node has changed from %s to %s: the speaker has to start again", r.members.Addr().Addr(), a)
 		}
 	}
 	return nil
@@ -66,38 +64,6 @@ func (r *ringMonitor) report(ctx context.Context, unreachable []members.Unreacha
 	found := unreachableNodes(unreachable, nodes.Items)
 	r.unreachable.Store(&found)
 	r.reportNodeProblems(lb.SpeakersUnreachable, reachProblems(found, r.options.gossip.bindPort))
-}
-
-// reportOmitted reports the networks that do not fit into gossip metadata.
-func (r *ringMonitor) reportOmitted(networks []lb.Network) {
-	var names []string
-	for _, n := range networks {
-		names = append(names, fmt.Sprintf("%s (%s)", n.Addr.Masked(), n.Link))
-	}
-	var problems []string
-	if len(names) > 0 {
-		problems = []string{fmt.Sprintf("too many networks for gossip metadata: other speakers do not know that this node is connected to %s. Use the ConfigMap metallb-excludel2 to exclude interfaces that clients do not use", lb.JoinNames(names))}
-	}
-	r.reportNodeProblems(lb.TooManyNetworks, problems)
-}
-
-// reportSelf copies this node's gossip metadata (its networks and the health of kube-proxy) to the ConfigurationState.
-func (r *ringMonitor) reportSelf(alive []members.Member) {
-	for _, m := range alive {
-		if m.Name != string(r.node) {
-			continue
-		}
-		networks := make([]lb.Network, len(m.Networks))
-		for i, n := range m.Networks {
-			networks[i] = n.Masked()
-		}
-		r.state.SetNetworks(networks)
-		var problems []string
-		if m.ProxyDown {
-			problems = []string{"the health check of kube-proxy fails: " + proxyHealth}
-		}
-		r.state.SetNodeProblems(lb.ProxyFailed, problems)
-	}
 }
 
 // unreachableNodes returns the sorted names of the nodes with unreachable speakers, grouped by reason. It leaves out nodes that are not Ready:

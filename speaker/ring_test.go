@@ -19,6 +19,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/members"
+	"github.com/herald-lb/herald/internal/ownership"
 )
 
 func nodeAt(name, ip string, ready corev1.ConditionStatus) *corev1.Node {
@@ -90,7 +91,7 @@ func TestAnUnreachableSpeakerIsOneEventOnTheNode(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, nodeAt("node-b", "10.0.0.2", corev1.ConditionTrue))
 	var events nodeEvents
 	s.recordIn(&events)
-	r := newRingMonitor(s.inputs.options, gossip{members: idleMembers(t, "")}, s.api, s.reporter)
+	r := newRingMonitor(s.inputs.options, idleMembers(t, ""), s.api, s.reporter)
 	r.options.gossip.bindPort = 7946
 	closed := []members.Unreachable{unreachable("10.0.0.2", members.UDP)}
 	for _, now := range [][]members.Unreachable{closed, closed, nil, closed} {
@@ -109,17 +110,19 @@ func TestNetworksOmittedFromGossipCauseOneEventOnTheNode(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{})
 	var events nodeEvents
 	s.recordIn(&events)
-	r := newRingMonitor(s.inputs.options, gossip{members: idleMembers(t, "")}, s.api, s.reporter)
-	var networks []lb.Network
+	s.layer2.Post(ownership.Cluster{})
+	var links []lb.Link
 	for i := range 25 {
-		networks = append(networks, lb.Network{Link: fmt.Sprintf("bond0.%d", 100+i), Addr: netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 0, byte(i), 7}), 24)})
+		address := netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 0, byte(i), 7}), 24)
+		links = append(links, lb.Link{Name: fmt.Sprintf("bond0.%d", 100+i), ARP: true, Addrs: []netip.Prefix{address}})
 	}
 	for _, count := range []int{5, 25, 25, 5} {
-		r.members.SetNetworks(networks[:count])
-		r.reportOmitted(r.members.Omitted())
+		s.layer2.SetLinks(links[:count])
+		s.layer2.Step()
+		s.reporter.reportPending(t.Context())
 	}
-	if len(events) != 1 || !strings.Contains(events[0], "node-a tooManyNetworks") || !strings.Contains(events[0], "10.0.24.0/24 (bond0.124)") {
-		t.Errorf("events are %q, want one event that names the last network", events)
+	if len(events) != 1 || !strings.Contains(events[0], "node-a tooManyNetworks") || !strings.Contains(events[0], "10.0.20.0/24 (bond0.120)") {
+		t.Errorf("events are %q, want one event that names a late network", events)
 	}
 }
 

@@ -48,9 +48,12 @@ func TestAddressesStayWhileAnotherProgramReplacesTheWholeStatus(t *testing.T) {
 			s := services{cache: api, rules: newProxyRules(nil, nil)}
 			read := func() string {
 				t.Helper()
-				found, err := s.read(t.Context(), batch{services: keys("web")})
+				found, _, err := s.read(t.Context(), batch{services: keys("web")})
 				if err != nil {
 					t.Fatal(err)
+				}
+				if found[key("web")] == nil {
+					return ""
 				}
 				return lb.JoinAddresses(found[key("web")].Service.Addresses)
 			}

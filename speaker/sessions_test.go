@@ -157,7 +157,7 @@ func TestRepeatedFailuresKeepTheReportedState(t *testing.T) {
 func TestEventsAboutSessions(t *testing.T) {
 	tor := &v1beta2.BGPPeer{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "tor"}}
 	s := newTestSpeaker(t, interceptor.Funcs{}, tor)
-	s.applier.sessions.set(nil, nil)
+	s.sessions.set(nil, nil)
 	addr, lost := netip.MustParseAddr("10.0.0.1"), time.Date(2026, 7, 20, 10, 0, 0, 0, time.UTC)
 	for _, step := range []struct {
 		state lb.SessionState
@@ -195,8 +195,8 @@ func TestEventsAboutSessions(t *testing.T) {
 	} {
 		step.state.Peer = "tor"
 		s.bgp.states = []lb.SessionState{step.state, {Peer: "deleted", Status: lb.Established}}
-		s.applier.sessions.update(t.Context())
-		s.applier.sessions.update(t.Context())
+		s.sessions.update(t.Context())
+		s.sessions.update(t.Context())
 		if diff := gocmp.Diff([]string{step.want}, s.events.take("tor")); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}
@@ -302,7 +302,7 @@ func TestBGPMetricsNameTheRouter(t *testing.T) {
 		{Peer: "spine", Remote: lb.Remote{Interface: "eth1", Port: 179}, Status: lb.Active, Pending: 2},
 	}
 	want := []metrics.Session{{Peer: "fd00::1:179", VRF: "red", Up: true, Announced: 2, UpdatesSent: 3}, {Peer: "eth1:179", Pending: 2}}
-	if diff := gocmp.Diff(want, s.applier.sessions.metrics()); diff != "" {
+	if diff := gocmp.Diff(want, s.sessions.metrics()); diff != "" {
 		t.Errorf("metrics (-want +got):\n%s", diff)
 	}
 }
@@ -337,10 +337,10 @@ func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 			}()
 		}
 		// The test does not use layer2Statuses and bgpStatuses. It starts them because their queues shut down only when Start returns.
-		for _, part := range []manager.Runnable{s.applier.sessions, s.applier.sessions.reporter.objects, s.reporter.layer2Statuses, s.reporter.bgpStatuses} {
+		for _, part := range []manager.Runnable{s.sessions, s.sessions.reporter.objects, s.reporter.layer2Statuses, s.reporter.bgpStatuses} {
 			start(part)
 		}
-		s.applier.sessions.set(sessionsWith(peer("tor", func(p *lb.Peer) { p.BFD = nil })), nil)
+		s.sessions.set(sessionsWith(peer("tor", func(p *lb.Peer) { p.BFD = nil })), nil)
 		time.Sleep(time.Second)
 		if got := stored(); len(got) > 0 {
 			t.Errorf("stored too early: %q", got)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/netip"
 	"strings"
 	"sync"
 	"testing"
@@ -20,7 +19,6 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -35,14 +33,9 @@ import (
 	"github.com/herald-lb/herald/internal/layer2"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/link"
-	"github.com/herald-lb/herald/internal/members"
 	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/ownership"
 )
-
-// on returns an announcement of 192.0.2.1 on the given links, or on all links if none is given.
-func on(links ...string) lb.Announcement {
-	return lb.Announcement{Address: netip.MustParseAddr("192.0.2.1"), Links: links}
-}
 
 // clients is a fake manager. It provides only a client and a cache whose informers report nothing.
 type clients struct {
@@ -68,11 +61,14 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	o.Namespace = "metallb-system"
 	bgp, events, changes, announcer := &fakeBGP{}, recorder{}, newChanges(), layer2.New(l, layer2.Config{})
 	durations := newDurations(prometheus.NewRegistry(), func(t takeover) { t.report(events, o.node) })
-	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), &nodeLinks{Watcher: link.New(l, nil), announcer: announcer}, gossip{}, changes, durations)
+	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes, durations)
 	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, kube.NewBGPSessionStates(l, mgr, o.Namespace, "", o.node)))
 	registry := prometheus.NewRegistry()
-	r := newReporter(l, mgr, o, events, metrics.NewClient(registry), in.gossip)
-	return &testSpeaker{newSpeaker(l, in, sessions, r), c, bgp, events, registry}
+	r := newReporter(l, mgr, o, events, metrics.NewClient(registry), durations, hasSpeaker(nil))
+	d := newDriver(l, o, nil, announcer, r)
+	d.SetLinks([]lb.Link{})
+	d.Post(ownership.Searched{})
+	return &testSpeaker{newSpeaker(l, in, sessions, d, r), c, bgp, events, registry, &nodeCheck{cache: c, links: in.links, layer2: d, reporter: r}}
 }
 
 // testSpeaker is a speaker with its fakes.
@@ -82,7 +78,8 @@ type testSpeaker struct {
 	bgp    *fakeBGP
 	events recorder
 	// registry has the metrics that count the processed updates.
-	registry prometheus.Gatherer
+	registry  prometheus.Gatherer
+	nodeCheck *nodeCheck
 }
 
 // recorder keeps events by the name of their object.
@@ -127,15 +124,26 @@ func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 	if err := s.round(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+	s.layer2.Step()
 	s.reporter.reportPending(t.Context())
 }
 
 // reasons returns the reasons of the layer 2 verdicts, by Service name.
 func (s *testSpeaker) reasons() map[string]lb.Reason {
 	out := map[string]lb.Reason{}
-	for key, v := range s.decisions.verdicts {
-		out[key.Name] = v.layer2.Reason
+	for name, v := range s.layer2Verdicts() {
+		out[name] = v.Reason
 	}
+	return out
+}
+
+func (s *testSpeaker) layer2Verdicts() map[string]lb.Layer2Verdict {
+	out := map[string]lb.Layer2Verdict{}
+	s.layer2.Inspect(func(m *ownership.Machine) {
+		for svc, v := range m.Verdicts() {
+			out[svc.Service.Key.Name] = v
+		}
+	})
 	return out
 }
 
@@ -175,60 +183,6 @@ func TestProcessedServicesAreCounted(t *testing.T) {
 	if err := testutil.GatherAndCompare(s.registry, strings.NewReader(want), name); err != nil {
 		t.Error(err)
 	}
-}
-
-func TestANodeBecomesUsableOnlyAfterItsAnnouncerRuns(t *testing.T) {
-	s := newTestSpeaker(t, interceptor.Funcs{})
-	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer stop()
-	var running sync.WaitGroup
-	defer running.Wait()
-	defer stop()
-	member := func(node, addr string) *members.Members {
-		m, err := members.New(log.NewNopLogger(), members.Config{NodeName: node, BindAddr: addr, BindPort: 27946},
-			func(context.Context) ([]string, error) { return []string{"127.46.99.1"}, nil })
-		if err != nil {
-			t.Fatal(err)
-		}
-		running.Go(func() {
-			if err := m.Start(ctx, nil); err != nil {
-				t.Error(err)
-			}
-		})
-		return m
-	}
-	this, other := member("node-a", "127.46.99.1"), member("node-b", "127.46.99.2")
-	usable := func() (usable, known bool) {
-		for _, m := range other.Alive() {
-			if m.Name == "node-a" {
-				return m.Usable, true
-			}
-		}
-		return false, false
-	}
-	await := func(what string, done func() bool, changed <-chan struct{}) {
-		t.Helper()
-		for !done() {
-			select {
-			case <-changed:
-				s.checkInPlace()
-			case <-time.After(10 * time.Millisecond):
-			case <-ctx.Done():
-				t.Fatal("timeout while waiting until " + what)
-			}
-		}
-	}
-	s.inputs.gossip = gossip{this}
-	await("the members find each other", func() bool { _, known := usable(); return known && this.Ready() }, nil)
-	s.inputs.gossip.setNetworks([]lb.Network{{Link: "eth0", Addr: netip.MustParsePrefix("192.0.2.7/24")}})
-	_, s.decisions.view.Reports = s.inputs.gossip.speakers(nil, s.inputs.failed, s.inputs.neighbors.Reconnected)
-	s.applier.announcer.Set(nil, []lb.Announcement{on()})
-	s.checkInPlace()
-	if now, _ := usable(); now {
-		t.Error("node-b sees node-a as usable before the announcer of node-a runs")
-	}
-	running.Go(func() { _ = s.applier.announcer.Start(ctx) })
-	await("node-b sees node-a as usable", func() bool { now, _ := usable(); return now }, s.applier.announcer.Changed())
 }
 
 // The test speaker has no links, so the verdict AnnounceFailed means that the speaker owns the address.
@@ -367,7 +321,7 @@ func TestConfigurationProblemsAreRecordedOnTheirObjects(t *testing.T) {
 
 func TestASpeakerIsReadyOnceItsFirstPlanIsInPlace(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
-	if err := s.ready(nil); err == nil || err.Error() != "the sockets for announcements are not open yet" {
+	if err := s.ready(nil); err == nil || err.Error() != "the speaker does not announce yet" {
 		t.Errorf("ready before the first round: %v", err)
 	}
 	s.mustRound(t)
@@ -382,10 +336,10 @@ func TestASpeakerIsReadyAfterTheFirstAttemptToOpenItsSessions(t *testing.T) {
 	s.mustRound(t)
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	running.Go(func() { _ = s.applier.announcer.Start(ctx) })
+	running.Go(func() { _ = s.layer2.Announcer.Start(ctx) })
 	defer running.Wait()
 	defer stop()
-	for deadline := time.Now().Add(2 * time.Minute); !s.applier.announcer.Ready(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(2 * time.Minute); !s.layer2.Announcer.Ready(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the announcer is never ready")
 		}
@@ -429,7 +383,7 @@ func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 				secrets := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
 				secrets.Get([]string{"tor"})
 				go func() { _ = secrets.Start(ctx) }()
-				s := &speaker{started: start, inputs: &inputs{secrets: secrets}, applier: applier{sessions: &sessions{bgp: &fakeBGP{}}}}
+				s := &speaker{started: start, inputs: &inputs{secrets: secrets}, sessions: &sessions{bgp: &fakeBGP{}}}
 				for s.sessionsReady() != nil && time.Since(start) < time.Hour {
 					time.Sleep(time.Second)
 				}
@@ -456,16 +410,9 @@ func TestARoundReturnsTheReadError(t *testing.T) {
 }
 
 func TestSharedAddressesAreAnnouncedOnceAndCountedForEachService(t *testing.T) {
-	s := newTestSpeaker(t, interceptor.Funcs{})
-	verdict := func(links ...string) lb.Layer2Verdict {
-		return lb.Layer2Verdict{Reason: lb.Announced, Announcements: []lb.Announcement{on(links...)}}
-	}
-	for svc, v := range map[*corev1.Service]lb.Layer2Verdict{service("tcp"): verdict("eth0"), service("udp"): verdict("eth1"), service("web"): {Reason: lb.NotOwner}} {
-		c := change{key: kube.Key(svc), service: observed{exists: true}, now: verdicts{layer2: v}, layer2: true}
-		s.decisions.store(c)
-		s.reporter.report(c)
-	}
-	s.applier.announcer.Set(nil, s.decisions.announcements.List())
+	s := newTestSpeaker(t, interceptor.Funcs{}, append(ordinary()[:3], service("tcp", "192.0.2.1"), endpoints("tcp"), service("udp", "192.0.2.1"), endpoints("udp"))...)
+	s.layer2.SetLinks([]lb.Link{{Name: "eth0", ARP: true}})
+	s.mustRound(t)
 	want := []metrics.Announced{
 		{Service: "default/tcp", Protocol: "layer2", Node: "node-a", IP: "192.0.2.1"},
 		{Service: "default/udp", Protocol: "layer2", Node: "node-a", IP: "192.0.2.1"},
@@ -474,68 +421,14 @@ func TestSharedAddressesAreAnnouncedOnceAndCountedForEachService(t *testing.T) {
 	if diff := gocmp.Diff(want, s.reporter.announced.metrics(), sorted); diff != "" {
 		t.Errorf("announced (-want +got):\n%s", diff)
 	}
-	if stats := s.applier.announcer.Stats(); len(stats.Addresses) != 1 {
+	if stats := s.layer2.Announcer.Stats(); len(stats.Addresses) != 1 {
 		t.Errorf("the announcer has %v, want exactly one address", stats.Addresses)
 	}
 }
 
 func TestWithoutGossipEveryNodeCountsAsHavingASpeaker(t *testing.T) {
-	g, err := newGossip(log.NewNopLogger(), nil, options{gossip: gossipOptions{labels: "app=metallb"}}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	g.setNetworks(nil)
-	if speakers, _ := g.speakers(nil, nil, nil); speakers != nil || !g.hasSpeaker("node-b") || !g.ready() || g.changed() != nil {
-		t.Errorf("speakers %v, ready %t", speakers, g.ready())
-	}
-	if err := g.Start(t.Context(), nil); err != nil {
-		t.Errorf("Start: %s", err)
-	}
-}
-
-func TestSpeakersAreFoundByTheLabelsOfTheirPods(t *testing.T) {
-	pod := func(namespace, name, component, ip string) *corev1.Pod {
-		return &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{"component": component}},
-			Status:     corev1.PodStatus{PodIP: ip},
-		}
-	}
-	s := newTestSpeaker(t, interceptor.Funcs{},
-		pod("metallb-system", "a", "speaker", "10.0.0.1"), pod("metallb-system", "new", "speaker", ""),
-		pod("metallb-system", "c", "controller", "10.0.0.3"), pod("default", "d", "speaker", "10.0.0.4"))
-	selector, err := metav1.LabelSelectorAsSelector(&metav1.LabelSelector{MatchLabels: map[string]string{"component": "speaker"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := speakerPods{s.api, "metallb-system", selector}.addresses(t.Context())
-	if diff := gocmp.Diff([]string{"10.0.0.1"}, got); diff != "" || err != nil {
-		t.Errorf("addresses (-want +got):\n%s%v", diff, err)
-	}
-}
-
-// During a switch between the manifest and the Helm chart, the old and the new speakers have different labels, but must form one ring.
-func TestSpeakersOfAnotherInstallerAreFound(t *testing.T) {
-	pod := func(name, ip string, of labels.Set) *corev1.Pod {
-		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: name, Labels: of}, Status: corev1.PodStatus{PodIP: ip}}
-	}
-	manifest := labels.Set{"app": "metallb", "component": "speaker"}
-	chart := labels.Set{"app.kubernetes.io/name": "metallb", "app.kubernetes.io/instance": "herald", "app.kubernetes.io/component": "speaker"}
-	lists := 0
-	count := func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
-		lists++
-		return c.List(ctx, list, opts...)
-	}
-	s := newTestSpeaker(t, interceptor.Funcs{List: count}, pod("old", "10.0.0.2", manifest), pod("new", "10.0.0.1", chart),
-		pod("controller", "10.0.0.3", labels.Set{"app": "metallb", "component": "controller"}))
-	for _, own := range []labels.Set{manifest, chart} {
-		got, err := speakerPods{s.api, "metallb-system", labels.SelectorFromSet(own)}.addresses(t.Context())
-		if diff := gocmp.Diff([]string{"10.0.0.1", "10.0.0.2"}, got); diff != "" || err != nil {
-			t.Errorf("a speaker with labels %s finds (-want +got):\n%s%v", own, diff, err)
-		}
-	}
-	// Each speaker makes 2 List calls, one for each selector in "installers". The chart's speaker makes a third call, because its own selector
-	// is not in that list.
-	if want := 2 + 3; lists != want {
-		t.Errorf("%d List calls, want %d", lists, want)
+	m, err := newMembers(log.NewNopLogger(), nil, nil, options{gossip: gossipOptions{labels: "app=metallb"}}, gossipHooks{})
+	if m != nil || err != nil || !hasSpeaker(m)("node-b") {
+		t.Errorf("members %v, error %v", m, err)
 	}
 }

@@ -53,13 +53,16 @@ func printOverview(p printer, o diagnosis.Overview) {
 
 	var rows [][]string
 	for _, n := range o.Nodes {
-		row := []string{string(n.Node), n.State, "", n.OtherSpeakers, n.DescribeNetworks()}
+		row := []string{string(n.Node), n.State, "", n.OtherSpeakers, n.PauseTolerance, n.DescribeNetworks()}
 		if p.wide {
 			row[2] = n.Version
 		}
+		if p.wide && n.PauseTolerance != "" {
+			row[4] += " (" + n.PauseToleranceOrigin + ")"
+		}
 		rows = append(rows, row)
 	}
-	p.table([]string{"NODE", "STATE", "VERSION", "OTHER SPEAKERS", "NETWORKS"}, diagnosis.MergeRows(rows))
+	p.table([]string{"NODE", "STATE", "VERSION", "OTHER SPEAKERS", "PAUSE TOLERANCE", "NETWORKS"}, diagnosis.MergeRows(rows))
 	p.unreadable(o.Unreadable)
 }
 

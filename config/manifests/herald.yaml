@@ -3323,6 +3323,9 @@ data:
     - ^cni.*
     - ^nodelocaldns.*
     - ^lxc.*
+    - ^vxlan(-v6)?\.calico$
+    - ^cilium_.*
+    - ^ovn-k8s-.*
 kind: ConfigMap
 metadata:
   labels:

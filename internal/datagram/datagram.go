@@ -2,7 +2,7 @@
 //
 // For each system call of package net, the Go runtime may wake a thread. That thread then checks for a while whether the call blocks. In a process that is
 // mostly idle, this check costs more than the call itself. The system calls of this package never block, so they can bypass the runtime.
-// Two changes reduced the CPU use of an idle speaker from 1.24 % to 0.86 % of a core: this package, and a kernel timer in internal/neighbors.
+// Two changes reduced the CPU use of an idle speaker from 1.24 % to 0.86 % of a core: this package, and a kernel timer in internal/ownership/driver.
 package datagram
 
 import (
@@ -13,19 +13,20 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strconv"
 	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
 
-// Socket is a UDP or raw socket.
+// Socket is a UDP or raw socket. The zone of a link-local address is the index of its link.
 type Socket struct {
 	conn   syscall.RawConn
 	family uint16
 }
 
-// New returns the Socket of a connection. c is a [net.UDPConn], or an [os.File] with a non-blocking socket.
+// New returns the Socket of a connection. c is a [net.UDPConn], or an [os.File]. Only Receive needs a non-blocking socket.
 func New(c syscall.Conn) (Socket, error) {
 	conn, err := c.SyscallConn()
 	if err != nil {
@@ -93,6 +94,10 @@ func (s Socket) encode(a netip.AddrPort) (out sockaddr) {
 	} else {
 		ip := a.Addr().As16()
 		copy(out[8:24], ip[:])
+		if zone := a.Addr().Zone(); zone != "" {
+			link, _ := strconv.ParseUint(zone, 10, 32)
+			binary.NativeEndian.PutUint32(out[24:], uint32(link))
+		}
 	}
 	return out
 }
@@ -101,6 +106,8 @@ func (s Socket) decode(a sockaddr) netip.AddrPort {
 	ip := netip.AddrFrom16([16]byte(a[8:24])).Unmap()
 	if s.family == unix.AF_INET {
 		ip = netip.AddrFrom4([4]byte(a[4:8]))
+	} else if link := binary.NativeEndian.Uint32(a[24:]); link != 0 {
+		ip = ip.WithZone(strconv.FormatUint(uint64(link), 10))
 	}
 	return netip.AddrPortFrom(ip, binary.BigEndian.Uint16(a[2:]))
 }

@@ -65,7 +65,7 @@ func compareAnswers(a Address, machines []string, nodes map[string]lb.NodeName) 
 	case len(answering) == 0:
 		return &Problem{
 			Message: fmt.Sprintf("nobody answers for %s, although %s announces it", a.Address, a.Layer2),
-			Remedy:  "Look for a switch or a hypervisor that drops ARP packets: ARP inspection, client isolation, forged transmits.",
+			Remedy:  "Look for a switch or a hypervisor that drops ARP packets: ARP inspection, client isolation, an IP filter.",
 		}
 	case len(answering) == 1 && answering[0] == string(a.Layer2):
 		return nil

@@ -64,7 +64,7 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 		d.needs(checkPermissions(d.Cluster, s.Denied), "Pod"),
 		d.needs(pods, "Pod"),
 		d.checkReports("Speakers reach each other on the gossip port", lb.SpeakersUnreachable, lb.StatusContested),
-		d.checkReports("Nodes are connected to their networks", lb.NoUsableLink, lb.TooManyNetworks),
+		d.checkReports("Nodes are connected to their networks", lb.NoUsableLink, lb.NetworksLost, lb.TooManyNetworks),
 		d.checkReports("Kernel settings of the nodes allow the traffic", lb.NodeMisconfigured),
 		d.checkReports("kube-proxy works on all nodes", lb.ProxyFailed),
 		checkProxy(d.view.Config, s.ProxyConfiguration),

@@ -34,6 +34,10 @@ type NodeSummary struct {
 	Version string `json:"version,omitempty"`
 	// OtherSpeakers says whether the speaker reaches all other speakers.
 	OtherSpeakers string `json:"otherSpeakers"`
+	// PauseTolerance is how long the other nodes wait for this node while it is silent. PauseToleranceOrigin says where that time comes from.
+	// Both are empty if the speaker does not report them.
+	PauseTolerance       string `json:"pauseTolerance,omitempty"`
+	PauseToleranceOrigin string `json:"pauseToleranceOrigin,omitempty"`
 	// Networks lists the networks in which the node can announce addresses. It is nil if the speaker does not report them.
 	Networks []lb.Network `json:"networks"`
 }
@@ -53,6 +57,9 @@ func (d *Diagnosis) nodeSummaries() []NodeSummary {
 		}
 		report, reported := d.view.Reports[n.Name]
 		out[i].Networks = report.Networks
+		if c := findReport(d.States[n.Name], lb.PauseTolerance); c != nil {
+			out[i].PauseTolerance, out[i].PauseToleranceOrigin, _ = strings.Cut(c.Message, ": ")
+		}
 		switch {
 		case findReport(d.States[n.Name], lb.SpeakersUnreachable) != nil:
 			out[i].OtherSpeakers = "some not reached"

@@ -24,7 +24,9 @@ type Overview struct {
 }
 
 // speakerReasons lists the condition reasons that speakers use to report problems on their nodes.
-var speakerReasons = []lb.Reason{lb.SpeakersUnreachable, lb.StatusContested, lb.NoUsableLink, lb.ProxyFailed, lb.NodeMisconfigured, lb.TooManyNetworks}
+var speakerReasons = []lb.Reason{
+	lb.SpeakersUnreachable, lb.StatusContested, lb.NoUsableLink, lb.NetworksLost, lb.ProxyFailed, lb.NodeMisconfigured, lb.TooManyNetworks, lb.InvalidPauseTolerance,
+}
 
 // ServiceCounts counts Services of type LoadBalancer.
 type ServiceCounts struct {

@@ -114,7 +114,7 @@ func strip(obj any) (any, error) {
 // intern returns a string that shares its memory with equal strings.
 func intern[S ~string](text S) S { return unique.Make(text).Value() }
 
-// stripNode keeps only these parts of a Node: the labels, spec.unschedulable, the addresses, the port of the kubelet, and the type and status of
+// stripNode keeps only these parts of a Node: the labels, the pause tolerance, spec.unschedulable, the addresses, the port of the kubelet, and the type and status of
 // each condition. It drops the heartbeat times.
 func stripNode(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Node); ok {
@@ -122,7 +122,11 @@ func stripNode(obj any) (any, error) {
 		for i, c := range o.Status.Conditions {
 			conditions[i] = corev1.NodeCondition{Type: c.Type, Status: c.Status}
 		}
-		o.Annotations, o.Spec = nil, corev1.NodeSpec{Unschedulable: o.Spec.Unschedulable}
+		tolerance, annotated := o.Annotations[PauseTolerance]
+		if o.Annotations = nil; annotated {
+			o.Annotations = map[string]string{PauseTolerance: tolerance}
+		}
+		o.Spec = corev1.NodeSpec{Unschedulable: o.Spec.Unschedulable}
 		o.Status = corev1.NodeStatus{Conditions: conditions, Addresses: o.Status.Addresses, DaemonEndpoints: o.Status.DaemonEndpoints}
 	}
 	return strip(obj)

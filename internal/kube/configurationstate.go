@@ -80,8 +80,8 @@ type ConfigurationState struct {
 	reported     bool
 	problems     []lb.Problem
 	nodeProblems nodeProblems
-	// connected is the condition with the networks of this node. Its Type is empty until SetNetworks is called.
-	connected metav1.Condition
+	// facts are the conditions that describe the node, by type.
+	facts map[string]metav1.Condition
 }
 
 // NewConfigurationState returns a ConfigurationState that writes nothing before the first Report.
@@ -89,7 +89,7 @@ func NewConfigurationState(l log.Logger, c cluster.Cluster, namespace string, r 
 	return &ConfigurationState{
 		Reporter: r, logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, changed: wake.New(),
 		watch:    statusWatch{logger: l, cluster: c, namespace: namespace, kind: &v1beta1.ConfigurationState{}},
-		contests: NewContests(), nodeProblems: nodeProblems{},
+		contests: NewContests(), nodeProblems: nodeProblems{}, facts: map[string]metav1.Condition{},
 	}
 }
 
@@ -166,7 +166,7 @@ func (d stateDifference) content() string {
 // compare reads the object, and compares it with the last reports. There is no difference before the first Report.
 func (s *ConfigurationState) compare(ctx context.Context, source client.Reader) (stateDifference, error) {
 	s.mu.Lock()
-	reported, problems, nodeProblems, connected := s.reported, s.problems, maps.Clone(s.nodeProblems), s.connected
+	reported, problems, nodeProblems, facts := s.reported, s.problems, maps.Clone(s.nodeProblems), maps.Clone(s.facts)
 	s.mu.Unlock()
 	if !reported {
 		return stateDifference{}, nil
@@ -178,8 +178,8 @@ func (s *ConfigurationState) compare(ctx context.Context, source client.Reader) 
 	}
 	want := s.status(problems, stored.Status)
 	nodeProblems.addTo(&want, stored.Status.Conditions)
-	if connected.Type != "" {
-		addCondition(&want, stored.Status.Conditions, connected)
+	for _, name := range slices.Sorted(maps.Keys(facts)) {
+		addCondition(&want, stored.Status.Conditions, facts[name])
 	}
 	deleted := err != nil
 	return stateDifference{

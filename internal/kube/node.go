@@ -11,10 +11,16 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
+// PauseTolerance is the annotation of a Node that says how long the other nodes wait for it while it is silent.
+const PauseTolerance = prefix + "pause-tolerance"
+
 // Node converts a Node.
 func Node(n *corev1.Node) lb.Node {
 	out := lb.Node{Name: lb.NodeName(n.Name), Labels: n.Labels, Cordoned: n.Spec.Unschedulable}
 	_, out.Excluded = n.Labels[corev1.LabelNodeExcludeBalancers]
+	if value, ok := n.Annotations[PauseTolerance]; ok {
+		out.PauseTolerance = &value
+	}
 	out.NetworkUnavailable = isTrue(n, corev1.NodeNetworkUnavailable)
 	for _, a := range n.Status.Addresses {
 		if ip, ok := lb.ParseAddress(a.Address); ok && a.Type == corev1.NodeInternalIP {

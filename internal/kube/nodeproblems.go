@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -32,10 +33,19 @@ func (s *ConfigurationState) SetNetworks(networks []lb.Network) {
 	if len(networks) == 0 {
 		c.Status, c.Reason, c.Message = metav1.ConditionFalse, inCamelCase(lb.NoUsableLink), "the node has no usable network interface"
 	}
+	s.setFact(c)
+}
+
+// SetPauseTolerance sets how long the other nodes wait for this node, and where that time comes from. It does not block.
+func (s *ConfigurationState) SetPauseTolerance(tolerance time.Duration, origin string) {
+	s.setFact(metav1.Condition{Type: string(lb.PauseTolerance), Status: metav1.ConditionTrue, Reason: inCamelCase(lb.PauseTolerance), Message: tolerance.String() + ": " + origin})
+}
+
+func (s *ConfigurationState) setFact(c metav1.Condition) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.connected != c {
-		s.connected = c
+	if s.facts[c.Type] != c {
+		s.facts[c.Type] = c
 		s.changed.Notify()
 	}
 }

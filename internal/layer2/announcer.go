@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net"
 	"net/netip"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +27,9 @@ type Config struct {
 	// Gained is called for each address that this node gains, after the first gratuitous frame for that address
 	// was sent. Gained is called from several goroutines, and must not block. It may be nil.
 	Gained func(netip.Addr)
+	// Claimed is called when another machine sends a gratuitous frame for an address that this node answers all requests for. The MAC address is the
+	// one that the frame gives out, and is valid only during the call. Claimed is called from several goroutines, and must not block. It may be nil.
+	Claimed func(netip.Addr, net.HardwareAddr)
 }
 
 // Announcer makes this node answer for addresses on its links.
@@ -37,10 +40,9 @@ type Announcer struct {
 	changed wake.Signal
 	desired atomic.Pointer[desired]
 	applied atomic.Pointer[applied]
-	quiet   atomic.Bool                            // if true, no gratuitous frames are sent
-	nodes   atomic.Pointer[map[neighbor]time.Time] // see SetNodes
+	quiet   atomic.Bool                   // if true, no gratuitous frames are sent
+	nodes   atomic.Pointer[[]lb.Neighbor] // see SetNodes
 	drops   [dropReasons]atomic.Uint64
-	claims  sync.Map // see Claimed
 
 	// Only the goroutine of Start uses the following fields.
 	responders map[endpoint]*responder
@@ -54,9 +56,8 @@ type desired struct {
 	table table
 }
 
-// applied is a desired state that Start has applied. It has a responder for each endpoint that could be opened.
+// applied is what Start has made of the desired state. It has a responder for each endpoint that could be opened.
 type applied struct {
-	*desired
 	responders []*responder
 	// silent maps each endpoint that cannot be opened to its error message.
 	silent map[endpoint]string
@@ -70,6 +71,9 @@ func New(logger log.Logger, cfg Config) *Announcer {
 	if cfg.Gained == nil {
 		cfg.Gained = func(netip.Addr) {}
 	}
+	if cfg.Claimed == nil {
+		cfg.Claimed = func(netip.Addr, net.HardwareAddr) {}
+	}
 	a := &Announcer{
 		logger:     logger,
 		config:     cfg,
@@ -79,12 +83,12 @@ func New(logger log.Logger, cfg Config) *Announcer {
 		failures:   map[endpoint]failure{},
 	}
 	a.desired.Store(&desired{})
-	a.nodes.Store(&map[neighbor]time.Time{})
+	a.nodes.Store(&[]lb.Neighbor{})
 	return a
 }
 
-// Set sets the links of this node and what to announce on them, one announcement for each address. Set must be called from one goroutine, and
-// does not block. Only differences from the last call have an effect. Once Set returns, the Announcer no longer answers requests for a
+// Set sets the links of this node and what to announce on them, one announcement for each address. Calls of Set must not overlap, and
+// Set does not block. Only differences from the last call have an effect. Once Set returns, the Announcer no longer answers requests for a
 // withdrawn address. The goroutines of Start apply all other changes later. The caller must not change the links afterwards.
 func (a *Announcer) Set(links []lb.Link, announcements []lb.Announcement) {
 	before := a.desired.Load()
@@ -100,29 +104,21 @@ func (a *Announcer) Set(links []lb.Link, announcements []lb.Announcement) {
 // sockets that cannot be opened: see [Announcer.WithoutSilent].
 func (a *Announcer) Ready() bool { return a.applied.Load() != nil }
 
-// InPlace reports whether this node answers requests for all addresses from the last call of Set, on each link with
-// an open socket.
-func (a *Announcer) InPlace() bool {
-	applied, want := a.applied.Load(), a.desired.Load()
-	if applied == nil || applied.desired != want {
-		return false
-	}
-	return !slices.ContainsFunc(applied.responders, func(r *responder) bool { return r.inPlace.Load() != want })
-}
-
-// Changed signals that the result of [Announcer.Ready], [Announcer.InPlace] or [Announcer.Claimed] may have changed.
+// Changed signals that the result of [Announcer.Ready] or [Announcer.WithoutSilent] may have changed.
 func (a *Announcer) Changed() <-chan struct{} { return a.changed }
 
 // Quiet stops all gratuitous frames permanently. The Announcer still answers requests. A speaker calls Quiet at shutdown, so that this node does not
 // pull clients away from the new owner.
 func (a *Announcer) Quiet() { a.quiet.Store(true) }
 
-// Claimed returns the time when another host last claimed an address that this node announces on the link. It returns the zero time if there was no
-// claim. [Announcer.Changed] signals a claim.
-func (a *Announcer) Claimed(link string) time.Time {
-	at, _ := a.claims.Load(link)
-	last, _ := at.(time.Time)
-	return last
+// Refresh sends one gratuitous frame for each address with the role [lb.Owner] after each of these delays. It does not block.
+func (a *Announcer) Refresh(delays ...time.Duration) {
+	if applied := a.applied.Load(); applied != nil {
+		for _, r := range applied.responders {
+			r.refreshes.Store(&delays)
+			r.wake.Notify()
+		}
+	}
 }
 
 // Start answers and announces until ctx ends, and returns when all sockets are closed. It sends nothing
@@ -154,8 +150,10 @@ func (a *Announcer) apply() <-chan time.Time {
 	for _, r := range open {
 		r.wake.Notify()
 	}
-	a.applied.Store(&applied{want, open, a.silent()})
-	a.changed.Notify()
+	next := &applied{open, a.silent()}
+	if before := a.applied.Swap(next); before == nil || !maps.Equal(before.silent, next.silent) {
+		a.changed.Notify()
+	}
 	a.logChanges(want.table)
 	return a.nextRetry(now)
 }

@@ -20,6 +20,7 @@ import (
 
 // world is an Announcer on an in-memory segment, in a synctest bubble.
 type world struct {
+	claims []string
 	*Announcer
 	*segment
 	log  *strings.Builder
@@ -31,7 +32,7 @@ func inWorld(t *testing.T, refresh time.Duration, test func(t *testing.T, w *wor
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{segment: newSegment(), log: &strings.Builder{}}
-		w.Announcer = New(log.NewLogfmtLogger(log.NewSyncWriter(w.log)), Config{Refresh: refresh, Segment: w.segment})
+		w.Announcer = New(log.NewLogfmtLogger(log.NewSyncWriter(w.log)), Config{Refresh: refresh, Segment: w.segment, Claimed: w.claimed})
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
 		go func() {
@@ -50,6 +51,12 @@ func inWorld(t *testing.T, refresh time.Duration, test func(t *testing.T, w *wor
 			t.Errorf("still open: %v", open)
 		}
 	})
+}
+
+func (w *world) claimed(a netip.Addr, mac net.HardwareAddr) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.claims = append(w.claims, a.String()+" at "+mac.String())
 }
 
 // set calls Set and waits until all goroutines are blocked.
@@ -335,6 +342,7 @@ func TestRequestsAreAnsweredAndCounted(t *testing.T) {
 				"ownFrame":         0,
 				"sendError":        0,
 				"unknownAddress":   2,
+				"unknownMAC":       0,
 			},
 		}
 		if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
@@ -547,60 +555,6 @@ func TestAQuietAnnouncerOnlyAnswers(t *testing.T) {
 	})
 }
 
-func TestInPlaceMeansThatRequestsAreAnswered(t *testing.T) {
-	inWorld(t, 0, func(t *testing.T, w *world) {
-		w.refuse["ARP eth1"] = errBroken
-		both := []lb.Link{device("eth0", 1), device("eth1", 2)}
-		for _, step := range []struct {
-			what          string
-			links         []lb.Link
-			announcements []lb.Announcement
-		}{
-			{"at first", both[:1], []lb.Announcement{announcement("2001:db8::1")}},
-			{"with another address", both[:1], []lb.Announcement{announcement("192.0.2.1"), announcement("2001:db8::1"), announcement("2001:db8::2")}},
-			{"with a link that cannot be opened for ARP", both, []lb.Announcement{announcement("192.0.2.1"), announcement("2001:db8::1")}},
-			{"without announcements", both[:1], nil},
-		} {
-			w.mu.Lock() // the Announcer cannot change its sockets meanwhile
-			w.Set(step.links, step.announcements)
-			if w.InPlace() {
-				t.Errorf("%s: InPlace() is true before Set took effect", step.what)
-			}
-			w.mu.Unlock()
-			for !w.InPlace() {
-				<-w.Changed()
-			}
-			for _, a := range step.announcements {
-				for _, link := range step.links {
-					if name := protocolOf(a.Address) + " " + link.Name; w.refuse[name] == nil && !w.receives(name, a.Address) {
-						t.Errorf("%s: InPlace() is true, but %s does not receive requests for %s", step.what, name, a.Address)
-					}
-				}
-			}
-			w.Set(step.links, step.announcements)
-			if !w.InPlace() {
-				t.Errorf("%s: InPlace() is false after the same state was set again", step.what)
-			}
-		}
-	})
-}
-
-func protocolOf(addr netip.Addr) string {
-	if addr.Is4() {
-		return "ARP"
-	}
-	return "NDP"
-}
-
-// receives reports whether a connection receives requests for an address.
-func (s *segment) receives(name string, addr netip.Addr) bool {
-	w := s.conn(name)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	passes := slices.ContainsFunc(w.targets, func(t span) bool { return t.first <= key(addr) && key(addr) <= t.last })
-	return passes && (addr.Is4() || w.joined[solicitedNode(addr)])
-}
-
 func TestClaimsOfOtherHostsAreNoticed(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		w.set([]lb.Link{device("eth0", 1), device("eth1", 2)}, announcement(vip4.String()), announcement(vip6.String()))
@@ -610,11 +564,25 @@ func TestClaimsOfOtherHostsAreNoticed(t *testing.T) {
 			if p.protocol == protocolNDP {
 				claim = unsolicitedAdvertisement(&buf, &p, vip6)
 			}
-			time.Sleep(time.Second)
 			w.conn(p.protocol.String() + " eth0").frames <- slices.Clone(claim)
 			synctest.Wait()
-			if got := w.Claimed("eth0"); !got.Equal(time.Now()) || !w.Claimed("eth1").IsZero() {
-				t.Errorf("%s: last claims %v and %v, want now and none", p.protocol, got, w.Claimed("eth1"))
+		}
+		if want := []string{vip4.String() + " at " + otherMAC.String(), vip6.String() + " at " + otherMAC.String()}; !slices.Equal(w.claims, want) {
+			t.Errorf("claims %q, want %q", w.claims, want)
+		}
+	})
+}
+
+func TestRefreshSendsOneFrameForEachDelayAndOwnedAddress(t *testing.T) {
+	inWorld(t, 0, func(t *testing.T, w *world) {
+		w.set([]lb.Link{device("eth0", 1)}, announcement("192.0.2.1"), lb.Announcement{Address: netip.MustParseAddr("192.0.2.2"), Role: lb.QuietOwner})
+		time.Sleep(time.Minute)
+		w.take(&w.sent)
+		w.Refresh(time.Second, 3*time.Second)
+		for i, want := range []int{0, 1, 0, 1, 0} {
+			time.Sleep(900 * time.Millisecond)
+			if got := w.take(&w.sent); len(got) != want {
+				t.Errorf("period %d: sent %q, want %d frames", i, got, want)
 			}
 		}
 	})

@@ -18,7 +18,6 @@ func TestSolicitationsFromForwardingNodesAreNotAnswered(t *testing.T) {
 		w.take(&w.sent)
 		otherNode := mac{2, 0, 0, 0, 0, 9}
 		w.SetNodes([]lb.Neighbor{{Node: "node-b", Link: 1, MAC: otherNode[:]}})
-		w.SetNodes(nil) // the link was down
 		linkLocal, global := netip.MustParseAddr("fe80::9"), netip.MustParseAddr("2001:db8::9")
 		for _, test := range []struct {
 			what     string
@@ -72,13 +71,22 @@ func TestClientsStayWithTheNodeOfAnAbsentOwner(t *testing.T) {
 		}
 		w.set([]lb.Link{eth0},
 			lb.Announcement{Address: vip4, Role: lb.QuietOwner, Absent: "node-b"}, lb.Announcement{Address: vip6, Role: lb.QuietOwner, Absent: "node-b"})
-		answers("the MAC address of the owner is unknown", clientMAC, broadcast, ownMAC)
 		w.SetNodes([]lb.Neighbor{{Node: "node-b", Link: 2, MAC: otherMAC[:]}, {Node: "node-c", Link: 1, MAC: otherMAC[:]}})
-		answers("the MAC address of the owner is known only on another link", clientMAC, broadcast, ownMAC)
+		w.conn("ARP eth0").frames <- arpFrame(t, arp.OperationRequest, clientMAC, broadcast, clientMAC, client4, mac{}, vip4)
+		if synctest.Wait(); len(w.take(&w.sent)) > 0 || w.Stats().Drops["unknownMAC"] != 1 {
+			t.Error("the node answers, although it knows the MAC address of the owner only on another link")
+		}
 		w.SetNodes([]lb.Neighbor{{Node: "node-b", Link: 1, MAC: owner[:]}})
 		answers("the MAC address of the owner is known", clientMAC, broadcast, owner)
 		answers("the client already uses this node", clientMAC, ownMAC, ownMAC)
 		answers("the request comes from the owner's node", owner, broadcast, ownMAC)
+		for absent, want := range map[lb.NodeName]mac{"node-b": owner, "": ownMAC} { // each change of the MAC address starts a burst
+			w.set([]lb.Link{eth0}, lb.Announcement{Address: vip4, Absent: absent}, lb.Announcement{Address: vip6, Absent: absent})
+			reply, na := w.conn("ARP eth0").last, w.conn("NDP eth0").last
+			if len(w.take(&w.sent)) != 3 || mac(reply[22:28]) != want || mac(reply[32:38]) != want || mac(na[80:86]) != want || checksum(na) != 0 {
+				t.Errorf("the burst for %q has the frames %x and %x, want the MAC address %s", absent, reply, na, want)
+			}
+		}
 		w.set([]lb.Link{eth0}, lb.Announcement{Address: vip4}, lb.Announcement{Address: vip6})
 		w.take(&w.sent)
 		answers("the owner's node has failed", clientMAC, broadcast, ownMAC)

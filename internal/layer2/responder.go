@@ -31,9 +31,8 @@ type responder struct {
 
 	failed      atomic.Pointer[error]
 	sendFailing atomic.Bool // sending the last frame failed, and the error has been logged
-	// inPlace is the desired state that this responder has applied: the filter passes requests for its addresses, and
-	// their multicast groups are joined.
-	inPlace atomic.Pointer[desired]
+	// refreshes is the argument of a call of Announcer.Refresh that this responder has not handled yet.
+	refreshes atomic.Pointer[[]time.Duration]
 
 	// Only the goroutine that runs maintain uses the following fields.
 	schedule schedule
@@ -98,18 +97,16 @@ func (r *responder) answer() {
 		if why == answered && r.protocol == protocolNDP && r.announcer.forwards(frame[:n]) {
 			why = dropForwarder
 		}
+		// A request that was sent directly to this node comes from a client that already uses this node, and should keep using it.
+		if why == answered && mac(frame[0:6]) != r.mac && !r.giveMACOf(e.Absent, reply) {
+			why = dropUnknownMAC
+		}
 		if why != answered {
 			r.announcer.drops[why].Add(1)
 			if why == dropOtherClaims {
-				r.announcer.claims.Store(r.link, time.Now())
-				r.announcer.changed.Notify()
+				r.announcer.config.Claimed(r.claimIn(frame[:n]))
 			}
 			continue
-		}
-		// While the previous owner's speaker is absent, reply with the previous owner's MAC address. The exception is a request that was sent
-		// directly to this node: that client already uses this node, and should keep using it.
-		if e.Absent != "" && mac(frame[0:6]) != r.mac {
-			r.replaceMAC(reply, e.Absent)
 		}
 		e.requests.Add(1)
 		if r.write(reply) == nil {
@@ -134,8 +131,8 @@ func (r *responder) maintain() {
 		r.table = want.table
 		r.sendBurst(r.schedule.due(now))
 		joined := r.syncGroups()
-		if r.inPlace.Swap(want) != want {
-			r.announcer.changed.Notify()
+		if delays := r.refreshes.Swap(nil); delays != nil {
+			r.schedule.addPasses(*delays, now)
 		}
 		r.sendRefresh(r.schedule.refresh(r.table, now))
 		pause := time.Until(r.schedule.next(now))
@@ -177,7 +174,7 @@ func (r *responder) setFilter(t table) {
 func (r *responder) sendBurst(entries []*entry) {
 	var buf frameBuffer
 	for _, e := range entries {
-		if now := r.table.find(e.Address); now == nil || now.counters != e.counters || !r.draws(now) {
+		if now := r.table.find(e.Address); now == nil || !now.continues(e) || !r.draws(now) {
 			continue
 		}
 		err := r.sendGratuitous(e, &buf)
@@ -209,7 +206,7 @@ func (r *responder) sendGratuitous(e *entry, buf *frameBuffer) error {
 
 // send sends a gratuitous frame, unless the Announcer is quiet.
 func (r *responder) send(e *entry, frame []byte) error {
-	if r.announcer.quiet.Load() {
+	if r.announcer.quiet.Load() || !r.giveMACOf(e.Absent, frame) {
 		return nil
 	}
 	err := r.write(frame)

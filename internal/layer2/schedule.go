@@ -27,6 +27,29 @@ type schedule struct {
 	refreshPart time.Duration // the interval between two parts of the refresh; 0 turns the refresh off
 	nextRefresh time.Time
 	slot        uint64
+	// passes are additional refreshes.
+	passes []pass
+}
+
+// pass is a refresh of all addresses within a third of a second.
+type pass struct {
+	due  time.Time
+	slot uint64
+}
+
+const (
+	// passPause is the pause between two parts of a pass.
+	passPause = 20 * time.Millisecond
+	// maxPasses limits the passes that wait.
+	maxPasses = 4
+)
+
+// addPasses schedules a pass after each of the delays. If too many wait, they replace the last ones.
+func (s *schedule) addPasses(delays []time.Duration, now time.Time) {
+	s.passes = s.passes[:min(len(s.passes), max(0, maxPasses-len(delays)))]
+	for _, delay := range delays {
+		s.passes = append(s.passes, pass{due: now.Add(delay)})
+	}
 }
 
 // burst is a set of entries that were gained together.
@@ -78,6 +101,11 @@ func (s *schedule) next(now time.Time) time.Time {
 			next = b.due
 		}
 	}
+	for _, p := range s.passes {
+		if p.due.Before(next) {
+			next = p.due
+		}
+	}
 	return next
 }
 
@@ -88,16 +116,26 @@ const refreshSlots = 16
 // refreshSeed distributes the addresses differently in each process.
 var refreshSeed = maphash.MakeSeed()
 
-// refresh returns the entries to announce again now, if it is time for a part of the refresh.
+// refresh returns the entries to announce again now, if it is time for a part of the refresh or of a pass.
 func (s *schedule) refresh(t table, now time.Time) []*entry {
-	if s.refreshPart == 0 || now.Before(s.nextRefresh) {
+	var due [refreshSlots]bool
+	if s.refreshPart > 0 && !now.Before(s.nextRefresh) {
+		s.planRefresh(now)
+		s.slot = (s.slot + 1) % refreshSlots
+		due[s.slot] = true
+	}
+	for i, p := range s.passes {
+		if !now.Before(p.due) {
+			due[p.slot], s.passes[i] = true, pass{now.Add(passPause), p.slot + 1}
+		}
+	}
+	s.passes = slices.DeleteFunc(s.passes, func(p pass) bool { return p.slot == refreshSlots })
+	if due == [refreshSlots]bool{} {
 		return nil
 	}
-	s.planRefresh(now)
-	s.slot = (s.slot + 1) % refreshSlots
 	var out []*entry
 	for _, e := range t {
-		if maphash.Comparable(refreshSeed, e.Address)%refreshSlots == s.slot {
+		if due[maphash.Comparable(refreshSeed, e.Address)%refreshSlots] {
 			out = append(out, e)
 		}
 	}

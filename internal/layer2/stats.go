@@ -64,6 +64,7 @@ const (
 	dropOwnFrame
 	dropSendError
 	dropUnknownAddress
+	dropUnknownMAC
 	dropReasons // the number of reasons
 )
 
@@ -81,5 +82,6 @@ func (d drop) String() string {
 		dropOwnFrame:         "ownFrame",         // sent by this node and looped back
 		dropSendError:        "sendError",        // a reply or a gratuitous frame could not be sent
 		dropUnknownAddress:   "unknownAddress",   // not announced; the kernel filters out most such frames
+		dropUnknownMAC:       "unknownMAC",       // the reply would need the MAC address of a node whose speaker is absent
 	}[d]
 }

@@ -26,6 +26,11 @@ type counters struct {
 	gratuitous atomic.Uint64
 }
 
+// continues reports whether two entries belong to the same burst.
+func (e *entry) continues(o *entry) bool {
+	return e.counters == o.counters && e.Absent == o.Absent && e.Bursts == o.Bursts
+}
+
 // with returns the table for these announcements, which may be in any order. It keeps the entries that
 // did not change.
 func (t table) with(announcements []lb.Announcement) table {
@@ -65,12 +70,12 @@ func (t table) find(addr netip.Addr) *entry {
 	return t[i]
 }
 
-// notIn returns the entries that are announced in t, but not in the other table. An entry counts as announced if announces(entry) is true.
+// notIn returns the entries that are announced in t, but need a burst that the other table has not had. An entry counts as announced if announces(entry) is true.
 func (t table) notIn(other table, announces func(*entry) bool) []*entry {
 	var out []*entry
 	for _, e := range t {
 		other = other.from(e.Address)
-		if len(other) > 0 && (other[0] == e || other[0].counters == e.counters && announces(other[0])) {
+		if len(other) > 0 && (other[0] == e || other[0].continues(e) && announces(other[0])) {
 			continue
 		}
 		if announces(e) {

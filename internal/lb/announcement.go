@@ -12,8 +12,9 @@ type Announcement struct {
 	// Links are the names of the links on which the node may answer, sorted. Nil means all usable links.
 	Links []string
 	Role  Role
-	// Absent names the previous owner if that node still forwards packets while its speaker is temporarily gone. Replies then contain the MAC
-	// address of that node.
+	// Bursts counts the bursts of this node for the address. With the role Owner, each change starts another burst.
+	Bursts uint32
+	// Absent names the node whose MAC address is given out, unless that is this node. Usually, that node's speaker is gone for a moment.
 	Absent NodeName
 }
 
@@ -21,9 +22,9 @@ type Announcement struct {
 type Role uint8
 
 const (
-	// Owner answers all requests, and sends gratuitous frames to redirect all clients to this node.
+	// Owner answers all requests, and sends gratuitous frames to redirect all clients.
 	Owner Role = iota
-	// QuietOwner answers all requests, but sends no gratuitous frames: the previous owner still serves its clients.
+	// QuietOwner answers all requests, but sends no gratuitous frames: they would move the clients of other nodes.
 	QuietOwner
 	// PreviousOwner answers only unicast requests. These requests come from clients that already know the MAC address of this node.
 	PreviousOwner
@@ -39,7 +40,7 @@ func (a Announcement) AllowsLink(link string) bool {
 
 // Equal reports whether all fields are equal.
 func (a Announcement) Equal(o Announcement) bool {
-	return a.Address == o.Address && a.Role == o.Role && a.Absent == o.Absent && (a.Links == nil) == (o.Links == nil) && slices.Equal(a.Links, o.Links)
+	return a.Address == o.Address && a.Role == o.Role && a.Bursts == o.Bursts && a.Absent == o.Absent && (a.Links == nil) == (o.Links == nil) && slices.Equal(a.Links, o.Links)
 }
 
 // String returns "192.0.2.1 on eth0,eth1" or "192.0.2.1 on all links". It appends the role unless it is Owner, and the absent node if there is one.

@@ -128,6 +128,8 @@ type Node struct {
 	Excluded bool
 	// Cordoned means that the node is unschedulable, for example after kubectl drain.
 	Cordoned bool
+	// PauseTolerance is the value of the annotation metallb.io/pause-tolerance, or nil.
+	PauseTolerance *string
 	// Addresses are the InternalIPs of the node.
 	Addresses []netip.Addr
 }

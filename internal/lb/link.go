@@ -14,7 +14,7 @@ type Link struct {
 	Index int
 	// MAC is the hardware address in the node's answers.
 	MAC net.HardwareAddr
-	// Addrs are the addresses with their prefix lengths, sorted. Addresses that the kernel will remove soon are at the end.
+	// Addrs are the addresses with their prefix lengths, sorted. Addresses that may soon be gone are at the end.
 	Addrs []netip.Prefix
 	// ARP means that IPv4 addresses can be announced here: the link is up, has carrier, supports broadcast and ARP, and
 	// is not a port of another link.

@@ -47,6 +47,24 @@ const (
 // Connected means that a speaker can announce addresses in at least one network.
 const Connected Reason = "connected"
 
+// NetworksLost means that links of a speaker's node have no carrier, or reach no other node. The message is NetworksLostPrefix and the networks.
+const NetworksLost Reason = "networksLost"
+
+// ForwardingOff means that the kernel of a speaker's node does not forward packets. The message is ForwardingOffPrefix and the sysctls.
+const ForwardingOff Reason = "forwardingOff"
+
+// PauseTolerance tells how long the other nodes wait for a speaker's node while it is silent. The message is a duration, a colon and its origin.
+const PauseTolerance Reason = "pauseTolerance"
+
+// InvalidPauseTolerance means that the annotation metallb.io/pause-tolerance of a Node has an invalid value.
+const InvalidPauseTolerance Reason = "invalidPauseTolerance"
+
+// The beginnings of messages that the controller and the plugin parse.
+const (
+	NetworksLostPrefix  = "no connection on "
+	ForwardingOffPrefix = "these sysctls are 0: "
+)
+
 // NodeProblems means that a speaker reports at least one problem that is not an error in the configuration.
 const NodeProblems Reason = "nodeProblems"
 

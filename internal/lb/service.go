@@ -90,9 +90,6 @@ type Endpoint struct {
 	Serving bool
 	// Terminating is true if the endpoint is shutting down. If it still serves, it gets new connections only while no other endpoint is ready.
 	Terminating bool
-	// New marks the first endpoint on a node, if the Service has LocalTraffic and other nodes already serve the Service. kube-proxy on that node may
-	// not forward to the endpoint yet.
-	New bool
 }
 
 // Decision is the result of address assignment for one Service.

@@ -16,6 +16,8 @@ type PoolVerdict struct {
 type Layer2Verdict struct {
 	// Announcements are the addresses that this node announces.
 	Announcements []Announcement
+	// Unreachable are the addresses that this node owns, although no client seems to reach them. The node still answers for them, in case it is wrong.
+	Unreachable []Announcement
 	// Skipped is set only for a dual-stack Service. If this node announces one address and no node announces the other, Skipped holds the other address.
 	Skipped []SkippedAddress
 	// Links are the names of the permitted links, sorted. Nil permits all links.
@@ -55,7 +57,8 @@ func (v Layer2Verdict) Announces() bool { return v.Reason == Announced }
 // Equal reports whether all fields are equal.
 func (v Layer2Verdict) Equal(o Layer2Verdict) bool {
 	return v.Reason == o.Reason && v.Message == o.Message && slices.Equal(v.Owners, o.Owners) && (v.Links == nil) == (o.Links == nil) && slices.Equal(v.Links, o.Links) &&
-		slices.Equal(v.Skipped, o.Skipped) && slices.EqualFunc(v.Announcements, o.Announcements, Announcement.Equal)
+		slices.Equal(v.Skipped, o.Skipped) && slices.EqualFunc(v.Announcements, o.Announcements, Announcement.Equal) &&
+		slices.EqualFunc(v.Unreachable, o.Unreachable, Announcement.Equal)
 }
 
 // BGPVerdict is the decision of one node about advertising a Service over BGP.

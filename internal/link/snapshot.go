@@ -41,14 +41,15 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 	return out
 }
 
-// bondedLinks returns the indexes of bonds and teams, and of all VLAN interfaces and bridges on top of them.
+// bondedLinks returns the indexes of bonds and teams, and of all VLAN interfaces and bridges on top of them. A link of Open vSwitch counts as
+// bonded, because netlink does not show the ports of its bridge.
 func bondedLinks(links []netlink.Link) map[int]bool {
 	bonded := map[int]bool{}
 	for found := -1; found < len(bonded); {
 		found = len(bonded)
 		for _, l := range links {
 			a := l.Attrs()
-			if kind := l.Type(); kind == "bond" || kind == "team" || kind == "vlan" && bonded[a.ParentIndex] {
+			if kind := l.Type(); kind == "bond" || kind == "team" || kind == "openvswitch" || kind == "vlan" && bonded[a.ParentIndex] {
 				bonded[a.Index] = true
 			}
 			if bonded[a.Index] && a.MasterIndex != 0 {
@@ -60,6 +61,7 @@ func bondedLinks(links []netlink.Link) map[int]bool {
 }
 
 // usableAddrs returns the sorted addresses of each link. Temporary and deprecated IPv6 addresses come last, because the kernel removes them soon.
+// So do secondary IPv4 addresses, which programs such as keepalived move between nodes.
 // The result has no tentative addresses, and no addresses that failed duplicate address detection (RFC 4862 sections 5.4 and 5.5.4, RFC 8981).
 func usableAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
 	out, ends := map[int][]netip.Prefix{}, map[netip.Addr]int{}
@@ -69,8 +71,8 @@ func usableAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
 		if tentative || a.Flags&unix.IFA_F_DADFAILED != 0 || !ok {
 			continue
 		}
-		if addr.Is6() && !addr.Is4In6() && a.Flags&(unix.IFA_F_TEMPORARY|unix.IFA_F_DEPRECATED) != 0 {
-			ends[addr] = 1
+		if a.Flags&(unix.IFA_F_TEMPORARY|unix.IFA_F_DEPRECATED) != 0 { // IFA_F_SECONDARY is the same bit as IFA_F_TEMPORARY
+			ends[addr.Unmap()] = 1
 		}
 		bits, _ := a.Mask.Size()
 		out[a.LinkIndex] = append(out[a.LinkIndex], netip.PrefixFrom(addr.Unmap(), bits))

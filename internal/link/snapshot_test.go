@@ -1,6 +1,7 @@
 package link
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
 	"regexp"
@@ -209,12 +210,23 @@ func TestLinksOnTopOfABondAreBonded(t *testing.T) {
 		&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: 4, Name: "eth0", MasterIndex: 3}},
 		&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: 5, Name: "eth1"}},
 		&netlink.Vlan{LinkAttrs: netlink.LinkAttrs{Index: 6, Name: "eth1.7", ParentIndex: 5}},
+		&netlink.GenericLink{LinkAttrs: netlink.LinkAttrs{Index: 7, Name: "br-ex"}, LinkType: "openvswitch"},
 	}, nil, nil) {
 		if l.Bonded {
 			got = append(got, l.Name)
 		}
 	}
-	if diff := cmp.Diff([]string{"bond0", "bond0.7", "br0"}, got); diff != "" {
+	if diff := cmp.Diff([]string{"bond0", "bond0.7", "br-ex", "br0"}, got); diff != "" {
 		t.Errorf("bonded links (-want +got):\n%s", diff)
+	}
+}
+
+func TestASecondaryAddressComesLast(t *testing.T) {
+	address := func(last byte, flags int) netlink.Addr {
+		return netlink.Addr{LinkIndex: 1, Flags: flags, IPNet: &net.IPNet{IP: net.IPv4(192, 0, 2, last), Mask: net.CIDRMask(24, 32)}}
+	}
+	got := usableAddrs([]netlink.Addr{address(5, unix.IFA_F_SECONDARY), address(11, 0)})[1]
+	if want := "[192.0.2.11/24 192.0.2.5/24]"; fmt.Sprint(got) != want {
+		t.Errorf("addresses %v, want %s", got, want)
 	}
 }

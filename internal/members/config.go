@@ -33,13 +33,9 @@ type Config struct {
 	// Overrides is the content of the memberlist configuration file, if there is one. It replaces all
 	// timing settings; see [ParseOverrides].
 	Overrides []byte
-	// Returns is a callback that runs when this member leaves. It reports whether a new speaker will soon start on this node, and may block for a moment.
-	// A nil function counts as false. After an error, the member assumes true if another node answers pings, and false otherwise.
-	Returns func() (bool, error)
-	// Leaving is a callback that runs when this member starts to gossip its leave message. It must not block, and may be nil.
-	Leaving func()
-	// RestartTime is the time that a speaker may need to start again, for example with a new version. See [Members.Absent].
-	RestartTime time.Duration
+	// Leaving is a callback that runs when this member begins to leave. It returns a last message for all members, and may block for a moment.
+	// It may be nil.
+	Leaving func() []byte
 }
 
 // memberlistConfig returns the configuration of memberlist without the delegates and the transport.

@@ -161,15 +161,3 @@ func FuzzParseOverrides(f *testing.F) {
 		}
 	})
 }
-
-// FuzzParseMetadata checks that a member counts as unusable only if its metadata says so.
-func FuzzParseMetadata(f *testing.F) {
-	for _, text := range []string{"", "{}", `{"unusable":true}`, `{"unusable":false,"more":1}`, "\x00", `"unusable"`} {
-		f.Add([]byte(text))
-	}
-	f.Fuzz(func(t *testing.T, text []byte) {
-		if parseMetadata(text).Unusable && !strings.Contains(string(text), "true") {
-			t.Errorf("%q counts as unusable", text)
-		}
-	})
-}

@@ -157,7 +157,7 @@ func TestASpeakerThatStartsWithTheNewKeyFindsTheOthers(t *testing.T) {
 	cfg := l.config(3)
 	cfg.SecretKey = []byte("new")
 	m3, _ := l.start(t, cfg)
-	await(t, "the search ends", m3.Ready)
+	waitJoined(t, m3)
 	wanted := []string{"node-1", "node-2", "node-3"}
 	if got := names(m3); !slices.Equal(got, wanted) {
 		t.Errorf("the search ended with the members %v, want %v", got, wanted)

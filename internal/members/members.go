@@ -5,31 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	"github.com/hashicorp/memberlist"
+
+	"github.com/herald-lb/herald/internal/wake"
 )
 
 // Members is this speaker's membership in the ring.
 type Members struct {
-	*ring // what this speaker knows about all members
-	*self // the state of this member
-
+	*ring
 	discover  func(context.Context) ([]string, error)
-	delegate  *delegate
 	transport *transport
-	outbox    outbox
-	// These functions are Config.Returns and Config.Leaving.
-	returns func() (bool, error)
-	leaving func()
+	// leaving is Config.Leaving.
+	leaving         func() []byte
+	rejoin          wake.Signal
+	metadataChanged wake.Signal
 
-	// The Start method sets the remaining fields.
-	list    *memberlist.Memberlist
+	list    atomic.Pointer[memberlist.Memberlist] // nil until Start has opened the sockets
 	running sync.WaitGroup
 }
 
@@ -40,72 +37,53 @@ func New(logger log.Logger, cfg Config, discover func(context.Context) ([]string
 	if err != nil {
 		return nil, err
 	}
-	r := newRing(logger, mc)
-	r.restartTime = cfg.RestartTime
-	m := &Members{
-		ring:      r,
-		self:      newSelf(r),
-		discover:  discover,
-		transport: newTransport(logger, mc, cfg.SecretKey),
-		outbox:    make(outbox, 16),
-		returns:   cfg.Returns,
-		leaving:   cfg.Leaving,
-	}
-	m.delegate = &delegate{ring: r, self: m.self, paths: m.transport.paths, crashed: m.recordCrash, send: m.outbox.add}
-	mc.Events, mc.Delegate, mc.Ping, mc.DisableTcpPingsForNode = m.delegate, m.delegate, m.delegate, m.delegate.isSilent
-	mc.Transport = m.transport
+	t := newTransport(logger, mc, cfg.SecretKey)
+	r := &ring{logger: logger, config: mc, paths: t.paths, joined: wake.New(), lost: wake.New(), members: map[string]Member{}}
+	mc.Events, mc.Delegate, mc.Ping, mc.DisableTcpPingsForNode = r, r, r, r.isSilent
+	mc.Transport = t
 	mc.UDPBufferSize -= overhead // memberlist does not know that its transport encrypts
 	mc.Logger = newLogAdapter(logger)
-	return m, nil
-}
-
-// Alive returns the members that are alive, sorted by name. After Start has opened the sockets, the list includes this member.
-// This member's entry has the current state, even if gossip has not published that state yet.
-func (m *Members) Alive() []Member {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	alive := make([]Member, 0, len(m.members))
-	for _, member := range m.members {
-		if m.absent[member.Name].unconfirmed {
-			continue
-		}
-		if member.Name == m.config.Name {
-			member.set(m.describe(State.takesAddresses))
-		}
-		alive = append(alive, member)
-	}
-	slices.SortFunc(alive, func(a, b Member) int { return strings.Compare(a.Name, b.Name) })
-	return alive
+	return &Members{ring: r, discover: discover, transport: t, leaving: cfg.Leaving, rejoin: wake.New(), metadataChanged: wake.New()}, nil
 }
 
 // Addr returns the address at which the others reach this member.
-func (m *Members) Addr() netip.Addr {
+func (m *Members) Addr() netip.AddrPort {
 	addr, _ := netip.ParseAddr(m.config.AdvertiseAddr) // memberlistConfig has checked it
-	return addr.Unmap()
+	return netip.AddrPortFrom(addr.Unmap(), uint16(m.config.AdvertisePort))
 }
+
+// Publish sets the metadata of this member: at most 512 bytes. It does not block.
+func (m *Members) Publish(metadata []byte) {
+	m.mu.Lock()
+	m.metadata = metadata
+	m.mu.Unlock()
+	m.metadataChanged.Notify()
+}
+
+// Rejoin starts a search for missing speakers now. It does not block.
+func (m *Members) Rejoin() { m.rejoin.Notify() }
 
 // leaveTimeout limits the wait until the ring learns that this member has changed or left.
 const leaveTimeout = time.Second
 
-// Start joins the ring, and leaves it when ctx ends. When Start returns, the others know that this
-// member has left. If pinger is nil, this member ignores requests to check a suspected node.
-func (m *Members) Start(ctx context.Context, pinger Pinger) error {
-	m.delegate.pinger = pinger
-	err := m.transport.open()
-	if err != nil {
+// Start joins the ring, and leaves it when ctx ends. When Start returns, the others know that this member has left.
+func (m *Members) Start(ctx context.Context, h Handler) error {
+	m.handler = h
+	if err := m.transport.open(); err != nil {
 		return fmt.Errorf("listen for memberlist on %s port %d: %w", m.config.BindAddr, m.config.BindPort, err)
 	}
-	if m.list, err = memberlist.Create(m.config); err != nil {
+	list, err := memberlist.Create(m.config)
+	if err != nil {
 		return errors.Join(fmt.Errorf("start memberlist: %w", err), m.transport.Shutdown())
 	}
+	m.list.Store(list)
 	m.running.Go(func() { m.publishMetadata(ctx) })
-	m.running.Go(func() { m.sendMessages(ctx) })
-	m.running.Go(func() { m.transport.testPaths(ctx, m.list, m.Alive) })
+	m.running.Go(func() { m.transport.testPaths(ctx, list, m.Alive) })
 	for place := range guards {
 		m.running.Go(func() { guard{m, place}.run(ctx) })
 	}
 	(&search{Members: m}).run(ctx)
-	m.leave()
+	m.leave(list)
 	return nil
 }
 
@@ -123,7 +101,7 @@ func (m *Members) publishMetadata(ctx context.Context) {
 		if ctx.Err() != nil || m.isPublished() {
 			continue
 		}
-		if err := m.list.UpdateNode(leaveTimeout); err != nil {
+		if err := m.list.Load().UpdateNode(leaveTimeout); err != nil {
 			level.Info(m.logger).Log("msg", "cannot update gossip metadata", "error", err)
 		}
 		// If this member refutes a report of its death during the update, memberlist sends the old
@@ -134,32 +112,20 @@ func (m *Members) publishMetadata(ctx context.Context) {
 	}
 }
 
-// mayReturn reports whether the other members should wait for a new speaker on this node. Waiting keeps client connections open. Normally,
-// the API server knows whether a new speaker will start. If the API server does not answer in time, mayReturn returns true only if another node
-// answers pings. Without working pings, the waiting members would not notice a shutdown of this node.
-func (m *Members) mayReturn() bool {
-	if m.returns == nil {
-		return false
-	}
-	returns, err := m.returns()
-	if err != nil {
-		level.Info(m.logger).Log("msg", "cannot find out whether this speaker will be replaced", "error", err)
-		return slices.ContainsFunc(m.Alive(), func(o Member) bool { return o.Name != m.config.Name && m.delegate.nodeAnswers(o) })
-	}
-	return returns
-}
-
 // leave announces to the others that this member leaves, and closes all sockets.
-func (m *Members) leave() {
-	m.handle(stop, everywhere)
-	m.send(outgoing{message: message{Leaving: m.config.Name, Returns: m.mayReturn()}})
+func (m *Members) leave(list *memberlist.Memberlist) {
 	if m.leaving != nil {
-		m.leaving()
+		message := m.leaving()
+		for _, other := range m.Alive() {
+			if other.Name != m.config.Name {
+				m.Send(other, message)
+			}
+		}
 	}
-	if err := m.list.Leave(leaveTimeout); err != nil {
+	if err := list.Leave(leaveTimeout); err != nil {
 		level.Info(m.logger).Log("msg", "not all members learned that this speaker is leaving", "error", err)
 	}
-	if err := m.list.Shutdown(); err != nil {
+	if err := list.Shutdown(); err != nil {
 		level.Info(m.logger).Log("msg", "cannot close the sockets of memberlist", "error", err)
 	}
 	m.running.Wait()

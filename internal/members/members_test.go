@@ -4,18 +4,15 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/go-kit/log"
 	"github.com/google/go-cmp/cmp"
-	"github.com/hashicorp/memberlist"
-
-	"github.com/herald-lb/herald/internal/lb"
 )
 
 const testPort = 27946
@@ -48,7 +45,6 @@ func (l *lan) discover(context.Context) ([]string, error) {
 func (l *lan) config(node int) Config {
 	return Config{
 		NodeName: fmt.Sprintf("node-%d", node), BindAddr: l.addr(node), BindPort: testPort, SecretKey: []byte("secret"), Overrides: []byte(slowGossip),
-		RestartTime: 30 * time.Second,
 	}
 }
 
@@ -66,48 +62,59 @@ func (l *lan) member(t *testing.T, cfg Config) *Members {
 	if err != nil {
 		t.Fatal(err)
 	}
+	m.Publish([]byte("herald"))
 	return m
 }
 
-// run starts a member, and returns a function that stops it.
-func run(t *testing.T, m *Members) func() { return runWith(t, m, nil) }
+// events is a Handler that records its calls.
+type events struct{ seen sync.Map }
 
-// runWith is like [run], but gives the member a Pinger.
-func runWith(t *testing.T, m *Members, p Pinger) func() {
+func (e *events) Found(m Member)                    { e.seen.Store(fmt.Sprintf("found %s: %s", m.Name, m.Metadata), true) }
+func (e *events) Lost(name string, _ time.Duration) { e.seen.Store("lost "+name, true) }
+func (e *events) Closed(name string)                { e.seen.Store("closed "+name, true) }
+func (e *events) Received(message []byte)           { e.seen.Store("received "+string(message), true) }
+func (e *events) Searched()                         { e.seen.Store("searched", true) }
+
+// handlers holds the events of each member that the function run has started.
+var handlers sync.Map
+
+func hasEvent(m *Members, event string) bool {
+	e, _ := handlers.Load(m)
+	_, seen := e.(*events).seen.Load(event)
+	return seen
+}
+
+func awaitEvent(t *testing.T, m *Members, event string) {
+	t.Helper()
+	await(t, fmt.Sprintf("%s has the event %q", m.config.Name, event), func() bool { return hasEvent(m, event) })
+}
+
+// run starts a member, and returns a function that stops it.
+func run(t *testing.T, m *Members) func() {
 	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- m.Start(ctx, p) }()
-	stop := func() {
+	ended, e := make(chan error, 1), &events{}
+	handlers.Store(m, e)
+	go func() { ended <- m.Start(ctx, e) }()
+	stop := sync.OnceFunc(func() {
 		cancel()
-		if err, ok := <-ended; ok && err != nil {
+		if err := <-ended; err != nil {
 			t.Errorf("Start: %v", err)
 		}
-		close(ended)
-	}
-	stopOnce := func() {
-		if ctx.Err() == nil {
-			stop()
-		}
-	}
-	t.Cleanup(stopOnce)
-	return stopOnce
+	})
+	t.Cleanup(stop)
+	return stop
 }
 
 // wait waits until m sees these members alive.
 func wait(t *testing.T, m *Members, want ...string) {
 	t.Helper()
-	deadline := time.After(patience)
-	for {
-		got := names(m)
-		if slices.Equal(got, want) {
-			return
-		}
-		select {
-		case <-m.Changed():
-		case <-deadline:
-			t.Fatalf("live members: %v, want %v", got, want)
-		}
-	}
+	await(t, fmt.Sprintf("%s sees %v", m.config.Name, want), func() bool { return slices.Equal(names(m), want) })
+}
+
+// waitJoined waits until the first search of a member has ended.
+func waitJoined(t *testing.T, m *Members) {
+	t.Helper()
+	awaitEvent(t, m, "searched")
 }
 
 func names(m *Members) []string {
@@ -123,7 +130,9 @@ func TestMembersFindEachOtherAndLeave(t *testing.T) {
 	l := &lan{net: 1, nodes: 3}
 	m1, _ := l.start(t, l.config(1))
 	wait(t, m1, "node-1")
-	m2, stop2 := l.start(t, l.config(2))
+	leaves := l.config(2)
+	leaves.Leaving = func() []byte { return []byte("goodbye") }
+	m2, stop2 := l.start(t, leaves)
 	m3, _ := l.start(t, l.config(3))
 	for _, m := range []*Members{m1, m2, m3} {
 		wait(t, m, "node-1", "node-2", "node-3")
@@ -131,10 +140,8 @@ func TestMembersFindEachOtherAndLeave(t *testing.T) {
 	stop2()
 	for _, m := range []*Members{m1, m3} {
 		wait(t, m, "node-1", "node-3")
-		await(t, "LastSeen reports that the member left", func() bool { return m.LastSeen("node-2").Left })
-	}
-	if seen := m1.LastSeen("node-9"); seen != (LastSeen{}) {
-		t.Errorf("LastSeen for a member that never existed: %+v", seen)
+		awaitEvent(t, m, "received goodbye")
+		awaitEvent(t, m, "lost node-2")
 	}
 }
 
@@ -145,74 +152,8 @@ func TestNoMemberIsAliveBeforeStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m.Ready() || len(m.Alive()) != 0 {
-		t.Errorf("ready %t, alive %v", m.Ready(), m.Alive())
-	}
-}
-
-// waitJoined waits until a member may take addresses. It first connects the member's node to lan4.
-func waitJoined(t *testing.T, m *Members) {
-	t.Helper()
-	m.SetNetworks(lan4)
-	waitNetworks(t, m, lan4)
-}
-
-// lan4 and lan6 are the networks of the nodes in these tests.
-var (
-	lan4 = []lb.Network{{Link: "eth0", Addr: netip.MustParsePrefix("192.168.10.7/24")}}
-	lan6 = []lb.Network{{Link: "eth0", Addr: netip.MustParsePrefix("2001:db8::7/64")}}
-)
-
-// waitNetworks waits until a member takes the addresses of exactly these networks.
-func waitNetworks(t *testing.T, m *Members, want []lb.Network) {
-	t.Helper()
-	own := func() []lb.Network {
-		for _, o := range m.Alive() {
-			if o.Name == m.config.Name {
-				return o.Networks
-			}
-		}
-		return nil
-	}
-	for deadline := time.Now().Add(patience); !m.Ready() || !slices.Equal(own(), want); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("the member takes the addresses of %v, want %v", own(), want)
-		}
-	}
-}
-
-// A speaker of MetalLB publishes no metadata. In this test, that speaker fails without sending a leave message.
-func TestTheFailureOfAMemberWithoutMetadataIsNoticed(t *testing.T) {
-	t.Parallel()
-	l := &lan{net: 4, nodes: 2}
-	m, _ := l.start(t, l.config(1))
-	other := l.plain(t, 2, hashedKey)
-	m.rejoin.Notify()
-	wait(t, m, "node-1", "node-2")
-	if member := m.Alive()[1]; !member.Usable {
-		t.Errorf("%+v is not usable", member)
-	}
-	seen := time.Now()
-	awaitProbe(t, m, "node-2", seen)
-	if err := other.Shutdown(); err != nil {
-		t.Fatal(err)
-	}
-	died := time.Now()
-	wait(t, m, "node-1") // takes seconds
-	if last := m.LastSeen("node-2"); last.Left || last.Time.Before(seen) || last.Time.After(died.Add(time.Since(died)/2)) {
-		t.Errorf("LastSeen for a member that answered at %s and failed at %s: %+v", seen, died, last)
-	}
-}
-
-// awaitProbe waits until a member has answered a probe after the given time.
-func awaitProbe(t *testing.T, m *Members, member string, after time.Time) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for !m.LastSeen(member).Time.After(after) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%s has answered no probe", member)
-		}
-		time.Sleep(10 * time.Millisecond)
+	if len(m.Alive()) != 0 {
+		t.Errorf("alive %v", m.Alive())
 	}
 }
 
@@ -230,37 +171,6 @@ func TestMembersWithDifferentKeysDoNotJoin(t *testing.T) {
 	}
 }
 
-// serve starts a member that announces.
-func (l *lan) serve(t *testing.T, node int) (*Members, func()) {
-	t.Helper()
-	m, stop := l.start(t, l.config(node))
-	waitJoined(t, m)
-	m.SetInPlace(lan4)
-	return m, stop
-}
-
-func waitUsable(t *testing.T, m *Members, node int, want bool) {
-	t.Helper()
-	waitMember(t, m, node, fmt.Sprintf("is usable: %v", want), func(o Member) bool { return o.Usable == want })
-}
-
-// waitMember waits until the node, as m sees it, meets a condition.
-func waitMember(t *testing.T, m *Members, node int, what string, holds func(Member) bool) {
-	t.Helper()
-	deadline := time.After(patience)
-	name := fmt.Sprintf("node-%d", node)
-	for {
-		if slices.ContainsFunc(m.Alive(), func(o Member) bool { return o.Name == name && holds(o) }) {
-			return
-		}
-		select {
-		case <-m.Changed():
-		case <-deadline:
-			t.Fatalf("live members: %+v; condition not met: %s %s", m.Alive(), name, what)
-		}
-	}
-}
-
 func TestStartReportsWhereItCannotListen(t *testing.T) {
 	t.Parallel()
 	l := &lan{net: 7, nodes: 1}
@@ -270,7 +180,7 @@ func TestStartReportsWhereItCannotListen(t *testing.T) {
 	}
 	defer other.Close()
 	m := l.member(t, l.config(1))
-	if err := m.Start(t.Context(), nil); err == nil || !strings.Contains(err.Error(), l.addr(1)+" port 27946") {
+	if err := m.Start(t.Context(), &events{}); err == nil || !strings.Contains(err.Error(), l.addr(1)+" port 27946") {
 		t.Errorf("got error %v", err)
 	}
 }
@@ -289,30 +199,16 @@ level=info msg="memberlist says" text="Push/Pull with node-a failed"
 	}
 }
 
-func TestAMemberThatLostAllOthersLearnsThatTheyTookItsAddresses(t *testing.T) {
-	self, b, c := Member{Name: "node-1", Usable: true}, Member{Name: "node-2", Usable: true}, Member{Name: "node-3", Usable: true}
-	for name, tc := range map[string]struct {
-		others  []Member
-		left    bool
-		returns Member
-		want    bool
-	}{
-		"the only other member returns":      {[]Member{b}, false, b, true},
-		"a third member stayed in contact":   {[]Member{b, c}, false, b, false},
-		"the other member had left the ring": {[]Member{b}, true, b, false},
-		"the other member has restarted":     {[]Member{b}, false, Member{Name: "node-2"}, false},
-		"a new member joins":                 {[]Member{b}, false, c, false},
-	} {
-		r := newRing(log.NewNopLogger(), &memberlist.Config{Name: self.Name})
-		for _, m := range append(tc.others, self) {
-			r.update(m)
-		}
-		if tc.left {
-			r.recordLeave(b.Name, false)
-		}
-		r.remove(b.Name)
-		if r.update(tc.returns); r.Replaced() != tc.want {
-			t.Errorf("%s: replaced %t, want %t", name, !tc.want, tc.want)
-		}
+// A speaker of MetalLB publishes no metadata. In this test, that speaker fails without sending a leave message.
+func TestTheFailureOfAMemberWithoutMetadataIsNoticed(t *testing.T) {
+	t.Parallel()
+	l := &lan{net: 4, nodes: 2}
+	m, _ := l.start(t, l.config(1))
+	other := l.plain(t, 2, hashedKey)
+	m.Rejoin()
+	awaitEvent(t, m, "found node-2: ")
+	if err := other.Shutdown(); err != nil {
+		t.Fatal(err)
 	}
+	awaitEvent(t, m, "lost node-2") // takes seconds
 }

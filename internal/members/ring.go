@@ -1,17 +1,19 @@
 package members
 
 import (
+	"bytes"
 	"maps"
 	"math"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/go-kit/log"
+	"github.com/go-kit/log/level"
 	"github.com/hashicorp/memberlist"
 
-	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/wake"
 )
 
@@ -21,171 +23,133 @@ type Member struct {
 	Name string
 	// Addr is the address that the member listens on.
 	Addr netip.AddrPort
-	// Usable reports whether the member can announce addresses.
-	Usable bool
-	// Networks lists the networks in which the member announces. Nil means that the networks are unknown, as with MetalLB.
-	Networks []lb.Network
-	// ProxyDown means that kube-proxy has failed on the member's node.
-	ProxyDown bool
+	// Metadata is what the member publishes. It is empty for a speaker of MetalLB.
+	Metadata []byte
 }
 
-// LastSeen records when and how a member was last seen.
-type LastSeen struct {
-	// Time is when the member last answered a probe from this speaker, or joined. It is zero for a
-	// member that was never seen.
-	Time time.Time
-	// Failed is the estimated time of the member's failure. It may be much later than Time: in a large ring, a member probes each of the other
-	// members only rarely. It is zero while the member is alive.
-	Failed time.Time
-	// Left reports whether the member sent a leave message. A member that is gone without this message has failed.
-	Left bool
-	// Returns is true if the member has left and expects a new speaker to start on its node.
-	Returns bool
-	// Hangs means that the speaker did not answer pings, although its node did. Other processes of the node may hang, too.
-	Hangs bool
+// Handler receives what happens to the other members. Its methods are called from several goroutines. They must not block or call Members.
+type Handler interface {
+	// Found is called when a member has joined, or has changed its metadata or address.
+	Found(Member)
+	// Lost is called when a member has left or failed. A failed member has been silent for about the given time.
+	Lost(name string, silent time.Duration)
+	// Closed is called when the speaker of a member has closed a connection that it keeps open as long as it runs.
+	Closed(name string)
+	// Received is called with a message. The slice is valid only during the call.
+	Received(message []byte)
+	// Searched is called once, when the first search for the other speakers has ended. The search ends even if some speakers do not answer.
+	Searched()
 }
 
-// ring holds what this speaker knows about all members.
+// ring lists the members, and is the delegate of memberlist. Memberlist holds its own locks while it calls the delegate, so no method may block or
+// call memberlist.
 type ring struct {
 	logger  log.Logger
 	config  *memberlist.Config
-	changed wake.Signal // the result of Alive, Absent or Ready may have changed
+	paths   *paths
+	handler Handler
 	joined  wake.Signal // a member has joined
 	lost    wake.Signal // a member has left or failed
-	// restartTime is Config.RestartTime.
-	restartTime time.Duration
 
-	// mu guards all fields below, and the state of this member in the [self] struct. Do not call memberlist while holding mu:
-	// memberlist calls the delegate with its own locks held, and the delegate takes mu.
 	mu sync.Mutex
 	// members holds the members that gossip considers alive, including this member.
-	members  map[string]Member
-	lastSeen map[string]LastSeen
-	absent   map[string]absence
-	// busy records when each member was last wrongly reported as crashed or hung.
-	busy map[string]time.Time
-	// replaced is the value that [ring.Replaced] returns.
-	replaced bool
-	crashes  Crashes
+	members map[string]Member
+	// metadata is what this member wants to publish.
+	metadata []byte
 }
 
-func newRing(logger log.Logger, config *memberlist.Config) *ring {
-	return &ring{
-		logger:   logger,
-		config:   config,
-		changed:  wake.New(),
-		joined:   wake.New(),
-		lost:     wake.New(),
-		members:  map[string]Member{},
-		lastSeen: map[string]LastSeen{},
-		absent:   map[string]absence{},
-		busy:     map[string]time.Time{},
-	}
-}
-
-// Changed signals that Alive, Absent or Ready may have changed.
-func (r *ring) Changed() <-chan struct{} { return r.changed }
-
-// LastSeen returns when and how a member was last seen.
-func (r *ring) LastSeen(name string) LastSeen {
+// Alive returns the members that are alive, sorted by name. After Start has opened the sockets, the list includes this member.
+func (r *ring) Alive() []Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.lastSeen[name]
+	return slices.SortedFunc(maps.Values(r.members), func(a, b Member) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// LastHeard returns when any other member was last seen.
-func (r *ring) LastHeard() time.Time {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var last time.Time
-	for name, seen := range r.lastSeen {
-		if name != r.config.Name && seen.Time.After(last) {
-			last = seen.Time
-		}
-	}
-	return last
+// NotifyJoin is called when a member has joined.
+func (r *ring) NotifyJoin(n *memberlist.Node) {
+	r.update(n, "member joined")
+	r.joined.Notify()
 }
 
-// Replaced reports whether other nodes have taken over the addresses of this node since the last call. That happens if this speaker did not answer,
-// or had lost contact with all other speakers.
-func (r *ring) Replaced() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	replaced := r.replaced
-	r.replaced = false
-	return replaced
-}
+// NotifyUpdate is called when a member has changed its metadata or address.
+func (r *ring) NotifyUpdate(n *memberlist.Node) { r.update(n, "member changed") }
 
-// update records a member that gossip considers alive.
-func (r *ring) update(m Member) {
+func (r *ring) update(n *memberlist.Node, what string) {
+	m := Member{n.Name, addrOf(n), bytes.Clone(n.Meta)}
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	if _, known := r.members[m.Name]; !known {
-		seen, seenBefore := r.lastSeen[m.Name]
-		alone := len(r.members) < 2
-		// If this speaker was alone and a member that seemed to have failed is back, each of the two has announced all addresses in the meantime.
-		r.replaced = r.replaced || alone && seenBefore && !seen.Left && m.Usable
-		r.lastSeen[m.Name] = LastSeen{Time: time.Now(), Left: seen.Left}
-	}
-	if seen := r.lastSeen[m.Name]; m.Usable { // until the member is usable, Left describes the previous speaker of its node
-		seen.Left = false
-		r.lastSeen[m.Name] = seen
-	}
 	r.members[m.Name] = m
-	if a, absent := r.absent[m.Name]; absent && m.Usable {
-		delete(r.absent, m.Name)
-	} else if absent {
-		a.unconfirmed = false
-		r.absent[m.Name] = a
+	r.mu.Unlock()
+	if m.Name != r.config.Name {
+		r.handler.Found(m)
 	}
+	level.Info(r.logger).Log("msg", what, "member", m.Name, "addr", m.Addr)
 }
 
-// remove records that a member has left or failed.
-func (r *ring) remove(name string) {
+// NotifyLeave is called when a member has left or failed. n is the local member only if this speaker is stopping.
+func (r *ring) NotifyLeave(n *memberlist.Node) {
+	if n.Name == r.config.Name {
+		return
+	}
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	m, seen := r.members[name], r.lastSeen[name]
-	if seen.Failed = time.Now().Add(-r.detectionTime()); seen.Failed.Before(seen.Time) {
-		seen.Failed = seen.Time
-	}
-	r.lastSeen[name] = seen
-	delete(r.members, name)
-	delete(r.busy, name)
-	if m.Usable && (!seen.Left || seen.Returns) {
-		r.recordAbsence(m)
-	}
-}
-
-// detectionTime returns how long gossip needs to notice a failure: at most two probe intervals until a probe has failed, plus the time that
-// memberlist gives a suspect member to answer. The caller holds the lock.
-func (r *ring) detectionTime() time.Duration {
+	// Gossip needs at most two probe intervals until a probe has failed, plus the time that it gives a suspect member to answer.
 	suspicion := float64(r.config.SuspicionMult) * max(1, math.Log10(float64(len(r.members))))
-	return time.Duration((2 + suspicion) * float64(r.config.ProbeInterval))
+	delete(r.members, n.Name)
+	r.mu.Unlock()
+	r.handler.Lost(n.Name, time.Duration((2+suspicion)*float64(r.config.ProbeInterval)))
+	r.lost.Notify()
+	level.Info(r.logger).Log("msg", "member gone", "member", n.Name)
 }
 
-// recordAnswer records that a member has answered.
-func (r *ring) recordAnswer(name string) {
+func addrOf(n *memberlist.Node) netip.AddrPort {
+	addr, _ := netip.AddrFromSlice(n.Addr)
+	return netip.AddrPortFrom(addr.Unmap(), n.Port)
+}
+
+// NotifyPingComplete is called when a member has answered a probe over UDP.
+func (r *ring) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []byte) {
+	r.paths.record(addrOf(n), UDP, true)
+}
+
+// silentAfter is a number of unanswered UDP probes. After that many, answers over TCP no longer keep a member alive.
+const silentAfter = 3
+
+// isSilent is called when a member did not answer a probe over UDP. If the result is true, memberlist skips the fallback probe over TCP.
+// TCP alone must not keep a member alive: without UDP, the member does not learn that others suspect it, and cannot refute the suspicion.
+func (r *ring) isSilent(member string) bool {
+	r.mu.Lock()
+	addr := r.members[member].Addr
+	r.mu.Unlock()
+	return r.paths.record(addr, UDP, false) >= silentAfter
+}
+
+// NotifyMsg is called with a message that another member sent directly to this member.
+func (r *ring) NotifyMsg(message []byte) { r.handler.Received(message) }
+
+// NodeMeta returns the metadata of this member.
+func (r *ring) NodeMeta(limit int) []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	seen := r.lastSeen[name]
-	seen.Time, seen.Hangs = time.Now(), false
-	r.lastSeen[name] = seen
-}
-
-// othersServe reports whether another member announces in a network. The other member's link may have a different name. The caller holds the lock.
-func (r *ring) othersServe(network lb.Network) bool {
-	same := func(n lb.Network) bool { return n.Masked().Addr == network.Addr }
-	for _, m := range r.members {
-		if m.Name != r.config.Name && m.Usable && (m.Networks == nil || slices.ContainsFunc(m.Networks, same)) {
-			return true
-		}
+	if len(r.metadata) > limit {
+		return nil
 	}
-	return false
+	return r.metadata
 }
 
-// others returns all members that gossip knows, except this member.
-func (r *ring) others() []Member {
+// isPublished reports whether gossip has the current metadata of this member.
+func (r *ring) isPublished() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.DeleteFunc(slices.Collect(maps.Values(r.members)), func(o Member) bool { return o.Name == r.config.Name })
+	return bytes.Equal(r.members[r.config.Name].Metadata, r.metadata) || len(r.metadata) > memberlist.MetaMaxSize
 }
+
+// GetBroadcasts returns no data: members gossip only their metadata.
+func (r *ring) GetBroadcasts(int, int) [][]byte { return nil }
+
+// LocalState returns nothing.
+func (r *ring) LocalState(bool) []byte { return nil }
+
+// MergeRemoteState ignores its arguments.
+func (r *ring) MergeRemoteState([]byte, bool) {}
+
+// AckPayload returns nil: answers to probes carry no extra data.
+func (r *ring) AckPayload() []byte { return nil }

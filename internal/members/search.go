@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/go-kit/log/level"
@@ -59,11 +60,11 @@ type ringState struct {
 
 // run searches until ctx ends.
 func (s *search) run(ctx context.Context) {
-	retry := firstRetry
+	retry, searched := firstRetry, sync.OnceFunc(s.handler.Searched)
 	for unlisted := 0; ctx.Err() == nil; unlisted++ {
 		// Without a list of the speakers, this speaker cannot know whether it is alone.
 		if s.join(ctx) && (!s.lastSuccess.IsZero() || unlisted >= maxUnlisted) {
-			s.endSearch()
+			searched()
 		}
 		if s.complete() {
 			retry = firstRetry
@@ -110,7 +111,7 @@ func (s *search) contact(ctx context.Context) <-chan error {
 	results := make(chan error, len(missing))
 	for _, addr := range missing {
 		s.running.Go(func() {
-			err := s.transport.join(ctx, s.list, addr)
+			err := s.transport.join(ctx, s.list.Load(), addr)
 			if err != nil {
 				level.Debug(s.logger).Log("msg", "cannot join", "addr", addr, "error", err)
 			}

@@ -54,7 +54,7 @@ func TestAFailedDiscoveryIsRepeated(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- m2.Start(ctx, nil) }()
+	go func() { ended <- m2.Start(ctx, &events{}) }()
 	defer func() { cancel(); <-ended }()
 	wait(t, m1, "node-1", "node-2")
 }
@@ -74,7 +74,7 @@ func TestKnownSpeakersAreLookedForWhileTheAPIServerIsAway(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- m.Start(ctx, nil) }()
+	go func() { ended <- m.Start(ctx, &events{}) }()
 	defer func() { cancel(); <-ended }()
 	for range 2 {
 		other := l.plain(t, 2, hashedKey) // this member does not search
@@ -134,8 +134,9 @@ func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 		member := func(n byte) Member {
 			return Member{Name: fmt.Sprintf("node-%d", n), Addr: netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, n}), DefaultPort)}
 		}
-		m.update(member(1))
-		m.update(member(2))
+		join := func(n byte) { m.members[member(n).Name] = member(n) }
+		join(1)
+		join(2)
 		listsIn(10 * time.Minute) // discoveries are more frequent at the start
 		if n := listsIn(10 * time.Hour); n < 8 || n > 10 {
 			t.Errorf("in a steady ring, the speakers were listed %d times in 10 hours, want once an hour", n)
@@ -144,9 +145,9 @@ func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 			name string
 			make func()
 		}{
-			{"an unknown member", func() { m.update(member(3)) }},
-			{"a missing member", func() { m.remove("node-3"); m.remove("node-2") }},
-			{"an unreachable member", func() { m.update(member(2)); m.transport.paths.record(member(2).Addr, TCP, false) }},
+			{"an unknown member", func() { join(3) }},
+			{"a missing member", func() { delete(m.members, "node-3"); delete(m.members, "node-2") }},
+			{"an unreachable member", func() { join(2); m.transport.paths.record(member(2).Addr, TCP, false) }},
 		} {
 			change.make()
 			if n := listsIn(10 * time.Minute); n < 2 || n > 6 {

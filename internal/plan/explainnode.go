@@ -57,6 +57,8 @@ func (p *layer2Planner) explainReach(node lb.NodeName, s ServiceEndpoints) Unann
 			return Unannounced{}
 		case p.view.Reports[node].ProxyDown && here+proxyUp >= best:
 			out = Unannounced{lb.ProxyFailed, "kube-proxy has failed on this node"}
+		case here < offLink:
+			out = Unannounced{lb.NoUsableLink, "this node has lost its connection on the interface " + lostPlainLink(ads, node, p.view.Reports[node], a)}
 		default:
 			out = Unannounced{lb.NoUsableLink, fmt.Sprintf("this node is not connected to the network of %s", a)}
 		}
@@ -70,6 +72,9 @@ func (p *Planner) ExplainOwner(node lb.NodeName, svc lb.Service, a netip.Addr) (
 	report, r := p.view.Reports[node], onLink
 	if report.Networks != nil {
 		r = connection(p.selecting(svc, a), node, report.Networks, a)
+	}
+	if why := p.whyUnreachable(p.selecting(svc, a), node, a); why != "" {
+		return 0, why
 	}
 	switch {
 	case r == noLink:

@@ -7,7 +7,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"github.com/herald-lb/herald/internal/election"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -123,113 +122,6 @@ func silent(reason lb.Reason, message string) lb.Layer2Verdict {
 	return lb.Layer2Verdict{Reason: reason, Message: message}
 }
 
-// candidates are the nodes with the best reach for an address.
-type candidates struct {
-	nodes []election.Candidate
-	reach reach
-}
-
-// candidates returns the eligible nodes that an advertisement selects. If traffic must stay local, a node also needs a
-// serving endpoint of the address's family. Only the nodes with the best reach remain.
-func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a netip.Addr) candidates {
-	endpoints := endpointsFor(a, s.Endpoints)
-	if !anyServing(endpoints) {
-		return candidates{}
-	}
-	serving := ServingNodes(endpoints)
-	permitted := make([]election.Candidate, 0, len(p.eligible))
-	for _, node := range p.eligible {
-		if (!s.Service.LocalTraffic || contains(serving, node)) && selectsNode(ads, node) {
-			permitted = append(permitted, election.Candidate{Node: node, Score: score(ads, node)})
-		}
-	}
-	best := p.withBestReach(p.withoutMetalLB(permitted, s.Service), ads, a)
-	if len(best.nodes) == 0 && s.Service.LocalTraffic && slices.ContainsFunc(serving, func(n lb.NodeName) bool { return p.view.Forwarding[n] }) {
-		// A node with a serving endpoint still forwards packets while its speaker restarts. So another node can answer ARP and NDP for it,
-		// even without a local endpoint: see [Moves].
-		s.Service.LocalTraffic = false
-		return p.candidates(s, ads, a)
-	}
-	return best
-}
-
-// withoutMetalLB keeps the election consistent with MetalLB's speakers, which ignore reach and elect among all permitted nodes.
-// If a MetalLB node wins that election, withoutMetalLB returns only that node. Otherwise, it returns the nodes that run Herald.
-func (p *layer2Planner) withoutMetalLB(permitted []election.Candidate, svc lb.Service) []election.Candidate {
-	if len(p.metalLB) == 0 {
-		return permitted
-	}
-	isMetalLB := func(c election.Candidate) bool { return contains(p.metalLB, c.Node) }
-	others := slices.DeleteFunc(slices.Clone(permitted), isMetalLB)
-	if len(others) == 0 || len(others) == len(permitted) {
-		return permitted
-	}
-	first := election.Owner(svc.Addresses[0], permitted)
-	if i := slices.IndexFunc(permitted, func(c election.Candidate) bool { return c.Node == first }); isMetalLB(permitted[i]) {
-		return permitted[i : i+1]
-	}
-	return others
-}
-
-// ballot is an election with its result.
-type ballot struct {
-	key   netip.Addr
-	nodes []election.Candidate
-	owner lb.NodeName
-}
-
-// elect returns the owner of an address. The candidates are the nodes that can serve the most Services with that address:
-// if traffic must stay local, there may be no node that can serve all of them. The ballot reuses the result of the last
-// election if the key and the candidates are the same, which is usual for the second address of a Service.
-func (b *ballot) elect(a netip.Addr, group []eligibility) owner {
-	var holders []candidates
-	var first lb.Service
-	for _, s := range group {
-		i := slices.Index(s.Service.Addresses, a)
-		if i < 0 {
-			continue
-		}
-		if len(first.Addresses) == 0 || lb.CompareAge(&s.Service, &first) < 0 {
-			first = s.Service
-		}
-		if s.refusal.Reason == "" && len(s.candidates[i].nodes) > 0 {
-			holders = append(holders, s.candidates[i])
-		}
-	}
-	if len(holders) == 0 {
-		return owner{}
-	}
-	common := commonCandidates(holders)
-	if key := first.Addresses[0]; key != b.key || !slices.Equal(common.nodes, b.nodes) {
-		*b = ballot{key, common.nodes, election.Owner(key, common.nodes)}
-	}
-	return owner{b.owner, common.reach}
-}
-
-// commonCandidates returns the nodes that are candidates for the most Services, with the sum of their scores.
-func commonCandidates(services []candidates) candidates {
-	if len(services) == 1 {
-		return services[0]
-	}
-	type total struct{ services, score int }
-	totals, most := map[lb.NodeName]total{}, 0
-	common := candidates{}
-	for _, s := range services {
-		common.reach = max(common.reach, s.reach)
-		for _, c := range s.nodes {
-			t := totals[c.Node]
-			t = total{t.services + 1, t.score + c.Score}
-			totals[c.Node], most = t, max(most, t.services)
-		}
-	}
-	for node, t := range totals {
-		if t.services == most {
-			common.nodes = append(common.nodes, election.Candidate{Node: node, Score: t.score})
-		}
-	}
-	return common
-}
-
 // layer2Verdict returns the verdict for one Service, given the elected owners.
 func (p *layer2Planner) layer2Verdict(s eligibility, owners map[netip.Addr]owner) lb.Layer2Verdict {
 	if s.refusal.Reason != "" {
@@ -242,7 +134,7 @@ func (p *layer2Planner) layer2Verdict(s eligibility, owners map[netip.Addr]owner
 		switch o := owners[a]; {
 		case o.node == "" || !o.reach.hasLink() && s.reachable():
 			v.Skipped = append(v.Skipped, p.skip(s, i))
-		case !slices.ContainsFunc(s.candidates[i].nodes, func(c election.Candidate) bool { return c.Node == o.node }):
+		case !slices.ContainsFunc(s.candidates[i].nodes, func(c candidate) bool { return c.node == o.node }):
 			busy = o.node
 			v.Skipped = append(v.Skipped, lb.SkippedAddress{Address: a, Reason: lb.NoLocalEndpoints, Message: cannotServe(busy)})
 		default:
@@ -267,12 +159,19 @@ func (s eligibility) reachable() bool {
 
 // announce adds an address that this node owns.
 func (p *layer2Planner) announce(v *lb.Layer2Verdict, svc lb.Service, a netip.Addr) {
-	links := permittedLinks(onNode(p.selecting(svc, a), p.view.Node))
-	if p.canAnnounce(a, links) {
-		v.Announcements = append(v.Announcements, lb.Announcement{Address: a, Links: p.answeringLinks(a, links)})
-	} else {
+	ads := p.selecting(svc, a)
+	links := permittedLinks(onNode(ads, p.view.Node))
+	if !p.canAnnounce(a, links) {
 		v.Skipped = append(v.Skipped, lb.SkippedAddress{Address: a, Reason: lb.AnnounceFailed, Message: p.whyNoLink(a, links)})
+		return
 	}
+	announcement := lb.Announcement{Address: a, Links: p.answeringLinks(a, links)}
+	if why := p.whyUnreachable(ads, p.view.Node, a); why != "" {
+		v.Skipped = append(v.Skipped, lb.SkippedAddress{Address: a, Reason: lb.AnnounceFailed, Message: why})
+		v.Unreachable = append(v.Unreachable, announcement)
+		return
+	}
+	v.Announcements = append(v.Announcements, announcement)
 }
 
 // skip explains why no node announces the Service's address with index i.
@@ -298,7 +197,7 @@ func (p *layer2Planner) summary(v lb.Layer2Verdict, busy lb.NodeName) lb.Layer2V
 		return v
 	}
 	none := silent(lb.NotOwner, "no node can announce the Service")
-	none.Owners = v.Owners
+	none.Owners, none.Unreachable = v.Owners, v.Unreachable
 	failed := slices.IndexFunc(v.Skipped, func(s lb.SkippedAddress) bool { return v.Owner(s.Address) == p.view.Node })
 	switch others := ownersOf(v); {
 	case failed >= 0:
@@ -306,7 +205,7 @@ func (p *layer2Planner) summary(v lb.Layer2Verdict, busy lb.NodeName) lb.Layer2V
 	case len(others) > 1:
 		none.Message = fmt.Sprintf("nodes %s announce the Service", lb.JoinNames(others))
 	case len(others) == 1:
-		none.Message = fmt.Sprintf("node %s announces the Service", others[0])
+		none.Message = "node " + string(others[0]) + " announces the Service"
 	case busy != "":
 		none.Message = cannotServe(busy)
 	}

@@ -1,55 +1,101 @@
 package plan
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// LossReason returns why a node lost an address of a Service to the node "to". It returns "" if the only cause is that
-// the election prefers the other node. It returns MemberDead for every node that is missing from View.Speakers or View.Nodes.
-func (p *Planner) LossReason(node, to lb.NodeName, s ServiceEndpoints, a netip.Addr) lb.Reason {
-	if p.view.Speakers != nil && !slices.Contains(p.view.Speakers, node) {
-		return lb.MemberDead
-	}
-	return p.forwardingFailure(node, to, s, a)
-}
-
-// forwardingFailure is like LossReason, but does not check whether the node has a speaker.
-func (p *Planner) forwardingFailure(node, to lb.NodeName, s ServiceEndpoints, a netip.Addr) lb.Reason {
-	i := slices.IndexFunc(p.view.Nodes, func(n lb.Node) bool { return n.Name == node })
-	serves := func(e lb.Endpoint) bool { return e.Serving && e.Node == node }
+// Failure returns why a node cannot serve the clients that send their packets for an address to it, or "" if it can. The report describes the
+// networks in which the node forwards packets. The node does not need a speaker, and does not have to be a candidate.
+//
+// A node also fails if its reach is worse than the reach of the owner. The owner may be "".
+func (p *Planner) Failure(node lb.NodeName, report Report, owner lb.NodeName, s ServiceEndpoints, a netip.Addr) lb.Reason {
+	n, exists := p.node(node)
 	switch {
-	case i < 0:
+	case !exists:
 		return lb.MemberDead
-	case p.view.Nodes[i].NetworkUnavailable:
+	case n.NetworkUnavailable:
 		return lb.NodeNetworkUnavailable
-	case s.Service.LocalTraffic && !slices.ContainsFunc(endpointsFor(a, s.Endpoints), serves):
+	case s.Service.LocalTraffic && !servesOn(node, endpointsFor(a, s.Endpoints)):
 		return lb.NoLocalEndpoints
-	case p.reachesLess(node, to, s.Service, a) && p.view.Reports[node].ProxyDown:
-		return lb.ProxyFailed
-	case p.reachesLess(node, to, s.Service, a):
-		return lb.NoUsableLink
-	case p.view.Nodes[i].Excluded && !p.view.IgnoreExcludeLabel:
-		return lb.NodeLabeledExcludeBalancers
 	}
-	return ""
+	ads := p.selecting(s.Service, a)
+	needed := lostLink
+	if owner != "" {
+		needed = p.reach(ads, owner, a)
+	}
+	switch has := p.reachWith(report, asIfSelected(ads, node), node, a); {
+	case has >= needed:
+		return ""
+	case report.ProxyDown:
+		return lb.ProxyFailed
+	}
+	return lb.NoUsableLink
 }
 
-// reachesLess reports whether the first node is less able than the second to serve an address of a Service. That depends on their links and
-// on whether kube-proxy works (see the type reach). The first node counts as selected even if no L2Advertisement selects it any more,
-// because that node still serves the clients that know its MAC address.
-func (p *Planner) reachesLess(node, other lb.NodeName, svc lb.Service, a netip.Addr) bool {
-	ads := p.selecting(svc, a)
-	here := onNode(ads, node)
-	if len(here) == 0 {
-		for _, ad := range ads {
-			ad.selected = sets.New(node)
-			here = append(here, ad)
+// asIfSelected returns advertisements that select the node. A node still serves the clients that know its MAC address, even if no
+// advertisement selects it any more.
+func asIfSelected(ads []l2Advertisement, node lb.NodeName) []l2Advertisement {
+	if selectsNode(ads, node) {
+		return ads
+	}
+	out, only := slices.Clone(ads), sets.New(node)
+	for i := range out {
+		out[i].selected = only
+	}
+	return out
+}
+
+// Terminates reports whether all endpoints that a node forwards to terminate, while the owner has a ready endpoint.
+func (s ServiceEndpoints) Terminates(node, owner lb.NodeName, a netip.Addr) bool {
+	if !s.Service.LocalTraffic {
+		return false
+	}
+	endpoints := endpointsFor(a, s.Endpoints)
+	return !readyOn(node, endpoints) && readyOn(owner, endpoints)
+}
+
+// Excludes reports whether the label exclude-from-external-load-balancers keeps a node from announcing.
+func (p *Planner) Excludes(node lb.NodeName) bool {
+	n, _ := p.node(node)
+	return n.Excluded && !p.view.IgnoreExcludeLabel
+}
+
+// HasNode reports whether a Node with this name exists.
+func (p *Planner) HasNode(name lb.NodeName) bool {
+	_, exists := p.node(name)
+	return exists
+}
+
+func (p *Planner) node(name lb.NodeName) (n lb.Node, exists bool) {
+	i, exists := slices.BinarySearchFunc(p.view.Nodes, name, func(n lb.Node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
+	if !exists {
+		return lb.Node{}, false
+	}
+	return p.view.Nodes[i], true
+}
+
+// DrainTime returns how long a working node serves the clients of an address that has moved to another node. The result
+// is the shortest drain time of all L2Advertisements for the Services at the address.
+func (p *Planner) DrainTime(services ...ServiceEndpoints) time.Duration {
+	var times []time.Duration
+	for _, s := range services {
+		for _, ad := range p.selecting(s.Service, s.Service.Addresses...) {
+			if ad.DrainTime == nil {
+				times = append(times, p.view.DrainTime)
+			} else {
+				times = append(times, *ad.DrainTime)
+			}
 		}
 	}
-	return p.reach(here, node, a) < p.reach(ads, other, a)
+	if len(times) == 0 {
+		return 0
+	}
+	return slices.Min(times)
 }

@@ -22,6 +22,9 @@ type ServiceEndpoints struct {
 	Endpoints []lb.Endpoint
 }
 
+// WhyDeleted is the message of a verdict about a Service that Herald no longer handles.
+const WhyDeleted = "the Service was deleted, is not of type LoadBalancer, or has another loadBalancerClass"
+
 // New returns a Planner. The caller must not change the view afterwards.
 func New(v View) *Planner { return &Planner{&v, newLayer2Planner(&v), newBGPPlanner(&v)} }
 
@@ -68,6 +71,16 @@ func endpointsFor(a netip.Addr, endpoints []lb.Endpoint) []lb.Endpoint {
 
 func anyServing(endpoints []lb.Endpoint) bool {
 	return slices.ContainsFunc(endpoints, func(e lb.Endpoint) bool { return e.Serving })
+}
+
+// servesOn reports whether a node has a serving endpoint.
+func servesOn(node lb.NodeName, endpoints []lb.Endpoint) bool {
+	return slices.ContainsFunc(endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node == node })
+}
+
+// readyOn reports whether a node has a serving endpoint that does not terminate.
+func readyOn(node lb.NodeName, endpoints []lb.Endpoint) bool {
+	return slices.ContainsFunc(endpoints, func(e lb.Endpoint) bool { return e.Serving && !e.Terminating && e.Node == node })
 }
 
 // ServingNodes returns the nodes with a serving endpoint, sorted.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/herald-lb/herald/internal/election"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -16,6 +15,10 @@ type Report struct {
 	Networks []lb.Network
 	// ProxyDown means that kube-proxy on the node has failed. Traffic to the node may then not reach the pods.
 	ProxyDown bool
+	// Lost lists the networks of links that have no carrier, or reach no other node.
+	Lost []lb.Network
+	// NotForwarding lists the sysctls that turn the forwarding of packets off: see [lb.ForwardingSetting].
+	NotForwarding []string
 }
 
 // reach rates how well a node can announce an address. Clients send ARP and NDP requests in the network that contains the address, so
@@ -24,6 +27,8 @@ type reach int
 
 const (
 	noLink reach = 2 * iota
+	// lostLink is like offLink, but the node has lost the link that the clients probably use.
+	lostLink
 	offLink
 	onLink
 	// proxyUp is added if kube-proxy works on the node.
@@ -31,40 +36,90 @@ const (
 )
 
 // hasLink reports whether the node has a link for the address at all.
-func (r reach) hasLink() bool { return r >= offLink }
-
-// cordonPenalty outweighs all preferences, so that a cordoned node ranks last. The node stays a candidate: a cordon must not cause an outage.
-const cordonPenalty = 1 << 20
-
-// withBestReach returns the permitted nodes that have the best reach for an address. It lowers the score of cordoned nodes.
-// The result reuses the memory of the slice "permitted", and overwrites its elements.
-func (p *layer2Planner) withBestReach(permitted []election.Candidate, ads []l2Advertisement, a netip.Addr) (best candidates) {
-	for _, c := range permitted {
-		if contains(p.cordoned, c.Node) {
-			c.Score -= cordonPenalty // must come after withoutMetalLB, because MetalLB's election ignores a cordon
-		}
-		r := p.reach(ads, c.Node, a)
-		if len(best.nodes) == 0 || r > best.reach {
-			best = candidates{permitted[:0], r}
-		}
-		if r == best.reach {
-			best.nodes = append(best.nodes, c)
-		}
-	}
-	return best
-}
+func (r reach) hasLink() bool { return r >= lostLink }
 
 // reach returns how well a node can announce an address with these advertisements.
 func (p *layer2Planner) reach(ads []l2Advertisement, node lb.NodeName, a netip.Addr) reach {
-	report := p.view.Reports[node]
+	return p.reachWith(p.view.Reports[node], ads, node, a)
+}
+
+// reachWith is like reach, but uses the given report about the node.
+func (p *layer2Planner) reachWith(report Report, ads []l2Advertisement, node lb.NodeName, a netip.Addr) reach {
 	r := connection(ads, node, report.Networks, a)
-	if report.Networks == nil {
-		r = p.unknownReach(a)
+	switch {
+	case report.Networks == nil && p.inKnownNetwork(a): // a node with unknown networks counts as connected to the networks of all eligible nodes
+		r = onLink
+	case report.Networks == nil:
+		r = offLink
+	case r == offLink && len(report.Lost) > 0 && !p.view.OldRanking && !p.inKnownNetwork(a) && lostPlainLink(ads, node, report, a) != "":
+		r = lostLink
 	}
 	if !report.ProxyDown {
 		r += proxyUp
 	}
 	return r
+}
+
+// lostPlainLink returns the name of a permitted link without an address that the node has lost, or "". If an address is in no known network,
+// its clients are probably on such a link.
+func lostPlainLink(ads []l2Advertisement, node lb.NodeName, report Report, a netip.Addr) string {
+	for _, n := range report.Lost {
+		if n.HasFamily(a) && !lb.HasAddress(report.Lost, n.Link) && permits(ads, node, n.Link) {
+			return n.Link
+		}
+	}
+	return ""
+}
+
+// whyUnreachable returns why no client can reach an address on its owner, or "".
+func (p *layer2Planner) whyUnreachable(ads []l2Advertisement, owner lb.NodeName, a netip.Addr) string {
+	const lost = "node %s has lost its connection on the interface %s: check the cable and the switch port"
+	report := p.view.Reports[owner]
+	if setting := notForwarding(ads, owner, report, a); setting != "" {
+		return fmt.Sprintf("%s is 0 on node %s, so the node forwards no packets to pods: set this sysctl to 1", setting, owner)
+	}
+	connected := connection(ads, owner, report.Networks, a)
+	switch {
+	case report.Networks == nil || connected == onLink:
+		return ""
+	case connected == noLink:
+		for _, n := range report.Lost {
+			if n.HasFamily(a) && permits(ads, owner, n.Link) {
+				return fmt.Sprintf(lost, owner, n.Link)
+			}
+		}
+		return ""
+	case p.inKnownNetwork(a):
+		return ""
+	}
+	for _, node := range p.eligible {
+		for _, n := range p.view.Reports[node].Lost {
+			if n.Contains(a) && permits(ads, node, n.Link) {
+				return fmt.Sprintf(lost, node, n.Link)
+			}
+		}
+	}
+	if link := lostPlainLink(ads, owner, report, a); link != "" {
+		return fmt.Sprintf(lost+". If clients use another interface, name it in spec.interfaces of the L2Advertisement", owner, link)
+	}
+	return ""
+}
+
+// notForwarding returns a sysctl that is 0, if the node forwards packets for an address on none of the links on which they can arrive.
+func notForwarding(ads []l2Advertisement, node lb.NodeName, report Report, a netip.Addr) (setting string) {
+	if len(report.NotForwarding) == 0 {
+		return ""
+	}
+	inNetwork := connection(ads, node, report.Networks, a) == onLink
+	for _, n := range report.Networks {
+		if !n.HasFamily(a) || !permits(ads, node, n.Link) || inNetwork && !n.Contains(a) {
+			continue
+		}
+		if setting = lb.ForwardingSetting(n.Link, a); !slices.Contains(report.NotForwarding, setting) {
+			return ""
+		}
+	}
+	return setting
 }
 
 // connection returns how well a node with these networks is connected to the network of an address.
@@ -73,7 +128,7 @@ func connection(ads []l2Advertisement, node lb.NodeName, networks []lb.Network, 
 	for _, n := range networks {
 		switch {
 		case r == onLink || !n.HasFamily(a) || !permits(ads, node, n.Link):
-		case n.Addr.Bits() > 0 && n.Addr.Contains(a):
+		case n.Contains(a):
 			r = onLink
 		default:
 			r = offLink
@@ -82,12 +137,27 @@ func connection(ads []l2Advertisement, node lb.NodeName, networks []lb.Network, 
 	return r
 }
 
-// unknownReach returns the reach of a node with unknown networks. Such a node counts as connected to the networks of all eligible nodes.
-func (p *layer2Planner) unknownReach(a netip.Addr) reach {
-	if slices.ContainsFunc(p.prefixes, func(n netip.Prefix) bool { return n.Contains(a) }) {
-		return onLink
+// inKnownNetwork reports whether an eligible node is in the network of an address.
+func (p *layer2Planner) inKnownNetwork(a netip.Addr) bool {
+	return slices.ContainsFunc(p.prefixes, func(n netip.Prefix) bool { return n.Contains(a) })
+}
+
+// ElectsLike reports whether the two planners elect the same owner for each unshared address whose owner is still a candidate. It assumes that
+// this planner differs from the earlier one only by nodes that have lost networks or their speaker.
+func (p *Planner) ElectsLike(earlier *Planner) bool {
+	return len(p.metalLB)+len(earlier.metalLB) == 0 && p.view.OldRanking == earlier.view.OldRanking && len(p.prefixes) == len(earlier.prefixes)
+}
+
+// UsesPlainLink reports whether this node may have to announce on a link that has no address.
+func (p *Planner) UsesPlainLink(link string) bool {
+	outside := func(r lb.Range) bool {
+		return !slices.ContainsFunc(p.own, func(n lb.Network) bool { return n.Contains(r.First) })
 	}
-	return offLink
+	return slices.ContainsFunc(p.view.Config.Pools, func(pool lb.Pool) bool {
+		return slices.ContainsFunc(p.layer2Planner.byPool[pool.Name], func(ad l2Advertisement) bool {
+			return slices.Contains(ad.Links, link) || ad.Links == nil && slices.ContainsFunc(pool.Ranges, outside)
+		})
+	})
 }
 
 // knownPrefixes returns the networks of these nodes, each once.
@@ -139,7 +209,7 @@ func networksOf(l lb.Link, family netip.Addr) []lb.Network {
 // such as a macvlan, often leads to the same segment. If the node answered on both links, clients would get two MAC addresses.
 func (p *layer2Planner) answeringLinks(a netip.Addr, permitted []string) (out []string) {
 	hasNetwork := func(n lb.Network) bool { return n.HasFamily(a) && n.Addr.Bits() > 0 }
-	if permitted != nil || !slices.ContainsFunc(p.own, func(n lb.Network) bool { return hasNetwork(n) && n.Addr.Contains(a) }) ||
+	if permitted != nil || !slices.ContainsFunc(p.own, func(n lb.Network) bool { return n.Contains(a) }) ||
 		!slices.ContainsFunc(p.own, func(n lb.Network) bool { return n.HasFamily(a) && !hasNetwork(n) }) {
 		return permitted
 	}

@@ -149,33 +149,6 @@ func TestPeerThatReturnsGetsItsRoutes(t *testing.T) {
 	}
 }
 
-func on(addr string, links ...string) lb.Announcement {
-	return lb.Announcement{Address: netip.MustParseAddr(addr), Links: links}
-}
-
-func TestSharedAddressIsAnnouncedOnTheLinksOfBoth(t *testing.T) {
-	for name, tc := range map[string]struct{ a, b, want lb.Announcement }{
-		"the same links":     {on("192.0.2.1", "eth0"), on("192.0.2.1", "eth0"), on("192.0.2.1", "eth0")},
-		"different links":    {on("192.0.2.1", "eth1"), on("192.0.2.1", "eth0", "eth2"), on("192.0.2.1", "eth0", "eth1", "eth2")},
-		"all links and some": {on("192.0.2.1"), on("192.0.2.1", "eth0"), on("192.0.2.1")},
-		"some links and all": {on("192.0.2.1", "eth0"), on("192.0.2.1"), on("192.0.2.1")},
-		"all links for both": {on("192.0.2.1"), on("192.0.2.1"), on("192.0.2.1")},
-	} {
-		t.Run(name, func(t *testing.T) {
-			a := plan.NewAnnouncements()
-			a.Set(named("a"), []lb.Announcement{tc.a})
-			a.Set(named("b"), []lb.Announcement{tc.b, on("192.0.2.2")})
-			if diff := cmp.Diff([]lb.Announcement{tc.want, on("192.0.2.2")}, a.List(), cmp.Comparer(lb.Announcement.Equal)); diff != "" {
-				t.Errorf("announcements of both Services (-want +got):\n%s", diff)
-			}
-			a.Set(named("b"), nil)
-			if diff := cmp.Diff([]lb.Announcement{tc.a}, a.List(), cmp.Comparer(lb.Announcement.Equal)); diff != "" {
-				t.Errorf("announcements of the first Service (-want +got):\n%s", diff)
-			}
-		})
-	}
-}
-
 // largeRoutes returns the routes of 10,000 Services, each advertised to two peers.
 func largeRoutes() (*plan.Routes, []lb.Peer, func(i int) lb.ServiceKey, func(i int) []lb.AdvertisedRoute) {
 	key := func(i int) lb.ServiceKey { return named(fmt.Sprintf("service-%d", i)) }

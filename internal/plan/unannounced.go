@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/herald-lb/herald/internal/election"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -126,6 +125,9 @@ func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
 		return problem
 	}
 	if !p.anyLink(svc, ads, nodes) {
+		if why := p.whyUnreachable(ads, nodes[0], svc.Addresses[0]); why != "" {
+			return because(lb.AnnounceFailed, "%s", why)
+		}
 		message := "no selected node has a usable interface"
 		if names := permittedLinks(ads); names != nil {
 			message += ": the L2Advertisement permits only " + strings.Join(names, ", ")
@@ -133,11 +135,14 @@ func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
 		return because(lb.AnnounceFailed, "%s", message)
 	}
 	return explanation{configured: true, nodes: nodes, failure: func(nodes []lb.NodeName) string {
-		permitted := make([]election.Candidate, len(nodes))
+		permitted := make([]candidate, len(nodes))
 		for i, n := range nodes {
-			permitted[i] = election.Candidate{Node: n, Score: score(ads, n)}
+			permitted[i] = candidate{n, score(ads, n)}
 		}
-		owner := election.Owner(svc.Addresses[0], p.withBestReach(p.withoutMetalLB(permitted, svc), ads, svc.Addresses[0]).nodes)
+		owner := firstRanked(svc.Addresses[0], p.withBestReach(p.withoutMetalLB(permitted, svc), ads, svc.Addresses[0]).nodes)
+		if why := p.whyUnreachable(ads, owner, svc.Addresses[0]); why != "" {
+			return why
+		}
 		interfaces := "its interfaces"
 		if names := permittedLinks(onNode(ads, owner)); names != nil {
 			interfaces = "the interfaces " + strings.Join(names, ", ")

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -22,10 +23,11 @@ type View struct {
 	// Speakers are the nodes with a live speaker that has a plan and a usable link. Nil means that gossip is off, and
 	// that every Node counts as having a speaker.
 	Speakers []lb.NodeName
-	// Forwarding has the nodes that had a speaker until a moment ago, and still forward packets. The value is false if
-	// the speaker hangs, because the node's pods may then hang too. A listed node may still have a working speaker. This
-	// can happen when another node wrongly declares the speaker dead and then rejoins: gossip may then drop the speaker.
-	Forwarding map[lb.NodeName]bool
+	// Restarting lists the nodes that forward packets while their speakers are gone for a moment.
+	Restarting []lb.NodeName
+	// OldRanking means that some speaker is from MetalLB, or is as old as commit 197dc21. All speakers must elect the same owner, so the election then
+	// ignores Report.Lost and terminating endpoints.
+	OldRanking bool
 	// Reports holds what each speaker reports about its node.
 	Reports map[lb.NodeName]Report
 	// Links are the links of this node.
@@ -38,6 +40,9 @@ type View struct {
 	// DrainTime is the default for L2Advertisements without drainTime: how long the previous owner of an address keeps serving its clients.
 	DrainTime time.Duration
 }
+
+// DefaultDrainTime is the default of View.DrainTime.
+const DefaultDrainTime = 10 * time.Minute
 
 // NewView returns the View that follows from the objects of a cluster, if the speakers run with their default flags. The argument "states" holds the
 // ConfigurationStates of the speakers, and may be nil. The order of the arguments' elements does not matter.
@@ -60,6 +65,12 @@ func reportsOf(states map[lb.NodeName]v1beta1.ConfigurationStateStatus) map[lb.N
 		report := Report{Networks: []lb.Network{}, ProxyDown: meta.IsStatusConditionTrue(state.Conditions, string(lb.ProxyFailed))}
 		if connected.Status == metav1.ConditionTrue {
 			report.Networks, _ = lb.SplitNetworks(connected.Message) // nil means that the networks are unknown
+		}
+		if lost := meta.FindStatusCondition(state.Conditions, string(lb.NetworksLost)); lost != nil {
+			report.Lost, _ = lb.SplitNetworks(strings.TrimPrefix(lost.Message, lb.NetworksLostPrefix))
+		}
+		if off := meta.FindStatusCondition(state.Conditions, string(lb.ForwardingOff)); off != nil {
+			report.NotForwarding = strings.Split(strings.TrimPrefix(off.Message, lb.ForwardingOffPrefix), ", ")
 		}
 		out[node] = report
 	}

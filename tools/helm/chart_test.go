@@ -127,6 +127,8 @@ func TestValues(t *testing.T) {
 		"excluded interfaces":                {"speaker: {excludeInterfaces: {enabled: true}}", speaker, `.spec.template.spec.volumes[?(@.name=="metallb-excludel2")].configMap.name`, "metallb-excludel2"},
 		"exclude label ignored":              {"speaker: {ignoreExcludeLB: true}", speaker, container + ".args", `"--ignore-exclude-lb"`},
 		"interval of announcements":          {"speaker: {gratuitousARPInterval: 30}", speaker, container + ".args", `"--gratuitous-arp-interval=30"`},
+		"pause tolerance":                    {"speaker: {pauseTolerance: 2.5s}", speaker, container + ".args", `"--l2-pause-tolerance=2.5s"`},
+		"no pause tolerance":                 {"speaker: {pauseTolerance: 0}", speaker, container + ".args", `"--l2-pause-tolerance=0"`},
 		"passive BGP peers":                  {"speaker: {allowPassivePeers: true}", speaker, container + ".securityContext.capabilities.add", `["NET_RAW","SYS_NICE","NET_BIND_SERVICE"]`},
 		"WAN configuration of gossip":        {"speaker: {wanConfig: true}", speaker, container + ".args", `"--ml-wan-config"`},
 		"path of the gossip key":             {"speaker: {memberlist: {mlSecretKeyPath: /key}}", speaker, container + `.env[?(@.name=="METALLB_ML_SECRET_KEY_PATH")].value`, "/key"},

@@ -36,7 +36,7 @@ const (
 var (
 	apis   = []string{"api/v1beta1", "api/v1beta2"}
 	common = []string{"internal/access", "internal/kube", "internal/logging", "internal/metrics", "internal/process", "internal/link"}
-	core   = []string{"internal/lb", "internal/config", "internal/election"}
+	core   = []string{"internal/lb", "internal/config"}
 )
 
 // rules is the table of packages in ARCHITECTURE.md.
@@ -46,11 +46,17 @@ var rules = map[string]rule{
 	"api/v1beta1": {reason: independent},
 	"api/v1beta2": {reason: independent, mayImport: []string{"api/v1beta1"}},
 
-	"internal/lb":       {reason: valueTypes, pure: true},
-	"internal/config":   {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, []string{"internal/lb"})},
-	"internal/ipam":     {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
-	"internal/election": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
-	"internal/plan":     {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb", "internal/election"}},
+	"internal/lb":     {reason: valueTypes, pure: true},
+	"internal/config": {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, []string{"internal/lb"})},
+	"internal/ipam":   {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/plan":   {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb"}},
+
+	"internal/ownership":           {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan"}},
+	"internal/ownership/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/ownership"}},
+	"internal/ownership/driver": {
+		reason:    "it only passes events to internal/ownership and carries out the actions",
+		mayImport: []string{"internal/lb", "internal/ownership", "internal/layer2", "internal/link", "internal/members", "internal/neighbors"},
+	},
 
 	"internal/plan/scenarios": {reason: "it has only tests"},
 
@@ -66,7 +72,7 @@ var rules = map[string]rule{
 	"internal/link":    {reason: ioPackage, mayImport: []string{"internal/lb"}},
 	"internal/bgp":     {reason: ioPackage, mayImport: []string{"internal/lb"}},
 	"internal/bfd":     {reason: ioPackage, mayImport: []string{"internal/lb"}},
-	"internal/members": {reason: ioPackage, mayImport: []string{"internal/lb", "internal/datagram"}},
+	"internal/members": {reason: ioPackage, mayImport: []string{"internal/datagram"}},
 
 	"internal/neighbors": {reason: ioPackage, mayImport: []string{"internal/datagram"}},
 	"internal/arpquery":  {reason: ioPackage},
@@ -83,7 +89,7 @@ var rules = map[string]rule{
 	"controller": {reason: program, mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/ipam", "internal/leader", "internal/plan", "internal/statuspage", "internal/webhook"})},
 	"speaker": {reason: program, mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/plan", "internal/layer2", "internal/bgp", "internal/bfd", "internal/members", "internal/neighbors"})},
+		[]string{"internal/plan", "internal/layer2", "internal/bgp", "internal/bfd", "internal/members", "internal/ownership", "internal/ownership/driver"})},
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/clusterreader", "internal/statuspage", "internal/kube", "internal/webhook", "internal/access", "internal/arpquery"})},
 }
 

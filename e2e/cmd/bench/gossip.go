@@ -19,9 +19,11 @@ import (
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/internal/layer2"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/members"
-	"github.com/herald-lb/herald/internal/neighbors"
+	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/ownership/driver"
 )
 
 func (b *bench) ring(ctx context.Context) error      { return b.ringOf(ctx, 50) }
@@ -130,58 +132,36 @@ func (s simulation) run() error {
 	defer stop()
 	speakers := func(context.Context) ([]string, error) { return s.Speakers, nil }
 	var all []*members.Members
-	// Only the last simulated member gets a watcher. It watches the first speaker. The others would mostly watch each other.
-	var watcher *neighbors.Watcher
 	var running sync.WaitGroup
-	start := func(run func(context.Context) error) {
+	for i, a := range s.Members {
+		// The ring is sorted by name and wraps around. These names sort after the node names, so the first speaker follows the last simulated member.
+		name := fmt.Sprintf("simulated-%03d", i)
+		m, err := members.New(log.NewNopLogger(), members.Config{NodeName: name, BindAddr: a.String(), SecretKey: s.Key, Watched: true}, speakers)
+		if err != nil {
+			return err
+		}
+		// Only the last simulated member pings. The others would mostly watch each other.
+		machine := ownership.Config{Self: ownership.Peer{Name: lb.NodeName(name)}, Interval: 50 * time.Millisecond, Pings: ownership.Nobody}
+		if i == len(s.Members)-1 {
+			machine.Pings = ownership.OnlyNodes
+		}
+		d := driver.New(log.NewNopLogger(), driver.Config{Machine: machine, Members: m, Announcer: layer2.New(log.NewNopLogger(), layer2.Config{})})
+		d.SetLinks([]lb.Link{{Name: "eth0", ARP: true, Addrs: []netip.Prefix{netip.PrefixFrom(a, 24)}}})
+		d.Post(ownership.Cluster{})
+		all = append(all, m)
 		running.Go(func() {
-			if err := run(ctx); err != nil {
+			if err := d.Start(ctx); err != nil {
 				fmt.Fprintln(os.Stderr, err)
 				stop()
 			}
 		})
 	}
-	for i, a := range s.Members {
-		// The ring is sorted by name and wraps around. These names sort after the node names, so the first speaker follows the last simulated member.
-		m, err := members.New(log.NewNopLogger(), members.Config{NodeName: fmt.Sprintf("simulated-%03d", i), BindAddr: a.String(), SecretKey: s.Key, Watched: true}, speakers)
-		if err != nil {
-			return err
-		}
-		m.SetNetworks(networkOf(a))
-		all = append(all, m)
-		var pinger members.Pinger
-		if i == len(s.Members)-1 {
-			watcher = neighbors.New(log.NewNopLogger(), neighbors.Config{
-				Interval: 50 * time.Millisecond, Heard: m.LastHeard, Suspect: m.Suspect, Refute: m.Refute, Returned: func(neighbors.Node) {},
-				Reconnected: func(netip.Prefix) {},
-			})
-			pinger = watcher
-		}
-		start(func(ctx context.Context) error { return m.Start(ctx, pinger) })
-	}
-	for i, m := range all {
+	for _, m := range all {
 		for len(m.Alive()) < len(s.Speakers)+len(all) && ctx.Err() == nil {
 			time.Sleep(100 * time.Millisecond)
 		}
-		m.SetInPlace(networkOf(s.Members[i]))
 	}
-	watcher.Set(s.neighbors())
-	start(watcher.Start)
 	fmt.Println("complete")
 	running.Wait()
 	return nil
-}
-
-func networkOf(a netip.Addr) []lb.Network {
-	return []lb.Network{{Link: "eth0", Addr: netip.PrefixFrom(a, 24)}}
-}
-
-// neighbors returns the nodes of the speakers. The last simulated member watches the first of them.
-func (s simulation) neighbors() []neighbors.Node {
-	var nodes []neighbors.Node
-	for i, text := range s.Speakers {
-		a := netip.MustParseAddr(text)
-		nodes = append(nodes, neighbors.Node{Network: networkOf(a)[0].Addr.Masked(), Addr: a, Watched: i == 0})
-	}
-	return nodes
 }

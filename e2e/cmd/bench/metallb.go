@@ -17,8 +17,8 @@ import (
 	"github.com/go-kit/log"
 	"github.com/hashicorp/memberlist"
 
+	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
-	"github.com/herald-lb/herald/internal/election"
 	"github.com/herald-lb/herald/internal/layer2"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -131,12 +131,12 @@ func (m metalLB) run() error {
 
 // owned returns the addresses for which this node ranks first.
 func (m metalLB) owned(members []*memberlist.Node) (announcements []lb.Announcement) {
-	var candidates []election.Candidate
+	var candidates []lab.Host
 	for _, member := range members {
-		candidates = append(candidates, election.Candidate{Node: lb.NodeName(member.Name)})
+		candidates = append(candidates, lab.Host(member.Name))
 	}
 	// MetalLB chooses one owner for both addresses, based on the first address.
-	if election.Owner(m.Addresses[0], candidates) != lb.NodeName(m.Node) {
+	if herald.Ranking(m.Addresses[0], candidates)[0] != lab.Host(m.Node) {
 		return nil
 	}
 	for _, a := range m.Addresses {

@@ -3,6 +3,7 @@ package probe
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -26,6 +27,11 @@ type Report struct {
 	First time.Time
 	// FirstErr is the error of the first failed attempt.
 	FirstErr error
+}
+
+// ReportSince summarizes the attempts that ended after the given time.
+func (p *Probe) ReportSince(t time.Time) Report {
+	return Summarize(slices.DeleteFunc(slices.Clone(p.Attempts()), func(a Attempt) bool { return a.Start.Add(a.Took).Before(t) }))
 }
 
 // Summarize returns a report of the attempts. The attempts must be sorted by start time. Successes between failures do not end an

@@ -4,7 +4,6 @@ package deploy
 
 import (
 	"context"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -19,9 +18,6 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// released is the oldest commit from which users can upgrade.
-const released = "197dc21"
-
 // overBGP has graceful restart, as the page Upgrade recommends. BFD waits for three seconds, because a busy machine can delay the router.
 var overBGP = strings.NewReplacer("bfdProfile: fast\n", "bfdProfile: fast\n  enableGracefulRestart: true\n", "detectMultiplier: 3\n", "detectMultiplier: 30\n").Replace(manifests.BGP)
 
@@ -35,7 +31,7 @@ func TestUpgradeUnderTraffic(t *testing.T) {
 	must.Succeed(t, cluster.Apply(ctx, strings.Join([]string{overBGP, manifests.ServiceBGP, community}, "---\n")))
 	onLAN := u.serve()
 	routed := must.Get(herald.AwaitAddresses(ctx, cluster, "default", "routed", 2))(t)
-	u.wantIn(u.run("kubectl -n metallb-system logs daemonset/speaker"), "(commit "+released)
+	u.wantIn(u.run("kubectl -n metallb-system logs daemonset/speaker"), "(commit "+herald.Released)
 	u.run("make push IMAGES=registry.example.org/herald") // the compiler would compete with the lab for the CPU
 	before := u.stored()
 
@@ -64,14 +60,7 @@ func TestUpgradeUnderTraffic(t *testing.T) {
 // installReleased builds the old commit, and installs it as its users did: with its own images and manifest, and "kubectl apply".
 func installReleased(ctx context.Context, t *testing.T) {
 	t.Helper()
-	dir := t.TempDir()
-	const script = `git archive "$1" | tar -x -C "$2" && make -C "$2" image-archives COMMIT="$1"`
-	build := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", script, "bash", released, dir)
-	build.Dir = root
-	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build commit %s (a shallow clone needs \"git fetch --unshallow\"): %v\n%s", released, err, output)
-	}
-	must.Succeed(t, herald.Install(ctx, cluster, dir))
+	must.Succeed(t, herald.Install(ctx, cluster, must.Get(herald.BuildReleased(ctx, root, "image-archives"))(t)))
 }
 
 // stored returns what an upgrade must keep: the configuration, the gossip key, and the Services with their addresses.

@@ -22,3 +22,6 @@ data:
     - ^cni.*
     - ^nodelocaldns.*
     - ^lxc.*
+    - ^vxlan(-v6)?\.calico$
+    - ^cilium_.*
+    - ^ovn-k8s-.*

@@ -87,6 +87,9 @@ spec:
             {{- with .gratuitousARPInterval }}
             - --gratuitous-arp-interval={{ . }}
             {{- end }}
+            {{- if not (has (toString .pauseTolerance) (list "" "<nil>")) }}
+            - --l2-pause-tolerance={{ .pauseTolerance }}
+            {{- end }}
             {{- with .extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -1,5 +1,5 @@
 # With externalTrafficPolicy Local, only nodes with a ready endpoint are candidates. A terminating endpoint counts while it
-# is serving.
+# is serving, but its node ranks last.
 
 # ==== Endpoints on two nodes
 ---

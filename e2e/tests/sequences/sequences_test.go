@@ -1,0 +1,58 @@
+//go:build e2e
+
+package sequences
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/must"
+	"github.com/herald-lb/herald/e2e/internal/sequences"
+	"github.com/herald-lb/herald/e2e/lab"
+)
+
+// root is the root directory of the repository.
+const root = "../../.."
+
+var world *sequences.World
+
+func TestMain(m *testing.M) {
+	herald.Fixture{
+		Lab:   sequences.Options("sequences", root),
+		SetUp: func(ctx context.Context, l *lab.Lab) error { return sequences.SetUp(ctx, l, root) },
+		BeforeTests: func(_ context.Context, l *lab.Lab) error {
+			world = sequences.New(l, root, root)
+			return nil
+		},
+	}.Run(m)
+}
+
+// failover allows a busy machine much more time than Herald needs. Without a burst, the router would stay dark for longer.
+var failover = sequences.Result{Outage: 4 * time.Second, Failed: 800, Reset: 800}
+
+// limits holds the worst permitted result of each sequence. A sequence without an entry must disturb nobody.
+var limits = map[string]sequences.Result{
+	"cable": failover, "power": failover, "thousand": failover, "drained": failover, "mac": failover,
+	"plain": failover, "plain-arp": failover, "tolerant-power": failover, "pair": failover,
+	// The connections to the old pod end in any case. A handshake that is under way at a takeover is reset.
+	"pod": {Broken: 100, Reset: 4}, "update": {Broken: 100, Reset: 12},
+	// A pod that exits at once can be gone before any speaker knows that it terminates.
+	"pod-exits": {Broken: 100, Reset: 4, Failed: 100},
+	// While an old speaker restarts, other old speakers may answer with their own MAC address.
+	"upgrade": {Moved: 12},
+}
+
+func TestSequences(t *testing.T) {
+	for _, s := range sequences.All {
+		t.Run(s.Name, func(t *testing.T) {
+			got, limit := must.Get(world.Measure(herald.Begin(t, world.Lab), s, 1))(t)[0], limits[s.Name]
+			t.Logf("%s: %+v", s.What, got)
+			if got.Outage > limit.Outage || got.Failed > limit.Failed || got.Reset > limit.Reset || got.Broken > limit.Broken ||
+				got.Moved > limit.Moved || got.Unanswered > limit.Unanswered {
+				t.Errorf("want at most %+v", limit)
+			}
+		})
+	}
+}

@@ -1,0 +1,428 @@
+package ownership
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
+)
+
+const (
+	// burstTime is the length of a burst. Its first three frames go out within burstWindow. Some clients ignore the first two.
+	burstTime   = 5 * time.Second
+	burstWindow = 1200 * time.Millisecond
+	// overlapTime is how long the previous owner goes on answering all requests. The speakers do not all learn of a change at the same moment.
+	overlapTime = 500 * time.Millisecond
+	// checkTime is how long after the return of a speaker a client may still ask all nodes, because its last check got no answer.
+	checkTime = 1500 * time.Millisecond
+	// ProxyTime is the longest time that kube-proxy may take to start forwarding to a new endpoint.
+	ProxyTime = 15 * time.Second
+)
+
+// RefreshTimes are the times of the frames that Actions.Refresh asks for. The first comes after the bursts of a failover, and after the
+// States of nodes that have just returned.
+var RefreshTimes = [...]time.Duration{300 * time.Millisecond, 1500 * time.Millisecond}
+
+// addresses holds the addresses of all Services.
+type addresses struct {
+	all map[netip.Addr]*address
+	// queue holds the addresses to settle in this step.
+	queue []*address
+	// unsettled holds the addresses that have another holder than their owner, or a deadline. "due" is the first deadline.
+	unsettled []*address
+	due       Time
+	// lastBurst is the time at which this node last began a burst.
+	lastBurst Time
+	scratch   []*service
+}
+
+// address is what this speaker knows about the clients of an address. Each speaker computes that for all addresses, so a failover waits for no message.
+type address struct {
+	addr  netip.Addr
+	owner *node
+	holds []hold
+	// front is the last owner whose MAC address was given out, and "moved" the time at which that began.
+	front *node
+	moved Time
+	// burst is the time of the last burst. ownBurst means that this node sent it, and "needed" that clients had no service without it.
+	burst            Time
+	ownBurst, needed bool
+	bursts           uint32
+	// unheard means that clients may have missed a burst since the holds in the state "ended" were ended. newMAC means that one of these holds
+	// ended because its node got a new MAC address.
+	unheard, newMAC bool
+	// yieldTo is a node that has taken the address while gossip does not work.
+	yieldTo *node
+	// overlapEnds is the time until which this node answers all requests, although it is no longer the owner.
+	overlapEnds Time
+
+	// answer is how this node answers. Its Address is invalid if the node does not answer.
+	answer            lb.Announcement
+	due               Time
+	queued, unsettled bool
+}
+
+// hold means that clients may have the MAC address of a node in their caches.
+type hold struct {
+	node *node
+	// maybe means that nobody knows whether this MAC address was ever given out.
+	maybe bool
+	// ended means that a burst has moved the clients. The hold is kept while they may not have heard that burst.
+	ended bool
+}
+
+func (m *Machine) queueAddresses(s *service) {
+	for _, addr := range s.ServiceEndpoints.Service.Addresses {
+		a := m.addresses.all[addr]
+		if a == nil {
+			a = &address{addr: addr}
+			m.addresses.all[addr] = a
+		}
+		m.queueAddress(a)
+	}
+}
+
+func (m *Machine) queueAddress(a *address) {
+	if !a.queued {
+		a.queued, m.addresses.queue = true, append(m.addresses.queue, a)
+	}
+}
+
+func (m *Machine) queueUnsettled() {
+	for _, a := range m.addresses.unsettled {
+		m.queueAddress(a)
+	}
+}
+
+// settleAddresses applies the rules to the queued addresses, and to those whose deadline has come.
+func (m *Machine) settleAddresses() {
+	all := &m.addresses
+	if m.now >= all.due {
+		all.due = Never
+		for _, a := range all.unsettled {
+			if m.now >= a.due {
+				m.queueAddress(a)
+			} else {
+				all.due = min(all.due, a.due)
+			}
+		}
+	}
+	settled := false
+	for _, a := range all.queue {
+		was := a.unsettled
+		a.queued = false
+		m.settle(a)
+		if all.due, settled = min(all.due, a.due), settled || was && !a.unsettled; a.unsettled && !was {
+			all.unsettled = append(all.unsettled, a)
+		}
+	}
+	if all.queue = nil; settled {
+		all.unsettled = slices.DeleteFunc(all.unsettled, func(a *address) bool { return !a.unsettled })
+	}
+}
+
+// settle applies the rules to an address.
+func (m *Machine) settle(a *address) {
+	e := m.electionOf(a)
+	if a.due = Never; len(e.services) == 0 {
+		m.setAnswer(a, lb.Announcement{})
+		a.unsettled = false
+		delete(m.addresses.all, a.addr)
+		return
+	}
+	if a.yieldTo != nil && e.owner == m.me && m.mayYield() && m.failure(a.yieldTo, a, e) == "" {
+		e.owner, e.announces, e.pending = a.yieldTo, false, false
+	} else {
+		a.yieldTo = nil
+	}
+	unheard := m.unheard(a.addr)
+	heardAgain := a.unheard && !unheard
+	failed, why := m.endHolds(a, e, heardAgain)
+	needed, front := failed != nil || a.holders() == 0 || a.newMAC && heardAgain && e.announces, a.front
+	target := m.target(a, e)
+	canBurst := !e.announces || m.knowsMAC(target, a.addr)
+	if needed && !canBurst {
+		target = m.me
+	}
+	if target != nil && (target == e.owner || !a.heldBy(target)) {
+		m.giveOut(a, target)
+	}
+	// The previous owner may have lost the address before it noticed the failure.
+	needed = needed || target == m.me && front != m.me && a.needed && !a.ownBurst && m.now < a.burst+burstWindow
+	drained := canBurst && m.drained(a, e)
+	if drained {
+		target = a.front
+	}
+	burst := needed || drained
+	if burst || target == nil {
+		m.moveClients(a, e, target)
+		a.needed = needed
+	}
+	m.forgetEnded(a, unheard)
+	m.reportTakeover(a, e, front, failed, why, burst && target != nil)
+	m.changeOwner(a, e)
+	m.setAnswer(a, m.answerFor(a, e, target))
+	a.unsettled = len(a.holds) > 1 || len(a.holds) == 1 && a.holds[0] != hold{node: e.owner} || a.due != Never || a.yieldTo != nil || a.newMAC
+}
+
+// mayYield reports whether other nodes may know better who owns an address, because this node hears nobody on the link of gossip.
+func (m *Machine) mayYield() bool { return m.deaf() || m.own.gossip.quiet() }
+
+// endHolds ends the holds of nodes that cannot serve their clients, and returns one of these nodes. If clients can hear this node again, the holds
+// that ended in the meantime are checked again.
+func (m *Machine) endHolds(a *address, e election, heardAgain bool) (failed *node, why lb.Reason) {
+	for i := range a.holds {
+		h := &a.holds[i]
+		newMAC := h.node.newMACs != nil && h.node.hasNewMAC(a.addr)
+		if a.newMAC = a.newMAC || newMAC; h.ended && !heardAgain {
+			continue
+		}
+		reason := m.failure(h.node, a, e)
+		if newMAC {
+			reason = lb.NoUsableLink
+		}
+		terminates := func(s *service) bool { return s.Terminates(h.node.Name, e.ownerName(), a.addr) }
+		if reason == "" && !e.pending && slices.ContainsFunc(e.services, terminates) {
+			reason = lb.NoLocalEndpoints
+		}
+		if h.ended = reason != ""; h.ended && (failed == nil || h.node == a.owner) {
+			failed, why = h.node, reason
+		}
+	}
+	return failed, why
+}
+
+// hasNewMAC reports whether a node has just got a new MAC address on the link in the network of an address. If it has no such link, any link counts.
+func (n *node) hasNewMAC(a netip.Addr) bool {
+	for _, network := range slices.Concat(n.standing.carries, n.standing.serves.Lost) {
+		if network.Contains(a) {
+			return slices.Contains(n.newMACs, network.Link)
+		}
+	}
+	return true
+}
+
+// forgetEnded forgets the holds that have ended, once it is clear that the link worked during the burst.
+func (m *Machine) forgetEnded(a *address, unheard bool) {
+	waits := len(a.holds) > a.holders() || a.newMAC
+	if a.unheard = waits && unheard; waits && !unheard && !m.until(a, a.burst+3*m.interval()) {
+		a.holds, a.newMAC = slices.DeleteFunc(a.holds, func(h hold) bool { return h.ended }), false
+	}
+}
+
+// failure returns why a node cannot serve the clients that have its MAC address, or "" if it can.
+func (m *Machine) failure(n *node, a *address, e election) lb.Reason {
+	if !n.standing.forwards {
+		return m.whySilent(n)
+	}
+	report := n.standing.serves
+	report.Networks = n.standing.carries
+	for _, s := range e.services {
+		if n.standing.hangs && s.ServiceEndpoints.Service.LocalTraffic {
+			return lb.MemberDead
+		}
+		if why := m.planner.Failure(n.Name, report, e.ownerName(), *s.ServiceEndpoints, a.addr); why != "" {
+			return why
+		}
+	}
+	return ""
+}
+
+func (m *Machine) whySilent(n *node) lb.Reason {
+	switch {
+	case n.wasLeaving:
+		return lb.MemberLeft
+	case n == m.me || m.alive(n) && n.report.Unusable && !n.allPathsFailed():
+		return lb.NoUsableLink
+	}
+	return lb.MemberDead
+}
+
+// absent reports whether a node that forwards the packets for an address has no speaker that answers for the address.
+func (m *Machine) absent(n *node, a *address, e election) bool {
+	s := &n.standing
+	return !s.speaks || len(s.carries) > len(s.serves.Networks) &&
+		m.planner.Failure(n.Name, s.serves, e.ownerName(), *e.services[0].ServiceEndpoints, a.addr) != ""
+}
+
+// target returns the node whose MAC address clients get, or nil. That is the owner, with two exceptions. The clients of an absent holder ask
+// all nodes when their check gets no answer, and must not be moved. And an owner that does not forward packets leaves the clients to a node that does.
+func (m *Machine) target(a *address, e election) *node {
+	var last *node
+	for _, h := range slices.Backward(a.holds) {
+		if h.ended || h.maybe {
+			continue
+		}
+		if m.absent(h.node, a, e) || h.node != e.owner && m.until(a, h.node.backAt+checkTime) {
+			return h.node
+		}
+		last = cmp.Or(last, h.node)
+	}
+	if e.pending && last != nil {
+		return last
+	}
+	if e.owner == nil || !e.services[0].ServiceEndpoints.Service.LocalTraffic || m.failure(e.owner, a, e) == "" {
+		return e.owner
+	}
+	if i := slices.IndexFunc(m.peers, func(n *node) bool { return m.failure(n, a, e) == "" }); i >= 0 {
+		return m.peers[i]
+	}
+	return nil
+}
+
+// giveOut records that clients get the MAC address of a node.
+func (m *Machine) giveOut(a *address, n *node) {
+	if last := len(a.holds) - 1; a.front != n || last < 0 || a.holds[last] != (hold{node: n}) {
+		a.holds = append(slices.DeleteFunc(a.holds, func(h hold) bool { return h.node == n }), hold{node: n})
+	}
+	if a.front != n {
+		a.front, a.moved = n, m.now
+	}
+}
+
+// drained reports whether the other holders have had their drain time.
+func (m *Machine) drained(a *address, e election) bool {
+	if a.holders() < 2 || !a.heldBy(a.front) || (a.front != e.owner || e.pending) && !m.absent(a.front, a, e) {
+		return false
+	}
+	var drain time.Duration
+	if m.gossips() { // otherwise, no speaker would notice if a holder failed
+		services := make([]plan.ServiceEndpoints, len(e.services))
+		for i, s := range e.services {
+			services[i] = *s.ServiceEndpoints
+		}
+		drain = m.planner.DrainTime(services...)
+	}
+	return !m.until(a, a.moved+drain)
+}
+
+// until reports whether a time is still to come. If so, the address is settled again at that time.
+func (m *Machine) until(a *address, t Time) bool {
+	if m.now < t {
+		a.due = min(a.due, t)
+	}
+	return m.now < t
+}
+
+// moveClients records that the owner moves all clients to the target with a burst. Without a target, the next owner will have to do that.
+func (m *Machine) moveClients(a *address, e election, target *node) {
+	for i := range a.holds {
+		a.holds[i].ended = a.holds[i].node != target
+	}
+	if target == nil {
+		return
+	}
+	a.front, a.burst, a.ownBurst = target, m.now, e.announces
+	if e.announces {
+		m.addresses.lastBurst, a.bursts = m.now, a.bursts+1
+	}
+}
+
+// changeOwner records the new owner. If that is another node, it needs to know the holders that only this node may know.
+func (m *Machine) changeOwner(a *address, e election) {
+	if a.owner == m.me && e.owner != m.me && e.owner != nil {
+		a.overlapEnds = m.now + overlapTime
+		if e.owner.isOld() && e.owner.networks != nil && e.services[0].ServiceEndpoints.Service.LocalTraffic {
+			a.overlapEnds = m.now + ProxyTime // a speaker of commit 197dc21 does not answer until its kube-proxy forwards
+		}
+		if slices.ContainsFunc(a.holds, func(h hold) bool { return !h.ended && h.node != m.me && h.node != e.owner }) {
+			m.ask(e.owner)
+		}
+	}
+	a.owner = e.owner
+}
+
+// answerFor returns how this node answers for an address. Gratuitous frames are harmless if they give the MAC address of the only holder.
+func (m *Machine) answerFor(a *address, e election, target *node) lb.Announcement {
+	answer, before := lb.Announcement{Address: a.addr, Role: lb.QuietOwner}, a.answer
+	switch {
+	case e.announces && target != nil:
+		if answer.Links = e.links; target != m.me {
+			answer.Absent = target.Name
+		}
+		if a.holders() == 1 && (target == m.me || m.until(a, a.burst+burstTime)) {
+			answer.Role, answer.Bursts = lb.Owner, a.bursts
+		}
+	case before.Address.IsValid() && before.Role != lb.PreviousOwner && a.heldBy(cmp.Or(m.peer(before.Absent), m.me)) && m.until(a, a.overlapEnds):
+		answer.Links, answer.Absent = before.Links, before.Absent
+	case a.heldBy(m.me) && e.owner != m.me:
+		answer.Role = lb.PreviousOwner
+	default:
+		return lb.Announcement{}
+	}
+	return answer
+}
+
+func (m *Machine) setAnswer(a *address, answer lb.Announcement) {
+	switch {
+	case answer.Equal(a.answer):
+	case answer.Address.IsValid():
+		m.out.Answer = append(m.out.Answer, answer)
+	default:
+		m.out.Withdraw = append(m.out.Withdraw, a.addr)
+	}
+	a.answer = answer
+}
+
+// reportTakeover reports if this node has become the owner, or moves the clients of a failed holder.
+func (m *Machine) reportTakeover(a *address, e election, front, failed *node, why lb.Reason, burst bool) {
+	gained, from := a.owner != m.me, failed
+	if gained {
+		from = cmp.Or(a.owner, front)
+	}
+	if !e.announces || from == nil || from == m.me {
+		return
+	}
+	t := Takeover{Address: a.addr, From: from.Name, Reason: why, Gained: gained, Burst: burst, Since: m.now}
+	switch {
+	case !from.standing.speaks:
+		t.Reason = m.whySilent(from)
+	case from != failed:
+		t.Reason = m.failure(from, a, e)
+	}
+	if t.Reason == "" && m.planner.Excludes(from.Name) {
+		t.Reason = lb.NodeLabeledExcludeBalancers
+	}
+	if gained && from.failedSince != 0 && (t.Reason == lb.MemberDead && !from.standing.speaks || t.Reason == lb.NoUsableLink && from.hasFailedPath()) {
+		t.Since = from.failedSince
+	}
+	for _, s := range e.services {
+		t.Service = &s.ServiceEndpoints.Service
+		m.out.Takeovers = append(m.out.Takeovers, t)
+	}
+}
+
+func (n *node) hasFailedPath() bool {
+	return slices.ContainsFunc(n.paths, func(p *path) bool { return p.failed })
+}
+
+// holders counts the holds that have not ended.
+func (a *address) holders() (count int) {
+	for _, h := range a.holds {
+		if !h.ended {
+			count++
+		}
+	}
+	return count
+}
+
+func (a *address) heldBy(n *node) bool {
+	return slices.ContainsFunc(a.holds, func(h hold) bool { return h.node == n && !h.ended })
+}
+
+// add adds a holder that this speaker has learned of, and reports whether that is news.
+func (a *address) add(n *node, maybe bool) bool {
+	i := slices.IndexFunc(a.holds, func(h hold) bool { return h.node == n })
+	switch {
+	case i < 0:
+		a.holds = slices.Insert(a.holds, 0, hold{node: n, maybe: maybe})
+	case a.holds[i].ended || a.holds[i].maybe && !maybe:
+		a.holds[i] = hold{node: n, maybe: maybe}
+	default:
+		return false
+	}
+	return true
+}

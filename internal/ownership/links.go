@@ -1,0 +1,276 @@
+package ownership
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
+)
+
+// linkState is the state of a link of this node:
+//
+//	down ─► blocked ─► recovering ─► up ─► cutOff ─► recovering
+//
+// Each state leads to down when the link loses its carrier.
+type linkState uint8
+
+const (
+	// down: the link has no carrier.
+	down linkState = iota
+	// blocked: the carrier is back, but nobody has answered yet. The switch port may still drop all packets.
+	blocked
+	// cutOff: the link has carrier, but the other nodes answer only on other links.
+	cutOff
+	// recovering: the link works, but the kernel may not reach its neighbors yet.
+	recovering
+	up
+)
+
+var linkNotes = [...]string{"link has no carrier", "link waits for its switch port", "link reaches no other node", "link recovers", "link is up"}
+
+const (
+	// blockedTime is how long a switch port may drop all packets after its link is back: two forward delays (IEEE 802.1D-2004
+	// section 17.14), plus a margin for the first answer to arrive.
+	blockedTime = 35 * time.Second
+	// cutOffTime is how long nobody must answer before a link counts as cut off.
+	cutOffTime = 300 * time.Millisecond
+	// recoveryTime is the time that a kernel needs to reach its neighbors again. It retries a failed resolution only once per second
+	// (RFC 4861 section 10, RETRANS_TIMER).
+	recoveryTime = 1500 * time.Millisecond
+	// renewalTime is how long a link keeps a network after its address has gone. Some DHCP clients remove the address for a moment when they
+	// renew the lease.
+	renewalTime = 50 * time.Millisecond
+	// removedTime is how long this node remembers its former addresses. Other nodes may ping them until they learn the new ones.
+	removedTime = 10 * time.Second
+)
+
+// ownLinks holds the links of this node.
+type ownLinks struct {
+	// all is the last event Links. "known" is the time of the first.
+	all   []lb.Link
+	known Time
+	// links are those that are usable, or only lack a carrier.
+	links []*link
+	// routed stands for the link of the gossip address if that is none of the links above, for example a tunnel.
+	routed *link
+	// gossip is the link of the gossip address.
+	gossip *link
+	// removed holds former addresses, each with the time at which it is forgotten.
+	removed map[netip.Addr]Time
+	hosts   []netip.Addr
+	// rewire means that the paths have to be found again.
+	rewire bool
+	// macs and nodes are the last values of Actions.MACs and Actions.Nodes. newNeighbor means that the kernel has just resolved a node.
+	macs        []lb.Neighbor
+	nodes       []NodeAddress
+	newNeighbor bool
+
+	proxyDown     bool
+	notForwarding []string
+	omitted       []lb.Network
+}
+
+// link is a link of this node.
+type link struct {
+	lb.Link
+	state linkState
+	// until is the end of the states blocked and recovering.
+	until Time
+	// networks are the networks that the link had when it last had carrier. If the link has just lost an address, "renews" is the time at
+	// which it loses the network, too.
+	networks []lb.Network
+	renews   Time
+	// worked means that the link has had carrier. "used" means that the link has no address, but clients of some pool may be on it.
+	worked, used bool
+
+	// paths lead to nodes and hosts. "hosts" holds the latter while the paths are found again.
+	paths, hosts []*path
+	turn         int // the last path that was pinged because it was its turn
+	// answered means that somebody has answered in this round. nodeAnswered is the time of the last answer of a node.
+	answered     bool
+	nodeAnswered Time
+	// quietRounds counts the rounds in a row in which nobody answered. quietSince is the start of the first.
+	quietRounds int
+	quietSince  Time
+	// unheard means that clients may not receive what this node sends on the link, or that the link has only just recovered.
+	unheard bool
+}
+
+// quiet reports whether nobody answers on the link, although somebody used to.
+func (l *link) quiet() bool { return l.quietRounds >= 3 }
+
+// works reports whether the silence of another node on this link says something about that node.
+func (l *link) works() bool { return l.state >= recovering }
+
+func (l *link) plain() bool { return !lb.HasAddress(l.networks, l.Name) }
+
+func (l *link) contains(a netip.Addr) bool {
+	return slices.ContainsFunc(l.networks, func(n lb.Network) bool { return n.Contains(a) })
+}
+
+func (e Links) apply(m *Machine) {
+	before := m.own.links
+	m.own.known = cmp.Or(m.own.known, m.now)
+	m.own.all, m.own.links = e, nil
+	for _, now := range e {
+		i := slices.IndexFunc(before, func(l *link) bool { return l.Name == now.Name })
+		usable := now.ARP || now.NDP
+		if !usable && now.UnusableReason != lb.NoCarrier && (i < 0 || !now.Disconnected()) {
+			continue
+		}
+		l := &link{}
+		if i >= 0 {
+			l = before[i]
+		}
+		if l.worked && MACOf(l.MAC) != MACOf(now.MAC) {
+			m.me.newMACs = append(m.me.newMACs, now.Name)
+		}
+		l.Link = now
+		m.own.links = append(m.own.links, l)
+	}
+	m.own.rewire, m.services.all, m.changed = true, true, true
+}
+
+// updateNetworks reads the networks of a link. It prefers the gossip address to other addresses of its network, which may move between nodes.
+func (m *Machine) updateNetworks(l *link) {
+	if l.Disconnected() && l.networks != nil {
+		return
+	}
+	hardware := l.Link
+	if l.Disconnected() {
+		hardware.ARP, hardware.NDP = true, true
+	}
+	if i := slices.IndexFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == m.me.Addr.Addr() }); i > 0 {
+		hardware.Addrs = slices.Concat(l.Addrs[i:i+1], l.Addrs)
+	}
+	now, loses := plan.Networks([]lb.Link{hardware}), false
+	maps.DeleteFunc(m.own.removed, func(_ netip.Addr, until Time) bool { return m.now >= until })
+	for _, n := range l.networks {
+		if n.Addr.Bits() > 0 && !slices.Contains(now, n) {
+			if loses = true; m.own.removed == nil {
+				m.own.removed = map[netip.Addr]Time{}
+			}
+			m.own.removed[n.Addr.Addr()] = m.now + removedTime
+		}
+	}
+	if loses && l.renews == 0 {
+		l.renews = m.now + renewalTime
+	}
+	if !loses || !m.before(l.renews) {
+		l.networks, l.renews = now, 0
+	}
+}
+
+// updateLinks moves each link to its next state.
+func (m *Machine) updateLinks() {
+	for _, l := range m.own.links {
+		if next := m.nextState(l); next != l.state {
+			m.enter(l, next)
+		}
+		unheard := l.state != up || l.quiet() || m.before(l.until) || l.nodeAnswered == 0 && len(l.paths) > 0 && m.config.Pings != Nobody
+		if l.unheard != unheard {
+			m.out.Refresh = m.out.Refresh || !unheard
+			m.queueUnsettled()
+		}
+		l.unheard = unheard
+		if used := l.plain() && m.planner != nil && m.planner.UsesPlainLink(l.Name); used != l.used {
+			l.used, m.own.rewire = used, true
+		}
+	}
+}
+
+func (m *Machine) nextState(l *link) linkState {
+	switch {
+	case l.Disconnected():
+		return down
+	case l.state == down && l.nodeAnswered != 0 && len(l.paths) > 0:
+		return blocked
+	case l.state == blocked && m.before(l.until):
+		return blocked
+	case l.state >= cutOff && m.isCutOff(l):
+		return cutOff
+	case l.state == up, l.state == recovering && !m.before(l.until):
+		return up
+	case !m.start.done || !slices.ContainsFunc(m.peers, m.alive):
+		return up // no other node announces, so a pause would only prolong the outage
+	}
+	return recovering
+}
+
+func (m *Machine) enter(l *link, next linkState) {
+	if !l.works() && next >= recovering {
+		l.restart()
+		m.out.Rejoin = m.out.Rejoin || l == m.own.gossip && m.start.done
+	}
+	if next == blocked || l.state == blocked {
+		m.own.rewire = true // hosts are pinged while a link is blocked
+	}
+	l.state, l.until, l.worked = next, 0, l.worked || next != down
+	switch next {
+	case blocked:
+		l.until = m.now + blockedTime
+	case recovering:
+		l.until = m.now + recoveryTime
+	}
+	if m.before(l.until); m.start.done {
+		m.note(linkNotes[next], "", l.Name)
+	}
+}
+
+// heard records that somebody answers on a link again. The others get a new chance: the fault may have been here, and ports do not all return at once.
+func (m *Machine) heard(l *link) {
+	l.restart()
+	if l.state == blocked {
+		l.until = m.now
+	}
+	if l.state == up {
+		l.until = m.now + recoveryTime
+		m.out.Rejoin = m.out.Rejoin || l == m.own.gossip
+	}
+	m.changed = true
+}
+
+// restart forgets the silence of all paths of a link.
+func (l *link) restart() {
+	l.quietRounds = 0
+	for _, p := range l.paths {
+		p.missed, p.silentSince, p.refuted = 0, 0, false
+	}
+}
+
+// isCutOff reports whether nobody answers on a link, while some of the silent nodes answer on another link. A single silent node or host is not
+// enough to begin with, because the fault may be there.
+func (m *Machine) isCutOff(l *link) bool {
+	if !l.quiet() || m.before(l.quietSince+cutOffTime) {
+		return false
+	}
+	nodes, hosts := 0, 0
+	for _, p := range l.paths {
+		switch {
+		case p.node == nil && p.known:
+			hosts++
+		case p.node != nil && (p.known || l.state == cutOff) && p.node.answersBeside(l):
+			nodes++
+		}
+	}
+	return nodes > 0 && (nodes+hosts > 1 || l.state == cutOff)
+}
+
+// deaf reports whether the link of the gossip address does not work. Gossip then says nothing about the other speakers.
+func (m *Machine) deaf() bool { return m.own.gossip != nil && m.own.gossip.state != up }
+
+// unheard reports whether the clients of an address may not receive what this node sends.
+func (m *Machine) unheard(a netip.Addr) bool {
+	some := false
+	for _, l := range m.own.links {
+		if l.contains(a) {
+			return l.unheard
+		}
+		some = some || l.unheard && l.worked && (l.used || !l.plain())
+	}
+	return some
+}

@@ -1,0 +1,167 @@
+package ownership
+
+import (
+	"math"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
+)
+
+// Time is a reading of a monotonic clock. It must be positive, because zero stands for "not set".
+type Time = time.Duration
+
+// Never is later than any other Time.
+const Never = Time(math.MaxInt64)
+
+// Config configures a Machine.
+type Config struct {
+	// Self is this node. Its address is invalid if gossip is off. Every Node then counts as having a speaker.
+	Self Peer
+	// Run identifies this run of the speaker. It must not be zero, and should be random.
+	Run uint32
+	// Interval is the time between two pings to a watched node. If it is zero, pings decide only about nodes without a speaker, and about the
+	// links of this node.
+	Interval time.Duration
+	Pings    Pings
+	// RestartTime is how long a node without a speaker keeps its clients.
+	RestartTime time.Duration
+}
+
+// Pings says whom a speaker pings.
+type Pings uint8
+
+// Hosts are pinged only where they can tell which of two nodes is cut off, or whether a switch port forwards again.
+const (
+	NodesAndHosts Pings = iota
+	OnlyNodes
+	Nobody
+)
+
+// Machine holds what one speaker knows. It is not safe for concurrent use.
+type Machine struct {
+	config Config
+	now    Time
+	out    Actions
+	stats  Stats
+
+	// cluster is the last event of its type. The planner combines it with the standing of all nodes.
+	cluster *Cluster
+	planner *plan.Planner
+	start   start
+
+	// me is this node. peers are the other nodes that have or had a speaker, sorted by name.
+	me    *node
+	peers []*node
+	own   ownLinks
+	round round
+
+	services  services
+	addresses addresses
+	exchanges exchanges
+
+	// changed means that the standing of a node may have changed. recheck is the time at which it may change by itself.
+	changed bool
+	recheck Time
+}
+
+// New returns a Machine that knows nothing yet.
+func New(c Config) *Machine {
+	m := &Machine{config: c, changed: true, services: newServices(), addresses: addresses{all: map[netip.Addr]*address{}, due: Never}}
+	m.me = &node{Peer: c.Self, report: Report{Unusable: true, Run: c.Run}}
+	m.own.routed, m.exchanges.due = &link{state: up}, Never
+	return m
+}
+
+// Step handles the events, and everything that is due at this time. The result is valid until the next call.
+func (m *Machine) Step(now Time, events ...Event) *Actions {
+	m.now = now
+	m.out.reset()
+	for _, e := range events {
+		e.apply(m)
+	}
+	m.endRound()
+	updates := m.changed || now >= m.recheck
+	if updates {
+		m.update()
+	}
+	if m.start.done {
+		m.elect()
+		m.mergeHolds()
+		m.settleAddresses()
+	}
+	if updates {
+		m.eachNode(func(n *node) { n.newMACs = nil })
+	}
+	m.exchange()
+	m.beginRound()
+	m.out.Next = min(m.recheck, m.round.next, m.addresses.due, m.exchanges.due)
+	return &m.out
+}
+
+// update derives the state of the links, the standing of all nodes and the planner from the facts.
+func (m *Machine) update() {
+	m.recheck = Never
+	m.forgetDeletedNodes()
+	m.connect()
+	m.updateLinks()
+	lost, gained := m.updatePeers()
+	m.eachLink((*link).chooseWatched)
+	m.tryToStart()
+	gained = m.updateSelf() || gained || m.services.all
+	m.changed = false
+	if m.own.rewire {
+		m.recheck = m.now
+	}
+	if m.start.done && (gained || len(lost) > 0) {
+		m.replan(lost, gained)
+	}
+}
+
+// before reports whether a time is still to come. If so, update runs again at that time.
+func (m *Machine) before(t Time) bool {
+	if m.now < t {
+		m.recheck = min(m.recheck, t)
+	}
+	return m.now < t
+}
+
+// Status is what a speaker reports about its node.
+type Status struct {
+	// Started means that the speaker has decided about all Services.
+	Started bool
+	plan.Report
+	// Omitted lists the networks for which gossip metadata has no room. All speakers ignore them.
+	Omitted []lb.Network
+	// Pinged means that some other node answers pings.
+	Pinged bool
+	Stats
+}
+
+// Stats counts events since the start.
+type Stats struct {
+	// Suspicions counts how often this speaker asked the others to check a node.
+	Suspicions uint64
+	// FalseFailures counts how often a failed node answered again within a second, or was still known to gossip.
+	FalseFailures uint64
+	// Late counts the ping rounds that ended late, because this process got no CPU time.
+	Late uint64
+	// Failed, Crashed and Hung count failed nodes, speakers that exited, and speakers that stopped answering.
+	Failed, Crashed, Hung Detections
+}
+
+// Detections counts failures, and the total time for which they went unnoticed.
+type Detections struct {
+	Count uint64
+	Time  time.Duration
+}
+
+func (d *Detections) add(after time.Duration) { d.Count, d.Time = d.Count+1, d.Time+after }
+
+// Status returns the current status. The caller must not change it.
+func (m *Machine) Status() Status {
+	pinged := slices.ContainsFunc(m.peers, func(n *node) bool { return n.gossipPath.answers() })
+	return Status{m.start.done, m.me.standing.serves, m.own.omitted, pinged, m.stats}
+}

@@ -1,0 +1,341 @@
+package ownership
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
+)
+
+// The simulator checks how the speakers work together. The tests here cover what it does not vary: kinds of links, speakers of MetalLB, shared
+// addresses, reports for users, and costs.
+
+// fixture runs the Machine of node a. The nodes b and c have speakers of the previous release, which need no exchange.
+type fixture struct {
+	*Machine
+	view   plan.View
+	silent []netip.Addr
+	// The remaining fields collect the actions.
+	replies   Replies
+	pinged    map[Target]bool
+	answers   map[netip.Addr]lb.Announcement
+	takeovers []Takeover
+	sent      []Message
+	verdicts  int
+	next      Time
+}
+
+func ip(text string) netip.Addr { return netip.MustParseAddr(text) }
+
+func eth(index int, addrs ...string) lb.Link {
+	l := lb.Link{Name: fmt.Sprint("eth", index), Index: index + 1, MAC: []byte{2, 0, 0, 0, 0, byte(index)}, ARP: true}
+	for _, a := range addrs {
+		l.Addrs = append(l.Addrs, netip.MustParsePrefix(a))
+	}
+	return l
+}
+
+// member returns a speaker on the node with this name. The first prefix has its gossip address.
+func member(name lb.NodeName, prefixes ...string) Member {
+	m := Member{Peer: Peer{name, netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
+	for i, p := range prefixes {
+		m.Report.Networks = append(m.Report.Networks, plan.Networks([]lb.Link{eth(i, p)})...)
+	}
+	return m
+}
+
+func newFixture(c Config, events ...Event) *fixture {
+	c.Self, c.Run, c.RestartTime = Peer{"a", netip.MustParseAddrPort("10.0.0.1:7946")}, 1, 30*time.Second
+	f := &fixture{Machine: New(c), pinged: map[Target]bool{}, answers: map[netip.Addr]lb.Announcement{}}
+	f.view = plan.View{Nodes: []lb.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}}, DrainTime: time.Minute, Config: lb.Config{
+		Pools:            []lb.Pool{{Name: "pool", Ranges: []lb.Range{{First: ip("10.0.0.100"), Last: ip("10.0.255.255")}}}},
+		L2Advertisements: []lb.L2Advertisement{{Pools: []lb.PoolName{"pool"}, Nodes: []lb.NodeName{"a", "b", "c"}}},
+	}}
+	f.now = time.Hour
+	f.step(append(events, Cluster{View: f.view}, Searched{})...)
+	f.pass(time.Second)
+	return f
+}
+
+var usual = Config{Interval: 50 * time.Millisecond}
+
+func threeNodes(more ...Event) *fixture {
+	return newFixture(usual, append([]Event{Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16"), member("c", "10.0.0.3/16")}, more...)...)
+}
+
+func (f *fixture) step(events ...Event) {
+	a := f.Step(f.now, append(events, &f.replies)...)
+	f.replies, f.next = nil, a.Next
+	for _, to := range a.Pings {
+		if f.pinged[to] = true; !slices.Contains(f.silent, to.Addr) {
+			f.replies = append(f.replies, to)
+		}
+	}
+	for _, an := range a.Answer {
+		f.answers[an.Address] = an
+	}
+	for _, address := range a.Withdraw {
+		delete(f.answers, address)
+	}
+	for _, s := range a.Send {
+		f.sent = append(f.sent, s.Message)
+	}
+	f.takeovers, f.verdicts = append(f.takeovers, a.Takeovers...), f.verdicts+len(a.Verdicts)
+}
+
+func (f *fixture) pass(d time.Duration) {
+	for end := f.now + d; f.now < end; f.step() {
+		f.now = min(max(f.now, f.next), end)
+	}
+}
+
+// web returns a Service with an endpoint on each node.
+func web(name string, addresses ...netip.Addr) Service {
+	s := &plan.ServiceEndpoints{Service: lb.Service{Key: lb.ServiceKey{Name: name}, Addresses: addresses}}
+	for _, node := range []lb.NodeName{"a", "b", "c"} {
+		s.Endpoints = append(s.Endpoints, lb.Endpoint{Node: node, Serving: true})
+	}
+	return Service{Key: s.Service.Key, ServiceEndpoints: s}
+}
+
+// ofB is an address for which the nodes rank b, a, c.
+var ofB = func() netip.Addr {
+	f := threeNodes()
+	for a := ip("10.0.0.100"); ; a = a.Next() {
+		s := web("", a)
+		f.view.Speakers = nil
+		first := plan.New(f.view).Layer2([]plan.ServiceEndpoints{*s.ServiceEndpoints})[0].Owner(a)
+		f.view.Speakers = []lb.NodeName{"a", "c"}
+		if first == "b" && plan.New(f.view).Layer2([]plan.ServiceEndpoints{*s.ServiceEndpoints})[0].Owner(a) == "a" {
+			return a
+		}
+	}
+}()
+
+// failover returns how long it takes until node a answers for the address of b, after b has become silent.
+func (f *fixture) failover() time.Duration {
+	f.step(web("web", ofB))
+	f.silent = append(f.silent, ip("10.0.0.2"))
+	began := f.now
+	for len(f.answers) == 0 && f.now < began+5*time.Second {
+		f.pass(time.Millisecond)
+	}
+	return f.now - began
+}
+
+func TestTimeOfAFailover(t *testing.T) {
+	const ms = time.Millisecond
+	bond := eth(0, "10.0.0.1/16")
+	bond.Bonded = true
+	metalLB := member("b", "10.0.0.2/16")
+	metalLB.Report = Report{}
+	for name, tc := range map[string]struct {
+		*fixture
+		from, to time.Duration
+	}{
+		"three nodes":            {threeNodes(), 50 * ms, 100 * ms},
+		"a speaker of MetalLB":   {threeNodes(metalLB), 50 * ms, 100 * ms},
+		"a bond":                 {threeNodes(Links{bond}), 240 * ms, 350 * ms},
+		"two nodes":              {newFixture(usual, Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16")), 240 * ms, 350 * ms},
+		"nodes with /32":         {newFixture(usual, Links{eth(0, "10.0.0.1/32")}, member("b", "10.0.0.2/32"), member("c", "10.0.0.3/32")), 240 * ms, 350 * ms},
+		"a link that only b has": {threeNodes(member("b", "10.0.0.2/16", "10.244.0.1/32")), 50 * ms, 100 * ms},
+		"the interval is 0":      {newFixture(Config{}, Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16"), member("c", "10.0.0.3/16")), 5 * time.Second, 5 * time.Second},
+	} {
+		if took := tc.failover(); took < tc.from || took > tc.to {
+			t.Errorf("%s: the failover takes %s, want %s to %s", name, took, tc.from, tc.to)
+		}
+	}
+}
+
+func TestWhoIsPinged(t *testing.T) {
+	pair := []Event{Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16"), Neighbors{Hosts: []netip.Addr{ip("10.0.0.254"), ip("192.0.2.1")}}}
+	for name, tc := range map[string]struct {
+		*fixture
+		want string
+	}{
+		"three nodes":      {threeNodes(pair[2]), "10.0.0.2 10.0.0.3"},
+		"two nodes":        {newFixture(usual, pair...), "10.0.0.2 10.0.0.254"},
+		"only nodes":       {newFixture(Config{Pings: OnlyNodes}, pair...), "10.0.0.2"},
+		"nobody":           {newFixture(Config{Pings: Nobody}, pair...), ""},
+		"a single node":    {newFixture(usual, pair[0], pair[2]), ""},
+		"a second network": {threeNodes(Links{eth(0, "10.0.0.1/16"), eth(1, "10.1.0.1/16")}, member("b", "10.0.0.2/16", "10.1.0.2/16")), "10.0.0.2 10.0.0.3 10.1.0.2"},
+	} {
+		var got []string
+		for to := range tc.pinged {
+			got = append(got, to.Addr.String())
+		}
+		if slices.Sort(got); strings.Join(got, " ") != tc.want {
+			t.Errorf("%s: pings to %v, want %s", name, got, tc.want)
+		}
+	}
+}
+
+func TestReportedTakeovers(t *testing.T) {
+	change := func(edit func(*plan.View)) func(*fixture) {
+		return func(f *fixture) {
+			f.view.Nodes = slices.Clone(f.view.Nodes)
+			edit(&f.view)
+			f.step(Cluster{View: f.view})
+		}
+	}
+	drain := change(func(v *plan.View) { v.Nodes[1].Excluded = true })
+	die := func(f *fixture) { f.silent = []netip.Addr{ip("10.0.0.2")} }
+	publish := func(r Report) func(*fixture) {
+		return func(f *fixture) { f.step(Member{member("b", "10.0.0.2/16").Peer, r}) }
+	}
+	for name, tc := range map[string]struct {
+		steps []func(*fixture)
+		want  string
+	}{
+		"b dies":                  {[]func(*fixture){die}, "gained, burst: memberDead"},
+		"b shuts down":            {[]func(*fixture){func(f *fixture) { f.step(Message{Leaving: "b"}) }}, "gained, burst: memberLeft"},
+		"its speaker restarts":    {[]func(*fixture){func(f *fixture) { f.step(Message{Leaving: "b", Returns: true}) }}, "gained: memberLeft"},
+		"its speaker crashes":     {[]func(*fixture){func(f *fixture) { f.step(Closed("b")) }}, "gained: memberDead"},
+		"its kube-proxy fails":    {[]func(*fixture){publish(Report{ProxyDown: true, Networks: member("b", "10.0.0.2/16").Report.Networks})}, "gained, burst: kubeProxyFailed"},
+		"it loses the network":    {[]func(*fixture){publish(member("b", "192.0.2.2/24").Report)}, "gained, burst: noUsableLink"},
+		"it is cordoned":          {[]func(*fixture){change(func(v *plan.View) { v.Nodes[1].Cordoned = true })}, "gained: "},
+		"it is drained, and dies": {[]func(*fixture){drain, die}, "gained: nodeLabeledExcludeBalancers; burst: memberDead"},
+		"the drain time is 0":     {[]func(*fixture){change(func(v *plan.View) { v.DrainTime = 0 }), drain}, "gained, burst: nodeLabeledExcludeBalancers"},
+	} {
+		f := threeNodes()
+		f.step(web("web", ofB))
+		for _, step := range tc.steps {
+			f.pass(2 * time.Second)
+			step(f)
+		}
+		began := f.now
+		f.pass(time.Second)
+		var got []string
+		for _, o := range f.takeovers {
+			kind := map[[2]bool]string{{true, false}: "gained", {false, true}: "burst", {true, true}: "gained, burst"}[[2]bool{o.Gained, o.Burst}]
+			if got = append(got, kind+": "+string(o.Reason)); o.From != "b" || o.Gained && o.Burst && (o.Since-began).Abs() > 30*time.Millisecond {
+				t.Errorf("%s: %+v, want a takeover from b at %s", name, o, began)
+			}
+		}
+		if strings.Join(got, "; ") != tc.want {
+			t.Errorf("%s: takeovers %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
+func TestWithoutGossipAMoveHasNoDrainTime(t *testing.T) {
+	f := threeNodes()
+	f.Machine = New(Config{Self: Peer{Name: "a"}, Run: 1})
+	f.now = time.Hour
+	f.step(Links{eth(0, "10.0.0.1/16")}, Searched{}, Cluster{View: f.view}, web("web", ofB))
+	if len(f.answers) > 0 {
+		t.Errorf("answers %v, although b ranks first", f.answers)
+	}
+	f.view.Nodes = []lb.Node{{Name: "a"}, {Name: "b", Excluded: true}}
+	if f.step(Cluster{View: f.view}); fmt.Sprint(f.answers[ofB]) != ofB.String()+" on all links" {
+		t.Errorf("answers %v, want a burst", f.answers)
+	}
+}
+
+func TestASharedAddressIsAnsweredOnTheLinksOfAllItsServices(t *testing.T) {
+	f := newFixture(usual, Links{eth(0, "10.0.0.1/16"), eth(1, "10.0.0.9/16")})
+	ad := func(pool lb.PoolName, link string) lb.L2Advertisement {
+		return lb.L2Advertisement{Pools: []lb.PoolName{pool}, Nodes: []lb.NodeName{"a"}, Links: []string{link}}
+	}
+	f.view.Config = lb.Config{L2Advertisements: []lb.L2Advertisement{ad("one", "eth0"), ad("two", "eth1")}}
+	tcp, udp := web("tcp", ofB), web("udp", ofB)
+	tcp.Service.Pool, udp.Service.Pool = "one", "two"
+	for _, step := range []struct {
+		event Event
+		want  string
+	}{{tcp, "[eth0]"}, {udp, "[eth0 eth1]"}, {Service{Key: tcp.Key}, "[eth1]"}, {Service{Key: udp.Key}, "[]"}} {
+		if f.step(Cluster{View: f.view}, step.event); fmt.Sprint(f.answers[ofB].Links) != step.want {
+			t.Errorf("answers %v, want the links %s", f.answers, step.want)
+		}
+	}
+	if len(f.addresses.all)+len(f.addresses.unsettled)+len(f.services.list) > 0 {
+		t.Error("the Machine remembers deleted Services")
+	}
+}
+
+func TestALinkKeepsItsNetworkWhileItsAddressIsRenewed(t *testing.T) {
+	management := eth(0, "10.0.0.1/16")
+	f := threeNodes(Links{management, eth(1, "10.1.0.1/16")})
+	for _, step := range []struct {
+		link  lb.Link
+		after time.Duration
+		want  string
+	}{{eth(1), 40 * time.Millisecond, "10.1.0.1/16"}, {eth(1, "10.1.0.1/16"), time.Second, "10.1.0.1/16"}, {eth(1), 60 * time.Millisecond, "0.0.0.0/0"}} {
+		f.step(Links{management, step.link})
+		if f.pass(step.after); f.Status().Networks[1].Addr.String() != step.want {
+			t.Errorf("networks %v, want %s", f.Status().Networks, step.want)
+		}
+	}
+	if f.step(Message{Check: ip("10.1.0.1"), From: "b"}); !slices.Contains(f.sent, Message{Works: ip("10.1.0.1")}) {
+		t.Error("the node lets another speaker believe that its link has failed")
+	}
+}
+
+// keepalived may add a lower address, and move it to another node later.
+func TestANodePublishesItsOwnAddress(t *testing.T) {
+	f := threeNodes(Links{eth(0, "10.0.0.0/15", "10.0.0.1/15")})
+	if got := lb.JoinNetworks(f.Status().Networks); got != "eth0 10.0.0.1/15" {
+		t.Errorf("networks %s, want the gossip address", got)
+	}
+}
+
+func TestNetworksWithPoolsFitIntoGossip(t *testing.T) {
+	var links Links
+	for i := range 30 {
+		links = append(links, eth(i, fmt.Sprintf("10.%d.0.1/16", 29-i)))
+	}
+	s := newFixture(usual, links).Status()
+	if len(s.Networks) < 15 || len(s.Networks)+len(s.Omitted) != 30 || s.Networks[0].Addr.String() != "10.0.0.1/16" {
+		t.Errorf("published %v, omitted %v", s.Networks, s.Omitted)
+	}
+}
+
+func manyServices(count int) (f *fixture, ownedByB int) {
+	var events []Event
+	for i, a := 0, ip("10.0.1.0"); i < count; i, a = i+1, a.Next() {
+		s := web(fmt.Sprint(i), a)
+		if i >= 30 { // b is no candidate
+			s.Service.LocalTraffic, s.Endpoints = true, slices.Delete(s.Endpoints, 1, 2)
+		}
+		events = append(events, s)
+	}
+	f = threeNodes()
+	f.step(events...)
+	f.pass(2 * time.Second)
+	return f, len(f.services.byOwner["b"])
+}
+
+// The endpoints of the other Services are broken in a way that only a new election would notice.
+func TestAFailoverElectsOnlyTheAddressesThatMove(t *testing.T) {
+	f, moving := manyServices(1000)
+	for _, s := range f.services.list[30:] {
+		s.Endpoints = nil
+	}
+	f.verdicts, f.silent = 0, []netip.Addr{ip("10.0.0.2")}
+	f.pass(2 * time.Second)
+	f.step(Gone{Name: "b"})
+	if f.pass(time.Minute); f.verdicts != moving || moving == 0 {
+		t.Errorf("%d verdicts have changed, want the %d of the failed node", f.verdicts, moving)
+	}
+}
+
+// About ten addresses move in each case.
+func BenchmarkFailover(b *testing.B) {
+	for _, count := range []int{30, 10_000} {
+		b.Run(fmt.Sprint(count, " Services"), func(b *testing.B) {
+			f, _ := manyServices(count)
+			for b.Loop() {
+				f.step(Message{Leaving: "b"})
+				b.StopTimer()
+				f.step(member("b", "10.0.0.2/16"))
+				f.pass(2 * time.Minute)
+				b.StartTimer()
+			}
+		})
+	}
+}

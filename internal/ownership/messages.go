@@ -1,0 +1,160 @@
+package ownership
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Speakers send these types as JSON. Speakers of commit 197dc21 ignore Run, Seq and State. Speakers of MetalLB publish nothing, and ignore
+// all messages.
+
+// Report is the gossip metadata of a speaker. It lists the networks that a node serves, not the networks that it lacks. The list
+// therefore does not depend on the pools, and is already correct when a user adds a pool.
+type Report struct {
+	Unusable  bool `json:"unusable,omitempty"`
+	ProxyDown bool `json:"proxyDown,omitempty"`
+	// Networks is nil if the speaker is unusable, or its networks are unknown.
+	Networks []lb.Network `json:"networks,omitempty"`
+	// Run is Config.Run. Seq counts the changes of the Report and the Details in that run.
+	Run uint32 `json:"run,omitempty"`
+	Seq uint32 `json:"seq,omitempty"`
+}
+
+// Message is sent directly to other speakers. It has only one report or request.
+type Message struct {
+	// Leaving is a speaker that stops. Returns is true if it expects a new speaker to start on its node.
+	Leaving lb.NodeName `json:"leaving,omitempty"`
+	Returns bool        `json:"returns,omitempty"`
+	// Crashed is a speaker that has exited, although its node works. If Silent is set, the speaker has not answered for that time.
+	Crashed lb.NodeName   `json:"crashed,omitempty"`
+	Silent  time.Duration `json:"silent,omitempty"`
+	// Check is an address of a node that does not answer the speaker From. Works is an address that does answer some speaker.
+	Check netip.Addr  `json:"check,omitzero"`
+	From  lb.NodeName `json:"from,omitempty"`
+	Works netip.Addr  `json:"works,omitzero"`
+	// Interrupted is a network in which other nodes have taken the addresses of the receiver. Only old speakers send and need it.
+	Interrupted netip.Prefix `json:"interrupted,omitzero"`
+	State       *State       `json:"state,omitempty"`
+}
+
+// State is everything that a speaker has to tell another speaker.
+type State struct {
+	From lb.NodeName `json:"from"`
+	// Ask requests the receiver's State, unless it is 0. That State repeats the number in Answer.
+	Ask    uint32 `json:"ask,omitempty"`
+	Answer uint32 `json:"answer,omitempty"`
+	Report Report `json:"report"`
+	Details
+	// Broken lists the paths on which the receiver has stopped answering.
+	Broken []LinkPair `json:"broken,omitempty"`
+	Holds  []Holds    `json:"holds,omitempty"`
+}
+
+// Details are the facts about a node for which gossip metadata has no room.
+type Details struct {
+	// Starting means that the speaker knows no holders yet.
+	Starting bool `json:"starting,omitempty"`
+	// Recovering lists the networks in which the node forwards packets, but is no candidate yet.
+	Recovering []lb.Network  `json:"recovering,omitempty"`
+	Lost       []lb.Network  `json:"lost,omitempty"`
+	Links      []Link        `json:"links,omitempty"`
+	Tolerance  time.Duration `json:"tolerance,omitempty"`
+}
+
+// Link is a link of a node.
+type Link struct {
+	Name string `json:"name"`
+	MAC  MAC    `json:"mac"`
+	// LinkLocal is set only for a link without another address.
+	LinkLocal netip.Addr `json:"linkLocal,omitzero"`
+}
+
+// LinkPair names the links at both ends of a path.
+type LinkPair struct {
+	Sender   string `json:"sender"`
+	Receiver string `json:"receiver"`
+}
+
+// Holds lists addresses with the same holders.
+type Holds struct {
+	// Holders ends with the node that got new clients last.
+	Holders []lb.NodeName `json:"holders"`
+	// Uncertain means that any other node may be a holder, too.
+	Uncertain bool `json:"uncertain,omitempty"`
+	// Age is the time since the last move.
+	Age       time.Duration `json:"age,omitempty"`
+	Addresses []netip.Addr  `json:"addresses"`
+}
+
+// MarshalText returns the usual form with colons.
+func (m MAC) MarshalText() ([]byte, error) { return []byte(net.HardwareAddr(m[:]).String()), nil }
+
+// UnmarshalText parses the result of MarshalText.
+func (m *MAC) UnmarshalText(text []byte) error {
+	a, err := net.ParseMAC(string(text))
+	*m = MACOf(a)
+	return err
+}
+
+const (
+	// maxReport is the size of memberlist's metadata.
+	maxReport = 512
+	// maxLinks limits the links and networks in Details, and maxHolders the holders of an address.
+	maxLinks, maxHolders = 64, 64
+	// MaxTolerance is the longest time for which a node can ask the others to wait.
+	MaxTolerance = 30 * time.Second
+)
+
+// ParseReport reads gossip metadata. It treats metadata in another format as empty.
+func ParseReport(text []byte) (r Report) {
+	if len(text) > maxReport || json.Unmarshal(text, &r) != nil {
+		return Report{}
+	}
+	return r
+}
+
+// ParseMessage reads a message. The transport limits its size.
+func ParseMessage(text []byte) (m Message, err error) {
+	if err := json.Unmarshal(text, &m); err != nil {
+		return Message{}, err
+	}
+	s := m.State
+	if s == nil {
+		return m, nil
+	}
+	if max(len(s.Report.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Broken)) > maxLinks {
+		return Message{}, fmt.Errorf("state has more than %d links or networks", maxLinks)
+	}
+	if s.Report.Run == 0 || s.Tolerance < 0 || s.Tolerance > MaxTolerance {
+		return Message{}, errors.New("state has an invalid run or tolerance")
+	}
+	for _, h := range s.Holds {
+		if len(h.Holders) > maxHolders || h.Age < 0 {
+			return Message{}, fmt.Errorf("state has more than %d holders of an address, or a negative age", maxHolders)
+		}
+	}
+	return m, nil
+}
+
+func (message Message) apply(m *Machine) {
+	switch {
+	case message.State != nil:
+		m.receiveState(message.State)
+	case message.Leaving != "":
+		m.left(message.Leaving, message.Returns)
+	case message.Crashed == m.me.Name, message.Interrupted.IsValid():
+		m.exchanges.oldSpeakers = true
+	case message.Crashed != "":
+		m.stopped(m.peer(message.Crashed), min(max(message.Silent, 0), MaxTolerance))
+	case message.Check.IsValid():
+		m.check(message.Check, m.peer(message.From))
+	case message.Works.IsValid():
+		m.refute(message.Works)
+	}
+}

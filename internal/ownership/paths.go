@@ -1,0 +1,249 @@
+package ownership
+
+import (
+	"bytes"
+	"net/netip"
+	"slices"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+const (
+	// watchers is the number of nodes that ping a node in every round: the nodes before it by name. The second one covers for the first.
+	watchers = 2
+	// maxHosts limits the hosts that are pinged on a link.
+	maxHosts = 5
+)
+
+// path leads from a link of this node to a link of another node, or to a host.
+type path struct {
+	Target
+	link *link
+	// node is nil for a host. "far" is the name of its link, or "" if that is unknown.
+	node *node
+	far  string
+	// id names the far end in messages.
+	id netip.Addr
+	// network is invalid if the two ends share no network.
+	network netip.Prefix
+	// routed means that the path crosses a router. Such a path leads to the gossip address of a node that shares no network with this node.
+	routed  bool
+	watched bool
+
+	silence
+}
+
+// connect finds the paths to all nodes and hosts. A path keeps its state if the addresses at its ends change.
+func (m *Machine) connect() {
+	if !m.own.rewire && !slices.ContainsFunc(m.own.links, func(l *link) bool { return l.renews != 0 }) {
+		return
+	}
+	m.own.rewire, m.round.hurry = false, true
+	m.own.gossip = m.findGossipLink()
+	m.eachLink(func(l *link) {
+		l.hosts = slices.DeleteFunc(l.paths, func(p *path) bool { return p.node != nil })
+		l.paths = make([]*path, 0, len(m.peers)+len(l.hosts))
+	})
+	after := m.position(m.me.Name)
+	for i := range m.peers {
+		m.connectNode(m.peers[(after+i)%len(m.peers)])
+	}
+	m.eachLink(func(l *link) {
+		m.connectHosts(l)
+		if !slices.ContainsFunc(l.paths, func(p *path) bool { return p.known }) && l.state != cutOff {
+			l.quietRounds = 0
+		}
+	})
+	m.listNodes()
+}
+
+// findGossipLink also updates the networks of all links. A link stays the gossip link while its address is gone.
+func (m *Machine) findGossipLink() *link {
+	found := m.own.routed
+	if slices.Contains(m.own.links, m.own.gossip) {
+		found = m.own.gossip
+	}
+	for _, l := range m.own.links {
+		m.updateNetworks(l)
+		if slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == m.me.Addr.Addr() }) {
+			found = l
+		}
+	}
+	return found
+}
+
+func (m *Machine) connectNode(n *node) {
+	old := n.paths
+	n.paths, n.gossipPath = nil, nil
+	add := func(want path) {
+		var p *path
+		if i := slices.IndexFunc(old, func(o *path) bool { return o.link == want.link && (o.far == want.far || o.Target == want.Target) }); i >= 0 {
+			p, want.silence = old[i], old[i].silence
+			old = slices.Delete(old, i, i+1)
+		} else {
+			p = &path{}
+		}
+		*p, p.node = want, n
+		if p.missed < decisive && !p.failed && p.far != "" && !hasLink(n.networks, p.far) {
+			p.silence = silence{} // the node has reported the loss of its link, so the silence says nothing about this end
+		}
+		p.known = p.known || slices.Contains(n.broken, LinkPair{p.far, p.link.Name})
+		n.paths, p.link.paths = append(n.paths, p), append(p.link.paths, p)
+		if p.id == n.Addr.Addr() {
+			n.gossipPath = p
+		}
+	}
+	networks := append(slices.Clip(n.networks), n.details.Lost...)
+	for _, l := range m.own.links {
+		if direct, found := l.directPath(n, networks); found {
+			add(direct)
+		}
+		for _, far := range n.details.Links {
+			if l.used && hasLink(networks, far.Name) && !lb.HasAddress(networks, far.Name) {
+				add(l.plainPath(n, far))
+			}
+		}
+	}
+	if a := n.Addr.Addr(); n.gossipPath == nil {
+		routed := path{Target: Target{Addr: a}, link: m.own.gossip, id: a, routed: true}
+		if i := slices.IndexFunc(networks, func(o lb.Network) bool { return o.Addr.Addr() == a }); i >= 0 {
+			routed.far = networks[i].Link
+		}
+		add(routed)
+	}
+	n.broken = nil
+}
+
+// directPath returns the path to a node that has an address in a network of the link. It prefers the gossip address, which is the only known
+// address of a MetalLB speaker.
+func (l *link) directPath(n *node, networks []lb.Network) (p path, found bool) {
+	for _, own := range l.networks {
+		if own.Addr.Bits() == 0 {
+			continue
+		}
+		a, far := netip.Addr{}, ""
+		if i := slices.IndexFunc(networks, func(o lb.Network) bool { return o.Addr.Masked() == own.Addr.Masked() }); i >= 0 {
+			a, far = networks[i].Addr.Addr(), networks[i].Link
+		}
+		gossip := own.Contains(n.Addr.Addr())
+		if gossip {
+			a = n.Addr.Addr()
+		}
+		if a.IsValid() && a != own.Addr.Addr() && (!found || gossip) {
+			p, found = path{Target: Target{Addr: a}, link: l, far: far, id: a, network: own.Addr.Masked()}, true
+		}
+	}
+	return p, found
+}
+
+// plainPath returns a path between two links without addresses. Only an answer shows that the links are connected. If a link lacks IPv6, the ping is
+// an ARP probe for the node's gossip address: Linux answers it on any link, unless arp_ignore is set.
+func (l *link) plainPath(n *node, far Link) path {
+	id := [16]byte{0: 0xfe, 1: 0x80}
+	copy(id[10:], far.MAC[:])
+	p := path{Target: Target{l.Index, n.Addr.Addr(), far.MAC}, link: l, far: far.Name, id: netip.AddrFrom16(id)}
+	if far.LinkLocal.IsValid() && l.LinkLocal().IsValid() {
+		p.Target = Target{Link: l.Index, Addr: far.LinkLocal}
+	}
+	return p
+}
+
+// connectHosts adds paths to some hosts if the link leads to only one other node, or is blocked. With more nodes, hosts are not needed. They are
+// weaker evidence: a host may answer although this node is cut off from all clients.
+func (m *Machine) connectHosts(l *link) {
+	nodes := 0
+	for _, p := range l.paths {
+		if !p.node.dead && (p.far == "" || hasLink(p.node.networks, p.far)) {
+			nodes++
+		}
+	}
+	if m.config.Pings != NodesAndHosts || len(l.paths) == 0 || nodes > 1 && l.state != blocked {
+		return
+	}
+	hosts := slices.DeleteFunc(l.hosts, func(p *path) bool { // the kernel forgets hosts while they cannot answer
+		return !l.contains(p.Addr) || !l.unheard && !slices.Contains(m.own.hosts, p.Addr)
+	})
+	for _, a := range m.own.hosts {
+		same := func(p *path) bool { return p.Addr == a }
+		if len(hosts) < maxHosts && l.contains(a) && !slices.ContainsFunc(hosts, same) && !slices.ContainsFunc(l.paths, same) {
+			hosts = append(hosts, &path{Target: Target{Addr: a}, link: l})
+		}
+	}
+	l.paths = append(l.paths, hosts...)
+}
+
+// chooseWatched marks the paths that get a ping in every round. They lead to the next nodes by name, and to nodes whose speaker is gone for a moment.
+// A node with a MetalLB speaker does not count as one of the next nodes, because it watches nobody.
+func (l *link) chooseWatched() {
+	direct, routed := watchers, watchers
+	for _, p := range l.paths {
+		left := &direct
+		if p.routed {
+			left = &routed
+		}
+		switch n := p.node; {
+		case n == nil || n.dead || !p.known && p.Link != 0:
+			p.watched = false
+		case !n.standing.speaks:
+			p.watched = n.absentSince == 0 || n.standing.forwards || !p.known && n.absentSince == n.listed
+		default:
+			if p.watched = *left > 0; n.networks != nil {
+				*left--
+			}
+		}
+	}
+}
+
+// knowsMAC reports whether this node can give the MAC address of a node to the clients of an address. On a link without addresses, only that
+// node's speaker can have told it.
+func (m *Machine) knowsMAC(n *node, a netip.Addr) bool {
+	if n == nil || n == m.me || slices.ContainsFunc(m.own.links, func(l *link) bool { return l.contains(a) }) {
+		return true
+	}
+	return !slices.ContainsFunc(m.own.links, func(l *link) bool { return l.used }) || n.details.Links != nil
+}
+
+func hasLink(networks []lb.Network, link string) bool {
+	return slices.ContainsFunc(networks, func(n lb.Network) bool { return n.Link == link })
+}
+
+func (e Neighbors) apply(m *Machine) {
+	for _, found := range e.Nodes {
+		if n := m.peer(found.Node); n != nil { // old entries stay, because the kernel forgets its neighbors while a link is down
+			n.neighbors = append(slices.DeleteFunc(n.neighbors, func(o lb.Neighbor) bool { return o.Link == found.Link }), found)
+		}
+	}
+	m.own.hosts, m.own.rewire, m.changed = e.Hosts, true, true
+}
+
+// listNodes passes on the addresses and MAC addresses of the other nodes, if they have changed. A speaker tells its MAC addresses itself. For other
+// nodes, they come from the neighbor table.
+func (m *Machine) listNodes() {
+	macs, nodes := make([]lb.Neighbor, 0, len(m.own.macs)), make([]NodeAddress, 0, len(m.own.nodes))
+	for _, n := range m.peers {
+		first := len(macs)
+		for _, p := range n.paths {
+			i := slices.IndexFunc(n.details.Links, func(l Link) bool { return l.Name == p.far })
+			if i >= 0 && !p.routed && (p.known || p.network.IsValid()) {
+				macs = append(macs, lb.Neighbor{Node: n.Name, Link: p.link.Index, MAC: n.details.Links[i].MAC[:]})
+			}
+		}
+		for _, found := range n.neighbors {
+			if !slices.ContainsFunc(macs[first:], func(o lb.Neighbor) bool { return o.Link == found.Link }) {
+				macs = append(macs, found)
+			}
+		}
+		nodes = append(nodes, NodeAddress{n.Name, n.Addr.Addr()})
+		for _, network := range n.networks {
+			if network.Addr.Bits() > 0 && network.Addr.Addr() != n.Addr.Addr() {
+				nodes = append(nodes, NodeAddress{n.Name, network.Addr.Addr()})
+			}
+		}
+	}
+	if !slices.EqualFunc(macs, m.own.macs, func(a, b lb.Neighbor) bool { return a.Node == b.Node && a.Link == b.Link && bytes.Equal(a.MAC, b.MAC) }) {
+		m.own.macs, m.out.MACs = macs, macs
+	}
+	if !slices.Equal(nodes, m.own.nodes) || m.own.newNeighbor {
+		m.own.nodes, m.out.Nodes, m.own.newNeighbor = nodes, nodes, false
+	}
+}

@@ -1,0 +1,360 @@
+package ownership
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// Pings go out in rounds. A round lasts a tenth of the interval. While all nodes answer, the next round begins after the interval. If a node
+// does not answer, the rounds follow each other without a pause, and all other speakers are asked to ping the node, too. Each speaker decides for
+// itself. If one of them gets an answer, only some paths are broken, and the others leave the decision to gossip.
+//
+// Failures are counted in rounds, so a process that gets no CPU time blames nobody. A path that has never answered cannot fail, because a
+// firewall may drop the pings.
+
+const (
+	// decisive is the number of unanswered pings in a row that a failure needs. With 10% packet loss, a working node misses that many once in ten
+	// million checks.
+	decisive = 10
+	// spotCheck is the number of rounds between two pings to nodes that this speaker does not watch. A node and its watchers may fail together.
+	spotCheck = 5
+	// slowInterval is used if Config has no interval. hostInterval is the time between two pings to a host while nodes answer.
+	slowInterval = 100 * time.Millisecond
+	hostInterval = 5 * time.Second
+	// shakyTime is the shortest silence that counts as a failure where short gaps are normal or unclear: in a network of two nodes, across a
+	// router, and on a bond, which needs 100 ms to replace a port.
+	shakyTime = 240 * time.Millisecond
+	// aloneTime replaces the verdict of gossip if gossip does not work and no other node answers.
+	aloneTime = 2 * time.Second
+	// filteredTime is how long gossip may take to notice a failure. If gossip still lists a silent node after that time, a firewall drops the pings.
+	filteredTime = 6 * time.Second
+	// returnTime is how long a failed path must answer before it counts again, unless the speaker at its end sends its State.
+	returnTime = 3 * time.Second
+	// After a false alarm, a node has a tolerance of at least doubtTolerance. That lasts for firstDoubt, and twice as long after each further false
+	// alarm, up to lastDoubt. doubtTolerance is also the shortest time between two suspicions of a node that only loses some packets.
+	doubtTolerance = time.Second
+	firstDoubt     = time.Minute
+	lastDoubt      = time.Hour
+)
+
+// round is the state of the ping rounds.
+type round struct {
+	count int
+	began Time
+	open  bool
+	// next is the time at which the round ends, or the next one begins.
+	next Time
+	// hurry means that the next round follows without a pause.
+	hurry bool
+}
+
+// silence is what the pings on a path have shown.
+type silence struct {
+	// known means that the path has answered at some time. "tried" means that it has had a ping.
+	known, tried bool
+	// asked means that the ping of this round has no answer yet.
+	asked bool
+	// missed counts the unanswered pings in a row. silentSince is the time of the first.
+	missed      int
+	silentSince Time
+	askedAt     Time
+
+	// checks is the number of rounds that are left for the check of a suspected path. askers are the speakers that wait for the result.
+	checks int
+	askers []*node
+	// alerted is the last time that any speaker asked for a check. "reported" means that this speaker did. "refuted" means that another
+	// speaker gets answers.
+	alerted           Time
+	reported, refuted bool
+
+	failed bool
+	// failedAt is the time of the failure, and returnedAt the time of the first answer after it.
+	failedAt, returnedAt Time
+}
+
+// answers reports whether a path works right now.
+func (p *path) answers() bool {
+	return p != nil && p.known && p.missed < 3 && p.link.works() && (!p.failed || p.returnedAt != 0)
+}
+
+func (m *Machine) interval() time.Duration { return cmp.Or(m.config.Interval, slowInterval) }
+
+// eachLink calls a function for each link that can have paths.
+func (m *Machine) eachLink(do func(*link)) {
+	for _, l := range m.own.links {
+		do(l)
+	}
+	do(m.own.routed)
+}
+
+func (m *Machine) beginRound() {
+	r := &m.round
+	switch {
+	case len(m.peers) == 0 || m.config.Pings == Nobody:
+		r.open, r.next = false, Never
+		return
+	case r.open || m.now < r.next && !r.hurry:
+		return
+	}
+	if m.now-aloneTime > r.next { // this process has not run, so gossip has not had its time, either
+		m.eachLink(func(l *link) { l.restartClocks() })
+	}
+	*r = round{count: r.count + 1, began: m.now, open: true, next: m.now + m.interval()/decisive}
+	troubled := false
+	m.eachLink(func(l *link) { troubled = troubled || l.state != down && l.quietRounds > 0 })
+	m.eachLink(func(l *link) { m.ping(l, troubled) })
+	m.probeSpeakers()
+}
+
+func (l *link) restartClocks() {
+	for _, p := range l.paths {
+		p.silentSince = 0
+	}
+}
+
+// ping pings the paths of a link that are due. While some link is quiet, all nodes get pings on all links, to show where the fault is.
+func (m *Machine) ping(l *link, troubled bool) {
+	if l.answered = false; l.state == down || len(l.paths) == 0 {
+		return
+	}
+	suspects := slices.ContainsFunc(l.paths, func(p *path) bool { return p.node != nil && p.known && !p.failed && !p.refuted && p.missed > 0 })
+	var turn *path
+	if suspects || m.round.count%spotCheck == 0 { // while a node is suspected, the answer of another node shows that this link works
+		l.turn = (l.turn + 1) % len(l.paths)
+		turn = l.paths[l.turn]
+	}
+	for _, p := range l.paths {
+		due := !p.tried || l.state == blocked
+		if p.node == nil {
+			due = due || p.known && (suspects || l.quietRounds > 0 && !l.quiet()) || m.now >= p.askedAt+hostInterval ||
+				p.known && l.quiet() && m.now >= p.askedAt+hostInterval/5
+		} else {
+			due = due || p.watched || p == turn || p.checks > 0 || troubled || p.missed > 0 && !p.node.dead
+		}
+		if due {
+			p.tried, p.asked, p.askedAt = true, true, m.now
+			m.out.Pings = append(m.out.Pings, p.Target)
+		}
+	}
+}
+
+func (replies *Replies) apply(m *Machine) {
+	for _, from := range *replies {
+		m.eachLink(func(l *link) {
+			for _, p := range l.paths {
+				if p.Target == from && l.state != down {
+					m.answered(p)
+				}
+			}
+		})
+	}
+}
+
+func (m *Machine) answered(p *path) {
+	l, n := p.link, p.node
+	if !p.known && n != nil && (p.Link != 0 || n.isOld()) { // its MAC address is known now
+		m.own.rewire, m.own.newNeighbor = true, m.own.newNeighbor || n.isOld()
+	}
+	m.changed = m.changed || !p.known || p.missed >= 3
+	if l.quiet() || l.state == blocked {
+		m.heard(l)
+	}
+	l.answered, l.quietRounds = true, 0
+	p.known, p.asked, p.missed, p.silentSince = true, false, 0, 0
+	if n == nil {
+		return
+	}
+	l.nodeAnswered = m.now
+	for _, asker := range p.askers {
+		m.sendTo(asker, Message{Works: p.id})
+	}
+	if p.reported && !p.failed {
+		m.broadcast(Message{Works: p.id})
+	}
+	p.checks, p.askers, p.reported, p.refuted = 0, nil, false, false
+	if p.failed && p.returnedAt == 0 {
+		m.returned(p)
+	}
+}
+
+// returned handles the first answer on a failed path. Both nodes may have taken each other's clients, and have to learn that.
+func (m *Machine) returned(p *path) {
+	p.returnedAt, m.changed = m.now, true
+	m.note("node answers again", p.node.Name, p.link.Name)
+	if p.node.member && m.now < p.failedAt+doubtTolerance {
+		m.stats.FalseFailures++
+		m.doubt(p.node)
+	}
+	if m.ask(p.node); p.node.isOld() && p.network.IsValid() {
+		m.sendTo(p.node, Message{Interrupted: p.network})
+	}
+}
+
+// doubt makes this speaker more patient with a node after a false alarm. Otherwise, the node would lose its clients at each hiccup.
+func (m *Machine) doubt(n *node) {
+	n.doubtLength = min(max(2*n.doubtLength, firstDoubt), lastDoubt)
+	n.doubtEnds = m.now + n.doubtLength
+}
+
+// tolerance returns how long a node may be silent.
+func (m *Machine) tolerance(n *node) time.Duration {
+	if m.now < n.doubtEnds {
+		return max(n.details.Tolerance, doubtTolerance)
+	}
+	return n.details.Tolerance
+}
+
+func (m *Machine) endRound() {
+	r := &m.round
+	if !r.open || m.now < r.next {
+		return
+	}
+	if m.now > r.began+3*(r.next-r.began) {
+		m.stats.Late++
+	}
+	r.open, r.next = false, r.began+m.interval()
+	m.eachLink(m.judge)
+}
+
+// judge counts the missing answers on a link.
+func (m *Machine) judge(l *link) {
+	expected := false
+	for _, p := range l.paths {
+		if p.asked {
+			p.silentSince = cmp.Or(p.silentSince, p.askedAt)
+		}
+		missing := p.asked && (!p.routed || m.now >= p.silentSince+m.interval()) // a distant node may answer late
+		p.asked = false
+		switch {
+		case !missing:
+			continue
+		case !p.known:
+			p.silentSince = 0
+			continue
+		case p.node == nil && l.answered: // the host was switched off
+			p.known, p.silentSince = false, 0
+			continue
+		}
+		expected = expected || !p.failed && !p.refuted
+		if p.missed++; p.node != nil && l.works() {
+			m.judgeNode(p)
+		}
+	}
+	if !l.answered && (expected || l.quietRounds > 0) {
+		if l.quietRounds++; l.quietRounds == 1 {
+			l.quietSince = m.round.began
+		}
+		m.changed = m.changed || l.quietRounds == 3
+		// This node may be cut off, and may have taken all addresses. It must notice its return before it sends the next frames of its bursts.
+		m.round.hurry = m.round.hurry || l.state == up && (l.quietRounds < 3 || m.now < m.addresses.lastBurst+burstTime)
+	}
+}
+
+// judgeNode handles a missing answer of a node.
+func (m *Machine) judgeNode(p *path) {
+	n := p.node
+	p.checks = max(0, p.checks-1)
+	m.changed = m.changed || p.missed == 3
+	if p == n.gossipPath && m.alive(n) && n.member && m.now >= p.silentSince+filteredTime+n.details.Tolerance {
+		m.forgetPaths(n)
+		return
+	}
+	switch {
+	case p.failed && p.missed >= decisive:
+		p.returnedAt = 0
+	case p.failed, m.alive(n) && n.member && (p.refuted || n.gossipPath.refuted || m.config.Interval == 0):
+	case p.missed < decisive:
+		m.round.hurry = true
+		// The second request leaves the others enough time to refute the suspicion.
+		if m.now >= p.alerted+doubtTolerance || p.missed == decisive/2 && p.askers == nil {
+			p.alerted, p.reported = m.now, true
+			m.stats.Suspicions++
+			m.broadcast(Message{Check: p.id, From: m.me.Name})
+		}
+	case m.now-p.silentSince >= m.patience(p):
+		p.failed, p.failedAt, p.returnedAt, p.checks, p.askers = true, m.now, 0, 0, nil
+		n.failedSince = p.silentSince - m.interval()/2
+		m.stats.Failed.add(m.now - n.failedSince)
+		m.note("node does not answer", n.Name, p.link.Name)
+		if m.changed = true; p != n.gossipPath && n.gossipPath.answers() {
+			m.ask(n) // a new speaker there cannot know that the path used to work
+		}
+	}
+}
+
+// patience returns how long a path must be silent to fail. That depends on whether anything shows that the fault is not at this node.
+func (m *Machine) patience(p *path) time.Duration {
+	l, n := p.link, p.node
+	wait := m.tolerance(n)
+	if l.Bonded || p.routed {
+		wait = max(wait, shakyTime)
+	}
+	switch {
+	case !m.alive(n), l.nodeAnswered >= m.now-m.interval()/2:
+		return wait
+	case !slices.ContainsFunc(l.paths, func(o *path) bool { return o.node != nil && o.node != n && o.known && !o.failed }):
+		return max(wait, shakyTime)
+	case n.member:
+		return Never
+	}
+	return max(wait, aloneTime)
+}
+
+// forgetPaths treats the silent paths to a node as if they had never answered.
+func (m *Machine) forgetPaths(n *node) {
+	for _, p := range n.paths {
+		if p.failed {
+			m.stats.FalseFailures++
+		}
+		if p.missed > 0 {
+			p.silence = silence{tried: true}
+		}
+	}
+	m.note("node drops pings", n.Name, "")
+	m.ask(n)
+	m.own.rewire, m.changed = true, true
+}
+
+// check checks a path that another speaker suspects. If that path leads to the gossip address of this node, the request itself shows that only
+// pings are lost. If it leads to a former address, the other speaker soon learns the new one.
+func (m *Machine) check(id netip.Addr, asker *node) {
+	if asker == nil {
+		return
+	}
+	if id == m.me.Addr.Addr() || m.now < m.own.removed[id] {
+		m.sendTo(asker, Message{Works: id})
+	}
+	m.eachPath(id, func(p *path) {
+		p.checks, p.alerted, m.round.hurry = decisive, m.now, true
+		if p.refuted { // the node may have failed after the refutation, so this speaker asks the others again
+			p.refuted, p.askers, p.missed, p.silentSince = false, nil, 0, 0
+		} else if !slices.Contains(p.askers, asker) {
+			p.askers = append(p.askers, asker)
+		}
+	})
+}
+
+// refute records that a suspected node answers another speaker. The speaker that has asked for the check tells all others: their pings may be
+// lost, too.
+func (m *Machine) refute(id netip.Addr) {
+	m.eachPath(id, func(p *path) {
+		if p.missed+p.checks > 0 && !p.refuted {
+			if p.refuted, p.checks, p.link.quietRounds, m.changed = true, 0, 0, true; p.reported {
+				m.broadcast(Message{Works: id})
+			}
+		}
+	})
+}
+
+// eachPath calls a function for the working paths with this id.
+func (m *Machine) eachPath(id netip.Addr, do func(*path)) {
+	m.eachLink(func(l *link) {
+		for _, p := range l.paths {
+			if p.id == id && p.known && !p.failed && l.works() && m.config.Interval > 0 {
+				do(p)
+			}
+		}
+	})
+}

@@ -1,0 +1,93 @@
+package ownership
+
+import (
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
+)
+
+const (
+	// stateWait limits how long a new speaker waits for the States of the others.
+	stateWait = time.Second
+	// pingWait limits how long it waits for the first answer of a node whose speaker does not run.
+	pingWait = 200 * time.Millisecond
+)
+
+// start is the state of a new speaker. It takes no address before it knows who holds what.
+type start struct {
+	restarted bool
+	// searched is the time at which the first search for the other speakers ended.
+	searched Time
+	// done means that the speaker takes part in elections, and "merged" that it has its first list of holders.
+	done, merged bool
+}
+
+func (e Pods) apply(m *Machine) {
+	m.start.restarted = e.Restarted
+	for _, p := range e.Peers {
+		if p.Name != m.me.Name && m.peer(p.Name) == nil {
+			n := m.addPeer(p)
+			n.report.Unusable, n.absentSince, n.listed = true, m.now, m.now
+		}
+	}
+}
+
+func (Searched) apply(m *Machine) { m.start.searched, m.changed = m.now, true }
+
+func (m *Machine) tryToStart() {
+	if m.start.done || m.cluster == nil || m.own.known == 0 || m.start.searched == 0 {
+		return
+	}
+	for _, n := range m.peers {
+		awaitsState := m.alive(n) && !n.isOld() && n.toldAt == 0 && m.before(m.start.searched+stateWait)
+		awaitsPing := !m.alive(n) && !n.gossipPath.known && m.before(max(n.listed, m.own.known)+pingWait)
+		if awaitsState || awaitsPing {
+			return
+		}
+	}
+	m.start.done, m.out.StatusChanged = true, true
+}
+
+// assumeHolders fills in the addresses about which no speaker has told anything. Clients may use any node if speakers have run before, but none of
+// them can tell its holders. They most likely use the node that ranks first among all that have a speaker pod and answer pings.
+func (m *Machine) assumeHolders() {
+	told := slices.ContainsFunc(m.peers, func(n *node) bool { return n.toldAt != 0 && !n.details.Starting })
+	untold := slices.ContainsFunc(m.peers, func(n *node) bool { return n.standing.speaks && n.toldAt == 0 })
+	if !m.gossips() || !untold && (told || !m.start.restarted) {
+		return
+	}
+	before := plan.New(m.viewBeforeStart())
+	for _, s := range m.services.list {
+		keys := m.services.index.Group(s.Key)
+		for _, first := range before.Layer2(m.services.group(keys))[slices.Index(keys, s.Key)].Owners {
+			a := m.addresses.all[first.Address]
+			if len(a.holds) > 0 {
+				continue
+			}
+			if m.giveOut(a, m.named(first.Node)); untold {
+				m.addAll(a, m.electionOf(a), func(n *node) bool { return n != m.me || m.start.restarted })
+			} else { // no speaker has noticed failures, so nodes that cannot serve count, too: their holds end with a burst
+				m.eachNode(func(n *node) { a.add(n, true) })
+			}
+		}
+	}
+}
+
+// viewBeforeStart returns the view that the speakers probably had before this one and others stopped.
+func (m *Machine) viewBeforeStart() plan.View {
+	v := m.view()
+	if !m.start.restarted {
+		v.Speakers = slices.DeleteFunc(v.Speakers, func(n lb.NodeName) bool { return n == m.me.Name })
+	}
+	for _, name := range v.Restarting {
+		report := m.me.standing.serves
+		if s := m.peer(name).standing; s.carries != nil {
+			report = plan.Report{Networks: s.carries, ProxyDown: s.serves.ProxyDown, Lost: s.serves.Lost}
+		}
+		v.Speakers, v.Reports[name] = append(v.Speakers, name), report
+	}
+	v.Restarting = nil
+	return v
+}

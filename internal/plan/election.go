@@ -1,0 +1,189 @@
+package plan
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"net/netip"
+	"slices"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// The election chooses the node that announces an address. The result depends only on the candidates and the address, so all speakers with the
+// same view choose the same node without exchanging messages. The criteria, most important first:
+//
+//  1. the reach of the node (reach.go)
+//  2. with externalTrafficPolicy Local, a node with a ready endpoint before a node whose endpoints all terminate
+//  3. other nodes before cordoned nodes
+//  4. the weights of preferredNodeSelectors
+//  5. a hash of the node's name and the election key
+
+// candidate is a node that can announce an address.
+type candidate struct {
+	node lb.NodeName
+	// score is the sum of the weights of all preferences that select the node, minus its penalties.
+	score int
+}
+
+// Each penalty outweighs all preferences. The node stays a candidate, because a penalty must not cause an outage.
+const (
+	cordonPenalty      = 1 << 20
+	terminatingPenalty = 2 * cordonPenalty
+)
+
+// candidates are the nodes with the best reach for an address.
+type candidates struct {
+	nodes []candidate
+	reach reach
+}
+
+// candidates returns the eligible nodes that an advertisement selects. If traffic must stay local, a node also needs a
+// serving endpoint of the address's family. Only the nodes with the best reach remain.
+func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a netip.Addr) candidates {
+	endpoints := endpointsFor(a, s.Endpoints)
+	if !anyServing(endpoints) {
+		return candidates{}
+	}
+	local := s.Service.LocalTraffic
+	permitted := make([]candidate, 0, len(p.eligible))
+	for _, node := range p.eligible {
+		if selectsNode(ads, node) && (!local || servesOn(node, endpoints)) {
+			permitted = append(permitted, candidate{node, score(ads, node)})
+		}
+	}
+	best := p.withBestReach(p.withoutMetalLB(permitted, s.Service), ads, a)
+	if !local {
+		return best
+	}
+	if len(best.nodes) == 0 && slices.ContainsFunc(p.view.Restarting, func(n lb.NodeName) bool { return servesOn(n, endpoints) }) {
+		// Any node can answer with the MAC address of a node whose speaker restarts, even without a local endpoint.
+		s.Service.LocalTraffic = false
+		return p.candidates(s, ads, a)
+	}
+	for i, c := range best.nodes {
+		if !p.view.OldRanking && !readyOn(c.node, endpoints) {
+			best.nodes[i].score -= terminatingPenalty
+		}
+	}
+	return best
+}
+
+// withoutMetalLB keeps the election consistent with MetalLB's speakers, which ignore reach and elect among all permitted nodes.
+// If a MetalLB node wins that election, withoutMetalLB returns only that node. Otherwise, it returns the nodes that run Herald.
+func (p *layer2Planner) withoutMetalLB(permitted []candidate, svc lb.Service) []candidate {
+	if len(p.metalLB) == 0 {
+		return permitted
+	}
+	isMetalLB := func(c candidate) bool { return contains(p.metalLB, c.node) }
+	others := slices.DeleteFunc(slices.Clone(permitted), isMetalLB)
+	if len(others) == 0 || len(others) == len(permitted) {
+		return permitted
+	}
+	first := firstRanked(svc.Addresses[0], permitted)
+	if i := slices.IndexFunc(permitted, func(c candidate) bool { return c.node == first }); isMetalLB(permitted[i]) {
+		return permitted[i : i+1]
+	}
+	return others
+}
+
+// withBestReach returns the permitted nodes that have the best reach for an address. It lowers the score of cordoned nodes.
+// The result reuses the memory of the slice "permitted", and overwrites its elements.
+func (p *layer2Planner) withBestReach(permitted []candidate, ads []l2Advertisement, a netip.Addr) (best candidates) {
+	for _, c := range permitted {
+		if contains(p.cordoned, c.node) {
+			c.score -= cordonPenalty // must come after withoutMetalLB, because MetalLB's election ignores a cordon
+		}
+		r := p.reach(ads, c.node, a)
+		if len(best.nodes) == 0 || r > best.reach {
+			best = candidates{permitted[:0], r}
+		}
+		if r == best.reach {
+			best.nodes = append(best.nodes, c)
+		}
+	}
+	return best
+}
+
+// ballot is an election with its result.
+type ballot struct {
+	key   netip.Addr
+	nodes []candidate
+	owner lb.NodeName
+}
+
+// elect returns the owner of an address. The candidates are the nodes that can serve the most Services with that address:
+// if traffic must stay local, there may be no node that can serve all of them. The ballot reuses the result of the last
+// election if the key and the candidates are the same, which is usual for the second address of a Service.
+func (b *ballot) elect(a netip.Addr, group []eligibility) owner {
+	var sharing []candidates
+	var first lb.Service
+	for _, s := range group {
+		i := slices.Index(s.Service.Addresses, a)
+		if i < 0 {
+			continue
+		}
+		if len(first.Addresses) == 0 || lb.CompareAge(&s.Service, &first) < 0 {
+			first = s.Service
+		}
+		if s.refusal.Reason == "" && len(s.candidates[i].nodes) > 0 {
+			sharing = append(sharing, s.candidates[i])
+		}
+	}
+	if len(sharing) == 0 {
+		return owner{}
+	}
+	common := commonCandidates(sharing)
+	if key := first.Addresses[0]; key != b.key || !slices.Equal(common.nodes, b.nodes) {
+		*b = ballot{key, common.nodes, firstRanked(key, common.nodes)}
+	}
+	return owner{b.owner, common.reach}
+}
+
+// commonCandidates returns the nodes that are candidates for the most Services, with the sum of their scores.
+func commonCandidates(services []candidates) candidates {
+	if len(services) == 1 {
+		return services[0]
+	}
+	type total struct{ services, score int }
+	totals, most := map[lb.NodeName]total{}, 0
+	common := candidates{}
+	for _, s := range services {
+		common.reach = max(common.reach, s.reach)
+		for _, c := range s.nodes {
+			t := totals[c.node]
+			t = total{t.services + 1, t.score + c.score}
+			totals[c.node], most = t, max(most, t.services)
+		}
+	}
+	for node, t := range totals {
+		if t.services == most {
+			common.nodes = append(common.nodes, candidate{node, t.score})
+		}
+	}
+	return common
+}
+
+// firstRanked returns the candidate with the highest score. If scores are equal, the candidate with the lowest SHA-256 of "node#key" wins, as in
+// MetalLB. It returns "" if there are no candidates.
+func firstRanked(key netip.Addr, candidates []candidate) lb.NodeName {
+	var first candidate
+	var lowest [sha256.Size]byte
+	for i, c := range candidates {
+		if i > 0 && c.score < first.score {
+			continue
+		}
+		h := hash(c.node, key)
+		if i == 0 || cmp.Or(cmp.Compare(first.score, c.score), bytes.Compare(h[:], lowest[:]), cmp.Compare(c.node, first.node)) < 0 {
+			first, lowest = c, h
+		}
+	}
+	return first.node
+}
+
+func hash(node lb.NodeName, key netip.Addr) [sha256.Size]byte {
+	text := make([]byte, 0, 128) // avoids a heap allocation: in practice, 128 bytes are enough for any node name
+	text = append(text, node...)
+	text = append(text, '#')
+	return sha256.Sum256(key.AppendTo(text))
+}

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/go-kit/log"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/herald-lb/herald/internal/layer2"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// notPermitted simulates a kernel that does not let the speaker open sockets.
+type notPermitted struct{}
+
+func (notPermitted) OpenARP(lb.Link) (layer2.Conn, error) { return nil, errors.New("not permitted") }
+
+func (notPermitted) OpenNDP(lb.Link) (layer2.Conn, error) { return nil, errors.New("not permitted") }
+
+func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
+	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
+	var events nodeEvents
+	s.recordIn(&events)
+	s.layer2.Announcer = layer2.New(log.NewNopLogger(), layer2.Config{Segment: notPermitted{}})
+	var running sync.WaitGroup
+	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
+	running.Go(func() { _ = s.layer2.Announcer.Start(ctx) })
+	running.Go(func() { _ = s.layer2.Start(ctx) })
+	s.layer2.SetLinks([]lb.Link{{Name: "eth0", Index: 2, MAC: net.HardwareAddr{2, 0, 0, 0, 0, 1}, ARP: true}})
+	for s.mustRound(t); s.reasons()["web"] != lb.AnnounceFailed && ctx.Err() == nil; {
+		time.Sleep(time.Millisecond)
+	}
+	if networks := s.layer2.Status().Networks; len(networks) > 0 || ctx.Err() != nil {
+		t.Errorf("the node publishes %v", networks)
+	}
+	stop()
+	running.Wait()
+	s.nodeCheck.report(t.Context(), nil, nil)
+	want := `node-a nodeMisconfigured not permitted: this node announces no address on that link. If a permission is missing, give the speaker the capability NET_RAW`
+	if len(events) != 1 || events[0] != want {
+		t.Errorf("events %q, want %q", events, want)
+	}
+}

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	gocmp "github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/ownership"
+)
+
+func (s *testSpeaker) pods(selector labels.Selector) *speakerPods {
+	return &speakerPods{api: s.api, cache: s.api, options: s.inputs.options, selector: selector}
+}
+
+func TestSpeakersAreFoundByTheLabelsOfTheirPods(t *testing.T) {
+	pod := func(namespace, name, component, ip string) *corev1.Pod {
+		return &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{"component": component}},
+			Status:     corev1.PodStatus{PodIP: ip},
+		}
+	}
+	s := newTestSpeaker(t, interceptor.Funcs{},
+		pod("metallb-system", "a", "speaker", "10.0.0.1"), pod("metallb-system", "new", "speaker", ""),
+		pod("metallb-system", "c", "controller", "10.0.0.3"), pod("default", "d", "speaker", "10.0.0.4"))
+	selector, err := metav1.LabelSelectorAsSelector(&metav1.LabelSelector{MatchLabels: map[string]string{"component": "speaker"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := s.pods(selector).addresses(t.Context())
+	if diff := gocmp.Diff([]string{"10.0.0.1"}, got); diff != "" || err != nil {
+		t.Errorf("addresses (-want +got):\n%s%v", diff, err)
+	}
+}
+
+// During a switch between the manifest and the Helm chart, the old and the new speakers have different labels, but must form one ring.
+func TestSpeakersOfAnotherInstallerAreFound(t *testing.T) {
+	pod := func(name, ip string, of labels.Set) *corev1.Pod {
+		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: name, Labels: of}, Status: corev1.PodStatus{PodIP: ip}}
+	}
+	manifest := labels.Set{"app": "metallb", "component": "speaker"}
+	chart := labels.Set{"app.kubernetes.io/name": "metallb", "app.kubernetes.io/instance": "herald", "app.kubernetes.io/component": "speaker"}
+	lists := 0
+	count := func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
+		lists++
+		return c.List(ctx, list, opts...)
+	}
+	s := newTestSpeaker(t, interceptor.Funcs{List: count}, pod("old", "10.0.0.2", manifest), pod("new", "10.0.0.1", chart),
+		pod("controller", "10.0.0.3", labels.Set{"app": "metallb", "component": "controller"}))
+	for _, own := range []labels.Set{manifest, chart} {
+		got, err := s.pods(labels.SelectorFromSet(own)).addresses(t.Context())
+		if diff := gocmp.Diff([]string{"10.0.0.1", "10.0.0.2"}, got); diff != "" || err != nil {
+			t.Errorf("a speaker with labels %s finds (-want +got):\n%s%v", own, diff, err)
+		}
+	}
+	// Each speaker makes 2 List calls, one for each selector in "installers". The chart's speaker makes a third call, because its own selector
+	// is not in that list.
+	if want := 2 + 3; lists != want {
+		t.Errorf("%d List calls, want %d", lists, want)
+	}
+}
+
+func TestANewSpeakerKnowsWhetherItHasAPredecessor(t *testing.T) {
+	created := func(name string, minute int) metav1.ObjectMeta {
+		return metav1.ObjectMeta{Namespace: "metallb-system", Name: name, Labels: installers[0], CreationTimestamp: metav1.Date(2026, 1, 1, 0, minute, 0, 0, time.UTC)}
+	}
+	unscheduled := &corev1.Pod{ObjectMeta: created("other", 5), Spec: corev1.PodSpec{Affinity: &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
+		RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+			MatchFields: []corev1.NodeSelectorRequirement{{Key: "metadata.name", Values: []string{"node-b"}}},
+		}}},
+	}}}}
+	for name, tc := range map[string]struct {
+		poolMinute int
+		restarts   int32
+		uptime     time.Duration
+		want       bool
+	}{
+		"a new installation":     {6, 0, time.Hour, false},
+		"the pod was replaced":   {4, 0, time.Hour, true},
+		"the container restarts": {6, 1, time.Hour, true},
+		"the node has booted":    {4, 1, time.Minute, false},
+	} {
+		own := &corev1.Pod{ObjectMeta: created("own", 5), Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{RestartCount: tc.restarts}}}}
+		s := newTestSpeaker(t, interceptor.Funcs{}, own, unscheduled.DeepCopy(), &v1beta1.IPAddressPool{ObjectMeta: created("blue", tc.poolMinute)},
+			nodeAt("node-b", "10.0.0.2", corev1.ConditionTrue), nodeAt("node-c", "10.0.0.3", corev1.ConditionTrue))
+		var got ownership.Pods
+		pods := s.pods(labels.SelectorFromSet(installers[0]))
+		pods.options.PodName, pods.options.gossip.bindPort = "own", 7946
+		pods.uptime, pods.found = func() time.Duration { return tc.uptime }, func(p ownership.Pods) { got = p }
+		if _, err := pods.addresses(t.Context()); err != nil || got.Restarted != tc.want || fmt.Sprint(got.Peers) != "[{node-b 10.0.0.2:7946}]" {
+			t.Errorf("%s: %+v, %v; want node-b, and restarted: %t", name, got, err, tc.want)
+		}
+	}
+}
