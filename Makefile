@@ -224,6 +224,10 @@ bench: build image-archives ## Run the Go benchmarks and the measurements in the
 simulate: ## Simulate layer 2 under random faults for 10 minutes; SEED=N prints the story of one scenario; options: SIMULATE="-for 1h -first N"
 	cd internal/ownership/simulator && go test -count=1 -timeout 0 -v -run '^TestRandomScenarios$$' $(if $(SEED),-seed $(SEED),-for 10m) $(SIMULATE)
 
+.PHONY: simulate-rules
+simulate-rules: ## Remove each rule of layer 2 in turn, and show the invariant that breaks
+	cd internal/ownership/simulator && go test -count=1 -timeout 30m -v -run '^TestEachRuleIsNeeded$$' -rules
+
 .PHONY: chaos
 chaos: build ## Inject 1,000 faults while Services change, and check all guarantees; options: CHAOS="-seed N -faults N" (root)
 	cd e2e && go run ./cmd/chaos $(CHAOS)

@@ -62,7 +62,7 @@ func (m *Machine) exchange() {
 			n.askAt, n.retry = m.now+n.retry, min(2*n.retry, lastRetry)
 		}
 		if reachable := n.gossipPath == nil || !n.gossipPath.failed || n.gossipPath.returnedAt != 0; asks && reachable || n.owed != 0 {
-			s := &State{From: m.me.Name, Answer: n.owed, Report: m.me.report, Details: m.me.details, Broken: n.brokenPaths(), Holds: m.holdsFor(n)}
+			s := &State{From: m.me.Name, Answer: n.owed, Report: m.me.report, Details: m.me.details, Broken: n.brokenPaths(), Gone: m.goneSpeakers(), Holds: m.holdsFor(n)}
 			if n.owed = 0; asks {
 				s.Ask = n.asked
 			}
@@ -72,6 +72,16 @@ func (m *Machine) exchange() {
 			m.exchanges.due = min(m.exchanges.due, n.askAt)
 		}
 	}
+}
+
+// goneSpeakers returns the speakers that have disappeared while gossip worked at this node.
+func (m *Machine) goneSpeakers() (out []lb.NodeName) {
+	for _, n := range m.peers {
+		if !n.member && m.now >= n.assumed && !m.deaf() && m.start.done && len(out) < maxLinks {
+			out = append(out, n.Name)
+		}
+	}
+	return out
 }
 
 // brokenPaths lets a new speaker know that some of its paths have answered before.
@@ -142,6 +152,11 @@ func (m *Machine) receiveState(s *State) {
 	if !n.member {
 		n.assumed, m.out.Rejoin = m.now+rejoinTime, true
 	}
+	for _, name := range s.Gone {
+		if gone := m.peer(name); gone != nil && !gone.gossipPath.answers() {
+			gone.assumed = 0
+		}
+	}
 	if s.Answer == n.asked {
 		n.askAt = 0
 	}
@@ -179,7 +194,7 @@ func (m *Machine) mergeHolds() {
 		for _, h := range s.Holds {
 			for _, addr := range h.Addresses {
 				if a := m.addresses.all[addr]; a != nil && len(h.Holders) > 0 && !m.bursting(a) {
-					m.merge(a, h, starting)
+					m.merge(a, h, s.From, starting)
 				}
 			}
 		}
@@ -195,16 +210,16 @@ func (m *Machine) bursting(a *address) bool {
 	return a.ownBurst && a.answer.Role == lb.Owner && m.now < a.burst+burstWindow && !m.unheard(a.addr)
 }
 
-// merge adds holders to an address. It skips nodes that have failed, because their clients have usually been moved, and a refresh is enough. Only a
-// new speaker cannot know that.
-func (m *Machine) merge(a *address, h Holds, starting bool) {
+// merge adds holders to an address. It skips nodes that have failed, because their clients have usually been moved, and a refresh is enough. But a
+// new speaker cannot know that, and a node whose kube-proxy has failed may have taken clients while it heard no better node.
+func (m *Machine) merge(a *address, h Holds, from lb.NodeName, starting bool) {
 	e, added := m.electionOf(a), false
 	if len(e.services) == 0 {
 		return
 	}
 	front := m.named(h.Holders[len(h.Holders)-1])
 	for _, name := range slices.Backward(h.Holders) {
-		if n := m.named(name); n != nil && (starting || a.heldBy(n) || m.failure(n, a, e) == "") {
+		if n := m.named(name); n != nil && (starting || a.heldBy(n) || name == from && n.standing.serves.ProxyDown || m.failure(n, a, e) == "") {
 			added = a.add(n, false) || added
 		} else {
 			m.out.Refresh = true
@@ -265,14 +280,14 @@ func (c Claim) apply(m *Machine) {
 		return
 	}
 	n, e := m.peer(m.own.macs[i].Node), m.electionOf(a)
-	if n == nil || m.failure(n, a, e) != "" {
+	if n == nil || !m.mayHaveTaken(n, a, e) {
 		return
 	}
 	crosses := a.ownBurst && m.now < a.burst+burstWindow && n.Name > m.me.Name // of two bursts at the same time, only one may yield
 	if e.owner == m.me && m.mayYield() && !crosses {
 		a.yieldTo = n
 	}
-	if !m.bursting(a) {
+	if !m.bursting(a) && m.failure(n, a, e) == "" {
 		a.add(n, false)
 		a.moved = m.now
 	}

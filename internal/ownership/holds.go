@@ -133,26 +133,21 @@ func (m *Machine) settle(a *address) {
 		delete(m.addresses.all, a.addr)
 		return
 	}
-	if a.yieldTo != nil && e.owner == m.me && m.mayYield() && m.failure(a.yieldTo, a, e) == "" {
+	if a.yieldTo != nil && e.owner == m.me && m.mayYield() && m.mayHaveTaken(a.yieldTo, a, e) {
 		e.owner, e.announces, e.pending = a.yieldTo, false, false
 	} else {
 		a.yieldTo = nil
 	}
-	unheard := m.unheard(a.addr)
-	heardAgain := a.unheard && !unheard
+	heardAgain := a.unheard && !m.cannotMove(a)
 	failed, why := m.endHolds(a, e, heardAgain)
 	needed, front := failed != nil || a.holders() == 0 || a.newMAC && heardAgain && e.announces, a.front
 	target := m.target(a, e)
-	canBurst := !e.announces || m.knowsMAC(target, a.addr)
-	if needed && !canBurst {
-		target = m.me
-	}
 	if target != nil && (target == e.owner || !a.heldBy(target)) {
 		m.giveOut(a, target)
 	}
 	// The previous owner may have lost the address before it noticed the failure.
 	needed = needed || target == m.me && front != m.me && a.needed && !a.ownBurst && m.now < a.burst+burstWindow
-	drained := canBurst && m.drained(a, e)
+	drained := m.drained(a, e)
 	if drained {
 		target = a.front
 	}
@@ -161,11 +156,22 @@ func (m *Machine) settle(a *address) {
 		m.moveClients(a, e, target)
 		a.needed = needed
 	}
-	m.forgetEnded(a, unheard)
+	m.forgetEnded(a, m.cannotMove(a))
 	m.reportTakeover(a, e, front, failed, why, burst && target != nil)
 	m.changeOwner(a, e)
 	m.setAnswer(a, m.answerFor(a, e, target))
 	a.unsettled = len(a.holds) > 1 || len(a.holds) == 1 && a.holds[0] != hold{node: e.owner} || a.due != Never || a.yieldTo != nil || a.newMAC
+}
+
+// cannotMove reports whether a burst of this node may not move the clients of an address.
+func (m *Machine) cannotMove(a *address) bool {
+	return m.unheard(a.addr) || !m.knowsMAC(a.front, a.addr)
+}
+
+// mayHaveTaken reports whether a node that claims an address can serve it. A node without gossip may have outdated endpoints, too.
+func (m *Machine) mayHaveTaken(n *node, a *address, e election) bool {
+	why := m.failure(n, a, e)
+	return why == "" || why == lb.NoLocalEndpoints && m.mayYield()
 }
 
 // mayYield reports whether other nodes may know better who owns an address, because this node hears nobody on the link of gossip.

@@ -126,7 +126,7 @@ func (e Links) apply(m *Machine) {
 		if i >= 0 {
 			l = before[i]
 		}
-		if l.worked && MACOf(l.MAC) != MACOf(now.MAC) {
+		if i >= 0 && MACOf(l.MAC) != MACOf(now.MAC) {
 			m.me.newMACs = append(m.me.newMACs, now.Name)
 		}
 		l.Link = now

@@ -53,7 +53,9 @@ type State struct {
 	Details
 	// Broken lists the paths on which the receiver has stopped answering.
 	Broken []LinkPair `json:"broken,omitempty"`
-	Holds  []Holds    `json:"holds,omitempty"`
+	// Gone lists the speakers that the sender no longer counts. A receiver that could not hear them itself stops counting them, too.
+	Gone  []lb.NodeName `json:"gone,omitempty"`
+	Holds []Holds       `json:"holds,omitempty"`
 }
 
 // Details are the facts about a node for which gossip metadata has no room.
@@ -128,7 +130,7 @@ func ParseMessage(text []byte) (m Message, err error) {
 	if s == nil {
 		return m, nil
 	}
-	if max(len(s.Report.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Broken)) > maxLinks {
+	if max(len(s.Report.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Broken), len(s.Gone)) > maxLinks {
 		return Message{}, fmt.Errorf("state has more than %d links or networks", maxLinks)
 	}
 	if s.Report.Run == 0 || s.Tolerance < 0 || s.Tolerance > MaxTolerance {

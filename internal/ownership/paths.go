@@ -242,6 +242,7 @@ func (m *Machine) listNodes() {
 	}
 	if !slices.EqualFunc(macs, m.own.macs, func(a, b lb.Neighbor) bool { return a.Node == b.Node && a.Link == b.Link && bytes.Equal(a.MAC, b.MAC) }) {
 		m.own.macs, m.out.MACs = macs, macs
+		m.queueUnsettled()
 	}
 	if !slices.Equal(nodes, m.own.nodes) || m.own.newNeighbor {
 		m.own.nodes, m.out.Nodes, m.own.newNeighbor = nodes, nodes, false

@@ -237,7 +237,7 @@ func (m *Machine) judge(l *link) {
 			p.known, p.silentSince = false, 0
 			continue
 		}
-		expected = expected || !p.failed && !p.refuted
+		expected = expected || !p.failed && (!p.refuted || l != m.own.gossip)
 		if p.missed++; p.node != nil && l.works() {
 			m.judgeNode(p)
 		}
@@ -341,7 +341,10 @@ func (m *Machine) check(id netip.Addr, asker *node) {
 func (m *Machine) refute(id netip.Addr) {
 	m.eachPath(id, func(p *path) {
 		if p.missed+p.checks > 0 && !p.refuted {
-			if p.refuted, p.checks, p.link.quietRounds, m.changed = true, 0, 0, true; p.reported {
+			if p.link == m.own.gossip { // the message has come over this link
+				p.link.quietRounds = 0
+			}
+			if p.refuted, p.checks, m.changed = true, 0, true; p.reported {
 				m.broadcast(Message{Works: id})
 			}
 		}

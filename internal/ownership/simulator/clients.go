@@ -18,7 +18,7 @@ type entry struct {
 	mac ownership.MAC // zero if there is no entry
 	// untold means that some speaker may not know that the client uses this node.
 	untold bool
-	// missedBurst means that a node has tried to move the client, and could not know that its frames reached only other nodes.
+	// missedBurst means that a node has tried to move the client, and could not know that its frames did not arrive.
 	missedBurst bool
 	// failures counts the unanswered requests.
 	failures int
@@ -69,6 +69,9 @@ func (w *world) learn(c *client, s *service, mac ownership.MAC, how string) {
 		return
 	}
 	w.tell("%s uses %s for %s, after %s", c.name, w.nodes[mac[5]].name, s.address, how)
+	if w.alone && w.Old == 0 && s.local && s.pods[mac[5]].pending {
+		w.violate(1, "%s is moved to %s, whose kube-proxy does not forward to the new pod yet", c.name, w.nodes[mac[5]].name)
+	}
 	if e.mac != (ownership.MAC{}) {
 		w.checkBreak(c, s, w.nodeWith(e.mac))
 	}

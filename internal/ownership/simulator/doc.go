@@ -10,7 +10,7 @@
 //     within a node's tolerance, changes a cached MAC address.
 //  4. A failure changes a cached MAC address only if it hits a holder of the address, or the holders are uncertain.
 //  5. After the faults and the drain time, all clients use the first-ranked node, and only that node says that it announces.
-//  6. If no client can reach an address, no node says that it announces the address.
+//  6. A node that no client can reach does not say that it announces an address.
 //
 // # What is simulated
 //

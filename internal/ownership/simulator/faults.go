@@ -143,6 +143,9 @@ func (w *world) pullCable(n *node, f Fault) func() {
 	n.ports[link].unplugged++
 	return w.then(n, "the cable of "+linkNames[link]+" is back", func() {
 		if n.ports[link].unplugged--; f.Other/2%2 == 1 {
+			if w.alone && link == w.clientLink() {
+				w.checkBlockedPort(n)
+			}
 			w.inject(Fault{Kind: PortBlocked, Node: n.index, Other: link, Lasts: w.between(0, 4*time.Second)})
 		}
 	})
@@ -259,7 +262,7 @@ func (w *world) hang(n *node, f Fault) func() {
 	w.tell("** %s: the speaker hangs", n.name)
 	w.hit(n, hitLocal, f.Lasts)
 	w.speakerEnds(s)
-	s.hangs = true
+	s.hangs, s.hungUntil = true, w.now+f.Lasts
 	return w.then(n, "the speaker continues", func() { s.hangs = false })
 }
 

@@ -48,6 +48,8 @@ type checker struct {
 	uncertainUntil time.Duration
 	// forgotAt is the last time at which a speaker started, and no other could tell it anything.
 	forgotAt time.Duration
+	// startedAt is the last time at which any speaker started.
+	startedAt time.Duration
 	// absentSince holds the time at which each node lost its speaker, by name.
 	absentSince map[lb.NodeName]time.Duration
 }
@@ -104,7 +106,7 @@ func (w *world) speakerEnds(s *speaker) {
 // speakerStarts records whether a new speaker can learn the holders from all other nodes.
 func (w *world) speakerStarts(s *speaker) {
 	knows := func(n *node) bool { return n != s.node && w.talks(s, n) && n.speaker.machine.Status().Started }
-	if !slices.ContainsFunc(w.nodes, knows) {
+	if w.startedAt = w.now; !slices.ContainsFunc(w.nodes, knows) {
 		w.forgotAt = w.now
 	}
 	if w.now > ready && (!slices.ContainsFunc(w.nodes, knows) || w.active > 1) {
@@ -122,7 +124,7 @@ func (w *world) recordHolders(s *service) {
 		if an := n.speaker.table[s.index]; an.Address.IsValid() && an.Role != lb.PreviousOwner {
 			if an.Absent != "" {
 				n = w.named(an.Absent)
-			} else {
+			} else if w.now > n.speaker.hungUntil+time.Second { // a speaker that has hung still has its old answers
 				own |= 1 << n.index
 			}
 			givers |= 1 << n.index
@@ -132,8 +134,7 @@ func (w *world) recordHolders(s *service) {
 		if h.own != 1<<i && w.now >= h.drainsSince[i]+drainTime-2*time.Second {
 			h.drainedAt[i] = w.now
 		}
-		outdated := w.now < w.hitUntil[i][hitAbsent] && !w.permitted(w.nodes[i], s) // a speaker that has hung still has its old answers
-		if !outdated && (own == 1<<i || h.own == 1<<i || own&^h.own&(1<<i) != 0) || givers&(1<<i) != 0 && h.givenUntil[i] == 0 {
+		if own == 1<<i || h.own == 1<<i || own&^h.own&(1<<i) != 0 || givers&(1<<i) != 0 && h.givenUntil[i] == 0 {
 			h.drainsSince[i] = w.now
 		}
 		if (givers|h.givers)&(1<<i) != 0 {
@@ -254,6 +255,16 @@ func (w *world) checkFailover(f Fault) {
 	w.checkAfter(limit)
 }
 
+// checkBlockedPort checks invariant 6 for a node whose cable is back, while spanning tree blocks its port.
+func (w *world) checkBlockedPort(n *node) {
+	back := w.now
+	w.after(2*time.Second, func() {
+		if w.changedAt == back && w.Old == 0 && n.speaker.began < back-25*time.Second && slices.Contains(n.speaker.announces[:], true) {
+			w.violate(6, "%s says that it announces, although its switch port is still blocked", n.name)
+		}
+	})
+}
+
 // checkTermination checks that the clients leave a pod that terminates, if nothing else happens.
 func (w *world) checkTermination(s *service, from, to *node) {
 	if w.active > 0 || w.Old > 0 || w.Lossy || w.now < w.changedAt+settleTime {
@@ -275,6 +286,11 @@ func (w *world) checkService(s *service) {
 	if !slices.ContainsFunc(w.nodes, func(n *node) bool { return w.isCandidate(n, s) }) {
 		w.checkStatus(s)
 		return
+	}
+	for _, n := range w.nodes {
+		if w.alone && w.now > w.changedAt+2*time.Second && w.Old == 0 && len(w.nodes) > 2 && w.reachesHosts(n, 0) && !w.reachesHosts(n, w.clientLink()) && !n.startedWhileCut() && n.speaker.announces[s.index] {
+			w.violate(6, "%s says that it announces %s", n.name, s.address)
+		}
 	}
 	works := func(mac ownership.MAC) bool { n := w.nodeWith(mac); return n != nil && w.forwards(n, s) }
 	for _, c := range w.clients {

@@ -13,13 +13,19 @@ import (
 
 // recordLimits has to be called after each change of the world.
 func (w *world) recordLimits() {
-	link := w.clientLink()
+	link, gossiping := w.clientLink(), 0
 	for _, n := range w.nodes {
+		if w.reachesHosts(n, 0) {
+			gossiping++
+		}
+	}
+	for _, n := range w.nodes {
+		n.missedChange = !n.off && !w.reachesHosts(n, 0) && (n.missedChange || gossiping < 2 && w.active > 1)
 		witness := w.Gateway && w.hasAddress(link) || slices.ContainsFunc(w.nodes, func(o *node) bool {
 			return o != n && !o.paused && w.connected(n, o, link) && !w.dropsPings(n, o)
 		})
 		n.unsure = !w.reachesHosts(n, link) || n.unsure && !witness
-		if n.cutSince = cmp.Or(n.cutSince, w.now); w.reachesHosts(n, link) || !w.hasCarrier(n, link) {
+		if n.cutSince = cmp.Or(n.cutSince, w.now); w.reachesHosts(n, link) {
 			n.cutSince = 0
 		}
 		if w.isSeparated(n) {
@@ -40,12 +46,17 @@ func (w *world) hasCompany(n *node) bool {
 	return slices.ContainsFunc(w.nodes, func(o *node) bool { return o != n && w.connected(n, o, w.clientLink()) })
 }
 
+// isAlone reports whether no other node has been on since the speaker of a node started. The speaker then has nobody to ping.
+func (w *world) isAlone(n *node) bool {
+	return !slices.ContainsFunc(w.nodes, func(o *node) bool { return o != n && (!o.off || o.stoppedAt > n.speaker.began) })
+}
+
 // mayWaitForRefresh reports whether a client may have to wait for the periodic refresh. There are three causes. Its node took it while the speakers
-// were separated, and failed before it could tell them. Its burst was sent behind a failed uplink. Or its node has a new MAC address, and the
-// speakers that knew of it have restarted before the client could hear them.
+// were separated, and failed before it could tell them. Its burst was sent by a node that could not notice that it was cut off. Or its node has a new MAC address, and either all
+// speakers have restarted since, or the node was cut off at that time and some speaker has started since.
 func (w *world) mayWaitForRefresh(e *entry) bool {
 	n := w.nodes[e.mac[5]]
-	return !w.Strict && (e.untold || e.missedBurst || w.nodeWith(e.mac) == nil && (n.newMACAt < w.forgotAt || n.newMACUnheard && n.newMACAt < n.stoppedAt))
+	return !w.Strict && (e.untold || e.missedBurst || w.nodeWith(e.mac) == nil && (n.newMACAt < w.forgotAt || n.newMACUnheard && n.newMACAt < w.startedAt))
 }
 
 // recordUntold updates whether all speakers can know of the node that a client uses.
@@ -62,28 +73,31 @@ func (w *world) recordUntold() {
 
 // beyondLimits reports whether the speakers cannot find out which nodes reach the clients, or cannot agree on an owner.
 func (w *world) beyondLimits(s *service) bool {
-	link, gossiping := w.clientLink(), 0
-	for _, n := range w.nodes {
-		if w.reachesHosts(n, 0) {
-			gossiping++
-		}
-	}
+	link := w.clientLink()
 	return !w.Strict && slices.ContainsFunc(w.nodes, func(n *node) bool {
 		switch {
 		case n.unsure && w.isCandidate(n, s): // nobody has answered the node's pings since its link failed
 			return true
 		case link == 0:
 			return false
-		case gossiping < 2 && w.active > 1 && !n.off && !w.reachesHosts(n, 0): // something changes while gossip works nowhere
+		case n.missedChange: // something has changed while gossip worked nowhere, and the node is not back yet
 			return true
 		case !w.hasAddress(link) && n.speaker != nil && n.speaker.old: // old speakers do not check links without addresses
 			return true
 		}
 		// A path that has never answered may have a firewall. One of the speakers at its ends must have seen it work.
-		return n.cutSince != 0 && slices.ContainsFunc(w.nodes, func(o *node) bool {
-			return o != n && (o.speaker == nil || o.speaker.began > n.cutSince-time.Second) && (n.startedWhileCut() || n.speaker.began > o.stoppedAt-time.Second)
+		return n.cutSince != 0 && w.hasCarrier(n, link) && slices.ContainsFunc(w.nodes, func(o *node) bool {
+			return o != n && !n.met(o, n.cutSince) && !o.met(n, n.cutSince)
 		})
 	})
+}
+
+// met reports whether the speaker of a node has run together with a speaker of another node before some time.
+func (n *node) met(o *node, before time.Duration) bool {
+	if o.speaker == nil || o.speaker.began > before-time.Second {
+		before = min(before, o.stoppedAt)
+	}
+	return n.speaker != nil && n.speaker.began < before-time.Second
 }
 
 func (n *node) startedWhileCut() bool {
@@ -91,7 +105,9 @@ func (n *node) startedWhileCut() bool {
 }
 
 // macMayBeUnknown reports whether a node may have to answer for a node whose MAC address it does not know. On a link without addresses, only
-// that node's speaker can tell it.
+// that node's speaker can tell it. After a restart of all speakers, the same holds for the node's address in a second network.
 func (w *world) macMayBeUnknown() bool {
-	return !w.hasAddress(w.clientLink()) && slices.ContainsFunc(w.nodes, func(n *node) bool { return !n.off && !n.speaker.runs() })
+	link := w.clientLink()
+	return link != 0 && (!w.hasAddress(link) || w.now < w.forgotAt+restartTime+time.Second) &&
+		slices.ContainsFunc(w.nodes, func(n *node) bool { return !n.off && !n.speaker.runs() })
 }

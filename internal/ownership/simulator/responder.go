@@ -130,7 +130,7 @@ func (w *world) sendGratuitous(s *speaker, svc *service) {
 	for _, c := range w.clients {
 		if e := &c.cache[svc.index]; w.reachesHosts(s.node, link) {
 			w.hearGratuitous(c, svc, mac, s.node)
-		} else if e.mac != mac && w.hasCompany(s.node) {
+		} else if e.mac != mac && (w.hasCompany(s.node) || w.isAlone(s.node)) {
 			e.missedBurst = true
 		}
 	}

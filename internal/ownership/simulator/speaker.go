@@ -11,11 +11,12 @@ import (
 
 // speaker is the process of a speaker.
 type speaker struct {
-	node    *node
-	machine *ownership.Machine
-	old     bool
-	began   time.Duration
-	hangs   bool
+	node      *node
+	machine   *ownership.Machine
+	old       bool
+	began     time.Duration
+	hangs     bool
+	hungUntil time.Duration
 	// leaving means that the Machine has stopped, while the sockets still answer.
 	leaving bool
 

@@ -64,6 +64,8 @@ type node struct {
 	runsOld, hadSpeaker bool
 	// unsure means that the node cannot know whether its link to the clients works again.
 	unsure bool
+	// missedChange means that the node has been without gossip since a change that no two speakers could talk about.
+	missedChange bool
 	// cutSince is the time since which that link has dropped all frames, or 0.
 	cutSince time.Duration
 	// separatedUntil is the time from which all other speakers know what this one does.

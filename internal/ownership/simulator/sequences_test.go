@@ -1,0 +1,75 @@
+package simulator
+
+import (
+	"testing"
+	"time"
+)
+
+const second = time.Second
+
+// Each sequence runs without the exceptions in limits.go. The seeds give each node each rank.
+func TestEverydaySequences(t *testing.T) {
+	const a, b, c, clientLink, clockStops = 0, 1, 2, 1, 1
+	for name, s := range map[string]Scenario{
+		"the speakers restart in turn": {Faults: []Fault{{0, 9 * second, RollingRestart, a, 0}}},
+		"all speakers restart at once": {Faults: []Fault{{0, 3 * second, AllRestart, a, 0}}},
+		"a drained node loses power after a restart of another speaker": {Faults: []Fault{
+			{0, 40 * second, Drain, a, 0}, {2 * second, second, SpeakerRestarts, b, 0}, {7 * second, 20 * second, PowerCut, a, 0},
+		}},
+		"one of two nodes pauses, then the other loses power": {Nodes: 2, Faults: []Fault{
+			{0, 2 * second, Pause, a, 0}, {8 * second, 20 * second, PowerCut, b, 0},
+		}},
+		"one of two nodes pauses, and the other loses power during the pause": {Nodes: 2, Faults: []Fault{
+			{0, 2 * second, Pause, a, 0}, {second, 20 * second, PowerCut, b, 0},
+		}},
+		"a node pauses with its clock, then another loses power": {Faults: []Fault{
+			{0, 2 * second, Pause, a, clockStops}, {8 * second, 20 * second, PowerCut, b, 0},
+		}},
+		"a link without an address loses its cable":         {Topology: PlainLink, Faults: []Fault{{0, 20 * second, CablePulled, a, clientLink}}},
+		"the port of a link without an address is blocked":  {Topology: PlainLink, Faults: []Fault{{0, 20 * second, PortBlocked, a, clientLink}}},
+		"the port of a second network is blocked":           {Topology: TwoNetworks, Faults: []Fault{{0, 20 * second, PortBlocked, a, clientLink}}},
+		"the switch of a second network fails":              {Topology: TwoNetworks, Faults: []Fault{{0, 12 * second, SwitchFails, a, 3}}},
+		"a speaker restarts on a link without an address":   {Topology: PlainLink, Faults: []Fault{{0, 5 * second, SpeakerRestarts, a, 0}}},
+		"a node gets a new MAC address after a restart":     {Faults: []Fault{{0, second, SpeakerRestarts, a, 0}, {4 * second, 0, NewMAC, a, 0}}},
+		"a drained node gets a new MAC address":             {Faults: []Fault{{0, 40 * second, Drain, a, 0}, {3 * second, 0, NewMAC, a, 0}}},
+		"a local pod is replaced":                           {Faults: []Fault{{0, 8 * second, PodReplaced, a, b}}},
+		"a virtual machine pauses within its tolerance":     {Tolerance: second, Faults: []Fault{{0, 500 * ms, Pause, a, 0}}},
+		"two nodes are drained in a row":                    {Faults: []Fault{{0, 40 * second, Drain, a, 0}, {3 * second, 40 * second, Drain, b, 0}}},
+		"the speakers are upgraded":                         {Old: 3, Faults: []Fault{{0, 9 * second, RollingRestart, c, 0}}},
+		"pings between two of three nodes are dropped":      {Faults: []Fault{{0, 12 * second, PingsDropped, a, b}}},
+		"a node with only one network is cut off, and back": {Faults: []Fault{{0, 10 * second, PortBlocked, a, 0}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if s.Strict = true; s.Nodes == 0 {
+				s.Nodes = 3
+			}
+			for s.Seed = range 24 {
+				if s.Gateway = s.Seed%2 == 0; Run(s) != nil {
+					t.Fatal(Story(s))
+				}
+			}
+		})
+	}
+}
+
+func TestASeedReplaysExactly(t *testing.T) {
+	for seed := range uint64(50) {
+		if first, again := Story(Generate(seed)), Story(Generate(seed)); first != again {
+			t.Fatalf("seed %d has two stories:\n%s\n%s", seed, first, again)
+		}
+	}
+}
+
+// Two nodes that cannot ping each other or a host wait for their switch ports. Only Strict counts that as a violation.
+func TestShrinkKeepsOnlyTheFaultsThatMatter(t *testing.T) {
+	s := Scenario{Nodes: 2, Strict: true, Faults: []Fault{
+		{0, 5 * second, Cordon, 0, 0}, {10 * second, 3 * second, SwitchFails, 0, 0}, {11 * second, 12 * second, PingsDropped, 0, 1}, {50 * second, 0, NewMAC, 1, 0},
+	}}
+	v := Run(s)
+	if v == nil {
+		t.Fatalf("no violation in:\n%s", Story(s))
+	}
+	if got := Shrink(s, v.Invariant).Faults; len(got) != 2 || got[0] != s.Faults[1] || got[1] != s.Faults[2] {
+		t.Errorf("faults %v, want the second and the third of %v", got, s.Faults)
+	}
+}
