@@ -20,6 +20,10 @@ var conditions = table{
 	{"ConfigurationState `speaker-NODE`", code(string(lb.ProxyFailed)), "The health check of kube-proxy on the node has failed. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.NodeMisconfigured)), "A setting of the node prevents traffic to an address. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.SpeakersUnreachable)), "The speaker cannot reach some other speakers. The condition exists only in this case."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.NetworksLost)), "Interfaces of the node have no carrier, or reach no other node. The condition exists only in this case."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.ForwardingOff)), "The kernel of the node forwards no packets. The condition exists only in this case."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.PauseTolerance)), "How long the other nodes wait for this node while it is silent, and where that time comes from."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.InvalidPauseTolerance)), "The annotation `metallb.io/pause-tolerance` of the Node is invalid. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.TooManyNetworks)), "Not all networks of the node fit into its gossip metadata. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.StatusContested)), "Another node announces the same Services, or another program keeps changing what the speaker reports. The condition exists only in this case."},
 }
@@ -48,7 +52,7 @@ var events = []recorded{
 	}},
 	{"any configuration object", "Warning", []lb.Reason{lb.ConfigurationError, lb.StatusContested}},
 	{"Secret, Role, ValidatingWebhookConfiguration or CustomResourceDefinition of Herald", "Warning", []lb.Reason{lb.StatusContested}},
-	{"Node", "Warning", []lb.Reason{lb.SpeakersUnreachable, lb.StatusContested, lb.TooManyNetworks, lb.NodeMisconfigured}},
+	{"Node", "Warning", []lb.Reason{lb.SpeakersUnreachable, lb.StatusContested, lb.TooManyNetworks, lb.NodeMisconfigured, lb.NetworksLost, lb.InvalidPauseTolerance}},
 }
 
 // eventsAndConditions lists what Herald reports on Kubernetes objects, with links to the explanation of each reason.

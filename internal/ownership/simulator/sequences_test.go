@@ -19,8 +19,8 @@ func TestEverydaySequences(t *testing.T) {
 		"one of two nodes pauses, then the other loses power": {Nodes: 2, Faults: []Fault{
 			{0, 2 * second, Pause, a, 0}, {8 * second, 20 * second, PowerCut, b, 0},
 		}},
-		"one of two nodes pauses, and the other loses power during the pause": {Nodes: 2, Faults: []Fault{
-			{0, 2 * second, Pause, a, 0}, {second, 20 * second, PowerCut, b, 0},
+		"one of two nodes is cut off, and the other loses power meanwhile": {Nodes: 2, Gateway: true, Faults: []Fault{
+			{0, 2 * second, PortBlocked, a, 0}, {second, 20 * second, PowerCut, b, 0},
 		}},
 		"a node pauses with its clock, then another loses power": {Faults: []Fault{
 			{0, 2 * second, Pause, a, clockStops}, {8 * second, 20 * second, PowerCut, b, 0},
@@ -43,8 +43,9 @@ func TestEverydaySequences(t *testing.T) {
 			if s.Strict = true; s.Nodes == 0 {
 				s.Nodes = 3
 			}
+			gateway := s.Gateway
 			for s.Seed = range 24 {
-				if s.Gateway = s.Seed%2 == 0; Run(s) != nil {
+				if s.Gateway = gateway || s.Seed%2 == 0; Run(s) != nil {
 					t.Fatal(Story(s))
 				}
 			}
