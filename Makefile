@@ -32,7 +32,7 @@ BIN := build/bin
 FUZZTIME ?= 30s
 # Packages without goroutines. The race detector would find nothing in them, and would slow down their many random tests.
 # tools/repocheck restricts their imports, but does not check that they start no goroutines.
-PURE := ./internal/config ./internal/diagnosis ./internal/ipam ./internal/lb ./internal/ownership ./internal/ownership/simulator ./internal/plan
+PURE := ./internal/config ./internal/deadpods ./internal/diagnosis ./internal/ipam ./internal/lb ./internal/ownership ./internal/ownership/simulator ./internal/plan
 # Kubernetes versions of the lab (e2e/lab/binaries), besides the one that it usually runs.
 OLDEST_KUBERNETES := 1.31
 NEWEST_KUBERNETES := 1.36
@@ -132,6 +132,8 @@ chart: ## Copy CRDs, roles, webhook and dashboard from config/ into the chart
 	mkdir -p $(CHART)/files/rbac $(CHART)/charts/crds/templates
 	$(KUSTOMIZE) build config/charts/crds | sed 's/namespace: metallb-system$$/namespace: {{ .Release.Namespace }}/' >$(CHART)/charts/crds/templates/crds.yaml
 	cp config/rbac/{controller,speaker,metrics-reader}.yaml $(CHART)/files/rbac
+	cp config/deadpods/rbac.yaml $(CHART)/files/rbac/dead-pods.yaml
+	cp config/deadpods/policy.yaml $(CHART)/files/deadpods-policy.yaml
 	cp config/controllers/excludel2.yaml config/webhook/webhook.yaml $(CHART)/files
 	cp config/dashboards/herald.json $(CHART)/files/dashboard.json
 	cp $(CHART)/values.yaml $(CHART)/files/values.yaml
@@ -218,7 +220,8 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 30s)
 bench: build image-archives ## Run the Go benchmarks and the measurements in the lab (root)
 	go test -run '^$$' -bench . -benchmem ./...
 	cd e2e && go test -run '^$$' -bench . -benchmem ./tests/gobgp
-	cd e2e && go run ./cmd/bench && go run ./cmd/bench-layer2 && go run ./cmd/bench-controller && go run ./cmd/bench-bgp
+	cd e2e && go run ./cmd/bench && go run ./cmd/bench-controller && go run ./cmd/bench-bgp
+	cd e2e && go run ./cmd/bench-sequences && go run ./cmd/bench-sequences -list stacked -compare=false && go run ./cmd/bench-sequences -list long -compare=false -runs 1
 
 .PHONY: simulate
 simulate: ## Simulate layer 2 under random faults for 10 minutes; SEED=N prints the story of one scenario; options: SIMULATE="-for 1h -first N"

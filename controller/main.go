@@ -7,6 +7,8 @@
 //     Service show which nodes announce the addresses.
 //   - "configStatuses" is the only writer of the status of configuration objects.
 //
+// On every replica, "deadNodes" takes the pods of a dead node out of Services.
+//
 // The only state of the two writers is the last snapshot and their own last writes. After a restart, they read all addresses from the statuses of
 // Services and pools.
 package main
@@ -25,6 +27,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/herald-lb/herald/internal/kube"
@@ -85,6 +88,13 @@ func run(ctx context.Context, args []string) error {
 	}
 	if o.webhookMode != webhookOnly {
 		if err := addParts(ctx, mgr, direct, events, writer, snapshots, elector, logger, o); err != nil {
+			return err
+		}
+	}
+	if o.webhookMode != webhookOnly && o.removeDeadPods {
+		pods := &deadPods{logger: logger, api: direct, cache: mgr.GetCache(), events: events, metrics: herald.NewDeadPods(metrics.Registry), class: o.LoadBalancerClass}
+		nodes := newDeadNodes(logger, mgr.GetCache(), o.Namespace, pods)
+		if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return nodes.watch(ctx, mgr.GetCache()) })); err != nil {
 			return err
 		}
 	}

@@ -37,6 +37,7 @@ type options struct {
 	webhookMode       string
 	webhook           webhookOptions
 	statusPage        bool
+	removeDeadPods    bool
 }
 
 // webhookOptions are the settings of the admission webhook. They are the same as in MetalLB.
@@ -63,6 +64,7 @@ func parseOptions(args []string) (options, error) {
 	fs.BoolVar(&o.webhook.HTTP2, "webhook-http2", false, "enable HTTP/2 for the webhook")
 	fs.StringVar(&o.webhook.ClientCA, "webhook-client-ca", "", "file with CA certificates; the webhook reviews changes only for clients with a certificate signed by one of these CAs (default: for all clients)")
 	fs.BoolVar(&o.statusPage, "status-page", false, "serve a web page with the state of Herald at /herald/ on the metrics port; clients need the RBAC verb get for this path and its subpaths")
+	fs.BoolVar(&o.removeDeadPods, "remove-dead-pods", true, "mark the pods behind LoadBalancer Services as not ready as soon as the speakers lose their node; needs the ClusterRole dead-pods")
 	switch err := process.Parse(fs, args); {
 	case err != nil:
 		return o, err

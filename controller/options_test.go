@@ -22,7 +22,7 @@ func defaults() options {
 		lease:       leader.Terms{Duration: 3 * time.Second, RenewDeadline: 2500 * time.Millisecond, RetryPeriod: 450 * time.Millisecond},
 		grace:       time.Minute,
 		reuseDelay:  5 * time.Minute,
-		webhookMode: "enabled",
+		webhookMode: "enabled", removeDeadPods: true,
 		webhook: webhookOptions{
 			ServerOptions: webhook.ServerOptions{CertDir: "/tmp/k8s-webhook-server/serving-certs"},
 			service:       "metallb-webhook-service", secret: "metallb-webhook-cert",
@@ -58,7 +58,7 @@ func TestOptions(t *testing.T) {
 				"--pprof-bind-address=127.0.0.1:6060", "--tls-min-version=VersionTLS12", "--tls-curve-preferences=29",
 				"--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "--metrics-cert-dir=/metrics",
 				"--lease-duration=15s", "--lease-renew-deadline=10s", "--lease-retry-period=2s",
-				"--pool-grace-period=0s", "--address-reuse-delay=1h", "--status-page",
+				"--pool-grace-period=0s", "--address-reuse-delay=1h", "--status-page", "--remove-dead-pods=false",
 			},
 			func(o *options) {
 				o.Flags = process.Flags{
@@ -66,7 +66,7 @@ func TestOptions(t *testing.T) {
 					PprofAddress: "127.0.0.1:6060", MetricsCertDir: "/metrics", PodName: "controller-x",
 				}
 				o.lease = leader.Terms{Duration: 15 * time.Second, RenewDeadline: 10 * time.Second, RetryPeriod: 2 * time.Second}
-				o.grace, o.reuseDelay, o.statusPage = 0, time.Hour, true
+				o.grace, o.reuseDelay, o.statusPage, o.removeDeadPods = 0, time.Hour, true, false
 				o.memberlistSecret, o.deployment, o.webhookMode = "memberlist", "controller", "disabled"
 				o.webhook = webhookOptions{
 					ServerOptions:       webhook.ServerOptions{CertDir: "/certs", HTTP2: true, ClientCA: "/ca.crt"},

@@ -43,6 +43,8 @@ type reporter struct {
 	hasSpeaker     func(lb.NodeName) bool
 	// layer2Started is set when layer 2 has decided about all Services.
 	layer2Started atomic.Bool
+	// failedOver is set when this node has taken the clients of a node that has failed.
+	failedOver atomic.Bool
 
 	added   wake.Signal
 	mu      sync.Mutex
@@ -101,6 +103,12 @@ func (r *reporter) addBGP(changes []bgpChange, complete bool) {
 
 // addLayer2 queues the result of a step. Call it before the announcer gets the result: the announcer may send the first frame immediately.
 func (r *reporter) addLayer2(result driver.Result) {
+	if result.Status != nil { // clients wait for this report, so it must not wait for the others
+		r.state.SetSilences(result.Status.Silences)
+	}
+	if slices.ContainsFunc(result.Takeovers, func(t ownership.Takeover) bool { return t.Burst && t.Reason != "" }) {
+		r.failedOver.Store(true)
+	}
 	r.add(results{layer2: slices.Clone(result.Verdicts), moves: r.durations.layer2Changed(result), status: result.Status})
 	if result.Status != nil && result.Status.Started {
 		r.layer2Started.Store(true)
@@ -115,6 +123,10 @@ func (r *reporter) add(result results) {
 	r.added.Notify()
 }
 
+// failoverPause lets a failover have the CPUs and the API server first. Its gratuitous frames and the removal of dead pods end an outage, while
+// status objects and events only describe it.
+const failoverPause = 300 * time.Millisecond
+
 // Start reports the results in their order, until ctx ends.
 func (r *reporter) Start(ctx context.Context) error {
 	for {
@@ -122,8 +134,11 @@ func (r *reporter) Start(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-r.added:
-			r.reportPending(ctx)
 		}
+		if r.failedOver.Swap(false) {
+			wake.Pause(ctx, failoverPause)
+		}
+		r.reportPending(ctx)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 
 func failoversCommand(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: "failovers", Short: "Show which Services moved to another node in the last hour, and which BGP sessions went down", Args: cobra.NoArgs,
+		Use: "failovers", Short: "Show which Services moved to another node in the last hour, which pods were taken out of Services, and which BGP sessions went down", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			d, err := a.diagnose(cmd.Context(), withDetails, withMoveEvents)
 			if err != nil {
@@ -27,6 +27,11 @@ func printMoves(p printer, all diagnosis.Moves) {
 		rows = append(rows, []string{p.age(m.Time.Time), m.Service, string(m.From), string(m.To), outage, m.Reason, m.Why})
 	}
 	p.table([]string{"AGO", "SERVICE", "FROM", "TO", "OUTAGE", "REASON", "STATE OF OLD NODE"}, rows)
+	rows = nil
+	for _, r := range all.Removals {
+		rows = append(rows, []string{p.age(r.Time.Time), r.Service, string(r.Node), r.Witnesses, r.Pods, r.After.Duration.String()})
+	}
+	p.table([]string{"AGO", "SERVICE", "LOST NODE", "REPORTED BY", "PODS TAKEN OUT", "AFTER"}, rows)
 	rows = nil
 	for _, s := range all.Sessions {
 		outage := diagnosis.DescribeOutage(s.Outage, "still down")

@@ -7,6 +7,7 @@ sortOptions:
 resources:
   - ../crd
   - ../rbac
+  - ../deadpods
   - ../controllers
   - ../webhook
 labels:

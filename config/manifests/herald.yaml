@@ -3171,6 +3171,26 @@ kind: ClusterRole
 metadata:
   labels:
     app: metallb
+  name: metallb-system:dead-pods
+rules:
+- apiGroups:
+  - ""
+  resources:
+  - pods
+  verbs:
+  - list
+- apiGroups:
+  - ""
+  resources:
+  - pods/status
+  verbs:
+  - patch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app: metallb
   name: metallb-system:metrics-reader
 rules:
 - nonResourceURLs:
@@ -3285,6 +3305,21 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: metallb-system:controller
+subjects:
+- kind: ServiceAccount
+  name: controller
+  namespace: metallb-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  labels:
+    app: metallb
+  name: metallb-system:dead-pods
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: metallb-system:dead-pods
 subjects:
 - kind: ServiceAccount
   name: controller
@@ -3473,6 +3508,64 @@ spec:
       app: metallb
       component: controller
   unhealthyPodEvictionPolicy: AlwaysAllow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app: metallb
+  name: metallb-dead-pods
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.userInfo.username == 'system:serviceaccount:metallb-system:controller'
+    name: controller
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - pods/status
+  validations:
+  - expression: variables.before.metadata.all(k, k == 'managedFields' || k in variables.after.metadata)
+      && variables.after.metadata.all(k, k == 'managedFields' || k in variables.before.metadata
+      && variables.after.metadata[k] == variables.before.metadata[k])
+    message: Herald may not change the metadata of a pod
+  - expression: variables.before.status.all(k, k in variables.after.status) && variables.after.status.all(k,
+      k == 'conditions' || k in variables.before.status && variables.after.status[k]
+      == variables.before.status[k]) && object.status.conditions.filter(c, c.type
+      != 'Ready') == oldObject.status.conditions.filter(c, c.type != 'Ready')
+    message: Herald may change only the condition Ready of a pod
+  - expression: size(variables.was) == 1 && size(variables.is) == 1 && ( variables.was[0].status
+      == 'True' && variables.is[0].status == 'False' && variables.is[0].?reason.orValue('')
+      == 'HeraldNodeSilent' || variables.was[0].?reason.orValue('') == 'HeraldNodeSilent'
+      && variables.is[0].status == 'True' && !has(variables.is[0].reason))
+    message: Herald may only mark a ready pod as not ready, with the reason HeraldNodeSilent,
+      and undo that
+  variables:
+  - expression: dyn(oldObject)
+    name: before
+  - expression: dyn(object)
+    name: after
+  - expression: oldObject.status.conditions.filter(c, c.type == 'Ready')
+    name: was
+  - expression: object.status.conditions.filter(c, c.type == 'Ready')
+    name: is
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app: metallb
+  name: metallb-dead-pods
+spec:
+  policyName: metallb-dead-pods
+  validationActions:
+  - Deny
 ---
 apiVersion: apps/v1
 kind: DaemonSet

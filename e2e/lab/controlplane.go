@@ -7,7 +7,10 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
+
+	"k8s.io/client-go/kubernetes"
 )
 
 // Control plane components, for KillComponent and StartComponent.
@@ -17,8 +20,6 @@ const (
 	ControllerManager = "kube-controller-manager"
 	Scheduler         = "kube-scheduler"
 )
-
-func (l *Lab) apiServerAddress() string { return l.families.addresses(AddressesOf(Control))[0] }
 
 func (l *Lab) pki(file string) string        { return filepath.Join(l.dir(), "pki", file) }
 func (l *Lab) kubeconfig(user string) string { return filepath.Join(l.dir(), user+".kubeconfig") }
@@ -38,11 +39,14 @@ func (l *Lab) writeCredentials() error {
 		users = append(users, nodeUser(node))
 	}
 	users = withTokens(users)
-	server := "https://" + net.JoinHostPort(l.apiServerAddress(), "6443")
 	if err := os.WriteFile(l.pki("tokens.csv"), tokenFile(users), 0o600); err != nil {
 		return err
 	}
 	for i, name := range append([]string{"admin", ControllerManager, Scheduler, "kube-proxy"}, nodeStrings(l.NodeNames())...) {
+		server := l.serverFor(l.nodes[0])
+		if name == "admin" || Host(name).IsNode() {
+			server = l.serverFor(Host(name))
+		}
 		if err := writeKubeconfig(l.kubeconfig(name), server, users[i], l.pki("ca.crt")); err != nil {
 			return err
 		}
@@ -59,7 +63,11 @@ func nodeStrings(nodes []Host) (names []string) {
 
 func (l *Lab) issueCertificates(ca *authority) error {
 	names := []string{"kubernetes", "kubernetes.default", "kubernetes.default.svc", "localhost"}
-	if err := ca.issue(APIServer, APIServer, nil, names, AddressesOf(Control), firstServiceAddresses()); err != nil {
+	addresses := []Addresses{firstServiceAddresses()}
+	for _, host := range l.controlPlaneHosts() {
+		addresses = append(addresses, AddressesOf(host))
+	}
+	if err := ca.issue(APIServer, APIServer, nil, names, addresses...); err != nil {
 		return err
 	}
 	if err := ca.issue("kubelet-client", "kubelet-client", []string{"system:masters"}, nil); err != nil {
@@ -76,18 +84,16 @@ func (l *Lab) issueCertificates(ca *authority) error {
 	return nil
 }
 
-// componentArgs returns the arguments of a control plane component, or nil if there is no such component.
-func (l *Lab) componentArgs(component string) []string {
+// componentArgs returns the arguments of a control plane component, or nil if there is no such one.
+func (l *Lab) componentArgs(host Host, component string) []string {
+	elect := fmt.Sprint("--leader-elect=", l.stacked)
 	switch component {
 	case Etcd:
-		return []string{
-			"--data-dir=" + filepath.Join(l.dir(), "etcd"), "--unsafe-no-fsync", "--log-level=warn",
-			"--listen-client-urls=http://127.0.0.1:2379", "--advertise-client-urls=http://127.0.0.1:2379",
-			"--listen-peer-urls=http://127.0.0.1:2380",
-		}
+		return append(l.etcdArgs(host), "--unsafe-no-fsync", "--log-level=warn",
+			"--listen-client-urls=http://127.0.0.1:2379", "--advertise-client-urls=http://127.0.0.1:2379")
 	case APIServer:
 		return []string{
-			"--etcd-servers=http://127.0.0.1:2379", "--advertise-address=" + l.apiServerAddress(), "--bind-address=::",
+			"--etcd-servers=http://127.0.0.1:2379", "--advertise-address=" + l.addressOf(host), "--bind-address=::",
 			"--service-cluster-ip-range=" + l.families.list(ServicesV4, ServicesV6),
 			"--tls-cert-file=" + l.pki(APIServer+".crt"), "--tls-private-key-file=" + l.pki(APIServer+".key"),
 			"--client-ca-file=" + l.pki("ca.crt"), "--token-auth-file=" + l.pki("tokens.csv"),
@@ -101,44 +107,48 @@ func (l *Lab) componentArgs(component string) []string {
 		}
 	case ControllerManager:
 		return []string{
-			"--kubeconfig=" + l.kubeconfig(component), "--leader-elect=false",
+			"--kubeconfig=" + l.kubeconfig(component), elect,
 			"--controllers=*,-node-ipam-controller,-cloud-node-lifecycle-controller,-service-lb-controller,-node-route-controller",
 			"--root-ca-file=" + l.pki("ca.crt"), "--service-account-private-key-file=" + l.pki("service-accounts.key"),
 			"--cluster-signing-cert-file=" + l.pki("ca.crt"), "--cluster-signing-key-file=" + l.pki("ca.key"),
 		}
 	case Scheduler:
-		return []string{"--kubeconfig=" + l.kubeconfig(component), "--leader-elect=false"}
+		return []string{"--kubeconfig=" + l.kubeconfig(component), elect}
 	}
 	return nil
 }
 
-// startControlPlane starts etcd and the API server. It starts the controller manager and the scheduler only when the API server is ready,
-// because they exit if they have to wait too long.
-func (l *Lab) startControlPlane(ctx context.Context) error {
-	for _, component := range []string{Etcd, APIServer} {
-		if err := l.StartComponent(ctx, component); err != nil {
-			return err
-		}
-	}
-	if err := l.awaitAPIServer(ctx); err != nil {
-		return err
-	}
-	for _, component := range []string{ControllerManager, Scheduler} {
-		if err := l.StartComponent(ctx, component); err != nil {
-			return err
+// startControlPlane starts etcd and the API server on some hosts. It starts the controller manager and the scheduler only when the API server is
+// ready, because they exit if they have to wait too long.
+func (l *Lab) startControlPlane(ctx context.Context, hosts ...Host) error {
+	for _, component := range components {
+		for _, host := range hosts {
+			if component == ControllerManager {
+				if err := l.awaitAPIServer(ctx, host); err != nil {
+					return err
+				}
+			}
+			if err := l.startComponent(ctx, host, component); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
 // awaitAPIServer waits until /readyz returns 200.
-func (l *Lab) awaitAPIServer(ctx context.Context) error {
-	client := l.Client()
-	err := poll(ctx, func(ctx context.Context) (bool, error) {
+func (l *Lab) awaitAPIServer(ctx context.Context, host Host) error {
+	config := l.RESTConfig()
+	config.Host, config.Dial = "https://"+net.JoinHostPort(l.addressOf(host), "6443"), l.DialFrom(Control)
+	client, err := kubernetes.NewForConfig(config)
+	if err != nil {
+		return err
+	}
+	err = poll(ctx, func(ctx context.Context) (bool, error) {
 		var status int
 		client.Discovery().RESTClient().Get().AbsPath("/readyz").Do(ctx).StatusCode(&status)
-		if process, _ := l.program(Control, APIServer); status != http.StatusOK && !process.Alive() {
-			return false, fmt.Errorf("it has exited, see %s", l.LogFile(Control, APIServer))
+		if process, _ := l.program(host, APIServer); status != http.StatusOK && !process.Alive() {
+			return false, fmt.Errorf("it has exited, see %s", l.LogFile(host, APIServer))
 		}
 		return status == http.StatusOK, nil
 	})
@@ -148,22 +158,26 @@ func (l *Lab) awaitAPIServer(ctx context.Context) error {
 	return nil
 }
 
-// KillComponent kills a control plane component with SIGKILL.
+// KillComponent kills a control plane component on the host "control" with SIGKILL.
 func (l *Lab) KillComponent(component string) error {
-	if l.componentArgs(component) == nil {
+	if !slices.Contains(components, component) {
 		return fmt.Errorf("kill %s: not a control plane component", component)
 	}
 	return l.Stop(Control, component, syscall.SIGKILL)
 }
 
-// StartComponent starts a control plane component unless it is running.
+// StartComponent starts a control plane component on the host "control", unless it is running.
 func (l *Lab) StartComponent(ctx context.Context, component string) error {
-	args := l.componentArgs(component)
-	if args == nil {
-		return fmt.Errorf("start %s: not a control plane component", component)
+	if !slices.Contains(components, component) || l.stacked {
+		return fmt.Errorf("start %s: not a control plane component of the host %s", component, Control)
 	}
-	if process, err := l.program(Control, component); err != nil || process.Alive() {
+	return l.startComponent(ctx, Control, component)
+}
+
+// startComponent runs a component in the network of a host, but with the files of this machine.
+func (l *Lab) startComponent(ctx context.Context, host Host, component string) error {
+	if process, err := l.program(host, component); err != nil || process.Alive() {
 		return err
 	}
-	return l.Start(ctx, Control, component, append([]string{l.binaries.LookPath(component)}, args...)...)
+	return l.NetnsOnly().Start(ctx, host, component, append([]string{l.binaries.LookPath(component)}, l.componentArgs(host, component)...)...)
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+	"k8s.io/client-go/util/connrotation"
 )
 
 // connect creates the Kubernetes clients. They dial from the host "control", because the real machine has no route into the lab.
@@ -24,9 +25,13 @@ func (l *Lab) connect() error {
 		return fmt.Errorf("read %s: %w", l.Kubeconfig(), err)
 	}
 	config.QPS = -1 // no rate limit in the client
-	config.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+	l.connections = connrotation.NewDialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+		if l.stacked {
+			address = l.apiServer()
+		}
 		return l.Dial(ctx, Control, network, address)
-	}
+	})
+	config.Dial = l.connections.DialContext
 	l.rest = config
 	l.client, err = kubernetes.NewForConfig(config)
 	return err
@@ -43,6 +48,9 @@ func (l *Lab) Client() kubernetes.Interface { return l.client }
 
 // Kubectl prepares a kubectl command.
 func (l *Lab) Kubectl(ctx context.Context, args ...string) *exec.Cmd {
+	if l.stacked {
+		args = append([]string{"--server=" + l.serverFor(Control)}, args...)
+	}
 	return l.command(ctx, Control, append([]string{l.binaries.LookPath("kubectl")}, args...)...)
 }
 

@@ -32,6 +32,7 @@ import (
 
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/connrotation"
 
 	"github.com/herald-lb/herald/e2e/lab/binaries"
 )
@@ -54,6 +55,9 @@ type Options struct {
 
 	Networks int // 1 (default), or 2: the nodes on the LAN and the host "client" also have a link to LAN2
 
+	// Stacked runs etcd and the control plane on each node, and not on the host "control".
+	Stacked bool
+
 	// NetworkOnly creates the network and its hosts, but no cluster.
 	NetworkOnly bool
 
@@ -64,14 +68,16 @@ type Options struct {
 type Lab struct {
 	Name string
 
-	nodes     []Host
-	networks  int
-	families  Families
-	light     bool
-	netnsOnly bool // see NetnsOnly
-	binaries  binaries.Set
-	rest      *rest.Config
-	client    kubernetes.Interface
+	nodes       []Host
+	networks    int
+	families    Families
+	light       bool
+	stacked     bool
+	netnsOnly   bool // see NetnsOnly
+	binaries    binaries.Set
+	rest        *rest.Config
+	client      kubernetes.Interface
+	connections *connrotation.Dialer
 }
 
 // ErrDown is returned for a lab that is not running.
@@ -93,7 +99,7 @@ func Up(ctx context.Context, o Options) (*Lab, error) {
 	}
 	steps.done("programs are available")
 
-	l := &Lab{Name: o.Name, nodes: nodeNames(o.Nodes, o.FarNodes), networks: o.Networks, families: o.Families, light: o.Light, binaries: set}
+	l := &Lab{Name: o.Name, nodes: nodeNames(o.Nodes, o.FarNodes), networks: o.Networks, families: o.Families, light: o.Light, stacked: o.Stacked, binaries: set}
 	if err := l.start(ctx, o, steps); err != nil {
 		return nil, fmt.Errorf("start lab %s: %w (it is kept for inspection; logs are in %s/logs)", o.Name, err, l.dir())
 	}
@@ -133,6 +139,9 @@ func (o *Options) setDefaults() error {
 	}
 	if o.FarNodes < 0 || o.FarNodes > MaxFarNodes {
 		return fmt.Errorf("%d nodes behind router: want 0 to %d", o.FarNodes, MaxFarNodes)
+	}
+	if o.Stacked && o.FarNodes > 0 {
+		return errors.New("a stacked control plane needs all nodes on the LAN")
 	}
 	if o.Networks < 1 || o.Networks > MaxNetworks {
 		return fmt.Errorf("%d networks: want 1 to %d", o.Networks, MaxNetworks)
@@ -185,7 +194,7 @@ func (l *Lab) startCluster(ctx context.Context, o Options, steps *steps) error {
 			return err
 		}
 	}
-	if err := l.startControlPlane(ctx); err != nil {
+	if err := l.startControlPlane(ctx, l.controlPlaneHosts()...); err != nil {
 		return err
 	}
 	version, err := l.Client().Discovery().ServerVersion()
@@ -223,7 +232,7 @@ func (l *Lab) saveInitialState(o Options) error {
 	return l.store().change(func(st *state) {
 		*st = state{
 			Name: o.Name, Nodes: o.Nodes, FarNodes: o.FarNodes, Families: o.Families, Networks: o.Networks, ProxyMode: o.ProxyMode, Light: o.Light,
-			Kubernetes: o.Kubernetes, NetworkOnly: o.NetworkOnly, Programs: o.Programs, Boot: bootID(), Namespaces: l.namespaces(), Cgroups: groups, Processes: map[string]Process{},
+			Stacked: o.Stacked, Kubernetes: o.Kubernetes, NetworkOnly: o.NetworkOnly, Programs: o.Programs, Boot: bootID(), Namespaces: l.namespaces(), Cgroups: groups, Processes: map[string]Process{},
 		}
 	})
 }
@@ -243,7 +252,7 @@ func Open(ctx context.Context, name string) (*Lab, error) {
 	if st.Boot != bootID() || !st.Ready {
 		return nil, fmt.Errorf("lab %s: %w (its start failed, or the machine was restarted; \"lab down\" removes what is left)", name, ErrDown)
 	}
-	l := &Lab{Name: name, nodes: nodeNames(st.Nodes, st.FarNodes), networks: st.Networks, families: st.Families, light: st.Light}
+	l := &Lab{Name: name, nodes: nodeNames(st.Nodes, st.FarNodes), networks: st.Networks, families: st.Families, light: st.Light, stacked: st.Stacked}
 	if st.NetworkOnly {
 		return l, nil
 	}

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -83,6 +84,9 @@ func (l *Lab) PowerOn(ctx context.Context, node Host) error {
 	if err := l.startNode(ctx, node); err != nil {
 		return err
 	}
+	if err := l.startStacked(ctx, node); err != nil {
+		return err
+	}
 	return l.awaitNodes(ctx, []Host{node}, started)
 }
 
@@ -103,7 +107,7 @@ func (l *Lab) stopNode(node Host) error {
 	if err := process.Signal(syscall.SIGKILL); err != nil {
 		return err
 	}
-	if err := process.wait(); err != nil {
+	if err := errors.Join(l.stopStacked(node), process.wait()); err != nil {
 		return err
 	}
 	for _, top := range st.Cgroups {

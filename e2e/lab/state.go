@@ -27,6 +27,7 @@ type state struct {
 	ProxyMode   string            `json:"proxyMode"`
 	Kubernetes  string            `json:"kubernetes,omitempty"`
 	Light       bool              `json:"light,omitempty"`
+	Stacked     bool              `json:"stacked,omitempty"`
 	NetworkOnly bool              `json:"networkOnly,omitempty"`
 	Programs    map[string]string `json:"programs,omitempty"`
 

@@ -111,12 +111,16 @@ func groupKey(r lb.Route) string {
 	if r.MED != nil {
 		med = int64(*r.MED)
 	}
-	return fmt.Sprint(family(r.Prefix), r.LocalPref, med, r.Prepend, r.Communities, r.LargeCommunities, r.Weight)
+	return fmt.Sprint(family(r.Prefix), r.LocalPref, med, r.Prepend, r.Communities, r.LargeCommunities, r.Weight, r.Backup)
 }
 
 // attributes returns the path attributes except for the next hop.
 func (e *encoder) attributes(a lb.Attributes) []bgp.PathAttributeInterface {
-	out := append([]bgp.PathAttributeInterface{bgp.NewPathAttributeOrigin(bgp.BGP_ORIGIN_ATTR_TYPE_IGP)}, e.asPath(a.Prepend)...)
+	origin := bgp.BGP_ORIGIN_ATTR_TYPE_IGP
+	if a.Backup {
+		origin = bgp.BGP_ORIGIN_ATTR_TYPE_INCOMPLETE
+	}
+	out := append([]bgp.PathAttributeInterface{bgp.NewPathAttributeOrigin(origin)}, e.asPath(a.Prepend)...)
 	if a.MED != nil {
 		out = append(out, bgp.NewPathAttributeMultiExitDisc(*a.MED))
 	}

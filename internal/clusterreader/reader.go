@@ -221,7 +221,7 @@ func (r *Reader) EventsAbout(ctx context.Context, key lb.ServiceKey) ([]corev1.E
 	return slices.DeleteFunc(list.Items, func(e corev1.Event) bool { return e.InvolvedObject.Kind != "Service" }), err
 }
 
-// MoveEvents returns the events that show which addresses moved to another node, and which BGP sessions went down.
+// MoveEvents returns the events that show which addresses moved to another node, which pods were taken out, and which BGP sessions went down.
 func (r *Reader) MoveEvents(ctx context.Context) ([]corev1.Event, error) {
 	var out []corev1.Event
 	queries := []client.MatchingFields{
@@ -229,6 +229,7 @@ func (r *Reader) MoveEvents(ctx context.Context) ([]corev1.Event, error) {
 		{"involvedObject.kind": "Node", "reason": "NodeNotReady"},
 		{"reason": string(lb.NodeAssigned)},
 		{"reason": string(lb.TookOver)},
+		{"involvedObject.kind": "Service", "reason": string(lb.PodsTakenOut)},
 	}
 	for _, query := range queries {
 		var events corev1.EventList

@@ -13,12 +13,13 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// Moves lists the moves of addresses between nodes, and the BGP sessions that went down. Both lists come from events.
+// Moves lists the moves of addresses between nodes, the BGP sessions that went down, and the pods that were taken out. All lists come from events.
 // Kubernetes usually keeps events for one hour.
 type Moves struct {
 	Verdict    string        `json:"verdict"`
 	Moves      []Move        `json:"moves"`
 	Sessions   []SessionLoss `json:"bgpSessions"`
+	Removals   []PodRemoval  `json:"podRemovals,omitempty"`
 	Unreadable []Unreadable  `json:"unreadable,omitempty"`
 }
 
@@ -52,7 +53,7 @@ func DescribeOutage(outage *metav1.Duration, ifNil string) string {
 
 // Moves returns the moves that the events show, the newest first.
 func (d *Diagnosis) Moves() Moves {
-	out := Moves{Moves: movesIn(d.Events), Sessions: d.sessionLosses(), Unreadable: d.Unreadable}
+	out := Moves{Moves: movesIn(d.Events), Sessions: d.sessionLosses(), Removals: podRemovalsIn(d.Events), Unreadable: d.Unreadable}
 	if d.complete && !d.lacks("EndpointSlice") {
 		services := map[string]Service{}
 		for _, s := range d.Services {
@@ -71,6 +72,9 @@ func (d *Diagnosis) Moves() Moves {
 		out.Verdict = "No Service has moved to another node recently."
 	default:
 		out.Verdict = Count(len(out.Moves), "move", "moves") + " to another node."
+	}
+	if len(out.Removals) > 0 {
+		out.Verdict += " " + Count(len(out.Removals), "removal", "removals") + " of pods on a dead node."
 	}
 	if len(out.Sessions) > 0 {
 		out.Verdict += " " + Count(len(out.Sessions), "BGP session", "BGP sessions") + " went down."

@@ -148,7 +148,7 @@ func stripService(obj any) (any, error) {
 		o.OwnerReferences, o.Finalizers, o.Status.Conditions = nil, nil, kept
 		o.Spec = corev1.ServiceSpec{
 			Type: o.Spec.Type, LoadBalancerClass: o.Spec.LoadBalancerClass, ExternalTrafficPolicy: o.Spec.ExternalTrafficPolicy,
-			HealthCheckNodePort: o.Spec.HealthCheckNodePort,
+			HealthCheckNodePort: o.Spec.HealthCheckNodePort, TrafficDistribution: o.Spec.TrafficDistribution,
 		}
 	}
 	return strip(obj)

@@ -50,6 +50,15 @@ func (s *ConfigurationState) setFact(c metav1.Condition) {
 	}
 }
 
+func (s *ConfigurationState) removeFact(reason lb.Reason) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, exists := s.facts[string(reason)]; exists {
+		delete(s.facts, string(reason))
+		s.changed.Notify()
+	}
+}
+
 // addTo adds one condition for each reason to the desired status. One more condition holds all messages, because a column of "kubectl get" can
 // show only one value. The fields Result and ErrorSummary describe only the configuration, as in MetalLB.
 func (p nodeProblems) addTo(want *v1beta1.ConfigurationStateStatus, stored []metav1.Condition) {

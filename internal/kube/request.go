@@ -16,6 +16,9 @@ import (
 // request reads what a Service requests.
 func request(svc *corev1.Service) lb.Request {
 	r := lb.Request{Warnings: unknownAnnotations(svc.Annotations)}
+	if _, _, warning := deadPodsChoice(svc); warning != "" {
+		r.Warnings = append(r.Warnings, warning)
+	}
 	pool, _ := annotation(svc, annotationPool, &r)
 	r.Pool = lb.PoolName(lb.TrimBlank(pool))
 	r.SharingKey, r.HasSharingKey = annotation(svc, annotationSharingKey, &r)
@@ -93,7 +96,7 @@ func isPlainList(text string) bool {
 }
 
 // requestAnnotations are the annotations that users set, without their prefix.
-var requestAnnotations = []string{annotationAddresses, annotationPool, annotationSharingKey}
+var requestAnnotations = []string{annotationAddresses, annotationPool, annotationSharingKey, annotationDeadPods}
 
 // unknownAnnotations warns about annotations that are meant for Herald, but that Herald does not know.
 func unknownAnnotations(annotations map[string]string) (warnings []string) {

@@ -72,6 +72,9 @@ func Service(svc *corev1.Service) lb.Service {
 	if out.Foreign = isForeign(svc); out.Foreign {
 		out.Pool = "" // do not trust the annotation: users can write it
 	}
+	if d := svc.Spec.TrafficDistribution; d != nil && !out.LocalTraffic {
+		out.PrefersSameNode = *d == corev1.ServiceTrafficDistributionPreferSameNode
+	}
 	if svc.Spec.IPFamilyPolicy != nil {
 		out.FamilyPolicy = lb.FamilyPolicy(*svc.Spec.IPFamilyPolicy)
 	}

@@ -192,12 +192,15 @@ type Attributes struct {
 	LargeCommunities []LargeCommunity
 	// Weight is the share of the traffic that this node should get, relative to the weights of other nodes. If it is 0, no weight is sent.
 	Weight int
+	// Backup means that routers should use the route only if no node has a better one. The route gets the ORIGIN INCOMPLETE: unlike MED and
+	// LOCAL_PREF, routers compare that in all kinds of sessions (RFC 4271, section 9.1.2.2).
+	Backup bool
 }
 
 // Equal reports whether all attributes are equal.
 func (a Attributes) Equal(o Attributes) bool {
 	return a.LocalPref == o.LocalPref && (a.MED == nil) == (o.MED == nil) && (a.MED == nil || *a.MED == *o.MED) && a.Prepend == o.Prepend &&
-		slices.Equal(a.Communities, o.Communities) && slices.Equal(a.LargeCommunities, o.LargeCommunities) && a.Weight == o.Weight
+		slices.Equal(a.Communities, o.Communities) && slices.Equal(a.LargeCommunities, o.LargeCommunities) && a.Weight == o.Weight && a.Backup == o.Backup
 }
 
 // Conflict compares the BGPAdvertisement fields on which two advertisements of one route must agree. It returns the name of the first field that

@@ -84,6 +84,13 @@ const (
 	ProxyFailed  Reason = "kubeProxyFailed"
 )
 
+// Reasons for the pods of a dead node. SilentNodes is a condition of speakers, whose message comes from [JoinSilences].
+const (
+	SilentNodes  Reason = "silentNodes"
+	PodsTakenOut Reason = "podsTakenOut"
+	PodsPutBack  Reason = "podsPutBack"
+)
+
 // Reasons for the state of a BGP session. NodeNotReady and NoSpeaker also apply to sessions.
 const (
 	SessionEstablished   Reason = "sessionEstablished"

@@ -21,7 +21,7 @@ const nothingToDo = "Nothing to do."
 
 // Reasons explains every Reason. The troubleshooting documentation is generated from this list.
 func Reasons() []ReasonGroup {
-	return []ReasonGroup{addressReasons, announcementReasons, takeoverReasons, sessionReasons, configurationReasons}
+	return []ReasonGroup{addressReasons, announcementReasons, takeoverReasons, deadPodReasons, sessionReasons, configurationReasons}
 }
 
 // Explain returns the explanation of a reason. It accepts the spellings of events, logs and conditions. The result is empty for unknown reasons.
@@ -95,6 +95,16 @@ var takeoverReasons = ReasonGroup{
 		{MemberLeft, "The speaker of the previous owner was stopped normally.", nothingToDo},
 		{NoUsableLink, "The previous owner has no usable network interface for the address.", "Check the cables and the state of the interfaces on that node."},
 		{ProxyFailed, "The health check of kube-proxy has failed on the previous owner.", "Check kube-proxy on that node."},
+	},
+}
+
+var deadPodReasons = ReasonGroup{
+	Title: "Pods on a dead node",
+	Where: "events of Services and pods; conditions of the speakers' ConfigurationStates",
+	Reasons: []ReasonInfo{
+		{SilentNodes, "The speaker has lost the nodes in the message during the last minute, or has found them again.", "Check these nodes."},
+		{PodsTakenOut, "The node of the pods has stopped answering, so Herald has marked them as not ready, with the reason HeraldNodeSilent.", "Check that node."},
+		{PodsPutBack, "The node of the pod answers again, so Herald has marked the pod as ready again.", nothingToDo},
 	},
 }
 

@@ -22,6 +22,8 @@ type Service struct {
 	Ports        []Port
 	// LocalTraffic is true with externalTrafficPolicy Local.
 	LocalTraffic bool
+	// PrefersSameNode is true with trafficDistribution PreferSameNode, unless LocalTraffic is. A node with a ready endpoint then forwards only to its own.
+	PrefersSameNode bool
 	// HealthCheckPort is the healthCheckNodePort of a Service with local traffic, or 0.
 	HealthCheckPort uint16
 	// PodSelector is the canonical text of spec.selector.

@@ -14,4 +14,5 @@
 //	holds.go     Whose MAC address do clients have, and whose should they get?
 //	exchange.go  What do the other speakers know about that?
 //	start.go     What does a new speaker assume if nobody knows?
+//	witness.go   Which dead nodes does this speaker report to the controller?
 package ownership

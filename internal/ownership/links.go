@@ -72,6 +72,9 @@ type ownLinks struct {
 	proxyDown     bool
 	notForwarding []string
 	omitted       []lb.Network
+	// trusted is the time since which the silence of a node on the link of gossip says something about that node. "silences" is in Status.
+	trusted  Time
+	silences []lb.Silence
 }
 
 // link is a link of this node.

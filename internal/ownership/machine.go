@@ -108,9 +108,10 @@ func (m *Machine) update() {
 	m.connect()
 	m.updateLinks()
 	lost, gained := m.updatePeers()
-	m.eachLink((*link).chooseWatched)
 	m.tryToStart()
 	gained = m.updateSelf() || gained || m.services.all
+	m.updateSilences()
+	m.eachLink(func(l *link) { l.chooseWatched(m.now) })
 	m.changed = false
 	if m.own.rewire {
 		m.recheck = m.now
@@ -135,6 +136,8 @@ type Status struct {
 	plan.Report
 	// Omitted lists the networks for which gossip metadata has no room. All speakers ignore them.
 	Omitted []lb.Network
+	// Silences lists the nodes that this speaker has just lost, or has found again.
+	Silences []lb.Silence
 	// Pinged means that some other node answers pings.
 	Pinged bool
 	Stats
@@ -163,5 +166,5 @@ func (d *Detections) add(after time.Duration) { d.Count, d.Time = d.Count+1, d.T
 // Status returns the current status. The caller must not change it.
 func (m *Machine) Status() Status {
 	pinged := slices.ContainsFunc(m.peers, func(n *node) bool { return n.gossipPath.answers() })
-	return Status{m.start.done, m.me.standing.serves, m.own.omitted, pinged, m.stats}
+	return Status{m.start.done, m.me.standing.serves, m.own.omitted, m.own.silences, pinged, m.stats}
 }

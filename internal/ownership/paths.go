@@ -174,7 +174,7 @@ func (m *Machine) connectHosts(l *link) {
 
 // chooseWatched marks the paths that get a ping in every round. They lead to the next nodes by name, and to nodes whose speaker is gone for a moment.
 // A node with a MetalLB speaker does not count as one of the next nodes, because it watches nobody.
-func (l *link) chooseWatched() {
+func (l *link) chooseWatched(now Time) {
 	direct, routed := watchers, watchers
 	for _, p := range l.paths {
 		left := &direct
@@ -182,6 +182,8 @@ func (l *link) chooseWatched() {
 			left = &routed
 		}
 		switch n := p.node; {
+		case n != nil && p == n.gossipPath && now < n.reportEnds && !n.silence.Over: // a report must end as soon as the node answers
+			p.watched = true
 		case n == nil || n.dead || !p.known && p.Link != 0:
 			p.watched = false
 		case !n.standing.speaks:

@@ -43,6 +43,7 @@ type node struct {
 
 	speaker
 	exchangeState
+	testimony
 	standing standing
 }
 

@@ -124,6 +124,9 @@ func (p *bgpPlanner) BGP(svc lb.Service, endpoints []lb.Endpoint) lb.BGPVerdict 
 	if svc.LocalTraffic {
 		p.weigh(v.Routes, endpoints)
 	}
+	if svc.PrefersSameNode {
+		p.markBackups(v.Routes, endpoints)
+	}
 	if v.Advertises() {
 		v.Skipped = append(skipped, v.Skipped...)
 	}
@@ -192,6 +195,14 @@ func (p *bgpPlanner) weigh(routes []lb.AdvertisedRoute, endpoints []lb.Endpoint)
 		if r.Weight > 0 {
 			routes[i].Weight = p.localEndpoints(endpointsFor(r.Prefix.Addr(), endpoints))
 		}
+	}
+}
+
+// markBackups marks the routes whose traffic this node would forward to other nodes. A node that drains marks all its routes: routers would
+// otherwise prefer them to the backups, unless they honor GRACEFUL_SHUTDOWN.
+func (p *bgpPlanner) markBackups(routes []lb.AdvertisedRoute, endpoints []lb.Endpoint) {
+	for i, r := range routes {
+		routes[i].Backup = p.draining || !readyOn(p.view.Node, endpointsFor(r.Prefix.Addr(), endpoints))
 	}
 }
 

@@ -16,8 +16,9 @@ import (
 //  1. the reach of the node (reach.go)
 //  2. with externalTrafficPolicy Local, a node with a ready endpoint before a node whose endpoints all terminate
 //  3. other nodes before cordoned nodes
-//  4. the weights of preferredNodeSelectors
-//  5. a hash of the node's name and the election key
+//  4. with trafficDistribution PreferSameNode, a node with a ready endpoint before other nodes
+//  5. the weights of preferredNodeSelectors
+//  6. a hash of the node's name and the election key
 
 // candidate is a node that can announce an address.
 type candidate struct {
@@ -28,7 +29,8 @@ type candidate struct {
 
 // Each penalty outweighs all preferences. The node stays a candidate, because a penalty must not cause an outage.
 const (
-	cordonPenalty      = 1 << 20
+	noEndpointPenalty  = 1 << 19
+	cordonPenalty      = 2 * noEndpointPenalty
 	terminatingPenalty = 2 * cordonPenalty
 )
 
@@ -53,17 +55,21 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a 
 		}
 	}
 	best := p.withBestReach(p.withoutMetalLB(permitted, s.Service), ads, a)
-	if !local {
+	if !local && !s.Service.PrefersSameNode {
 		return best
 	}
-	if len(best.nodes) == 0 && slices.ContainsFunc(p.view.Restarting, func(n lb.NodeName) bool { return servesOn(n, endpoints) }) {
+	if local && len(best.nodes) == 0 && slices.ContainsFunc(p.view.Restarting, func(n lb.NodeName) bool { return servesOn(n, endpoints) }) {
 		// Any node can answer with the MAC address of a node whose speaker restarts, even without a local endpoint.
 		s.Service.LocalTraffic = false
 		return p.candidates(s, ads, a)
 	}
+	penalty := noEndpointPenalty
+	if local {
+		penalty = terminatingPenalty
+	}
 	for i, c := range best.nodes {
 		if !p.view.OldRanking && !readyOn(c.node, endpoints) {
-			best.nodes[i].score -= terminatingPenalty
+			best.nodes[i].score -= penalty
 		}
 	}
 	return best

@@ -71,6 +71,7 @@ func mergeRoutes(a, b lb.Route) lb.Route {
 		Communities:      union(a.Communities, b.Communities, cmp.Compare),
 		LargeCommunities: union(a.LargeCommunities, b.LargeCommunities, lb.LargeCommunity.Compare),
 		Weight:           max(a.Weight, b.Weight),
+		Backup:           a.Backup && b.Backup,
 	}}
 }
 

@@ -26,7 +26,7 @@ type View struct {
 	// Restarting lists the nodes that forward packets while their speakers are gone for a moment.
 	Restarting []lb.NodeName
 	// OldRanking means that some speaker is from MetalLB, or is as old as commit 197dc21. All speakers must elect the same owner, so the election then
-	// ignores Report.Lost and terminating endpoints.
+	// ignores Report.Lost, terminating endpoints and trafficDistribution.
 	OldRanking bool
 	// Reports holds what each speaker reports about its node.
 	Reports map[lb.NodeName]Report

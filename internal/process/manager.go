@@ -54,10 +54,11 @@ func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Opti
 	return mgr, mgr.AddHealthzCheck("ping", healthz.Ping)
 }
 
-// clientConfig adds retries for the requests of informers. It also disables the client's rate limit, because the API server has its own limit.
+// clientConfig adds retries for the requests of informers, and makes clients leave a dead API server soon. It also disables the client's rate limit, because the API server has its own limit.
 func clientConfig(cfg *rest.Config, l log.Logger) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
-	cfg.QPS = -1
+	cfg.QPS, cfg.Dial = -1, dialInParallel(apiDialer.DialContext)
+	shortenHealthCheck()
 	cfg.UserAgent = "herald/" + version.Version
 	unreachable := new(atomic.Bool)
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return retryTransport{next, l, unreachable} })

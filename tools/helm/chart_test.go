@@ -127,6 +127,8 @@ func TestValues(t *testing.T) {
 		"excluded interfaces":                {"speaker: {excludeInterfaces: {enabled: true}}", speaker, `.spec.template.spec.volumes[?(@.name=="metallb-excludel2")].configMap.name`, "metallb-excludel2"},
 		"exclude label ignored":              {"speaker: {ignoreExcludeLB: true}", speaker, container + ".args", `"--ignore-exclude-lb"`},
 		"interval of announcements":          {"speaker: {gratuitousARPInterval: 30}", speaker, container + ".args", `"--gratuitous-arp-interval=30"`},
+		"dead pods stay":                     {"controller: {removeDeadPods: false}", controller, container + ".args", `"--remove-dead-pods=false"`},
+		"policy for dead pods":               {"controller: {serviceAccount: {name: mine}}", "ValidatingAdmissionPolicy herald-dead-pods", ".spec.matchConditions[0].expression", ":mine'"},
 		"pause tolerance":                    {"speaker: {pauseTolerance: 2.5s}", speaker, container + ".args", `"--l2-pause-tolerance=2.5s"`},
 		"no pause tolerance":                 {"speaker: {pauseTolerance: 0}", speaker, container + ".args", `"--l2-pause-tolerance=0"`},
 		"passive BGP peers":                  {"speaker: {allowPassivePeers: true}", speaker, container + ".securityContext.capabilities.add", `["NET_RAW","SYS_NICE","NET_BIND_SERVICE"]`},
@@ -309,6 +311,7 @@ func TestDisabledFeaturesHaveNoObjects(t *testing.T) {
 	for values, disabled := range map[string][]string{
 		"rbac: {create: false}":                               {"ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding"},
 		"controller: {webhookMode: disabled}":                 {"ValidatingWebhookConfiguration", "Service"},
+		"controller: {removeDeadPods: false}":                 {"ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"},
 		"controller: {replicas: 1}":                           {"PodDisruptionBudget"},
 		"controller: {podDisruptionBudget: {enabled: false}}": {"PodDisruptionBudget"},
 		"controller: {enabled: false}":                        {"Deployment", "PodDisruptionBudget", "ValidatingWebhookConfiguration"},

@@ -16,6 +16,7 @@ var toManifest = strings.NewReplacer(
 	"herald-default-deny", "default-deny",
 	"herald-controller", "controller",
 	"herald-speaker", "speaker",
+	"herald-dead-pods", "metallb-dead-pods",
 	"herald-pod-lister", "pod-lister",
 	"app.kubernetes.io/name=metallb,app.kubernetes.io/instance=herald,app.kubernetes.io/component=", "app=metallb,component=",
 )

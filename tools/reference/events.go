@@ -24,6 +24,7 @@ var conditions = table{
 	{"ConfigurationState `speaker-NODE`", code(string(lb.ForwardingOff)), "The kernel of the node forwards no packets. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.PauseTolerance)), "How long the other nodes wait for this node while it is silent, and where that time comes from."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.InvalidPauseTolerance)), "The annotation `metallb.io/pause-tolerance` of the Node is invalid. The condition exists only in this case."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.SilentNodes)), "Other nodes have stopped answering in the last minute, or answer again. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.TooManyNetworks)), "Not all networks of the node fit into its gossip metadata. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.StatusContested)), "Another node announces the same Services, or another program keeps changing what the speaker reports. The condition exists only in this case."},
 }
@@ -45,6 +46,8 @@ var events = []recorded{
 		lb.NoLocalEndpoints, lb.NodeLabeledExcludeBalancers, lb.NodeNetworkUnavailable, lb.NodeNotReady, lb.NoSpeaker, lb.AnnounceFailed,
 		lb.NoMatchingPeer, lb.SessionsDown, lb.NodeMisconfigured,
 	}},
+	{"Service and Pod", "Warning", []lb.Reason{lb.PodsTakenOut}},
+	{"Pod", "Normal", []lb.Reason{lb.PodsPutBack}},
 	{"BGPPeer", "Normal", []lb.Reason{lb.SessionEstablished}},
 	{"BGPPeer", "Warning", []lb.Reason{
 		lb.ConnectionRefused, lb.NoRoute, lb.NoAnswer, lb.PasswordSuspected, lb.WrongASN, lb.HoldTimerExpired, lb.BFDSessionDown, lb.BFDProblem,

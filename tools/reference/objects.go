@@ -107,6 +107,7 @@ func permissions() (string, error) {
 	out.WriteString("The Role `prometheus` lets Prometheus find the pods. It is in `herald-prometheus.yaml`; the chart creates it together with a PodMonitor or ServiceMonitor.\n\n")
 	for _, section := range []struct{ title, file string }{
 		{"controller", "config/rbac/controller.yaml"},
+		{"dead-pods", "config/deadpods/rbac.yaml"},
 		{"speaker", "config/rbac/speaker.yaml"},
 		{"metrics-reader", "config/rbac/metrics-reader.yaml"},
 		{"prometheus", "config/prometheus/rbac.yaml"},

@@ -81,6 +81,7 @@ func metricsTable() (string, error) {
 	metrics.RegisterProblems(r, nil)
 	metrics.RegisterContested(r)
 	metrics.NewLeaseWrites(r)
+	metrics.NewDeadPods(r)
 	metrics.RegisterSpeaker(r, nil, nil)
 	metrics.RegisterRing(r, nil)
 	metrics.RegisterNeighbors(r, nil)

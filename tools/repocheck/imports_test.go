@@ -46,13 +46,14 @@ var rules = map[string]rule{
 	"api/v1beta1": {reason: independent},
 	"api/v1beta2": {reason: independent, mayImport: []string{"api/v1beta1"}},
 
-	"internal/lb":     {reason: valueTypes, pure: true},
-	"internal/config": {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, []string{"internal/lb"})},
-	"internal/ipam":   {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
-	"internal/plan":   {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb"}},
+	"internal/lb":       {reason: valueTypes, pure: true},
+	"internal/config":   {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, []string{"internal/lb"})},
+	"internal/deadpods": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/ipam":     {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/plan":     {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb"}},
 
 	"internal/ownership":           {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan"}},
-	"internal/ownership/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/ownership"}},
+	"internal/ownership/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/ownership", "internal/deadpods"}},
 	"internal/ownership/driver": {
 		reason:    "it only passes events to internal/ownership and carries out the actions",
 		mayImport: []string{"internal/lb", "internal/ownership", "internal/layer2", "internal/link", "internal/members", "internal/neighbors"},
@@ -65,7 +66,7 @@ var rules = map[string]rule{
 	"internal/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/diagnosis", "internal/kube", "internal/access"}},
 	"internal/statuspage":    {reason: "it only shows the results of internal/diagnosis", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/clusterreader"}},
 
-	"internal/kube":    {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/access"})},
+	"internal/kube":    {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/deadpods", "internal/access"})},
 	"internal/webhook": {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/access"})},
 	"internal/leader":  {reason: ioPackage, mayImport: []string{"internal/access"}},
 	"internal/layer2":  {reason: ioPackage, mayImport: []string{"internal/lb"}},
@@ -87,7 +88,7 @@ var rules = map[string]rule{
 	"internal/process":  {reason: processSetup, mayImport: []string{"internal/access", "internal/logging", "internal/metrics"}},
 
 	"controller": {reason: program, mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/ipam", "internal/leader", "internal/plan", "internal/statuspage", "internal/webhook"})},
+		[]string{"internal/deadpods", "internal/ipam", "internal/leader", "internal/plan", "internal/statuspage", "internal/webhook"})},
 	"speaker": {reason: program, mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/plan", "internal/layer2", "internal/bgp", "internal/bfd", "internal/members", "internal/ownership", "internal/ownership/driver"})},
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/clusterreader", "internal/statuspage", "internal/kube", "internal/webhook", "internal/access", "internal/arpquery"})},

@@ -15,7 +15,7 @@ import (
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
-// nextHop is the node that is disconnected in the BGP part.
+// nextHop is the node that loses power in the BGP part.
 const nextHop lab.Host = "node1"
 
 func (d *demo) startRouter(ctx context.Context) error {
@@ -98,13 +98,12 @@ func (d *demo) connectThroughRouter(ctx context.Context) error {
 	return d.curlUntilTwoNodes(ctx, lab.Far, d.routed)
 }
 
-func (d *demo) disconnectNextHop(ctx context.Context) error {
-	if err := d.disconnect(ctx, nextHop, lab.Far, d.routed, "next hop without pods disconnected"); err != nil {
+func (d *demo) cutNextHop(ctx context.Context) error {
+	if err := d.cutPower(ctx, nextHop, lab.Far, d.routed, "BGP"); err != nil {
 		return err
 	}
 	if err := d.awaitNextHops(ctx, d.routed[0], d.lab.NodeNames()[1:]); err != nil {
 		return err
 	}
-	d.command("lab cable %s in", nextHop)
-	return errors.Join(d.lab.CableIn(ctx, nextHop), d.awaitNextHops(ctx, d.routed[0], d.lab.NodeNames()))
+	return errors.Join(d.powerOn(ctx, nextHop), d.awaitNextHops(ctx, d.routed[0], d.lab.NodeNames()))
 }

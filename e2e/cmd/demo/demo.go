@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
@@ -31,8 +33,8 @@ type demo struct {
 // run runs the demo in a new cluster. It first removes the cluster of an earlier demo.
 func (d *demo) run(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
-		d.startCluster, d.installHerald, d.configure, d.createService, d.connectFromLAN, d.findOwner, d.disconnectOwner, d.reconnectOwner,
-		d.startRouter, d.createRoutedService, d.connectThroughRouter, d.disconnectNextHop,
+		d.startCluster, d.installHerald, d.configure, d.createService, d.connectFromLAN, d.findOwner, d.cutOwner, d.startOwner,
+		d.startRouter, d.createRoutedService, d.connectThroughRouter, d.cutNextHop,
 	} {
 		if err := step(ctx); err != nil {
 			return err
@@ -182,68 +184,62 @@ func probeCommand(address netip.Addr) string {
 	return fmt.Sprintf("ndisc6 %s eth0", address)
 }
 
-func (d *demo) disconnectOwner(ctx context.Context) error {
-	if err := d.disconnect(ctx, d.owner, lab.Client, d.addresses, "node without pods disconnected"); err != nil {
-		return err
-	}
-	owner, err := herald.AwaitOwner(ctx, d.lab, d.addresses[0], herald.OtherThan(d.owner))
-	if err == nil {
-		d.result("%s has taken over", owner)
-	}
-	return err
+func (d *demo) cutOwner(ctx context.Context) error {
+	return d.cutPower(ctx, d.owner, lab.Client, d.addresses, "layer 2")
 }
 
-// disconnect disconnects the cable of a node and measures the outage of the addresses as a client sees it.
-func (d *demo) disconnect(ctx context.Context, node, client lab.Host, addresses []netip.Addr, event string) error {
-	d.step("Disconnect the cable of %s", node)
-	if err := d.drain(ctx, node); err != nil {
-		return err
-	}
+// cutPower cuts the power of a node with its pods, and shows the time line.
+func (d *demo) cutPower(ctx context.Context, node, client lab.Host, addresses []netip.Addr, protocol string) error {
+	d.step("Cut the power of %s, with its pod of the Service", node)
 	d.printf("host %s opens a new connection every 10 ms to each address", client)
 	clients, err := herald.StartClients(ctx, d.lab, client, addresses)
 	if err != nil {
 		return err
 	}
-	d.command("lab cable %s out", node)
-	if err := d.lab.CableOut(ctx, node); err != nil {
+	d.command("lab kill %s", node)
+	began := time.Now()
+	if err := d.lab.Kill(ctx, node); err != nil {
 		return err
 	}
 	if err := clients.AwaitSteady(ctx, time.Now()); err != nil {
 		return err
 	}
-	for i, r := range clients.Stop() {
-		d.result("%s: %s", addresses[i], r)
-		d.measurement(event+": outage over "+family(addresses[i]), "%s", milliseconds(r.Outage))
+	reports := clients.Stop()
+	if err := d.showTimeLine(ctx, began); err != nil {
+		return err
+	}
+	for i, r := range reports {
+		last := milliseconds(clients[i : i+1].LastFailure(began))
+		d.result("%s: %d of %d connections failed, the last one %s after the power cut", addresses[i], r.Failed, r.Attempts, last)
+		d.measurement(fmt.Sprintf("power cut, %s, %s: last failed connection after", protocol, family(addresses[i])), "%s", last)
 	}
 	return nil
 }
 
-func (d *demo) drain(ctx context.Context, node lab.Host) error {
-	d.printf("the demo first moves the pods off %s, so it measures only how fast the traffic reaches another node", node)
-	d.printf("with a pod on the failed node, that pod's share of new connections would fail for about 50 s, until Kubernetes notices")
-	d.command("kubectl drain %s --pod-selector app=web", node)
-	if err := herald.Drain(ctx, d.lab, node, "app=web"); err != nil {
+// showTimeLine prints Herald's events about a failure. Each has the time since the last answer of the node.
+func (d *demo) showTimeLine(ctx context.Context, since time.Time) error {
+	d.command("kubectl get events")
+	events, err := d.lab.Client().CoreV1().Events("default").List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.kind=Service"})
+	if err != nil {
 		return err
 	}
-	if err := d.lab.AwaitRollout(ctx, "default", "deployment/web"); err != nil {
-		return err
+	for _, reason := range []string{"tookOver", "podsTakenOut"} {
+		for _, e := range events.Items {
+			if e.Reason == reason && !e.LastTimestamp.Time.Before(since.Truncate(time.Second)) {
+				d.printf("Service %s: %s", e.InvolvedObject.Name, e.Message)
+			}
+		}
 	}
-	d.command("kubectl uncordon %s", node)
-	if err := herald.Uncordon(ctx, d.lab, node); err != nil {
-		return err
-	}
-	_, err := herald.AwaitOwners(ctx, d.lab, d.addresses, herald.Only(d.owner)) // a cordoned owner gives up its addresses
-	return err
+	return nil
 }
 
-func (d *demo) reconnectOwner(ctx context.Context) error {
-	d.step("Connect the cable again")
+func (d *demo) startOwner(ctx context.Context) error {
+	d.step("Start %s again", d.owner)
 	clients, err := herald.StartClients(ctx, d.lab, lab.Client, d.addresses)
 	if err != nil {
 		return err
 	}
-	d.command("lab cable %s in", d.owner)
-	if err := d.lab.CableIn(ctx, d.owner); err != nil {
+	if err := d.powerOn(ctx, d.owner); err != nil {
 		return err
 	}
 	if _, err := herald.AwaitOwner(ctx, d.lab, d.addresses[0], herald.Only(d.owner)); err != nil {
@@ -255,9 +251,17 @@ func (d *demo) reconnectOwner(ctx context.Context) error {
 	}
 	for i, r := range clients.Stop() {
 		d.result("%s: %s", d.addresses[i], r)
-		d.measurement("node reconnected: failed connections over "+family(d.addresses[i]), "%d of %d", r.Failed, r.Attempts)
+		d.measurement("node started again: failed connections over "+family(d.addresses[i]), "%d of %d", r.Failed, r.Attempts)
 	}
 	return nil
+}
+
+func (d *demo) powerOn(ctx context.Context, node lab.Host) error {
+	d.command("lab poweron %s", node)
+	if err := d.lab.PowerOn(ctx, node); err != nil {
+		return err
+	}
+	return errors.Join(d.lab.AwaitRollout(ctx, "default", "deployment/web"), herald.AwaitReady(ctx, d.lab))
 }
 
 func (d *demo) finish() error {

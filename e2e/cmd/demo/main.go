@@ -1,6 +1,6 @@
 // Demo shows Herald on a real cluster in network namespaces. A Service gets addresses, a client on the LAN connects to them, and
-// another node takes over when the announcing node is disconnected. Then a BGP router learns routes to a second Service, and
-// one of the next hops of these routes is disconnected.
+// another node takes over when the announcing node loses power. Then a BGP router learns routes to a second Service, and
+// one of the next hops of these routes loses power.
 package main
 
 import (

@@ -108,6 +108,7 @@ func up(ctx context.Context, i invocation) error {
 	flags.StringVar(&options.Kubernetes, "kubernetes", "", "version of Kubernetes: 1.31, 1.34 or 1.36 (default: the one that is quickest to get)")
 	flags.BoolVar(&options.NetworkOnly, "network-only", false, "create the network and its hosts, but no cluster")
 	flags.BoolVar(&options.Light, "light", false, "use light nodes (no kubelet, no containers) to run many nodes")
+	flags.BoolVar(&options.Stacked, "stacked", false, "run etcd and the control plane on each node")
 	flags.StringVar((*string)(&options.Families), "families", string(lab.IPv4First), "IP families of the cluster, the primary one first: IPv4,IPv6 or IPv6,IPv4 or IPv4 or IPv6")
 	if err := flags.Parse(i.args); err != nil {
 		return err

@@ -78,7 +78,8 @@ func (c *cluster) check(ctx context.Context) ([]string, error) {
 	routes, err1 := c.checkRoutes(ctx, s)
 	statuses, err2 := c.checkL2Statuses(ctx, s)
 	states, err3 := c.checkConfigurationStates(ctx)
-	return slices.Concat(routes, statuses, states), errors.Join(err1, err2, err3)
+	marks, err4 := c.checkMarks(ctx)
+	return slices.Concat(routes, statuses, states, marks), errors.Join(err1, err2, err3, err4)
 }
 
 // checkPods checks that all of Herald's pods are ready and no old pod is left.
@@ -90,7 +91,7 @@ func (c *cluster) checkPods(ctx context.Context) (violations []string, err error
 		}
 		ready := 0
 		for _, p := range pods {
-			if p.DeletionTimestamp == nil && isReady(&p) {
+			if p.DeletionTimestamp == nil && herald.IsReady(&p) {
 				ready++
 			}
 		}
@@ -99,12 +100,6 @@ func (c *cluster) checkPods(ctx context.Context) (violations []string, err error
 		}
 	}
 	return violations, nil
-}
-
-func isReady(p *corev1.Pod) bool {
-	return slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-	})
 }
 
 func (c *cluster) takeSnapshot(ctx context.Context) (s snapshot, err error) {

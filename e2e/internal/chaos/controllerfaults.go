@@ -63,7 +63,7 @@ func (c *cluster) controller(ctx context.Context, leading bool) (found *corev1.P
 			return err
 		}
 		for _, p := range pods {
-			if isReady(&p) && p.DeletionTimestamp == nil && (p.Name == leader.Name) == leading {
+			if herald.IsReady(&p) && p.DeletionTimestamp == nil && (p.Name == leader.Name) == leading {
 				found = &p
 				return nil
 			}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -56,6 +57,7 @@ type runner struct {
 	*cluster
 	options  Options
 	report   *Report
+	marks    markHistory
 	baseline []processStats // measured at the start of the run, and again at the start of the leak check
 }
 
@@ -117,7 +119,11 @@ func (r *runner) runRound(ctx context.Context, current round) error {
 	if err != nil {
 		return err
 	}
-	violations = append(append(append(violations, unstable...), found...), unexplained...)
+	marks, err := r.unexplainedMarks(ctx, current)
+	if err != nil {
+		return err
+	}
+	violations = slices.Concat(violations, unstable, found, unexplained, marks)
 	m := measurements{stableAfter: time.Since(repaired)}
 	static := r.services.staticOnLAN()
 	err = r.responders.read(func(t *timeline) { m.unanswered, m.duplicate = r.longestOutages(t, static, start) })

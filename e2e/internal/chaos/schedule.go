@@ -20,6 +20,7 @@ type faultKind struct {
 	target    target
 	exclusive bool // no other fault in the same round
 	restarts  restarts
+	silences  bool // the node may stop answering pings, so Herald may take its pods out of Services
 	// The duration of a fault is random between these values.
 	minDuration, maxDuration time.Duration
 	// inject causes the fault, waits for its duration, and repairs it.

@@ -109,3 +109,16 @@ func (c Clients) Failures() (failed []probe.Attempt) {
 	}
 	return failed
 }
+
+// LastFailure stops the clients, and returns how long after the given time the last failed connection began.
+func (c Clients) LastFailure(since time.Time) (last time.Duration) {
+	c.Stop()
+	for _, p := range c {
+		for _, a := range p.Attempts() {
+			if a.Err != nil {
+				last = max(last, a.Start.Sub(since))
+			}
+		}
+	}
+	return last
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -179,8 +180,8 @@ func ReadMemory(ctx context.Context, l *lab.Lab, p *corev1.Pod) (m Memory, err e
 	return m, nil
 }
 
-// Drain cordons a node and evicts the pods with the given label from it. Tests drain a node before they disconnect it, because Kubernetes
-// needs about 50 seconds to notice dead pods. Connections to these pods would fail for that time, whatever Herald does. A cordoned node
+// Drain cordons a node and evicts the pods with the given label from it. Tests do that before they disconnect the node, to measure only
+// the move of an address. The suite "sequences" leaves the pods on the node. A cordoned node
 // gives up its layer 2 addresses. To let it announce them again, call Uncordon after the evicted pods have been replaced on other nodes.
 func Drain(ctx context.Context, l *lab.Lab, node lab.Host, label string) error {
 	drain := l.Kubectl(ctx, "drain", string(node), "--pod-selector", label)
@@ -209,4 +210,11 @@ func SetBGPDrainTime(ctx context.Context, l *lab.Lab, drainTime time.Duration) (
 	}
 	restore = func(ctx context.Context) error { return patch(ctx, `"op": "remove"`) }
 	return restore, patch(ctx, fmt.Sprintf(`"op": "add", "value": "--bgp-drain-time=%s"`, drainTime))
+}
+
+// IsReady reports whether the condition Ready of a pod is true.
+func IsReady(p *corev1.Pod) bool {
+	return slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+	})
 }

@@ -36,6 +36,12 @@ func (w *World) addThousand(ctx context.Context) (func(context.Context) error, e
 	)
 }
 
+// cableAmongThousand first waits for the status updates that the previous run has caused.
+func (w *World) cableAmongThousand(ctx context.Context) (Result, error) {
+	time.Sleep(10 * time.Second)
+	return w.cable(ctx)
+}
+
 func (w *World) drainedNodeDies(ctx context.Context) (Result, error) {
 	s, err := w.services(ctx, lab.LAN, 1, local)
 	if err != nil {

@@ -13,8 +13,14 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// darkLimit is how long a sequence waits for the end of an outage. It is shorter than the periodic refresh, which would end some.
-const darkLimit = 10 * time.Second
+// darkLimit is how long a sequence waits for the end of an outage. It is shorter than the periodic refresh, which would end some. With a
+// stacked control plane, Kubernetes itself can need much longer.
+func (w *World) darkLimit() time.Duration {
+	if w.Stacked() {
+		return 90 * time.Second
+	}
+	return 10 * time.Second
+}
 
 // outage lets both clients open a connection every 10 ms, runs the steps of "before", and measures the outage that the fault causes.
 func (w *World) outage(ctx context.Context, s service, fault func() error, before ...func() error) (r Result, err error) {
@@ -38,13 +44,13 @@ func (w *World) outage(ctx context.Context, s service, fault func() error, befor
 	if err := fault(); err != nil {
 		return r, err
 	}
-	limited, cancel := context.WithTimeout(ctx, darkLimit)
+	limited, cancel := context.WithTimeout(ctx, w.darkLimit())
 	defer cancel()
 	_ = clients.AwaitSteady(limited, time.Now()) // the reports show if the outage has not ended
 	clients.Stop()
 	for _, c := range clients {
 		report := c.ReportSince(began)
-		r.Outage, r.Failed, r.Reset = max(r.Outage, min(report.Outage, darkLimit)), r.Failed+report.Failed, r.Reset+report.Reset
+		r.Outage, r.Failed, r.Reset = max(r.Outage, min(report.Outage, w.darkLimit())), r.Failed+report.Failed, r.Reset+report.Reset
 	}
 	return r, nil
 }

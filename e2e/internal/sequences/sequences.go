@@ -1,5 +1,5 @@
-// Package sequences has everyday sequences of faults and changes over layer 2. Each returns what the clients have seen. The suite
-// e2e/tests/sequences checks the results, and e2e/cmd/bench-layer2 measures them.
+// Package sequences has everyday sequences of faults and changes. Each returns what the clients have seen. The suite
+// e2e/tests/sequences checks the results, and e2e/cmd/bench-sequences measures them.
 //
 // There are two clients. The host "client" has default settings. The host "router" keeps its ARP cache for hours, as many routers do.
 package sequences
@@ -25,13 +25,21 @@ type Result struct {
 	Failed, Reset, Broken int
 	// Moved counts the addresses that were answered with another MAC address, and Unanswered those without any answer for a second.
 	Moved, Unanswered int
+	// LastFailure is the time from a power cut to the last failed connection over layer 2, and LastFailureBGP the same over BGP.
+	LastFailure, LastFailureBGP time.Duration
+	// Marked counts the pods that Herald has marked as not ready.
+	Marked int
 }
 
 // All lists the sequences. Those that measure a failover come first, because speakers are patient for a while after a false alarm.
 var All = []Sequence{
 	{"cable", "the owner's cable is pulled", nil, (*World).cable},
 	{"power", "the owner loses power", nil, (*World).power},
-	{"thousand", "the owner's cable is pulled, with 1,000 other Services", (*World).addThousand, (*World).cable},
+	{"dead-owner", "the owner loses power, with a pod of the Service", (*World).withBGP, nodeDies(ranked(0), unchanged)},
+	{"dead-other", "another node does", (*World).withBGP, nodeDies(ranked(2), unchanged)},
+	{"dead-leader", "the node with Herald's leading controller does", (*World).withBGP, nodeDies(leadersNode, unchanged)},
+	{"dead-hundred", "a node with 100 pods of 50 Services does", (*World).addHundred, (*World).hundredPodsDie},
+	{"thousand", "the owner's cable is pulled, with 1,000 other Services", (*World).addThousand, (*World).cableAmongThousand},
 	{"rolling", "the speakers restart in turn", nil, (*World).rollingRestart},
 	{"together", "all speakers are deleted at once", nil, (*World).deleteAll},
 	{"moves", "a node returns, two owners are drained in a row, the speakers restart", nil, (*World).moves},
@@ -45,11 +53,26 @@ var All = []Sequence{
 	{"pause", "the owner pauses for 0.5 s, with a pause tolerance of 1 s", (*World).tolerate, (*World).shortPause},
 	{"tolerant-power", "such an owner loses power", (*World).tolerate, (*World).power},
 	{"pair", "two nodes: one pauses for 2 s, then the other loses power", (*World).removeThirdNode, (*World).pauseThenFailure},
+	{"no-gossip", "gossip is blocked", nil, harmless(8*time.Second, drop("meta l4proto { tcp, udp } th dport 7946"), (*World).dropNothing)},
+	{"no-switch", "the switch fails for all nodes", nil, harmless(5*time.Second, (*World).failSwitch, (*World).repairSwitch)},
+	{"no-api", "the API server is away", nil, harmless(5*time.Second, (*World).stopAPI, (*World).startAPI)},
 	{"upgrade", "rolling upgrade from the released commit", nil, (*World).upgrade},
+}
+
+// Long lists the sequences that take too long for a test.
+var Long = []Sequence{
+	{"lossy", "all cores are busy and 10 % of all packets are lost, for 15 minutes", (*World).busy, harmless(15*time.Minute, drop("numgen random mod 10 0"), (*World).dropNothing)},
+}
+
+// Stacked lists the sequences for a lab whose nodes run the control plane.
+var Stacked = []Sequence{
+	{"stacked", "one of three control-plane nodes loses power", (*World).withBGP, nodeDies(inTurn, unchanged)},
+	{"stacked-same-node", "the same with PreferSameNode", (*World).withBGP, nodeDies(inTurn, sameNode)},
 }
 
 // Measure runs a sequence several times.
 func (w *World) Measure(ctx context.Context, s Sequence, runs int) (results []Result, err error) {
+	defer w.undoSince(ctx, 0, &err)
 	if s.Prepare != nil {
 		undo, err := s.Prepare(w, ctx)
 		if err != nil {
@@ -57,7 +80,6 @@ func (w *World) Measure(ctx context.Context, s Sequence, runs int) (results []Re
 		}
 		w.later(undo)
 	}
-	defer w.undoSince(ctx, 0, &err)
 	for range runs {
 		result, err := w.runOnce(ctx, s)
 		if err != nil {
@@ -68,7 +90,17 @@ func (w *World) Measure(ctx context.Context, s Sequence, runs int) (results []Re
 	return results, nil
 }
 
-func (w *World) runOnce(ctx context.Context, s Sequence) (_ Result, err error) {
-	defer w.undoSince(ctx, len(w.undo), &err)
-	return s.Run(w, ctx)
+func (w *World) runOnce(ctx context.Context, s Sequence) (Result, error) {
+	before, err := w.countMarks(ctx)
+	if err != nil {
+		return Result{}, err
+	}
+	first := len(w.undo)
+	r, err := s.Run(w, ctx)
+	if w.undoSince(ctx, first, &err); err != nil {
+		return r, err
+	}
+	r.Marked, err = w.countMarks(ctx)
+	r.Marked = max(0, r.Marked-before) // events expire
+	return r, err
 }

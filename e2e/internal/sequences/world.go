@@ -22,9 +22,11 @@ type World struct {
 	// Root is the root directory of the repository, and Tested that of the commit whose programs run.
 	Root, Tested string
 	// nodes are the nodes that run.
-	nodes []lab.Host
-	undo  []func(context.Context) error
-	names int
+	nodes        []lab.Host
+	undo         []func(context.Context) error
+	names, turns int
+	// many holds the addresses of the Services of addHundred.
+	many []netip.Addr
 }
 
 // Options returns the options of the lab.
@@ -144,7 +146,7 @@ func (w *World) services(ctx context.Context, network lab.Network, count int, ch
 	)
 }
 
-// local lets no connection depend on the pod of another node, which Kubernetes would use for 50 s after that node has failed.
+// local lets no connection depend on the pod of another node, so only the move of the address counts.
 func local(svc *corev1.Service) {
 	svc.Spec.ExternalTrafficPolicy = corev1.ServiceExternalTrafficPolicyLocal
 }
@@ -205,13 +207,18 @@ func (w *World) awaitPods(ctx context.Context) error {
 			return err
 		}
 		ready := slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool {
-			return p.DeletionTimestamp != nil || len(p.Status.ContainerStatuses) == 0 || !p.Status.ContainerStatuses[0].Ready || !slices.Contains(w.nodes, lab.Host(p.Spec.NodeName))
+			return p.DeletionTimestamp != nil || !herald.IsReady(&p) || !slices.Contains(w.nodes, lab.Host(p.Spec.NodeName))
 		})
 		if len(ready) != 2*len(w.nodes) {
 			return fmt.Errorf("%d pods are ready", len(ready))
 		}
 		return nil
 	})
+}
+
+// AwaitCalm waits until all pods are ready, and the speakers have had time to find each other.
+func (w *World) AwaitCalm(ctx context.Context) error {
+	return steps(func() error { return w.awaitPods(ctx) }, func() error { return herald.AwaitReady(ctx, w.Lab) }, sleep(2*settleTime))
 }
 
 // settleTime lets gossip converge after a node has returned.

@@ -30,12 +30,20 @@ func TestMain(m *testing.M) {
 }
 
 // failover allows a busy machine much more time than Herald needs. Without a burst, the router would stay dark for longer.
-var failover = sequences.Result{Outage: 4 * time.Second, Failed: 800, Reset: 800}
+var failover = sequences.Result{Outage: 4 * time.Second, Failed: 800, Reset: 800, Marked: 2}
+
+// noPodFails is for faults that leave the pods reachable. deadPods is far below the 50 s that Kubernetes needs.
+var (
+	noPodFails = sequences.Result{Outage: 4 * time.Second, Failed: 800, Reset: 800}
+	deadPods   = sequences.Result{LastFailure: 7 * time.Second, LastFailureBGP: 7 * time.Second, Marked: 101}
+)
 
 // limits holds the worst permitted result of each sequence. A sequence without an entry must disturb nobody.
 var limits = map[string]sequences.Result{
 	"cable": failover, "power": failover, "thousand": failover, "drained": failover, "mac": failover,
-	"plain": failover, "plain-arp": failover, "tolerant-power": failover, "pair": failover,
+	"plain": noPodFails, "plain-arp": noPodFails, "moves": {Marked: 1},
+	"dead-owner": deadPods, "dead-other": deadPods, "dead-leader": deadPods, "dead-hundred": deadPods,
+	"tolerant-power": failover, "pair": failover,
 	// The connections to the old pod end in any case. A handshake that is under way at a takeover is reset.
 	"pod": {Broken: 100, Reset: 4}, "update": {Broken: 100, Reset: 12},
 	// A pod that exits at once can be gone before any speaker knows that it terminates.
@@ -50,7 +58,8 @@ func TestSequences(t *testing.T) {
 			got, limit := must.Get(world.Measure(herald.Begin(t, world.Lab), s, 1))(t)[0], limits[s.Name]
 			t.Logf("%s: %+v", s.What, got)
 			if got.Outage > limit.Outage || got.Failed > limit.Failed || got.Reset > limit.Reset || got.Broken > limit.Broken ||
-				got.Moved > limit.Moved || got.Unanswered > limit.Unanswered {
+				got.Moved > limit.Moved || got.Unanswered > limit.Unanswered || got.Marked > limit.Marked ||
+				got.LastFailure > limit.LastFailure || got.LastFailureBGP > limit.LastFailureBGP {
 				t.Errorf("want at most %+v", limit)
 			}
 		})

@@ -41,7 +41,7 @@ type pod struct {
 
 func (w *world) addCluster() {
 	for _, n := range w.nodes {
-		w.objects = append(w.objects, lb.Node{Name: n.name})
+		w.objects = append(w.objects, lb.Node{Name: n.name, Addresses: []netip.Addr{addressOf(n, 0)}})
 	}
 	w.configChanged()
 }

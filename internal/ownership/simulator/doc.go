@@ -11,6 +11,7 @@
 //  4. A failure changes a cached MAC address only if it hits a holder of the address, or the holders are uncertain.
 //  5. After the faults and the drain time, all clients use the first-ranked node, and only that node says that it announces.
 //  6. A node that no client can reach does not say that it announces an address.
+//  7. The controller takes out the pods of a node that loses power in a healthy cluster, and never those of a node that works.
 //
 // # What is simulated
 //

@@ -84,6 +84,9 @@ func (w *world) inject(f Fault) {
 	if simple && (f.Kind == PowerCut || f.Kind == CablePulled || f.Kind == PortBlocked) {
 		w.checkFailover(f)
 	}
+	if simple && f.Kind == PowerCut {
+		w.checkRemoval(w.nodes[f.Node%len(w.nodes)])
+	}
 	w.failed = w.failed || f.Kind <= Pause || f.Kind == SpeakerHangs
 	if f.Kind == SwitchFails || f.Kind <= Pause && w.active > 1 { // speakers that cannot talk count holders that never were
 		w.uncertainUntil = max(w.uncertainUntil, w.now+f.Lasts+drainTime+afterTime)

@@ -29,10 +29,10 @@ type speaker struct {
 	// busyUntil is the time until which timers are punctual, because this speaker has received something.
 	busyUntil time.Duration
 
-	links           ownership.Links
-	version         int
-	serviceVersions [2]int
-	watching        bool
+	links               ownership.Links
+	version             int
+	serviceVersions     [2]int
+	watching, reporting bool
 	// announces holds the status of each Service.
 	announces [2]bool
 
@@ -134,7 +134,9 @@ func (w *world) step(s *speaker) {
 		s.announces[v.Key.Name[0]-'a'] = v.Now.Announces()
 		w.recordElection(v)
 	}
-	w.setAnswers(s, a)
+	if w.setAnswers(s, a); a.StatusChanged {
+		w.syncReport(s)
+	}
 	for _, to := range a.Pings {
 		if w.answersPing(n, to) {
 			s.replies = append(s.replies, to)

@@ -42,6 +42,7 @@ type world struct {
 	filtered [][2]*node
 	cluster
 	clients []*client
+	controller
 	checker
 }
 
@@ -73,6 +74,8 @@ type node struct {
 	// newMACUnheard means that the node was cut off from the clients at the time newMACAt.
 	newMACAt      time.Duration
 	newMACUnheard bool
+	// silentUntil is the last time at which the node was paused or cut off from the API server.
+	silentUntil time.Duration
 	// stoppedAt is the time at which the last speaker ended.
 	stoppedAt time.Duration
 	// starts counts the stops of speakers. It cancels a pending start.
@@ -100,6 +103,7 @@ func newWorld(s Scenario, story io.Writer) *world {
 		w.nodes = append(w.nodes, n)
 	}
 	w.hitUntil = make([][hitKinds]time.Duration, s.Nodes)
+	w.reports, w.reportedAt = map[lb.NodeName][]lb.Silence{}, map[lb.NodeName]time.Duration{}
 	w.addCluster()
 	for _, n := range w.nodes {
 		w.startSpeaker(n, 0)
@@ -231,11 +235,13 @@ func (w *world) linksOf(n *node) ownership.Links {
 // changed has to be called after each change of the world.
 func (w *world) changed() {
 	w.changedAt = w.now
+	w.recordSilence()
 	for _, n := range w.nodes {
 		if s := n.speaker; s != nil {
 			w.syncLinks(s)
 			w.syncGossip(s)
 			w.syncAPI(s)
+			w.syncReport(s)
 			if soon := max(s.next, w.now+w.between(0, interval)); soon < s.wake {
 				s.wake = soon
 			}

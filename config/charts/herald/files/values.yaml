@@ -152,6 +152,9 @@ controller:
   # Serve Herald's status page at the path /herald/ on prometheus.metricsPort, and permit the controller to read the events that the page shows.
   # Clients need permission to get /herald/*.
   statusPage: false
+  # Mark the pods behind LoadBalancer Services as not ready as soon as the speakers lose their node. Kubernetes needs about 50 s for that.
+  # The controller gets a ClusterRole for the status of pods, and a ValidatingAdmissionPolicy confines it to the condition Ready.
+  removeDeadPods: true
   image:
     repository: ghcr.io/herald-lb/controller
     # The default is the appVersion of the chart. A tag that is a MetalLB version is ignored.

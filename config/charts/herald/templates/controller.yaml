@@ -87,6 +87,9 @@ spec:
             - --lease-duration={{ .leaderElection.leaseDuration }}
             - --lease-renew-deadline={{ .leaderElection.renewDeadline }}
             - --lease-retry-period={{ .leaderElection.retryPeriod }}
+            {{- if not .removeDeadPods }}
+            - --remove-dead-pods=false
+            {{- end }}
             {{- if .statusPage }}
             - --status-page
             {{- end }}

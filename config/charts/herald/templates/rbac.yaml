@@ -3,7 +3,7 @@
 {{- if .Values.rbac.create }}
 {{- $fullname := include "herald.fullname" . }}
 {{- $named := dict "memberlist" (include "herald.memberlistSecret" .) }}
-{{- range $file := list "controller" "speaker" "metrics-reader" }}
+{{- range $file := compact (list "controller" "speaker" "metrics-reader" (ternary "dead-pods" "" (not (not .Values.controller.removeDeadPods)))) }}
 {{- range $document := splitList "\n---\n" ($.Files.Get (printf "files/rbac/%s.yaml" $file)) }}
 {{- $object := fromYaml $document }}
 {{- $prefix := ternary "" (printf "%s-" $fullname) (hasPrefix "metallb-" $object.metadata.name) }}

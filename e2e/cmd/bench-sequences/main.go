@@ -1,4 +1,4 @@
-// Bench-layer2 measures the sequences of e2e/internal/sequences for this commit and for the released commit. Each commit has its own lab, and both
+// Bench-sequences measures the sequences of e2e/internal/sequences for this commit and for the released commit. Each commit has its own lab, and both
 // labs run at the same time.
 package main
 
@@ -24,24 +24,35 @@ import (
 func main() { experiment.Main(run) }
 
 func run(ctx context.Context) (err error) {
+	root, name, runs := flag.String("root", "..", "the repository's root"), flag.String("lab", "sequence", "the beginning of the labs' names"), flag.Int("runs", 10, "number of runs")
+	lists := map[string][]sequences.Sequence{"usual": sequences.All, "long": sequences.Long, "stacked": sequences.Stacked}
+	list := flag.String("list", "usual", "the list of sequences: usual, long, or stacked (each node runs the control plane)")
+	only := flag.String("only", "", "sequences of that list to run, separated by commas; all if empty")
+	compare := flag.Bool("compare", true, "also measure the released commit")
+	flag.Parse()
 	var all []experiment.Experiment[sequences.Sequence]
-	for _, s := range sequences.All {
+	for _, s := range lists[*list] {
 		all = append(all, experiment.Experiment[sequences.Sequence]{Name: s.Name, What: s.What, Measure: s})
 	}
-	root, name, runs := flag.String("root", "..", "the repository's root"), flag.String("lab", "layer2", "the beginning of the labs' names"), flag.Int("runs", 10, "number of runs")
-	only := flag.String("only", "", "sequences to run, separated by commas; all if empty: "+experiment.Names(all))
-	flag.Parse()
+	if all == nil {
+		return fmt.Errorf("-list %q: want usual, long or stacked", *list)
+	}
 	chosen, err := experiment.Choose(all, *only)
 	if err != nil {
 		return err
 	}
-	released, err := herald.BuildReleased(ctx, *root, "binaries")
-	if err != nil {
-		return err
+	roots, results := []string{*root}, table.Table{Heading: []string{"minimum / median / maximum", "this commit"}}
+	if *compare {
+		released, err := herald.BuildReleased(ctx, *root, "binaries")
+		if err != nil {
+			return err
+		}
+		roots, results.Heading = append(roots, released), append(results.Heading, herald.Released)
 	}
 	var worlds []*sequences.World
-	for i, tested := range []string{released, *root} {
+	for i, tested := range roots {
 		options := sequences.Options(fmt.Sprint(*name, i), tested)
+		options.Stacked = *list == "stacked"
 		defer func() { err = errors.Join(err, lab.Down(context.WithoutCancel(ctx), options.Name)) }()
 		l, err := lab.Up(ctx, options)
 		if err != nil {
@@ -52,7 +63,6 @@ func run(ctx context.Context) (err error) {
 		}
 		worlds = append(worlds, sequences.New(l, *root, tested))
 	}
-	results := table.Table{Heading: []string{"minimum / median / maximum", herald.Released, "this commit"}}
 	err = experiment.Run(chosen, func(s sequences.Sequence) error { return measure(ctx, s, *runs, worlds, &results) })
 	fmt.Println()
 	return errors.Join(err, results.Write(os.Stdout, ""))
@@ -84,7 +94,7 @@ func measure(ctx context.Context, s sequences.Sequence, runs int, worlds []*sequ
 		}
 	}
 	if len(out.Rows) == rows {
-		out.Add(s.Name+": any disturbance", "0", "0")
+		out.Add(append([]string{s.Name + ": any disturbance"}, slices.Repeat([]string{"0"}, len(worlds))...)...)
 	}
 	for _, row := range out.Rows[rows:] {
 		fmt.Println("   " + strings.Join(row, " | "))
@@ -97,6 +107,9 @@ var values = []struct {
 	of   func(sequences.Result) int
 }{
 	{"outage, ms", func(r sequences.Result) int { return int(r.Outage.Milliseconds()) }},
+	{"last failure over layer 2, ms", func(r sequences.Result) int { return int(r.LastFailure.Milliseconds()) }},
+	{"last failure over BGP, ms", func(r sequences.Result) int { return int(r.LastFailureBGP.Milliseconds()) }},
+	{"pods marked as not ready", func(r sequences.Result) int { return r.Marked }},
 	{"failed connections", func(r sequences.Result) int { return r.Failed }},
 	{"handshakes reset", func(r sequences.Result) int { return r.Reset }},
 	{"open connections broken", func(r sequences.Result) int { return r.Broken }},

@@ -1,0 +1,26 @@
+# Lets the controller mark the pods of a dead node as not ready. The policy in policy.yaml confines it to that. Without this role, such
+# pods get connections until Kubernetes notices the failure.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: metallb-system:dead-pods
+rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods/status]
+    verbs: [patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: metallb-system:dead-pods
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: metallb-system:dead-pods
+subjects:
+  - kind: ServiceAccount
+    name: controller
+    namespace: metallb-system

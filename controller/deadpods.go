@@ -1,0 +1,133 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/go-kit/log/level"
+	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/internal/deadpods"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/metrics"
+)
+
+// podRequests is the number of concurrent requests of deadPods.
+const podRequests = 16
+
+// deadPods takes the pods of a node out of Services, and puts them back. If two replicas do that at once, only one write to each pod succeeds.
+type deadPods struct {
+	logger logger
+	// api can write while this replica does not lead.
+	api     client.Client
+	cache   client.Reader
+	events  kube.Recorder
+	metrics metrics.DeadPods
+	class   string
+}
+
+// takeOut takes out the pods of a node that has been silent since the given time.
+func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.Time, suspected []lb.NodeName) error {
+	pods, err := kube.PodsOn(ctx, d.api, loss.Node)
+	if err != nil {
+		return err
+	}
+	chosen, err := d.choose(ctx, pods, suspected)
+	if err != nil {
+		return err
+	}
+	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return chosen[string(p.UID)] == nil })
+	// Pods of the same Service are written together, so that Kubernetes updates its EndpointSlices only once.
+	slices.SortFunc(pods, func(a, b corev1.Pod) int { return chosen[string(a.UID)][0].Compare(chosen[string(b.UID)][0]) })
+	why := fmt.Sprintf("node %q does not answer %s", loss.Node, lb.JoinNames(loss.Witnesses))
+	written, err := eachPod(pods, func(p *corev1.Pod) error { return kube.TakeOut(ctx, d.api, p, why) })
+	if len(written) == 0 {
+		return err
+	}
+	after := time.Since(since).Round(time.Millisecond)
+	level.Info(d.logger).Log("msg", "pods of a dead node taken out of Services", "node", loss.Node, "pods", len(written), "after", after)
+	d.metrics.TakenOut(len(written), after)
+	names := map[lb.ServiceKey][]string{}
+	for _, p := range written {
+		for _, key := range chosen[string(p.UID)] {
+			names[key] = append(names[key], p.Name)
+		}
+	}
+	// "kubectl herald failovers" reads these messages.
+	for _, key := range slices.SortedFunc(maps.Keys(names), lb.ServiceKey.Compare) {
+		if svc := new(corev1.Service); d.cache.Get(ctx, types.NamespacedName(key), svc) == nil {
+			d.events.Warning(svc, lb.PodsTakenOut, fmt.Sprintf("%s: took out %s after %s", why, lb.JoinNames(names[key]), after))
+		}
+	}
+	for _, p := range written {
+		d.events.Warning(p, lb.PodsTakenOut, fmt.Sprintf("%s: marked as not ready after %s", why, after))
+	}
+	return err
+}
+
+func (d *deadPods) choose(ctx context.Context, pods []corev1.Pod, suspected []lb.NodeName) (map[string][]lb.ServiceKey, error) {
+	var ready []deadpods.Pod
+	var namespaces []string
+	for i := range pods {
+		if p, ok := kube.DeadPod(&pods[i]); ok {
+			ready, namespaces = append(ready, p), append(namespaces, pods[i].Namespace)
+		}
+	}
+	namespaces = lb.SortedSet(namespaces)
+	services := make([][]deadpods.Service, len(namespaces))
+	var requests errgroup.Group
+	requests.SetLimit(podRequests)
+	for i, namespace := range namespaces {
+		requests.Go(func() (err error) {
+			services[i], err = kube.ServicesOfPods(ctx, d.cache, d.api, namespace, d.class)
+			return err
+		})
+	}
+	err := requests.Wait()
+	return deadpods.Choose(ready, slices.Concat(services...), suspected), err
+}
+
+// putBack undoes takeOut. The pods themselves say which of them were taken out, so that also works after a restart.
+func (d *deadPods) putBack(ctx context.Context, node lb.NodeName) error {
+	pods, err := kube.PodsOn(ctx, d.api, node)
+	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return !kube.IsTakenOut(&p) })
+	written, failure := eachPod(pods, func(p *corev1.Pod) error { return kube.PutBack(ctx, d.api, p) })
+	for _, p := range written {
+		d.events.Normal(p, lb.PodsPutBack, fmt.Sprintf("node %q answers again: marked as ready", node))
+	}
+	if len(written) > 0 {
+		level.Info(d.logger).Log("msg", "pods put back into Services", "node", node, "pods", len(written))
+		d.metrics.PutBack(len(written))
+	}
+	return cmp.Or(err, failure)
+}
+
+// eachPod writes to all pods. It returns those for which that has succeeded, and one of the errors.
+func eachPod(pods []corev1.Pod, write func(*corev1.Pod) error) (written []*corev1.Pod, err error) {
+	var mu sync.Mutex
+	var requests errgroup.Group
+	requests.SetLimit(podRequests)
+	for i := range pods {
+		requests.Go(func() error {
+			if err := write(&pods[i]); err != nil {
+				return err
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			written = append(written, &pods[i])
+			return nil
+		})
+	}
+	err = requests.Wait()
+	slices.SortFunc(written, func(a, b *corev1.Pod) int { return cmp.Compare(a.Name, b.Name) })
+	return written, err
+}

@@ -1,0 +1,64 @@
+// Package deadpods decides which pods the controller takes out of Services when their node dies. Kubernetes would need about 50 s to do that.
+// The package is pure: [Judge] finds the nodes from the reports of the speakers, and [Choose] finds the pods.
+package deadpods
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Verdict says what to do about the nodes that speakers report. All lists are sorted.
+type Verdict struct {
+	// Lost are the nodes whose pods should be taken out.
+	Lost []Loss
+	// Suspected are the nodes that some speaker reports as silent. Their pods do not count as ready.
+	Suspected []lb.NodeName
+	// Back are the nodes that answer again without a reboot.
+	Back []lb.NodeName
+}
+
+// Loss is a dead node.
+type Loss struct {
+	Node      lb.NodeName
+	Witnesses []lb.NodeName
+	// Silent is the longest silence that a witness reports.
+	Silent time.Duration
+}
+
+// Judge finds the dead nodes. "ready" are the nodes that Kubernetes counts as Ready, and "reports" holds the report of each speaker.
+//
+// A node is dead if two other nodes say so, or the only other one. The word of a node does not count if it is suspected itself. If half of the
+// nodes are suspected, the fault is probably in the network, and no node counts as dead. One of two nodes can: its witness reports it only while
+// a third machine answers, and has reached the API server with that report.
+func Judge(ready []lb.NodeName, reports map[lb.NodeName][]lb.Silence) (v Verdict) {
+	losses, back := map[lb.NodeName]*Loss{}, map[lb.NodeName]bool{}
+	for _, witness := range slices.Sorted(maps.Keys(reports)) {
+		for _, s := range reports[witness] {
+			switch {
+			case s.Node == witness || !slices.Contains(ready, witness) || !slices.Contains(ready, s.Node):
+			case s.Over:
+				back[s.Node] = true
+			case losses[s.Node] == nil:
+				losses[s.Node] = &Loss{s.Node, []lb.NodeName{witness}, s.For}
+			default:
+				l := losses[s.Node]
+				l.Witnesses, l.Silent = slices.Compact(append(l.Witnesses, witness)), max(l.Silent, s.For)
+			}
+		}
+	}
+	v.Suspected = slices.Sorted(maps.Keys(losses))
+	split := len(losses) > 1 && 2*len(losses) >= len(ready)
+	for _, node := range v.Suspected {
+		l := losses[node]
+		l.Witnesses = slices.DeleteFunc(l.Witnesses, func(w lb.NodeName) bool { return losses[w] != nil })
+		if len(l.Witnesses) >= min(2, len(ready)-1) && !split {
+			v.Lost = append(v.Lost, *l)
+			delete(back, node)
+		}
+	}
+	v.Back = slices.Sorted(maps.Keys(back))
+	return v
+}

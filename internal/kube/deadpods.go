@@ -1,0 +1,169 @@
+package kube
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/deadpods"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// annotationDeadPods lets a Service opt in to the removal of dead pods, or out of it.
+const annotationDeadPods = "remove-dead-pods"
+
+// markReason is the reason of the condition Ready of a pod that Herald has taken out. The admission policy in config/deadpods names it, too.
+const markReason = "HeraldNodeSilent"
+
+// SetSilences sets the nodes that this speaker has lost, or has found again. It does not block.
+func (s *ConfigurationState) SetSilences(all []lb.Silence) {
+	if len(all) == 0 {
+		s.removeFact(lb.SilentNodes)
+		return
+	}
+	s.setFact(metav1.Condition{Type: string(lb.SilentNodes), Status: metav1.ConditionTrue, Reason: inCamelCase(lb.SilentNodes), Message: lb.JoinSilences(all)})
+}
+
+// Silences returns the message that SetSilences has written, or "".
+func Silences(state v1beta1.ConfigurationStateStatus) string {
+	if c := meta.FindStatusCondition(state.Conditions, string(lb.SilentNodes)); c != nil {
+		return c.Message
+	}
+	return ""
+}
+
+// deadPodsChoice reads the annotation of a Service. An unknown value opts out, and gives a warning.
+func deadPodsChoice(svc *corev1.Service) (in, out bool, warning string) {
+	value, _ := annotation(svc, annotationDeadPods, &lb.Request{})
+	switch strings.ToLower(lb.TrimBlank(value)) {
+	case "":
+		return false, false, ""
+	case "true":
+		return true, false, ""
+	case "false":
+		return false, true, ""
+	}
+	return false, true, fmt.Sprintf(`%s: %+.40q is read as "false"; write "true" or "false"`, prefix+annotationDeadPods, value)
+}
+
+// fromWatchCache lets the API server answer a list from its memory. That is faster, and works while etcd elects a leader.
+func fromWatchCache() client.ListOption {
+	return &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}
+}
+
+// PodsOn lists the pods of a node in all namespaces.
+func PodsOn(ctx context.Context, api client.Reader, node lb.NodeName) ([]corev1.Pod, error) {
+	var pods corev1.PodList
+	if err := api.List(ctx, &pods, fromWatchCache(), client.MatchingFields{"spec.nodeName": string(node)}); err != nil {
+		return nil, fmt.Errorf("list the pods of node %s: %w", node, err)
+	}
+	return pods.Items, nil
+}
+
+// DeadPod converts a pod. The result "ready" is false if the pod gets no new connections anyway.
+func DeadPod(pod *corev1.Pod) (p deadpods.Pod, ready bool) {
+	owner := metav1.GetControllerOfNoCopy(pod)
+	replaceable := owner != nil && owner.APIVersion == "apps/v1" && (owner.Kind == "ReplicaSet" || owner.Kind == "DaemonSet")
+	return deadpods.Pod{UID: string(pod.UID), Replaceable: replaceable}, pod.DeletionTimestamp == nil && podCondition(pod, corev1.PodReady).Status == corev1.ConditionTrue
+}
+
+func podCondition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
+	if i := slices.IndexFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind }); i >= 0 {
+		return pod.Status.Conditions[i]
+	}
+	return corev1.PodCondition{}
+}
+
+// IsTakenOut reports whether Herald's mark is the only reason why a pod is not ready.
+func IsTakenOut(pod *corev1.Pod) bool {
+	ready := podCondition(pod, corev1.PodReady)
+	return ready.Status == corev1.ConditionFalse && ready.Reason == markReason && podCondition(pod, corev1.ContainersReady).Status == corev1.ConditionTrue
+}
+
+// ServicesOfPods returns all Services of a namespace with their ready endpoints, or nil if Herald handles none of them.
+func ServicesOfPods(ctx context.Context, cache, api client.Reader, namespace, class string) ([]deadpods.Service, error) {
+	var services corev1.ServiceList
+	if err := cache.List(ctx, &services, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("list the Services of namespace %s: %w", namespace, err)
+	}
+	known, handles := map[string]deadpods.Service{}, false
+	for i := range services.Items {
+		svc := &services.Items[i]
+		s := deadpods.Service{Handled: Handled(svc, class)}
+		s.OptsIn, s.OptsOut, _ = deadPodsChoice(svc)
+		known[svc.Name], handles = s, handles || s.Handled
+	}
+	if !handles {
+		return nil, nil
+	}
+	var list discoveryv1.EndpointSliceList
+	if err := api.List(ctx, &list, fromWatchCache(), client.InNamespace(namespace)); err != nil {
+		return nil, fmt.Errorf("list the EndpointSlices of namespace %s: %w", namespace, err)
+	}
+	var out []deadpods.Service
+	positions := map[[2]string]int{}
+	for _, slice := range list.Items {
+		name := slice.Labels[discoveryv1.LabelServiceName]
+		family := [2]string{name, string(slice.AddressType)}
+		i, exists := positions[family]
+		if !exists {
+			i, positions[family], out = len(out), len(out), append(out, known[name])
+			out[i].Key = lb.ServiceKey{Namespace: namespace, Name: name}
+		}
+		out[i].Ready = appendReady(out[i].Ready, slice.Endpoints)
+	}
+	return out, nil
+}
+
+func appendReady(out []deadpods.Endpoint, endpoints []discoveryv1.Endpoint) []deadpods.Endpoint {
+	for _, e := range endpoints {
+		if e.Conditions.Ready != nil && !*e.Conditions.Ready {
+			continue
+		}
+		var ready deadpods.Endpoint
+		if e.NodeName != nil {
+			ready.Node = lb.NodeName(*e.NodeName)
+		}
+		if e.TargetRef != nil {
+			ready.PodUID = string(e.TargetRef.UID)
+		}
+		out = append(out, ready)
+	}
+	return out
+}
+
+// TakeOut sets the condition Ready of a pod to false, as Kubernetes' node controller does. A kubelet that runs corrects that by itself.
+// The write fails with a conflict if the pod has changed since it was read.
+func TakeOut(ctx context.Context, c client.Client, pod *corev1.Pod, message string) error {
+	return setReady(ctx, c, pod, corev1.ConditionFalse, markReason, message)
+}
+
+// PutBack undoes TakeOut.
+func PutBack(ctx context.Context, c client.Client, pod *corev1.Pod) error {
+	return setReady(ctx, c, pod, corev1.ConditionTrue, nil, nil)
+}
+
+// setReady removes the reason and the message if they are nil.
+func setReady(ctx context.Context, c client.Client, pod *corev1.Pod, status corev1.ConditionStatus, reason, message any) error {
+	condition := map[string]any{"type": corev1.PodReady, "status": status, "reason": reason, "message": message, "lastTransitionTime": metav1.Now()}
+	patch, err := json.Marshal(map[string]any{
+		"metadata": map[string]any{"resourceVersion": pod.ResourceVersion}, "status": map[string]any{"conditions": []any{condition}},
+	})
+	if err != nil {
+		return err
+	}
+	if err := c.Status().Patch(ctx, pod.DeepCopy(), client.RawPatch(types.StrategicMergePatchType, patch)); err != nil {
+		return fmt.Errorf("set the condition Ready of pod %s/%s: %w", pod.Namespace, pod.Name, err)
+	}
+	return nil
+}
