@@ -135,6 +135,11 @@ func (d *deadNodes) act(ctx context.Context, now time.Time) (pause time.Duration
 		}
 		try(p, loss.Node, func() error { return d.pods.takeOut(ctx, loss, p.since.Add(-loss.Silent), v.Suspected) })
 	}
+	for _, node := range v.Suspected { // a witness can drop out and count again, with the same old report
+		if p := d.lost[node]; p != nil {
+			lost[node] = p
+		}
+	}
 	for _, node := range v.Back {
 		try(carryOver(back, d.back, node, now), node, func() error { return d.pods.putBack(ctx, node) })
 	}

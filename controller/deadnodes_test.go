@@ -192,3 +192,13 @@ func TestWithoutItsRoleTheControllerSaysSoOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestAnOldReportCountsOnlyOnce(t *testing.T) {
+	c := newThreeNodes(t, "", "ReplicaSet")
+	c.report(cIsSilent, "a", "b")
+	c.must(kube.PutBack(t.Context(), c.api, c.podOnC()))
+	c.now = c.now.Add(markPause)
+	c.report("a is silent for 1s", "c")
+	c.report("", "c")
+	c.wantReady(true)
+}

@@ -11,7 +11,7 @@ import (
 // controller judges the reports of the speakers about dead nodes. Kubernetes counts all nodes as Ready.
 type controller struct {
 	reports map[lb.NodeName][]lb.Silence
-	// reportedAt holds the time at which each report last changed. deadNodes are the nodes of the last verdict.
+	// reportedAt holds the time at which each report last changed. deadNodes have been found dead, and are still suspected.
 	reportedAt map[lb.NodeName]time.Duration
 	deadNodes  []lb.NodeName
 }
@@ -47,19 +47,20 @@ func (w *world) judge() {
 			reports[n.name] = w.reports[n.name]
 		}
 	}
-	before := w.deadNodes
-	w.deadNodes = nil
-	for _, loss := range deadpods.Judge(ready, reports).Lost {
-		if w.deadNodes = append(w.deadNodes, loss.Node); slices.Contains(before, loss.Node) {
+	verdict := deadpods.Judge(ready, reports)
+	w.deadNodes = slices.DeleteFunc(w.deadNodes, func(n lb.NodeName) bool { return !slices.Contains(verdict.Suspected, n) })
+	for _, loss := range verdict.Lost {
+		if slices.Contains(w.deadNodes, loss.Node) {
 			continue
 		}
+		w.deadNodes = append(w.deadNodes, loss.Node)
 		w.tell("the controller takes out the pods on %s, on the word of %v", loss.Node, loss.Witnesses)
 		n, reported := w.named(loss.Node), w.now
 		for _, witness := range loss.Witnesses { // a witness that is cut off afterwards cannot withdraw its report
 			reported = min(reported, w.reportedAt[witness])
 		}
-		// Dropped pings look like a failure while the speaker of the node cannot refute them.
-		works := reported-time.Second > n.silentUntil && (len(w.nodes) > 2 || w.now >= w.hitUntil[n.index][hitAll])
+		// Dropped pings look like a failure to a single witness, if the speaker of the node cannot refute that.
+		works := reported-time.Second > n.silentUntil && (len(w.nodes) > 2 || w.now >= w.hitUntil[n.index][hitAll] && (!w.Lossy || w.filtered == nil))
 		if tolerated := w.alone && w.Old == 0 && n.paused && w.now < w.changedAt+w.Tolerance; works || tolerated {
 			w.violate(7, "the pods on %s are taken out, although that node works", n.name)
 		}
