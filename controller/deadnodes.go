@@ -66,7 +66,10 @@ func newDeadNodes(l logger, cache client.Reader, namespace string, pods *deadPod
 func (d *deadNodes) watch(ctx context.Context, informers cache.Informers) error {
 	allowed := access.Await(ctx, func(ctx context.Context) error {
 		_, err := kube.PodsOn(ctx, d.pods.api, "-")
-		return errors.Join(err, d.pods.api.List(ctx, &v1beta1.ConfigurationStateList{}, client.InNamespace(d.namespace), client.Limit(1)))
+		if err == nil {
+			_, err = kube.ConfigurationStates(ctx, d.pods.api, d.namespace)
+		}
+		return err
 	}, func() {
 		level.Info(d.logger).Log("msg", "pods of a dead node stay in Services until Kubernetes removes them: the ClusterRole dead-pods or the CRD of ConfigurationStates is missing")
 	})
@@ -106,8 +109,8 @@ func (d *deadNodes) act(ctx context.Context, now time.Time) (pause time.Duration
 	defer cancel()
 	v, err := d.judge(ctx, now)
 	if err != nil {
-		level.Error(d.logger).Log("msg", "cannot read the reports of the speakers", "error", err)
-		return time.Second
+		level.Debug(d.logger).Log("msg", "cannot read the reports of the speakers", "error", err) // the informers report an unreachable API server
+		return actionRetry
 	}
 	try := func(p *progress, node lb.NodeName, action func() error) {
 		if p.attempts++; p.attempts > maxAttempts {
@@ -157,12 +160,13 @@ func carryOver(next, last map[lb.NodeName]*progress, node lb.NodeName, now time.
 
 func (d *deadNodes) judge(ctx context.Context, now time.Time) (deadpods.Verdict, error) {
 	var nodes corev1.NodeList
-	var states v1beta1.ConfigurationStateList
-	if err := kube.List(ctx, d.cache, d.namespace, &nodes, &states); err != nil {
+	// The informer only wakes this replica up. If the replica was cut off, the informer replays reports that are over.
+	states, err := kube.ConfigurationStates(ctx, d.pods.api, d.namespace)
+	if err := errors.Join(err, d.cache.List(ctx, &nodes, client.UnsafeDisableDeepCopy)); err != nil {
 		return deadpods.Verdict{}, err
 	}
 	reports, silences := map[lb.NodeName]report{}, map[lb.NodeName][]lb.Silence{}
-	for witness, state := range kube.SpeakerStates(states.Items, nodes.Items) {
+	for witness, state := range kube.SpeakerStates(states, nodes.Items) {
 		r := d.reports[witness]
 		if text := kube.Silences(state); text != r.text {
 			r = report{text, now}

@@ -202,3 +202,11 @@ func TestAnOldReportCountsOnlyOnce(t *testing.T) {
 	c.report("", "c")
 	c.wantReady(true)
 }
+
+func TestAReplicaThatWasCutOffIgnoresItsOldCache(t *testing.T) {
+	c, past := newThreeNodes(t, "", "ReplicaSet"), newThreeNodes(t, "", "ReplicaSet")
+	past.report(cIsSilent, "a", "b")
+	c.cache = past.api
+	c.report("")
+	c.wantReady(true)
+}

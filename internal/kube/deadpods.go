@@ -61,6 +61,15 @@ func fromWatchCache() client.ListOption {
 	return &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}
 }
 
+// ConfigurationStates lists the ConfigurationStates of all processes.
+func ConfigurationStates(ctx context.Context, api client.Reader, namespace string) ([]v1beta1.ConfigurationState, error) {
+	var states v1beta1.ConfigurationStateList
+	if err := api.List(ctx, &states, fromWatchCache(), client.InNamespace(namespace)); err != nil {
+		return nil, fmt.Errorf("list the ConfigurationStates: %w", err)
+	}
+	return states.Items, nil
+}
+
 // PodsOn lists the pods of a node in all namespaces.
 func PodsOn(ctx context.Context, api client.Reader, node lb.NodeName) ([]corev1.Pod, error) {
 	var pods corev1.PodList
