@@ -22,7 +22,7 @@ import (
 )
 
 // podRequests is the number of concurrent requests of deadPods.
-const podRequests = 16
+const podRequests = 64
 
 // deadPods takes the pods of a node out of Services, and puts them back. If two replicas do that at once, only one write to each pod succeeds.
 type deadPods struct {
