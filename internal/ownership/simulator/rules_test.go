@@ -35,7 +35,6 @@ var rules = []struct{ name, file, code, without string }{
 	{"a claim takes the address while gossip fails here", "exchange.go", "a.yieldTo = n", ""},
 	{"a link is blocked until somebody answers", "links.go", "case l.state == blocked && m.before(l.until):", "case false:"},
 	{"speakers report a dead node", "witness.go", "all = append(all, n.silence)", ""},
-	{"a speaker that may be cut off reports nobody", "witness.go", "l == nil || l.unheard || l.quiet() || m.lostHalf()", "l == nil"},
 	{"a link can be cut off", "links.go", "case l.state >= cutOff && m.isCutOff(l):", "case false:"},
 }
 

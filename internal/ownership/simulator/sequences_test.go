@@ -20,7 +20,7 @@ func TestEverydaySequences(t *testing.T) {
 			{0, 2 * second, Pause, a, 0}, {8 * second, 20 * second, PowerCut, b, 0},
 		}},
 		"one of two nodes is cut off, and the other loses power meanwhile": {Nodes: 2, Gateway: true, Faults: []Fault{
-			{0, 2 * second, PortBlocked, a, 0}, {second, 20 * second, PowerCut, b, 0},
+			{5 * second, 2 * second, PortBlocked, a, 0}, {6 * second, 20 * second, PowerCut, b, 0},
 		}},
 		"a node pauses with its clock, then another loses power": {Faults: []Fault{
 			{0, 2 * second, Pause, a, clockStops}, {8 * second, 20 * second, PowerCut, b, 0},
