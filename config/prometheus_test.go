@@ -97,6 +97,7 @@ func servedMetrics(t *testing.T) (names []string) {
 		return []metrics.Layer2{{}}, map[string]uint64{"": 0}
 	})
 	metrics.RegisterNeighbors(r, func() metrics.Neighbors { return metrics.Neighbors{Detections: map[string]metrics.Detection{"": {}}} })
+	metrics.RegisterConflicts(r, func() []metrics.Conflict { return []metrics.Conflict{{}} })
 	metrics.RegisterRing(r, func() metrics.Ring { return metrics.Ring{Unreachable: map[string][]string{"": {""}}} })
 	metrics.RegisterBGP(r, func() []metrics.Session { return []metrics.Session{{}} })
 	metrics.RegisterBFD(r, func() []metrics.Path { return []metrics.Path{{}} }, func() map[string]uint64 { return map[string]uint64{"": 0} })

@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/wake"
 )
 
 // firstPoolsGrace is the minimum grace period after the first pool appears, because the same "kubectl apply" may create more pools.
@@ -22,6 +24,8 @@ type allocator struct {
 	// These functions must not block.
 	wake         func(lb.ServiceKey)
 	usageChanged func()
+	// needsProbes signals that Services wait for probes, or that a Service may have requested a quarantined address.
+	needsProbes wake.Signal
 	// grace is the time for which Services keep addresses that were removed from all pools.
 	grace time.Duration
 
@@ -41,8 +45,8 @@ type loadedPools struct {
 	incomplete, inGrace bool
 }
 
-func newAllocator(wake func(lb.ServiceKey), usageChanged func()) *allocator {
-	return &allocator{wake: wake, usageChanged: usageChanged, ipam: ipam.NewAllocator()}
+func newAllocator(enqueue func(lb.ServiceKey), usageChanged func()) *allocator {
+	return &allocator{wake: enqueue, usageChanged: usageChanged, needsProbes: wake.New(), ipam: ipam.NewAllocator()}
 }
 
 // reset forgets the assignments when this replica stops leading.
@@ -55,6 +59,12 @@ func (a *allocator) reset() {
 
 // use calls f, which reads or changes the assignments. It then wakes the Services that can now show new addresses in their status.
 func (a *allocator) use(f func(*ipam.Allocator)) {
+	a.change(f)
+	a.usageChanged()
+}
+
+// change is like use, for a function that does not change the usage of pools.
+func (a *allocator) change(f func(*ipam.Allocator)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.ipam.SetTime(time.Now())
@@ -62,7 +72,6 @@ func (a *allocator) use(f func(*ipam.Allocator)) {
 	for _, key := range a.ipam.NewlyAssigned() {
 		a.wake(key)
 	}
-	a.usageChanged()
 }
 
 // prepare begins to load a configuration. If the result "outdated" is false, the pools are already loaded. Otherwise the caller must list all Services
@@ -91,12 +100,16 @@ func (a *allocator) startGrace(c lb.Config) {
 	}
 }
 
-func (a *allocator) load(c lb.Config, reserved []lb.Reservation, all []lb.Service) {
+func (a *allocator) load(c lb.Config, stored []v1beta1.IPAddressPool, all []lb.Service) {
+	defer a.needsProbes.Notify()
 	a.use(func(assignments *ipam.Allocator) {
+		if a.loaded == nil {
+			assignments.RestoreQuarantine(config.Quarantine(stored))
+		}
 		all = slices.DeleteFunc(all, func(svc lb.Service) bool { return a.removed[svc.Key] })
 		a.loaded, a.removed = &loadedPools{c.Pools, c.PoolsIncomplete, time.Now().Before(a.keepUntil)}, nil
 		assignments.SetGrace(a.loaded.inGrace)
-		assignments.RestoreReservations(reserved)
+		assignments.RestoreReservations(config.Reservations(stored))
 		for i, d := range assignments.Load(c.Pools, c.PoolsIncomplete, all) {
 			svc := all[i]
 			if d.Reason != lb.IPKept || d.Pool != svc.Pool || !slices.Equal(d.Addresses, svc.Addresses) {
@@ -109,6 +122,9 @@ func (a *allocator) load(c lb.Config, reserved []lb.Reservation, all []lb.Servic
 // decide returns the decision that the status of a Service should show now.
 func (a *allocator) decide(svc lb.Service) (d lb.Decision) {
 	a.use(func(assignments *ipam.Allocator) { d = assignments.Showable(svc, assignments.Assign(svc)) })
+	if d.Probing || failed(d) && len(svc.Request.Addresses) > 0 {
+		a.needsProbes.Notify()
+	}
 	return d
 }
 
@@ -148,6 +164,11 @@ func (a *allocator) usage() (_ map[string]v1beta1.IPAddressPoolStatus, reserved 
 	return out, reserved, until
 }
 
+func (a *allocator) quarantine() (out map[lb.PoolName][]lb.Quarantined) {
+	a.change(func(assignments *ipam.Allocator) { out = assignments.Quarantine() })
+	return out
+}
+
 func (a *allocator) poolMetrics() []metrics.Pool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -155,7 +176,7 @@ func (a *allocator) poolMetrics() []metrics.Pool {
 	var out []metrics.Pool
 	for _, u := range a.ipam.Usage() {
 		out = append(out, metrics.Pool{
-			Name: string(u.Pool), Services: services[u.Pool],
+			Name: string(u.Pool), Services: services[u.Pool], Quarantined: u.Quarantined,
 			AssignedIPv4: u.AssignedIPv4, AssignedIPv6: u.AssignedIPv6, AvailableIPv4: u.AvailableIPv4, AvailableIPv6: u.AvailableIPv6,
 		})
 	}

@@ -60,6 +60,7 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 	if !until.IsZero() {
 		time.AfterFunc(time.Until(until), s.changed.Notify)
 	}
+	quarantine := s.allocator.quarantine()
 	for ref, now := range latest.objects.All() {
 		want := now.DeepCopyObject().(client.Object)
 		if pool, ok := want.(*v1beta1.IPAddressPool); ok {
@@ -71,6 +72,7 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 		// The snapshot is incomplete if the cluster has MetalLB's RBAC roles. The cluster may then also have MetalLB's CRDs, which lack these fields.
 		if latest.complete {
 			config.SetReservations(want, reserved[lb.PoolName(ref.Name)])
+			config.SetQuarantine(want, quarantine[lb.PoolName(ref.Name)])
 			latest.setConditions(ref, want)
 			config.SetLastValid(want, latest.lastValid[ref])
 		}

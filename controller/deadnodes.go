@@ -98,7 +98,7 @@ func (d *deadNodes) watch(ctx context.Context, informers cache.Informers) error 
 
 func silencesOf(o client.Object) string {
 	if state, ok := o.(*v1beta1.ConfigurationState); ok {
-		return kube.Silences(state.Status)
+		return kube.Message(state.Status, lb.SilentNodes)
 	}
 	return ""
 }
@@ -168,7 +168,7 @@ func (d *deadNodes) judge(ctx context.Context, now time.Time) (deadpods.Verdict,
 	reports, silences := map[lb.NodeName]report{}, map[lb.NodeName][]lb.Silence{}
 	for witness, state := range kube.SpeakerStates(states, nodes.Items) {
 		r := d.reports[witness]
-		if text := kube.Silences(state); text != r.text {
+		if text := kube.Message(state, lb.SilentNodes); text != r.text {
 			r = report{text, now}
 		}
 		if reports[witness] = r; now.Sub(r.seen) < reportLife {

@@ -7,6 +7,8 @@
 //     Service show which nodes announce the addresses.
 //   - "configStatuses" is the only writer of the status of configuration objects.
 //
+// The leader's "prober" has speakers probe new addresses before a status shows them.
+//
 // On every replica, "deadNodes" takes the pods of a dead node out of Services.
 //
 // The only state of the two writers is the last snapshot and their own last writes. After a restart, they read all addresses from the statuses of
@@ -122,6 +124,8 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 		newServiceReports(logger, events, herald.NewAssignments(metrics.Registry)), changed.Notify, o.LoadBalancerClass)
 	services.allocator.grace = o.grace
 	services.allocator.ipam.SetReuseDelay(o.reuseDelay)
+	services.allocator.ipam.SetQuarantineTime(o.quarantine)
+	prober := newProber(logger, mgr.GetClient(), events, snapshots, services.allocator)
 	statuses := &configStatuses{
 		logger: logger, writer: writer, events: events, state: state, snapshots: snapshots, allocator: services.allocator, changed: changed,
 	}
@@ -145,5 +149,5 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 		return elector.Ready(r)
 	}
 	return errors.Join(mgr.AddReadyzCheck("leader", ready), mgr.Add(events),
-		elector.Register(mgr, services, statuses, state, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), writer: writer, options: o}))
+		elector.Register(mgr, services, prober, statuses, state, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), writer: writer, options: o}))
 }

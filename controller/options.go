@@ -34,10 +34,12 @@ type options struct {
 	deployment string
 	// grace is how long Services keep addresses that were removed from all pools. reuseDelay is how long released addresses stay reserved.
 	grace, reuseDelay time.Duration
-	webhookMode       string
-	webhook           webhookOptions
-	statusPage        bool
-	removeDeadPods    bool
+	// quarantine is how long another machine must be silent before its address is assigned.
+	quarantine     time.Duration
+	webhookMode    string
+	webhook        webhookOptions
+	statusPage     bool
+	removeDeadPods bool
 }
 
 // webhookOptions are the settings of the admission webhook. They are the same as in MetalLB.
@@ -56,6 +58,7 @@ func parseOptions(args []string) (options, error) {
 	fs.StringVar(&o.deployment, "deployment", os.Getenv("METALLB_DEPLOYMENT"), "name of the controller's Deployment; the controller removes this Deployment from the owners of the gossip Secret")
 	fs.DurationVar(&o.grace, "pool-grace-period", time.Minute, "how long a Service keeps an address that is no longer in any pool, so that you can rename, split or merge pools in several steps; 0 turns this off")
 	fs.DurationVar(&o.reuseDelay, "address-reuse-delay", ipam.DefaultReuseDelay, "time for which the address of a deleted Service is reserved for a new Service with the same namespace and name; other Services get the address only if no other address is free; 0 turns this off")
+	fs.DurationVar(&o.quarantine, "quarantine-time", ipam.DefaultQuarantineTime, "how long another machine must be silent before a Service gets its address: at least 10s; a Service that requests the address waits for a tenth of this time")
 	fs.StringVar(&o.webhookMode, "webhook-mode", webhookEnabled, "enabled, disabled, or onlywebhook (serve the webhook and do not assign addresses)")
 	fs.BoolVar(&o.webhook.disableCertRotation, "disable-cert-rotation", false, "do not manage the webhook certificate; read it from --cert-dir")
 	fs.StringVar(&o.webhook.CertDir, "cert-dir", "/tmp/k8s-webhook-server/serving-certs", "directory with tls.crt and tls.key for the webhook, if --disable-cert-rotation is set")
@@ -70,6 +73,8 @@ func parseOptions(args []string) (options, error) {
 		return o, err
 	case !slices.Contains([]string{webhookEnabled, webhookDisabled, webhookOnly}, o.webhookMode):
 		return o, fmt.Errorf("--webhook-mode: unknown mode %q: want enabled, disabled or onlywebhook", o.webhookMode)
+	case o.quarantine < 10*time.Second:
+		return o, fmt.Errorf("--quarantine-time: %s is shorter than 10s", o.quarantine)
 	case o.memberlistSecret != "" && o.deployment == "":
 		return o, errors.New("--ml-secret-name requires --deployment (or METALLB_DEPLOYMENT)")
 	}

@@ -22,6 +22,7 @@ func defaults() options {
 		lease:       leader.Terms{Duration: 3 * time.Second, RenewDeadline: 2500 * time.Millisecond, RetryPeriod: 450 * time.Millisecond},
 		grace:       time.Minute,
 		reuseDelay:  5 * time.Minute,
+		quarantine:  10 * time.Minute,
 		webhookMode: "enabled", removeDeadPods: true,
 		webhook: webhookOptions{
 			ServerOptions: webhook.ServerOptions{CertDir: "/tmp/k8s-webhook-server/serving-certs"},

@@ -69,6 +69,9 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 		return wait, err
 	}
 	read, d, want := s.decide(svc)
+	if d.Probing {
+		return 0, nil
+	}
 	if !equality.Semantic.DeepEqual(svc, want) {
 		s.enqueue(key)
 		return 0, nil
@@ -82,7 +85,8 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 	}
 	kube.SetConditions(want, announced)
 	shown := equality.Semantic.DeepEqual(svc, want)
-	kube.SetConditions(want, addressCondition(d))
+	conflict := s.conflict(read)
+	kube.SetConditions(want, addressCondition(d), conflict)
 	if !equality.Semantic.DeepEqual(svc, want) {
 		s.pace.Accept()
 		stored, wait, err := s.write(ctx, svc, want)
@@ -93,6 +97,7 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 			again = wait
 		}
 	}
+	s.reports.reportConflict(svc, conflict)
 	if announced.Type != "" {
 		s.reports.announced(svc, announced, shown)
 	}

@@ -34,8 +34,9 @@ type serviceReports struct {
 // serviceReport holds the last report about a Service. Most Services have no report.
 type serviceReport struct {
 	uid types.UID
-	// These fields hold the last warnings about a missing address, deprecated annotations, the request, an aggregated route, and a missing announcement.
-	failure, deprecated, request, aggregated, unannounced string
+	// These fields hold the last warnings about a missing address, deprecated annotations, the request, an aggregated route, a missing announcement,
+	// and a conflict.
+	failure, deprecated, request, aggregated, unannounced, conflict string
 	// waiting holds the reason why the Service has no address at all. It is empty if the Service has an address.
 	waiting lb.Reason
 	// created is the creation time of the Service. It is cleared when the Service gets its first address.

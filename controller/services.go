@@ -142,6 +142,9 @@ func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Durat
 	}
 	seen := time.Now()
 	read, d, want := s.decide(svc)
+	if d.Probing {
+		return 0, nil
+	}
 	if !equality.Semantic.DeepEqual(svc, want) {
 		kube.SetConditions(want, s.predict(svc, read, d)...)
 		var stored *corev1.Service
@@ -159,7 +162,7 @@ func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Durat
 // decide returns three values: svc converted to an lb.Service, the allocator's decision, and a copy of svc with the decided addresses.
 func (s *services) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, want *corev1.Service) {
 	read, want = kube.Service(svc), svc.DeepCopy()
-	if d = s.allocator.decide(read); !d.KeepStatus {
+	if d = s.allocator.decide(read); !d.KeepStatus && !d.Probing {
 		kube.SetAddresses(want, d.Addresses, d.Pool)
 	}
 	return read, d, want
@@ -289,12 +292,14 @@ func (s *services) load(ctx context.Context) (wait time.Duration, err error) {
 		if err != nil {
 			return 0, fmt.Errorf("list Services: %w", err)
 		}
-		s.allocator.load(latest.config, config.Reservations(latest.objects.Pools), all)
+		s.allocator.load(latest.config, latest.objects.Pools, all)
 		level.Info(s.logger).Log("msg", "configuration loaded", "pools", len(latest.config.Pools), "services", len(all))
 	}
 	s.loaded.Store(latest)
 	if outdated || before.planner != latest.planner {
 		s.enqueueConditions(allServices)
+	} else {
+		s.enqueueConflicts(before, latest)
 	}
 	return grace, nil
 }

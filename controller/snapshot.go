@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"reflect"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -35,6 +37,8 @@ type snapshot struct {
 	// leftovers lists the configuration objects of old MetalLB versions. It is empty if there is an IPAddressPool.
 	leftovers  []string
 	namespaces map[string]bool
+	// poolsSeen holds the time at which each pool appeared. It is zero for the pools of the first snapshot.
+	poolsSeen map[lb.PoolName]time.Time
 	// poolChanges and otherChanges are the values that the counters in [snapshots] had when this snapshot was read.
 	poolChanges, otherChanges uint64
 	// complete is false with MetalLB's RBAC roles, which do not permit the controller to watch BGPPeers, Nodes and the reports
@@ -44,6 +48,9 @@ type snapshot struct {
 	ready, speakers map[lb.NodeName]bool
 	states          map[lb.NodeName]v1beta1.ConfigurationStateStatus
 	sessions        map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus
+	// probers are the ready nodes whose speakers can probe addresses. "conflicts" holds what they report about addresses in use.
+	probers   map[lb.NodeName]bool
+	conflicts map[netip.Addr]lb.Conflict
 	// planner explains why no node announces a Service. Its input is the field "view".
 	planner *plan.Planner
 	view    plan.View
@@ -62,17 +69,22 @@ type snapshots struct {
 	metrics   *metrics.Client
 	// subscribers are called after each new snapshot. They must not block.
 	subscribers []func()
-	latest      atomic.Pointer[snapshot]
-	changed     wake.Signal
+	// reported gets each new version of a ConfigurationState. It must not block.
+	reported func(*v1beta1.ConfigurationState)
+	latest   atomic.Pointer[snapshot]
+	changed  wake.Signal
 	// poolChanges counts the changes of IPAddressPools and Namespaces, which affect address assignment. otherChanges counts all other
 	// changes of the configuration. Neither counts changes in the state of nodes and sessions.
 	poolChanges, otherChanges atomic.Uint64
 	complete                  bool
 	keeper                    config.Keeper
+	// surroundings holds what was last read about the control plane, at the time "looked".
+	surroundings config.Surroundings
+	looked       time.Time
 }
 
 func newSnapshots(l logger, c cache.Cache, stored client.Reader, m *metrics.Client, namespace string) *snapshots {
-	return &snapshots{logger: l, cache: c, stored: stored, metrics: m, namespace: namespace, changed: wake.New()}
+	return &snapshots{logger: l, cache: c, stored: stored, metrics: m, namespace: namespace, changed: wake.New(), reported: func(*v1beta1.ConfigurationState) {}}
 }
 
 // Start publishes snapshots until ctx ends.
@@ -130,6 +142,9 @@ func (s *snapshots) watch(ctx context.Context, kinds []client.Object) error {
 
 // note handles a change of a watched object. It triggers a new snapshot, unless the change is only the heartbeat of a Node.
 func (s *snapshots) note(before, now client.Object) {
+	if state, ok := now.(*v1beta1.ConfigurationState); ok {
+		s.reported(state)
+	}
 	if config.Changed(before, now) {
 		switch cmp.Or(now, before).(type) {
 		case *v1beta1.ConfigurationState, *v1beta1.BGPSessionState:
@@ -145,7 +160,7 @@ func (s *snapshots) note(before, now client.Object) {
 }
 
 func equalNodes(a, b *corev1.Node) bool {
-	return a.Spec.Unschedulable == b.Spec.Unschedulable && equality.Semantic.DeepEqual(a.Status, b.Status)
+	return equality.Semantic.DeepEqual(a.Spec, b.Spec) && equality.Semantic.DeepEqual(a.Status, b.Status)
 }
 
 // read publishes a snapshot of the cache.
@@ -166,7 +181,11 @@ func (s *snapshots) read(ctx context.Context) error {
 	}
 	next := &snapshot{objects: objects, complete: s.complete, poolChanges: poolChanges, otherChanges: otherChanges, namespaces: map[string]bool{}}
 	latest := s.latest.Load()
-	if latest == nil || latest.poolChanges != poolChanges || latest.otherChanges != otherChanges {
+	edited := latest == nil || latest.poolChanges != poolChanges || latest.otherChanges != otherChanges
+	next.addNodes(nodes.Items, states.Items, sessions.Items)
+	objects.Surroundings = s.look(ctx, edited, next.states)
+	next.objects.Surroundings = objects.Surroundings
+	if edited || !maps.Equal(objects.ClusterAddresses(nil), latest.objects.ClusterAddresses(nil)) {
 		if objects.RecordedPools, err = kube.RecordedPools(ctx, reader); err != nil {
 			return err
 		}
@@ -181,9 +200,10 @@ func (s *snapshots) read(ctx context.Context) error {
 	for _, n := range objects.Namespaces {
 		next.namespaces[n.Name] = true
 	}
-	next.addNodes(nodes.Items, states.Items, sessions.Items)
+	next.addPoolsSeen(latest)
 	if next.complete {
 		next.addPlanner(latest)
+		next.addConflicts()
 	}
 	s.metrics.Loaded(len(next.allocationProblems()) > 0)
 	s.latest.Store(next)
@@ -191,6 +211,32 @@ func (s *snapshots) read(ctx context.Context) error {
 		notify()
 	}
 	return nil
+}
+
+// lookPause limits how often the addresses of the control plane are read, and lookTimeout how long that may delay a snapshot.
+const lookPause, lookTimeout = 10 * time.Second, time.Second
+
+// look returns the surroundings. It reads the addresses of the control plane only after a change, such as a new node or pool.
+func (s *snapshots) look(ctx context.Context, edited bool, states map[lb.NodeName]v1beta1.ConfigurationStateStatus) config.Surroundings {
+	if edited && time.Since(s.looked) >= lookPause {
+		ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+		defer cancel()
+		if kube.AddControlPlane(ctx, &s.surroundings, s.stored); ctx.Err() == nil {
+			s.looked = time.Now()
+		}
+	}
+	kube.AddNetworks(&s.surroundings, states)
+	return s.surroundings
+}
+
+func (s *snapshot) addPoolsSeen(before *snapshot) {
+	s.poolsSeen = map[lb.PoolName]time.Time{}
+	for i := 0; i < len(s.config.Pools) && before != nil; i++ {
+		name := s.config.Pools[i].Name
+		if s.poolsSeen[name] = before.poolsSeen[name]; !slices.ContainsFunc(before.config.Pools, func(p lb.Pool) bool { return p.Name == name }) {
+			s.poolsSeen[name] = time.Now()
+		}
+	}
 }
 
 // addNodes adds the state of the nodes and the reports of their speakers.

@@ -59,13 +59,18 @@ type reviewSource struct {
 // because waiting for the next snapshot would slow down "kubectl apply". If "fresh" is true, Objects reads from the API server. The webhook sets
 // "fresh" before it denies a change.
 func (w reviewSource) Objects(ctx context.Context, fresh bool) (config.Objects, error) {
-	switch latest := w.latest.Load(); {
+	latest, source := w.latest.Load(), client.Reader(w.cache)
+	switch {
 	case fresh || latest == nil || !latest.complete:
-		return kube.Configuration(ctx, w.stored, w.namespace, "")
+		source = w.stored
 	case latest.poolChanges == w.poolChanges.Load() && latest.otherChanges == w.otherChanges.Load():
 		return latest.objects, nil
 	}
-	return kube.Configuration(ctx, w.cache, w.namespace, "")
+	objects, err := kube.Configuration(ctx, source, w.namespace, "")
+	if latest != nil {
+		objects.Surroundings = latest.objects.Surroundings
+	}
+	return objects, err
 }
 
 // Losing returns the sorted list of Services that would lose an address if the configuration "after" replaced "before". It also returns

@@ -122,6 +122,16 @@ func (e *engines) layer2Metrics() (addresses []metrics.Layer2, drops map[string]
 	return addresses, stats.Drops
 }
 
+// conflictMetrics leaves out nodes, which are misconfigured if they answer.
+func conflictMetrics(all []lb.Conflict) (out []metrics.Conflict) {
+	for _, c := range all {
+		if c.Node == "" {
+			out = append(out, metrics.Conflict{IP: c.Address.String(), MAC: c.MAC})
+		}
+	}
+	return out
+}
+
 // bfdMetrics returns the metrics of BFD. Their labels identify only the router. If a router has two sessions, such as a
 // single-hop and a multi-hop one, their counters are added up.
 func (e *engines) bfdMetrics() []metrics.Path {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/bfd"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/link"
 	"github.com/herald-lb/herald/internal/logging"
 	herald "github.com/herald-lb/herald/internal/metrics"
@@ -108,6 +109,8 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e *e
 	sessions := newSessions(e.bgp, e.bfd, e.paths, newSessionReporter(l, o, mgr.GetClient(), events, states))
 	reporter := newReporter(l, mgr, o, events, herald.NewClient(metrics.Registry), d, hasSpeaker(gossip))
 	e.driver = newDriver(l, o, gossip, e.layer2, reporter)
+	reporter.state.OnProbeRequest(func(r lb.ProbeRequest) { e.driver.Post(ownership.Probe(r)) })
+	herald.RegisterConflicts(metrics.Registry, func() []herald.Conflict { return conflictMetrics(e.driver.Status().Conflicts) })
 	ring := newRingMonitor(o, gossip, mgr.GetClient(), reporter)
 	herald.RegisterRing(metrics.Registry, ring.metrics)
 	herald.RegisterNeighbors(metrics.Registry, func() herald.Neighbors { return neighborMetrics(e.driver.Status().Stats) })

@@ -106,6 +106,9 @@ func (r *reporter) addLayer2(result driver.Result) {
 	if result.Status != nil { // clients wait for this report, so it must not wait for the others
 		r.state.SetSilences(result.Status.Silences)
 	}
+	if s := result.Status; s != nil && s.Started { // new Services wait for this one
+		r.state.SetConflicts(s.Gateways, s.Probed, s.Conflicts)
+	}
 	if slices.ContainsFunc(result.Takeovers, func(t ownership.Takeover) bool { return t.Burst && t.Reason != "" }) {
 		r.failedOver.Store(true)
 	}

@@ -58,7 +58,31 @@ type IPAddressPoolSpec struct {
 	//
 	// +optional
 	AllocateTo *ServiceAllocation `json:"serviceAllocation,omitempty"`
+
+	// AllowClusterAddresses lets the pool assign addresses that the cluster needs: those of nodes, their default gateways, the API server
+	// and BGP peers, and the network and broadcast addresses of the nodes' networks. A Service with such an address can make a node unreachable.
+	// Some clusters with a single node use its address on purpose. Default: false.
+	//
+	// +optional
+	AllowClusterAddresses bool `json:"allowClusterAddresses,omitempty"`
+
+	// ConflictDetection is Enabled or Disabled. If it is enabled and an L2Advertisement selects the pool, Herald assigns only addresses for which
+	// no other machine answers, and reports machines that use an address later. Default: Enabled.
+	//
+	// +optional
+	ConflictDetection ConflictDetection `json:"conflictDetection,omitempty"`
 }
+
+// ConflictDetection says whether Herald looks for other machines that use the addresses of a pool.
+//
+// +kubebuilder:validation:Enum=Enabled;Disabled
+type ConflictDetection string
+
+// The values of ConflictDetection.
+const (
+	ConflictDetectionEnabled  ConflictDetection = "Enabled"
+	ConflictDetectionDisabled ConflictDetection = "Disabled"
+)
 
 // ServiceAllocation selects the Services for which a pool is reserved. A Service must be in a selected namespace and match
 // one of serviceSelectors. An empty object selects all Services.
@@ -119,6 +143,17 @@ type IPAddressPoolStatus struct {
 	// +listType=atomic
 	Reserved []ReservedAddress `json:"reserved,omitempty"`
 
+	// QuarantinedAddresses is the number of addresses that Herald does not assign, because other machines use them. They do not count as available.
+	//
+	// +optional
+	QuarantinedAddresses int64 `json:"quarantinedAddresses,omitempty"`
+
+	// Quarantined lists the lowest 256 of these addresses. An address leaves the list when its machine has not answered for 10 minutes.
+	//
+	// +optional
+	// +listType=atomic
+	Quarantined []QuarantinedAddress `json:"quarantined,omitempty"`
+
 	// Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
 	// mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
 	//
@@ -147,6 +182,26 @@ type ReservedAddress struct {
 
 	// Until is the time at which the address becomes available to all Services again.
 	Until metav1.Time `json:"until"`
+}
+
+// QuarantinedAddress is an address of a pool that another machine uses.
+type QuarantinedAddress struct {
+	// Address is the IP address.
+	Address string `json:"address"`
+
+	// MAC is the MAC address of the machine.
+	MAC string `json:"mac"`
+
+	// Node is set if the machine is a node of this cluster.
+	//
+	// +optional
+	Node string `json:"node,omitempty"`
+
+	// Since is the time of the machine's first answer.
+	Since metav1.Time `json:"since"`
+
+	// LastSeen is the time of its last answer.
+	LastSeen metav1.Time `json:"lastSeen"`
 }
 
 // IPAddressPoolList is a list of IPAddressPools.

@@ -59,5 +59,21 @@ func printPools(p printer, all diagnosis.Pools) {
 		rows = append(rows, row)
 	}
 	p.table([]string{"POOL", "IPV4 IN USE", "IPV6 IN USE", "RESERVED", "FOR", "ADVERTISED BY", "INVALID", "ADDRESSES"}, rows)
+	var quarantined []diagnosis.Quarantined
+	unlisted := 0
+	for _, pool := range all.Pools {
+		quarantined, unlisted = append(quarantined, pool.Quarantined...), unlisted+int(pool.QuarantinedAddresses)-len(pool.Quarantined)
+	}
+	if printQuarantine(p, quarantined); unlisted > 0 {
+		fmt.Fprintf(p.out, "… and %d more\n", unlisted)
+	}
 	p.unreadable(all.Unreadable)
+}
+
+func printQuarantine(p printer, all []diagnosis.Quarantined) {
+	var rows [][]string
+	for _, q := range all {
+		rows = append(rows, []string{q.Address, diagnosis.Machine(q), p.age(q.Since.Time), p.age(q.LastSeen.Time)})
+	}
+	p.table([]string{"QUARANTINED", "USED BY", "FIRST SEEN", "LAST SEEN"}, rows)
 }

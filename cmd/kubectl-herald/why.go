@@ -101,6 +101,7 @@ func printExplanation(p printer, e diagnosis.Explanation) {
 		rows = append(rows, []string{string(pool.Pool), cmp.Or(pool.WhyNot, "(this pool can assign an address)")})
 	}
 	p.table([]string{"POOL", "WHY NOT"}, rows)
+	printQuarantine(p, e.Quarantined)
 
 	p.table([]string{"NODE", "LAYER 2", "BGP"}, diagnosis.NodeRows(e.Nodes))
 	if e.Endpoints != nil {

@@ -131,6 +131,14 @@ spec:
       for: 10m
       labels:
         severity: warning
+    - alert: MetalLBAddressConflict
+      annotations:
+        description: 'The machine with the MAC address {{ $labels.mac }} uses {{ $labels.ip
+          }}. Find the Service with: kubectl herald why {{ $labels.ip }}'
+        summary: Another machine uses the address of a Service
+      expr: max by (ip, mac) (metallb_layer2_address_conflict) == 1
+      labels:
+        severity: critical
     - alert: MetalLBAddressPoolExhausted
       annotations:
         description: All {{ $labels.family }} addresses of pool {{ $labels.pool }}

@@ -1957,6 +1957,12 @@ spec:
                 maxItems: 100000
                 minItems: 1
                 type: array
+              allowClusterAddresses:
+                description: |-
+                  AllowClusterAddresses lets the pool assign addresses that the cluster needs: those of nodes, their default gateways, the API server
+                  and BGP peers, and the network and broadcast addresses of the nodes' networks. A Service with such an address can make a node unreachable.
+                  Some clusters with a single node use its address on purpose. Default: false.
+                type: boolean
               autoAssign:
                 default: true
                 description: |-
@@ -1969,6 +1975,14 @@ spec:
                   AvoidBuggyIPs excludes IPv4 addresses that end in .0 or .255. Some old routers and clients treat them as network or broadcast
                   addresses. Default: false.
                 type: boolean
+              conflictDetection:
+                description: |-
+                  ConflictDetection is Enabled or Disabled. If it is enabled and an L2Advertisement selects the pool, Herald assigns only addresses for which
+                  no other machine answers, and reports machines that use an address later. Default: Enabled.
+                enum:
+                - Enabled
+                - Disabled
+                type: string
               serviceAllocation:
                 description: |-
                   ServiceAllocation reserves the pool for some Services. These Services use reserved pools first, and pools without
@@ -2191,6 +2205,45 @@ spec:
                   LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is
                   invalid. Do not edit this field.
                 type: string
+              quarantined:
+                description: Quarantined lists the lowest 256 of these addresses.
+                  An address leaves the list when its machine has not answered for
+                  10 minutes.
+                items:
+                  description: QuarantinedAddress is an address of a pool that another
+                    machine uses.
+                  properties:
+                    address:
+                      description: Address is the IP address.
+                      type: string
+                    lastSeen:
+                      description: LastSeen is the time of its last answer.
+                      format: date-time
+                      type: string
+                    mac:
+                      description: MAC is the MAC address of the machine.
+                      type: string
+                    node:
+                      description: Node is set if the machine is a node of this cluster.
+                      type: string
+                    since:
+                      description: Since is the time of the machine's first answer.
+                      format: date-time
+                      type: string
+                  required:
+                  - address
+                  - lastSeen
+                  - mac
+                  - since
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
+              quarantinedAddresses:
+                description: QuarantinedAddresses is the number of addresses that
+                  Herald does not assign, because other machines use them. They do
+                  not count as available.
+                format: int64
+                type: integer
               reserved:
                 description: |-
                   Reserved lists the reserved addresses (see reservedIPv4), at most the newest 256. After a restart, the controller
@@ -3122,6 +3175,12 @@ rules:
   - discovery.k8s.io
   resources:
   - endpointslices
+  verbs:
+  - list
+- apiGroups:
+  - networking.k8s.io
+  resources:
+  - servicecidrs
   verbs:
   - list
 - apiGroups:

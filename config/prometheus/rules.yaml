@@ -33,6 +33,13 @@ spec:
             description: 'Another program keeps changing {{ $value }} objects of kind {{ $labels.kind }}. Find it with: kubectl get events -A --field-selector reason=statusContested'
           labels:
             severity: warning
+        - alert: MetalLBAddressConflict
+          expr: max by (ip, mac) (metallb_layer2_address_conflict) == 1
+          annotations:
+            summary: Another machine uses the address of a Service
+            description: 'The machine with the MAC address {{ $labels.mac }} uses {{ $labels.ip }}. Find the Service with: kubectl herald why {{ $labels.ip }}'
+          labels:
+            severity: critical
         - alert: MetalLBAddressPoolExhausted
           expr: |-
             label_replace(

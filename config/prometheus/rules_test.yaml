@@ -64,6 +64,20 @@ tests:
               summary: Another program keeps changing what Herald writes
               description: 'Another program keeps changing 2 objects of kind Service. Find it with: kubectl get events -A --field-selector reason=statusContested'
 
+  - name: another machine that uses an address for a while
+    interval: 1m
+    input_series:
+      - {series: 'metallb_layer2_address_conflict{ip="192.0.2.1", mac="02:00:00:00:00:01", pod="speaker-a"}', values: 1x3 stale}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: MetalLBAddressConflict
+        exp_alerts:
+          - exp_labels: {severity: critical, ip: 192.0.2.1, mac: "02:00:00:00:00:01"}
+            exp_annotations:
+              summary: Another machine uses the address of a Service
+              description: 'The machine with the MAC address 02:00:00:00:00:01 uses 192.0.2.1. Find the Service with: kubectl herald why 192.0.2.1'
+      - {eval_time: 6m, alertname: MetalLBAddressConflict}
+
   - name: a pool that fills up, with a standby controller that counts nothing
     interval: 15s
     input_series:

@@ -11,8 +11,13 @@ rules:
     resources: [services/status]
     verbs: [patch, update]
   # If no node announces a Service, the controller checks whether it has endpoints and reports that on the Service.
+  # The endpoints of the Service "kubernetes" are the addresses of the API server, which no Service may get.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
+    verbs: [list]
+  # To warn about a pool that overlaps the cluster IPs.
+  - apiGroups: [networking.k8s.io]
+    resources: [servicecidrs]
     verbs: [list]
   # Events are created in the namespace of the object that they refer to.
   - apiGroups: [""]

@@ -98,6 +98,15 @@ func (l *Lab) AddLink(ctx context.Context, a, b Host, link string) error {
 	return errors.Join(err, ip(ctx, other, []string{fmt.Sprintf("link set %s up", link)}))
 }
 
+// Connect connects a host of another lab to a network of this lab. The new link has no address.
+func (l *Lab) Connect(ctx context.Context, network Network, other *Lab, host Host) error {
+	const port = "other"
+	err := l.setPort(ctx, network, host,
+		fmt.Sprintf("link add %s type veth peer name %s netns %s", port, network.Link(), namespace(other.Name, host)),
+		fmt.Sprintf("link set %s master %s up", port, segments[network].bridge))
+	return errors.Join(err, ip(ctx, namespace(other.Name, host), []string{"link set " + network.Link() + " up"}))
+}
+
 func defaultRoutes(via Addresses) []string {
 	return routesTo(netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0), via)
 }

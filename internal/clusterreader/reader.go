@@ -20,6 +20,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/access"
+	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
@@ -99,6 +100,11 @@ func (r *Reader) Read(ctx context.Context) error {
 	})
 	reads.Go(func() error { return kube.List(ctx, r, c.Namespace, &nodes, &pods, &states, &sessions) })
 	reads.Go(func() error { return r.listServices(ctx, &services) })
+	var surroundings config.Surroundings
+	reads.Go(func() error {
+		kube.AddControlPlane(ctx, &surroundings, r.WithWatch)
+		return nil
+	})
 	if err := reads.Wait(); err != nil {
 		return err
 	}
@@ -113,6 +119,8 @@ func (r *Reader) Read(ctx context.Context) error {
 		}
 	}
 	c.Pods, c.States, c.Sessions = pods.Items, kube.SpeakerStates(states.Items, nodes.Items), sessions.Items
+	kube.AddNetworks(&surroundings, c.States)
+	c.Objects.Surroundings = surroundings
 	class, known := c.LoadBalancerClass()
 	for i := range services.Items {
 		if WhyIgnored(&services.Items[i], class, known) == "" {
@@ -141,6 +149,7 @@ func Service(svc *corev1.Service) diagnosis.Service {
 		Service:   kube.Service(svc),
 		Assigned:  meta.FindStatusCondition(svc.Status.Conditions, kube.AddressAssigned),
 		Announced: meta.FindStatusCondition(svc.Status.Conditions, kube.Announced),
+		Conflict:  meta.FindStatusCondition(svc.Status.Conditions, kube.AddressConflict),
 	}
 }
 

@@ -42,6 +42,7 @@ type Objects struct {
 	Node lb.NodeName
 	// RecordedPools lists the pools from which Services got their addresses. These pools may have been deleted: see [Keeper].
 	RecordedPools []string
+	Surroundings
 
 	// history is set by a Keeper.
 	history history
@@ -95,6 +96,10 @@ func parse(o Objects) (lb.Config, []lb.Problem, references) {
 	maps.Copy(refs.Pools, o.history.deletedPools)
 	c.L2Advertisements = parseL2Advertisements(&r, o, refs)
 	c.Peers = parsePeers(&r, o, refs)
+	needed := o.ClusterAddresses(c.Peers)
+	for i := range c.Pools {
+		c.Pools[i].ClusterAddresses = within(c.Pools[i], needed)
+	}
 	c.BGPAdvertisements = parseBGPAdvertisements(&r, o, refs, prefixesOf(o.Pools, c.Pools))
 	slices.SortStableFunc(r.problems, compareProblems)
 	return c, r.problems, refs

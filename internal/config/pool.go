@@ -71,6 +71,12 @@ func parsePool(r *objectReport, raw v1beta1.IPAddressPool, namespaces []Namespac
 		Name:          lb.PoolName(raw.Name),
 		AutoAssign:    raw.Spec.AutoAssign == nil || *raw.Spec.AutoAssign,
 		AvoidBuggyIPs: raw.Spec.AvoidBuggyIPs,
+
+		AllowClusterAddresses: raw.Spec.AllowClusterAddresses,
+		IgnoreConflicts:       raw.Spec.ConflictDetection == v1beta1.ConflictDetectionDisabled,
+	}
+	if d := raw.Spec.ConflictDetection; !pool.IgnoreConflicts && d != "" && d != v1beta1.ConflictDetectionEnabled {
+		r.add("spec.conflictDetection", "%q is neither Enabled nor Disabled", d)
 	}
 	if raw.Spec.AllocateTo != nil {
 		pool.ServiceAllocation = parseServiceAllocation(r, *raw.Spec.AllocateTo, namespaces)

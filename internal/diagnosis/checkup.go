@@ -69,6 +69,7 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 		d.checkReports("kube-proxy works on all nodes", lb.ProxyFailed),
 		checkProxy(d.view.Config, s.ProxyConfiguration),
 		d.needs(objects, configuration...),
+		d.needs(d.checkOverlaps(), "IPAddressPool", "Node"),
 		checkWebhook(d.Cluster, s),
 		d.needs(checkExcludedNodes(d.view), configuration...),
 		checkOtherPrograms(d.Namespace, s.Pods, s.CiliumConfiguration),

@@ -42,8 +42,8 @@ type Cluster struct {
 // Service is a Service of type LoadBalancer.
 type Service struct {
 	lb.Service
-	// Assigned and Announced are the conditions that Herald's controller writes. MetalLB writes none.
-	Assigned, Announced *metav1.Condition
+	// Assigned, Announced and Conflict are the conditions that Herald's controller writes. MetalLB writes none.
+	Assigned, Announced, Conflict *metav1.Condition
 }
 
 // Layer2Report is a ServiceL2Status.

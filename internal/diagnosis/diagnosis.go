@@ -46,6 +46,7 @@ func New(c Cluster) *Diagnosis {
 	configuration, problems := keeper.Parse(objects)
 
 	allocator := ipam.NewAllocator()
+	allocator.RestoreQuarantine(config.Quarantine(c.Objects.Pools))
 	allocator.SetPools(configuration.Pools, configuration.PoolsIncomplete)
 	allocator.Restore(recorded)
 

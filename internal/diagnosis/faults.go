@@ -28,6 +28,7 @@ type effect int
 const (
 	withoutAddress effect = iota
 	unannounced
+	inConflict
 	perhapsUnannounced
 	partlyAnnounced
 	otherAddress
@@ -37,6 +38,7 @@ const (
 var effectTexts = map[effect][2]string{
 	withoutAddress:     {"has no address", "have no address"},
 	unannounced:        {"is not announced", "are not announced"},
+	inConflict:         {"has an address conflict", "have an address conflict"},
 	perhapsUnannounced: {"might not be announced", "might not be announced"},
 	partlyAnnounced:    {"is announced only in part", "are announced only in part"},
 	otherAddress:       {"does not have the address that it requests", "do not have the address that they request"},
@@ -84,7 +86,7 @@ func (d *Diagnosis) faultOf(s Service) *fault {
 	if len(s.Addresses) == 0 {
 		f = d.whyNoAddress(s)
 	} else {
-		f = cmp.Or(d.whyUnannounced(s), whyOtherAddress(s))
+		f = cmp.Or(d.whyUnannounced(s), whyOtherAddress(s), whyConflict(s))
 	}
 	if f != nil {
 		if f.service = s.Key; f.reason == string(lb.NodeNotReady) { // the node's speaker may still work

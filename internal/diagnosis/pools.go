@@ -29,6 +29,9 @@ type Pool struct {
 	// The numbers of free addresses that are reserved for recently deleted Services.
 	ReservedIPv4 int64 `json:"reservedIPv4,omitempty"`
 	ReservedIPv6 int64 `json:"reservedIPv6,omitempty"`
+	// QuarantinedAddresses is the number of addresses that other machines use. Quarantined may list only some of them.
+	QuarantinedAddresses int64         `json:"quarantinedAddresses,omitempty"`
+	Quarantined          []Quarantined `json:"quarantined,omitempty"`
 	// For describes which Services may use the pool.
 	For string `json:"for,omitempty"`
 	// Advertisements lists the advertisements that select the pool. AdvertisementsUnknown means that some advertisements could not be read.
@@ -63,7 +66,8 @@ func (d *Diagnosis) IPAddressPools() Pools {
 		}
 		out.Pools[i].AdvertisementsUnknown = d.lacks("L2Advertisement", "BGPAdvertisement")
 		out.Pools[i].ReservedIPv4, out.Pools[i].ReservedIPv6 = p.Status.ReservedIPv4, p.Status.ReservedIPv6
-		if d.lacks("Service") { // the user cannot list Services, so use the controller's counts
+		out.Pools[i].QuarantinedAddresses, out.Pools[i].Quarantined = p.Status.QuarantinedAddresses, p.Status.Quarantined
+		if d.lacks("Service") || int(p.Status.QuarantinedAddresses) > len(p.Status.Quarantined) { // only the controller can count
 			out.Pools[i].AssignedIPv4, out.Pools[i].AvailableIPv4 = p.Status.AssignedIPv4, p.Status.AvailableIPv4
 			out.Pools[i].AssignedIPv6, out.Pools[i].AvailableIPv6 = p.Status.AssignedIPv6, p.Status.AvailableIPv6
 		}
@@ -143,6 +147,7 @@ func (d *Diagnosis) Find(a netip.Addr) Found {
 			out.Pool, excluded = p.Name, !p.Contains(a)
 		}
 	}
+	_, blocked := d.allocator.ConflictOf(lb.Service{Addresses: []netip.Addr{a}})
 	switch {
 	case d.lacks("IPAddressPool"):
 		out.Verdict = fmt.Sprintf("It is unknown which pool %s is in.", a)
@@ -154,6 +159,8 @@ func (d *Diagnosis) Find(a netip.Addr) Found {
 		out.Verdict = fmt.Sprintf("%s is in no pool.", a)
 	case excluded:
 		out.Verdict = fmt.Sprintf("%s is in pool %s, which never assigns it because of avoidBuggyIPs.", a, out.Pool)
+	case blocked != "":
+		out.Verdict = fmt.Sprintf("Pool %s does not assign this address: %s.", out.Pool, blocked)
 	case d.lacks("Service"):
 		out.Verdict = fmt.Sprintf("%s is in pool %s; it is unknown whether a Service has it.", a, out.Pool)
 	default:

@@ -72,6 +72,7 @@ func Predict(before, after Cluster) Prediction {
 	allocator := ipam.NewAllocator()
 	allocator.SetReuseDelay(before.durationFlag(controller, "address-reuse-delay", ipam.DefaultReuseDelay))
 	allocator.RestoreReservations(config.Reservations(before.Objects.Pools))
+	allocator.RestoreQuarantine(config.Quarantine(before.Objects.Pools))
 	now := settle(allocator, before)
 	after.Services = keepAddresses(allocator, now.Services, after.Services)
 	then := settle(allocator, after)

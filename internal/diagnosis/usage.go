@@ -15,7 +15,7 @@ import (
 type UsageMap struct {
 	// Used holds, for each part, the fraction of its addresses that are in use, from 0 to 1.
 	Used []float64
-	// Excluded marks the addresses that the pool never assigns. It marks nothing if the parts are larger than one address.
+	// Excluded marks the addresses that the pool does not assign. It marks nothing if the parts are larger than one address.
 	Excluded []bool
 	// Reserved marks each unused part that contains an address that is reserved for a recently deleted Service.
 	Reserved []bool
@@ -62,9 +62,10 @@ func (d *Diagnosis) UsageMap(name lb.PoolName, ipv4 bool) UsageMap {
 	if total > maxParts {
 		return out
 	}
+	quarantined := config.Quarantine(d.Objects.Pools)
 	for i, r := range ranges {
 		for a := r.First; r.Contains(a); a = a.Next() {
-			out.Excluded[part(i, a)] = !pool.Contains(a)
+			out.Excluded[part(i, a)] = !pool.Contains(a) || pool.Withholds(a) && !counted[a] || slices.ContainsFunc(quarantined, func(q lb.Quarantined) bool { return q.Address == a })
 		}
 	}
 	return out

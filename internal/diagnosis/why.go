@@ -24,9 +24,11 @@ type Explanation struct {
 	// Warnings names unknown annotations, and addresses in an unusual spelling.
 	Warnings []string `json:"warnings,omitempty"`
 	// Pools is set if the Service has no address, or does not have the address that it requests.
-	Pools     []lb.PoolVerdict `json:"pools,omitempty"`
-	Nodes     []NodeVerdict    `json:"nodes,omitempty"`
-	Endpoints *Endpoints       `json:"endpoints,omitempty"`
+	Pools []lb.PoolVerdict `json:"pools,omitempty"`
+	// Quarantined lists the addresses that the Service does not get because other machines use them.
+	Quarantined []Quarantined `json:"quarantined,omitempty"`
+	Nodes       []NodeVerdict `json:"nodes,omitempty"`
+	Endpoints   *Endpoints    `json:"endpoints,omitempty"`
 	// Events holds the latest events about the Service, the newest first.
 	Events     []Event      `json:"events,omitempty"`
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
@@ -64,7 +66,7 @@ func Ignored(key lb.ServiceKey, why string) Explanation {
 // Why explains the state of a Service.
 func (d *Diagnosis) Why(s Service) Explanation {
 	e := Explanation{Service: s.Key.String(), Addresses: d.addressesOf(s, d.down), Events: newestEvents(d.Events, s.UID), Unreadable: d.Unreadable}
-	e.Warnings = s.Request.Warnings
+	e.Warnings, e.Quarantined = s.Request.Warnings, d.quarantineFor(s)
 	if !d.lacks("EndpointSlice") {
 		e.Endpoints = readyEndpoints(d.Endpoints[s.Key], s.LocalTraffic)
 	}

@@ -21,18 +21,19 @@ type Allocator struct {
 	finder
 	handovers
 	waiting waitingServices
+	probes  probes
 }
 
 // NewAllocator returns an Allocator without pools and assignments.
 func NewAllocator() *Allocator {
-	return &Allocator{finder: finder{newLedger()}, waiting: newWaitingServices(), handovers: newHandovers()}
+	return &Allocator{finder: finder{newLedger()}, waiting: newWaitingServices(), handovers: newHandovers(), probes: newProbes()}
 }
 
-// Reset removes pools and assignments. It keeps the record of recently released addresses.
+// Reset removes pools and assignments. It keeps the settings, and the record of recently released addresses.
 func (a *Allocator) Reset() {
-	reuse := a.reuse
+	before := *a
 	*a = *NewAllocator()
-	a.reuse = reuse
+	a.reuse, a.quarantine.length, a.probes.possible = before.reuse, before.quarantine.length, before.probes.possible
 }
 
 // Load replaces the pools, and assigns all Services: Services with addresses first, and older Services before newer ones.
@@ -74,6 +75,7 @@ func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 	a.incomplete = incomplete || len(pools) == 0
 	a.pools, a.ranges = newPools(pools)
 	a.waiting = newWaitingServices()
+	a.forgetUnused()
 	a.countAgain()
 }
 
@@ -93,6 +95,7 @@ func (a *Allocator) Restore(services []lb.Service) {
 		if need, refusal := neededFamilies(*svc); refusal.Reason == "" {
 			kept, _ := a.keep(*svc, need)
 			a.record(*svc, kept)
+			a.confirmShown(*svc)
 		}
 	}
 }
@@ -132,10 +135,28 @@ func (a *Allocator) assign(svc lb.Service) lb.Decision {
 	d, missing := decide(svc)
 	svc.Pool = d.Pool
 	a.record(svc, d.Addresses)
+	a.confirmShown(svc)
 	if !missing.empty() {
 		a.waiting.add(svc, missing)
 	}
 	return d
+}
+
+// Showable returns the part of a decision that the status of the Service may show now. If that is not the whole decision,
+// [Allocator.NewlyAssigned] returns the Service as soon as it may show more.
+func (a *Allocator) Showable(svc lb.Service, d lb.Decision) lb.Decision {
+	if a.awaitsProbe(svc, d.Addresses) {
+		return lb.Decision{Probing: true}
+	}
+	return a.released(svc, d)
+}
+
+// Users returns the Services that have an address.
+func (a *Allocator) Users(addr netip.Addr) (keys []lb.ServiceKey) {
+	for _, u := range a.users[addr] {
+		keys = append(keys, u.key)
+	}
+	return keys
 }
 
 // SetShown records which addresses the status of a Service shows after a write.
@@ -156,7 +177,7 @@ func (a *Allocator) remove(key lb.ServiceKey) {
 }
 
 // NewlyAssigned returns the Services that got addresses while waiting. It also returns the Services that can now show an address in their status:
-// Showable had omitted the address because another Service still showed it.
+// Showable had omitted the address because another Service still showed it, or because it needed a probe.
 // It covers the changes since the last call, oldest first. To get the decision, the caller must call Assign for each of these Services.
 func (a *Allocator) NewlyAssigned() []lb.ServiceKey {
 	keys := a.newlyAssigned

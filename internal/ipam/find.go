@@ -14,7 +14,7 @@ type finder struct{ ledger }
 // find returns addresses that satisfy n and are available now, or nil.
 func (f *finder) find(n need) []netip.Addr {
 	if len(n.addresses) > 0 {
-		if slices.ContainsFunc(n.addresses, func(addr netip.Addr) bool { return !f.users[addr].accept(n.sharing) }) {
+		if slices.ContainsFunc(n.addresses, func(addr netip.Addr) bool { return !f.accepts(addr, n.sharing) }) {
 			return nil
 		}
 		return n.addresses
@@ -50,19 +50,23 @@ func (f *finder) find(n need) []netip.Addr {
 // whyNotFound returns why find returned nil.
 func (f *finder) whyNotFound(n need) string {
 	for _, addr := range n.addresses {
+		if _, why := f.whyBlocked(addr); why != "" {
+			return why
+		}
 		if other, why := f.users[addr].conflict(noService, n.sharing); why != "" {
 			return fmt.Sprintf("can't share %q with %s: %s", addr, other, why)
 		}
 	}
 	var names []string
-	for _, p := range slices.Concat(n.pools...) {
+	pools := slices.Concat(n.pools...)
+	for _, p := range pools {
 		names = append(names, fmt.Sprintf("%q", p.Name))
 	}
 	word := "pool"
 	if len(names) > 1 {
 		word = "pools"
 	}
-	return fmt.Sprintf("no available IPs in %s %s for %s", word, strings.Join(names, ", "), n.families)
+	return fmt.Sprintf("no available IPs in %s %s for %s%s", word, strings.Join(names, ", "), n.families, cmp.Or(f.whyQuarantined(pools, n.families), f.whyWithheld(pools, n.families)))
 }
 
 // findInFirst returns addresses from the first pool that can provide them. It uses a resting (recently released) address only if no pool of
@@ -107,7 +111,7 @@ func (f *finder) findIn(p *pool, wanted families, n need, resting bool) []netip.
 // findAddress returns the address that the Service had until recently, if it is available. Otherwise, it returns an address that is not resting.
 func (f *finder) findAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	for _, r := range f.reuse.former[n.service] {
-		if r.address.Is4() == v4 && f.poolOf(r.address) == p && f.users[r.address].accept(n.sharing) {
+		if r.address.Is4() == v4 && f.poolOf(r.address) == p && f.accepts(r.address, n.sharing) {
 			return r.address, true
 		}
 	}
@@ -118,7 +122,7 @@ func (f *finder) findAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
 func (f *finder) lowest(p *pool, v4 bool, s sharing) (netip.Addr, bool) {
 	best, found := f.lowestShared(p, v4, s)
 	for _, r := range p.ranges {
-		if r.First.Is4() != v4 {
+		if r.First.Is4() != v4 || *p.quarantined.of(v4) >= maxQuarantine {
 			continue
 		}
 		if found && best.order < r.order {
@@ -144,7 +148,7 @@ func (f *finder) lowestShared(p *pool, v4 bool, s sharing) (position, bool) {
 	}
 	for addr := range shared.addrs {
 		r := f.rangeOf(addr)
-		if addr.Is4() != v4 || r == nil || r.pool != p || p.Excludes(addr) || !f.users[addr].accept(s) {
+		if addr.Is4() != v4 || r == nil || r.pool != p || p.Excludes(addr) || !f.accepts(addr, s) {
 			continue
 		}
 		if at := (position{r.order, addr}); !found || at.compare(best) < 0 {

@@ -55,9 +55,8 @@ func (h *handovers) addLost(key lb.ServiceKey, lost []netip.Addr, why string) {
 	h.setLost(key, append(without(lost, known), known...), why)
 }
 
-// Showable returns the part of a decision that the status of the Service may show now. If Showable omits an address,
-// [Allocator.NewlyAssigned] returns the Service as soon as no previous Service shows that address.
-func (h *handovers) Showable(svc lb.Service, d lb.Decision) lb.Decision {
+// released returns the part of a decision that no previous Service shows.
+func (h *handovers) released(svc lb.Service, d lb.Decision) lb.Decision {
 	var free []netip.Addr
 	for _, a := range d.Addresses {
 		if slices.Contains(svc.Addresses, a) || len(h.shownBy[a]) == 0 {

@@ -14,19 +14,23 @@ type ledger struct {
 	assignments map[lb.ServiceKey]assignment
 	users       map[netip.Addr]users
 	// shared holds the addresses in use under each sharing key.
-	shared map[string]*sharedAddresses
-	reuse  reuse
+	shared     map[string]*sharedAddresses
+	reuse      reuse
+	quarantine quarantine
 	// freed lists the addresses that may have become available after the last call of serveWaiting. A Service released them, or changed how it shares them.
 	freed []netip.Addr
 }
 
 func newLedger() ledger {
-	return ledger{assignments: map[lb.ServiceKey]assignment{}, users: map[netip.Addr]users{}, shared: map[string]*sharedAddresses{}}
+	return ledger{
+		assignments: map[lb.ServiceKey]assignment{}, users: map[netip.Addr]users{}, shared: map[string]*sharedAddresses{},
+		quarantine: quarantine{DefaultQuarantineTime, map[netip.Addr]*quarantined{}},
+	}
 }
 
 // countAgain recounts the used and the resting (recently released) addresses after the pools were replaced.
 func (l *ledger) countAgain() {
-	l.freed = nil
+	l.countQuarantine()
 	for addr := range l.users {
 		l.count(addr, +1)
 	}
@@ -115,10 +119,15 @@ func (l *ledger) removeUser(addr netip.Addr, key lb.ServiceKey, s sharing) {
 	}
 }
 
-// isTaken reports whether an address is in use or was released recently.
+// isTaken reports whether an address is in use, was released recently, or is blocked.
 func (l *ledger) isTaken(addr netip.Addr) bool {
 	_, resting := l.reuse.resting[addr]
-	return resting || len(l.users[addr]) > 0
+	return resting || len(l.users[addr]) > 0 || l.isBlocked(addr)
+}
+
+// accepts reports whether a Service without an address can get this one, alone or by sharing it.
+func (l *ledger) accepts(addr netip.Addr, s sharing) bool {
+	return l.users[addr].accept(s) && !l.isBlocked(addr)
 }
 
 // isForeign reports whether another load balancer serves the Service. An address in a pool always belongs to Herald.
@@ -128,9 +137,10 @@ func (l *ledger) isForeign(svc lb.Service) bool {
 }
 
 // withCurrent returns the Service with the addresses and the pool from the ledger, if the ledger has any. The ledger takes precedence,
-// because the status of the Service may be outdated or changed by another program.
+// because the status of the Service may be outdated or changed by another program. If a probe has found a recorded address in use, the
+// Service starts again from its status.
 func (l *ledger) withCurrent(svc lb.Service) lb.Service {
-	if recorded, ok := l.assignments[svc.Key]; ok && recorded.uid == svc.UID {
+	if recorded, ok := l.assignments[svc.Key]; ok && recorded.uid == svc.UID && !slices.ContainsFunc(recorded.addresses, l.isQuarantined) {
 		svc.Addresses, svc.Pool = recorded.addresses, recorded.pool
 	}
 	return svc

@@ -92,7 +92,7 @@ func (l *ledger) Remember(service lb.ServiceKey, addrs []netip.Addr) {
 		r := release{service, addr, l.reuse.now}
 		l.reuse.released = append(l.reuse.released, r)
 		l.reuse.former[service] = append(l.reuse.former[service], r)
-		if len(l.users[addr]) == 0 {
+		if len(l.users[addr]) == 0 && !l.isQuarantined(addr) {
 			l.reuse.resting[addr] = r
 			l.addResting(r)
 		}
@@ -117,7 +117,7 @@ func (u *reuse) addressesOf(service lb.ServiceKey) (addrs []netip.Addr) {
 
 // addResting adds a resting address to its pool.
 func (l *ledger) addResting(r release) {
-	if p := l.poolOf(r.address); p != nil {
+	if p := l.poolOf(r.address); p != nil && !p.Withholds(r.address) {
 		p.resting[r.address.Is4()] = append(p.resting[r.address.Is4()], r)
 	}
 }
@@ -126,7 +126,7 @@ func (l *ledger) addResting(r release) {
 // not use.
 func (f *finder) formerAddresses(n need) (addrs []netip.Addr) {
 	for _, r := range f.reuse.former[n.service] {
-		if p := f.poolOf(r.address); p != nil && n.allows(p) && n.families.contains(r.address) && f.users[r.address].accept(n.sharing) {
+		if p := f.poolOf(r.address); p != nil && n.allows(p) && n.families.contains(r.address) && f.accepts(r.address, n.sharing) {
 			addrs = append(addrs, r.address)
 		}
 	}

@@ -13,16 +13,24 @@ type Usage struct {
 	Pool                         lb.PoolName
 	AssignedIPv4, AssignedIPv6   int64
 	AvailableIPv4, AvailableIPv6 int64
+	Quarantined                  int64
 }
 
 // Usage returns the usage of each pool, in the order of the pools.
-func (ps *poolSet) Usage() []Usage {
-	usage := make([]Usage, len(ps.pools))
-	for i, p := range ps.pools {
+func (l *ledger) Usage() []Usage {
+	usage := make([]Usage, len(l.pools))
+	for i, p := range l.pools {
+		blocked := p.quarantined
+		for a := range p.ClusterAddresses {
+			if p.Withholds(a) && len(l.users[a]) == 0 {
+				*blocked.of(a.Is4())++
+			}
+		}
 		usage[i] = Usage{
 			Pool:         p.Name,
 			AssignedIPv4: p.assigned.v4, AssignedIPv6: p.assigned.v6,
-			AvailableIPv4: available(p.capacity.v4, p.assigned.v4), AvailableIPv6: available(p.capacity.v6, p.assigned.v6),
+			AvailableIPv4: available(p.capacity.v4, p.assigned.v4+blocked.v4), AvailableIPv6: available(p.capacity.v6, p.assigned.v6+blocked.v6),
+			Quarantined: p.quarantined.v4 + p.quarantined.v6,
 		}
 	}
 	return usage
@@ -41,15 +49,17 @@ func (l *ledger) ServiceCounts() map[lb.PoolName]int {
 
 type familyCount struct{ v4, v6 int64 }
 
+func (c *familyCount) of(v4 bool) *int64 {
+	if v4 {
+		return &c.v4
+	}
+	return &c.v6
+}
+
 // count finds the pool that contains addr, and adds n to that pool's number of assigned addresses.
 func (ps *poolSet) count(addr netip.Addr, n int64) {
-	r := ps.rangeOf(addr)
-	switch {
-	case r == nil:
-	case addr.Is4():
-		r.pool.assigned.v4 += n
-	default:
-		r.pool.assigned.v6 += n
+	if r := ps.rangeOf(addr); r != nil {
+		*r.pool.assigned.of(addr.Is4()) += n
 	}
 }
 

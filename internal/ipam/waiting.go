@@ -59,7 +59,7 @@ func (w *waitingServices) remove(key lb.ServiceKey) {
 func (a *Allocator) serveWaiting() {
 	for len(a.freed) > 0 && a.serveOldest() {
 	}
-	a.freed = a.freed[:0]
+	a.forgetUnused()
 }
 
 func (a *Allocator) serveOldest() bool {
@@ -91,7 +91,7 @@ func (a *Allocator) interestedGroups() []*waitingGroup {
 
 // canUse reports whether the address could satisfy n, fully or in part.
 func (f *finder) canUse(n need, addr netip.Addr) bool {
-	if !f.users[addr].accept(n.sharing) {
+	if !f.accepts(addr, n.sharing) {
 		return false
 	}
 	if len(n.addresses) > 0 {

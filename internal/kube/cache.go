@@ -114,7 +114,7 @@ func strip(obj any) (any, error) {
 // intern returns a string that shares its memory with equal strings.
 func intern[S ~string](text S) S { return unique.Make(text).Value() }
 
-// stripNode keeps only these parts of a Node: the labels, the pause tolerance, spec.unschedulable, the addresses, the port of the kubelet, and the type and status of
+// stripNode keeps only these parts of a Node: the labels, the pause tolerance, spec.unschedulable, the pod ranges, the addresses, the port of the kubelet, and the type and status of
 // each condition. It drops the heartbeat times.
 func stripNode(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Node); ok {
@@ -126,7 +126,7 @@ func stripNode(obj any) (any, error) {
 		if o.Annotations = nil; annotated {
 			o.Annotations = map[string]string{PauseTolerance: tolerance}
 		}
-		o.Spec = corev1.NodeSpec{Unschedulable: o.Spec.Unschedulable}
+		o.Spec = corev1.NodeSpec{Unschedulable: o.Spec.Unschedulable, PodCIDRs: o.Spec.PodCIDRs}
 		o.Status = corev1.NodeStatus{Conditions: conditions, Addresses: o.Status.Addresses, DaemonEndpoints: o.Status.DaemonEndpoints}
 	}
 	return strip(obj)

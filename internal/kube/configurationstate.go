@@ -75,6 +75,8 @@ type ConfigurationState struct {
 	changed   wake.Signal
 	watch     statusWatch
 	contests  *Contests
+	// look gets each version of the object.
+	look func(client.Object)
 
 	mu           sync.Mutex
 	reported     bool
@@ -89,7 +91,7 @@ func NewConfigurationState(l log.Logger, c cluster.Cluster, namespace string, r 
 	return &ConfigurationState{
 		Reporter: r, logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, changed: wake.New(),
 		watch:    statusWatch{logger: l, cluster: c, namespace: namespace, kind: &v1beta1.ConfigurationState{}},
-		contests: NewContests(), nodeProblems: nodeProblems{}, facts: map[string]metav1.Condition{},
+		contests: NewContests(), nodeProblems: nodeProblems{}, facts: map[string]metav1.Condition{}, look: func(client.Object) {},
 	}
 }
 
@@ -103,7 +105,7 @@ func (s *ConfigurationState) Report(problems []lb.Problem) {
 
 // Start keeps the object up to date with the last Report until ctx ends. It waits while the CRD is missing: MetalLB before 0.15.3 lacks this CRD.
 func (s *ConfigurationState) Start(ctx context.Context) error {
-	return s.watch.run(ctx, func(client.Object) { s.changed.Notify() }, func() {
+	return s.watch.run(ctx, func(o client.Object) { s.look(o); s.changed.Notify() }, func() {
 		KeepWritten(ctx, s.Name, s.changed, s.write, log.With(s.logger, "kind", "ConfigurationState"))
 	})
 }

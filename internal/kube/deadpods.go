@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -27,19 +26,7 @@ const markReason = "HeraldNodeSilent"
 
 // SetSilences sets the nodes that this speaker has lost, or has found again. It does not block.
 func (s *ConfigurationState) SetSilences(all []lb.Silence) {
-	if len(all) == 0 {
-		s.removeFact(lb.SilentNodes)
-		return
-	}
-	s.setFact(metav1.Condition{Type: string(lb.SilentNodes), Status: metav1.ConditionTrue, Reason: inCamelCase(lb.SilentNodes), Message: lb.JoinSilences(all)})
-}
-
-// Silences returns the message that SetSilences has written, or "".
-func Silences(state v1beta1.ConfigurationStateStatus) string {
-	if c := meta.FindStatusCondition(state.Conditions, string(lb.SilentNodes)); c != nil {
-		return c.Message
-	}
-	return ""
+	s.setMessage(lb.SilentNodes, lb.JoinSilences(all))
 }
 
 // deadPodsChoice reads the annotation of a Service. An unknown value opts out, and gives a warning.

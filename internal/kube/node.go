@@ -16,7 +16,7 @@ const PauseTolerance = prefix + "pause-tolerance"
 
 // Node converts a Node.
 func Node(n *corev1.Node) lb.Node {
-	out := lb.Node{Name: lb.NodeName(n.Name), Labels: n.Labels, Cordoned: n.Spec.Unschedulable}
+	out := lb.Node{Name: lb.NodeName(n.Name), Labels: n.Labels, Cordoned: n.Spec.Unschedulable, PodRanges: prefixes(n.Spec.PodCIDRs)}
 	_, out.Excluded = n.Labels[corev1.LabelNodeExcludeBalancers]
 	if value, ok := n.Annotations[PauseTolerance]; ok {
 		out.PauseTolerance = &value
@@ -25,6 +25,8 @@ func Node(n *corev1.Node) lb.Node {
 	for _, a := range n.Status.Addresses {
 		if ip, ok := lb.ParseAddress(a.Address); ok && a.Type == corev1.NodeInternalIP {
 			out.Addresses = append(out.Addresses, ip)
+		} else if ok && a.Type == corev1.NodeExternalIP {
+			out.ExternalAddresses = append(out.ExternalAddresses, ip)
 		}
 	}
 	return out

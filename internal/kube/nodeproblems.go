@@ -38,7 +38,7 @@ func (s *ConfigurationState) SetNetworks(networks []lb.Network) {
 
 // SetPauseTolerance sets how long the other nodes wait for this node, and where that time comes from. It does not block.
 func (s *ConfigurationState) SetPauseTolerance(tolerance time.Duration, origin string) {
-	s.setFact(metav1.Condition{Type: string(lb.PauseTolerance), Status: metav1.ConditionTrue, Reason: inCamelCase(lb.PauseTolerance), Message: tolerance.String() + ": " + origin})
+	s.setMessage(lb.PauseTolerance, tolerance.String()+": "+origin)
 }
 
 func (s *ConfigurationState) setFact(c metav1.Condition) {
@@ -50,7 +50,12 @@ func (s *ConfigurationState) setFact(c metav1.Condition) {
 	}
 }
 
-func (s *ConfigurationState) removeFact(reason lb.Reason) {
+// setMessage sets a condition that exists only while it has a message.
+func (s *ConfigurationState) setMessage(reason lb.Reason, message string) {
+	if message != "" {
+		s.setFact(metav1.Condition{Type: string(reason), Status: metav1.ConditionTrue, Reason: inCamelCase(reason), Message: message})
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, exists := s.facts[string(reason)]; exists {

@@ -16,6 +16,8 @@ const (
 	AddressAssigned = prefix + "AddressAssigned"
 	// Announced: at least one node announces that address.
 	Announced = prefix + "Announced"
+	// AddressConflict: something else uses an address that the Service has or requests. The condition exists only in this case.
+	AddressConflict = prefix + "AddressConflict"
 )
 
 // SetAddresses sets the addresses in the status of a Service, and the name of their pool in an annotation.

@@ -121,6 +121,19 @@ func (a *Announcer) Refresh(delays ...time.Duration) {
 	}
 }
 
+// Defend sends one gratuitous frame for an address that this node owns. It does not block.
+func (a *Announcer) Defend(addr netip.Addr) {
+	if applied := a.applied.Load(); applied != nil {
+		for _, r := range applied.responders {
+			select {
+			case r.attacked <- addr:
+				r.wake.Notify()
+			default:
+			}
+		}
+	}
+}
+
 // Start answers and announces until ctx ends, and returns when all sockets are closed. It sends nothing
 // when an address is withdrawn: the new owner announces itself.
 func (a *Announcer) Start(ctx context.Context) error {

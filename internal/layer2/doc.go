@@ -7,6 +7,7 @@
 //     locks. Another goroutine sends gratuitous frames for addresses that this node gains, repeats the frames periodically, and maintains the
 //     socket's filter and multicast groups.
 //   - replyARP and replyNDP process a received frame: they return a reply, or the reason to drop the frame.
+//   - [Lookout] probes addresses, and listens for other machines that use them.
 //   - [Segment] opens the sockets: real packet sockets, or simulated sockets in tests.
 //
 // This package needs only the capability CAP_NET_RAW.

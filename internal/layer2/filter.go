@@ -64,16 +64,32 @@ var allTargets = []span{{0, ^uint32(0)}}
 func arpFilter(link int, targets []span) []bpf.Instruction {
 	return filter(link, []check{
 		{bpf.LoadAbsolute{Off: 20, Size: 2}, bpf.JumpEqual, arpRequest}, // operation
-	}, bpf.LoadAbsolute{Off: 38, Size: 4}, targets)
+	}, targets, bpf.LoadAbsolute{Off: 38, Size: 4})
 }
 
 // solicitationFilter passes neighbor solicitations for these targets, and advertisements in which other hosts claim these targets.
 func solicitationFilter(link int, targets []span) []bpf.Instruction {
-	return filter(link, []check{
-		{bpf.LoadAbsolute{Off: 20, Size: 1}, bpf.JumpEqual, protocolICMPv6}, // next header
-		{bpf.LoadAbsolute{Off: 54, Size: 1}, bpf.JumpGreaterOrEqual, typeSolicitation},
-		{bpf.LoadAbsolute{Off: 54, Size: 1}, bpf.JumpLessOrEqual, typeAdvertisement}, // typeSolicitation + 1
-	}, bpf.LoadAbsolute{Off: 74, Size: 4}, targets)
+	return filter(link, ndpChecks, targets, bpf.LoadAbsolute{Off: 74, Size: 4})
+}
+
+var ndpChecks = []check{
+	{bpf.LoadAbsolute{Off: 20, Size: 1}, bpf.JumpEqual, protocolICMPv6}, // next header
+	{bpf.LoadAbsolute{Off: 54, Size: 1}, bpf.JumpGreaterOrEqual, typeSolicitation},
+	{bpf.LoadAbsolute{Off: 54, Size: 1}, bpf.JumpLessOrEqual, typeAdvertisement}, // typeSolicitation + 1
+}
+
+// arpUseFilter passes ARP packets from these addresses, and probes for them.
+func arpUseFilter(link int, targets []span) []bpf.Instruction {
+	return filter(link, nil, targets,
+		bpf.LoadAbsolute{Off: 28, Size: 4}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: 0, SkipFalse: 1}, bpf.LoadAbsolute{Off: 38, Size: 4})
+}
+
+// ndpUseFilter passes neighbor advertisements and duplicate address detection for these targets.
+func ndpUseFilter(link int, targets []span) []bpf.Instruction {
+	return filter(link, ndpChecks, targets,
+		bpf.LoadAbsolute{Off: 54, Size: 1}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: typeAdvertisement, SkipTrue: 3},
+		bpf.LoadAbsolute{Off: 22, Size: 4}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: 0, SkipTrue: 1}, bpf.RetConstant{}, // the source is "::"
+		bpf.LoadAbsolute{Off: 74, Size: 4})
 }
 
 // check is a field of the frame and the condition for its value.
@@ -85,7 +101,7 @@ type check struct {
 
 // filter returns a BPF program that runs the checks, and then looks for the target in the sorted spans. If a load reads past the end of a
 // frame, the kernel drops the frame.
-func filter(link int, checks []check, target bpf.Instruction, targets []span) []bpf.Instruction {
+func filter(link int, checks []check, targets []span, loadTarget ...bpf.Instruction) []bpf.Instruction {
 	pass, drop := bpf.RetConstant{Val: 1 << 16}, bpf.RetConstant{Val: 0}
 	program := []bpf.Instruction{
 		bpf.LoadExtension{Num: bpf.ExtType},
@@ -98,7 +114,7 @@ func filter(link int, checks []check, target bpf.Instruction, targets []span) []
 	for _, c := range checks {
 		program = append(program, c.load, bpf.JumpIf{Cond: c.test, Val: c.value, SkipTrue: 1}, drop)
 	}
-	program = append(program, target)
+	program = append(program, loadTarget...)
 	for i, s := range targets {
 		toPass := uint8(2*(len(targets)-1-i) + 1) // skip the following spans and the drop
 		program = append(program,

@@ -64,9 +64,5 @@ func (r *responder) claimIn(frame []byte) (netip.Addr, net.HardwareAddr) {
 	if r.protocol == protocolARP {
 		return netip.AddrFrom4([4]byte(frame[38:42])), frame[22:28]
 	}
-	target := netip.AddrFrom16([16]byte(frame[62:78]))
-	if len(frame) >= len(frameBuffer{}) && frame[78] == optionTargetLinkLayer {
-		return target, frame[80:86]
-	}
-	return target, frame[6:12]
+	return netip.AddrFrom16([16]byte(frame[62:78])), advertisedMAC(frame)
 }

@@ -3,6 +3,8 @@ package layer2
 import (
 	"encoding/binary"
 	"net/netip"
+
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 // A neighbor solicitation or advertisement (RFC 4861 sections 4.3, 4.4) in its frame:
@@ -33,7 +35,7 @@ const (
 
 var allNodes = netip.MustParseAddr("ff02::1")
 
-// replyNDP answers a solicitation for an address in the table (RFC 4861 section 7.2.4). It always sets
+// replyNDP answers a solicitation for an address in the table (RFC 4861 section 7.2.4). It sets
 // the override flag: this node owns the address, and a neighbor's cache may still point to the previous owner.
 func replyNDP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *entry, drop) {
 	ns, why := parseSolicitation(frame)
@@ -50,7 +52,9 @@ func replyNDP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *en
 	na := advertisement{target: ns.target, to: ns.from, toIP: ns.source, flags: flagOverride | flagSolicited}
 	if ns.source.IsUnspecified() {
 		// Duplicate address detection: the sender has no address yet.
-		na = unsolicited(ns.target)
+		if na = unsolicited(ns.target); e.Role != lb.Owner {
+			na.flags = 0 // all hosts receive the answer, and the clients of other nodes must stay there
+		}
 	}
 	return putAdvertisement(buf, p, na), e, answered
 }
@@ -158,6 +162,25 @@ func putAdvertisement(buf *frameBuffer, p *endpoint, na advertisement) []byte {
 	copy(buf[80:86], p.mac[:])
 	binary.BigEndian.PutUint16(buf[56:58], checksum(buf[:]))
 	return buf[:]
+}
+
+// putSolicitation writes the frame into buf and returns it. With the unspecified source, it is duplicate address detection (RFC 4862 section 5.4.2).
+func putSolicitation(buf *frameBuffer, p *endpoint, target, source netip.Addr) []byte {
+	*buf = frameBuffer{}
+	frame, group := buf[:], solicitedNode(target)
+	if source.IsUnspecified() {
+		frame = buf[:ethernetLength+ipv6Length+solicitationLength]
+	}
+	putEthernet(buf, groupMAC(group), p.mac, etherTypeIPv6)
+	buf[14], buf[19], buf[20], buf[21] = 6<<4, byte(len(frame)-ethernetLength-ipv6Length), protocolICMPv6, hopLimit
+	copy(buf[22:38], source.AsSlice())
+	copy(buf[38:54], group.AsSlice())
+	buf[54] = typeSolicitation
+	copy(buf[62:78], target.AsSlice())
+	buf[78], buf[79] = optionSourceLinkLayer, 1
+	copy(buf[80:86], p.mac[:])
+	binary.BigEndian.PutUint16(buf[56:58], checksum(frame))
+	return frame
 }
 
 // checksum returns the ICMPv6 checksum of a frame, over the pseudo-header and the message (RFC 4443

@@ -33,12 +33,14 @@ type responder struct {
 	sendFailing atomic.Bool // sending the last frame failed, and the error has been logged
 	// refreshes is the argument of a call of Announcer.Refresh that this responder has not handled yet.
 	refreshes atomic.Pointer[[]time.Duration]
+	// attacked holds the addresses of Announcer.Defend that this responder has not handled yet.
+	attacked chan netip.Addr
 
 	// Only the goroutine that runs maintain uses the following fields.
 	schedule schedule
 	table    table
-	targets  []span              // the targets that the filter passes
-	groups   map[netip.Addr]bool // the joined multicast groups
+	targets  []span // the targets that the filter passes
+	groups   groups
 	// joinFailing is true while a group cannot be joined. It ensures that the error is logged only once.
 	joinFailing bool
 }
@@ -51,8 +53,9 @@ func newResponder(a *Announcer, p endpoint, conn Conn) *responder {
 		conn:      conn,
 		wake:      wake.New(),
 		closed:    make(chan struct{}),
+		attacked:  make(chan netip.Addr, lb.MaxConflicts),
 		schedule:  newSchedule(a.config.Refresh, time.Now()),
-		groups:    map[netip.Addr]bool{},
+		groups:    groups{},
 	}
 	r.ended.Go(r.answer)
 	r.ended.Go(r.maintain)
@@ -135,6 +138,7 @@ func (r *responder) maintain() {
 			r.schedule.addPasses(*delays, now)
 		}
 		r.sendRefresh(r.schedule.refresh(r.table, now))
+		r.defend()
 		pause := time.Until(r.schedule.next(now))
 		if !joined {
 			pause = min(pause, groupRetry)
@@ -154,7 +158,7 @@ func (r *responder) maintain() {
 func (r *responder) setFilter(t table) {
 	keys := make([]uint32, 0, len(t))
 	for _, e := range t {
-		if e.Address.Is4() == (r.protocol == protocolARP) {
+		if r.carries(e.Address) {
 			keys = append(keys, key(e.Address))
 		}
 	}
@@ -192,6 +196,16 @@ func (r *responder) sendRefresh(entries []*entry) {
 	var buf frameBuffer
 	for _, e := range entries {
 		if r.draws(e) {
+			_ = r.sendGratuitous(e, &buf)
+		}
+	}
+}
+
+// defend sends one gratuitous frame for each attacked address (RFC 5227 section 2.4). It also moves the clients of a previous owner, but so has the attack.
+func (r *responder) defend() {
+	var buf frameBuffer
+	for len(r.attacked) > 0 {
+		if e := r.table.find(<-r.attacked); e != nil && r.announces(e) && e.Role != lb.PreviousOwner {
 			_ = r.sendGratuitous(e, &buf)
 		}
 	}
@@ -236,32 +250,13 @@ func (r *responder) syncGroups() bool {
 	if r.protocol != protocolNDP {
 		return true
 	}
-	needed := map[netip.Addr]bool{}
+	needed := groups{}
 	for _, e := range r.table {
 		if r.announces(e) && e.Role != lb.PreviousOwner {
 			needed[solicitedNode(e.Address)] = true
 		}
 	}
-	for group := range r.groups {
-		if needed[group] {
-			continue
-		}
-		delete(r.groups, group)
-		if err := r.conn.Leave(group); err != nil {
-			level.Debug(r.logger).Log("msg", "cannot leave multicast group", "group", group, "error", err)
-		}
-	}
-	var failure error
-	for group := range needed {
-		if r.groups[group] {
-			continue
-		}
-		if err := r.conn.Join(group); err != nil {
-			failure = fmt.Errorf("join multicast group %s: %w", group, err)
-			continue
-		}
-		r.groups[group] = true
-	}
+	failure := r.groups.sync(r.conn, needed)
 	if failure != nil && !r.joinFailing && !errors.Is(failure, os.ErrClosed) {
 		level.Error(r.logger).Log("msg", "cannot join multicast group; some IPv6 addresses get no answer", "error", failure)
 	}

@@ -1,6 +1,7 @@
 package layer2
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"net/netip"
@@ -86,10 +87,11 @@ func endpoints(links []lb.Link) map[endpoint]lb.Link {
 	return out
 }
 
+// carries reports whether an address has the IP family of this endpoint.
+func (p *endpoint) carries(a netip.Addr) bool { return a.Is4() == (p.protocol == protocolARP) }
+
 // announces reports whether this endpoint answers for an address.
-func (p *endpoint) announces(e *entry) bool {
-	return e.Address.Is4() == (p.protocol == protocolARP) && e.AllowsLink(p.link)
-}
+func (p *endpoint) announces(e *entry) bool { return p.carries(e.Address) && e.AllowsLink(p.link) }
 
 // draws reports whether this endpoint sends gratuitous frames for an address.
 func (p *endpoint) draws(e *entry) bool { return p.announces(e) && e.Role == lb.Owner }
@@ -118,3 +120,27 @@ const (
 	etherTypeARP   = 0x0806
 	etherTypeIPv6  = 0x86dd
 )
+
+// groups is a set of multicast groups.
+type groups map[netip.Addr]bool
+
+// sync joins the needed groups, and leaves all others. It returns an error if a group could not be joined.
+func (joined groups) sync(conn Conn, needed groups) (failure error) {
+	for group := range joined {
+		if !needed[group] {
+			delete(joined, group)
+			_ = conn.Leave(group) // a needless group only lets more frames reach the filter
+		}
+	}
+	for group := range needed {
+		if joined[group] {
+			continue
+		}
+		if err := conn.Join(group); err != nil {
+			failure = fmt.Errorf("join multicast group %s: %w", group, err)
+			continue
+		}
+		joined[group] = true
+	}
+	return failure
+}

@@ -37,6 +37,14 @@ func openConn(link lb.Link, p protocol) (Conn, error) {
 	return c, nil
 }
 
+// openLookout opens a socket for the frames in which other machines use or probe an address.
+func openLookout(link lb.Link, p protocol) (*packetConn, error) {
+	if p == protocolNDP {
+		return openPacket(link, etherTypeIPv6, ndpUseFilter)
+	}
+	return openPacket(link, etherTypeARP, arpUseFilter)
+}
+
 // packetConn is a packet socket that is bound to a link.
 type packetConn struct {
 	*os.File

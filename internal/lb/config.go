@@ -32,6 +32,22 @@ type Pool struct {
 	AvoidBuggyIPs bool
 	// ServiceAllocation reserves the pool for some Services. Nil allows all Services.
 	ServiceAllocation *ServiceAllocation
+	// ClusterAddresses holds the addresses in the ranges that the cluster depends on, each with a description. No Service gets them, unless
+	// AllowClusterAddresses is set.
+	ClusterAddresses      map[netip.Addr]string
+	AllowClusterAddresses bool
+	// IgnoreConflicts turns off the search for other machines that use the addresses.
+	IgnoreConflicts bool
+}
+
+// Withholds reports whether the pool assigns an address to no Service, although a Service that has it may keep it.
+func (p Pool) Withholds(a netip.Addr) bool {
+	return !p.AllowClusterAddresses && p.ClusterAddresses[a] != ""
+}
+
+// DetectsConflicts reports whether it is a conflict if another machine uses an address of the pool.
+func (p Pool) DetectsConflicts(a netip.Addr) bool {
+	return !p.IgnoreConflicts && p.ClusterAddresses[a] == ""
 }
 
 // ServiceAllocation selects the Services that a pool is reserved for.
@@ -130,6 +146,7 @@ type Node struct {
 	Cordoned bool
 	// PauseTolerance is the value of the annotation metallb.io/pause-tolerance, or nil.
 	PauseTolerance *string
-	// Addresses are the InternalIPs of the node.
-	Addresses []netip.Addr
+	// Addresses are the InternalIPs of the node, and ExternalAddresses its ExternalIPs.
+	Addresses, ExternalAddresses []netip.Addr
+	PodRanges                    []netip.Prefix
 }

@@ -24,6 +24,8 @@ type Link struct {
 	NDP bool
 	// Bonded means that the link is a bond, or sends through a bond. A bond drops packets for a moment when one of its ports fails.
 	Bonded bool
+	// BondPort means that the link is a port of a bond.
+	BondPort bool
 	// UnusableReason says why neither ARP nor NDP is possible, such as "down", "no carrier", "port of bridge br0" or
 	// "excluded by ^veth.*". It is empty otherwise.
 	UnusableReason string
@@ -61,7 +63,7 @@ func (l Link) LinkLocal() netip.Addr {
 // Equal reports whether all fields are equal.
 func (l Link) Equal(o Link) bool {
 	return l.Name == o.Name && l.Index == o.Index && bytes.Equal(l.MAC, o.MAC) &&
-		slices.Equal(l.Addrs, o.Addrs) && l.ARP == o.ARP && l.NDP == o.NDP && l.Bonded == o.Bonded && l.UnusableReason == o.UnusableReason
+		slices.Equal(l.Addrs, o.Addrs) && l.ARP == o.ARP && l.NDP == o.NDP && l.Bonded == o.Bonded && l.BondPort == o.BondPort && l.UnusableReason == o.UnusableReason
 }
 
 // String returns "eth0(2)" or "eth0(2): no carrier".

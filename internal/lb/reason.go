@@ -19,6 +19,19 @@ const (
 	StatusContested        Reason = "statusContested"
 )
 
+// Reasons for conflicts with other machines. Probed, AddressConflicts and Gateways are conditions of speakers, whose messages come from
+// [ProbeResult.String], [JoinConflicts] and [JoinAddresses].
+const (
+	AddressInUse     Reason = "addressInUse"
+	ClusterAddress   Reason = "clusterAddress"
+	Quarantine       Reason = "quarantined"
+	ProxyARP         Reason = "proxyARP"
+	ProbeFailed      Reason = "probeFailed"
+	Probed           Reason = "probed"
+	AddressConflicts Reason = "addressConflicts"
+	Gateways         Reason = "gateways"
+)
+
 // Reasons for the announcement of a Service, over layer 2 and BGP.
 const (
 	Announced                   Reason = "announced"

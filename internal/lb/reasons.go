@@ -21,7 +21,7 @@ const nothingToDo = "Nothing to do."
 
 // Reasons explains every Reason. The troubleshooting documentation is generated from this list.
 func Reasons() []ReasonGroup {
-	return []ReasonGroup{addressReasons, announcementReasons, takeoverReasons, deadPodReasons, sessionReasons, configurationReasons}
+	return []ReasonGroup{addressReasons, conflictReasons, announcementReasons, takeoverReasons, deadPodReasons, sessionReasons, configurationReasons}
 }
 
 // Explain returns the explanation of a reason. It accepts the spellings of events, logs and conditions. The result is empty for unknown reasons.
@@ -55,6 +55,21 @@ var addressReasons = ReasonGroup{
 		{DeprecatedAnnotation, "The Service has an annotation with the old prefix metallb.universe.tf/.", "Write the annotation with the prefix metallb.io/."},
 		{RequestWarning, "The Service has an annotation that Herald does not know, or requests an address in an unusual spelling.", "Write the annotation or the address as the message shows."},
 		{StatusContested, "Another program keeps changing what Herald writes, or speakers that cannot reach each other keep overwriting each other's status.", "If the message names another load balancer, stop that program, or give the Service a loadBalancerClass that only one load balancer handles; if the message names a GitOps tool, make the tool ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
+	},
+}
+
+var conflictReasons = ReasonGroup{
+	Title: "Conflicts with other machines",
+	Where: "events and condition metallb.io/AddressConflict of the Service; events of the IPAddressPool; conditions of the speakers' ConfigurationStates",
+	Reasons: []ReasonInfo{
+		{AddressInUse, "Another machine uses an address that the Service has or requests.", "Find the machine by the MAC address in the message; then remove the address from it, or give the Service another address."},
+		{ClusterAddress, "The Service has or requests an address that the cluster needs, such as that of a node or a router.", "Give the Service another address, or set allowClusterAddresses in the pool if this is on purpose."},
+		{Quarantine, "Other machines use free addresses of the pool, so Herald does not assign these.", "Remove these addresses from the pool; look for a DHCP range or another cluster that overlaps with it."},
+		{ProxyARP, "A machine answers probes for every address, so Herald ignores its answers.", "If clients reach that machine instead of a Service, turn off its proxy ARP."},
+		{ProbeFailed, "No speaker has probed new addresses in time, so the controller has assigned them without a probe.", "Check the speaker pods."},
+		{Probed, "The speaker can probe addresses, and the message has its answer to the controller's last request.", nothingToDo},
+		{AddressConflicts, "Other machines use the addresses in the message, which Services have.", "Look at the condition metallb.io/AddressConflict of these Services."},
+		{Gateways, "The message lists the default gateways of the node.", nothingToDo},
 	},
 }
 
@@ -178,6 +193,9 @@ func AllocationCauses() []Cause {
 		{"but the Service requests pool", "Request an address that is in this pool, or remove the annotation metallb.io/address-pool."},
 		{"do not match the IP families", "Request one address for each IP family of the Service."},
 		{"can't share", "Request another address. To share the requested address, give both Services the same annotation metallb.io/allow-shared-ip, and different ports."},
+		{"is used by another machine", "Request another address, or remove this address from the other machine."},
+		{"does not have allowClusterAddresses", "Request another address, or set allowClusterAddresses in the pool if this is on purpose."},
+		{"other machines use", "Give the pool addresses that no other machine uses. If one machine answers for addresses that it does not use, set conflictDetection to Disabled in the pool."},
 		{"no available IPs", "Add addresses of the missing IP family to the pool."},
 	}
 }

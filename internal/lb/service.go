@@ -105,6 +105,8 @@ type Decision struct {
 	ClearMessage string
 	// KeepStatus means that Herald assigns no address to the Service. The address from another load balancer must stay in the status.
 	KeepStatus bool
+	// Probing means that the status must stay as it is, until a speaker has probed the new addresses.
+	Probing bool
 }
 
 // JoinAddresses returns "192.0.2.1,2001:db8::1".

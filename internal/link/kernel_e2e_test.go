@@ -201,7 +201,7 @@ func TestNeighborsAreNodesOrHosts(t *testing.T) {
 	} {
 		ip(t, "neighbour replace "+address+" lladdr "+mac+" dev lan0 nud stale")
 	}
-	found, hosts, err := Neighbors(map[lb.NodeName][]netip.Addr{
+	found, hosts, _, err := Neighbors(map[lb.NodeName][]netip.Addr{
 		"node-2": {netip.MustParseAddr("192.0.2.2"), netip.MustParseAddr("2001:db8::2")},
 		"node-3": {netip.MustParseAddr("2001:db8::3")},
 		"node-4": {netip.MustParseAddr("192.0.2.4")}, // the gateway answers for node-4

@@ -12,17 +12,17 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Neighbors reads the kernel's neighbor table, including stale entries. It returns the MAC addresses of the given nodes, and the IP addresses
-// of other hosts. The list of hosts starts with the default gateways. If a node shares its MAC address with another node or with a default gateway,
+// Neighbors reads the kernel's neighbor table, including stale entries. It returns the MAC addresses of the given nodes, the IP addresses
+// of other hosts, and the default gateways. The list of hosts starts with the gateways that are in the table. If a node shares its MAC address with another node or with a default gateway,
 // Neighbors assumes that a router answers for the node, and does not return that MAC address.
-func Neighbors(nodes map[lb.NodeName][]netip.Addr) (found []lb.Neighbor, hosts []netip.Addr, err error) {
+func Neighbors(nodes map[lb.NodeName][]netip.Addr) (found []lb.Neighbor, hosts, gateways []netip.Addr, err error) {
 	entries, err := netlink.NeighList(0, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
-		return nil, nil, fmt.Errorf("list neighbors: %w", err)
+		return nil, nil, nil, fmt.Errorf("list neighbors: %w", err)
 	}
 	routes, err := netlink.RouteList(nil, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
-		return nil, nil, fmt.Errorf("list routes: %w", err)
+		return nil, nil, nil, fmt.Errorf("list routes: %w", err)
 	}
 	owners := map[netip.Addr]lb.NodeName{}
 	for node, addresses := range nodes {
@@ -30,10 +30,9 @@ func Neighbors(nodes map[lb.NodeName][]netip.Addr) (found []lb.Neighbor, hosts [
 			owners[a] = node
 		}
 	}
-	for _, r := range routes {
-		if a, ok := netip.AddrFromSlice(r.Gw); ok && isDefault(r) {
-			owners[a.Unmap()] = router
-		}
+	gateways = gatewaysIn(routes)
+	for _, a := range gateways {
+		owners[a] = router
 	}
 	users := usersOf(entries, owners)
 	for _, e := range entries {
@@ -42,7 +41,20 @@ func Neighbors(nodes map[lb.NodeName][]netip.Addr) (found []lb.Neighbor, hosts [
 			found = append(found, lb.Neighbor{Node: node, Link: e.LinkIndex, MAC: e.HardwareAddr})
 		}
 	}
-	return found, hostsIn(entries, owners, users), nil
+	return found, hostsIn(entries, owners, users), gateways, nil
+}
+
+// gatewaysIn returns the next hops of the default routes, sorted.
+func gatewaysIn(routes []netlink.Route) (out []netip.Addr) {
+	for _, r := range routes {
+		for _, hop := range append(r.MultiPath, &netlink.NexthopInfo{Gw: r.Gw}) {
+			if a, ok := netip.AddrFromSlice(hop.Gw); ok && isDefault(r) {
+				out = append(out, a.Unmap())
+			}
+		}
+	}
+	slices.SortFunc(out, netip.Addr.Compare)
+	return slices.Compact(out)
 }
 
 // router is a placeholder node name. It marks the addresses of default gateways, and MAC addresses that several nodes share. No node has this name.

@@ -29,6 +29,9 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 			continue
 		}
 		value := lb.Link{Name: a.Name, Index: a.Index, MAC: a.HardwareAddr, Addrs: prefixes[a.Index], Bonded: bonded[a.Index]}
+		if master := byIndex[a.MasterIndex]; master != nil {
+			value.BondPort = master.Type() == "bond" || master.Type() == "team"
+		}
 		u := usabilityOf(facts{
 			LinkAttrs: *a,
 			portOf:    portOf(a.MasterIndex, byIndex),

@@ -171,9 +171,9 @@ func list() ([]netlink.Link, []netlink.Addr, error) {
 	return links, withNetworks(addrs, routes), cmp.Or(interrupted, err)
 }
 
-// usable returns the links on which addresses can be announced. It leaves out the many unusable links that come and go with pods.
+// usable returns the links on which addresses can be announced, and the ports of bonds. It leaves out the many unusable links that come and go with pods.
 func usable(links []lb.Link) []lb.Link {
-	return slices.DeleteFunc(slices.Clone(links), func(l lb.Link) bool { return !l.ARP && !l.NDP })
+	return slices.DeleteFunc(slices.Clone(links), func(l lb.Link) bool { return !l.ARP && !l.NDP && !l.BondPort })
 }
 
 // logChanges logs changes of usable links at level info. It logs changes of other links, such as the links of pods, at level debug.

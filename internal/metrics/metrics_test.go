@@ -37,11 +37,13 @@ func want(t *testing.T, r *prometheus.Registry, text string) {
 func TestPoolMetrics(t *testing.T) {
 	r := prometheus.NewRegistry()
 	metrics.RegisterPools(r, func() []metrics.Pool {
-		return []metrics.Pool{{Name: "blue", AvailableIPv4: 7, AvailableIPv6: 3, AssignedIPv4: 2, AssignedIPv6: 1, Services: 5}}
+		return []metrics.Pool{{Name: "blue", AvailableIPv4: 7, AvailableIPv6: 3, AssignedIPv4: 2, AssignedIPv6: 1, Services: 5, Quarantined: 4}}
 	})
 	want(t, r, `
 # TYPE metallb_allocator_addresses_in_use_total gauge
 metallb_allocator_addresses_in_use_total{pool="blue"} 3
+# TYPE metallb_allocator_addresses_quarantined gauge
+metallb_allocator_addresses_quarantined{pool="blue"} 4
 # TYPE metallb_allocator_addresses_total gauge
 metallb_allocator_addresses_total{pool="blue"} 13
 # TYPE metallb_allocator_ipv4_addresses_in_use_total gauge

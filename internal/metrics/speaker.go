@@ -84,3 +84,13 @@ func (d *Durations) Failover(reason string) prometheus.Observer {
 func (d *Durations) FirstAnnouncement(protocol string) prometheus.Observer {
 	return d.announcements.WithLabelValues(protocol)
 }
+
+// Conflict is another machine that uses the address of a Service.
+type Conflict struct{ IP, MAC string }
+
+// RegisterConflicts registers the conflicts that a speaker has found. It calls conflicts() for each scrape.
+func RegisterConflicts(r prometheus.Registerer, conflicts func() []Conflict) {
+	registerColumns(r, "layer2", []string{"ip", "mac"}, []column[Conflict]{
+		{"address_conflict", "1 while another machine, with this MAC address, uses the address of a Service. A speaker lists at most 256 addresses.", func(Conflict) float64 { return 1 }, prometheus.GaugeValue},
+	}, func(c Conflict) []string { return []string{c.IP, c.MAC} }, conflicts)
+}

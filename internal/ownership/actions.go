@@ -20,6 +20,12 @@ type Actions struct {
 	// Refresh asks for a gratuitous frame for each address with the role [lb.Owner], at each of the times in [RefreshTimes].
 	Refresh bool
 
+	// Listen replaces the addresses for which this node needs the event [Sighting], unless it is nil.
+	Listen  *lb.Listening
+	Queries []lb.Query
+	// Defend asks for one gratuitous frame for each address.
+	Defend []netip.Addr
+
 	Pings []Target
 	// Probes are the speakers to ping over gossip.
 	Probes []Peer
@@ -45,7 +51,7 @@ func (a *Actions) reset() {
 	clear(a.Send) // messages can be large
 	*a = Actions{
 		Verdicts: a.Verdicts[:0], Takeovers: a.Takeovers[:0], Answer: a.Answer[:0], Withdraw: a.Withdraw[:0],
-		Pings: a.Pings[:0], Probes: a.Probes[:0], Send: a.Send[:0], Notes: a.Notes[:0],
+		Queries: a.Queries[:0], Defend: a.Defend[:0], Pings: a.Pings[:0], Probes: a.Probes[:0], Send: a.Send[:0], Notes: a.Notes[:0],
 	}
 }
 

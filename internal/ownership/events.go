@@ -104,6 +104,8 @@ type Neighbors struct {
 	Nodes []lb.Neighbor
 	// Hosts are other machines, default gateways first.
 	Hosts []netip.Addr
+	// Gateways are the default gateways, sorted.
+	Gateways []netip.Addr
 }
 
 // Claim is a gratuitous ARP or unsolicited NA of another machine for an address that this node answers for.

@@ -110,6 +110,9 @@ func (m *Machine) settleAddresses() {
 			}
 		}
 	}
+	if len(all.queue) > 0 {
+		m.watchLater()
+	}
 	settled := false
 	for _, a := range all.queue {
 		was := a.unsettled
@@ -131,6 +134,7 @@ func (m *Machine) settle(a *address) {
 		m.setAnswer(a, lb.Announcement{})
 		a.unsettled = false
 		delete(m.addresses.all, a.addr)
+		m.conflicts.released[a.addr] = m.now + releaseTime
 		return
 	}
 	if a.yieldTo != nil && e.owner == m.me && m.mayYield() && m.mayHaveTaken(a.yieldTo, a, e) {

@@ -60,8 +60,8 @@ type ownLinks struct {
 	// gossip is the link of the gossip address.
 	gossip *link
 	// removed holds former addresses, each with the time at which it is forgotten.
-	removed map[netip.Addr]Time
-	hosts   []netip.Addr
+	removed         map[netip.Addr]Time
+	hosts, gateways []netip.Addr
 	// rewire means that the paths have to be found again.
 	rewire bool
 	// macs and nodes are the last values of Actions.MACs and Actions.Nodes. newNeighbor means that the kernel has just resolved a node.

@@ -61,6 +61,7 @@ type Machine struct {
 	services  services
 	addresses addresses
 	exchanges exchanges
+	conflicts conflicts
 
 	// changed means that the standing of a node may have changed. recheck is the time at which it may change by itself.
 	changed bool
@@ -72,6 +73,7 @@ func New(c Config) *Machine {
 	m := &Machine{config: c, changed: true, services: newServices(), addresses: addresses{all: map[netip.Addr]*address{}, due: Never}}
 	m.me = &node{Peer: c.Self, report: Report{Unusable: true, Run: c.Run}}
 	m.own.routed, m.exchanges.due = &link{state: up}, Never
+	m.conflicts = conflicts{identities: map[MAC]identity{}, released: map[netip.Addr]Time{}}
 	return m
 }
 
@@ -91,6 +93,7 @@ func (m *Machine) Step(now Time, events ...Event) *Actions {
 		m.elect()
 		m.mergeHolds()
 		m.settleAddresses()
+		m.watchConflicts()
 	}
 	if updates {
 		m.eachNode(func(n *node) { n.newMACs = nil })
@@ -98,6 +101,9 @@ func (m *Machine) Step(now Time, events ...Event) *Actions {
 	m.exchange()
 	m.beginRound()
 	m.out.Next = min(m.recheck, m.round.next, m.addresses.due, m.exchanges.due)
+	if m.start.done {
+		m.out.Next = min(m.out.Next, m.conflicts.due)
+	}
 	return &m.out
 }
 
@@ -138,6 +144,11 @@ type Status struct {
 	Omitted []lb.Network
 	// Silences lists the nodes that this speaker has just lost, or has found again.
 	Silences []lb.Silence
+	// Gateways are the default gateways of this node.
+	Gateways []netip.Addr
+	// Conflicts lists the other machines that use addresses of Services. Probed answers the last event [Probe].
+	Conflicts []lb.Conflict
+	Probed    lb.ProbeResult
 	// Pinged means that some other node answers pings.
 	Pinged bool
 	Stats
@@ -166,5 +177,5 @@ func (d *Detections) add(after time.Duration) { d.Count, d.Time = d.Count+1, d.T
 // Status returns the current status. The caller must not change it.
 func (m *Machine) Status() Status {
 	pinged := slices.ContainsFunc(m.peers, func(n *node) bool { return n.gossipPath.answers() })
-	return Status{m.start.done, m.me.standing.serves, m.own.omitted, m.own.silences, pinged, m.stats}
+	return Status{m.start.done, m.me.standing.serves, m.own.omitted, m.own.silences, m.own.gateways, m.conflicts.reported, m.conflicts.result, pinged, m.stats}
 }

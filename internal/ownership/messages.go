@@ -67,6 +67,8 @@ type Details struct {
 	Lost       []lb.Network  `json:"lost,omitempty"`
 	Links      []Link        `json:"links,omitempty"`
 	Tolerance  time.Duration `json:"tolerance,omitempty"`
+	// Ports are the MAC addresses of the ports of bonds. Some modes of bonding give them out.
+	Ports []MAC `json:"ports,omitempty"`
 }
 
 // Link is a link of a node.
@@ -94,8 +96,11 @@ type Holds struct {
 	Addresses []netip.Addr  `json:"addresses"`
 }
 
-// MarshalText returns the usual form with colons.
-func (m MAC) MarshalText() ([]byte, error) { return []byte(net.HardwareAddr(m[:]).String()), nil }
+// String returns the usual form with colons.
+func (m MAC) String() string { return net.HardwareAddr(m[:]).String() }
+
+// MarshalText returns the same as String.
+func (m MAC) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
 
 // UnmarshalText parses the result of MarshalText.
 func (m *MAC) UnmarshalText(text []byte) error {
@@ -130,7 +135,7 @@ func ParseMessage(text []byte) (m Message, err error) {
 	if s == nil {
 		return m, nil
 	}
-	if max(len(s.Report.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Broken), len(s.Gone)) > maxLinks {
+	if max(len(s.Report.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Ports), len(s.Broken), len(s.Gone)) > maxLinks {
 		return Message{}, fmt.Errorf("state has more than %d links or networks", maxLinks)
 	}
 	if s.Report.Run == 0 || s.Tolerance < 0 || s.Tolerance > MaxTolerance {

@@ -215,7 +215,8 @@ func (e Neighbors) apply(m *Machine) {
 			n.neighbors = append(slices.DeleteFunc(n.neighbors, func(o lb.Neighbor) bool { return o.Link == found.Link }), found)
 		}
 	}
-	m.own.hosts, m.own.rewire, m.changed = e.Hosts, true, true
+	m.out.StatusChanged = m.out.StatusChanged || !slices.Equal(m.own.gateways, e.Gateways)
+	m.own.hosts, m.own.gateways, m.own.rewire, m.changed = e.Hosts, e.Gateways, true, true
 }
 
 // listNodes passes on the addresses and MAC addresses of the other nodes, if they have changed. A speaker tells its MAC addresses itself. For other

@@ -51,6 +51,11 @@ func (m *Machine) describeSelf() (r Report, d Details) {
 			}
 		}
 	}
+	for _, l := range m.own.all {
+		if l.BondPort && len(d.Ports) < maxLinks {
+			d.Ports = append(d.Ports, MACOf(l.MAC))
+		}
+	}
 	for _, n := range m.fitting(working) {
 		i := slices.IndexFunc(m.own.links, func(l *link) bool { return l.Name == n.Link })
 		if m.own.links[i].state == up && m.start.done {
@@ -120,5 +125,5 @@ func (r Report) equal(o Report) bool {
 
 func (d Details) equal(o Details) bool {
 	return d.Starting == o.Starting && d.Tolerance == o.Tolerance && slices.Equal(d.Recovering, o.Recovering) && slices.Equal(d.Lost, o.Lost) &&
-		slices.Equal(d.Links, o.Links)
+		slices.Equal(d.Links, o.Links) && slices.Equal(d.Ports, o.Ports)
 }

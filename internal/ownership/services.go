@@ -81,6 +81,7 @@ func (all *services) enqueue(s *service) {
 func (m *Machine) replan(changed []*node, gained bool) {
 	all, before := &m.services, m.planner
 	m.planner = plan.New(m.view())
+	m.watchLater()
 	if before == nil || all.all { // which links are in use, and which nodes exist, depends on the planner
 		m.recheck = m.now
 	}

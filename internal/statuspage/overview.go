@@ -127,6 +127,21 @@ func (d *document) pools(all *diagnosis.Diagnosis) {
 		}
 		d.add("</td></tr>\n")
 	})
+	var quarantined []diagnosis.Quarantined
+	for _, p := range pools.Pools {
+		quarantined = append(quarantined, p.Quarantined...)
+	}
+	d.quarantine(quarantined)
+}
+
+func (d *document) quarantine(all []diagnosis.Quarantined) {
+	if len(all) == 0 {
+		return
+	}
+	d.add("<p>Herald does not assign these addresses, because other machines use them.</p>\n")
+	addLongTable(d, "Quarantined addresses", []string{"Address", "Used by", "First seen", "Last seen"}, all, " not shown.", func(q diagnosis.Quarantined) {
+		d.row(q.Address, diagnosis.Machine(q), q.Since.Format(time.DateTime), q.LastSeen.Format(time.DateTime))
+	})
 }
 
 // sessions adds the table of BGP sessions. Sessions with a problem come first.

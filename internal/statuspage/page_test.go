@@ -31,6 +31,10 @@ func (c *emptyCluster) List(context.Context, client.ObjectList, ...client.ListOp
 	return nil
 }
 
+func (*emptyCluster) Get(context.Context, client.ObjectKey, client.Object, ...client.GetOption) error {
+	return nil
+}
+
 func (c *emptyCluster) Watch(context.Context, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -54,14 +58,15 @@ func TestOpenPagesShareEachReadOfTheCluster(t *testing.T) {
 			go s.ServeHTTP(pages[i], httptest.NewRequestWithContext(ctx, http.MethodGet, "/changes", http.NoBody))
 			synctest.Wait()
 		}
-		once := c.lists
-		if len(c.watches) != once {
+		const unwatched = 2 // the addresses of the API server, and the ranges of cluster IPs
+		once, watched := c.lists, c.lists-unwatched
+		if len(c.watches) != watched {
 			t.Errorf("%d watches for %d lists", len(c.watches), once)
 		}
 		c.watches[0].Modify(nil)
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if c.lists != 2*once || len(c.watches) != 2*once {
+		if c.lists != 2*once || len(c.watches) != 2*watched {
 			t.Errorf("%d lists and %d watches after one change, want %d", c.lists, len(c.watches), 2*once)
 		}
 		closePages()

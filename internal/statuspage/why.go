@@ -26,6 +26,7 @@ func whyPage(s *state, e diagnosis.Explanation) string {
 			d.row(p.Pool, cmp.Or(p.WhyNot, "(this pool can assign an address)"))
 		})
 	}
+	d.quarantine(e.Quarantined)
 	if len(e.Nodes) > 0 {
 		d.add("<h2>Nodes</h2>\n")
 		addTable(&d, "Nodes", []string{"Node", "Layer 2", "BGP"}, diagnosis.NodeRows(e.Nodes), func(row []string) {

@@ -39,7 +39,7 @@ func NewPreview(objects config.Objects, ref lb.ObjectRef, namespace string, vers
 	if len(r.denials) > 0 {
 		return Preview{After: objects, Denials: r.denials, Warnings: r.rangeWarnings()}, nil
 	}
-	return Preview{After: r.objects, Warnings: append(r.warnings(), r.nodesInPool()...)}, nil
+	return Preview{After: r.objects, Warnings: append(r.warnings(), r.overlaps()...)}, nil
 }
 
 func wrongNamespace(namespace string) string {

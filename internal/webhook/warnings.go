@@ -30,25 +30,13 @@ func (r review) rangeWarnings() []string {
 	return nil
 }
 
-// nodesInPool warns if the changed pool could give the address of a node to a Service. It is no denial: clusters with one node do that on purpose.
-func (r review) nodesInPool() []string {
+// overlaps warns if the changed pool contains addresses that the cluster uses for something else.
+func (r review) overlaps() []string {
 	i := slices.IndexFunc(r.after.Pools, func(p lb.Pool) bool { return string(p.Name) == r.name })
 	if r.kind.name != "IPAddressPool" || i < 0 {
 		return nil
 	}
-	var found []string
-	for _, n := range r.objects.Nodes {
-		for _, a := range n.Addresses {
-			if slices.ContainsFunc(r.after.Pools[i].Ranges, func(r lb.Range) bool { return r.Contains(a) }) {
-				found = append(found, fmt.Sprintf("%s (%s)", a, n.Name))
-			}
-		}
-	}
-	if len(found) == 0 {
-		return nil
-	}
-	slices.Sort(found)
-	return []string{fmt.Sprintf("IPAddressPool %s contains addresses of nodes: %s; a Service with such an address can make the node unreachable", r.name, lb.JoinNames(found))}
+	return r.objects.OverlapWarnings(r.after.Pools[i])
 }
 
 func (r review) advertisementWithoutPool() []string {

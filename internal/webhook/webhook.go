@@ -116,8 +116,8 @@ func (r reviewer) Handle(ctx context.Context, req admission.Request) admission.R
 	if len(warnings) > 0 && !r.mayReadConfiguration(ctx, req) {
 		warnings = review.ownWarnings()
 	}
-	if nodes := review.nodesInPool(); len(nodes) > 0 && r.cluster.MayRead(ctx, req.UserInfo, "", "nodes", "") {
-		warnings = append(warnings, nodes...)
+	if overlaps := review.overlaps(); len(overlaps) > 0 && r.cluster.MayRead(ctx, req.UserInfo, "", "nodes", "") {
+		warnings = append(warnings, overlaps...)
 	}
 	warnings = append(warnings, review.lostAddresses(ctx, r.cluster, req.UserInfo)...)
 	return admission.Allowed("").WithWarnings(warnings...)

@@ -180,7 +180,7 @@ func TestChanges(t *testing.T) {
 func TestWarningsAboutTheAddressesOfAPool(t *testing.T) {
 	const (
 		hostBits = "IPAddressPool office: spec.addresses[0]: 192.168.10.240/24 has host bits set, and means all of 192.168.10.0/24; to start at 192.168.10.240, write 192.168.10.240-192.168.10.255"
-		nodes    = "IPAddressPool office contains addresses of nodes: 192.168.10.11 (node1); a Service with such an address can make the node unreachable"
+		nodes    = "IPAddressPool office contains addresses that the cluster needs: 192.168.10.11 (the address of node node1); Herald does not assign them unless spec.allowClusterAddresses is true"
 	)
 	for hidden, want := range map[string][]string{"nothing": {hostBits, nodes}, "ipaddresspools": {hostBits, nodes}, "nodes": {hostBits}} {
 		c := cluster{hidden: []string{hidden}}

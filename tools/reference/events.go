@@ -12,6 +12,7 @@ var conditions = table{
 	{"object", "condition", "`True` means"},
 	{"Service", "`metallb.io/AddressAssigned`", "The Service has an address that it may use."},
 	{"Service", "`metallb.io/Announced`", "At least one node announces the address."},
+	{"Service", "`metallb.io/AddressConflict`", "Something else uses an address that the Service has or requests. The condition exists only in this case."},
 	{"IPAddressPool, L2Advertisement, BGPPeer, BGPAdvertisement, BFDProfile, Community", "`Valid`", "The object is valid and in use."},
 	{"BGPPeer", "`Established`", "Each selected node has a session with the router."},
 	{"ConfigurationState `controller`", "`poolReconcilerValid`", "The controller uses the current configuration."},
@@ -25,6 +26,9 @@ var conditions = table{
 	{"ConfigurationState `speaker-NODE`", code(string(lb.PauseTolerance)), "How long the other nodes wait for this node while it is silent, and where that time comes from."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.InvalidPauseTolerance)), "The annotation `metallb.io/pause-tolerance` of the Node is invalid. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.SilentNodes)), "Other nodes have stopped answering in the last minute, or answer again. The condition exists only in this case."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.Gateways)), "The message lists the default gateways of the node."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.Probed)), "The speaker can probe addresses. The message answers the request in the annotation `metallb.io/probe`."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.AddressConflicts)), "Other machines use addresses of Services. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.TooManyNetworks)), "Not all networks of the node fit into its gossip metadata. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.StatusContested)), "Another node announces the same Services, or another program keeps changing what the speaker reports. The condition exists only in this case."},
 }
@@ -39,7 +43,7 @@ var events = []recorded{
 	{"Service", "Normal", []lb.Reason{lb.IPAllocated, lb.ClearAssignment, lb.AdditionalAssignFailed, lb.NodeAssigned, lb.TookOver}},
 	{"Service", "Warning", []lb.Reason{
 		lb.AllocationFailed, lb.LoadBalancerFailed, lb.NotEnoughClusterIPs, lb.NoClusterIPFamily, lb.DeprecatedAnnotation, lb.StatusContested,
-		lb.RequestWarning, lb.AggregatedRoute,
+		lb.RequestWarning, lb.AggregatedRoute, lb.AddressInUse, lb.ClusterAddress,
 	}},
 	{"Service that is not announced", "Warning", []lb.Reason{
 		lb.PartlyAnnounced, lb.NoPool, lb.NoMatchingAdvertisement, lb.SharedIPWithServiceSelector, lb.ConflictingAdvertisements, lb.NoEndpoints,
@@ -48,6 +52,7 @@ var events = []recorded{
 	}},
 	{"Service and Pod", "Warning", []lb.Reason{lb.PodsTakenOut}},
 	{"Pod", "Normal", []lb.Reason{lb.PodsPutBack}},
+	{"IPAddressPool", "Warning", []lb.Reason{lb.Quarantine, lb.ProxyARP, lb.ProbeFailed}},
 	{"BGPPeer", "Normal", []lb.Reason{lb.SessionEstablished}},
 	{"BGPPeer", "Warning", []lb.Reason{
 		lb.ConnectionRefused, lb.NoRoute, lb.NoAnswer, lb.PasswordSuspected, lb.WrongASN, lb.HoldTimerExpired, lb.BFDSessionDown, lb.BFDProblem,

@@ -84,6 +84,7 @@ func metricsTable() (string, error) {
 	metrics.NewDeadPods(r)
 	metrics.RegisterSpeaker(r, nil, nil)
 	metrics.RegisterRing(r, nil)
+	metrics.RegisterConflicts(r, nil)
 	metrics.RegisterNeighbors(r, nil)
 	metrics.NewDurations(r, nil, nil)
 	metrics.RegisterBGP(r, nil)

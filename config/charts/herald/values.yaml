@@ -89,6 +89,11 @@ prometheus:
       enabled: true
       labels:
         severity: warning
+    # Fires when another machine uses the address of a Service.
+    addressConflict:
+      enabled: true
+      labels:
+        severity: critical
     addressPoolExhausted:
       enabled: true
       # Regular expression for the names of pools that this alert ignores.

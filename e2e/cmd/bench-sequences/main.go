@@ -109,6 +109,7 @@ var values = []struct {
 	{"outage, ms", func(r sequences.Result) int { return int(r.Outage.Milliseconds()) }},
 	{"last failure over layer 2, ms", func(r sequences.Result) int { return int(r.LastFailure.Milliseconds()) }},
 	{"last failure over BGP, ms", func(r sequences.Result) int { return int(r.LastFailureBGP.Milliseconds()) }},
+	{"time, ms", func(r sequences.Result) int { return int(r.Took.Milliseconds()) }},
 	{"pods marked as not ready", func(r sequences.Result) int { return r.Marked }},
 	{"failed connections", func(r sequences.Result) int { return r.Failed }},
 	{"handshakes reset", func(r sequences.Result) int { return r.Reset }},

@@ -27,6 +27,8 @@ type Result struct {
 	Moved, Unanswered int
 	// LastFailure is the time from a power cut to the last failed connection over layer 2, and LastFailureBGP the same over BGP.
 	LastFailure, LastFailureBGP time.Duration
+	// Took is the time for which new Services have waited.
+	Took time.Duration
 	// Marked counts the pods that Herald has marked as not ready.
 	Marked int
 }
@@ -40,6 +42,8 @@ var All = []Sequence{
 	{"dead-leader", "the node with Herald's leading controller does", (*World).withBGP, nodeDies(leadersNode, unchanged)},
 	{"dead-hundred", "a node with 100 pods of 50 Services does", (*World).addHundred, (*World).hundredPodsDie},
 	{"thousand", "the owner's cable is pulled, with 1,000 other Services", (*World).addThousand, (*World).cableAmongThousand},
+	{"new", "a Service is created", nil, (*World).newService},
+	{"burst", "1,000 Services are created", nil, (*World).burst},
 	{"rolling", "the speakers restart in turn", nil, (*World).rollingRestart},
 	{"together", "all speakers are deleted at once", nil, (*World).deleteAll},
 	{"moves", "a node returns, two owners are drained in a row, the speakers restart", nil, (*World).moves},

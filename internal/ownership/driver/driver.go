@@ -48,18 +48,24 @@ type Result struct {
 // maxQueued limits the events from the network that wait for the next step.
 const maxQueued = 4096
 
+// maxFrames limits the events from frames that wait for the next step. They wait for frameDelay at most, so that a flood causes few steps.
+const maxFrames, frameDelay = 1024, 20 * time.Millisecond
+
 // Driver runs a Machine in one goroutine, which sleeps on a kernel timer.
 type Driver struct {
 	Config
-	logger log.Logger
-	zero   time.Time
-	gossip gossip
-	table  neighborTable
+	logger  log.Logger
+	zero    time.Time
+	gossip  gossip
+	table   neighborTable
+	lookout *layer2.Lookout
 
 	// mu guards the queue and the timer. The timer is nil unless Start runs.
 	mu    sync.Mutex
 	queue []ownership.Event
-	timer *timer
+	// frames holds the events in the queue that come from frames. Anybody can send these, so they have their own limit, and repetitions are dropped.
+	frames map[ownership.Event]bool
+	timer  *timer
 
 	// stepping guards the remaining fields.
 	stepping sync.Mutex
@@ -74,9 +80,11 @@ type Driver struct {
 // New returns a Driver.
 func New(l log.Logger, c Config) *Driver {
 	c.Machine.Run = 1 + rand.Uint32N(1<<31)
-	d := &Driver{Config: c, logger: l, zero: time.Now().Add(-time.Hour)}
+	d := &Driver{Config: c, logger: l, zero: time.Now().Add(-time.Hour), frames: map[ownership.Event]bool{}}
+	d.lookout = layer2.NewLookout(l, d.seen)
 	d.gossip = gossip{Driver: d, busy: make(chan struct{}, maxBusy), searched: make(chan struct{})}
 	d.table = neighborTable{Driver: d, requested: wake.New()}
+	d.table.request(nil)
 	if c.Members != nil {
 		c.Machine.Self.Addr = c.Members.Addr()
 		d.publish(ownership.Report{Unusable: true, Run: c.Machine.Run})
@@ -108,7 +116,22 @@ func (d *Driver) offer(e ownership.Event, urgent bool) {
 
 // Claimed is the callback of the same name in [layer2.Config].
 func (d *Driver) Claimed(a netip.Addr, mac net.HardwareAddr) {
-	d.offer(ownership.Claim{Address: a, MAC: ownership.MACOf(mac)}, false)
+	d.offerFrame(ownership.Claim{Address: a, MAC: ownership.MACOf(mac)})
+}
+
+func (d *Driver) seen(u layer2.Use) {
+	d.offerFrame(ownership.Sighting{Address: u.Address, Link: u.Link, MAC: u.MAC, Source: u.Source, Broadcast: u.Broadcast})
+}
+
+func (d *Driver) offerFrame(e ownership.Event) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.frames) == 0 {
+		time.AfterFunc(frameDelay, func() { d.Post() })
+	}
+	if len(d.frames) < maxFrames && !d.frames[e] {
+		d.frames[e], d.queue = true, append(d.queue, e)
+	}
 }
 
 // SetLinks sets the links of this node.
@@ -117,6 +140,7 @@ func (d *Driver) SetLinks(links []lb.Link) {
 	defer d.stepping.Unlock()
 	d.links, d.usable = links, d.Announcer.WithoutSilent(links)
 	d.Announcer.Set(links, d.answers)
+	d.lookout.SetLinks(links)
 	d.Post(ownership.Links(d.usable))
 }
 
@@ -147,6 +171,7 @@ func (d *Driver) Start(ctx context.Context) error {
 	d.setTimer(&t)
 	running.Go(func() { t.run(d.Step) })
 	running.Go(func() { d.table.run(ctx) })
+	running.Go(func() { d.lookout.Start(ctx) })
 	running.Go(func() { d.watchSockets(ctx) })
 	context.AfterFunc(ctx, func() {
 		d.setTimer(nil)
@@ -192,6 +217,7 @@ func (d *Driver) Step() {
 	d.mu.Lock()
 	events := d.queue
 	d.queue = nil
+	clear(d.frames)
 	d.mu.Unlock()
 	// The time is read first: a reply that arrives before that time must not count as missing.
 	now := time.Since(d.zero)
@@ -230,6 +256,15 @@ func (d *Driver) carryOut(a *ownership.Actions) {
 	}
 	if a.Refresh {
 		d.Announcer.Refresh(ownership.RefreshTimes[:]...)
+	}
+	if a.Listen != nil {
+		d.lookout.Listen(a.Listen)
+	}
+	if len(a.Queries) > 0 {
+		d.lookout.Ask(a.Queries)
+	}
+	for _, addr := range a.Defend {
+		d.Announcer.Defend(addr)
 	}
 	for _, to := range a.Pings {
 		d.ping(to)

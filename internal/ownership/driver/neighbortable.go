@@ -30,7 +30,7 @@ func (t *neighborTable) request(nodes []ownership.NodeAddress) {
 	t.requested.Notify()
 }
 
-// run reads the table until ctx ends. The reads begin with the first request.
+// run reads the table until ctx ends.
 func (t *neighborTable) run(ctx context.Context) {
 	for again := (<-chan time.Time)(nil); ; again = time.After(neighborTableInterval) {
 		select {
@@ -43,11 +43,11 @@ func (t *neighborTable) run(ctx context.Context) {
 		for _, n := range *t.nodes.Load() {
 			addresses[n.Node] = append(addresses[n.Node], n.Addr)
 		}
-		nodes, hosts, err := link.Neighbors(addresses)
+		nodes, hosts, gateways, err := link.Neighbors(addresses)
 		if err != nil {
 			level.Info(t.logger).Log("msg", "cannot read the MAC addresses of the other nodes", "error", err)
 			continue
 		}
-		t.Post(ownership.Neighbors{Nodes: nodes, Hosts: hosts})
+		t.Post(ownership.Neighbors{Nodes: nodes, Hosts: hosts, Gateways: gateways})
 	}
 }

@@ -72,7 +72,7 @@ func (w *world) podNodes(s *service) (names []lb.NodeName) {
 func (w *world) configChanged() {
 	network := netip.PrefixFrom(routerOf(w.clientLink()), 24).Masked().Addr().As4()
 	first, last := network, network
-	first[3], last[3] = 100, 199
+	first[3], last[3] = 100, 209
 	ad := lb.L2Advertisement{Pools: []lb.PoolName{"pool"}}
 	for _, n := range w.nodes {
 		if n != w.unselected {

@@ -12,10 +12,12 @@
 //  5. After the faults and the drain time, all clients use the first-ranked node, and only that node says that it announces.
 //  6. A node that no client can reach does not say that it announces an address.
 //  7. The controller takes out the pods of a node that loses power in a healthy cluster, and never those of a node that works.
+//  8. Speakers report no conflict with a node or a proxy, find no unused address in use, and defend an address at most once in 10 s.
+//  9. A probe finds the address of another machine, and the owner reports a machine that takes the address of a Service.
 //
 // # What is simulated
 //
-// Switches, packet loss, delays, memberlist, the API server, kube-proxy, the sockets of package layer2, and the clients: a Linux host that checks
+// Switches, packet loss, delays, memberlist, the API server, kube-proxy, other machines, the sockets of package layer2, and the clients: a Linux host that checks
 // its cache with unicast requests, and a router that never does. A connection exists only in the connection tracking of one node, so it breaks
 // when its client gets the MAC address of another node. A speaker of the previous release is a Machine that neither sends nor receives a run or
 // a State. The lab tests the real one.

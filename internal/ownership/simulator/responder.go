@@ -125,6 +125,7 @@ func (w *world) sendGratuitous(s *speaker, svc *service) {
 			if an := other.table[svc.index]; an.Address.IsValid() && an.Role != lb.PreviousOwner && !w.lost() {
 				w.deliver(other, ownership.Claim{Address: svc.address, MAC: mac})
 			}
+			w.show(other, ownership.Sighting{Address: svc.address, MAC: mac, Source: s.node.ports[link].mac, Broadcast: true})
 		}
 	}
 	for _, c := range w.clients {

@@ -35,6 +35,9 @@ var rules = []struct{ name, file, code, without string }{
 	{"a claim takes the address while gossip fails here", "exchange.go", "a.yieldTo = n", ""},
 	{"a link is blocked until somebody answers", "links.go", "case l.state == blocked && m.before(l.until):", "case false:"},
 	{"speakers report a dead node", "witness.go", "all = append(all, n.silence)", ""},
+	{"the answers of a proxy do not count", "inquiries.go", "m.askForDecoys(q, sample)", ""},
+	{"a machine that answers for a node is that node", "inquiries.go", "m.askForNodes(q, sample)", ""},
+	{"the owner asks for its addresses from time to time", "conflicts.go", "c.unasked, c.sweepAt = c.watched,", "c.unasked, c.sweepAt = c.unasked,"},
 	{"a link can be cut off", "links.go", "case l.state >= cutOff && m.isCutOff(l):", "case false:"},
 }
 

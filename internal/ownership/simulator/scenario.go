@@ -37,6 +37,9 @@ type Scenario struct {
 	// Old is the number of nodes that start with a speaker of the previous release. A restart upgrades them.
 	Old    int
 	Faults []Fault
+	// Stranger means that a machine outside the cluster has an address of the pool, and later takes that of a Service, too. Proxy means that
+	// the router answers for every address.
+	Stranger, Proxy bool
 	// Strict turns off the exceptions in limits.go.
 	Strict bool
 }
@@ -60,6 +63,7 @@ func Generate(seed uint64) Scenario {
 	if r.IntN(8) == 0 {
 		s.Old = 1 + r.IntN(s.Nodes)
 	}
+	s.Stranger, s.Proxy = seed%4 == 0, seed%3 == 0
 	at := time.Duration(0)
 	for range 16 {
 		switch r.IntN(5) {
@@ -113,6 +117,8 @@ func (s Scenario) smaller() (out []Scenario) {
 		with(true, func(o *Scenario) { o.Faults = slices.Delete(slices.Clone(s.Faults), i, i+1) })
 	}
 	with(s.Lossy, func(o *Scenario) { o.Lossy = false })
+	with(s.Stranger, func(o *Scenario) { o.Stranger = false })
+	with(s.Proxy, func(o *Scenario) { o.Proxy = false })
 	with(s.Old > 0, func(o *Scenario) { o.Old = 0 })
 	with(s.Tolerance > 0, func(o *Scenario) { o.Tolerance = 0 })
 	with(s.Topology != OneNetwork, func(o *Scenario) { o.Topology = OneNetwork })

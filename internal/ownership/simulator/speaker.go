@@ -38,6 +38,7 @@ type speaker struct {
 
 	gossip
 	responder
+	lookout
 }
 
 // runs reports whether the Machine gets CPU time.
@@ -136,7 +137,9 @@ func (w *world) step(s *speaker) {
 	}
 	if w.setAnswers(s, a); a.StatusChanged {
 		w.syncReport(s)
+		w.checkAlarms(s)
 	}
+	w.lookOut(s, a)
 	for _, to := range a.Pings {
 		if w.answersPing(n, to) {
 			s.replies = append(s.replies, to)

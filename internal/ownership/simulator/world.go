@@ -43,6 +43,7 @@ type world struct {
 	cluster
 	clients []*client
 	controller
+	strangers
 	checker
 }
 
@@ -110,6 +111,7 @@ func newWorld(s Scenario, story io.Writer) *world {
 	}
 	w.after(ready-boot-2*time.Second, w.addServices)
 	w.after(ready-boot-200*ms, w.addClients)
+	w.addStrangers()
 	for _, f := range s.Faults {
 		w.after(ready-boot+f.At, func() { w.inject(f) })
 	}
@@ -122,7 +124,16 @@ func (w *world) run() *Violation {
 	for _, f := range w.Faults {
 		last = max(last, ready+f.At)
 	}
-	for w.violation == nil && (w.now < max(last, w.changedAt)+calmTime || w.active > 0) {
+	w.runWhile(func() bool { return w.now < max(last, w.changedAt)+calmTime || w.active > 0 })
+	if w.violation == nil {
+		w.checkEnd()
+	}
+	w.checkConflictIsReported()
+	return w.violation
+}
+
+func (w *world) runWhile(goesOn func() bool) {
+	for w.violation == nil && goesOn() {
 		next, due := ownership.Never, (*speaker)(nil)
 		for _, n := range w.nodes {
 			if s := n.speaker; s != nil && s.wake < next && s.runs() {
@@ -137,10 +148,6 @@ func (w *world) run() *Violation {
 		w.now = max(w.now, next)
 		w.step(due)
 	}
-	if w.violation == nil {
-		w.checkEnd()
-	}
-	return w.violation
 }
 
 // after runs a function after a delay. Functions for the same time run in the order in which they were added.

@@ -57,6 +57,17 @@ spec:
             {{- include "herald.strings" . | nindent 12 }}
           {{- end }}
         {{- end }}
+        {{- if .addressConflict.enabled }}
+        - alert: MetalLBAddressConflict
+          expr: max by (ip, mac) (metallb_layer2_address_conflict) == 1
+          annotations:
+            summary: Another machine uses the address of a Service
+            description: {{`'The machine with the MAC address {{ $labels.mac }} uses {{ $labels.ip }}. Find the Service with: kubectl herald why {{ $labels.ip }}'`}}
+          {{- with .addressConflict.labels }}
+          labels:
+            {{- include "herald.strings" . | nindent 12 }}
+          {{- end }}
+        {{- end }}
         {{- if .addressPoolExhausted.enabled }}
         - alert: MetalLBAddressPoolExhausted
           expr: |-

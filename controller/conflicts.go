@@ -1,0 +1,74 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/herald-lb/herald/internal/ipam"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// addConflicts adds the speakers that can probe, and the conflicts that they report. It skips a node whose own speaker would tell the cause.
+func (s *snapshot) addConflicts() {
+	s.probers, s.conflicts = map[lb.NodeName]bool{}, map[netip.Addr]lb.Conflict{}
+	for _, node := range slices.Sorted(maps.Keys(s.states)) {
+		if !s.ready[node] || kube.Message(s.states[node], lb.Probed) == "" {
+			continue
+		}
+		s.probers[node] = true
+		for _, c := range lb.ParseConflicts(kube.Message(s.states[node], lb.AddressConflicts)) {
+			if !s.speakers[c.Node] {
+				s.conflicts[c.Address] = c
+			}
+		}
+	}
+}
+
+// enqueueConflicts queues the conditions of the Services whose conflicts differ between two snapshots.
+func (s *services) enqueueConflicts(before, now *snapshot) {
+	s.allocator.change(func(a *ipam.Allocator) {
+		for _, addr := range slices.AppendSeq(slices.Collect(maps.Keys(before.conflicts)), maps.Keys(now.conflicts)) {
+			if before.conflicts[addr] != now.conflicts[addr] {
+				for _, key := range a.Users(addr) {
+					s.enqueueConditions(key)
+				}
+			}
+		}
+	})
+}
+
+// conflict returns the condition AddressConflict. If a node answers for an address of the Service, the condition has no status, so it is
+// absent, but its reason and message describe that problem.
+func (s *services) conflict(svc lb.Service) kube.Condition {
+	c := kube.Condition{Type: kube.AddressConflict}
+	s.allocator.change(func(a *ipam.Allocator) { c.Reason, c.Message = a.ConflictOf(svc) })
+	for _, a := range svc.Addresses {
+		switch other, exists := s.snapshots.latest.Load().conflicts[a]; {
+		case exists && other.Node == "":
+			c.Reason, c.Message = lb.AddressInUse, fmt.Sprintf("%s is also used by another machine, with the MAC address %s", a, other.MAC)
+		case exists && c.Reason == "":
+			c.Reason, c.Message = lb.NodeMisconfigured, fmt.Sprintf("node %q answers for %s, although it runs no speaker: "+
+				"if its kube-proxy is in IPVS mode, set ipvs.strictARP to true; otherwise, remove the address from that node", other.Node, a)
+		}
+	}
+	if c.Reason != "" && c.Reason != lb.NodeMisconfigured {
+		c.Status = metav1.ConditionTrue
+	}
+	return c
+}
+
+// reportConflict records a warning for a new conflict. If the status of the Service had it already, a previous leader has done that.
+func (s *serviceReports) reportConflict(svc *corev1.Service, c kube.Condition) {
+	before := s.update(svc, func(r *serviceReport) { r.conflict = c.Message })
+	shown := meta.FindStatusCondition(svc.Status.Conditions, kube.AddressConflict)
+	if c.Message != "" && c.Message != before.conflict && (shown == nil || shown.Message != c.Message) && s.warnings.TryAccept() {
+		s.events.Warning(svc, c.Reason, c.Message)
+	}
+}

@@ -1,0 +1,99 @@
+package config
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"go4.org/netipx"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Surroundings holds the addresses of the cluster that neither Nodes nor configuration objects show. The lists are sorted.
+type Surroundings struct {
+	APIServers []netip.Addr
+	// Gateways and Networks are the default gateways and the networks of the nodes, as the speakers report them.
+	Gateways []netip.Addr
+	Networks []netip.Prefix
+	// ServiceRanges hold the cluster IPs.
+	ServiceRanges []netip.Prefix
+}
+
+// ClusterAddresses returns the addresses that the cluster depends on, each with a description such as "the address of node a".
+func (o Objects) ClusterAddresses(peers []lb.Peer) map[netip.Addr]string {
+	out := map[netip.Addr]string{}
+	add := func(what string, addrs ...netip.Addr) {
+		for _, a := range addrs {
+			if other, known := out[a]; !known || what < other { // the result must not depend on the order of the objects
+				out[a] = what
+			}
+		}
+	}
+	for _, n := range o.Nodes {
+		add("the address of node "+string(n.Name), slices.Concat(n.Addresses, n.ExternalAddresses)...)
+	}
+	add("the address of the API server", o.APIServers...)
+	add("the default gateway of a node", o.Gateways...)
+	for _, p := range peers {
+		add("the address of BGPPeer "+string(p.Name), p.Address)
+	}
+	for _, n := range o.Networks {
+		if n.Bits() == 0 || n.Bits() >= n.Addr().BitLen()-1 { // RFC 3021 and RFC 6164 let hosts use both addresses of the smallest networks
+			continue
+		}
+		add("the network address of "+n.String(), n.Addr())
+		if n.Addr().Is4() {
+			add("the broadcast address of "+n.String(), netipx.PrefixLastIP(n))
+		}
+	}
+	return out
+}
+
+// within returns the addresses that are in the ranges of a pool, or nil.
+func within(pool lb.Pool, all map[netip.Addr]string) (out map[netip.Addr]string) {
+	for a, what := range all {
+		if !pool.Contains(a) {
+			continue
+		}
+		if out == nil {
+			out = map[netip.Addr]string{}
+		}
+		out[a] = what
+	}
+	return out
+}
+
+// OverlapWarnings says which addresses of a pool the cluster uses for something else.
+func (o Objects) OverlapWarnings(pool lb.Pool) (out []string) {
+	var used []string
+	for _, a := range slices.SortedFunc(maps.Keys(pool.ClusterAddresses), netip.Addr.Compare) {
+		used = append(used, fmt.Sprintf("%s (%s)", a, pool.ClusterAddresses[a]))
+	}
+	if len(used) > 0 && !pool.AllowClusterAddresses {
+		out = append(out, fmt.Sprintf("IPAddressPool %s contains addresses that the cluster needs: %s; Herald does not assign them unless spec.allowClusterAddresses is true",
+			pool.Name, lb.JoinNames(used)))
+	}
+	var pods []netip.Prefix
+	for _, n := range o.Nodes {
+		pods = append(pods, n.PodRanges...)
+	}
+	for _, kind := range []struct {
+		name   string
+		ranges []netip.Prefix
+	}{{"pods", pods}, {"cluster IPs", o.ServiceRanges}} {
+		if common := overlappingWith(pool, kind.ranges); len(common) > 0 {
+			out = append(out, fmt.Sprintf("IPAddressPool %s overlaps the addresses of %s: %s; a Service may get an address that is in use", pool.Name, kind.name, lb.JoinNames(common)))
+		}
+	}
+	return out
+}
+
+func overlappingWith(pool lb.Pool, all []netip.Prefix) []netip.Prefix {
+	out := slices.DeleteFunc(slices.Clone(all), func(p netip.Prefix) bool {
+		return !slices.ContainsFunc(pool.Ranges, lb.Range{First: p.Masked().Addr(), Last: netipx.PrefixLastIP(p)}.Overlaps)
+	})
+	slices.SortFunc(out, netip.Prefix.Compare)
+	return out
+}

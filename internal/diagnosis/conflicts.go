@@ -1,0 +1,60 @@
+package diagnosis
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Quarantined is an address of a pool that another machine uses.
+type Quarantined = v1beta1.QuarantinedAddress
+
+// whyConflict returns the conflict of a Service with another machine, or nil.
+func whyConflict(s Service) *fault {
+	if c := s.Conflict; c != nil && c.Status == metav1.ConditionTrue {
+		return &fault{effect: inConflict, reason: c.Reason, message: c.Message}
+	}
+	return nil
+}
+
+// checkOverlaps checks that the pools contain no addresses that the cluster or other machines use.
+func (d *Diagnosis) checkOverlaps() Check {
+	out := Check{Name: "Pools contain only unused addresses"}
+	for _, p := range d.view.Config.Pools {
+		for _, text := range d.Objects.OverlapWarnings(p) {
+			out.Problems = append(out.Problems, Problem{Message: text, Reason: string(lb.ClusterAddress), Remedy: "Remove these addresses from the pool."})
+		}
+	}
+	for i := range d.Objects.Pools {
+		if used := config.Quarantine(d.Objects.Pools[i : i+1]); len(used) > 0 {
+			message := "IPAddressPool " + d.Objects.Pools[i].Name + " contains addresses of other machines: " + lb.JoinNames(used)
+			out.Problems = append(out.Problems, newProblem(string(lb.Quarantine), message, "kubectl herald pools"))
+		}
+	}
+	return out
+}
+
+// quarantineFor returns the quarantined addresses that a Service requests. For a Service that requests none and has none, it returns those of all pools.
+func (d *Diagnosis) quarantineFor(s Service) (out []Quarantined) {
+	for i := range d.Objects.Pools {
+		for _, q := range d.Objects.Pools[i].Status.Quarantined {
+			a, _ := netip.ParseAddr(q.Address)
+			fromPool := cmp.Or(string(s.Request.Pool), d.Objects.Pools[i].Name) == d.Objects.Pools[i].Name
+			if slices.Contains(s.Request.Addresses, a) || len(s.Request.Addresses)+len(s.Addresses) == 0 && fromPool {
+				out = append(out, q)
+			}
+		}
+	}
+	return out
+}
+
+// Machine returns the MAC address of the machine that uses a quarantined address, followed by its node if it is one.
+func Machine(q Quarantined) string {
+	return lb.Conflict{MAC: q.MAC, Node: lb.NodeName(q.Node)}.Machine()
+}

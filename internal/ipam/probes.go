@@ -1,0 +1,177 @@
+package ipam
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// A Service gets an address in the ledger at once, but shows it only after a probe has found no other machine with that address. If there is one, the
+// address goes into quarantine, and the Service is decided again. An address that some status shows never needs a probe.
+
+const (
+	// A quarantined address gets this many probes within the quarantine time.
+	rechecks = 3
+	// impatience shortens these times for an address that a Service requests: its user wants it as soon as the other machine is gone.
+	impatience = 10
+)
+
+// probes tracks the addresses that Services may not show yet.
+type probes struct {
+	// possible reports whether a speaker can probe an address. It may be nil.
+	possible func(netip.Addr) bool
+	// confirmed holds the addresses in use that need no probe.
+	confirmed map[netip.Addr]bool
+	// awaited holds the Services that wait for the probe of an address.
+	awaited map[netip.Addr][]lb.ServiceKey
+}
+
+func newProbes() probes {
+	return probes{confirmed: map[netip.Addr]bool{}, awaited: map[netip.Addr][]lb.ServiceKey{}}
+}
+
+// SetProbing sets the function that reports whether a speaker can probe an address. Without it, no Service waits for a probe.
+func (a *Allocator) SetProbing(possible func(netip.Addr) bool) { a.probes.possible = possible }
+
+// awaitsProbe reports whether a Service has to wait before it shows these addresses. If so, [Allocator.NewlyAssigned] returns it later.
+func (a *Allocator) awaitsProbe(svc lb.Service, addrs []netip.Addr) (waits bool) {
+	for _, addr := range addrs {
+		p := a.poolOf(addr)
+		switch {
+		case a.probes.confirmed[addr]:
+		case p == nil || !p.DetectsConflicts(addr) || a.probes.possible == nil || !a.probes.possible(addr):
+			a.confirm(addr)
+		case slices.Contains(a.probes.awaited[addr], svc.Key):
+			waits = true
+		default:
+			waits, a.probes.awaited[addr] = true, append(a.probes.awaited[addr], svc.Key)
+		}
+	}
+	return waits
+}
+
+// confirm lets the Services with these addresses show them.
+func (a *Allocator) confirm(addrs ...netip.Addr) {
+	for _, addr := range addrs {
+		if len(a.users[addr]) > 0 && !a.isQuarantined(addr) {
+			a.probes.confirmed[addr] = true
+			a.endWait(addr)
+		}
+	}
+}
+
+// confirmShown confirms the addresses that a Service has and shows. They leave the quarantine, which may come from an older status of the pool.
+func (a *Allocator) confirmShown(svc lb.Service) {
+	for _, addr := range a.assignments[svc.Key].addresses {
+		if !slices.Contains(svc.Addresses, addr) {
+			continue
+		}
+		if a.isQuarantined(addr) {
+			a.endQuarantine(addr)
+		}
+		a.confirm(addr)
+	}
+}
+
+func (a *Allocator) endWait(addr netip.Addr) {
+	a.newlyAssigned = append(a.newlyAssigned, a.probes.awaited[addr]...)
+	delete(a.probes.awaited, addr)
+}
+
+// forgetUnused makes the freed addresses need a probe again, unless another Service has taken them at once.
+func (a *Allocator) forgetUnused() {
+	for _, addr := range a.freed {
+		if len(a.users[addr]) == 0 {
+			delete(a.probes.confirmed, addr)
+			delete(a.probes.awaited, addr)
+		}
+	}
+	a.freed = a.freed[:0]
+}
+
+// Awaited returns the addresses for whose probe Services wait, sorted.
+func (a *Allocator) Awaited() []netip.Addr {
+	return slices.SortedFunc(maps.Keys(a.probes.awaited), netip.Addr.Compare)
+}
+
+// Following returns up to n free addresses that follow an address in its range. The next Services will probably get them.
+func (a *Allocator) Following(addr netip.Addr, n int) (out []netip.Addr) {
+	r := a.rangeOf(addr)
+	for steps := 0; r != nil && len(out) < n && steps < maxQuarantine; steps++ {
+		if addr = addr.Next(); !r.Contains(addr) {
+			break
+		}
+		if !a.isTaken(addr) && !r.pool.Excludes(addr) && r.pool.DetectsConflicts(addr) {
+			out = append(out, addr)
+		}
+	}
+	return out
+}
+
+// lengths returns a function that says how long the machine with a quarantined address must be silent.
+func (a *Allocator) lengths() func(netip.Addr) time.Duration {
+	requested := map[netip.Addr]bool{}
+	for _, g := range a.waiting.groups {
+		for _, addr := range g.addresses {
+			requested[addr] = true
+		}
+	}
+	return func(addr netip.Addr) time.Duration {
+		if requested[addr] {
+			return a.quarantine.length / impatience
+		}
+		return a.quarantine.length
+	}
+}
+
+// Recheck returns the quarantined addresses that need a probe, sorted, and the time at which the next one does. That time is zero if the quarantine
+// is empty.
+func (a *Allocator) Recheck() (due []netip.Addr, next time.Time) {
+	lengthOf := a.lengths()
+	for addr, q := range a.quarantine.entries {
+		probe := q.probed.Add(lengthOf(addr) / rechecks)
+		if end := q.LastSeen.Add(lengthOf(addr)); end.Before(probe) {
+			probe = end
+		}
+		if !a.reuse.now.Before(probe) {
+			due = append(due, addr)
+		}
+		if next.IsZero() || probe.Before(next) {
+			next = probe
+		}
+	}
+	slices.SortFunc(due, netip.Addr.Compare)
+	return due, next
+}
+
+// Probed records the result of a probe. An address that could not be probed counts as silent. Answers can also arrive late, so "used" may have
+// addresses that were probed earlier. Probed returns those that are new in the quarantine.
+func (a *Allocator) Probed(addrs []netip.Addr, used []lb.Conflict) (added []lb.Conflict) {
+	for _, c := range used {
+		if p := a.poolOf(c.Address); p == nil || !p.DetectsConflicts(c.Address) || a.probes.confirmed[c.Address] {
+			continue
+		}
+		if !a.isQuarantined(c.Address) {
+			added = append(added, c)
+		}
+		a.addToQuarantine(c)
+		for _, u := range a.users[c.Address] { // they need other addresses: see withCurrent
+			a.newlyAssigned = append(a.newlyAssigned, u.key)
+		}
+		delete(a.probes.awaited, c.Address)
+	}
+	lengthOf := a.lengths()
+	for _, addr := range addrs {
+		if q := a.quarantine.entries[addr]; q != nil && a.reuse.now.Sub(q.LastSeen) >= lengthOf(addr) {
+			a.endQuarantine(addr)
+		} else if q != nil {
+			q.probed = a.reuse.now
+		}
+	}
+	a.serveWaiting()
+	a.confirm(addrs...)
+	return added
+}

@@ -1,0 +1,145 @@
+package ipam
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// DefaultQuarantineTime is the default of the controller's flag --quarantine-time.
+const DefaultQuarantineTime = 10 * time.Minute
+
+// maxQuarantine limits the quarantined addresses of one family in a pool. At the limit, the pool assigns no new address of that family. Otherwise,
+// a machine that answers all probes would keep the controller probing a /64 forever.
+const maxQuarantine = 4096
+
+// quarantine holds the free addresses that other machines use.
+type quarantine struct {
+	// length is how long the other machine must be silent.
+	length  time.Duration
+	entries map[netip.Addr]*quarantined
+}
+
+type quarantined struct {
+	lb.Quarantined
+	probed time.Time
+}
+
+// SetQuarantineTime sets how long another machine must be silent before its address is assigned.
+func (l *ledger) SetQuarantineTime(d time.Duration) { l.quarantine.length = d }
+
+// RestoreQuarantine restores the quarantine from the statuses of the pools. Call it before the first pools are set.
+func (l *ledger) RestoreQuarantine(all []lb.Quarantined) {
+	for _, q := range all {
+		if !l.reuse.now.IsZero() { // like reservations, the entry needs a monotonic time that is not in the future
+			q.LastSeen = l.reuse.now.Add(min(0, q.LastSeen.Sub(l.reuse.now)))
+		}
+		l.quarantine.entries[q.Address] = &quarantined{q, q.LastSeen}
+	}
+}
+
+// Quarantine returns the quarantined addresses by pool, sorted.
+func (l *ledger) Quarantine() map[lb.PoolName][]lb.Quarantined {
+	out := map[lb.PoolName][]lb.Quarantined{}
+	for _, a := range slices.SortedFunc(maps.Keys(l.quarantine.entries), netip.Addr.Compare) {
+		if p := l.poolOf(a); p != nil {
+			out[p.Name] = append(out[p.Name], l.quarantine.entries[a].Quarantined)
+		}
+	}
+	return out
+}
+
+func (l *ledger) addToQuarantine(c lb.Conflict) {
+	now := l.reuse.now
+	if q := l.quarantine.entries[c.Address]; q != nil {
+		q.Conflict, q.LastSeen = c, now
+	} else {
+		l.quarantine.entries[c.Address] = &quarantined{lb.Quarantined{Conflict: c, Since: now, LastSeen: now}, now}
+		*l.poolOf(c.Address).quarantined.of(c.Address.Is4())++
+		delete(l.reuse.resting, c.Address)
+	}
+}
+
+func (l *ledger) endQuarantine(a netip.Addr) {
+	delete(l.quarantine.entries, a)
+	*l.poolOf(a).quarantined.of(a.Is4())--
+	l.makeAvailable(a)
+	l.freed = append(l.freed, a)
+}
+
+// countQuarantine counts the quarantined addresses of new pools, and forgets those that these pools do not check.
+func (l *ledger) countQuarantine() {
+	maps.DeleteFunc(l.quarantine.entries, func(a netip.Addr, _ *quarantined) bool {
+		p := l.poolOf(a)
+		if p == nil || !p.DetectsConflicts(a) {
+			return true
+		}
+		*p.quarantined.of(a.Is4())++
+		return false
+	})
+}
+
+func (l *ledger) isQuarantined(a netip.Addr) bool { return l.quarantine.entries[a] != nil }
+
+// isBlocked reports whether something else than a Service has an address, so that no Service may get it now.
+func (l *ledger) isBlocked(a netip.Addr) bool {
+	p := l.poolOf(a)
+	return l.isQuarantined(a) || p != nil && p.Withholds(a)
+}
+
+// whyBlocked returns the cause of isBlocked. The reason is empty if there is none.
+func (l *ledger) whyBlocked(a netip.Addr) (lb.Reason, string) {
+	if q := l.quarantine.entries[a]; q != nil {
+		return lb.AddressInUse, fmt.Sprintf("%s is used by another machine, with the MAC address %s", a, q.Machine())
+	}
+	if p := l.poolOf(a); p != nil && p.Withholds(a) {
+		return lb.ClusterAddress, fmt.Sprintf("%s is %s, and pool %q does not have allowClusterAddresses", a, p.ClusterAddresses[a], p.Name)
+	}
+	return "", ""
+}
+
+// ConflictOf returns why an address that a Service has or requests is not meant for it. The reason is empty if nothing is wrong.
+func (l *ledger) ConflictOf(svc lb.Service) (reason lb.Reason, message string) {
+	for _, a := range slices.Concat(svc.Addresses, svc.Request.Addresses) {
+		if reason, message = l.whyBlocked(a); reason != "" {
+			break
+		}
+	}
+	return reason, message
+}
+
+// whyQuarantined names the machine that uses most of the quarantined addresses of some pools, or returns "".
+func (l *ledger) whyQuarantined(pools []*pool, wanted families) string {
+	if !slices.ContainsFunc(pools, func(p *pool) bool { return p.quarantined != familyCount{} }) {
+		return ""
+	}
+	total, byMachine := 0, map[string]int{}
+	for a, q := range l.quarantine.entries {
+		if wanted.contains(a) && slices.Contains(pools, l.poolOf(a)) {
+			total++
+			byMachine[q.Machine()]++
+		}
+	}
+	if total == 0 {
+		return ""
+	}
+	most := slices.MinFunc(slices.Collect(maps.Keys(byMachine)), func(a, b string) int { return cmp.Or(byMachine[b]-byMachine[a], cmp.Compare(a, b)) })
+	return fmt.Sprintf("; other machines use %d of the addresses, and %s uses %d of these", total, most, byMachine[most])
+}
+
+// whyWithheld explains the lowest unused address of some pools that the cluster needs, or returns "".
+func (l *ledger) whyWithheld(pools []*pool, wanted families) string {
+	for _, p := range pools {
+		for _, a := range slices.SortedFunc(maps.Keys(p.ClusterAddresses), netip.Addr.Compare) {
+			if _, why := l.whyBlocked(a); why != "" && wanted.contains(a) && len(l.users[a]) == 0 {
+				return "; " + why
+			}
+		}
+	}
+	return ""
+}
