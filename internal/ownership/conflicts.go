@@ -58,6 +58,8 @@ type conflicts struct {
 	identities map[MAC]identity
 	// released holds the addresses of deleted Services, each with the time at which it is forgotten.
 	released map[netip.Addr]Time
+	// defendAt holds the earliest time of the next defense of each defended address. It outlasts a suspect and a change of the owner.
+	defendAt map[netip.Addr]Time
 }
 
 // suspect is a machine that uses a watched address.
@@ -67,10 +69,9 @@ type suspect struct {
 	// asked means that an inquiry has ended since the first sighting. "answered" means that the machine was seen during an inquiry.
 	asked, answered bool
 	// node is set if the machine is a node without a speaker.
-	node      lb.NodeName
-	// attacked means that clients may have the machine's MAC address. defendAt is the earliest time of the next defense.
+	node lb.NodeName
+	// attacked means that clients may have the machine's MAC address.
 	attacked bool
-	defendAt Time
 }
 
 func (s Sighting) apply(m *Machine) {
@@ -91,7 +92,7 @@ func (s Sighting) apply(m *Machine) {
 	case !known:
 		c.suspects = slices.Insert(c.suspects, i, &suspect{Sighting: s})
 	case c.suspects[i].MAC != s.MAC && node == "" && (c.suspects[i].node != "" || m.now >= c.suspects[i].seen+2*defenseInterval):
-		c.suspects[i] = &suspect{Sighting: s, defendAt: c.suspects[i].defendAt}
+		c.suspects[i] = &suspect{Sighting: s}
 	}
 	o := c.suspects[i]
 	if o.attacked = o.attacked || s.Broadcast && node == ""; o.MAC == s.MAC {
@@ -242,8 +243,9 @@ func (m *Machine) updateSuspects() {
 			return false
 		}
 		reported = append(reported, lb.Conflict{Address: s.Address, MAC: s.MAC.String(), Node: s.node})
-		if s.node == "" && s.attacked && c.reached(m.now, s.defendAt) {
-			s.attacked, s.defendAt, m.out.Defend = false, m.now+defenseInterval, append(m.out.Defend, s.Address)
+		if s.node == "" && s.attacked && c.reached(m.now, c.defendAt[s.Address]) {
+			maps.DeleteFunc(c.defendAt, func(_ netip.Addr, at Time) bool { return m.now >= at })
+			s.attacked, c.defendAt[s.Address], m.out.Defend = false, m.now+defenseInterval, append(m.out.Defend, s.Address)
 		}
 		return false
 	})
