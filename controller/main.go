@@ -129,7 +129,7 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 	statuses := &configStatuses{
 		logger: logger, writer: writer, events: events, state: state, snapshots: snapshots, allocator: services.allocator, changed: changed,
 	}
-	passwords := kube.NewPasswordRole(logger, writer, o.Namespace)
+	passwords := kube.NewPasswordRole(logger, writer, direct, o.Namespace)
 	snapshots.subscribers = append(snapshots.subscribers, changed.Notify, func() {
 		if latest := snapshots.latest.Load(); latest.complete { // an incomplete snapshot has no BGPPeers
 			passwords.SetPeers(latest.objects.Peers)
@@ -149,5 +149,5 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 		return elector.Ready(r)
 	}
 	return errors.Join(mgr.AddReadyzCheck("leader", ready), mgr.Add(events),
-		elector.Register(mgr, services, prober, statuses, state, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), writer: writer, options: o}))
+		elector.Register(mgr, direct, services, prober, statuses, state, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), watcher: direct, writer: writer, options: o}))
 }

@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
+	"github.com/herald-lb/herald/internal/access"
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/wake"
 )
 
 // memberlistSecret creates the Secret that holds the gossip encryption key. The speakers mount the Secret, and cannot start without it. The
@@ -28,13 +28,14 @@ import (
 type memberlistSecret struct {
 	logger  logger
 	client  client.Client // reads Secrets from the API server
+	watcher client.WithWatch
 	writer  *kube.StatusWriter
 	options options
 	key     []byte // the last known key
 }
 
 const (
-	// secretCheckInterval is the time between two reads of the Secret. The controller polls the Secret and does not watch it.
+	// secretCheckInterval is the time between two reads of the Secret if it cannot be watched.
 	secretCheckInterval = 10 * time.Second
 	// secretKey is the name of the key in the Secret.
 	secretKey = "secretkey"
@@ -47,14 +48,11 @@ func (s *memberlistSecret) Start(ctx context.Context) error {
 	if s.options.memberlistSecret == "" {
 		return nil
 	}
-	for {
-		if err := s.ensure(ctx); err != nil && ctx.Err() == nil {
-			return fmt.Errorf("ensure that Secret %s exists: %w", s.options.memberlistSecret, err)
-		}
-		if !wake.Pause(ctx, secretCheckInterval) {
-			return nil
-		}
+	secret := access.Named(s.watcher, &corev1.SecretList{}, client.ObjectKey{Namespace: s.options.Namespace, Name: s.options.memberlistSecret})
+	if err := access.Follow(ctx, secretCheckInterval, nil, s.ensure, secret); err != nil {
+		return fmt.Errorf("ensure that Secret %s exists: %w", s.options.memberlistSecret, err)
 	}
+	return nil
 }
 
 // ensure creates the Secret or its key if needed. MetalLB and Herald 0.1 made the controller's Deployment the owner of the Secret.

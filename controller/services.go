@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,12 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"k8s.io/client-go/util/flowcontrol"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
@@ -33,8 +28,6 @@ const (
 	pageSize       = 500
 	// cacheWait is the pause before a Service is retried if the pools or its Namespace are not loaded yet.
 	cacheWait = 10 * time.Millisecond
-	// poolsRecheck is how long a new Service waits before the pools are checked again. The wait ends early when the allocator loads changed pools.
-	poolsRecheck = time.Second
 )
 
 // allServices is the queue key that stands for all Services.
@@ -55,9 +48,7 @@ type services struct {
 	written    kube.OwnWrites
 	// loaded is the snapshot from which the allocator got its pools. It is nil until all Services are known.
 	loaded    atomic.Pointer[snapshot]
-	poolCheck sync.Mutex // guards poolsVersion
-	// poolsVersion is a resource version. The allocator knows all changes of pools up to this version: see awaitOlderPools.
-	poolsVersion string
+	poolCheck poolCheck
 	// queues holds the work queues. They are processed only while this replica leads.
 	queues atomic.Pointer[serviceQueues]
 }
@@ -78,6 +69,9 @@ func (s *services) serviceChanged(before, after client.Object) {
 		if !exists || now.UID != old.UID || !kube.Handled(now, s.class) || kube.AssignmentLost(now) {
 			s.allocator.use(func(a *ipam.Allocator) { a.Remember(kube.Key(old), kube.Held(old)) })
 		}
+	}
+	if after != nil {
+		s.poolCheck.newest.Store(new(after.GetResourceVersion()))
 	}
 	s.enqueue(kube.Key(cmp.Or(after, before)))
 }
@@ -194,47 +188,6 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 		}
 	}
 	return svc, 0, nil
-}
-
-// awaitOlderPools returns how long a new Service has to wait for pool changes that are older than the Service. Services and pools have
-// separate watches, so the Service can arrive first. awaitOlderPools therefore lists the pools from the API server. All resource versions come
-// from one counter. So once the allocator has the listed pools, Services that are not newer than the list need no further check.
-func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (time.Duration, error) {
-	s.poolCheck.Lock()
-	defer s.poolCheck.Unlock()
-	if order, err := resourceversion.CompareResourceVersion(svc.ResourceVersion, s.poolsVersion); err == nil && order <= 0 {
-		return 0, nil
-	}
-	var existing v1beta1.IPAddressPoolList
-	if err := s.stored.List(ctx, &existing, client.InNamespace(s.snapshots.namespace)); err != nil {
-		return 0, fmt.Errorf("list IPAddressPools: %w", err)
-	}
-	loaded := s.loaded.Load().objects.Pools
-	if len(existing.Items) < len(loaded) || slices.ContainsFunc(existing.Items, func(p v1beta1.IPAddressPool) bool {
-		return !slices.ContainsFunc(loaded, func(l v1beta1.IPAddressPool) bool { return l.UID == p.UID && l.Generation >= p.Generation })
-	}) {
-		return poolsRecheck, nil
-	}
-	s.poolsVersion = existing.ResourceVersion
-	return 0, nil
-}
-
-// awaitLabels returns how long a new Service has to wait for the current labels of its Namespace. It returns 0 if no pool has namespace selectors.
-func (s *services) awaitLabels(ctx context.Context, namespace string) (time.Duration, error) {
-	loaded := s.loaded.Load().objects
-	if !slices.ContainsFunc(loaded.Pools, func(p v1beta1.IPAddressPool) bool {
-		return p.Spec.AllocateTo != nil && len(p.Spec.AllocateTo.NamespaceSelectors) > 0
-	}) {
-		return 0, nil
-	}
-	var stored corev1.Namespace
-	if err := s.stored.Get(ctx, types.NamespacedName{Name: namespace}, &stored); err != nil {
-		return 0, client.IgnoreNotFound(err)
-	}
-	if !slices.ContainsFunc(loaded.Namespaces, func(n config.Namespace) bool { return n.Name == namespace && maps.Equal(n.Labels, stored.Labels) }) {
-		return poolsRecheck, nil
-	}
-	return 0, nil
 }
 
 // isNew reports whether a Service still waits for the controller's first decision.

@@ -76,8 +76,10 @@ type snapshots struct {
 	// poolChanges counts the changes of IPAddressPools and Namespaces, which affect address assignment. otherChanges counts all other
 	// changes of the configuration. Neither counts changes in the state of nodes and sessions.
 	poolChanges, otherChanges atomic.Uint64
-	complete                  bool
-	keeper                    config.Keeper
+	// edited is the time at which the watch or the webhook last showed work on the configuration.
+	edited   atomic.Pointer[time.Time]
+	complete bool
+	keeper   config.Keeper
 	// surroundings holds what was last read about the control plane, at the time "looked".
 	surroundings config.Surroundings
 	looked       time.Time
@@ -150,6 +152,7 @@ func (s *snapshots) note(before, now client.Object) {
 		case *v1beta1.ConfigurationState, *v1beta1.BGPSessionState:
 		case *v1beta1.IPAddressPool, *corev1.Namespace:
 			s.poolChanges.Add(1)
+			s.edited.Store(new(time.Now()))
 		default:
 			s.otherChanges.Add(1)
 		}
@@ -157,6 +160,11 @@ func (s *snapshots) note(before, now client.Object) {
 		return
 	}
 	s.changed.Notify()
+}
+
+func (s *snapshots) editedWithin(d time.Duration) bool {
+	edited := s.edited.Load()
+	return edited != nil && time.Since(*edited) < d
 }
 
 func equalNodes(a, b *corev1.Node) bool {

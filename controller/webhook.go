@@ -22,7 +22,7 @@ import (
 )
 
 // addWebhook adds the admission webhook to the manager. The webhook runs on every replica.
-func addWebhook(ctx context.Context, mgr ctrl.Manager, direct client.Client, writer *kube.StatusWriter, snapshots *snapshots, logger logger, o options) error {
+func addWebhook(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, writer *kube.StatusWriter, snapshots *snapshots, logger logger, o options) error {
 	if _, err := mgr.GetCache().GetInformer(ctx, &corev1.Service{}); err != nil {
 		return fmt.Errorf("watch services: %w", err)
 	}
@@ -59,6 +59,7 @@ type reviewSource struct {
 // because waiting for the next snapshot would slow down "kubectl apply". If "fresh" is true, Objects reads from the API server. The webhook sets
 // "fresh" before it denies a change.
 func (w reviewSource) Objects(ctx context.Context, fresh bool) (config.Objects, error) {
+	w.edited.Store(new(time.Now()))
 	latest, source := w.latest.Load(), client.Reader(w.cache)
 	switch {
 	case fresh || latest == nil || !latest.complete:

@@ -41,15 +41,6 @@ func newDecisions(decideLater func(lb.ServiceKey, time.Duration), rulesMissing f
 // setView replaces the view that all verdicts depend on. Call decide for all Services afterwards.
 func (d *decisions) setView(v plan.View) { d.node, d.planner = v.Node, plan.New(v) }
 
-// addDeleted adds an empty entry to the map "services" for each deleted Service that still has a verdict.
-func (d *decisions) addDeleted(services observed) {
-	for key := range d.verdicts {
-		if _, ok := services[key]; !ok {
-			services[key] = nil
-		}
-	}
-}
-
 // decide updates the verdicts about these Services and returns what changed.
 func (d *decisions) decide(services observed) []bgpChange {
 	var changes []bgpChange

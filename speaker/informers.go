@@ -3,13 +3,10 @@ package main
 import (
 	"context"
 	"reflect"
-	"time"
 
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -17,28 +14,19 @@ import (
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/lb"
 )
 
-// watch registers handlers for all kinds of objects that affect the decisions of the speaker. If the CRD of a kind is not installed yet,
+// watch registers handlers for the Nodes and the configuration. If the CRD of a kind is not installed yet,
 // awaitCRDs registers the handler later.
 func (in *inputs) watch(ctx context.Context, c cache.Cache) error {
-	err := c.IndexField(ctx, &discoveryv1.EndpointSlice{}, sliceByService, func(o client.Object) []string {
-		return []string{serviceOf(o).Name}
-	})
-	if err != nil {
-		return err
-	}
 	for kind, changed := range map[client.Object]func(before, after client.Object){
-		&corev1.Service{}:            in.serviceChanged,
-		&discoveryv1.EndpointSlice{}: in.endpointsChanged,
-		&corev1.Node{}:               in.nodeChanged,
-		&v1beta1.IPAddressPool{}:     in.configChanged,
-		&v1beta1.L2Advertisement{}:   in.configChanged,
-		&v1beta2.BGPPeer{}:           in.configChanged,
-		&v1beta1.BGPAdvertisement{}:  in.configChanged,
-		&v1beta1.BFDProfile{}:        in.configChanged,
-		&v1beta1.Community{}:         in.configChanged,
+		&corev1.Node{}:              in.nodeChanged,
+		&v1beta1.IPAddressPool{}:    in.configChanged,
+		&v1beta1.L2Advertisement{}:  in.configChanged,
+		&v1beta2.BGPPeer{}:          in.configChanged,
+		&v1beta1.BGPAdvertisement{}: in.configChanged,
+		&v1beta1.BFDProfile{}:       in.configChanged,
+		&v1beta1.Community{}:        in.configChanged,
 	} {
 		err := kube.OnChange(ctx, c, kind, changed)
 		if meta.IsNoMatchError(err) {
@@ -68,26 +56,6 @@ func (in *inputs) awaitCRDs(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-func (in *inputs) serviceChanged(before, after client.Object) {
-	if svc, ok := after.(*corev1.Service); ok && before == nil && kube.Handled(svc, in.options.LoadBalancerClass) {
-		in.durations.serviceAdded(svc, time.Now())
-	}
-	in.addServices(before, after, kube.Key)
-}
-
-// endpointsChanged records both Services if an EndpointSlice moves from one Service to another.
-func (in *inputs) endpointsChanged(before, after client.Object) {
-	in.addServices(before, after, serviceOf)
-}
-
-func (in *inputs) addServices(before, after client.Object, key func(metav1.Object) lb.ServiceKey) {
-	for _, o := range []client.Object{before, after} {
-		if o != nil {
-			in.changes.addService(key(o))
-		}
-	}
 }
 
 // nodeChanged ignores heartbeats.

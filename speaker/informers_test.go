@@ -7,11 +7,7 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
-	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	toolscache "k8s.io/client-go/tools/cache"
@@ -19,7 +15,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/internal/lb"
 )
 
 func node(change func(*corev1.Node)) *corev1.Node {
@@ -35,51 +30,39 @@ func pool(change func(*v1beta1.IPAddressPool)) *v1beta1.IPAddressPool {
 }
 
 func TestChangesInKubernetesStartDecisions(t *testing.T) {
-	in := &inputs{changes: newChanges(), durations: newDurations(prometheus.NewRegistry(), func(takeover) {})}
+	in := &inputs{changes: newChanges()}
 	same := node(func(*corev1.Node) {})
 	blue := pool(func(*v1beta1.IPAddressPool) {})
-	web := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "web"}}
-	slice := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{
-		Namespace: "default", Name: "web-x7k", Labels: map[string]string{discoveryv1.LabelServiceName: "web"},
-	}}
-	moved := slice.DeepCopy()
-	moved.Labels[discoveryv1.LabelServiceName] = "api"
 	for name, tc := range map[string]struct {
-		change   func()
-		services map[lb.ServiceKey]struct{}
-		all      bool
+		change func()
+		all    bool
 	}{
-		"a new node":     {func() { in.nodeChanged(nil, same) }, nil, true},
-		"a deleted node": {func() { in.nodeChanged(same, nil) }, nil, true},
+		"a new node":     {func() { in.nodeChanged(nil, same) }, true},
+		"a deleted node": {func() { in.nodeChanged(same, nil) }, true},
 		"a node's heartbeat": {func() {
 			in.nodeChanged(same, node(func(n *corev1.Node) {
 				n.ResourceVersion = "2"
 				n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 			}))
-		}, nil, false},
-		"a node's labels": {func() { in.nodeChanged(same, node(func(n *corev1.Node) { n.Labels = nil })) }, nil, true},
+		}, false},
+		"a node's labels": {func() { in.nodeChanged(same, node(func(n *corev1.Node) { n.Labels = nil })) }, true},
 		"a node's network condition": {func() {
 			in.nodeChanged(same, node(func(n *corev1.Node) {
 				n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeNetworkUnavailable, Status: corev1.ConditionTrue}}
 			}))
-		}, nil, true},
-		"a new pool":         {func() { in.configChanged(nil, blue) }, nil, true},
-		"a deleted pool":     {func() { in.configChanged(blue, nil) }, nil, true},
-		"a pool's status":    {func() { in.configChanged(blue, pool(func(p *v1beta1.IPAddressPool) { p.Status.AssignedIPv4 = 1 })) }, nil, false},
-		"a pool's addresses": {func() { in.configChanged(blue, pool(func(p *v1beta1.IPAddressPool) { p.Generation = 2 })) }, nil, true},
+		}, true},
+		"a new pool":         {func() { in.configChanged(nil, blue) }, true},
+		"a deleted pool":     {func() { in.configChanged(blue, nil) }, true},
+		"a pool's status":    {func() { in.configChanged(blue, pool(func(p *v1beta1.IPAddressPool) { p.Status.AssignedIPv4 = 1 })) }, false},
+		"a pool's addresses": {func() { in.configChanged(blue, pool(func(p *v1beta1.IPAddressPool) { p.Generation = 2 })) }, true},
 		"a pool's labels": {func() {
 			in.configChanged(blue, pool(func(p *v1beta1.IPAddressPool) { p.Labels = map[string]string{"a": "b"} }))
-		}, nil, true},
-		"a service":                  {func() { in.serviceChanged(web, web) }, keys("web"), false},
-		"a deleted service":          {func() { in.serviceChanged(web, nil) }, keys("web"), false},
-		"the endpoints of a service": {func() { in.endpointsChanged(slice, slice) }, keys("web"), false},
-		"an EndpointSlice that moves to another service": {func() { in.endpointsChanged(slice, moved) }, keys("web", "api"), false},
+		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.change()
-			got := in.changes.take()
-			if diff := cmp.Diff(tc.services, got.services, cmpopts.EquateEmpty()); diff != "" || got.all != tc.all {
-				t.Errorf("all: %t, want %t; services (-want +got):\n%s", got.all, tc.all, diff)
+			if got := in.changes.take().all; got != tc.all {
+				t.Errorf("a decision about all Services: %t, want %t", got, tc.all)
 			}
 		})
 	}
@@ -89,10 +72,6 @@ func TestChangesInKubernetesStartDecisions(t *testing.T) {
 type cacheWithoutCRDs struct {
 	cache.Cache
 	until time.Time
-}
-
-func (cacheWithoutCRDs) IndexField(context.Context, client.Object, string, client.IndexerFunc) error {
-	return nil
 }
 
 func (c cacheWithoutCRDs) GetInformer(_ context.Context, kind client.Object, _ ...cache.InformerGetOption) (cache.Informer, error) {

@@ -26,8 +26,6 @@ type inputs struct {
 	changes   *changes
 	// undefined has a function for each kind that had no CRD when the speaker started. The function starts the watch of that kind.
 	undefined []func(context.Context) error
-	// durations begins a measurement when a Service is created.
-	durations *durations
 
 	keeper config.Keeper
 	drain  drain
@@ -35,9 +33,9 @@ type inputs struct {
 	configuration *configuration
 }
 
-func newInputs(l logger, o options, cache client.Reader, secrets *kube.Secrets, links *link.Watcher, c *changes, d *durations) *inputs {
+func newInputs(l logger, o options, cache client.Reader, secrets *kube.Secrets, links *link.Watcher, c *changes) *inputs {
 	return &inputs{
-		logger: l, options: o, cache: cache, secrets: secrets, links: links, linksRead: make(chan struct{}), changes: c, durations: d,
+		logger: l, options: o, cache: cache, secrets: secrets, links: links, linksRead: make(chan struct{}), changes: c,
 		drain: drain{time: o.drainTime},
 	}
 }

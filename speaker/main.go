@@ -98,7 +98,7 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e *e
 	}
 	changes := newChanges()
 	secrets := kube.NewSecrets(l, direct, o.Namespace, changes.addAll)
-	inputs := newInputs(l, o, mgr.GetClient(), secrets, links, changes, d)
+	inputs := newInputs(l, o, mgr.GetClient(), secrets, links, changes)
 	if err := inputs.watch(ctx, mgr.GetCache()); err != nil {
 		return fmt.Errorf("watch Kubernetes: %w", err)
 	}
@@ -114,7 +114,8 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e *e
 	ring := newRingMonitor(o, gossip, mgr.GetClient(), reporter)
 	herald.RegisterRing(metrics.Registry, ring.metrics)
 	herald.RegisterNeighbors(metrics.Registry, func() herald.Neighbors { return neighborMetrics(e.driver.Status().Stats) })
-	speaker := newSpeaker(l, inputs, sessions, e.driver, reporter)
+	store := newServiceStore(direct, o.LoadBalancerClass, d, changes.addService)
+	speaker := newSpeaker(l, inputs, store, sessions, e.driver, reporter)
 	if err := mgr.AddReadyzCheck("announcing", speaker.ready); err != nil {
 		return err
 	}
@@ -127,9 +128,9 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e *e
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
 	key := &gossipKey{logger: l, options: o, members: gossip, api: mgr.GetAPIReader()}
 	proxy := &proxyCheck{logger: l, changed: func(down bool) { e.driver.Post(ownership.ProxyDown(down)) }}
-	node := &nodeCheck{cache: mgr.GetClient(), links: links, layer2: e.driver, reporter: reporter}
+	node := &nodeCheck{services: store, links: links, layer2: e.driver, reporter: reporter}
 	for _, part := range []manager.Runnable{
-		events, secrets, links, manager.RunnableFunc(speaker.followLinks), e.driver, key, proxy, sessions, states, contests,
+		events, secrets, store, links, manager.RunnableFunc(speaker.followLinks), e.driver, key, proxy, sessions, states, contests,
 		ring, reporter, reporter.state, reporter.layer2Statuses, reporter.bgpStatuses, speaker.services.rules, node, speaker,
 	} {
 		if err := mgr.Add(part); err != nil {

@@ -9,10 +9,6 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/link"
@@ -216,7 +212,7 @@ func notAnswering(errors []string) []nodeProblem {
 
 // nodeCheck finds and reports problems with the settings of this node.
 type nodeCheck struct {
-	cache    client.Reader
+	services *serviceStore
 	links    *link.Watcher
 	layer2   *driver.Driver
 	reporter *reporter
@@ -229,7 +225,7 @@ type nodeCheck struct {
 func (c *nodeCheck) Start(ctx context.Context) error {
 	for wake.Pause(ctx, nodeCheckInterval) {
 		links := c.links.Links()
-		c.report(ctx, links, c.serviceAddresses(links))
+		c.report(links, c.serviceAddresses(links))
 	}
 	return nil
 }
@@ -266,7 +262,7 @@ func (s nodeSettings) notForwarding(addresses []serviceAddress) (settings []stri
 }
 
 // report reports the current problems of this node. The event about a problem goes to the first affected Service, if there is one.
-func (c *nodeCheck) report(ctx context.Context, links []lb.Link, addresses []serviceAddress) {
+func (c *nodeCheck) report(links []lb.Link, addresses []serviceAddress) {
 	settings := readNodeSettings(cmp.Or(c.root, "/"), links)
 	if off := settings.notForwarding(addresses); !slices.Equal(off, c.notForwarding) {
 		c.notForwarding = off
@@ -276,9 +272,8 @@ func (c *nodeCheck) report(ctx context.Context, links []lb.Link, addresses []ser
 	problems := make([]kube.NodeProblem, len(found))
 	for i, p := range found {
 		problems[i] = kube.NodeProblem{ID: p.setting, Message: p.message}
-		var svc corev1.Service
-		if p.service != (lb.ServiceKey{}) && c.cache.Get(ctx, types.NamespacedName(p.service), &svc) == nil {
-			problems[i].Service = serviceReference(new(kube.Service(&svc)))
+		if svc := c.services.get(p.service); svc != nil {
+			problems[i].Service = serviceReference(&svc.Service)
 		}
 	}
 	c.reporter.problems.ReportNode(lb.NodeMisconfigured, problems)

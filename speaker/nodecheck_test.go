@@ -219,7 +219,7 @@ func TestANodeProblemIsReportedOnceWhileItLasts(t *testing.T) {
 	}{{"1\n", 0}, {"0\n", 1}, {"0\n", 0}, {"1\n", 0}, {"0\n", 1}} {
 		write("proc/sys/net/ipv4/conf/eth0/forwarding", step.forwarding)
 		events = nil
-		s.nodeCheck.report(t.Context(), links, []serviceAddress{holds("web", "192.0.2.200", "eth0")})
+		s.nodeCheck.report(links, []serviceAddress{holds("web", "192.0.2.200", "eth0")})
 		if len(events) != step.events {
 			t.Errorf("forwarding is %q: events %q, want %d", step.forwarding, events, step.events)
 		}

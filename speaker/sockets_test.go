@@ -40,7 +40,7 @@ func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 	}
 	stop()
 	running.Wait()
-	s.nodeCheck.report(t.Context(), nil, nil)
+	s.nodeCheck.report(nil, nil)
 	want := `node-a nodeMisconfigured not permitted: this node announces no address on that link. If a permission is missing, give the speaker the capability NET_RAW`
 	if len(events) != 1 || events[0] != want {
 		t.Errorf("events %q, want %q", events, want)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/go-kit/log/level"
+	"golang.org/x/time/rate"
 
 	"github.com/herald-lb/herald/internal/ownership"
 	"github.com/herald-lb/herald/internal/ownership/driver"
@@ -32,11 +33,11 @@ type speaker struct {
 	opening atomic.Pointer[time.Time]
 }
 
-func newSpeaker(l logger, in *inputs, s *sessions, layer2 *driver.Driver, r *reporter) *speaker {
+func newSpeaker(l logger, in *inputs, store *serviceStore, s *sessions, layer2 *driver.Driver, r *reporter) *speaker {
 	rules := newProxyRules(in.ownAddress, in.changes.addService)
 	return &speaker{
 		logger: l, inputs: in, decisions: newDecisions(in.changes.addServiceLater, rules.isMissing),
-		services: services{cache: in.cache, class: in.options.LoadBalancerClass, node: in.options.node, rules: rules},
+		services: services{store: store, node: in.options.node, rules: rules},
 		sessions: s, layer2: layer2, tolerance: newPauseTolerance(in.options, "/sys", r),
 		reporter: r, started: time.Now(),
 	}
@@ -82,7 +83,7 @@ func (s *speaker) Start(ctx context.Context) error {
 	if err := s.inputs.awaitCRDs(ctx); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("watch Kubernetes: %w", err)
 	}
-	for _, known := range []<-chan struct{}{s.inputs.linksRead, s.layer2.Searched()} {
+	for _, known := range []<-chan struct{}{s.inputs.linksRead, s.services.store.servicesRead, s.services.store.slicesRead, s.layer2.Searched()} {
 		select {
 		case <-ctx.Done():
 			return nil
@@ -90,7 +91,7 @@ func (s *speaker) Start(ctx context.Context) error {
 		}
 	}
 	s.inputs.changes.addAll()
-	for {
+	for pace := rate.NewLimiter(rate.Inf, roundBurst); ; _ = pace.Wait(ctx) { // it fails only when ctx ends
 		select {
 		case <-ctx.Done():
 			return nil
@@ -98,37 +99,35 @@ func (s *speaker) Start(ctx context.Context) error {
 		}
 		if err := s.round(ctx); err != nil && ctx.Err() == nil {
 			level.Error(s.logger).Log("msg", "cannot read cluster state", "error", err, "retry", roundRetry)
-			s.services.known = nil // the round may have missed changes
 			time.AfterFunc(roundRetry, s.inputs.changes.addAll)
 		}
+		pace.SetLimit(rate.Every(min(time.Duration(1+len(s.services.known))*pausePerService, longestRoundPause)))
 	}
 }
+
+// A round copies the lists of all routes and addresses. While changes keep coming, rounds therefore get rarer with the number of Services, and
+// each handles more changes. The first roundBurst rounds do not wait.
+const roundBurst, pausePerService, longestRoundPause = 5, 50 * time.Microsecond, 200 * time.Millisecond
 
 // roundRetry is the pause after a round that could not read its inputs.
 const roundRetry = time.Second
 
-func (s *speaker) round(ctx context.Context) error {
+func (s *speaker) round(ctx context.Context) (err error) {
 	changed := s.inputs.changes.take()
 	if changed.lastValid && !changed.all {
 		changed.all = s.inputs.configurationChanged(ctx, s.services.pools())
 	}
-	services, reread, err := s.services.read(ctx, changed)
-	s.reporter.metrics.Processed(max(1, len(services)), err)
-	if err != nil {
-		return err
-	}
-	if changed.all {
-		s.decisions.addDeleted(services)
-	}
+	services, first := s.services.read(changed)
 	var events []ownership.Event
 	for key, svc := range services {
-		if _, named := changed.services[key]; named || reread {
+		if _, named := changed.services[key]; named || first {
 			events = append(events, ownership.Service{Key: key, ServiceEndpoints: svc, Pending: s.services.rules.isMissing(key)})
 		}
 	}
 	if changed.all {
 		events, err = s.readView(ctx, events)
 	}
+	s.reporter.metrics.Processed(max(1, len(services)), err)
 	s.layer2.Post(events...)
 	if err != nil || s.decisions.planner == nil { // the Secrets of the first configuration may still be being read; the next round follows
 		return err

@@ -54,21 +54,21 @@ func (m clients) GetCache() cache.Cache {
 func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Object) *testSpeaker {
 	t.Helper()
 	scheme := kube.Scheme()
-	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1beta1.BGPSessionState{}).WithInterceptorFuncs(funcs).
-		WithIndex(&discoveryv1.EndpointSlice{}, sliceByService, func(o client.Object) []string { return []string{serviceOf(o).Name} }).Build()
+	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1beta1.BGPSessionState{}).WithInterceptorFuncs(funcs).Build()
 	l, mgr := log.NewNopLogger(), clients{client: c}
 	o := options{node: "node-a"}
 	o.Namespace = "metallb-system"
 	bgp, events, changes, announcer := &fakeBGP{}, recorder{}, newChanges(), layer2.New(l, layer2.Config{})
 	durations := newDurations(prometheus.NewRegistry(), func(t takeover) { t.report(events, o.node) })
-	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes, durations)
+	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes)
+	store := newServiceStore(c, "", durations, changes.addService)
 	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, kube.NewBGPSessionStates(l, mgr, o.Namespace, "", o.node)))
 	registry := prometheus.NewRegistry()
 	r := newReporter(l, mgr, o, events, metrics.NewClient(registry), durations, hasSpeaker(nil))
 	d := newDriver(l, o, nil, announcer, r)
 	d.SetLinks([]lb.Link{})
 	d.Post(ownership.Searched{})
-	return &testSpeaker{newSpeaker(l, in, sessions, d, r), c, bgp, events, registry, &nodeCheck{cache: c, links: in.links, layer2: d, reporter: r}}
+	return &testSpeaker{newSpeaker(l, in, store, sessions, d, r), c, bgp, events, registry, &nodeCheck{services: store, links: in.links, layer2: d, reporter: r}}
 }
 
 // testSpeaker is a speaker with its fakes.
@@ -110,14 +110,36 @@ func (r recorder) take(name string) []string {
 	return out
 }
 
+// readInto does what the watches of a store do.
+func readInto(t *testing.T, store *serviceStore) {
+	t.Helper()
+	var services corev1.ServiceList
+	var endpoints discoveryv1.EndpointSliceList
+	if err := kube.List(t.Context(), store.api, "", &services, &endpoints); err != nil {
+		t.Fatal(err)
+	}
+	exists := map[client.ObjectKey]bool{}
+	for i := range services.Items {
+		store.setService(&services.Items[i])
+		exists[client.ObjectKeyFromObject(&services.Items[i])] = true
+	}
+	store.retainServices(exists)
+	clear(exists)
+	for i := range endpoints.Items {
+		store.setSlice(&endpoints.Items[i])
+		exists[client.ObjectKeyFromObject(&endpoints.Items[i])] = true
+	}
+	store.retainSlices(exists)
+}
+
 // mustRound marks the given Services as changed and runs a round. If no Service is given, it marks everything as changed.
 func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 	t.Helper()
+	readInto(t, s.services.store)
 	for _, name := range services {
 		s.inputs.changes.addService(key(name))
 	}
 	if len(services) == 0 {
-		s.services.known = nil
 		s.inputs.changes.addAll()
 	}
 	<-s.inputs.changes.pending
@@ -200,11 +222,11 @@ func TestARoundDecidesAboutTheChangedServices(t *testing.T) {
 	if err := s.api.Create(t.Context(), endpoints("dark")); err != nil {
 		t.Fatal(err)
 	}
+	s.mustRound(t, "dark")
+	want("after endpoints were added", map[string]lb.Reason{"web": lb.AnnounceFailed, "dark": lb.AnnounceFailed, "pending": lb.NoAddress})
 	if err := s.api.Delete(t.Context(), service("pending")); err != nil {
 		t.Fatal(err)
 	}
-	s.mustRound(t, "dark")
-	want("after endpoints were added", map[string]lb.Reason{"web": lb.AnnounceFailed, "dark": lb.AnnounceFailed, "pending": lb.NoAddress})
 	s.mustRound(t, "pending")
 	want("after a Service was deleted", map[string]lb.Reason{"web": lb.AnnounceFailed, "dark": lb.AnnounceFailed})
 
@@ -233,10 +255,8 @@ func TestAFullRoundIncludesEarlierServiceChanges(t *testing.T) {
 	if diff := gocmp.Diff(map[string]lb.Reason{"web": lb.AnnounceFailed, "dark": lb.AnnounceFailed, "late": lb.AnnounceFailed}, s.reasons()); diff != "" {
 		t.Errorf("verdicts (-want +got):\n%s", diff)
 	}
-	for _, name := range []string{"web", "late", "dark"} {
-		if err := s.api.Delete(t.Context(), service(name)); err != nil {
-			t.Fatal(err)
-		}
+	if err := s.api.Delete(t.Context(), service("late")); err != nil {
+		t.Fatal(err)
 	}
 	s.inputs.changes.addAll()
 	s.mustRound(t, "late")
@@ -249,7 +269,7 @@ func TestServicesOfOtherClassesAreIgnored(t *testing.T) {
 	classed := service("classed", "192.0.2.3")
 	classed.Spec.LoadBalancerClass = new("metallb.io/metallb")
 	s := newTestSpeaker(t, interceptor.Funcs{}, append(ordinary(), classed, endpoints("classed"))...)
-	s.services.class = "metallb.io/metallb"
+	s.services.store.class = "metallb.io/metallb"
 	s.mustRound(t)
 	s.mustRound(t, "web")
 	if diff := gocmp.Diff(map[string]lb.Reason{"classed": lb.AnnounceFailed}, s.reasons()); diff != "" {
@@ -397,15 +417,15 @@ func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 
 func TestARoundReturnsTheReadError(t *testing.T) {
 	refuse := interceptor.Funcs{List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
-		if _, ok := list.(*discoveryv1.EndpointSliceList); ok {
+		if _, ok := list.(*corev1.NodeList); ok {
 			return errors.New("no")
 		}
 		return c.List(ctx, list, opts...)
 	}}
 	s := newTestSpeaker(t, refuse, ordinary()[:5]...)
 	s.inputs.changes.addAll()
-	if err := s.round(t.Context()); err == nil || err.Error() != "list EndpointSlices: no" {
-		t.Errorf("error %v, want the error from listing the EndpointSlices", err)
+	if err := s.round(t.Context()); err == nil || err.Error() != "list objects of kind Node: no" {
+		t.Errorf("error %v, want the error from listing the Nodes", err)
 	}
 }
 

@@ -101,10 +101,17 @@ spec:
             httpGet:
               path: /readyz
               port: health
-            initialDelaySeconds: 1
+            periodSeconds: 10
+            timeoutSeconds: 1
+            failureThreshold: 2
+          # This probe makes the pod ready soon, although the others are rare. It does not restart a program that waits for something.
+          startupProbe:
+            httpGet:
+              path: /readyz
+              port: health
             periodSeconds: 1
             timeoutSeconds: 1
-            failureThreshold: 5
+            failureThreshold: 1000000
           # With a request, the pod is not the first to be evicted when the node runs out of memory. There is no CPU limit,
           # because throttling would delay the assignment of addresses.
           resources:

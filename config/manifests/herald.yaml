@@ -3050,6 +3050,7 @@ rules:
   - roles
   verbs:
   - get
+  - watch
   - patch
 - apiGroups:
   - coordination.k8s.io
@@ -3075,6 +3076,7 @@ rules:
   verbs:
   - get
   - list
+  - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -3198,6 +3200,7 @@ rules:
   - validatingwebhookconfigurations
   verbs:
   - get
+  - watch
   - patch
 - apiGroups:
   - apiextensions.k8s.io
@@ -3207,6 +3210,7 @@ rules:
   - customresourcedefinitions
   verbs:
   - get
+  - watch
   - patch
 - apiGroups:
   - authentication.k8s.io
@@ -3521,12 +3525,11 @@ spec:
         - containerPort: 9443
           name: webhook-server
         readinessProbe:
-          failureThreshold: 5
+          failureThreshold: 2
           httpGet:
             path: /readyz
             port: health
-          initialDelaySeconds: 1
-          periodSeconds: 1
+          periodSeconds: 10
           timeoutSeconds: 1
         resources:
           requests:
@@ -3538,6 +3541,13 @@ spec:
             drop:
             - ALL
           readOnlyRootFilesystem: true
+        startupProbe:
+          failureThreshold: 1000000
+          httpGet:
+            path: /readyz
+            port: health
+          periodSeconds: 1
+          timeoutSeconds: 1
         terminationMessagePolicy: FallbackToLogsOnError
       nodeSelector:
         kubernetes.io/os: linux
@@ -3702,13 +3712,12 @@ spec:
           name: memberlist-udp
           protocol: UDP
         readinessProbe:
-          failureThreshold: 5
+          failureThreshold: 2
           httpGet:
             host: 127.0.0.1
             path: /readyz
             port: 17472
-          initialDelaySeconds: 1
-          periodSeconds: 1
+          periodSeconds: 10
           timeoutSeconds: 1
         resources:
           requests:
@@ -3724,6 +3733,14 @@ spec:
             - ALL
           readOnlyRootFilesystem: true
           runAsUser: 0
+        startupProbe:
+          failureThreshold: 1000000
+          httpGet:
+            host: 127.0.0.1
+            path: /readyz
+            port: 17472
+          periodSeconds: 1
+          timeoutSeconds: 1
         terminationMessagePolicy: FallbackToLogsOnError
         volumeMounts:
         - mountPath: /etc/ml_secret_key

@@ -12,8 +12,6 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/watch"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -103,22 +101,13 @@ func (a *Announcers) Start(ctx context.Context, changed func(lb.ServiceKey), syn
 const byService = "service"
 
 func (a *Announcers) informer(kind client.ObjectList, changed func(lb.ServiceKey)) (toolscache.Indexer, toolscache.Controller) {
-	source := &toolscache.ListWatch{
-		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-			list := kind.DeepCopyObject().(client.ObjectList)
-			return list, a.client.List(ctx, list, client.InNamespace(a.namespace), &client.ListOptions{Raw: &o})
-		},
-		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			return a.client.Watch(ctx, kind.DeepCopyObject().(client.ObjectList), client.InNamespace(a.namespace), &client.ListOptions{Raw: &o})
-		},
-	}
 	notify := func(o any) {
 		if c, ok := o.(*claim); ok && c.by.Node != "" {
 			changed(c.service)
 		}
 	}
 	store, informer := toolscache.NewInformerWithOptions(toolscache.InformerOptions{
-		ListerWatcher: toolscache.ToListWatcherWithWatchListSemantics(source, a.client),
+		ListerWatcher: listWatch(a.client, kind, client.InNamespace(a.namespace)),
 		Transform:     newClaim,
 		Indexers: toolscache.Indexers{byService: func(o any) ([]string, error) {
 			if c := o.(*claim); c.by.Node != "" {

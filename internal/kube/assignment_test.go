@@ -66,7 +66,7 @@ func TestAStatusWrittenByAnotherLoadBalancerIsNotTrusted(t *testing.T) {
 			}
 			for _, o := range []client.Object{
 				transformed(t, kube.ControllerCache("metallb-system"), svc.DeepCopy()),
-				transformed(t, kube.CacheOptions("metallb-system", kube.SpeakerReporter("", "node-a")), svc.DeepCopy()),
+				mirrored(t, svc.DeepCopy()),
 			} {
 				if diff := cmp.Diff(kube.Service(svc).Addresses, kube.Service(o.(*corev1.Service)).Addresses, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
 					t.Errorf("the cached Service holds different addresses than the stored Service (-stored +cached):\n%s", diff)
@@ -112,7 +112,7 @@ func TestThePoolAnnotationIsIgnoredForAForeignAddress(t *testing.T) {
 	for manager, want := range map[string]lb.PoolName{"k3s": "", "herald": "blue", "controller": "blue"} {
 		svc := holding(map[string]string{"metallb.io/ip-allocated-from-pool": "blue"}, "192.168.10.11")
 		svc.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: manager, FieldsV1: metav1.NewFieldsV1(address)}}
-		cached := transformed(t, kube.CacheOptions("metallb-system", kube.SpeakerReporter("", "node-a")), svc.DeepCopy())
+		cached := mirrored(t, svc.DeepCopy())
 		for _, o := range []*corev1.Service{svc, cached.(*corev1.Service)} {
 			if got := kube.Service(o); got.Pool != want || got.Foreign != (want == "") {
 				t.Errorf("written by %s: pool %q, foreign: %t, want pool %q", manager, got.Pool, got.Foreign, want)

@@ -3,7 +3,6 @@ package kube
 import (
 	"maps"
 	"strings"
-	"sync/atomic"
 	"unique"
 
 	corev1 "k8s.io/api/core/v1"
@@ -41,6 +40,7 @@ func ControllerCache(namespace string) cache.Options {
 }
 
 // CacheOptions returns the cache options of a speaker. A speaker caches only its own status objects, not the status objects of other nodes.
+// It reads Services and EndpointSlices with a [Mirror].
 func CacheOptions(namespace string, r Reporter) cache.Options {
 	ours := map[string]cache.Config{namespace: {}}
 	own := cache.ByObject{Namespaces: ours, Field: fields.OneTermEqualSelector("metadata.name", r.Name)}
@@ -50,8 +50,7 @@ func CacheOptions(namespace string, r Reporter) cache.Options {
 		ReaderFailOnMissingInformer: true,
 		DefaultNamespaces:           ours, // also for kinds whose CRD is created later
 		ByObject: map[client.Object]cache.ByObject{
-			&corev1.Service{}:             {Namespaces: everywhere, Transform: stripService},
-			&discoveryv1.EndpointSlice{}:  {Namespaces: everywhere, Transform: stripEndpoints},
+			&corev1.Node{}:                {Transform: stripNode},
 			&v1beta1.ConfigurationState{}: own,
 			&v1beta1.ServiceL2Status{}:    ofNode,
 			&v1beta1.ServiceBGPStatus{}:   ofNode,
@@ -132,6 +131,13 @@ func stripNode(obj any) (any, error) {
 	return strip(obj)
 }
 
+func stripForSpeaker(obj any) (any, error) {
+	if _, ok := obj.(*corev1.Service); ok {
+		return stripService(obj)
+	}
+	return stripEndpoints(obj)
+}
+
 // stripService keeps only the fields that decide which node announces a Service. It drops all annotations except Herald's, because kubectl's
 // last-applied annotation is as large as the object. It drops the conditions too, but keeps AddressAssigned if another program has
 // overwritten the addresses in the status.
@@ -140,12 +146,11 @@ func stripService(obj any) (any, error) {
 		maps.DeleteFunc(o.Annotations, func(name, _ string) bool {
 			return !strings.HasPrefix(name, prefix) && !strings.HasPrefix(name, legacyPrefix)
 		})
-		o.Annotations = sharedAnnotations(o.Annotations)
 		var kept []metav1.Condition
 		if c := meta.FindStatusCondition(o.Status.Conditions, AddressAssigned); c != nil && overwritten(o) {
 			kept = []metav1.Condition{*c}
 		}
-		o.OwnerReferences, o.Finalizers, o.Status.Conditions = nil, nil, kept
+		o.Namespace, o.OwnerReferences, o.Finalizers, o.Status.Conditions = intern(o.Namespace), nil, nil, kept
 		o.Spec = corev1.ServiceSpec{
 			Type: o.Spec.Type, LoadBalancerClass: o.Spec.LoadBalancerClass, ExternalTrafficPolicy: o.Spec.ExternalTrafficPolicy,
 			HealthCheckNodePort: o.Spec.HealthCheckNodePort, TrafficDistribution: o.Spec.TrafficDistribution,
@@ -154,26 +159,10 @@ func stripService(obj any) (any, error) {
 	return strip(obj)
 }
 
-// lastAnnotations holds the most recent non-empty annotation map of a Service, for reuse by sharedAnnotations.
-var lastAnnotations atomic.Pointer[map[string]string]
-
-// sharedAnnotations saves memory: it returns the annotation map of the previous Service if that map equals the argument. Most Services have only the
-// pool annotation, and each map takes 400 bytes.
-func sharedAnnotations(own map[string]string) map[string]string {
-	if len(own) == 0 {
-		return nil
-	}
-	if last := lastAnnotations.Load(); last != nil && maps.Equal(*last, own) {
-		return *last
-	}
-	lastAnnotations.Store(&own)
-	return own
-}
-
 // stripEndpoints keeps only the node and the conditions of each endpoint.
 func stripEndpoints(obj any) (any, error) {
 	if o, ok := obj.(*discoveryv1.EndpointSlice); ok {
-		o.Annotations, o.OwnerReferences, o.Ports = nil, nil, nil
+		o.Namespace, o.Annotations, o.OwnerReferences, o.Ports = intern(o.Namespace), nil, nil, nil
 		maps.DeleteFunc(o.Labels, func(name, _ string) bool { return name != discoveryv1.LabelServiceName })
 		for i, e := range o.Endpoints {
 			o.Endpoints[i] = discoveryv1.Endpoint{NodeName: e.NodeName, Conditions: e.Conditions}

@@ -15,7 +15,6 @@ import (
 	"github.com/go-kit/log"
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -48,8 +47,7 @@ func TestASpeakerCachesOnlyItsOwnStatusesEvenIfTheCRDsAppearLater(t *testing.T) 
 			}))
 			t.Cleanup(api.Close)
 			served := meta.NewDefaultRESTMapper(nil)
-			served.Add(corev1.SchemeGroupVersion.WithKind("Service"), meta.RESTScopeNamespace)
-			served.Add(discoveryv1.SchemeGroupVersion.WithKind("EndpointSlice"), meta.RESTScopeNamespace)
+			served.Add(corev1.SchemeGroupVersion.WithKind("Node"), meta.RESTScopeRoot)
 			o := kube.CacheOptions("metallb-system", kube.SpeakerReporter("", "node-a"))
 			o.Scheme, o.Mapper = newStatusCluster(t).api.Scheme(), served
 			c, err := kube.NewCache(&rest.Config{Host: api.URL}, o)

@@ -79,7 +79,7 @@ func Endpoints(all []discoveryv1.EndpointSlice) []lb.Endpoint {
 			serving := e.Conditions.Serving != nil && *e.Conditions.Serving
 			ep := lb.Endpoint{Serving: ready || serving, Terminating: serving && !ready, IPv6: s.AddressType == discoveryv1.AddressTypeIPv6}
 			if e.NodeName != nil {
-				ep.Node = lb.NodeName(*e.NodeName)
+				ep.Node = intern(lb.NodeName(*e.NodeName))
 			}
 			out = append(out, ep)
 		}

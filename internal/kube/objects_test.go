@@ -127,6 +127,12 @@ func transformed(t *testing.T, o cache.Options, obj client.Object) client.Object
 	return out.(client.Object)
 }
 
+// mirrored returns a Service or an EndpointSlice as a Mirror passes it on.
+func mirrored(t *testing.T, obj client.Object) client.Object {
+	t.Helper()
+	return transformed(t, cache.Options{DefaultTransform: kube.StripForSpeaker}, obj)
+}
+
 func TestTheCacheOfTheControllerDropsWhatIsNeverRead(t *testing.T) {
 	o := kube.ControllerCache("metallb-system")
 	managed := metav1.ObjectMeta{Name: "x", ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "kubectl"}}, Labels: map[string]string{"zone": "1"}, Annotations: map[string]string{"a": "b"}}
@@ -153,14 +159,8 @@ func TestTheCacheOfASpeakerKeepsOnlyWhatItsDecisionsNeed(t *testing.T) {
 	ours := map[string]string{"metallb.io/allow-shared-ip": "key", "metallb.universe.tf/address-pool": "blue"}
 	svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "web", Annotations: map[string]string{"kubectl.kubernetes.io/last-applied-configuration": "{}"}}}
 	maps.Copy(svc.Annotations, ours)
-	if diff := cmp.Diff(ours, transformed(t, o, svc).GetAnnotations()); diff != "" {
+	if diff := cmp.Diff(ours, mirrored(t, svc).GetAnnotations()); diff != "" {
 		t.Errorf("annotations (-want +got):\n%s", diff)
-	}
-	for _, pool := range []string{"blue", "blue", "red", "blue"} { // equal annotations share a map
-		own := map[string]string{"metallb.io/ip-allocated-from-pool": pool}
-		if diff := cmp.Diff(own, transformed(t, o, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Annotations: maps.Clone(own)}}).GetAnnotations()); diff != "" {
-			t.Errorf("annotations of the next Service (-want +got):\n%s", diff)
-		}
 	}
 	name, ready := "node-a", true
 	slice := &discoveryv1.EndpointSlice{
@@ -174,7 +174,7 @@ func TestTheCacheOfASpeakerKeepsOnlyWhatItsDecisionsNeed(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Name: "web-1", Labels: map[string]string{discoveryv1.LabelServiceName: "web"}},
 		Endpoints:  []discoveryv1.Endpoint{{NodeName: &name, Conditions: discoveryv1.EndpointConditions{Ready: &ready}}},
 	}
-	if diff := cmp.Diff(client.Object(want), transformed(t, o, slice)); diff != "" {
+	if diff := cmp.Diff(client.Object(want), mirrored(t, slice)); diff != "" {
 		t.Errorf("EndpointSlice (-want +got):\n%s", diff)
 	}
 	status := &v1beta1.ServiceBGPStatus{ObjectMeta: metav1.ObjectMeta{Name: "x", UID: "4711", Labels: map[string]string{"a": "b"}}}

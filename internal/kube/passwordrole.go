@@ -24,7 +24,7 @@ import (
 
 const (
 	passwordRole = "metallb-bgp-passwords"
-	// passwordRoleInterval is how often the Role is read.
+	// passwordRoleInterval is how often the Role is read if it cannot be watched.
 	passwordRoleInterval = 30 * time.Second
 )
 
@@ -34,13 +34,15 @@ type PasswordRole struct {
 	logger  log.Logger
 	writer  *StatusWriter
 	key     types.NamespacedName
+	role    access.Source
 	changed wake.Signal
 	secrets atomic.Pointer[[]string] // nil until the BGPPeers are known
 }
 
 // NewPasswordRole returns a PasswordRole for Herald's namespace.
-func NewPasswordRole(l log.Logger, w *StatusWriter, namespace string) *PasswordRole {
-	return &PasswordRole{logger: l, writer: w, key: types.NamespacedName{Namespace: namespace, Name: passwordRole}, changed: wake.New()}
+func NewPasswordRole(l log.Logger, w *StatusWriter, c client.WithWatch, namespace string) *PasswordRole {
+	key := types.NamespacedName{Namespace: namespace, Name: passwordRole}
+	return &PasswordRole{logger: l, writer: w, key: key, role: access.Named(c, &rbacv1.RoleList{}, key), changed: wake.New()}
 }
 
 // SetPeers takes all BGPPeers of the namespace, and permits the speakers to read the Secrets that [config.PasswordSecrets] returns for these peers.
@@ -54,15 +56,8 @@ func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 
 // Start keeps the rules up to date until ctx ends, even if somebody else changes them. The leader elector calls Start again after an error.
 func (r *PasswordRole) Start(ctx context.Context) error {
-	for ctx.Err() == nil {
-		if err := r.writeOncePermitted(ctx); err != nil && ctx.Err() == nil {
-			return fmt.Errorf("write Role %s: %w", passwordRole, err)
-		}
-		select {
-		case <-ctx.Done():
-		case <-r.changed:
-		case <-time.After(passwordRoleInterval):
-		}
+	if err := access.Follow(ctx, passwordRoleInterval, r.changed, r.writeOncePermitted, r.role); err != nil {
+		return fmt.Errorf("write Role %s: %w", passwordRole, err)
 	}
 	return nil
 }

@@ -47,11 +47,11 @@ func TestTheSpeakerRoleListsThePasswordSecretsOfAllPeers(t *testing.T) {
 			},
 		}).Build()
 		var events recorder
-		r := kube.NewPasswordRole(log.NewNopLogger(), kube.NewStatusWriter(c, c, &events), "metallb-system")
+		r := kube.NewPasswordRole(log.NewNopLogger(), kube.NewStatusWriter(c, c, &events), c, "metallb-system")
 		go func() { _ = r.Start(ctx) }()
 		check := func(when string, want []rbacv1.PolicyRule, wantWrites int) {
 			t.Helper()
-			synctest.Wait()
+			time.Sleep(time.Second)
 			if err := c.Get(ctx, client.ObjectKeyFromObject(role), role); err != nil {
 				t.Fatal(err)
 			}
@@ -69,7 +69,6 @@ func TestTheSpeakerRoleListsThePasswordSecretsOfAllPeers(t *testing.T) {
 		if err := c.Update(ctx, role); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Minute)
 		check("after somebody has replaced the Role", readable("spine", "tor"), 2)
 		r.SetPeers(peersWithSecrets(""))
 		check("without passwords", nil, 3)
@@ -115,7 +114,7 @@ func TestAMissingRoleIsLoggedOnceAndUpdatedWhenItAppears(t *testing.T) {
 		defer stop()
 		c := fake.NewClientBuilder().Build()
 		var logged strings.Builder
-		r := kube.NewPasswordRole(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), kube.NewStatusWriter(c, c, nil), "metallb-system")
+		r := kube.NewPasswordRole(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), kube.NewStatusWriter(c, c, nil), c, "metallb-system")
 		r.SetPeers(peersWithSecrets("tor"))
 		go func() {
 			if err := r.Start(ctx); err != nil {

@@ -61,6 +61,7 @@ func (s *statusObjects[S]) yield(ctx context.Context, name string, want desired[
 	// The other node has just replaced the object, so it is alive.
 	if want.created || want.unseen != "" && want.unseen != other {
 		s.update(name, func(d *desired[S]) { d.rival = rival{other, time.Now()} })
+		s.newRival.Notify()
 		return nil, rivalCheck, nil
 	}
 	if want.unseen == "" && time.Since(existing.GetCreationTimestamp().Time) >= recent {
@@ -93,6 +94,12 @@ func (s *statusObjects[S]) Rivals() []string {
 // followRivals runs until ctx ends. It queues each object that a rival no longer reports.
 func (s *statusObjects[S]) followRivals(ctx context.Context) {
 	for {
+		if len(s.rivals()) == 0 {
+			select {
+			case <-ctx.Done():
+			case <-s.newRival:
+			}
+		}
 		pause := rivalCheck + time.Duration(len(s.rivals()))*rivalCheckEach
 		if !wake.Pause(ctx, pause+rand.N(pause/2)) {
 			return

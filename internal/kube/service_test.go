@@ -212,7 +212,7 @@ func TestCreatedIsNeverTooEarly(t *testing.T) {
 
 func TestSpeakersKnowTheHealthCheckPortOfAService(t *testing.T) {
 	svc := &corev1.Service{Spec: corev1.ServiceSpec{ExternalTrafficPolicy: corev1.ServiceExternalTrafficPolicyLocal, HealthCheckNodePort: 30123}}
-	cached := transformed(t, kube.CacheOptions("metallb-system", kube.SpeakerReporter("", "node-a")), svc)
+	cached := mirrored(t, svc)
 	if got := kube.Service(cached.(*corev1.Service)); !got.LocalTraffic || got.HealthCheckPort != 30123 {
 		t.Errorf("local traffic: %t, port %d", got.LocalTraffic, got.HealthCheckPort)
 	}

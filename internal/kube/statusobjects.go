@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/wake"
 )
 
 const (
@@ -30,6 +31,7 @@ type statusObjects[S any] struct {
 	watch    statusWatch
 	queue    Queue[string]
 	contests *Contests
+	newRival wake.Signal
 	// complete is closed when the node has finished its first full report: see the method Decided.
 	complete     chan struct{}
 	completeOnce sync.Once
@@ -64,6 +66,7 @@ func newStatusObjects[S any](l log.Logger, c cluster.Cluster, namespace, pod str
 		watch:    statusWatch{logger: l, cluster: c, namespace: namespace, kind: kind.object()},
 		queue:    NewQueue[string](),
 		contests: NewContests(),
+		newRival: wake.New(),
 		complete: make(chan struct{}),
 		desired:  map[string]desired[S]{},
 	}

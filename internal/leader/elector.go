@@ -2,6 +2,7 @@
 //   - A process that loses the lease keeps running, and tries again.
 //   - Nothing is written after the lease has ended, even by a process that was frozen.
 //   - A leader that is stopped hands over immediately.
+//   - A standby watches the lease, and a leader at rest renews it less often.
 //   - The election works during a migration from MetalLB: with RBAC roles that do not permit Leases, and next to a controller that does not
 //     use Leases.
 package leader
@@ -20,7 +21,6 @@ import (
 	"github.com/go-kit/log/level"
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
-	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	coordinationv1client "k8s.io/client-go/kubernetes/typed/coordination/v1"
 	"k8s.io/client-go/rest"
@@ -57,15 +57,15 @@ type Options struct {
 
 // Elector runs parts while this replica leads.
 type Elector struct {
-	logger    log.Logger
-	options   Options
-	writes    prometheus.Counter
-	parts     []Part
-	leases    coordinationv1client.CoordinationV1Interface
-	reader    client.Reader
-	fence     fence
-	latency   time.Duration // how long the last write of the Lease took
-	hasLeader atomic.Bool
+	logger  log.Logger
+	options Options
+	writes  prometheus.Counter
+	parts   []Part
+	leases  coordinationv1client.CoordinationV1Interface
+	reader  client.WithWatch // reads from the API server
+	fence   fence
+	latency time.Duration          // how long the last write of the Lease took
+	leader  atomic.Pointer[string] // the last holder of the Lease
 }
 
 // New returns an Elector that does nothing until Register is called. The Elector increments the given counter each time it updates the Lease.
@@ -85,18 +85,18 @@ func (e *Elector) NewClient(cfg *rest.Config, o client.Options) (client.Client, 
 }
 
 // Register adds the Elector to the manager. The Elector then joins the election, and runs the parts while this replica leads.
-func (e *Elector) Register(mgr ctrl.Manager, parts ...Part) error {
+func (e *Elector) Register(mgr ctrl.Manager, direct client.WithWatch, parts ...Part) error {
 	leases, err := coordinationv1client.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return fmt.Errorf("set up the leader election: %w", err)
 	}
-	e.leases, e.reader, e.parts = leases, mgr.GetAPIReader(), parts
+	e.leases, e.reader, e.parts = leases, direct, parts
 	return mgr.Add(e)
 }
 
 // Ready is a readiness check. It passes as soon as any replica holds the Lease, so that a standby does not block a rolling update.
 func (e *Elector) Ready(*http.Request) error {
-	if !e.hasLeader.Load() {
+	if e.leader.Load() == nil {
 		return errors.New("there is no leader yet")
 	}
 	return nil
@@ -137,8 +137,6 @@ func (e *Elector) awaitPermission(ctx context.Context) bool {
 
 // campaign waits for the lease, leads until the lease is lost or ctx ends, and releases the lease when all parts have stopped.
 func (e *Elector) campaign(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	l := e.newLock()
 	stopped := make(chan struct{})
 	terms := e.options.Terms
@@ -153,13 +151,6 @@ func (e *Elector) campaign(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	go func() {
-		// When the leader releases the lease, restart the campaign: a new campaign tries to take the lease immediately, without waiting for
-		// the next check.
-		if e.awaitRelease(ctx) && !elector.IsLeader() {
-			cancel()
-		}
-	}()
 	elector.Run(klog.NewContext(ctx, logr.Discard())) // this package logs the important events itself
 	if !l.held {
 		return nil
@@ -179,33 +170,11 @@ func (e *Elector) newLock() *lock {
 	}}
 }
 
-// awaitRelease returns true when the leader releases the lease, and false when ctx ends.
-func (e *Elector) awaitRelease(ctx context.Context) bool {
-	for held := false; ctx.Err() == nil; wake.Pause(ctx, e.options.Terms.RetryPeriod) {
-		// This watch request has no resource version, so the first event shows the current state of the Lease.
-		events, err := e.leases.Leases(e.options.Namespace).Watch(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + LeaseName})
-		if err != nil {
-			continue
-		}
-		for event := range events.ResultChan() {
-			lease, ok := event.Object.(*coordinationv1.Lease)
-			released := ok && (lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity == "")
-			if held && released {
-				events.Stop()
-				return true
-			}
-			held = held || ok && !released
-		}
-	}
-	return false
-}
-
 func (e *Elector) noteLeader(identity string) {
 	if identity == "" {
 		return
 	}
-	e.hasLeader.Store(true)
-	if identity != e.options.Identity {
+	if last := e.leader.Swap(&identity); identity != e.options.Identity && (last == nil || *last != identity) {
 		level.Info(e.logger).Log("msg", "standby: another replica leads", "leader", identity)
 	}
 }

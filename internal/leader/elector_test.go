@@ -116,10 +116,16 @@ func TestALeaderThatIsStoppedHandsOverImmediately(t *testing.T) {
 	})
 }
 
-func TestALeaderThatLosesItsConnectionStopsBeforeAnotherLeads(t *testing.T) {
+// busy makes the replica look as if it wrote all the time.
+func (r *replica) busy() *replica {
+	r.fence.used.Store(new(time.Now().AddDate(1, 0, 0)))
+	return r
+}
+
+func TestALeaderThatLosesItsConnectionStopsWritingBeforeAnotherLeads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		first, second := c.replica("first"), c.replica("second")
+		first, second := c.replica("first").busy(), c.replica("second")
 		stopFirst := first.start()
 		time.Sleep(time.Second)
 		stopSecond := second.start()
@@ -131,9 +137,7 @@ func TestALeaderThatLosesItsConnectionStopsBeforeAnotherLeads(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
-		if len(c.history) != 3 || c.history[1] != "13.1s first has stopped" || c.history[2][5:] != " second leads" {
-			t.Errorf("history: %q", c.history)
-		}
+		c.wantHistory("0.0s first leads", "13.0s second leads", "13.1s first has stopped")
 		first.connection.broken.Store(false)
 		time.Sleep(10 * time.Second)
 		synctest.Wait()
@@ -151,13 +155,17 @@ func TestAKilledLeaderIsReplacedWithinFiveSeconds(t *testing.T) {
 			c := newCluster(t)
 			first, second := c.replica("first"), c.replica("second")
 			stopFirst, stopSecond := first.start(), second.start()
-			time.Sleep(10*time.Second + time.Duration(i)*10*time.Millisecond)
+			time.Sleep(10*time.Second + time.Duration(i)*60*time.Millisecond + time.Millisecond)
 			leader, standby := first, second
 			if second.fence.isOpen() {
 				leader, standby = second, first
 			}
 			leader.connection.broken.Store(true)
-			time.Sleep(5 * time.Second)
+			for range 50 {
+				if time.Sleep(100 * time.Millisecond); leader.fence.isOpen() && standby.fence.isOpen() {
+					t.Fatal("both replicas can write")
+				}
+			}
 			if !standby.fence.isOpen() {
 				t.Error("the leader was not replaced within 5 s")
 			}
@@ -202,7 +210,7 @@ func TestTheLeaderKeepsTheLeaseWhenEachWriteTakesTwoSeconds(t *testing.T) {
 func TestTheLeaseIsShortAgainWhenWritesAreFastAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		stop := c.replica("first").start()
+		stop := c.replica("first").busy().start()
 		duration := func() int32 {
 			lease, _ := c.server.current()
 			return *lease.Spec.LeaseDurationSeconds
@@ -221,16 +229,23 @@ func TestTheLeaseIsShortAgainWhenWritesAreFastAgain(t *testing.T) {
 	})
 }
 
-func TestOnlyTheLeaderWritesTheLease(t *testing.T) {
+func TestOnlyTheLeaderWritesTheLeaseAndSeldomAtRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		first, second := c.replica("first"), c.replica("second")
 		stopFirst := first.start()
 		synctest.Wait()
 		stopSecond := second.start()
-		time.Sleep(time.Minute + time.Millisecond)
-		if n := testutil.ToFloat64(first.writes); n != 120 && n != 121 {
-			t.Errorf("the leader has written the Lease %v times in a minute, want 120", n)
+		for range 600 {
+			if time.Sleep(100 * time.Millisecond); !first.fence.isOpen() {
+				t.Fatal("the leader at rest cannot write")
+			}
+		}
+		atRest := testutil.ToFloat64(first.writes)
+		first.busy()
+		time.Sleep(time.Minute)
+		if busy := testutil.ToFloat64(first.writes) - atRest; atRest < 24 || atRest > 26 || busy < 115 || busy > 121 {
+			t.Errorf("writes of the Lease in a minute: %v at rest and %v at work, want 25 and 120", atRest, busy)
 		}
 		if n := testutil.ToFloat64(second.writes); n != 0 {
 			t.Errorf("the other replica has written the Lease %v times", n)

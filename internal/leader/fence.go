@@ -17,10 +17,16 @@ var ErrNotLeading error = apierrors.NewConflict(coordinationv1.Resource("leases"
 // fence lets writes to the API server pass only while this replica holds the lease. The check is in the HTTP transport,
 // immediately before the request is sent. An earlier check is not enough: a process can freeze at any point, for example in a paused virtual
 // machine, and resume while another replica leads. The zero fence is closed.
-type fence struct{ until atomic.Pointer[time.Time] }
+type fence struct{ until, used atomic.Pointer[time.Time] }
 
 func (f *fence) openUntil(end time.Time) { f.until.Store(&end) }
 func (f *fence) close()                  { f.until.Store(nil) }
+
+// unusedFor reports whether no write has come to the fence for this time.
+func (f *fence) unusedFor(d time.Duration) bool {
+	used := f.used.Load()
+	return used == nil || time.Since(*used) >= d
+}
 
 // closeBy makes sure that the fence closes no later than end.
 func (f *fence) closeBy(end time.Time) {
@@ -42,8 +48,10 @@ type fencedTransport struct {
 
 // RoundTrip always sends reads. It sends writes only while this replica holds the lease.
 func (t fencedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.Method != http.MethodGet && !t.isOpen() {
-		return nil, ErrNotLeading
+	if r.Method != http.MethodGet {
+		if t.used.Store(new(time.Now())); !t.isOpen() {
+			return nil, ErrNotLeading
+		}
 	}
 	return t.next.RoundTrip(r)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/access"
@@ -20,7 +21,7 @@ const labelElection = "herald-lb.io/leader-election"
 
 const (
 	legacyRecheck = 500 * time.Millisecond
-	// legacyInterval is the pause between two checks while no MetalLB controller runs.
+	// legacyInterval is the pause between two checks while no MetalLB controller runs, if pods cannot be watched.
 	legacyInterval = 10 * time.Second
 	// legacyTimeout limits the wait for a MetalLB pod that is not ready. If the pod's node has died, the pod stays in the API until the node is deleted.
 	legacyTimeout = time.Minute
@@ -52,12 +53,37 @@ func (e *Elector) awaitLegacyControllers(ctx context.Context) {
 // awaitLegacyStart returns when a pod of MetalLB's own controller is ready, or when ctx ends. Such a pod appears, for example, if
 // somebody applies MetalLB's manifest in addition to Herald's chart.
 func (e *Elector) awaitLegacyStart(ctx context.Context) {
+	started := func() bool { // MetalLB's roles do not permit listing pods. With these roles, a MetalLB controller goes unnoticed.
+		legacy, err := findLegacyController(ctx, e.reader, e.options.Namespace, e.options.Identity)
+		return err == nil && legacy != nil && isReady(legacy)
+	}
 	for wake.Pause(ctx, legacyInterval) {
-		// MetalLB's roles do not permit listing pods. With these roles, a MetalLB controller goes unnoticed.
-		if legacy, err := findLegacyController(ctx, e.reader, e.options.Namespace, e.options.Identity); err == nil && legacy != nil && isReady(legacy) {
+		if e.awaitSuspect(ctx) && started() {
 			return
 		}
 	}
+}
+
+// awaitSuspect watches the pods. It returns true if one of them looks like a ready controller of MetalLB, or if they cannot be watched.
+func (e *Elector) awaitSuspect(ctx context.Context) bool {
+	events, err := e.reader.Watch(ctx, &corev1.PodList{}, client.InNamespace(e.options.Namespace), notSpeakers())
+	if err != nil {
+		return true
+	}
+	defer events.Stop()
+	defer context.AfterFunc(ctx, events.Stop)()
+	for event := range events.ResultChan() { // the first events show the pods that exist
+		if p, ok := event.Object.(*corev1.Pod); ok && p.Labels[labelElection] == "" && slices.ContainsFunc(p.Spec.Containers, isController) && isReady(p) {
+			return true
+		}
+	}
+	return false
+}
+
+// notSpeakers leaves out the pods whose number grows with the cluster.
+func notSpeakers() client.ListOption {
+	selector, _ := labels.Parse("component!=speaker,app.kubernetes.io/component!=speaker") // the text is valid
+	return client.MatchingLabelsSelector{Selector: selector}
 }
 
 func isReady(p *corev1.Pod) bool {
@@ -78,7 +104,7 @@ func LegacyController(ctx context.Context, reader client.Reader, namespace, iden
 
 func findLegacyController(ctx context.Context, reader client.Reader, namespace, identity string) (*corev1.Pod, error) {
 	var pods corev1.PodList
-	if err := reader.List(ctx, &pods, client.InNamespace(namespace)); err != nil {
+	if err := reader.List(ctx, &pods, client.InNamespace(namespace), notSpeakers()); err != nil {
 		return nil, fmt.Errorf("list the pods of controllers: %w", err)
 	}
 	pods.Items = slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil && p.Name != identity })

@@ -8,7 +8,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 	"k8s.io/client-go/util/retry"
+
+	"github.com/herald-lb/herald/internal/wake"
 )
+
+// A leader that has written nothing for restAfter makes both its lease and the pause between two renewals restTime longer.
+const restAfter, restTime = 5 * time.Second, 2 * time.Second
 
 // errNewTerm means that a renewal failed because another replica has been the leader since the last renewal.
 var errNewTerm = errors.New("another replica took the Lease after this replica last renewed it")
@@ -23,20 +28,37 @@ type lock struct {
 	transitions int
 }
 
-// Get reads the Lease.
-func (l *lock) Get(ctx context.Context) (*resourcelock.LeaderElectionRecord, []byte, error) {
+// Get reads the Lease. While another replica holds it, Get waits, so that a standby does not poll. An expired Lease has no holder in the result.
+func (l *lock) Get(ctx context.Context) (*record, []byte, error) {
+	for expired := (*record)(nil); ; {
+		r, raw, err := l.read(ctx)
+		if err != nil || l.held || r.HolderIdentity == "" || r.HolderIdentity == l.Identity() {
+			return r, raw, err
+		}
+		if isSame(r, expired) {
+			r.HolderIdentity = ""
+			return r, raw, nil
+		}
+		l.elector.noteLeader(r.HolderIdentity)
+		if expired = l.elector.awaitTurn(ctx, r); ctx.Err() != nil {
+			return nil, nil, ctx.Err()
+		}
+	}
+}
+
+func (l *lock) read(ctx context.Context) (*record, []byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, l.elector.options.Terms.RenewDeadline)
 	defer cancel()
 	return l.LeaseLock.Get(ctx)
 }
 
 // Create creates the Lease.
-func (l *lock) Create(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
+func (l *lock) Create(ctx context.Context, r record) error {
 	return l.store(ctx, r, l.LeaseLock.Create)
 }
 
 // Update takes or renews the lease. It fails if another replica has taken the lease first.
-func (l *lock) Update(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
+func (l *lock) Update(ctx context.Context, r record) error {
 	if l.held && r.LeaderTransitions != l.transitions {
 		return errNewTerm // the state of this lock is out of date
 	}
@@ -44,7 +66,7 @@ func (l *lock) Update(ctx context.Context, r resourcelock.LeaderElectionRecord) 
 }
 
 // update writes the Lease, and counts the writes that succeed or end in a conflict.
-func (l *lock) update(ctx context.Context, r resourcelock.LeaderElectionRecord) error {
+func (l *lock) update(ctx context.Context, r record) error {
 	err := l.LeaseLock.Update(ctx, r)
 	if err == nil || apierrors.IsConflict(err) {
 		l.elector.writes.Inc()
@@ -53,10 +75,15 @@ func (l *lock) update(ctx context.Context, r resourcelock.LeaderElectionRecord) 
 }
 
 // store writes the election record, which tells the other replicas how long to wait before a takeover. If the API server is slow,
-// a renewal may be late by twice the duration of a write. The leader therefore extends the lease by that time.
-func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, write func(context.Context, resourcelock.LeaderElectionRecord) error) error {
+// a renewal may be late by twice the duration of a write. The leader therefore extends the lease by that time. A leader at rest also
+// extends it by the time for which store then delays the next renewal.
+func (l *lock) store(ctx context.Context, r record, write func(context.Context, record) error) error {
 	deadline := l.elector.options.Terms.RenewDeadline
-	extension := (2 * l.elector.latency).Truncate(time.Second)
+	var rest time.Duration
+	if l.held && l.elector.fence.unusedFor(restAfter) {
+		rest = min(restTime, l.elector.options.Terms.Duration-time.Second)
+	}
+	extension := rest + (2 * l.elector.latency).Truncate(time.Second)
 	r.LeaseDurationSeconds += int(extension.Seconds())
 	ctx, cancel := context.WithTimeout(ctx, deadline)
 	defer cancel()
@@ -71,6 +98,9 @@ func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, w
 	if err == nil {
 		l.held, l.transitions = true, r.LeaderTransitions
 		l.elector.fence.openUntil(end)
+		if rest > l.elector.latency {
+			wake.Pause(ctx, rest-l.elector.latency)
+		}
 	}
 	return err
 }
@@ -81,7 +111,7 @@ func (l *lock) store(ctx context.Context, r resourcelock.LeaderElectionRecord, w
 func (l *lock) release(ctx context.Context) error {
 	l.elector.fence.close()
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
-		stored, _, err := l.Get(ctx)
+		stored, _, err := l.read(ctx)
 		if err != nil || stored.HolderIdentity != l.Identity() {
 			return err
 		}

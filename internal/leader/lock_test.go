@@ -45,7 +45,7 @@ func TestOnlyRenewalsThatAreStoredKeepTheFenceOpen(t *testing.T) {
 func TestARenewalWhoseAnswerIsLostCanShortenTheLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
-		r := c.replica("first")
+		r := c.replica("first").busy()
 		r.latency = 2 * time.Second
 		l := r.newLock()
 		if err := l.Create(t.Context(), held("first", 0)); err != nil {

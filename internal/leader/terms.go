@@ -15,17 +15,16 @@ type Terms struct {
 	Duration time.Duration
 	// RenewDeadline is how long the leader tries to renew the lease before it stops leading.
 	RenewDeadline time.Duration
-	// RetryPeriod is the pause between two renewals, and also between two attempts of a standby to take the lease.
+	// RetryPeriod is the pause between two renewals, and after a failed attempt to take the lease.
 	RetryPeriod time.Duration
 }
 
-// Register adds the lease flags to fs. If the leader is killed, another replica takes over after Duration plus up to 4.4 RetryPeriods. A standby
-// checks the lease every 1 to 2.2 RetryPeriods: it can be up to 2.2 late in seeing the last renewal, and up to 2.2 late in seeing the expiry.
-// With the defaults, a takeover takes 3.5 s on average and at most 5 s. One renewal may take as long as RenewDeadline, here 2.5 s.
+// Register adds the lease flags to fs. If the leader is killed, another replica takes over Duration after the last renewal, or restTime later if
+// the leader was at rest: with the defaults, after 2.5 to 5 s. One renewal may take as long as RenewDeadline, here 2.5 s.
 func (t *Terms) Register(fs *flag.FlagSet) {
-	fs.DurationVar(&t.Duration, "lease-duration", 3*time.Second, "another replica takes over if the leader does not renew its Lease for this time; whole seconds")
+	fs.DurationVar(&t.Duration, "lease-duration", 3*time.Second, "another replica takes over if the leader does not renew its Lease for this time, or 2s longer if the leader had nothing to do; whole seconds")
 	fs.DurationVar(&t.RenewDeadline, "lease-renew-deadline", 2500*time.Millisecond, "the leader stops if it cannot renew its Lease for this time; must be longer than one write to the API server")
-	fs.DurationVar(&t.RetryPeriod, "lease-retry-period", 450*time.Millisecond, "time between two renewals of the leader's Lease")
+	fs.DurationVar(&t.RetryPeriod, "lease-retry-period", 450*time.Millisecond, "time between two renewals of the leader's Lease; 2s longer while the leader has nothing to do")
 }
 
 // Check validates the timing settings. Its error names the flag to change.

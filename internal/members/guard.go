@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"os"
 	"slices"
 	"syscall"
 	"time"
@@ -15,7 +14,7 @@ import (
 const (
 	// guards is the number of guards per member. A guard is another member that keeps a TCP connection open to detect a crash.
 	guards = 2
-	// guardPause is the pause before a guard opens a new connection. It is also how often the guard checks which member is next in the ring.
+	// guardPause is the pause before a guard opens a new connection, or looks at a ring that has changed.
 	guardPause = time.Second
 	// refusedPause is the pause after a connection has ended or was refused. It is long, because older speaker versions close every guard connection.
 	refusedPause = 5 * time.Second
@@ -34,7 +33,13 @@ func (g guard) run(ctx context.Context) {
 	pause := guardPause
 	for wake.Pause(ctx, pause) {
 		pause = guardPause
-		if other := g.next(); other.Name != "" && g.hold(ctx, other) {
+		changed := g.nextChange()
+		if other := g.next(); other.Name == "" {
+			select {
+			case <-ctx.Done():
+			case <-changed:
+			}
+		} else if g.hold(ctx, other) {
 			pause = refusedPause
 		}
 	}
@@ -57,18 +62,28 @@ func (g guard) hold(ctx context.Context, other Member) (ended bool) {
 	if err != nil {
 		return true
 	}
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	opened, read := time.Now(), make(chan error, 1)
 	defer func() { _ = conn.Close() }()
-	for opened := time.Now(); g.next().Addr == other.Addr; {
-		if err = conn.SetReadDeadline(time.Now().Add(guardPause)); err == nil {
-			_, err = conn.Conn.Read(make([]byte, 1)) // nothing arrives
-		}
-		if !errors.Is(err, os.ErrDeadlineExceeded) {
+	go func() {
+		_, err := conn.Conn.Read(make([]byte, 1)) // nothing arrives
+		read <- err
+	}()
+	look := time.After(guardPause)
+	for changed := (<-chan struct{})(nil); ; {
+		select {
+		case <-ctx.Done():
+			return false
+		case err := <-read:
 			if closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); closed && time.Since(opened) >= guardPause && ctx.Err() == nil {
 				g.handler.Closed(other.Name)
 			}
 			return true
+		case <-changed:
+			changed, look = nil, time.After(guardPause)
+		case <-look:
+			if changed = g.nextChange(); g.next().Addr != other.Addr {
+				return false
+			}
 		}
 	}
-	return false
 }

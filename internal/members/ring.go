@@ -56,6 +56,26 @@ type ring struct {
 	members map[string]Member
 	// metadata is what this member wants to publish.
 	metadata []byte
+	// change is closed at the next change of the members. It may be nil.
+	change chan struct{}
+}
+
+// nextChange returns a channel that is closed when the members change.
+func (r *ring) nextChange() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.change == nil {
+		r.change = make(chan struct{})
+	}
+	return r.change
+}
+
+// changed needs the lock.
+func (r *ring) changed() {
+	if r.change != nil {
+		close(r.change)
+		r.change = nil
+	}
 }
 
 // Alive returns the members that are alive, sorted by name. After Start has opened the sockets, the list includes this member.
@@ -78,6 +98,7 @@ func (r *ring) update(n *memberlist.Node, what string) {
 	m := Member{n.Name, addrOf(n), bytes.Clone(n.Meta)}
 	r.mu.Lock()
 	r.members[m.Name] = m
+	r.changed()
 	r.mu.Unlock()
 	if m.Name != r.config.Name {
 		r.handler.Found(m)
@@ -94,6 +115,7 @@ func (r *ring) NotifyLeave(n *memberlist.Node) {
 	// Gossip needs at most two probe intervals until a probe has failed, plus the time that it gives a suspect member to answer.
 	suspicion := float64(r.config.SuspicionMult) * max(1, math.Log10(float64(len(r.members))))
 	delete(r.members, n.Name)
+	r.changed()
 	r.mu.Unlock()
 	r.handler.Lost(n.Name, time.Duration((2+suspicion)*float64(r.config.ProbeInterval)))
 	r.lost.Notify()

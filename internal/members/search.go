@@ -19,8 +19,8 @@ const (
 	// The pauses are random, to spread the load on the API server: in a large cluster, each list is long.
 	firstDiscovery = 4 * time.Second
 	lastDiscovery  = time.Minute
-	// Once the pause has reached lastDiscovery, discoveries are skipped while the ring does not change. steadyDiscovery is the longest time
-	// without a discovery. It applies immediately if all listed speakers are reachable members. Otherwise, the time doubles up to this value.
+	// Once the pause has reached lastDiscovery, discoveries are skipped while the ring does not change. There is none while all listed
+	// speakers are reachable members. Otherwise, the time between two discoveries doubles up to steadyDiscovery.
 	// Short pauses would make the load on the API server grow with the square of the number of nodes.
 	// Long pauses do not delay a new speaker, because that speaker contacts the others itself.
 	steadyDiscovery = time.Hour
@@ -167,11 +167,8 @@ func (s *search) steady() bool {
 	if now != s.seen {
 		s.seen, s.steadyPause = now, 0
 	}
-	if now == (ringState{alive: len(s.known)}) {
-		s.steadyPause = steadyDiscovery
-	}
-	rejoining := s.nextDiscovery.IsZero()
-	return !rejoining && s.discoveryPause == lastDiscovery && time.Since(s.lastSuccess) < s.steadyPause
+	rejoining, whole := s.nextDiscovery.IsZero(), now == ringState{alive: len(s.known)}
+	return !rejoining && s.discoveryPause == lastDiscovery && (whole || time.Since(s.lastSuccess) < s.steadyPause)
 }
 
 // rediscover lists the addresses of all speakers, if a discovery is due. If the list cannot be read, rediscover

@@ -138,8 +138,8 @@ func TestSpeakersAreSeldomListedWhileTheRingStaysTheSame(t *testing.T) {
 		join(1)
 		join(2)
 		listsIn(10 * time.Minute) // discoveries are more frequent at the start
-		if n := listsIn(10 * time.Hour); n < 8 || n > 10 {
-			t.Errorf("in a steady ring, the speakers were listed %d times in 10 hours, want once an hour", n)
+		if n := listsIn(10 * time.Hour); n != 0 {
+			t.Errorf("in a whole ring, the speakers were listed %d times in 10 hours, want never", n)
 		}
 		for _, change := range []struct {
 			name string

@@ -22,7 +22,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/access"
-	"github.com/herald-lb/herald/internal/wake"
 )
 
 // Names of the two objects that tell the API server to call the webhook. The ValidatingWebhookConfiguration has the same name as in MetalLB.
@@ -35,9 +34,8 @@ const (
 // fieldManager owns only the caBundles in the two objects above. This avoids conflicts with the tool that manages their other fields.
 const fieldManager = "herald-certificates"
 
-// checkPeriod is how often a replica polls the Secret and the webhook configuration. Another replica may have renewed the
-// certificate, and a user may have deleted the Secret or the caBundle. Replicas poll because a watch would need additional
-// permissions.
+// checkPeriod is how often a replica reads the Secret and the caBundles if it may not watch them. Another replica may have renewed the
+// certificate, and a user may have deleted the Secret or a caBundle.
 const checkPeriod = 5 * time.Second
 
 // Certificates manages the certificate of the webhook server. It serves the certificate, and stores it in a Secret that all replicas share.
@@ -45,7 +43,7 @@ const checkPeriod = 5 * time.Second
 type Certificates struct {
 	logger log.Logger
 	// client reads from the API server and not from a cache.
-	client   client.Client
+	client   client.WithWatch
 	secret   types.NamespacedName
 	service  types.NamespacedName
 	restorer Restorer
@@ -63,7 +61,7 @@ type Restorer interface {
 }
 
 // NewCertificates returns the Certificates for the server behind a Service. The client must not read from a cache.
-func NewCertificates(l log.Logger, c client.Client, secret, service types.NamespacedName, r Restorer) *Certificates {
+func NewCertificates(l log.Logger, c client.WithWatch, secret, service types.NamespacedName, r Restorer) *Certificates {
 	return &Certificates{logger: l, client: c, secret: secret, service: service, restorer: r}
 }
 
@@ -102,7 +100,7 @@ func (c *Certificates) Start(ctx context.Context) error {
 			return err
 		case errors.Is(err, errContested): // an event already reports this
 		case err != nil && ctx.Err() == nil:
-			level.Error(c.logger).Log("msg", "cannot update the webhook certificate", "error", err, "retry", checkPeriod)
+			level.Error(c.logger).Log("msg", "cannot update the webhook certificate", "error", err)
 		}
 		return nil
 	}
@@ -111,10 +109,13 @@ func (c *Certificates) Start(ctx context.Context) error {
 			level.Info(c.logger).Log("msg", "the webhook may not work: RBAC does not allow the controller to manage the webhook's certificate or caBundle", "error", err)
 		}
 	}
-	for access.Await(ctx, check, denied) {
-		wake.Pause(ctx, checkPeriod)
-	}
-	return nil
+	return access.Follow(ctx, checkPeriod, nil, func(ctx context.Context) error {
+		access.Await(ctx, check, denied)
+		return nil
+	},
+		access.Named(c.client, &corev1.SecretList{}, c.secret),
+		access.Named(c.client, &admissionregistrationv1.ValidatingWebhookConfigurationList{}, types.NamespacedName{Name: configurationName}),
+		access.Named(c.client, &apiextensionsv1.CustomResourceDefinitionList{}, types.NamespacedName{Name: convertedCRD}))
 }
 
 // update reads or renews the certificate, adds its CA to the webhook configuration, and then serves the certificate. Until the API server

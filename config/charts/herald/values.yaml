@@ -143,7 +143,7 @@ controller:
     leaseDuration: 3s
     # A leader that cannot renew its Lease for this time stops writing.
     renewDeadline: 2500ms
-    # Pause between two renewals.
+    # Pause between two renewals. While the leader has nothing to do, this pause and the lease are 2 s longer.
     retryPeriod: 450ms
   # all, debug, info, warn, error or none.
   logLevel: info
@@ -216,9 +216,9 @@ controller:
   readinessProbe:
     enabled: true
     port: 17472
-    failureThreshold: 5
-    initialDelaySeconds: 1
-    periodSeconds: 1
+    failureThreshold: 2
+    initialDelaySeconds: 0
+    periodSeconds: 10
     successThreshold: 1
     timeoutSeconds: 1
   extraContainers: []
@@ -295,12 +295,12 @@ speaker:
   readinessProbe:
     enabled: true
     port: 17472
-    failureThreshold: 5
-    initialDelaySeconds: 1
-    periodSeconds: 1
+    failureThreshold: 2
+    initialDelaySeconds: 0
+    periodSeconds: 10
     successThreshold: 1
     timeoutSeconds: 1
-  # Not necessary, because a speaker starts within seconds.
+  # A limit for the start. Without it, a startup probe asks every second until the speaker is ready, and has no limit.
   startupProbe:
     enabled: false
     failureThreshold: 30

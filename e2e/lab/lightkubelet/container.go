@@ -165,14 +165,17 @@ func (c *container) update(apply func()) {
 	c.worker.notify()
 }
 
-// runReadinessProbe runs the readiness probe periodically, until the program ends.
+// runReadinessProbe runs the readiness probe periodically, until the program ends. It begins when the startup probe has succeeded.
 func (c *container) runReadinessProbe(ctx context.Context) {
 	probe := c.spec.ReadinessProbe
 	if probe == nil {
 		return
 	}
-	period := max(time.Duration(probe.PeriodSeconds)*time.Second, time.Second)
-	for ; ctx.Err() == nil; sleep(ctx, period) {
+	period := func(p *corev1.Probe) time.Duration { return max(time.Duration(p.PeriodSeconds)*time.Second, time.Second) }
+	for startup := c.spec.StartupProbe; startup != nil && ctx.Err() == nil && !c.probe(ctx, startup); {
+		sleep(ctx, period(startup))
+	}
+	for ; ctx.Err() == nil; sleep(ctx, period(probe)) {
 		succeeded := c.probe(ctx, probe)
 		if ctx.Err() == nil && c.recordProbe(succeeded, probe.FailureThreshold) {
 			c.worker.notify()

@@ -45,7 +45,7 @@ func TestPlanRefusesWhatKubectlRefuses(t *testing.T) {
 		"an export":                 {withoutVersions(exported), false, "affects no Service"},
 		"a duplicate key":           {pool + "spec:\n  addresses: [lan]\n  addresses: [198.51.100.0/24]", false, `"addresses" already defined`},
 		"addresses as typed":        {pool + "spec: {addresses: [198.51.100.10–198.51.100.20, 198.51.100.30]}", false, `is read as "198.51.100.30/32"`},
-		"a pool with a node in it":  {pool + "spec: {addresses: [192.168.10.40/25]}", false, "contains addresses of nodes"},
+		"a pool with a node in it":  {pool + "spec: {addresses: [192.168.10.40/25]}", false, "contains addresses that the cluster needs"},
 		"an old version of BGPPeer": {office + "kind: BGPPeer\nspec: {myASN: 1, peerASN: 2, peerAddress: 198.51.100.1}", false, "affects no Service"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -167,6 +167,11 @@ httpGet:
 {{- end }}
 {{- end }}
 
+{{/* A startup probe that makes a pod ready soon, although its readiness probe is rare. Takes the port, and perhaps a host. */}}
+{{- define "herald.untilReady" -}}
+{{- include "herald.probe" (merge (dict "path" "/readyz" "values" (dict "periodSeconds" 1 "timeoutSeconds" 1 "failureThreshold" 1000000)) .) }}
+{{- end }}
+
 {{/* Node selector, priority class and runtime class. Takes the values of a component. */}}
 {{- define "herald.placement" -}}
 {{- $nodes := dict "kubernetes.io/os" "linux" }}

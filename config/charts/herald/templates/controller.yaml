@@ -142,6 +142,8 @@ spec:
           {{- if .readinessProbe.enabled }}
           readinessProbe:
             {{- include "herald.probe" (dict "values" .readinessProbe "path" "/readyz" "port" "health") | nindent 12 }}
+          startupProbe:
+            {{- include "herald.untilReady" (dict "port" "health") | nindent 12 }}
           {{- end }}
           {{- with .resources }}
           resources:

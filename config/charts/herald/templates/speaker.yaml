@@ -160,6 +160,9 @@ spec:
           {{- if .startupProbe.enabled }}
           startupProbe:
             {{- include "herald.probe" (dict "values" .startupProbe "path" "/healthz" "port" $healthPort "host" "127.0.0.1") | nindent 12 }}
+          {{- else if .readinessProbe.enabled }}
+          startupProbe:
+            {{- include "herald.untilReady" (dict "port" $healthPort "host" "127.0.0.1") | nindent 12 }}
           {{- end }}
           {{- with .resources }}
           resources:

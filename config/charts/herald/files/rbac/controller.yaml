@@ -23,15 +23,15 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
-  # The controller writes the CA certificate of its webhook into these objects.
+  # The controller keeps the CA certificate of its webhook in these objects.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]
     resourceNames: [metallb-webhook-configuration]
-    verbs: [get, patch]
+    verbs: [get, watch, patch]
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     resourceNames: [bgppeers.metallb.io]
-    verbs: [get, patch]
+    verbs: [get, watch, patch]
   # To authenticate and authorize requests for /metrics, and to name objects in warnings only to users who may read them.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
@@ -112,7 +112,7 @@ rules:
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles]
     resourceNames: [metallb-bgp-passwords]
-    verbs: [get, patch]
+    verbs: [get, watch, patch]
   # The leader holds this Lease.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -121,11 +121,11 @@ rules:
     resources: [leases]
     resourceNames: [metallb-controller]
     verbs: [get, list, watch, update]
-  # The pod becomes the owner of the ConfigurationState. The list of pods shows whether a MetalLB controller, which does not use
+  # The pod becomes the owner of the ConfigurationState. The pods show whether a MetalLB controller, which does not use
   # the Lease, is still running.
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, list]
+    verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
