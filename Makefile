@@ -217,11 +217,13 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 30s)
 	tools/fuzz.sh $(FUZZTIME)
 
 .PHONY: bench
-bench: build image-archives ## Run the Go benchmarks and the measurements in the lab (root)
+bench: build image-archives ## Measure this commit beside the released one, and update the page Numbers (root); options: BENCH="-only idle,assign"
+	cd e2e && go run ./cmd/bench $(BENCH)
+
+.PHONY: bench-go
+bench-go: ## Run the Go benchmarks of single packages
 	go test -run '^$$' -bench . -benchmem ./...
 	cd e2e && go test -run '^$$' -bench . -benchmem ./tests/gobgp
-	cd e2e && go run ./cmd/bench && go run ./cmd/bench-controller && go run ./cmd/bench-bgp
-	cd e2e && go run ./cmd/bench-sequences && go run ./cmd/bench-sequences -list stacked -compare=false && go run ./cmd/bench-sequences -list long -compare=false -runs 1
 
 .PHONY: simulate
 simulate: ## Simulate layer 2 under random faults for 10 minutes; SEED=N prints the story of one scenario; options: SIMULATE="-for 1h -first N"

@@ -92,19 +92,19 @@ func (l *Lab) componentArgs(host Host, component string) []string {
 		return append(l.etcdArgs(host), "--unsafe-no-fsync", "--log-level=warn",
 			"--listen-client-urls=http://127.0.0.1:2379", "--advertise-client-urls=http://127.0.0.1:2379")
 	case APIServer:
-		return []string{
-			"--etcd-servers=http://127.0.0.1:2379", "--advertise-address=" + l.addressOf(host), "--bind-address=::",
-			"--service-cluster-ip-range=" + l.families.list(ServicesV4, ServicesV6),
-			"--tls-cert-file=" + l.pki(APIServer+".crt"), "--tls-private-key-file=" + l.pki(APIServer+".key"),
-			"--client-ca-file=" + l.pki("ca.crt"), "--token-auth-file=" + l.pki("tokens.csv"),
-			"--kubelet-client-certificate=" + l.pki("kubelet-client.crt"), "--kubelet-client-key=" + l.pki("kubelet-client.key"),
+		return append(l.auditArgs(),
+			"--etcd-servers=http://127.0.0.1:2379", "--advertise-address="+l.addressOf(host), "--bind-address=::",
+			"--service-cluster-ip-range="+l.families.list(ServicesV4, ServicesV6),
+			"--tls-cert-file="+l.pki(APIServer+".crt"), "--tls-private-key-file="+l.pki(APIServer+".key"),
+			"--client-ca-file="+l.pki("ca.crt"), "--token-auth-file="+l.pki("tokens.csv"),
+			"--kubelet-client-certificate="+l.pki("kubelet-client.crt"), "--kubelet-client-key="+l.pki("kubelet-client.key"),
 			"--service-account-issuer=https://kubernetes.default.svc",
-			"--service-account-key-file=" + l.pki("service-accounts.crt"), "--service-account-signing-key-file=" + l.pki("service-accounts.key"),
+			"--service-account-key-file="+l.pki("service-accounts.crt"), "--service-account-signing-key-file="+l.pki("service-accounts.key"),
 			"--authorization-mode=Node,RBAC", "--enable-admission-plugins=NodeRestriction",
 			"--kubelet-preferred-address-types=InternalIP",
 			"--enable-aggregator-routing=true", // call webhooks by pod IP, because this host has no kube-proxy
 			"--allow-privileged=true",
-		}
+		)
 	case ControllerManager:
 		return []string{
 			"--kubeconfig=" + l.kubeconfig(component), elect,

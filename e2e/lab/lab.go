@@ -58,6 +58,9 @@ type Options struct {
 	// Stacked runs etcd and the control plane on each node, and not on the host "control".
 	Stacked bool
 
+	// Audit names the users whose requests the API server writes into the file AuditLog. It does not work with Stacked.
+	Audit []string
+
 	// NetworkOnly creates the network and its hosts, but no cluster.
 	NetworkOnly bool
 
@@ -175,6 +178,9 @@ func (l *Lab) start(ctx context.Context, o Options, steps *steps) error {
 
 func (l *Lab) startCluster(ctx context.Context, o Options, steps *steps) error {
 	if err := l.writeCredentials(); err != nil {
+		return err
+	}
+	if err := l.writeAuditPolicy(o.Audit); err != nil {
 		return err
 	}
 	if err := l.writePrograms(o.Programs); err != nil {

@@ -2,110 +2,89 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/stats"
+	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// bulk is the namespace of Services that are created in large numbers.
-const bulk = "bulk"
-
-const bulkPool = `
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: bulk
----
-apiVersion: metallb.io/v1beta1
-kind: IPAddressPool
-metadata:
-  name: bulk
-  namespace: metallb-system
-spec:
-  addresses: [10.200.0.0/16]
-  serviceAllocation:
-    namespaces: [bulk]
-`
-
-// bulkService returns a Service without node ports, because the cluster has too few node ports. The Service has no kube-proxy rules,
-// because maintaining the rules would use CPU time during the measurement.
-func bulkService(name string) *corev1.Service {
-	none := false
-	return &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"service.kubernetes.io/service-proxy-name": "none"}},
-		Spec: corev1.ServiceSpec{
-			Type:                          corev1.ServiceTypeLoadBalancer,
-			AllocateLoadBalancerNodePorts: &none,
-			Ports:                         []corev1.ServicePort{{Port: 80}},
-		},
+// assign measures the time from the moment at which a Service exists until it has an address. Each run has a new lab, which is quicker than
+// deleting the Services.
+func assign(ctx context.Context, t *trial) error {
+	var paced, burstMedian, burstP99 []float64
+	for range t.runs {
+		leader, err := t.installController(ctx)
+		if err != nil {
+			return err
+		}
+		steady, err := t.timeToAddress(ctx, leader, "paced", 100, 100*time.Millisecond)
+		if err != nil {
+			return err
+		}
+		burst, err := t.timeToAddress(ctx, leader, "burst", t.services*3/10, 0)
+		if err != nil {
+			return err
+		}
+		paced, burstMedian, burstP99 = append(paced, steady.Median), append(burstMedian, burst.Median), append(burstP99, burst.P99)
 	}
+	t.add("10 a second, median", "ms", paced...)
+	t.add("at once, median", "ms", burstMedian...)
+	t.add("at once, 99th percentile", "ms", burstP99...)
+	return nil
 }
 
-// assignments creates 10 Services per second for 20 s.
-func (b *bench) assignments(ctx context.Context) error {
-	return b.assign(ctx, "created at 10/s: time to address", 1, 200, 100*time.Millisecond)
-}
-
-func (b *bench) burst(ctx context.Context) error {
-	return b.assign(ctx, "3,000 created by 8 clients: time to address", 8, 3000, 0)
-}
-
-// assign lets several clients create Services, waits until all have addresses, and deletes them.
-func (b *bench) assign(ctx context.Context, what string, clients, count int, interval time.Duration) error {
-	if err := b.cluster.Apply(ctx, bulkPool); err != nil {
-		return err
-	}
-	watch, err := herald.WatchAssignments(ctx, b.cluster, bulk)
+// installController creates a lab with one controller and no speaker.
+func (t *trial) installController(ctx context.Context) (leader *corev1.Pod, err error) {
+	manifest, err := t.manifest()
 	if err != nil {
-		return err
+		return nil, err
+	}
+	objects := slices.DeleteFunc(strings.Split(manifest, "\n---\n"), func(o string) bool { return strings.Contains(o, "\nkind: DaemonSet\n") })
+	manifest = strings.Replace(strings.Join(objects, "\n---\n"), "\n  replicas: 2\n", "\n  replicas: 1\n", 1)
+	return leader, steps(
+		func() error { return t.up(ctx, lab.Options{Light: true, Nodes: 1}) },
+		func() error { return t.cluster.Apply(ctx, manifest) },
+		func() error { return herald.AwaitRollouts(ctx, t.cluster, "deployment/controller") },
+		func() error { return t.apply(ctx, bulkPool) },
+		t.stopKubernetesControllers,
+		func() (err error) { leader, err = herald.LeadingController(ctx, t.cluster); return err },
+		func() error { return sleep(ctx, 2*time.Second) },
+	)
+}
+
+// timeToAddress creates Services at an interval, or as fast as possible if that is 0. It returns their times in milliseconds.
+func (t *trial) timeToAddress(ctx context.Context, leader *corev1.Pod, name string, count int, interval time.Duration) (s stats.Summary[float64], err error) {
+	watch, err := herald.WatchAssignments(ctx, t.cluster, bulkNamespace)
+	if err != nil {
+		return s, err
 	}
 	defer watch.Stop()
-	if err := create(ctx, watch, clients, count, interval); err != nil {
+	err = t.profiled(ctx, "assign-"+name, []*corev1.Pod{leader}, func() error {
+		began := time.Now()
+		err := concurrently(count, func(n int) error {
+			time.Sleep(time.Until(began.Add(time.Duration(n) * interval)))
+			return watch.Create(ctx, bulkService(fmt.Sprint(name, "-", n)))
+		})
+		if err != nil {
+			return err
+		}
+		assignments, err := watch.Await(ctx)
+		var took []float64
+		for _, a := range assignments {
+			took = append(took, milliseconds(a.Took()))
+		}
+		s = stats.Summarize(took)
+		t.progress("%d Services in %.1f s: median %.1f ms, 99th percentile %.1f ms", count, time.Since(began).Seconds(), s.Median, s.P99)
 		return err
+	})
+	if n := watch.Interruptions(); n > 0 {
+		t.progress("the API server has ended the watch %d times, so some of these times are up to 1 s too long", n)
 	}
-	assignments, err := watch.Await(ctx)
-	if err != nil {
-		return err
-	}
-	var took []time.Duration
-	for _, a := range assignments {
-		took = append(took, a.Took())
-	}
-	b.addDurations(what, took)
-	printProgress("%d Services have addresses", len(took))
-	return b.deleteBulk(ctx)
-}
-
-// create distributes the Services among the clients.
-func create(ctx context.Context, watch *herald.AssignmentWatch, clients, count int, interval time.Duration) error {
-	done := make(chan error)
-	for client := range clients {
-		go func() {
-			var err error
-			for n := client; n < count && err == nil; n += clients {
-				err = watch.Create(ctx, bulkService(fmt.Sprintf("bulk-%04d", n)))
-				time.Sleep(interval)
-			}
-			done <- err
-		}()
-	}
-	var all error
-	for range clients {
-		all = errors.Join(all, <-done)
-	}
-	return all
-}
-
-// deleteBulk deletes the Services and waits until they are gone.
-func (b *bench) deleteBulk(ctx context.Context) error {
-	deletion := b.cluster.Kubectl(ctx, "delete", "namespace", bulk, "--timeout", "20m")
-	if output, err := deletion.CombinedOutput(); err != nil {
-		return fmt.Errorf("delete the Services: %w: %s", err, output)
-	}
-	return nil
+	return s, err
 }

@@ -1,151 +1,174 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
-	"github.com/herald-lb/herald/e2e/internal/manifests"
 	"github.com/herald-lb/herald/e2e/internal/stats"
-	"github.com/herald-lb/herald/e2e/internal/table"
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-type options struct {
-	lab, root string
-	runs      int
-	steadyFor time.Duration
-}
-
-// bench is a lab in which Herald announces one dual-stack Service. No pod of the Service runs on the node that owns the addresses.
+// bench has the state that outlasts an experiment. One lab runs at a time.
 type bench struct {
 	options
-	cluster   *lab.Lab
-	addresses []netip.Addr
-	owner     lab.Host
-
-	durations, counts, rates, usages table.Table
+	// releasedRoot is the root directory of the released commit, once it is built.
+	releasedRoot string
+	cluster      *lab.Lab
+	// bulk is nil unless the lab is the one with many Services.
+	bulk *bulk
 }
 
-func setUp(ctx context.Context, o options) (*bench, error) {
-	b := &bench{
-		options:   o,
-		durations: table.Table{Heading: []string{"", "minimum", "median", "p99", "maximum", "of"}},
-		counts:    table.Table{Heading: []string{"", "minimum", "median", "maximum", "of"}},
-		rates:     table.Table{Heading: []string{"", "rate"}},
-		usages:    table.Table{Heading: []string{"", "RSS", "of which heap and stacks", "CPU so far", "CPU when idle"}},
-	}
-	var err error
-	if b.cluster, err = lab.Up(ctx, lab.Options{Name: o.lab, Networks: 2, Progress: os.Stdout}); err != nil {
-		return nil, err
-	}
-	if err := b.onNodes(ctx, b.cluster.DeleteInterface); err != nil { // the experiments that need the second network add it again
-		return nil, err
-	}
-	if err := herald.Install(ctx, b.cluster, o.root); err != nil {
-		return nil, err
-	}
-	if err := herald.DeployWeb(ctx, b.cluster, manifests.Pool+"---\n"+manifests.Service); err != nil {
-		return nil, err
-	}
-	return b, b.placePods(ctx)
+// trial is one experiment with one commit.
+type trial struct {
+	*bench
+	experiment string
+	// commit is thisCommit or herald.Released, and "tested" is its root directory.
+	commit, tested string
+	runs           int
+	figures        *results
+	began          time.Time
 }
 
-// placePods finds the owner of the addresses, and moves the pods to other nodes.
-func (b *bench) placePods(ctx context.Context) (err error) {
-	if err := b.cluster.AwaitRollout(ctx, "default", "deployment/web"); err != nil {
-		return err
+// trialLimit only ends trials that hang.
+const trialLimit = 30 * time.Minute
+
+// measure runs an experiment. This commit comes last, so that a shared lab has its manifest, with which both commits work.
+func (b *bench) measure(ctx context.Context, e experiment) (figures results, err error) {
+	this := trial{bench: b, experiment: e.name, commit: thisCommit, tested: b.root, runs: cmp.Or(b.runs, e.runs), figures: &figures}
+	trials := []trial{this}
+	if b.compare && e.compared {
+		if b.releasedRoot == "" {
+			if b.releasedRoot, err = herald.BuildReleased(ctx, b.root, "image-archives"); err != nil {
+				return nil, err
+			}
+		}
+		trials = append(trials, this)
+		trials[0].commit, trials[0].tested = herald.Released, b.releasedRoot
 	}
-	if b.addresses, err = herald.AwaitAddresses(ctx, b.cluster, "default", "web", 2); err != nil {
-		return err
+	for _, t := range trials {
+		fmt.Printf("\n%s, %s: %s\n", e.name, t.commit, e.what)
+		limited, cancel := context.WithTimeout(ctx, trialLimit)
+		t.began = time.Now()
+		err := e.measure(limited, &t)
+		cancel()
+		if err != nil {
+			b.bulk = nil // its state is unknown
+			return nil, err
+		}
 	}
-	if b.owner, err = herald.AwaitOwner(ctx, b.cluster, b.addresses[0], herald.AnyHost); err != nil {
-		return err
+	return figures, nil
+}
+
+func (t *trial) progress(format string, args ...any) {
+	fmt.Printf("%5.0f s  %s\n", time.Since(t.began).Seconds(), fmt.Sprintf(format, args...))
+}
+
+// add records a figure from its samples.
+func (t *trial) add(name, unit string, samples ...float64) {
+	s := stats.Summarize(samples)
+	t.addSpread(name, unit, spread{s.Minimum, s.Median, s.Maximum})
+}
+
+// addMean is like add, but records the mean in place of the median. A median would hide work that is done once a minute.
+func (t *trial) addMean(name, unit string, samples ...float64) {
+	sum := 0.0
+	for _, s := range samples {
+		sum += s
 	}
-	if err := herald.Drain(ctx, b.cluster, b.owner, "app=web"); err != nil {
-		return err
+	t.addSpread(name+", mean", unit, spread{slices.Min(samples), sum / float64(len(samples)), slices.Max(samples)})
+}
+
+func (t *trial) addSpread(name, unit string, s spread) {
+	t.progress("%s: %s", name, s.format(unit))
+	t.figures.set(t.experiment, name, unit, t.commit, s)
+}
+
+// up replaces the lab by a new one without Herald.
+func (t *trial) up(ctx context.Context, o lab.Options) (err error) {
+	o.Name, t.bulk = t.lab, nil
+	if o.Light {
+		o.Programs = herald.Programs(t.tested)
 	}
-	if err := b.cluster.AwaitRollout(ctx, "default", "deployment/web"); err != nil {
-		return err
-	}
-	if err := herald.Uncordon(ctx, b.cluster, b.owner); err != nil {
-		return err
-	}
-	_, err = herald.AwaitOwners(ctx, b.cluster, b.addresses, herald.Only(b.owner))
+	t.cluster, err = lab.Up(ctx, o)
 	return err
 }
 
-// awaitSteady waits until all speakers are ready and the owner has announced the Service for some seconds, so that gossip
-// has converged before the next measurement.
-func (b *bench) awaitSteady(ctx context.Context) error {
-	if err := herald.AwaitReady(ctx, b.cluster); err != nil {
+// install replaces the lab by a new one with Herald and with further objects.
+func (t *trial) install(ctx context.Context, o lab.Options, objects string) error {
+	manifest, err := t.manifest()
+	if err != nil {
 		return err
 	}
-	return b.awaitOwner(ctx)
+	if err := t.up(ctx, o); err != nil {
+		return err
+	}
+	if !o.Light {
+		if err := herald.LoadImages(ctx, t.cluster, t.tested); err != nil {
+			return err
+		}
+	}
+	if err := t.cluster.Apply(ctx, manifest); err != nil {
+		return err
+	}
+	if err := herald.AwaitReady(ctx, t.cluster); err != nil {
+		return err
+	}
+	t.progress("Herald is ready")
+	return t.apply(ctx, objects)
 }
 
-// awaitOwner waits until the owner has announced the Service for some seconds.
-func (b *bench) awaitOwner(ctx context.Context) error {
-	for range 2 { // each check takes at least two seconds
-		for _, a := range b.addresses {
-			if _, err := herald.AwaitOwner(ctx, b.cluster, a, herald.Only(b.owner)); err != nil {
-				return err
-			}
+// manifest returns the manifest of the tested commit. With -profile, the programs serve profiles.
+func (t *trial) manifest() (string, error) {
+	text, err := os.ReadFile(herald.Manifest(t.tested))
+	if t.profile == "" {
+		return string(text), err
+	}
+	const args = "      - args:\n"
+	return strings.ReplaceAll(string(text), args, args+"        - --pprof-bind-address=:"+pprofPort+"\n"), err
+}
+
+// apply retries, because CRDs and the webhook need a moment after the installation.
+func (t *trial) apply(ctx context.Context, objects string) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	return herald.Await(ctx, "the objects to be accepted", func(ctx context.Context) error { return t.cluster.Apply(ctx, objects) })
+}
+
+// stopKubernetesControllers stops the controller manager and the scheduler. They would use CPU time, and notice that simulated nodes have no kubelet.
+func (t *trial) stopKubernetesControllers() error {
+	return errors.Join(t.cluster.KillComponent(lab.ControllerManager), t.cluster.KillComponent(lab.Scheduler))
+}
+
+func (t *trial) kubectl(ctx context.Context, line string) error {
+	if output, err := t.cluster.Kubectl(ctx, strings.Fields(line)...).CombinedOutput(); err != nil {
+		return fmt.Errorf("kubectl %s: %w: %s", line, err, output)
+	}
+	return nil
+}
+
+// steps runs functions until one fails.
+func steps(all ...func() error) error {
+	for _, step := range all {
+		if err := step(); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (b *bench) kubectl(ctx context.Context, args ...string) error {
-	output, err := b.cluster.Kubectl(ctx, args...).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, output)
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
 	}
-	return nil
+	return ctx.Err()
 }
 
-// printProgress prints a line during the measurement.
-func printProgress(format string, args ...any) { fmt.Printf("   "+format+"\n", args...) }
-
-// addDurations adds a row of durations.
-func (b *bench) addDurations(what string, took []time.Duration) {
-	f := stats.Summarize(took)
-	b.durations.Add(what, milliseconds(f.Minimum), milliseconds(f.Median), milliseconds(f.P99), milliseconds(f.Maximum), fmt.Sprint(len(took)))
-}
-
-// addCounts adds a row of numbers.
-func (b *bench) addCounts(what string, numbers []int) {
-	f := stats.Summarize(numbers)
-	b.counts.Add(what, fmt.Sprint(f.Minimum), fmt.Sprint(f.Median), fmt.Sprint(f.Maximum), fmt.Sprint(len(numbers)))
-}
-
-func (b *bench) tables() (tables []table.Table) {
-	for _, t := range []table.Table{b.durations, b.counts, b.rates, b.usages} {
-		if len(t.Rows) > 0 {
-			tables = append(tables, t)
-		}
-	}
-	return tables
-}
-
-func milliseconds(d time.Duration) string {
-	ms := float64(d) / float64(time.Millisecond)
-	switch {
-	case ms < 1:
-		return fmt.Sprintf("%.0f µs", 1000*ms)
-	case ms < 10:
-		return fmt.Sprintf("%.1f ms", ms)
-	}
-	return fmt.Sprintf("%.0f ms", ms)
-}
-
-func family(address netip.Addr) string {
-	if address.Is4() {
-		return "IPv4"
-	}
-	return "IPv6"
-}
+func milliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }

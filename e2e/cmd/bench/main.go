@@ -1,5 +1,5 @@
-// Bench measures outages and delays of Herald on a real cluster in network namespaces. It prints tables, and does not
-// compare the results with limits.
+// Bench measures Herald in the lab, beside the released commit. It prints the figures, stores them in results.json, and writes the tables of the
+// page Numbers. experiments.go lists what it measures.
 package main
 
 import (
@@ -8,72 +8,91 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/signal"
+	"slices"
+	"syscall"
 	"time"
 
-	"github.com/herald-lb/herald/e2e/internal/arping"
-	"github.com/herald-lb/herald/e2e/internal/experiment"
+	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-var experiments = []experiment.Experiment[func(*bench, context.Context) error]{
-	{Name: "outage", What: "the cable of the owner is pulled and plugged in again", Measure: (*bench).outages},
-	{Name: "thousand", What: "the owner's cable is pulled, with 1,000 other Services", Measure: (*bench).thousand},
-	{Name: "ring", What: "the owner's cable is pulled, in a gossip ring of 50 members", Measure: (*bench).ring},
-	{Name: "ring100", What: "the owner's cable is pulled, in a gossip ring of 100 members", Measure: (*bench).largeRing},
-	{Name: "powercut", What: "the owner loses power", Measure: (*bench).powerCuts},
-	{Name: "frozen", What: "all processes of the owner are frozen for 10 s; its kernel keeps running", Measure: (*bench).freezes},
-	{Name: "sparelink", What: "the cable is pulled while each node has extra links that are up but reach no other host", Measure: (*bench).spareLink},
-	{Name: "isolated", What: "the switch drops all packets of the owner, whose link keeps its carrier", Measure: (*bench).isolated},
-	{Name: "twonetworks", What: "the owner loses its link to the clients; gossip runs on a separate network", Measure: (*bench).twoNetworks},
-	{Name: "blocked", What: "a firewall blocks the gossip between all speakers", Measure: (*bench).blocked},
-	{Name: "deleted", What: "another program deletes the status objects of the speakers ten times a second", Measure: (*bench).deleted},
-	{Name: "keys", What: "the owner's speaker is replaced by a MetalLB 0.16.2 stand-in with another gossip key, then restored", Measure: (*bench).keys},
-	{Name: "kill", What: "the owner's speaker is killed, while the client resolves the address every 20 ms", Measure: (*bench).kills},
-	{Name: "hang", What: "the owner's speaker gets SIGSTOP, while the client resolves the address every 20 ms", Measure: (*bench).hangs},
-	{Name: "stop", What: "the owner's speaker is stopped and started", Measure: (*bench).stops},
-	{Name: "restart", What: "rolling restart of all speakers", Measure: (*bench).restarts},
-	{Name: "moves", What: "connections stay open while a node returns, while it is drained, and while the speakers restart", Measure: (*bench).moves},
-	{Name: "start", What: "time until a speaker is ready", Measure: (*bench).starts},
-	{Name: "assign", What: "Services are created at 10/s", Measure: (*bench).assignments},
-	{Name: "burst", What: "8 clients create 3,000 Services", Measure: (*bench).burst},
-	{Name: "arp", What: "latency of ARP replies, compared with the kernel", Measure: (*bench).arp},
-	{Name: "quiet", What: "nothing happens", Measure: (*bench).quiet},
-	{Name: "busy", What: "other processes use all cores", Measure: (*bench).busy},
-	{Name: "lossy", What: "10 % of the packets to the nodes are lost", Measure: (*bench).lossy},
-	{Name: "fivethousand", What: "5,000 Services are created", Measure: (*bench).fiveThousand},
-	{Name: "usage", What: "memory and CPU after the other experiments and when idle", Measure: (*bench).usage},
+type options struct {
+	lab, root, only, profile string
+	compare                  bool
+	runs, services           int
+	idle                     time.Duration
+}
+
+func parseOptions() (o options) {
+	flag.StringVar(&o.only, "only", "", "experiments to run, separated by commas (default: those with a *)")
+	flag.BoolVar(&o.compare, "compare", true, "also measure commit "+herald.Released)
+	flag.StringVar(&o.profile, "profile", "", "`directory` for CPU and heap profiles of the leading controller and of a speaker")
+	flag.IntVar(&o.runs, "runs", 0, "number of runs (default: depends on the experiment)")
+	flag.IntVar(&o.services, "services", allServices, "size of the largest experiments; the smaller ones shrink in proportion")
+	flag.DurationVar(&o.idle, "idle", time.Minute, "how long to measure at rest")
+	flag.StringVar(&o.lab, "lab", "bench", "name of the lab")
+	flag.StringVar(&o.root, "root", "..", "root directory of the repository")
+	flag.Usage = func() {
+		flag.PrintDefaults()
+		fmt.Fprintf(flag.CommandLine.Output(), "\nExperiments:\n%s", listExperiments())
+	}
+	flag.Parse()
+	return o
+}
+
+// changesMethod reports whether a flag makes the figures differ from what the page Numbers describes.
+func changesMethod() (changed bool) {
+	flag.Visit(func(f *flag.Flag) { changed = changed || !slices.Contains([]string{"only", "lab", "root"}, f.Name) })
+	return changed
 }
 
 func main() {
-	arping.RunJob()
-	runSimulation()
-	runMetalLB()
-	experiment.Main(run)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	var err error
+	if file := os.Getenv(simulationVariable); file != "" {
+		err = simulate(ctx, file)
+	} else {
+		err = run(ctx, parseOptions())
+	}
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "bench:", err)
+		os.Exit(1)
+	}
 }
 
-// run creates a lab, runs the experiments, and deletes the lab.
-func run(ctx context.Context) (err error) {
-	var o options
-	flag.StringVar(&o.lab, "lab", "bench", "the lab's name")
-	flag.StringVar(&o.root, "root", "..", "the repository's root")
-	flag.IntVar(&o.runs, "runs", 20, "number of runs for each fault")
-	flag.DurationVar(&o.steadyFor, "steady", 30*time.Minute, "how long each of the experiments quiet, busy and lossy lasts")
-	only := flag.String("only", "", "experiments to run, separated by commas; all if empty: "+experiment.Names(experiments))
-	flag.Parse()
-	chosen, err := experiment.Choose(experiments, *only)
+// run measures the chosen experiments. If one fails, the others still run.
+func run(ctx context.Context, o options) (err error) {
+	chosen, err := choose(o.only)
 	if err != nil {
 		return err
 	}
-	// The lab must be deleted even if ctx has ended.
+	if o.runs < 0 || o.services < 100 || o.idle < time.Second {
+		return errors.New("-runs must not be negative, -services must be at least 100, and -idle at least 1s")
+	}
+	b := &bench{options: o}
 	defer func() { err = errors.Join(err, lab.Down(context.WithoutCancel(ctx), o.lab)) }()
-	b, err := setUp(ctx, o)
-	if err != nil {
+	var all results
+	began := time.Now()
+	for _, e := range chosen {
+		if ctx.Err() != nil {
+			break
+		}
+		figures, failure := b.measure(ctx, e)
+		if failure != nil {
+			fmt.Println("   failed:", failure)
+			err = errors.Join(err, fmt.Errorf("%s: %w", e.name, failure))
+			continue
+		}
+		all = append(all, figures...)
+	}
+	fmt.Printf("\nMinimum / median / maximum, after %s:\n", time.Since(began).Round(time.Second))
+	err = errors.Join(err, all.print(os.Stdout))
+	fmt.Print(listSimulated(chosen))
+	if changesMethod() {
+		fmt.Println("These figures are not stored, because flags have changed the method.")
 		return err
 	}
-	failure := experiment.Run(chosen, func(measure func(*bench, context.Context) error) error { return measure(b, ctx) })
-	fmt.Println()
-	for _, t := range b.tables() {
-		failure = errors.Join(failure, t.Write(os.Stdout, ""))
-	}
-	return failure
+	return errors.Join(err, store(o.root, all))
 }

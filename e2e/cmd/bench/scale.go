@@ -2,126 +2,106 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
+	"net/netip"
+	"slices"
 	"time"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/herald-lb/herald/e2e/internal/arping"
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// thousand measures memory and CPU with 1,000 Services. It also measures the outage of the Service "web" when all addresses fail over together.
-func (b *bench) thousand(ctx context.Context) error {
-	return b.withBulk(ctx, 1000, func() error {
-		err := b.awaitQuiet(ctx)
-		return errors.Join(err, b.usageOf(ctx, "at 1,000 Services"), b.cuts(ctx, "with 1,000 Services: "))
-	})
-}
-
-// fiveThousand measures memory and CPU with 5,000 Services.
-func (b *bench) fiveThousand(ctx context.Context) error {
-	if err := b.usageOf(ctx, "before"); err != nil {
+// announce measures the CPU time from the first new Service until Herald has written the last status.
+func announce(ctx context.Context, t *trial) error {
+	if err := t.newBulk(ctx, bulkLayer2); err != nil {
 		return err
 	}
-	return b.withBulk(ctx, 5000, func() error {
-		if err := b.awaitQuiet(ctx); err != nil {
+	pods, err := t.pods(ctx)
+	if err != nil {
+		return err
+	}
+	processes, err := t.processes(ctx, pods)
+	if err != nil {
+		return err
+	}
+	return t.profiled(ctx, t.experiment, pods[:2], func() error {
+		var before, after []usage
+		err := steps(
+			func() (err error) { before, err = t.readUsage(ctx, processes); return err },
+			func() error { return t.growBulk(ctx, t.services/2) },
+			func() (err error) { after, err = t.readUsage(ctx, processes); return err },
+		)
+		if err != nil {
 			return err
 		}
-		return b.usageOf(ctx, "at 5,000 Services")
+		var seconds []float64
+		for i := range after {
+			seconds = append(seconds, (after[i].cpu - before[i].cpu).Seconds())
+		}
+		t.add("CPU of the controller", "s", seconds[0])
+		t.add("CPU of a speaker", "s", seconds[1:]...)
+		return t.addMemory(ctx, pods)
 	})
 }
 
-// quietFor is how long all Services must stay unchanged before awaitQuiet returns.
-const quietFor = 5 * time.Second
-
-// awaitQuiet waits until the Services stop changing. This takes a while, because the controller rate-limits the writes of their
-// conditions.
-func (b *bench) awaitQuiet(ctx context.Context) error {
-	var before map[types.UID]string
-	for {
-		list, err := b.cluster.Client().CoreV1().Services(bulk).List(ctx, metav1.ListOptions{})
+// gratuitous pulls the cable of a node, and measures until the client has received a gratuitous ARP for each address of that node.
+func gratuitous(ctx context.Context, t *trial) error {
+	if err := steps(func() error { return t.fullBulk(ctx) }, func() error { return t.restartHerald(ctx) }); err != nil {
+		return err
+	}
+	victim, err := t.victim(ctx)
+	if err != nil {
+		return err
+	}
+	addresses, err := t.bulkAddresses(ctx)
+	if err != nil {
+		return err
+	}
+	moving := slices.DeleteFunc(slices.Collect(maps.Values(addresses)), func(a netip.Addr) bool { return herald.Ranking(a, t.cluster.NodeNames())[0] != victim })
+	pods, err := t.pods(ctx)
+	if err != nil {
+		return err
+	}
+	survivor := pods[1]
+	if survivor.Spec.NodeName == string(victim) {
+		survivor = pods[2]
+	}
+	var took []float64
+	for range t.runs {
+		err := steps(
+			func() error {
+				return t.profiled(ctx, t.experiment, append(pods[:1:1], survivor), func() error {
+					d, err := t.lastGratuitous(ctx, victim, moving)
+					took = append(took, milliseconds(d))
+					return err
+				})
+			},
+			func() error { return t.cluster.CableIn(ctx, victim) },
+			func() error { _, err := herald.AwaitOwner(ctx, t.cluster, moving[0], herald.Only(victim)); return err },
+			func() error { return t.awaitAnnounced(ctx) },
+		)
 		if err != nil {
-			return fmt.Errorf("list Services: %w", err)
-		}
-		now := map[types.UID]string{}
-		for i := range list.Items {
-			now[list.Items[i].UID] = list.Items[i].ResourceVersion
-		}
-		if maps.Equal(before, now) {
-			return nil
-		}
-		before = now
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(quietFor):
+			return err
 		}
 	}
+	t.add("moved addresses", "", float64(len(moving)))
+	t.add("until the last gratuitous ARP", "ms", took...)
+	return nil
 }
 
-func (b *bench) withBulk(ctx context.Context, count int, measure func() error) error {
-	bounded, cancel := context.WithTimeout(ctx, 10*time.Minute)
+func (t *trial) lastGratuitous(ctx context.Context, victim lab.Host, moving []netip.Addr) (took time.Duration, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	started := time.Now()
-	if err := b.announceBulk(bounded, count); err != nil {
-		return err
-	}
-	printProgress("%d Services are announced after %.1f s", count, time.Since(started).Seconds())
-	return errors.Join(measure(), b.deleteBulk(ctx))
-}
-
-// announceBulk creates Services and waits until a node answers ARP for each of their addresses. It sends ARP requests only after the
-// speakers have reported all Services as announced, so that the requests do not affect the measurement.
-func (b *bench) announceBulk(ctx context.Context, count int) error {
-	if err := b.cluster.Apply(ctx, bulkPool+bulkAdvertisement); err != nil {
-		return err
-	}
-	addresses, err := herald.CreateBulkServices(ctx, b.cluster, bulk, count)
-	if err != nil {
-		return err
-	}
-	err = herald.Await(ctx, "all Services to be announced", func(ctx context.Context) error {
-		announced, err := herald.CountL2Statuses(ctx, b.cluster)
-		if err == nil && announced < count {
-			err = fmt.Errorf("%d of %d are announced", announced, count)
-		}
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	return herald.Await(ctx, "replies for all addresses", func(ctx context.Context) error {
-		latencies, err := arping.MeasureLatenciesFrom(ctx, b.on(lab.Client), arping.Requests{
-			Link: "eth0", Senders: senders()[:1], Targets: addresses, Interval: requestInterval, Duration: time.Duration(count) * requestInterval,
+	err = t.cluster.Inside(lab.Client, func() error {
+		var began time.Time
+		last, err := arping.AwaitGratuitous(ctx, "eth0", moving, func() error {
+			began = time.Now()
+			return t.cluster.CableOut(ctx, victim)
 		})
-		if err != nil {
-			return err
-		}
-		unanswered := 0
-		for _, a := range latencies {
-			if len(a.Took) == 0 {
-				unanswered++
-			}
-		}
-		if unanswered > 0 {
-			return fmt.Errorf("no reply for %d of %d", unanswered, count)
-		}
-		return nil
+		took = last.Sub(began)
+		return err
 	})
+	t.progress("last gratuitous ARP after %s", took.Round(time.Millisecond))
+	return took, err
 }
-
-const bulkAdvertisement = `
----
-apiVersion: metallb.io/v1beta1
-kind: L2Advertisement
-metadata:
-  name: bulk
-  namespace: metallb-system
-spec:
-  ipAddressPools: [bulk]
-`

@@ -10,93 +10,140 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// idle is how long the idle CPU usage is measured.
-const idle = 30 * time.Second
+// process is a program on a host. keepalived has several PIDs.
+type process struct {
+	host lab.Host
+	pids []string
+}
 
-// usage measures memory and CPU of the main process in each of Herald's pods.
-func (b *bench) usage(ctx context.Context) error { return b.usageOf(ctx, "") }
+// usage is what a process has used since it started.
+type usage struct {
+	at  time.Time
+	cpu time.Duration
+	// wakeups counts the voluntary context switches: each time, a thread has slept.
+	wakeups int
+}
 
-// usageOf measures memory and CPU, and appends the text "circumstances" to the row names in the result table.
-func (b *bench) usageOf(ctx context.Context, circumstances string) error {
-	if err := b.awaitSteady(ctx); err != nil {
-		return err
+// pods returns the pod of the leading controller, followed by the pods of the real speakers.
+func (t *trial) pods(ctx context.Context) ([]*corev1.Pod, error) {
+	leader, err := herald.LeadingController(ctx, t.cluster)
+	if err != nil {
+		return nil, err
 	}
-	var pods []corev1.Pod
-	for _, component := range []string{"controller", "speaker"} {
-		found, err := herald.Pods(ctx, b.cluster, component)
+	pods := []*corev1.Pod{leader}
+	for _, node := range t.cluster.NodeNames() {
+		speaker, err := herald.Speaker(ctx, t.cluster, node)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		pods = append(pods, found...)
+		pods = append(pods, speaker)
 	}
-	before, err := b.consumed(ctx, pods)
-	if err != nil {
-		return err
-	}
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(idle):
-	}
-	after, err := b.consumed(ctx, pods)
-	if err != nil {
-		return err
-	}
-	for i, p := range pods {
-		rest := float64(after[i].cpu-before[i].cpu) / float64(idle)
-		b.usages.Add(
-			strings.TrimSpace(fmt.Sprintf("%s on %s %s", p.Labels["component"], p.Spec.NodeName, circumstances)),
-			fmt.Sprintf("%d MB", after[i].memory.Resident>>20), fmt.Sprintf("%d MB", after[i].memory.Anonymous>>20),
-			fmt.Sprintf("%.1f s", before[i].cpu.Seconds()), fmt.Sprintf("%.1f %%", 100*rest))
-	}
-	return nil
+	return pods, nil
 }
 
-// consumption is the memory that a process uses, and its CPU time since it started.
-type consumption struct {
-	cpu    time.Duration
-	memory herald.Memory
-}
-
-func (b *bench) consumed(ctx context.Context, pods []corev1.Pod) (all []consumption, err error) {
+func (t *trial) processes(ctx context.Context, pods []*corev1.Pod) (all []process, err error) {
 	for _, p := range pods {
-		stat, err := herald.ReadProcFile(ctx, b.cluster, &p, "stat")
+		pid, err := herald.PID(ctx, t.cluster, p)
 		if err != nil {
 			return nil, err
 		}
-		var c consumption
-		if c.cpu, err = cpuTime(stat); err != nil {
-			return nil, fmt.Errorf("parse the process status of pod %s: %w", p.Name, err)
-		}
-		if c.memory, err = herald.ReadMemory(ctx, b.cluster, &p); err != nil {
-			return nil, err
-		}
-		all = append(all, c)
+		all = append(all, process{lab.Host(p.Spec.NodeName), []string{pid}})
 	}
 	return all, nil
 }
 
-// tick is the usual unit of time in /proc/PID/stat: sysconf(3).
-const tick = 10 * time.Millisecond
-
-// cpuTime returns the sum of utime and stime: fields 14 and 15 of proc_pid_stat(5).
-func cpuTime(stat string) (time.Duration, error) {
-	user, err := numberIn(stat, 14)
-	if err != nil {
-		return 0, err
+// readUsage returns the usage of each process. It reads the scheduler's nanoseconds: clock ticks miss most of the short work of an idle process.
+func (t *trial) readUsage(ctx context.Context, processes []process) (all []usage, err error) {
+	for _, p := range processes {
+		script := "cat"
+		for _, pid := range p.pids {
+			script += fmt.Sprintf(" /proc/%[1]s/task/*/schedstat /proc/%[1]s/task/*/status", pid)
+		}
+		text, err := t.cluster.Exec(ctx, p.host, "sh", "-c", script)
+		if err != nil {
+			return nil, err
+		}
+		u := parseUsage(text)
+		u.at = time.Now()
+		all = append(all, u)
 	}
-	system, err := numberIn(stat, 15)
-	return time.Duration(user+system) * tick, err
+	return all, nil
 }
 
-// numberIn parses a numeric field of /proc/PID/stat. The field number must be at least 3. The function skips the first two fields,
-// because the second is the program's name in parentheses and may contain spaces.
-func numberIn(stat string, field int) (int, error) {
-	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
-	if len(fields) < field-2 {
-		return 0, fmt.Errorf("%q has too few fields", stat)
+// parseUsage adds up the files schedstat and status of threads. Only the lines of schedstat begin with a number, which is the CPU time.
+func parseUsage(text string) (u usage) {
+	for line := range strings.Lines(text) {
+		first, _, _ := strings.Cut(line, " ")
+		if nanoseconds, err := strconv.ParseInt(first, 10, 64); err == nil {
+			u.cpu += time.Duration(nanoseconds)
+		}
+		var switches int
+		if _, err := fmt.Sscanf(line, "voluntary_ctxt_switches: %d", &switches); err == nil {
+			u.wakeups += switches
+		}
 	}
-	return strconv.Atoi(fields[field-3])
+	return u
+}
+
+// load holds samples of the CPU time in percent of a core, and of the wake-ups per second.
+type load struct{ cpu, wakeups []float64 }
+
+// measureLoad divides a time into three parts, and returns a sample of each part for each process.
+func (t *trial) measureLoad(ctx context.Context, d time.Duration, processes []process) ([]load, error) {
+	const parts = 3
+	loads := make([]load, len(processes))
+	before, err := t.readUsage(ctx, processes)
+	if err != nil {
+		return nil, err
+	}
+	for range parts {
+		if err := sleep(ctx, d/parts); err != nil {
+			return nil, err
+		}
+		after, err := t.readUsage(ctx, processes)
+		if err != nil {
+			return nil, err
+		}
+		for i, u := range after {
+			seconds := u.at.Sub(before[i].at).Seconds()
+			loads[i].cpu = append(loads[i].cpu, 100*(u.cpu-before[i].cpu).Seconds()/seconds)
+			loads[i].wakeups = append(loads[i].wakeups, float64(u.wakeups-before[i].wakeups)/seconds)
+		}
+		before = after
+	}
+	return loads, nil
+}
+
+func (t *trial) addLoad(who string, loads ...load) {
+	var all load
+	for _, l := range loads {
+		all.cpu, all.wakeups = append(all.cpu, l.cpu...), append(all.wakeups, l.wakeups...)
+	}
+	t.addMean("CPU of "+who, "%", all.cpu...)
+	t.addMean("wake-ups of "+who, "a second", all.wakeups...)
+}
+
+// resident returns the resident memory of each pod, in MB.
+func (t *trial) resident(ctx context.Context, pods ...*corev1.Pod) (all []float64, err error) {
+	for _, p := range pods {
+		m, err := herald.ReadMemory(ctx, t.cluster, p)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, float64(m.Resident)/1e6)
+	}
+	return all, nil
+}
+
+// addMemory records the memory of the result of [trial.pods].
+func (t *trial) addMemory(ctx context.Context, pods []*corev1.Pod) error {
+	resident, err := t.resident(ctx, pods...)
+	if err == nil {
+		t.add("memory of the controller", "MB", resident[0])
+		t.add("memory of a speaker", "MB", resident[1:]...)
+	}
+	return err
 }

@@ -1,4 +1,4 @@
-// Package manifests contains the manifests that the demo, the benchmarks and the tests apply.
+// Package manifests contains the manifests that the demo, the benchmark and the tests apply.
 package manifests
 
 import _ "embed"

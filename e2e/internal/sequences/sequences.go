@@ -1,5 +1,5 @@
 // Package sequences has everyday sequences of faults and changes. Each returns what the clients have seen. The suite
-// e2e/tests/sequences checks the results, and e2e/cmd/bench-sequences measures them.
+// e2e/tests/sequences checks the results, and e2e/cmd/bench measures some of them.
 //
 // There are two clients. The host "client" has default settings. The host "router" keeps its ARP cache for hours, as many routers do.
 package sequences

@@ -28,6 +28,7 @@ var packages = []struct{ tool, name string }{
 	{"bird", "bird2"},
 	{"bgpctl", "openbgpd"},
 	{"exabgp", "exabgp"},
+	{"keepalived", "keepalived"},
 }
 
 // EnsurePackages installs missing Debian packages with tools/setup.sh. Several processes may call it at the same time.

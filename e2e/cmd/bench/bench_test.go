@@ -1,0 +1,63 @@
+package main
+
+import (
+	"flag"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/herald-lb/herald/e2e/internal/herald"
+)
+
+var update = flag.Bool("update", false, "write the tables of the page Numbers")
+
+func TestPageAgreesWithResults(t *testing.T) {
+	const root = "../../.."
+	if *update {
+		if err := store(root, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	all, page, err := readStored(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !generated.MatchString(page) {
+		t.Fatalf("%s has no generated table", pageFile)
+	}
+	rendered, err := all.render(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if rendered != page {
+		t.Errorf(`%s differs from %s; run "go test ./cmd/bench -update" in e2e`, pageFile, resultsFile)
+	}
+	for _, f := range all {
+		if _, err := choose(f.Experiment); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestNewResultsReplaceOnlyTheirExperiments(t *testing.T) {
+	var stored, newer results
+	stored.set("idle", "obsolete", "", thisCommit, spread{1, 1, 1})
+	stored.set("power", "outage", "ms", thisCommit, spread{900, 1500, 2000})
+	newer.set("idle", "CPU", "%", herald.Released, spread{2, 2, 2})
+	newer.set("idle", "CPU", "%", thisCommit, spread{0.123, 0.5, 1})
+	var got []string
+	for _, f := range stored.replace(newer) {
+		got = append(got, strings.Join([]string{f.Name, f.This.format(f.Unit), f.Released.format(f.Unit), f.ratio()}, "; "))
+	}
+	if want := []string{"CPU; 0.12 / 0.5 / 1 %; 2 %; 0.25 ×", "outage; 0.9 / 1.5 / 2 s; –; –"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestUsageAddsUpThreads(t *testing.T) {
+	const text = "1000 5 3\n2000 7 4\nName:\tspeaker\nvoluntary_ctxt_switches:\t10\nnonvoluntary_ctxt_switches:\t99\nvoluntary_ctxt_switches:\t5\n"
+	if got := parseUsage(text); got.cpu != 3*time.Microsecond || got.wakeups != 15 {
+		t.Errorf("got %s and %d wake-ups, want 3µs and 15", got.cpu, got.wakeups)
+	}
+}

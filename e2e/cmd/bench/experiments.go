@@ -1,0 +1,93 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// experiment is a group of figures with a name for the flag -only.
+type experiment struct {
+	name, what string
+	// simulated names the parts that are not real, besides the hosts and cables of the lab.
+	simulated string
+	// standard experiments run by default, and compared ones also with the released commit.
+	standard, compared bool
+	runs               int
+	measure            func(context.Context, *trial) error
+}
+
+const (
+	lightNodes     = "the kubelets"
+	bulkServices   = "the kubelets, and the endpoints of the Services, which kube-proxy ignores"
+	hundredMembers = "97 of the 100 speakers: they take part in gossip and in the election, but answer no ARP and send no API requests"
+)
+
+// experiments is in the order in which they run. Those from "announce" to "memory" share a lab, and each needs the state that the earlier ones leave.
+var experiments = []experiment{
+	{name: "idle", what: "3 nodes at rest: CPU, memory and API requests", standard: true, compared: true, measure: idle},
+	{name: "idle100", what: "100 speakers at rest: API requests", simulated: hundredMembers, standard: true, compared: true, measure: idleHundred},
+	{name: "cable", what: "layer 2: the owner's cable is pulled", simulated: lightNodes, standard: true, compared: true, runs: 7, measure: sequence("cable")},
+	{name: "keepalived", what: "the same with keepalived, and its CPU at rest", standard: true, runs: 5, measure: keepalived},
+	{name: "assign", what: "time to an address: at 10 Services a second, and for 3,000 at once", simulated: lightNodes, standard: true, compared: true, runs: 2, measure: assign},
+	{name: "announce", what: "5,000 Services are created and announced: CPU time", simulated: bulkServices, standard: true, compared: true, measure: announce},
+	{name: "gratuitous", what: "10,000 Services: a cable is pulled, time to the last gratuitous ARP", simulated: bulkServices, standard: true, compared: true, runs: 2, measure: gratuitous},
+	{
+		name: "death", what: "10,000 Services and 100 speakers: API writes after a node dies", standard: true, compared: true, measure: death,
+		simulated: bulkServices + "; the node controller; " + hundredMembers + ". The dead node's addresses go to real speakers",
+	},
+	{name: "memory", what: "10,000 Services and two routers: memory of a speaker", simulated: bulkServices, standard: true, compared: true, measure: memory},
+
+	{name: "power", what: "layer 2: the owner loses power", simulated: lightNodes, runs: 10, measure: sequence("power")},
+	{name: "ring100", what: "layer 2: the owner's cable is pulled, with 100 speakers", simulated: lightNodes + "; 97 speakers, which only gossip", runs: 20, measure: cableInLargeRing},
+	{name: "thousand", what: "layer 2: the owner's cable is pulled, with 1,000 other Services", simulated: lightNodes, runs: 10, measure: sequence("thousand")},
+	{name: "dead-owner", what: "the owner loses power, with a pod of the Service", simulated: lightNodes, runs: 10, measure: sequence("dead-owner")},
+	{name: "dead-other", what: "another node does", simulated: lightNodes, runs: 10, measure: sequence("dead-other")},
+	{name: "dead-leader", what: "the node with the leading controller does", simulated: lightNodes, runs: 10, measure: sequence("dead-leader")},
+	{name: "dead-hundred", what: "a node with 100 pods of 50 Services does", simulated: lightNodes, runs: 4, measure: sequence("dead-hundred")},
+	{name: "stacked", what: "one of three control-plane nodes does", simulated: lightNodes, runs: 10, measure: sequence("stacked")},
+	{name: "stacked-same-node", what: "the same with PreferSameNode", simulated: lightNodes, runs: 10, measure: sequence("stacked-same-node")},
+	{name: "long", what: "15 minutes with busy cores and 10 % packet loss", simulated: lightNodes, runs: 1, measure: sequence("lossy")},
+	{name: "new", what: "from creating a Service to the first answer for its address", simulated: lightNodes, compared: true, runs: 3, measure: sequence("new")},
+	{name: "burst", what: "until 1,000 new Services have an address, in a complete cluster", simulated: lightNodes, compared: true, runs: 3, measure: sequence("burst")},
+	{name: "moves", what: "layer 2: open connections during planned changes", simulated: lightNodes, runs: 5, measure: sequence("moves")},
+	{name: "bgp-cable", what: "BGP: the cable of a node is pulled, with and without BFD", simulated: lightNodes, runs: 10, measure: bgpCable},
+	{name: "bgp-moves", what: "BGP: open connections during planned changes", simulated: lightNodes, runs: 5, measure: bgpMoves},
+}
+
+// choose returns the experiments in a comma-separated list, or the standard ones if it is empty.
+func choose(only string) ([]experiment, error) {
+	names := strings.FieldsFunc(only, func(r rune) bool { return r == ',' })
+	for _, name := range names {
+		if !slices.ContainsFunc(experiments, func(e experiment) bool { return e.name == name }) {
+			return nil, fmt.Errorf("unknown experiment %q; choose from:\n%s", name, listExperiments())
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(experiments), func(e experiment) bool {
+		return !slices.Contains(names, e.name) && (len(names) > 0 || !e.standard)
+	}), nil
+}
+
+func listExperiments() string {
+	var list strings.Builder
+	for _, e := range experiments {
+		mark := " "
+		if e.standard {
+			mark = "*"
+		}
+		fmt.Fprintf(&list, "%s %-18s %s\n", mark, e.name, e.what)
+	}
+	return list.String()
+}
+
+func listSimulated(chosen []experiment) string {
+	var list strings.Builder
+	list.WriteString("All hosts are network namespaces on this machine.\n")
+	for _, e := range chosen {
+		if e.simulated != "" {
+			fmt.Fprintf(&list, "Simulated in %s: %s.\n", e.name, e.simulated)
+		}
+	}
+	return list.String()
+}

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/manifests"
+	"github.com/herald-lb/herald/e2e/lab"
+)
+
+// warmUp lets the work of the start end.
+const warmUp = 15 * time.Second
+
+// installWeb creates a lab in which Herald announces one dual-stack Service. The kubelets are real, so they run the probes of the manifest.
+func (t *trial) installWeb(ctx context.Context) error {
+	if err := t.install(ctx, lab.Options{Audit: accounts}, manifests.Pool+"---\n"+manifests.Service+"---\n"+manifests.Web); err != nil {
+		return err
+	}
+	addresses, err := herald.AwaitAddresses(ctx, t.cluster, "default", "web", 2)
+	if err == nil {
+		_, err = herald.AwaitOwners(ctx, t.cluster, addresses, herald.AnyHost)
+	}
+	return err
+}
+
+func idle(ctx context.Context, t *trial) error {
+	return steps(func() error { return t.installWeb(ctx) }, func() error { return t.measureRest(ctx) })
+}
+
+func idleHundred(ctx context.Context, t *trial) error {
+	return steps(
+		func() error { return t.installWeb(ctx) },
+		t.stopKubernetesControllers,
+		func() error { return t.startSimulation(ctx) },
+		func() error { return t.registerSimulated(ctx) },
+		func() error { return t.measureRest(ctx) },
+	)
+}
+
+func (t *trial) measureRest(ctx context.Context) error {
+	pods, err := t.pods(ctx)
+	if err != nil {
+		return err
+	}
+	processes, err := t.processes(ctx, pods)
+	if err != nil {
+		return err
+	}
+	if err := sleep(ctx, min(warmUp, t.idle)); err != nil {
+		return err
+	}
+	return t.profiled(ctx, t.experiment, pods[:2], func() error {
+		began := time.Now()
+		log, err := t.startAudit()
+		if err != nil {
+			return err
+		}
+		loads, err := t.measureLoad(ctx, t.idle, processes)
+		if err != nil {
+			return err
+		}
+		requests, err := log.read()
+		if err != nil {
+			return err
+		}
+		took := time.Since(began)
+		t.addLoad("a speaker", loads[1:]...)
+		t.addLoad("the controller", loads[0])
+		if i := slices.IndexFunc(requests, func(r request) bool { return r.pod == "" }); i >= 0 {
+			return fmt.Errorf("the audit log names no pod for the request %q", requests[i])
+		}
+		t.addRequests("a speaker", pods[1:], requests, took)
+		t.addRequests("the controller", pods[:1], requests, took)
+		return t.addMemory(ctx, pods)
+	})
+}
+
+// addRequests records the requests per minute, in total and by verb and resource. Each pod gives one sample.
+func (t *trial) addRequests(who string, pods []*corev1.Pod, requests []request, took time.Duration) {
+	total, byKind := make([]float64, len(pods)), map[string][]float64{}
+	for _, r := range requests {
+		i := slices.IndexFunc(pods, func(p *corev1.Pod) bool { return p.Name == r.pod })
+		if i < 0 {
+			continue
+		}
+		if byKind[r.String()] == nil {
+			byKind[r.String()] = make([]float64, len(pods))
+		}
+		byKind[r.String()][i] += 1 / took.Minutes()
+		total[i] += 1 / took.Minutes()
+	}
+	t.addMean("requests of "+who, "a minute", total...)
+	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
+		t.addMean("requests of "+who+partSeparator+kind, "a minute", byKind[kind]...)
+	}
+}
