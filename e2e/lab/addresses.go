@@ -25,10 +25,6 @@ const (
 	// PoolV4 and PoolV6 are ranges on the LAN that no host uses.
 	PoolV4 = "192.168.10.200-192.168.10.250"
 	PoolV6 = "fd00:10::200-fd00:10::250"
-
-	// Pool2V4 and Pool2V6 are unused ranges on the second LAN.
-	Pool2V4 = "192.168.40.200-192.168.40.250"
-	Pool2V6 = "fd00:40::200-fd00:40::250"
 )
 
 // MaxNodes and MaxFarNodes keep the addresses of nodes below the ranges for pools.

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
-	"github.com/herald-lb/herald/e2e/internal/stats"
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
@@ -70,10 +69,10 @@ func (t *trial) progress(format string, args ...any) {
 	fmt.Printf("%5.0f s  %s\n", time.Since(t.began).Seconds(), fmt.Sprintf(format, args...))
 }
 
-// add records a figure from its samples.
+// add records a figure from its samples. The median of an even number is the mean of the middle two, so that two runs do not report the better one.
 func (t *trial) add(name, unit string, samples ...float64) {
-	s := stats.Summarize(samples)
-	t.addSpread(name, unit, spread{s.Minimum, s.Median, s.Maximum})
+	s, n := slices.Sorted(slices.Values(samples)), len(samples)
+	t.addSpread(name, unit, spread{s[0], (s[(n-1)/2] + s[n/2]) / 2, s[n-1]})
 }
 
 // addMean is like add, but records the mean in place of the median. A median would hide work that is done once a minute.

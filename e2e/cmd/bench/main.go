@@ -8,12 +8,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/program"
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
@@ -48,18 +47,12 @@ func changesMethod() (changed bool) {
 }
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	var err error
 	if file := os.Getenv(simulationVariable); file != "" {
-		err = simulate(ctx, file)
-	} else {
-		err = run(ctx, parseOptions())
+		program.Main(func(ctx context.Context) error { return simulate(ctx, file) })
+		return
 	}
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "bench:", err)
-		os.Exit(1)
-	}
+	o := parseOptions()
+	program.Main(func(ctx context.Context) error { return run(ctx, o) })
 }
 
 // run measures the chosen experiments. If one fails, the others still run.

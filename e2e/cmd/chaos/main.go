@@ -11,12 +11,12 @@ import (
 
 	"github.com/herald-lb/herald/e2e/internal/chaos"
 	"github.com/herald-lb/herald/e2e/internal/chaos/arpprobe"
-	"github.com/herald-lb/herald/e2e/internal/experiment"
+	"github.com/herald-lb/herald/e2e/internal/program"
 )
 
 func main() {
 	arpprobe.Init()
-	experiment.Main(run)
+	program.Main(run)
 }
 
 func run(ctx context.Context) error {

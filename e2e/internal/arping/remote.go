@@ -21,7 +21,6 @@ type Host func(ctx context.Context, args ...string) (*exec.Cmd, error)
 type job struct {
 	Requests *Requests   `json:",omitempty"`
 	Owners   *OwnerWatch `json:",omitempty"`
-	Flood    *Flood      `json:",omitempty"`
 }
 
 // jobVariable is the environment variable that tells the program to read a job from its standard input.
@@ -49,14 +48,11 @@ func run(input io.Reader) error {
 	}
 	var result any
 	var err error
-	switch {
-	case j.Requests != nil:
+	if j.Requests != nil {
 		result, err = MeasureLatencies(*j.Requests)
-	case j.Owners != nil:
+	} else {
 		fmt.Fprintln(os.Stderr, "watching") // see WatchOwnersFrom
 		result, err = WatchOwners(ctx, *j.Owners)
-	default:
-		result, err = SendFlood(ctx, *j.Flood)
 	}
 	if err != nil {
 		return err
@@ -76,12 +72,6 @@ func WatchOwnersFrom(ctx context.Context, host Host, w OwnerWatch, started func(
 	defer started() // in case the program fails to start
 	err = runOn(ctx, host, job{Owners: &w}, &replies, started)
 	return replies, err
-}
-
-// SendFloodFrom runs SendFlood on a host.
-func SendFloodFrom(ctx context.Context, host Host, f Flood) (sent int, err error) {
-	err = runOn(ctx, host, job{Flood: &f}, &sent, nil)
-	return sent, err
 }
 
 // messages collects the messages that a program prints.

@@ -2,7 +2,6 @@ package herald
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -64,24 +63,6 @@ func AwaitAddresses(ctx context.Context, l *lab.Lab, namespace, name string, cou
 		return err
 	})
 	return addresses, err
-}
-
-// CountL2Statuses returns the number of ServiceL2Statuses. It fetches only one object and takes the count from the list metadata.
-func CountL2Statuses(ctx context.Context, l *lab.Lab) (int, error) {
-	request := l.Client().Discovery().RESTClient().Get().AbsPath("/apis/metallb.io/v1beta1/servicel2statuses").Param("limit", "1")
-	text, err := request.Do(ctx).Raw()
-	if err != nil {
-		return 0, fmt.Errorf("count ServiceL2Statuses: %w", err)
-	}
-	var list metav1.PartialObjectMetadataList
-	if err := json.Unmarshal(text, &list); err != nil {
-		return 0, fmt.Errorf("count ServiceL2Statuses: %w", err)
-	}
-	count := len(list.Items)
-	if list.RemainingItemCount != nil {
-		count += int(*list.RemainingItemCount)
-	}
-	return count, nil
 }
 
 // CreateBulkServices creates many IPv4 Services, each with an endpoint on the first node, and returns their addresses. The

@@ -6,8 +6,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/netip"
-	"time"
 )
 
 // vty is a connection to the socket of an FRR daemon. Frequent commands use it, because starting vtysh takes longer than running a
@@ -54,30 +52,4 @@ func (v *vty) run(command string) ([]byte, error) {
 		err = fmt.Errorf("run %q in FRR: status %d: %s", command, status, output)
 	}
 	return output[:len(output)-3], err
-}
-
-// AwaitPath waits until bgpd has a path to a prefix, and returns the time of that change. If "wanted" is false, it waits until bgpd has no path.
-// It checks every millisecond. The route reaches the kernel at least 50 ms later, because FRR batches changes.
-func (f *FRR) AwaitPath(ctx context.Context, prefix netip.Prefix, wanted bool) (time.Time, error) {
-	v, err := f.dial(ctx, bgpd)
-	if err != nil {
-		return time.Time{}, err
-	}
-	defer v.conn.Close()
-	family := map[bool]string{true: "ipv4", false: "ipv6"}[prefix.Addr().Is4()]
-	for {
-		output, err := v.run(fmt.Sprintf("show bgp %s unicast %s json", family, prefix))
-		if err != nil {
-			return time.Time{}, err
-		}
-		// FRR marks a withdrawn path as invalid immediately, and removes it later.
-		if bytes.Contains(output, []byte(`"valid":true`)) == wanted {
-			return time.Now(), nil
-		}
-		select {
-		case <-ctx.Done():
-			return time.Time{}, fmt.Errorf("wait for a path to %s: %w", prefix, ctx.Err())
-		case <-time.After(time.Millisecond):
-		}
-	}
 }

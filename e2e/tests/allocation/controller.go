@@ -131,10 +131,6 @@ func (c *Controller) stop(signal syscall.Signal) {
 // Memory returns the resident memory in bytes.
 func (c *Controller) Memory() (int64, error) { return c.bytesOf("VmRSS") }
 
-// AnonymousMemory returns the resident memory in bytes. It excludes file-backed pages, such as those of the executable, because the kernel can
-// drop them at any time.
-func (c *Controller) AnonymousMemory() (int64, error) { return c.bytesOf("RssAnon") }
-
 // bytesOf returns a field of proc_pid_status(5).
 func (c *Controller) bytesOf(field string) (int64, error) {
 	file := c.proc("status")
