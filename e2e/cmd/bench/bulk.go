@@ -12,6 +12,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes"
 
@@ -24,6 +25,8 @@ type bulk struct {
 	services int
 	// simulated is true while the ring has simulated speakers, and "routed" once BGP has replaced layer 2.
 	simulated, routed bool
+	// reports are the ServiceL2Statuses of the simulated speakers.
+	reports []unstructured.Unstructured
 }
 
 const (
@@ -106,7 +109,12 @@ func (t *trial) growBulk(ctx context.Context, count int) error {
 
 // awaitAnnounced waits until Herald is quiet, and the condition of each Service says that it is announced.
 func (t *trial) awaitAnnounced(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
+	defer cancel()
 	return herald.Await(ctx, "all Services to be announced", func(ctx context.Context) error {
+		if err := t.reportForSimulated(ctx); err != nil {
+			return err
+		}
 		if err := t.awaitQuiet(ctx); err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -44,7 +45,9 @@ func death(ctx context.Context, t *trial) error {
 		func() error { return t.checkOwners(ctx, owners, victim) },
 		func() error { return t.cluster.PowerOn(ctx, victim) },
 		func() error {
-			return herald.Await(ctx, "the Services to return", func(ctx context.Context) error { return t.checkOwners(ctx, owners, "") })
+			return herald.Await(ctx, "the Services to return", func(ctx context.Context) error {
+				return errors.Join(t.reportForSimulated(ctx), t.checkOwners(ctx, owners, ""))
+			})
 		},
 	)
 	if err != nil {
@@ -120,7 +123,8 @@ func (t *trial) spreadBulk(ctx context.Context, owners map[string]lab.Host, vict
 		func() error { return t.registerSimulated(ctx) },
 		func() error { return concurrently(len(moving), label) },
 		func() error { return t.apply(ctx, realHeirs) },
-		func() error { return t.reportForSimulated(ctx, owners) },
+		func() error { return t.planReports(ctx, owners) },
+		func() error { return t.reportForSimulated(ctx) },
 	)
 }
 

@@ -31,34 +31,57 @@ func statusField(o unstructured.Unstructured, name string) string {
 	return value
 }
 
-// reportForSimulated writes the ServiceL2Statuses of the simulated speakers, in place of those of the previous owners.
-func (t *trial) reportForSimulated(ctx context.Context, owners map[string]lab.Host) error {
-	api, statuses, err := t.listL2Statuses(ctx)
-	if err != nil {
-		return err
-	}
-	defer t.progress("the simulated speakers have their status objects")
-	return concurrently(len(statuses), func(i int) error {
-		o := &statuses[i]
-		owner := owners[statusField(*o, "serviceName")]
+// planReports derives the ServiceL2Statuses of the simulated speakers from those of the previous owners.
+func (t *trial) planReports(ctx context.Context, owners map[string]lab.Host) error {
+	_, statuses, err := t.listL2Statuses(ctx)
+	for _, o := range statuses {
+		owner := owners[statusField(o, "serviceName")]
 		if owner.IsNode() {
-			return nil
+			continue
 		}
-		var created *unstructured.Unstructured
 		labels := o.GetLabels()
 		labels["metallb.io/node"] = string(owner)
 		o.Object["metadata"] = map[string]any{"name": o.GetName()}
 		o.SetLabels(labels)
-		return steps(
-			func() error { return unstructured.SetNestedField(o.Object, string(owner), "status", "node") },
-			func() error { return api.Delete(ctx, o.GetName(), metav1.DeleteOptions{}) }, // the node of a status cannot change
-			func() (err error) { created, err = api.Create(ctx, o, metav1.CreateOptions{}); return err },
-			func() error {
-				created.Object["status"] = o.Object["status"]
-				_, err := api.UpdateStatus(ctx, created, metav1.UpdateOptions{})
+		if err := unstructured.SetNestedField(o.Object, string(owner), "status", "node"); err != nil {
+			return err
+		}
+		t.bulk.reports = append(t.bulk.reports, o)
+	}
+	return err
+}
+
+// reportForSimulated writes the planned statuses that are missing. On a busy machine, a real speaker may take over for a moment and delete one.
+func (t *trial) reportForSimulated(ctx context.Context) error {
+	if len(t.bulk.reports) == 0 {
+		return nil
+	}
+	api, statuses, err := t.listL2Statuses(ctx)
+	if err != nil {
+		return err
+	}
+	nodes := map[string]string{}
+	for _, o := range statuses {
+		nodes[o.GetName()] = statusField(o, "node")
+	}
+	return concurrently(len(t.bulk.reports), func(i int) error {
+		o := &t.bulk.reports[i]
+		node, exists := nodes[o.GetName()]
+		if node == statusField(*o, "node") {
+			return nil
+		}
+		if exists { // the node of a status cannot change
+			if err := api.Delete(ctx, o.GetName(), metav1.DeleteOptions{}); err != nil {
 				return err
-			},
-		)
+			}
+		}
+		created, err := api.Create(ctx, o, metav1.CreateOptions{})
+		if err != nil {
+			return err
+		}
+		created.Object["status"] = o.Object["status"]
+		_, err = api.UpdateStatus(ctx, created, metav1.UpdateOptions{})
+		return err
 	})
 }
 
