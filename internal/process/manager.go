@@ -31,6 +31,7 @@ func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Opti
 	logr := logging.Logr(l, f.LogLevel)
 	ctrl.SetLogger(logr)
 	klog.SetLogger(logr)
+	f.TLS.warn(l)
 
 	cfg, err := ctrl.GetConfig()
 	if err != nil {

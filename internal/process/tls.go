@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/go-kit/log"
+	"github.com/go-kit/log/level"
 	"golang.org/x/time/rate"
 	cliflag "k8s.io/component-base/cli/flag"
 )
@@ -25,7 +27,7 @@ type TLSFlags struct {
 }
 
 func (f *TLSFlags) register(fs *flag.FlagSet) {
-	fs.StringVar(&f.minVersion, "tls-min-version", "", "minimum TLS version: VersionTLS12 or VersionTLS13 (default VersionTLS13)")
+	fs.StringVar(&f.minVersion, "tls-min-version", "", "minimum TLS version: VersionTLS12 or VersionTLS13; older versions work, with a warning (default VersionTLS13)")
 	fs.StringVar(&f.ciphers, "tls-cipher-suites", "", "comma-separated cipher suites; only with --tls-min-version=VersionTLS12")
 	fs.StringVar(&f.curves, "tls-curve-preferences", "", "comma-separated key exchange mechanisms, as numbers of Go's crypto/tls.CurveID")
 }
@@ -54,6 +56,13 @@ func (f *TLSFlags) check() error {
 		f.curvePreferences = append(f.curvePreferences, tls.CurveID(id))
 	}
 	return nil
+}
+
+// warn logs a minimum version that RFC 8996 deprecates. The flag accepts these versions, because MetalLB's flag does.
+func (f *TLSFlags) warn(l log.Logger) {
+	if f.version == tls.VersionTLS10 || f.version == tls.VersionTLS11 {
+		level.Warn(l).Log("msg", "--tls-min-version allows an insecure TLS version: set VersionTLS12 or VersionTLS13", "version", f.minVersion)
+	}
 }
 
 // Apply sets the configuration of a server. It disables HTTP/2, which is prone to denial-of-service attacks.

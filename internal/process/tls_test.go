@@ -5,10 +5,35 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/go-kit/log"
 )
+
+func TestOldTLSVersionsWorkWithAWarning(t *testing.T) {
+	for name, want := range map[string]struct {
+		version uint16
+		warning bool
+	}{
+		"VersionTLS10": {tls.VersionTLS10, true}, "VersionTLS11": {tls.VersionTLS11, true},
+		"VersionTLS12": {tls.VersionTLS12, false}, "": {tls.VersionTLS13, false},
+	} {
+		f := TLSFlags{minVersion: name}
+		if err := f.check(); err != nil {
+			t.Fatal(err)
+		}
+		var c tls.Config
+		var logged strings.Builder
+		f.Apply(&c)
+		f.warn(log.NewLogfmtLogger(&logged))
+		if c.MinVersion != want.version || strings.Contains(logged.String(), "level=warn") != want.warning {
+			t.Errorf("%q: version %#x and log %q, want %+v", name, c.MinVersion, logged.String(), want)
+		}
+	}
+}
 
 func TestAFloodOfHandshakesIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
