@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"sync"
@@ -124,7 +125,8 @@ func pathTo(peer lb.Peer, states []lb.SessionState, links []lb.Link) (lb.BFDSess
 		MultiHop: multiHop(peer, links), Profile: *peer.BFD,
 	}
 	if peer.Interface != "" {
-		path.Local = netip.Addr{} // unnumbered sessions use the link-local address
+		path.Local = netip.Addr{}                                 // unnumbered sessions use the link-local address
+		path.VRF = cmp.Or(peer.VRF, vrfOf(peer.Interface, links)) // the router's packets arrive in the VRF of the link
 		i := slices.IndexFunc(states, func(s lb.SessionState) bool { return s.Peer == peer.Name })
 		if i < 0 {
 			return path, false
@@ -135,8 +137,12 @@ func pathTo(peer lb.Peer, states []lb.SessionState, links []lb.Link) (lb.BFDSess
 }
 
 // multiHop reports whether routers may be on the path to the peer. For an external peer, ebgpMultiHop decides. For a peer that does not need that field,
-// the result is true if the peer is in none of this node's networks. Routers use the same rule: both ends of a BFD session must agree on single-hop or multihop.
+// the result is true if the peer is in no network of its VRF. Most routers use the same rule. For the others, there is bfdMultiHop:
+// both ends of a BFD session must agree on single-hop or multihop.
 func multiHop(peer lb.Peer, links []lb.Link) bool {
+	if peer.BFDMultiHop != nil {
+		return *peer.BFDMultiHop
+	}
 	if peer.Interface != "" {
 		return false
 	}
@@ -144,5 +150,14 @@ func multiHop(peer lb.Peer, links []lb.Link) bool {
 		return peer.MultiHop
 	}
 	contains := func(network netip.Prefix) bool { return network.Contains(peer.Address.WithZone("")) }
-	return !slices.ContainsFunc(links, func(l lb.Link) bool { return slices.ContainsFunc(l.Addrs, contains) })
+	vrf := vrfOf(peer.VRF, links)
+	return !slices.ContainsFunc(links, func(l lb.Link) bool { return l.VRF == vrf && slices.ContainsFunc(l.Addrs, contains) })
+}
+
+// vrfOf returns the VRF of a device. It returns "" for the default VRF, and for an unknown device.
+func vrfOf(device string, links []lb.Link) string {
+	if i := slices.IndexFunc(links, func(l lb.Link) bool { return l.Name == device }); i >= 0 {
+		return links[i].VRF
+	}
+	return ""
 }

@@ -62,7 +62,11 @@ func TestSessionsFollowTheirBFDSession(t *testing.T) {
 
 func TestBFDSessionOfAPeer(t *testing.T) {
 	addr := netip.MustParseAddr
-	links := []lb.Link{{Name: "eth0", Addrs: []netip.Prefix{netip.MustParsePrefix("10.0.0.9/24")}}}
+	links := []lb.Link{
+		{Name: "eth0", Addrs: []netip.Prefix{netip.MustParsePrefix("10.0.0.9/24")}},
+		{Name: "blue", VRF: "blue"},
+		{Name: "eth2", VRF: "blue", Addrs: []netip.Prefix{netip.MustParsePrefix("10.0.1.9/24")}},
+	}
 	learned := addr("fe80::1%eth1")
 	for name, tc := range map[string]struct {
 		peer lb.Peer
@@ -73,18 +77,24 @@ func TestBFDSessionOfAPeer(t *testing.T) {
 		"a VRF and a source address": {peer("a", func(p *lb.Peer) { p.VRF, p.SourceAddress = "red", addr("10.0.0.9") }), &lb.BFDSession{
 			Peer: addr("10.0.0.1"), Local: addr("10.0.0.9"), VRF: "red",
 		}},
-		"an external router with ebgpMultiHop":         {peer("a", func(p *lb.Peer) { p.MultiHop = true }), &lb.BFDSession{Peer: addr("10.0.0.1"), MultiHop: true}},
-		"an internal router in a network of this node": {peer("a", func(p *lb.Peer) { p.ASN = p.MyASN }), &lb.BFDSession{Peer: addr("10.0.0.1")}},
-		"an internal router in another network":        {peer("a", func(p *lb.Peer) { p.ASN, p.Address = p.MyASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
-		"a router with a dynamic internal ASN":         {peer("a", func(p *lb.Peer) { p.ASN, p.DynamicASN, p.Address = 0, lb.InternalASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
-		"a router with a dynamic external ASN":         {peer("a", func(p *lb.Peer) { p.ASN, p.DynamicASN, p.Address = 0, lb.ExternalASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1")}},
-		"localASN makes the router internal":           {peer("a", func(p *lb.Peer) { p.LocalASN, p.Address = p.ASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
-		"a router in myASN in another network":         {peer("a", func(p *lb.Peer) { p.LocalASN, p.ASN, p.Address = p.ASN, p.MyASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
-		"a router in myASN in this network":            {peer("a", func(p *lb.Peer) { p.LocalASN, p.ASN = p.ASN, p.MyASN }), &lb.BFDSession{Peer: addr("10.0.0.1")}},
-		"a router in myASN with ebgpMultiHop":          {peer("a", func(p *lb.Peer) { p.LocalASN, p.ASN, p.MultiHop = p.ASN, p.MyASN, true }), &lb.BFDSession{Peer: addr("10.0.0.1"), MultiHop: true}},
-		"an unnumbered peer with a known router":       {peer("unnumbered", func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "eth1" }), &lb.BFDSession{Peer: learned, Interface: "eth1"}},
-		"an unnumbered peer with a source address":     {peer("unnumbered", func(p *lb.Peer) { p.Address, p.Interface, p.SourceAddress = netip.Addr{}, "eth1", addr("fd00::9") }), &lb.BFDSession{Peer: learned, Interface: "eth1"}},
-		"an unnumbered peer without a known router":    {peer("silent", func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "eth1" }), nil},
+		"an external router with ebgpMultiHop":          {peer("a", func(p *lb.Peer) { p.MultiHop = true }), &lb.BFDSession{Peer: addr("10.0.0.1"), MultiHop: true}},
+		"ttlSecurity":                                   {peer("a", func(p *lb.Peer) { p.TTLSecurity = true }), &lb.BFDSession{Peer: addr("10.0.0.1")}},
+		"ttlSecurity with bfdMultiHop":                  {peer("a", func(p *lb.Peer) { p.TTLSecurity, p.BFDMultiHop = true, new(true) }), &lb.BFDSession{Peer: addr("10.0.0.1"), MultiHop: true}},
+		"ebgpMultiHop with single-hop BFD":              {peer("a", func(p *lb.Peer) { p.MultiHop, p.BFDMultiHop = true, new(false) }), &lb.BFDSession{Peer: addr("10.0.0.1")}},
+		"an internal router in a network of this node":  {peer("a", func(p *lb.Peer) { p.ASN = p.MyASN }), &lb.BFDSession{Peer: addr("10.0.0.1")}},
+		"an internal router in another network":         {peer("a", func(p *lb.Peer) { p.ASN, p.Address = p.MyASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
+		"an internal router in a network of its VRF":    {peer("a", func(p *lb.Peer) { p.ASN, p.VRF, p.Address = p.MyASN, "blue", addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), VRF: "blue"}},
+		"an internal router outside its VRF's networks": {peer("a", func(p *lb.Peer) { p.ASN, p.VRF = p.MyASN, "blue" }), &lb.BFDSession{Peer: addr("10.0.0.1"), VRF: "blue", MultiHop: true}},
+		"an unnumbered peer on a link in a VRF":         {peer("unnumbered", func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "eth2" }), &lb.BFDSession{Peer: learned, Interface: "eth2", VRF: "blue"}},
+		"a router with a dynamic internal ASN":          {peer("a", func(p *lb.Peer) { p.ASN, p.DynamicASN, p.Address = 0, lb.InternalASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
+		"a router with a dynamic external ASN":          {peer("a", func(p *lb.Peer) { p.ASN, p.DynamicASN, p.Address = 0, lb.ExternalASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1")}},
+		"localASN makes the router internal":            {peer("a", func(p *lb.Peer) { p.LocalASN, p.Address = p.ASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
+		"a router in myASN in another network":          {peer("a", func(p *lb.Peer) { p.LocalASN, p.ASN, p.Address = p.ASN, p.MyASN, addr("10.0.1.1") }), &lb.BFDSession{Peer: addr("10.0.1.1"), MultiHop: true}},
+		"a router in myASN in this network":             {peer("a", func(p *lb.Peer) { p.LocalASN, p.ASN = p.ASN, p.MyASN }), &lb.BFDSession{Peer: addr("10.0.0.1")}},
+		"a router in myASN with ebgpMultiHop":           {peer("a", func(p *lb.Peer) { p.LocalASN, p.ASN, p.MultiHop = p.ASN, p.MyASN, true }), &lb.BFDSession{Peer: addr("10.0.0.1"), MultiHop: true}},
+		"an unnumbered peer with a known router":        {peer("unnumbered", func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "eth1" }), &lb.BFDSession{Peer: learned, Interface: "eth1"}},
+		"an unnumbered peer with a source address":      {peer("unnumbered", func(p *lb.Peer) { p.Address, p.Interface, p.SourceAddress = netip.Addr{}, "eth1", addr("fd00::9") }), &lb.BFDSession{Peer: learned, Interface: "eth1"}},
+		"an unnumbered peer without a known router":     {peer("silent", func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "eth1" }), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := newPaths(&fakeBGP{}).set(sessionsWith(tc.peer), []lb.SessionState{{Peer: "unnumbered", Remote: lb.Remote{Address: learned}}, {Peer: "silent"}}, links)

@@ -22,6 +22,8 @@ type BFDProfile struct {
 }
 
 // BFDProfileSpec contains the parameters. Each field has a default.
+//
+// +kubebuilder:validation:XValidation:rule=`!has(self.echoMode) || !self.echoMode || !has(self.echoInterval) || self.echoInterval != 0`,message="echoMode needs an echoInterval other than 0"
 type BFDProfileSpec struct {
 	// ReceiveInterval is the shortest interval at which the node can receive control packets, in milliseconds: 10 to
 	// 60000. Default: 300.
@@ -48,11 +50,12 @@ type BFDProfileSpec struct {
 	DetectMultiplier *uint32 `json:"detectMultiplier,omitempty"`
 
 	// EchoInterval is the shortest interval of echo packets in both directions, in milliseconds: 10 to 60000. Without
-	// echoMode, only the router may send echo packets. Default: 50.
+	// echoMode, only the router may send echo packets. 0 tells the router to send none; MetalLB does not accept 0. Default: 50.
 	//
 	// +optional
-	// +kubebuilder:validation:Minimum=10
+	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=60000
+	// +kubebuilder:validation:XValidation:rule=`self == 0 || self >= 10`,message="echoInterval must be 0, or 10 to 60000"
 	EchoInterval *uint32 `json:"echoInterval,omitempty"`
 
 	// EchoMode makes the node also send echo packets, which the router forwards back to the node (RFC 5880, section 6.4). This tests

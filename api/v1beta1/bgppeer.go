@@ -184,6 +184,11 @@ type BGPPeerAdditions struct {
 	// +optional
 	BFDStrict bool `json:"bfdStrict,omitempty"`
 
+	// BFDMultiHop: see v1beta2.
+	//
+	// +optional
+	BFDMultiHop *bool `json:"bfdMultiHop,omitempty"`
+
 	// Passive: see v1beta2.
 	//
 	// +optional

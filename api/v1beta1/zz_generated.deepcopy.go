@@ -328,6 +328,11 @@ func (in *BGPPeerAdditions) DeepCopyInto(out *BGPPeerAdditions) {
 		*out = new(corev1.SecretReference)
 		**out = **in
 	}
+	if in.BFDMultiHop != nil {
+		in, out := &in.BFDMultiHop, &out.BFDMultiHop
+		*out = new(bool)
+		**out = **in
+	}
 	if in.GracefulRestartTime != nil {
 		in, out := &in.GracefulRestartTime, &out.GracefulRestartTime
 		*out = new(v1.Duration)

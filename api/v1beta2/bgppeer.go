@@ -172,6 +172,13 @@ type BGPPeerSpec struct {
 	// +optional
 	BFDStrict bool `json:"bfdStrict,omitempty"`
 
+	// BFDMultiHop selects multihop BFD (RFC 5883) if true, and single-hop BFD (RFC 5881) if false. BFD stays down unless the node and
+	// the router use the same kind. Set it to true for an external FRR router with ttlSecurity. MetalLB does not have this field.
+	// Default: multihop for a router with ebgpMultiHop, and for an internal router outside the networks of the node.
+	//
+	// +optional
+	BFDMultiHop *bool `json:"bfdMultiHop,omitempty"`
+
 	// EnableGracefulRestart makes the router keep the routes while the speaker on the node restarts (RFC 4724), if the router
 	// supports graceful restart. To change the value, delete the BGPPeer and create a new one. Default: false.
 	//
@@ -205,8 +212,8 @@ type BGPPeerSpec struct {
 
 	// TTLSecurity accepts only packets with a TTL of 255, which cannot come from more than one hop away (RFC 5082). This
 	// protects the session from attackers in other networks. Configure the same on the router, for example with "neighbor
-	// 192.0.2.10 ttl-security hops 1". TTLSecurity cannot be combined with ebgpMultiHop. MetalLB does not have this field. Default:
-	// false.
+	// 192.0.2.10 ttl-security hops 1". TTLSecurity cannot be combined with ebgpMultiHop. With BFD, see also bfdMultiHop. MetalLB
+	// does not have this field. Default: false.
 	//
 	// +optional
 	TTLSecurity bool `json:"ttlSecurity,omitempty"`

@@ -95,6 +95,11 @@ func (in *BGPPeerSpec) DeepCopyInto(out *BGPPeerSpec) {
 		}
 	}
 	out.PasswordSecret = in.PasswordSecret
+	if in.BFDMultiHop != nil {
+		in, out := &in.BFDMultiHop, &out.BFDMultiHop
+		*out = new(bool)
+		**out = **in
+	}
 	if in.GracefulRestartTime != nil {
 		in, out := &in.GracefulRestartTime, &out.GracefulRestartTime
 		*out = new(v1.Duration)

@@ -62,7 +62,7 @@ func (s *session) openSockets(t transport, now time.Time) {
 	if s.control == nil {
 		s.control, s.controlErr = t.openControl(s.config)
 	}
-	if s.control != nil && !s.config.MultiHop { // RFC 5883 section 3
+	if s.control != nil && !s.config.MultiHop && s.config.Profile.EchoInterval != 0 { // RFC 5883 section 3, RFC 5880 section 4.1
 		s.openEcho(t)
 	}
 	s.fsm.echo.returning = s.echo != nil
@@ -184,6 +184,10 @@ func (s *session) checkTTL(ttl int) bool {
 
 // update must be called after every change of the session. It reports whether the user-visible state changed.
 func (s *session) update() (changed bool) {
+	// The link and the source address of our echo packets may date from a time when the path did not work, so look them up again.
+	if s.fsm.state == stateUp && s.state.Status != lb.BFDUp && s.fsm.echo.available {
+		s.openAt = s.fsm.since
+	}
 	s.due = earliest(s.fsm.due(), s.openTime(), s.removeAt)
 	problem := s.ttlProblem
 	if err := cmp.Or(s.controlErr, s.echoErr); err != nil {

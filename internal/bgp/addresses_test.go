@@ -36,3 +36,31 @@ func TestKernelAddresses(t *testing.T) {
 		t.Errorf("lo is not running with 127.0.0.1/8 in %v", interfaces)
 	}
 }
+
+func TestASessionSeesOnlyItsVRF(t *testing.T) {
+	all := []interfaceAddresses{
+		{name: "eth0", prefixes: prefixes("192.0.2.11/24")},
+		{name: "red", vrf: "red"},
+		{name: "eth1", vrf: "red", prefixes: prefixes("192.0.2.11/24", "198.51.100.11/24")},
+	}
+	for name, tc := range map[string]struct {
+		remote lb.Remote
+		local  string
+		want   []string
+	}{
+		"the default VRF":                 {lb.Remote{}, "192.0.2.11", []string{"eth0"}},
+		"a VRF":                           {lb.Remote{VRF: "red"}, "192.0.2.11", []string{"red", "eth1"}},
+		"a missing VRF":                   {lb.Remote{VRF: "blue"}, "192.0.2.11", nil},
+		"an ordinary link as the VRF":     {lb.Remote{VRF: "eth0"}, "192.0.2.11", []string{"eth0"}},
+		"an unnumbered session in a VRF":  {lb.Remote{Interface: "eth1"}, "fe80::11", []string{"red", "eth1"}},
+		"a route that leads into the VRF": {lb.Remote{}, "198.51.100.11", []string{"eth0", "red", "eth1"}},
+	} {
+		var got []string
+		for _, i := range inVRFOf(lb.Peer{Remote: tc.remote}, netip.MustParseAddr(tc.local), all) {
+			got = append(got, i.name)
+		}
+		if !slices.Equal(got, tc.want) {
+			t.Errorf("%s: the interfaces are %v, want %v", name, got, tc.want)
+		}
+	}
+}

@@ -295,13 +295,14 @@ func (c *connection) keepaliveInterval() time.Duration {
 }
 
 func (c *connection) nextHops(interfaces []interfaceAddresses) nextHops {
-	return findNextHops(interfaces, c.peer, c.local, c.negotiated.extendedNextHop)
+	return findNextHops(inVRFOf(c.peer, c.local, interfaces), c.peer, c.local, c.negotiated.extendedNextHop)
 }
 
 // replaceNextHops replaces next hops that are not stable addresses of this node anymore. It reports whether it replaced any.
 func (c *connection) replaceNextHops() bool {
 	interfaces, err := c.session.speaker.kernel.interfaces()
-	return err == nil && c.adjRIBOut.replaceNextHops(c.nextHops(interfaces), func(a netip.Addr) bool { return isStable(interfaces, a) })
+	own := inVRFOf(c.peer, c.local, interfaces)
+	return err == nil && c.adjRIBOut.replaceNextHops(c.nextHops(interfaces), func(a netip.Addr) bool { return isStable(own, a) })
 }
 
 // advertise sends the difference between the desired routes and the routes that the router has.

@@ -149,7 +149,7 @@ type attempt struct {
 
 // linksTo returns the links to the peer's network, including links that are down. The result is empty if the router is more than one hop away.
 func (k kernel) linksTo(p lb.Peer, interfaces []interfaceAddresses) []interfaceAddresses {
-	links := slices.DeleteFunc(slices.Clone(interfaces), func(i interfaceAddresses) bool {
+	links := slices.DeleteFunc(inVRFOf(p, netip.Addr{}, interfaces), func(i interfaceAddresses) bool {
 		return i.name != p.Interface && !i.isOnLink(p.Address)
 	})
 	if len(links) > 0 || p.Interface != "" {
@@ -208,7 +208,7 @@ const addressMoveTime = time.Second
 
 // checkAddress ends the connection when this node has lost its local address, because the router uses that address as the next hop.
 func (a *attempt) checkAddress(p lb.Peer, interfaces []interfaceAddresses) {
-	removed := a.local.IsValid() && !slices.ContainsFunc(interfaces, func(i interfaceAddresses) bool { return i.has(a.local) })
+	removed := a.local.IsValid() && !slices.ContainsFunc(inVRFOf(p, a.local, interfaces), func(i interfaceAddresses) bool { return i.has(a.local) })
 	switch {
 	case removed && a.removal == nil:
 		err, disconnect := errAddressRemoved(p, a.local), a.disconnect

@@ -90,7 +90,13 @@ func (l *listeners) listen(key listenerKey, callers []caller) (problem string) {
 	if _, isOpen := l.open[key]; isOpen {
 		return ""
 	}
-	opened, err := l.speaker.kernel.listen(key, callers)
+	var samePort []net.Listener
+	for other, open := range l.open {
+		if other.ipv6 == key.ipv6 {
+			samePort = append(samePort, open.Listener)
+		}
+	}
+	opened, err := l.speaker.kernel.listen(key, callers, samePort)
 	if err != nil {
 		return err.Error()
 	}
@@ -132,12 +138,17 @@ func callers(sessions []*session) []caller {
 	return out
 }
 
-// listen opens a listener for the callers.
-func listen(key listenerKey, callers []caller) (net.Listener, error) {
+// listen opens a listener for the callers. samePort lists our listeners in other VRFs. Linux lets a listener in the default VRF share its port
+// with these only if all have SO_REUSEPORT. The option is set only for a moment, so that no other BGP daemon can take our connections.
+func listen(key listenerKey, callers []caller, samePort []net.Listener) (net.Listener, error) {
+	sharePort(true, samePort...)
+	defer sharePort(false, samePort...)
 	config := net.ListenConfig{
 		KeepAlive: -1, // BGP has its own keepalives
 		Control: func(_, _ string, c syscall.RawConn) error {
-			return withRawFD(c, func(fd int) error { return setListenerOptions(fd, key, callers) })
+			return withRawFD(c, func(fd int) error {
+				return errors.Join(setListenerOptions(fd, key, callers), setReusePort(fd, len(samePort) > 0))
+			})
 		},
 	}
 	config.SetMultipathTCP(false) // Multipath TCP does not support TCP MD5 signatures
@@ -147,6 +158,8 @@ func listen(key listenerKey, callers []caller) (net.Listener, error) {
 	}
 	l, err := config.Listen(context.Background(), network, fmt.Sprintf(":%d", bgpPort))
 	switch {
+	case err == nil:
+		sharePort(false, l)
 	case errors.Is(err, unix.EADDRINUSE):
 		return nil, fmt.Errorf("another program on the node listens on TCP port %d", bgpPort)
 	case errors.Is(err, unix.EACCES):
@@ -154,6 +167,23 @@ func listen(key listenerKey, callers []caller) (net.Listener, error) {
 			"or add the capability NET_BIND_SERVICE to the container", bgpPort)
 	}
 	return l, err
+}
+
+// sharePort sets or clears SO_REUSEPORT. If it cannot set the option, the next listener reports that the port is in use.
+func sharePort(on bool, listeners ...net.Listener) {
+	for _, l := range listeners {
+		if socket, err := l.(*net.TCPListener).SyscallConn(); err == nil {
+			_ = withRawFD(socket, func(fd int) error { return setReusePort(fd, on) })
+		}
+	}
+}
+
+func setReusePort(fd int, on bool) error {
+	value := 0
+	if on {
+		value = 1
+	}
+	return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, value)
 }
 
 func setListenerOptions(fd int, key listenerKey, callers []caller) error {

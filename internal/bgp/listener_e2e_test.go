@@ -113,7 +113,7 @@ func TestListenerWithoutPermission(t *testing.T) {
 	if err := unix.Capset(&header, &none[0]); err != nil {
 		t.Fatal(err)
 	}
-	_, err := listen(listenerKey{}, nil)
+	_, err := listen(listenerKey{}, nil, nil)
 	if err == nil || !strings.Contains(err.Error(), "NET_BIND_SERVICE") {
 		t.Errorf("the error is %v", err)
 	}

@@ -83,7 +83,9 @@ func newPipeSpeaker(t *testing.T, dial func(context.Context, lb.Peer, netip.Addr
 	s.kernel.findConflict = func(lb.Peer, netip.AddrPort) (netip.Addr, error) { return netip.Addr{}, nil }
 	s.kernel.receiveLinkChanges = func(context.Context, wake.Signal) {}
 	s.kernel.pathTo = func(lb.Peer, netip.Addr) (path, error) { return path{}, nil }
-	s.kernel.listen = func(listenerKey, []caller) (net.Listener, error) { return nil, errors.New("pipes have no listener") }
+	s.kernel.listen = func(listenerKey, []caller, []net.Listener) (net.Listener, error) {
+		return nil, errors.New("pipes have no listener")
+	}
 	peer := peerAt("tor", netip.MustParseAddrPort("192.0.2.2:179"))
 	peer.HoldTime = 0
 	return s, peer

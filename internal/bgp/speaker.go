@@ -51,7 +51,7 @@ type kernel struct {
 	pathTo             func(p lb.Peer, router netip.Addr) (path, error)
 	findConflict       func(p lb.Peer, router netip.AddrPort) (netip.Addr, error)
 	dial               func(ctx context.Context, p lb.Peer, router netip.AddrPort) (net.Conn, error)
-	listen             func(key listenerKey, callers []caller) (net.Listener, error)
+	listen             func(key listenerKey, callers []caller, samePort []net.Listener) (net.Listener, error)
 }
 
 // handshakeTimeout limits the wait for the router's OPEN. RFC 4271, section 8.2.2, suggests 4 minutes. With a shorter timeout, the session
@@ -185,7 +185,7 @@ func sameSession(a, b lb.Peer) bool {
 // sessionKey returns the peer without the fields that can change during a connection.
 func sessionKey(p lb.Peer) lb.Peer {
 	p.BFDStrict = p.BFDStrict && p.BFD != nil // bfdStrict has no effect without BFD
-	p.Nodes, p.BFD, p.Passive = nil, nil, false
+	p.Nodes, p.BFD, p.BFDMultiHop, p.Passive = nil, nil, nil, false
 	p.KeepaliveTime, p.ConnectTime = 0, 0
 	return p
 }

@@ -30,11 +30,21 @@ func parseBFDProfile(r *objectReport, name string, s v1beta1.BFDProfileSpec) lb.
 		ReceiveInterval:  r.milliseconds("spec.receiveInterval", s.ReceiveInterval, 300),
 		TransmitInterval: r.milliseconds("spec.transmitInterval", s.TransmitInterval, 300),
 		DetectMultiplier: r.number("spec.detectMultiplier", s.DetectMultiplier, 3, 2, 255),
-		EchoInterval:     r.milliseconds("spec.echoInterval", s.EchoInterval, 50),
+		EchoInterval:     echoInterval(r, s),
 		EchoMode:         s.EchoMode != nil && *s.EchoMode,
 		PassiveMode:      s.PassiveMode != nil && *s.PassiveMode,
 		MinimumTTL:       r.number("spec.minimumTtl", s.MinimumTTL, 254, 1, 254),
 	}
+}
+
+func echoInterval(r *objectReport, s v1beta1.BFDProfileSpec) time.Duration {
+	if s.EchoInterval == nil || *s.EchoInterval != 0 {
+		return r.milliseconds("spec.echoInterval", s.EchoInterval, 50)
+	}
+	if s.EchoMode != nil && *s.EchoMode {
+		r.add("spec.echoInterval", "echoMode needs an echoInterval other than 0")
+	}
+	return 0
 }
 
 func (r *objectReport) milliseconds(field string, value *uint32, byDefault int) time.Duration {

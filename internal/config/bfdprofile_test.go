@@ -22,6 +22,10 @@ func TestBFDProfiles(t *testing.T) {
 		want lb.BFDProfile
 	}{
 		"the defaults are those of FRR": {v1beta1.BFDProfileSpec{}, unset},
+		"no echo packets": {
+			v1beta1.BFDProfileSpec{EchoInterval: new(uint32(0))},
+			lb.BFDProfile{Name: "fast", ReceiveInterval: unset.ReceiveInterval, TransmitInterval: unset.TransmitInterval, DetectMultiplier: 3, MinimumTTL: 254},
+		},
 		"all fields": {
 			v1beta1.BFDProfileSpec{
 				ReceiveInterval: new(uint32(10)), TransmitInterval: new(uint32(60000)), DetectMultiplier: new(uint32(255)),
@@ -53,7 +57,8 @@ func TestProblemsOfBFDProfiles(t *testing.T) {
 	}{
 		"an interval below 10":    {v1beta1.BFDProfileSpec{ReceiveInterval: new(uint32(9))}, "spec.receiveInterval", "9 is not between 10 and 60000"},
 		"an interval above 60000": {v1beta1.BFDProfileSpec{TransmitInterval: new(uint32(60001))}, "spec.transmitInterval", "60001 is not between 10 and 60000"},
-		"an echo interval of 0":   {v1beta1.BFDProfileSpec{EchoInterval: new(uint32(0))}, "spec.echoInterval", "0 is not between 10 and 60000"},
+		"an echo interval of 9":   {v1beta1.BFDProfileSpec{EchoInterval: new(uint32(9))}, "spec.echoInterval", "9 is not between 10 and 60000"},
+		"echoMode without echoes": {v1beta1.BFDProfileSpec{EchoInterval: new(uint32(0)), EchoMode: new(true)}, "spec.echoInterval", "echoMode needs an echoInterval other than 0"},
 		"a multiplier below 2":    {v1beta1.BFDProfileSpec{DetectMultiplier: new(uint32(1))}, "spec.detectMultiplier", "1 is not between 2 and 255"},
 		"a multiplier above 255":  {v1beta1.BFDProfileSpec{DetectMultiplier: new(uint32(256))}, "spec.detectMultiplier", "256 is not between 2 and 255"},
 		"a TTL of 0":              {v1beta1.BFDProfileSpec{MinimumTTL: new(uint32(0))}, "spec.minimumTtl", "0 is not between 1 and 254"},

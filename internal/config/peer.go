@@ -77,6 +77,7 @@ func parsePeer(r *objectReport, raw v1beta2.BGPPeer, refs references) lb.Peer {
 		Remote:      lb.Remote{Interface: s.Interface, Port: cmp.Or(s.PeerPort, defaultPort), VRF: s.VRF},
 		Passive:     s.Passive,
 		BFDStrict:   s.BFDStrict,
+		BFDMultiHop: s.BFDMultiHop,
 		Restart:     lb.Restart{GracefulRestart: s.EnableGracefulRestart},
 		MultiHop:    s.EBGPMultiHop,
 		TTLSecurity: s.TTLSecurity,

@@ -41,9 +41,11 @@ func TestPeers(t *testing.T) {
 		},
 		"the fields that MetalLB lacks": {
 			func(s *v1beta2.BGPPeerSpec) {
-				s.BFDStrict, s.GracefulRestartTime, s.Passive = true, lasting(5*time.Minute), true
+				s.BFDStrict, s.BFDMultiHop, s.GracefulRestartTime, s.Passive = true, new(true), lasting(5*time.Minute), true
 			},
-			func(p *lb.Peer) { p.BFDStrict, p.RestartTime, p.Passive = true, 5*time.Minute, true },
+			func(p *lb.Peer) {
+				p.BFDStrict, p.BFDMultiHop, p.RestartTime, p.Passive = true, new(true), 5*time.Minute, true
+			},
 		},
 		"graceful restart after a NOTIFICATION": {
 			func(s *v1beta2.BGPPeerSpec) { s.EnableGracefulRestart, s.GracefulRestartNotification = true, true },

@@ -14,7 +14,7 @@ type BFDProfile struct {
 	TransmitInterval time.Duration
 	// DetectMultiplier is the number of missed packets after which the session goes down: 2 to 255.
 	DetectMultiplier int
-	// EchoInterval is the shortest interval of echo packets in both directions: 10 ms to 60 s.
+	// EchoInterval is the shortest interval of echo packets in both directions: 10 ms to 60 s. With 0, neither side sends any.
 	EchoInterval time.Duration
 	EchoMode     bool
 	// PassiveMode means that this node sends nothing until it has received a packet from the peer.

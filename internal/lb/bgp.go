@@ -34,6 +34,8 @@ type Peer struct {
 	BFD *BFDProfile
 	// BFDStrict keeps the BGP session down until the BFD session is up.
 	BFDStrict bool
+	// BFDMultiHop selects multihop or single-hop BFD. If it is nil, the speaker chooses.
+	BFDMultiHop *bool
 	Restart
 	// MultiHop allows a router to be more than one hop away, even if it is not [Peer.InOwnAS].
 	MultiHop bool

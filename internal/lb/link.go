@@ -26,6 +26,8 @@ type Link struct {
 	Bonded bool
 	// BondPort means that the link is a port of a bond.
 	BondPort bool
+	// VRF is the VRF device that the link is in, or that the link is. It is empty for the default VRF.
+	VRF string
 	// UnusableReason says why neither ARP nor NDP is possible, such as "down", "no carrier", "port of bridge br0" or
 	// "excluded by ^veth.*". It is empty otherwise.
 	UnusableReason string
@@ -63,7 +65,8 @@ func (l Link) LinkLocal() netip.Addr {
 // Equal reports whether all fields are equal.
 func (l Link) Equal(o Link) bool {
 	return l.Name == o.Name && l.Index == o.Index && bytes.Equal(l.MAC, o.MAC) &&
-		slices.Equal(l.Addrs, o.Addrs) && l.ARP == o.ARP && l.NDP == o.NDP && l.Bonded == o.Bonded && l.BondPort == o.BondPort && l.UnusableReason == o.UnusableReason
+		slices.Equal(l.Addrs, o.Addrs) && l.ARP == o.ARP && l.NDP == o.NDP && l.Bonded == o.Bonded && l.BondPort == o.BondPort &&
+		l.VRF == o.VRF && l.UnusableReason == o.UnusableReason
 }
 
 // String returns "eth0(2)" or "eth0(2): no carrier".

@@ -32,6 +32,7 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 		if master := byIndex[a.MasterIndex]; master != nil {
 			value.BondPort = master.Type() == "bond" || master.Type() == "team"
 		}
+		value.VRF = cmp.Or(vrfName(l), vrfName(byIndex[a.MasterIndex]))
 		u := usabilityOf(facts{
 			LinkAttrs: *a,
 			portOf:    portOf(a.MasterIndex, byIndex),
@@ -42,6 +43,14 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 	}
 	slices.SortFunc(out, func(a, b lb.Link) int { return strings.Compare(a.Name, b.Name) })
 	return out
+}
+
+// vrfName returns the name of a VRF device. It returns "" for other links, and for nil.
+func vrfName(l netlink.Link) string {
+	if l == nil || l.Type() != "vrf" {
+		return ""
+	}
+	return l.Attrs().Name
 }
 
 // bondedLinks returns the indexes of bonds and teams, and of all VLAN interfaces and bridges on top of them. A link of Open vSwitch counts as

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -20,7 +21,23 @@ func (r review) warnings() []string {
 }
 
 // ownWarnings returns the warnings that reveal nothing about other objects.
-func (r review) ownWarnings() []string { return append(r.rangeWarnings(), r.ignoredFields()...) }
+func (r review) ownWarnings() []string {
+	return slices.Concat(r.rangeWarnings(), r.ignoredFields(), r.unclearBFDKind())
+}
+
+// unclearBFDKind warns if routers differ in the kind of BFD that they use with the peer. Herald cannot tell which router it is.
+func (r review) unclearBFDKind() []string {
+	peer, ok := r.object.(*v1beta2.BGPPeer)
+	if !ok {
+		return nil
+	}
+	s := peer.Spec
+	internal := s.DynamicASN == v1beta2.DynamicASNInternal || s.PeerASN == cmp.Or(s.LocalASN, s.MyASN)
+	if !s.TTLSecurity || s.BFDProfile == "" || s.BFDMultiHop != nil || internal {
+		return nil
+	}
+	return []string{"with ttlSecurity, BFD stays down if the router runs FRR: set spec.bfdMultiHop to true for FRR, or to false for BIRD"}
+}
 
 // rangeWarnings also accompany a denial, because host bits can be the cause of an overlap.
 func (r review) rangeWarnings() []string {
@@ -108,7 +125,7 @@ func (r review) ignoredEchoMode() []string {
 	profile := ""
 	for _, p := range r.after.Peers {
 		changed := p.BFD != nil && (r.kind.name == "BGPPeer" && string(p.Name) == r.name || r.kind.name == "BFDProfile" && p.BFD.Name == r.name)
-		if changed && p.BFD.EchoMode && p.MultiHop {
+		if changed && p.BFD.EchoMode && *cmp.Or(p.BFDMultiHop, &p.MultiHop) {
 			profile, peers = p.BFD.Name, append(peers, string(p.Name))
 		}
 	}
@@ -125,6 +142,9 @@ func (r review) ignoredFields() (out []string) {
 	}
 	if ok && peer.Spec.BFDStrict && peer.Spec.BFDProfile == "" {
 		out = append(out, "spec.bfdStrict has no effect without spec.bfdProfile")
+	}
+	if ok && peer.Spec.BFDMultiHop != nil && peer.Spec.BFDProfile == "" {
+		out = append(out, "spec.bfdMultiHop has no effect without spec.bfdProfile")
 	}
 	if ok && peer.Spec.GracefulRestartNotification && !peer.Spec.EnableGracefulRestart {
 		out = append(out, "spec.gracefulRestartNotification has no effect without spec.enableGracefulRestart")

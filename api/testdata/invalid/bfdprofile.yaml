@@ -46,7 +46,16 @@ metadata:
 spec:
   detectMultiplier: 256
 ---
-# want: spec.echoInterval in body should be greater than or equal to 10
+# want: echoMode needs an echoInterval other than 0
+apiVersion: metallb.io/v1beta1
+kind: BFDProfile
+metadata:
+  name: echomode-without-echo-packets
+spec:
+  echoMode: true
+  echoInterval: 0
+---
+# want: echoInterval must be 0, or 10 to 60000
 apiVersion: metallb.io/v1beta1
 kind: BFDProfile
 metadata:

@@ -34,3 +34,10 @@ spec:
   minimumTtl: 254
   echoMode: true
   passiveMode: true
+---
+apiVersion: metallb.io/v1beta1
+kind: BFDProfile
+metadata:
+  name: no-echo-packets
+spec:
+  echoInterval: 0

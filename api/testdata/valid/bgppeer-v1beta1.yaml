@@ -71,6 +71,7 @@ spec:
   dualStackAddressFamily: true
   ttlSecurity: true
   bfdStrict: true
+  bfdMultiHop: true
   passive: true
   gracefulRestartTime: "5m"
   gracefulRestartNotification: true

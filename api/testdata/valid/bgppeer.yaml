@@ -249,6 +249,7 @@ spec:
     namespace: metallb-system
   bfdProfile: "fast"
   bfdStrict: true
+  bfdMultiHop: true
   enableGracefulRestart: true
   gracefulRestartTime: "5m"
   gracefulRestartNotification: true

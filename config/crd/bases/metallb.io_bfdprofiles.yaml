@@ -67,11 +67,14 @@ spec:
               echoInterval:
                 description: |-
                   EchoInterval is the shortest interval of echo packets in both directions, in milliseconds: 10 to 60000. Without
-                  echoMode, only the router may send echo packets. Default: 50.
+                  echoMode, only the router may send echo packets. 0 tells the router to send none; MetalLB does not accept 0. Default: 50.
                 format: int32
                 maximum: 60000
-                minimum: 10
+                minimum: 0
                 type: integer
+                x-kubernetes-validations:
+                - message: echoInterval must be 0, or 10 to 60000
+                  rule: self == 0 || self >= 10
               echoMode:
                 description: |-
                   EchoMode makes the node also send echo packets, which the router forwards back to the node (RFC 5880, section 6.4). This tests
@@ -107,6 +110,10 @@ spec:
                 minimum: 10
                 type: integer
             type: object
+            x-kubernetes-validations:
+            - message: echoMode needs an echoInterval other than 0
+              rule: '!has(self.echoMode) || !self.echoMode || !has(self.echoInterval)
+                || self.echoInterval != 0'
           status:
             description: BFDProfileStatus is the status of a BFDProfile.
             properties:

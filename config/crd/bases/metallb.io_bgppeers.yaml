@@ -61,6 +61,9 @@ spec:
           spec:
             description: BGPPeerSpec contains the parameters of the sessions.
             properties:
+              bfdMultiHop:
+                description: 'BFDMultiHop: see v1beta2.'
+                type: boolean
               bfdProfile:
                 description: 'BFDProfile is the name of the BFDProfile for a BFD session
                   with the router. Default: no BFD.'
@@ -428,6 +431,12 @@ spec:
           spec:
             description: BGPPeerSpec contains the parameters of the sessions.
             properties:
+              bfdMultiHop:
+                description: |-
+                  BFDMultiHop selects multihop BFD (RFC 5883) if true, and single-hop BFD (RFC 5881) if false. BFD stays down unless the node and
+                  the router use the same kind. Set it to true for an external FRR router with ttlSecurity. MetalLB does not have this field.
+                  Default: multihop for a router with ebgpMultiHop, and for an internal router outside the networks of the node.
+                type: boolean
               bfdProfile:
                 description: |-
                   BFDProfile is the name of the BFDProfile for a BFD session with the router, which detects failures quickly. Default: no
@@ -680,8 +689,8 @@ spec:
                 description: |-
                   TTLSecurity accepts only packets with a TTL of 255, which cannot come from more than one hop away (RFC 5082). This
                   protects the session from attackers in other networks. Configure the same on the router, for example with "neighbor
-                  192.0.2.10 ttl-security hops 1". TTLSecurity cannot be combined with ebgpMultiHop. MetalLB does not have this field. Default:
-                  false.
+                  192.0.2.10 ttl-security hops 1". TTLSecurity cannot be combined with ebgpMultiHop. With BFD, see also bfdMultiHop. MetalLB
+                  does not have this field. Default: false.
                 type: boolean
               vrf:
                 description: 'VRF is the name of a Linux VRF device on the node. The

@@ -67,11 +67,14 @@ spec:
               echoInterval:
                 description: |-
                   EchoInterval is the shortest interval of echo packets in both directions, in milliseconds: 10 to 60000. Without
-                  echoMode, only the router may send echo packets. Default: 50.
+                  echoMode, only the router may send echo packets. 0 tells the router to send none; MetalLB does not accept 0. Default: 50.
                 format: int32
                 maximum: 60000
-                minimum: 10
+                minimum: 0
                 type: integer
+                x-kubernetes-validations:
+                - message: echoInterval must be 0, or 10 to 60000
+                  rule: self == 0 || self >= 10
               echoMode:
                 description: |-
                   EchoMode makes the node also send echo packets, which the router forwards back to the node (RFC 5880, section 6.4). This tests
@@ -107,6 +110,10 @@ spec:
                 minimum: 10
                 type: integer
             type: object
+            x-kubernetes-validations:
+            - message: echoMode needs an echoInterval other than 0
+              rule: '!has(self.echoMode) || !self.echoMode || !has(self.echoInterval)
+                || self.echoInterval != 0'
           status:
             description: BFDProfileStatus is the status of a BFDProfile.
             properties:
@@ -671,6 +678,9 @@ spec:
           spec:
             description: BGPPeerSpec contains the parameters of the sessions.
             properties:
+              bfdMultiHop:
+                description: 'BFDMultiHop: see v1beta2.'
+                type: boolean
               bfdProfile:
                 description: 'BFDProfile is the name of the BFDProfile for a BFD session
                   with the router. Default: no BFD.'
@@ -1038,6 +1048,12 @@ spec:
           spec:
             description: BGPPeerSpec contains the parameters of the sessions.
             properties:
+              bfdMultiHop:
+                description: |-
+                  BFDMultiHop selects multihop BFD (RFC 5883) if true, and single-hop BFD (RFC 5881) if false. BFD stays down unless the node and
+                  the router use the same kind. Set it to true for an external FRR router with ttlSecurity. MetalLB does not have this field.
+                  Default: multihop for a router with ebgpMultiHop, and for an internal router outside the networks of the node.
+                type: boolean
               bfdProfile:
                 description: |-
                   BFDProfile is the name of the BFDProfile for a BFD session with the router, which detects failures quickly. Default: no
@@ -1290,8 +1306,8 @@ spec:
                 description: |-
                   TTLSecurity accepts only packets with a TTL of 255, which cannot come from more than one hop away (RFC 5082). This
                   protects the session from attackers in other networks. Configure the same on the router, for example with "neighbor
-                  192.0.2.10 ttl-security hops 1". TTLSecurity cannot be combined with ebgpMultiHop. MetalLB does not have this field. Default:
-                  false.
+                  192.0.2.10 ttl-security hops 1". TTLSecurity cannot be combined with ebgpMultiHop. With BFD, see also bfdMultiHop. MetalLB
+                  does not have this field. Default: false.
                 type: boolean
               vrf:
                 description: 'VRF is the name of a Linux VRF device on the node. The
