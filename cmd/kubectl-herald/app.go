@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -30,6 +31,8 @@ type app struct {
 	herald string
 	output string
 	now    func() time.Time
+	// addresses returns the addresses of this machine.
+	addresses func() []netip.Prefix
 
 	// connect returns a client with the permissions of the user.
 	connect func() (client.WithWatch, error)
@@ -42,7 +45,7 @@ func newApp(streams genericiooptions.IOStreams) *app {
 	flags := genericclioptions.NewConfigFlags(true)
 	pods := podReader{flags}
 	return &app{
-		IOStreams: streams, flags: flags, now: time.Now,
+		IOStreams: streams, flags: flags, now: time.Now, addresses: machineAddresses,
 		connect: func() (client.WithWatch, error) { return newClient(flags) }, readLog: pods.log, readMetrics: pods.metrics,
 	}
 }

@@ -26,6 +26,7 @@ func doctorCommand(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			surroundings.Addresses = a.addresses()
 			checkup := d.Checkup(surroundings)
 			problem := slices.ContainsFunc(checkup.Checks, func(c diagnosis.Check) bool { return len(c.Problems) > 0 })
 			return printAnswer(a, checkup, printCheckup, problem)
@@ -68,13 +69,23 @@ func askLAN(link string, c diagnosis.Cluster) (map[netip.Addr][]string, error) {
 
 // thisNode returns the node on which the plugin runs, or "".
 func thisNode(c diagnosis.Cluster) lb.NodeName {
-	addrs, _ := net.InterfaceAddrs()
-	for _, a := range addrs {
-		if p, err := netip.ParsePrefix(a.String()); err == nil && c.NodeIPs[p.Addr()] != "" {
-			return c.NodeIPs[p.Addr()]
+	for _, p := range machineAddresses() {
+		if node := c.NodeIPs[p.Addr()]; node != "" {
+			return node
 		}
 	}
 	return ""
+}
+
+// machineAddresses returns the addresses of the machine on which the plugin runs. It returns nil if they cannot be read.
+func machineAddresses() (out []netip.Prefix) {
+	addrs, _ := net.InterfaceAddrs()
+	for _, a := range addrs {
+		if p, err := netip.ParsePrefix(a.String()); err == nil {
+			out = append(out, p)
+		}
+	}
+	return out
 }
 
 func printCheckup(p printer, c diagnosis.Checkup) {
@@ -97,5 +108,9 @@ func printCheckup(p printer, c diagnosis.Checkup) {
 	}
 	p.table([]string{"CHECK", "RESULT", "NOTE"}, rows)
 	p.problems(problems)
+	for _, hint := range c.Hints {
+		fmt.Fprintf(p.out, "\nHint: %s\n", hint.Message)
+		p.advice(hint, "   ")
+	}
 	p.unreadable(c.Unreadable)
 }

@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"net/netip"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -80,6 +81,18 @@ func TestCommands(t *testing.T) {
 	}
 }
 
+// The machine of the function "session" is in 203.0.113.0/24.
+func TestDoctorHintsAtStatefulFirewalls(t *testing.T) {
+	t.Setenv("KUBECONFIG", os.DevNull)
+	const beside = "---\napiVersion: v1\nkind: Node\nmetadata: {name: node1}\nstatus: {addresses: [{type: InternalIP, address: 203.0.113.11}]}\n"
+	const hint = "\nHint: this machine is in 203.0.113.0/24 with the nodes: its packets to 192.168.10.200 (default/web) pass a router, but the replies do not\n"
+	healthy := read(t, "testdata/cluster.yaml") + "---\n" + read(t, "../../config/crd/bases/metallb.io_ipaddresspools.yaml")
+	got := session(t, newWorld(t, healthy, read(t, "testdata/bgp.yaml")+beside), prompt+" doctor")
+	if !strings.Contains(got, hint) || strings.Contains(got, "exit status") {
+		t.Errorf("want a hint and the exit status 0, got:\n%s", got)
+	}
+}
+
 // If nothing changes, the prediction is empty, whatever the state of the cluster is.
 func TestPredictionWithoutAChangeIsEmpty(t *testing.T) {
 	t.Setenv("KUBECONFIG", os.DevNull)
@@ -133,6 +146,7 @@ func session(t *testing.T, c client.WithWatch, text string) string {
 		out.WriteString(strings.TrimRight(line, "\n") + "\n")
 		a := newApp(genericiooptions.IOStreams{In: strings.NewReader(""), Out: &out, ErrOut: &out})
 		a.connect = func() (client.WithWatch, error) { return c, nil }
+		a.addresses = func() []netip.Prefix { return []netip.Prefix{netip.MustParsePrefix("203.0.113.5/24")} }
 		a.now = func() time.Time { return time.Date(2026, 7, 20, 10, 0, 0, 0, time.UTC) }
 		if status := run(t.Context(), a, strings.Fields(arguments)); status != exitFine {
 			fmt.Fprintf(&out, "exit status %d\n", status)

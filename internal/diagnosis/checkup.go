@@ -38,12 +38,16 @@ type Surroundings struct {
 	LAN map[netip.Addr][]string
 	// ThisNode is the node on which kubectl herald runs, or "" if this machine is not a node.
 	ThisNode lb.NodeName
+	// Addresses are the addresses of this machine, with the prefix lengths of their networks.
+	Addresses []netip.Prefix
 }
 
 // Checkup is the result of all checks.
 type Checkup struct {
-	Verdict    string       `json:"verdict"`
-	Checks     []Check      `json:"checks"`
+	Verdict string  `json:"verdict"`
+	Checks  []Check `json:"checks"`
+	// Hints name possible causes of trouble that no check can confirm. They do not count as problems.
+	Hints      []Problem    `json:"hints,omitempty"`
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
 
@@ -77,6 +81,7 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 		checkClocks(s.Heartbeats),
 		d.needs(checkLAN(d.Cluster, s), "Service", "Node", "ServiceL2Status"),
 	}}
+	out.Hints = d.firewallHints(s.Addresses)
 	failed, skipped := 0, 0
 	for _, c := range out.Checks {
 		switch {

@@ -1,0 +1,49 @@
+package diagnosis
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// firewallHints returns a hint if this machine's packets to a Service pass a router, but the replies do not. A stateful firewall drops such
+// connections. Herald cannot tell a firewall from a plain router, so this is not a problem. The argument lists the addresses of this machine.
+func (d *Diagnosis) firewallHints(own []netip.Prefix) []Problem {
+	isNode := slices.ContainsFunc(own, func(p netip.Prefix) bool { return d.NodeIPs[p.Addr()] != "" }) // its kube-proxy takes the packets
+	advertises := slices.ContainsFunc(d.Sessions, func(s v1beta1.BGPSessionState) bool { return s.Status.PrefixesAdvertised > 0 })
+	if isNode || !advertises {
+		return nil
+	}
+	nodes := slices.Collect(maps.Keys(d.NodeIPs))
+	for _, network := range own {
+		if !slices.ContainsFunc(nodes, network.Contains) {
+			continue
+		}
+		if service, address := d.routedService(network.Addr(), own); address.IsValid() {
+			return []Problem{{
+				Message: fmt.Sprintf("this machine is in %s with the nodes: its packets to %s (%s) pass a router, but the replies do not", network.Masked(), address, service),
+				Remedy:  `If connections hang, the router is probably a stateful firewall: see "Stateful firewalls" in the documentation of routers.`,
+			}}
+		}
+	}
+	return nil
+}
+
+// routedService returns a Service address of the client's IP family that a BGPAdvertisement covers, and that is in none of the client's networks.
+func (d *Diagnosis) routedService(client netip.Addr, networks []netip.Prefix) (lb.ServiceKey, netip.Addr) {
+	for _, s := range d.Services {
+		if _, bgp := advertisementsOf(s.Pool, d.view.Config); len(bgp) == 0 {
+			continue
+		}
+		for _, a := range s.Addresses {
+			if a.Is4() == client.Is4() && !slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(a) }) {
+				return s.Key, a
+			}
+		}
+	}
+	return lb.ServiceKey{}, netip.Addr{}
+}
