@@ -222,15 +222,16 @@ func communityNumbers(community string) string {
 // BFD returns all BFD sessions.
 func (f *FRR) BFD(ctx context.Context) ([]BFDSession, error) {
 	var output []struct {
-		Peer   netip.Addr `json:"peer"`
-		Status string     `json:"status"`
+		Peer     netip.Addr `json:"peer"`
+		Status   string     `json:"status"`
+		MultiHop bool       `json:"multihop"`
 	}
 	if err := f.show(ctx, "show bfd peers", &output); err != nil {
 		return nil, err
 	}
 	var all []BFDSession
 	for _, s := range output {
-		all = append(all, BFDSession{Peer: s.Peer, State: s.Status, Up: s.Status == "up"})
+		all = append(all, BFDSession{Peer: s.Peer, State: s.Status, Up: s.Status == "up", MultiHop: s.MultiHop})
 	}
 	return all, nil
 }

@@ -113,9 +113,10 @@ func linkBandwidth(kind, value uint32) float64 {
 
 // BFDSession is the state of a BFD session in the router.
 type BFDSession struct {
-	Peer  netip.Addr
-	Up    bool
-	State string // up, down, init or admin-down
+	Peer     netip.Addr
+	Up       bool
+	State    string // up, down, init or admin-down
+	MultiHop bool   // FRR only
 }
 
 // RoutesTo returns the routes to the prefix.

@@ -14,14 +14,20 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
+// What ip prints for a port of a bond that can carry traffic.
+const (
+	backupPortReady = "mii_status UP"
+	lacpPortReady   = "collecting,distributing> ad_partner_oper_port_state 63"
+)
+
 func TestAddressStaysOnABondUntilAllPortsFail(t *testing.T) {
 	for _, c := range []struct {
 		mode        string
 		owner, last lab.Host
-		ready       string // what ip prints for a port that can carry traffic
+		ready       string
 	}{
-		{"active-backup", "node1", "node2", "mii_status UP"},
-		{"LACP", "node2", "node1", "collecting,distributing> ad_partner_oper_port_state 63"},
+		{"active-backup", "node1", "node2", backupPortReady},
+		{"LACP", "node2", "node1", lacpPortReady},
 	} {
 		t.Run(c.mode, func(t *testing.T) {
 			ctx, mac := begin(t), macOf(c.owner, "bond0")
@@ -102,13 +108,17 @@ func TestOnlyNodesInTheVLANOwnItsAddresses(t *testing.T) {
 		awaitAnswer(ctx, t, "eth1.100", addresses, first)
 		r := record(t)
 		failOver(ctx, t, "eth1.100", addresses, first, second, func() func() { return unplug(ctx, t, "node1", "eth1", "eth2") })
-		failOver(ctx, t, "eth1.100", addresses, first, second, func() func() {
-			return inject(ctx, t, "ip -netns node1 link delete bond0.100", `ip -netns node1 link add bond0.100 link bond0 up type vlan id 100
-				ip -netns node1 address add 192.168.100.11/24 dev bond0.100
-				ip -netns node1 address add fd00:100::11/64 dev bond0.100`)
-		})
+		failOver(ctx, t, "eth1.100", addresses, first, second, func() func() { return deleteVLAN(ctx, t) })
 		return r.check(t, addresses, func(c claim) bool { return !strings.HasSuffix(c.mac, ":03") })
 	}))
+}
+
+// deleteVLAN deletes the interface of node1 in VLAN 100. The returned function creates it again.
+func deleteVLAN(ctx context.Context, t *testing.T) func() {
+	t.Helper()
+	return inject(ctx, t, "ip -netns node1 link delete bond0.100", `ip -netns node1 link add bond0.100 link bond0 up type vlan id 100
+		ip -netns node1 address add 192.168.100.11/24 dev bond0.100
+		ip -netns node1 address add fd00:100::11/64 dev bond0.100`)
 }
 
 func TestVLANOverALinkWithoutAnAddress(t *testing.T) {

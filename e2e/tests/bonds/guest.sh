@@ -11,6 +11,7 @@
 #             eth3.102                              192.168.102.0, fd00:102::     eth2.102
 #
 # The bond of node2 uses LACP; the other bonds are active-backup. The switch port of eth1 on node1 has the name node1-eth1.
+# The guest's own links eth1, eth2 and eth3 lead to routers in the lab. They are ports of switch1: untagged, in VLAN 100 and in VLAN 104.
 #
 # DIR    directory for logs; the guest sees it as /run/lab
 # TESTS  the test binary; in the guest, it runs the shell commands that the tests send
@@ -25,7 +26,7 @@ mount -t tmpfs run /run
 mkdir -p /run/lab /run/lib
 mount -t hostfs lab /run/lab -o "$DIR"
 ln -s /usr/lib/uml/modules /run/lib/modules
-modprobe --dirname /run --all bonding 8021q bridge veth
+modprobe --dirname /run --all bonding 8021q bridge veth vrf
 
 # "on HOST" reads ip commands from standard input and runs them on HOST.
 on() { ip -netns "$1" -batch -; }
@@ -57,6 +58,14 @@ vlan() {
 	addresses "$1.$2" "$2" "$3"
 }
 
+# "access_port LINK ID" prints the commands that connect a link without tags to a VLAN of switch1.
+access_port() {
+	echo "link add access$2 up type bridge mcast_snooping 0"
+	echo "link add switch1.$2 link switch1 type vlan id $2"
+	echo "link set switch1.$2 master access$2 up"
+	echo "link set $1 master access$2 up"
+}
+
 # The switches have no IPv6 addresses, and learn no multicast groups.
 echo 1 >/proc/sys/net/ipv6/conf/default/disable_ipv6
 ip -batch - <<END
@@ -67,6 +76,9 @@ link set eth0 master gossip up
 address add 198.18.0.2/24 dev gossip
 link add node2-bond0 type bond mode 802.3ad miimon 100 lacp_rate fast
 link set node2-bond0 master switch1 up
+link set eth1 master switch1 up
+$(access_port eth2 100)
+$(access_port eth3 104)
 END
 
 for n in 1 2 3; do

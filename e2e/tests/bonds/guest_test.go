@@ -110,7 +110,8 @@ func startGuest(ctx context.Context) error {
 	// have a high priority. With autogroups, a nice value counts only within a session, so the autogroup needs its own nice value: sched(7).
 	err = cluster.Start(ctx, lab.Control, "guest", "sh", "-c", `echo -15 >/proc/self/autogroup; exec nice -n -15 taskset --cpu-list "$@"`, "sh", lastCPU(),
 		kernel, "mem=768M", "root=/dev/root", "rootfstype=hostfs", "rootflags=/", "ro", "quiet",
-		"init="+guestFile("init"), "uml_dir="+dir, "eth0=tuntap,guest", "con=null", "con0=null,fd:1")
+		"init="+guestFile("init"), "uml_dir="+dir, "eth0=tuntap,guest",
+		"eth1=tuntap,tap-untagged", "eth2=tuntap,tap-vlan100", "eth3=tuntap,tap-vlan104", "con=null", "con0=null,fd:1")
 	if err != nil {
 		return err
 	}
@@ -153,6 +154,9 @@ func awaitBoot(ctx context.Context) error {
 	return nil
 }
 
+// capabilities are those of a speaker that allows passive peers. DAC_READ_SEARCH lets it start from a clone in a user's home directory.
+const capabilities = "+net_raw,+net_bind_service,+dac_read_search"
+
 // startSpeakers starts the speakers in the guest, and waits until they have joined each other. Each speaker uses the node name, pod name
 // and IP address of a speaker pod in the lab.
 func startSpeakers(ctx context.Context) error {
@@ -165,7 +169,8 @@ func startSpeakers(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		_, err = inGuest(ctx, fmt.Sprintf("ip netns exec %[1]s '%[2]s' --kubeconfig=%[3]s --namespace=%[4]s --node-name=%[1]s --pod-name=%[5]s "+
+		_, err = inGuest(ctx, fmt.Sprintf("ip netns exec %[1]s setpriv --bounding-set=-all,"+capabilities+" "+
+			"'%[2]s' --kubeconfig=%[3]s --namespace=%[4]s --node-name=%[1]s --pod-name=%[5]s "+
 			"--host=%[6]s --ml-bindaddr=%[6]s --ml-labels=component=speaker --ml-secret-key-path=/run/lab --port=0 "+
 			">/run/lab/%[1]s.log 2>&1 &",
 			node, program, cluster.Kubeconfig(), herald.Namespace, pod.Name, pod.Status.PodIP))

@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 }
 
 func setUp(ctx context.Context, l *lab.Lab) error {
-	if err := addTap(ctx, l); err != nil {
+	if err := errors.Join(addTap(ctx, l), connectRouters(ctx, l)); err != nil {
 		return err
 	}
 	if err := herald.InstallLight(ctx, l, root); err != nil {
@@ -62,8 +62,24 @@ func enter(ctx context.Context, l *lab.Lab) error {
 	return startSpeakers(ctx)
 }
 
-// pools has addresses in each network of the nodes. The advertisements for addresses that end in 230 or higher list specific interfaces.
+// pools has addresses in each network of the nodes, and in network 51 for BGP. The advertisements for addresses that end in 230 or
+// higher list specific interfaces.
 const pools = `
+apiVersion: metallb.io/v1beta1
+kind: IPAddressPool
+metadata: {name: routed, namespace: metallb-system}
+spec: {addresses: [192.168.51.0/24, "fd00:51::/112"]}
+---
+apiVersion: metallb.io/v1beta1
+kind: BGPAdvertisement
+metadata: {name: routed, namespace: metallb-system}
+spec: {ipAddressPools: [routed]}
+---
+apiVersion: metallb.io/v1beta1
+kind: BFDProfile
+metadata: {name: patient, namespace: metallb-system}
+spec: {transmitInterval: 200, receiveInterval: 200, detectMultiplier: 20, echoMode: true, echoInterval: 200}
+---
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata: {name: all-interfaces, namespace: metallb-system}
