@@ -272,6 +272,21 @@ func TestRefresh(t *testing.T) {
 	})
 }
 
+// The kernel compiles each new filter, so setting one is expensive.
+func TestAnEmptyFilterIsSetOnce(t *testing.T) {
+	inWorld(t, time.Minute, func(t *testing.T, w *world) {
+		w.set([]lb.Link{device("eth0", 1)}, announcement("192.0.2.1"))
+		w.set([]lb.Link{device("eth0", 1)}, announcement("192.0.2.2"))
+		time.Sleep(time.Hour)
+		conn := w.conn("NDP eth0")
+		conn.segment.mu.Lock()
+		defer conn.segment.mu.Unlock()
+		if conn.filters != 1 || len(conn.targets) > 0 {
+			t.Errorf("the filter was set %d times and passes %v, want once and nothing", conn.filters, conn.targets)
+		}
+	})
+}
+
 func TestGroups(t *testing.T) {
 	inWorld(t, 0, func(t *testing.T, w *world) {
 		eth0, eth1 := device("eth0", 1), device("eth1", 2)

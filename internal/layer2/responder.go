@@ -56,6 +56,7 @@ func newResponder(a *Announcer, p endpoint, conn Conn) *responder {
 		attacked:  make(chan netip.Addr, lb.MaxConflicts),
 		schedule:  newSchedule(a.config.Refresh, time.Now()),
 		groups:    groups{},
+		targets:   allTargets, // the filter of a new socket
 	}
 	r.ended.Go(r.answer)
 	r.ended.Go(r.maintain)
@@ -163,7 +164,7 @@ func (r *responder) setFilter(t table) {
 		}
 	}
 	targets := spansOf(keys)
-	if r.targets != nil && slices.Equal(targets, r.targets) {
+	if slices.Equal(targets, r.targets) {
 		return
 	}
 	if err := r.conn.SetFilter(targets); err != nil {

@@ -88,6 +88,7 @@ type wire struct {
 
 	// Guarded by the segment's lock.
 	targets []span // the targets that the filter passes
+	filters int    // how often the filter was set
 	joined  map[netip.Addr]bool
 	fails   bool   // every Write fails
 	last    []byte // the last frame that was sent
@@ -136,6 +137,7 @@ func (w *wire) SetFilter(targets []span) error {
 	w.segment.mu.Lock()
 	defer w.segment.mu.Unlock()
 	w.targets = targets
+	w.filters++
 	return nil
 }
 
