@@ -48,14 +48,17 @@ func TestBFDWithTTLSecurity(t *testing.T) {
 	unplugRouter(ctx, t, lab.Router, "ttl-frr")
 }
 
-// TestBFDStrictWithTTLSecurity checks that multihop BFD comes up before BGP.
+// TestBFDStrictWithTTLSecurity shows that FRR starts multihop BFD before BGP only if it has an update-source.
 func TestBFDStrictWithTTLSecurity(t *testing.T) {
 	ctx, own := testContext(t), lab.AddressesOf(lab.Router).V4
 	create(ctx, t, patientProfile)
 	configure(ctx, t, frr, router.Neighbour{Address: node1.V4, ASN: nodesASN, TTLSecurity: true, BFD: &patientBFD})
 	create(ctx, t, externalPeer("ttl-strict", own, "ttlSecurity: true", "bfdProfile: patient", "bfdMultiHop: true", "bfdStrict: true", onNode("node1")))
-	time.Sleep(5 * time.Second)
-	t.Log(cluster.Exec(ctx, lab.Router, "vtysh", "-c", "show bfd peers", "-c", "show bgp summary"))
+	time.Sleep(3 * time.Second) // the node sends a packet each second
+	awaitState(ctx, t, "node1", "ttl-strict", func(s sessionState) error { return checkEqual("BFD state", s.BFDStatus, "Down") })
+	sessions, err := frr.BFD(ctx)
+	must.Succeed(t, errors.Join(err, checkEqual("number of FRR's BFD sessions", len(sessions), 0)))
+
 	must.Succeed(t, frr.Command(ctx, "configure terminal", "router bgp", fmt.Sprintf("neighbor %s update-source %s", node1.V4, own)))
 	awaitState(ctx, t, "node1", "ttl-strict", isEstablishedWithBFD)
 }
