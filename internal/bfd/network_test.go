@@ -97,6 +97,7 @@ type node struct {
 	openError error         // returned by openControl
 	echoError error         // returned by openEcho
 	opened    int           // control sockets opened so far
+	echoes    int           // echo sockets opened so far
 	links     int           // how often the link was replaced
 	listening int           // the value of node.links when the latest control socket was opened
 	sendError error         // returned by sockets that were opened before the link was replaced
@@ -155,6 +156,7 @@ func (n *node) openEcho(s lb.BFDSession, _ controlSocket) (echoSocket, error) {
 	if n.echoError != nil {
 		return nil, n.echoError
 	}
+	n.echoes++
 	return &nodeSocket{node: n, session: s, echo: true, opened: n.links}, nil
 }
 

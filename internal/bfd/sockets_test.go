@@ -116,3 +116,36 @@ func TestSessionWithoutEchoSocketsKeepsItsControlSocket(t *testing.T) {
 		}
 	})
 }
+
+// While a link is missing, the route to the peer may use another link. An echo socket from that time sends its packets the wrong way.
+func TestEchoSocketsAreReplacedWhenASessionComesUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork(1)
+		left, right := n.start(t, "192.0.2.1", 1), n.start(t, "192.0.2.2", 2)
+		echo := profileOf(100*ms, 3)
+		echo.EchoMode = true
+		left.Set(sessionTo(right.node, echo))
+		time.Sleep(time.Second)
+		left.node.set(func(n *node) { n.echoes = 0 })
+		right.Set(sessionTo(left.node, echo))
+		time.Sleep(time.Minute)
+		if got := left.state(t); got.Status != lb.BFDUp || left.node.echoes != 1 {
+			t.Errorf("got %+v with %d new echo sockets, want 1", got, left.node.echoes)
+		}
+	})
+}
+
+func TestEchoIntervalZeroOpensNoEchoSocket(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork(1)
+		left, right := n.start(t, "192.0.2.1", 1), n.start(t, "192.0.2.2", 2)
+		none, echo := profileOf(100*ms, 3), profileOf(100*ms, 3)
+		none.EchoInterval, echo.EchoMode = 0, true
+		left.Set(sessionTo(right.node, none))
+		right.Set(sessionTo(left.node, echo))
+		time.Sleep(time.Minute)
+		if got := left.state(t); got.Status != lb.BFDUp || left.node.echoes != 0 {
+			t.Errorf("got %+v with %d echo sockets, want none", got, left.node.echoes)
+		}
+	})
+}
