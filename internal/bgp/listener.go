@@ -138,8 +138,9 @@ func callers(sessions []*session) []caller {
 	return out
 }
 
-// listen opens a listener for the callers. samePort lists our listeners in other VRFs. Linux lets a listener in the default VRF share its port
-// with these only if all have SO_REUSEPORT. The option is set only for a moment, so that no other BGP daemon can take our connections.
+// listen opens a listener for the callers. samePort lists our listeners in other VRFs. With net.ipv4.tcp_l3mdev_accept=1, a listener
+// in the default VRF can share its port with these only if all have SO_REUSEPORT. The option is set only for a moment, so that no other BGP daemon
+// can take our connections.
 func listen(key listenerKey, callers []caller, samePort []net.Listener) (net.Listener, error) {
 	sharePort(true, samePort...)
 	defer sharePort(false, samePort...)

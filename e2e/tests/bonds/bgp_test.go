@@ -178,13 +178,25 @@ func TestKindsOfBGPSessionsInAVRF(t *testing.T) {
 
 // With the wrong peerPort, the node cannot connect. So both routers have to reach port 179 of the node, each in its own VRF.
 func TestRoutersConnectInsideAndOutsideOfAVRF(t *testing.T) {
-	ctx := begin(t)
+	// With 1, a listener in the default VRF also takes its port in all other VRFs.
+	for _, accept := range []string{"0", "1"} {
+		t.Run("tcp_l3mdev_accept="+accept, func(t *testing.T) {
+			ctx := begin(t)
+			const set = "ip netns exec node1 sysctl net.ipv4.tcp_l3mdev_accept="
+			inject(ctx, t, set+accept, set+"0")
+			checkRoutersConnect(ctx, t, "passive"+accept)
+		})
+	}
+}
+
+func checkRoutersConnect(ctx context.Context, t *testing.T, name string) {
+	t.Helper()
 	addVRF(ctx, t)
 	addresses := service(ctx, t, routed, 100)
 	for _, c := range []struct {
 		router            lab.Host
 		name, vrf, nextV6 string
-	}{{lab.Router, "passive", "", "fd00:100::11"}, {lab.Router2, "passive-red", "red", "fd00:104::11"}} {
+	}{{lab.Router, name, "", "fd00:100::11"}, {lab.Router2, name + "-red", "red", "fd00:104::11"}} {
 		signed := neighbour("192.168.100.11")
 		signed.Password, signed.BFD = c.name, nil
 		frr := startFRR(ctx, t, c.router, signed)
