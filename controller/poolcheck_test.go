@@ -1,0 +1,61 @@
+package main
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/herald-lb/herald/api/v1beta1"
+)
+
+// In each case, the watch has not shown the change yet.
+func TestReadsByNameFindAnOutdatedPool(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*cluster, *v1beta1.IPAddressPool) error
+		wait   time.Duration
+	}{
+		"unchanged": {func(*cluster, *v1beta1.IPAddressPool) error { return nil }, 0},
+		"deleted":   {func(c *cluster, p *v1beta1.IPAddressPool) error { return c.api.Delete(t.Context(), p) }, poolsRecheck},
+		"edited": {func(c *cluster, p *v1beta1.IPAddressPool) error {
+			p.Generation++
+			return c.api.Update(t.Context(), p)
+		}, poolsRecheck},
+	} {
+		t.Run(name, func(t *testing.T) {
+			blue := pool("blue", "192.0.2.0/24")
+			blue.SetUID("blue")
+			c := newCluster(t, blue)
+			c.lookAtPools()
+			lists := 0
+			c.stored = interceptor.NewClient(c.api, interceptor.Funcs{
+				List: func(ctx context.Context, api client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
+					lists++
+					return api.List(ctx, list, opts...)
+				},
+			})
+			var stored v1beta1.IPAddressPool
+			if err := c.api.Get(t.Context(), client.ObjectKeyFromObject(blue), &stored); err != nil {
+				t.Fatal(err)
+			}
+			if err := tc.change(c, &stored); err != nil {
+				t.Fatal(err)
+			}
+			svc := service("web", 0)
+			svc.ResourceVersion = "5000"
+			c.serviceChanged(nil, svc)
+			c.poolCheck.listed = time.Now().Add(time.Hour) // a slow machine must not make the list old
+			if wait, err := c.awaitOlderPools(t.Context(), svc); wait != tc.wait || err != nil || lists != 0 {
+				t.Errorf("wait %s, error %v, %d lists; want a wait of %s and no list", wait, err, lists, tc.wait)
+			}
+
+			svc.ResourceVersion = "5001"
+			c.poolCheck.listed = time.Now().Add(-listLife)
+			if _, err := c.awaitOlderPools(t.Context(), svc); err != nil || lists != 1 {
+				t.Errorf("error %v and %d lists after the last list has expired, want 1 list", err, lists)
+			}
+		})
+	}
+}
