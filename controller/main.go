@@ -53,7 +53,7 @@ func main() {
 
 // run reads the settings, creates the manager with its parts, and runs the manager until ctx ends.
 func run(ctx context.Context, args []string) error {
-	process.TuneGC(50)
+	defer process.TuneGC(50)()
 	o, err := parseOptions(args)
 	if err != nil {
 		return err

@@ -11,7 +11,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/flowcontrol"
@@ -72,7 +71,7 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 	if d.Probing {
 		return 0, nil
 	}
-	if !equality.Semantic.DeepEqual(svc, want) {
+	if !kube.SameStatus(svc, want) {
 		s.enqueue(key)
 		return 0, nil
 	}
@@ -84,10 +83,10 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 		return 0, err
 	}
 	kube.SetConditions(want, announced)
-	shown := equality.Semantic.DeepEqual(svc, want)
+	shown := kube.SameStatus(svc, want)
 	conflict := s.conflict(read)
 	kube.SetConditions(want, addressCondition(d), conflict)
-	if !equality.Semantic.DeepEqual(svc, want) {
+	if !kube.SameStatus(svc, want) {
 		s.pace.Accept()
 		stored, wait, err := s.write(ctx, svc, want)
 		if stored == nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -139,7 +138,7 @@ func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Durat
 	if d.Probing {
 		return 0, nil
 	}
-	if !equality.Semantic.DeepEqual(svc, want) {
+	if !kube.SameStatus(svc, want) {
 		kube.SetConditions(want, s.predict(svc, read, d)...)
 		var stored *corev1.Service
 		if stored, wait, err = s.write(ctx, svc, want); stored == nil {
@@ -155,7 +154,7 @@ func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Durat
 
 // decide returns three values: svc converted to an lb.Service, the allocator's decision, and a copy of svc with the decided addresses.
 func (s *services) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, want *corev1.Service) {
-	read, want = kube.Service(svc), svc.DeepCopy()
+	read, want = kube.Service(svc), kube.CopyStatus(svc)
 	if d = s.allocator.decide(read); !d.KeepStatus && !d.Probing {
 		kube.SetAddresses(want, d.Addresses, d.Pool)
 	}
@@ -221,7 +220,7 @@ func (s *services) remove(key lb.ServiceKey) {
 // load balancer may own the status. In that case, abandon leaves the addresses in the status. It then removes the conditions only if Herald
 // had assigned an address.
 func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time.Duration, err error) {
-	want := svc.DeepCopy()
+	want := kube.CopyStatus(svc)
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		kube.SetAddresses(want, nil, "")
 	}

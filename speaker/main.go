@@ -43,7 +43,7 @@ func run(args []string) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	process.TuneGC(25) // with 10,000 Services, a value of 50 would need 20 MB more memory
+	defer process.TuneGC(25)() // with 10,000 Services, a value of 50 would need 20 MB more memory
 	o, err := parseOptions(args)
 	if errors.Is(err, flag.ErrHelp) {
 		return nil

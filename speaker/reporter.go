@@ -43,8 +43,8 @@ type reporter struct {
 	hasSpeaker     func(lb.NodeName) bool
 	// layer2Started is set when layer 2 has decided about all Services.
 	layer2Started atomic.Bool
-	// failedOver is set when this node has taken the clients of a node that has failed.
-	failedOver atomic.Bool
+	// failedOver counts the Services whose clients this node has just taken from a node that has failed.
+	failedOver atomic.Int64
 
 	added   wake.Signal
 	mu      sync.Mutex
@@ -109,8 +109,10 @@ func (r *reporter) addLayer2(result driver.Result) {
 	if s := result.Status; s != nil && s.Started { // new Services wait for this one
 		r.state.SetConflicts(s.Gateways, s.Probed, s.Conflicts)
 	}
-	if slices.ContainsFunc(result.Takeovers, func(t ownership.Takeover) bool { return t.Burst && t.Reason != "" }) {
-		r.failedOver.Store(true)
+	for _, t := range result.Takeovers {
+		if t.Burst && t.Reason != "" {
+			r.failedOver.Add(1)
+		}
 	}
 	r.add(results{layer2: slices.Clone(result.Verdicts), moves: r.durations.layer2Changed(result), status: result.Status})
 	if result.Status != nil && result.Status.Started {
@@ -127,8 +129,8 @@ func (r *reporter) add(result results) {
 }
 
 // failoverPause lets a failover have the CPUs and the API server first. Its gratuitous frames and the removal of dead pods end an outage, while
-// status objects and events only describe it.
-const failoverPause = 300 * time.Millisecond
+// status objects and events only describe it. The pause grows with the number of moved Services.
+const failoverPause, pausePerMove, longestFailoverPause = 300 * time.Millisecond, time.Millisecond, 2 * time.Second
 
 // Start reports the results in their order, until ctx ends.
 func (r *reporter) Start(ctx context.Context) error {
@@ -138,8 +140,8 @@ func (r *reporter) Start(ctx context.Context) error {
 			return nil
 		case <-r.added:
 		}
-		if r.failedOver.Swap(false) {
-			wake.Pause(ctx, failoverPause)
+		if moved := r.failedOver.Swap(0); moved > 0 {
+			wake.Pause(ctx, min(failoverPause+time.Duration(moved)*pausePerMove, longestFailoverPause))
 		}
 		r.reportPending(ctx)
 	}

@@ -179,5 +179,10 @@ func (l *Lab) startComponent(ctx context.Context, host Host, component string) e
 	if process, err := l.program(host, component); err != nil || process.Alive() {
 		return err
 	}
-	return l.NetnsOnly().Start(ctx, host, component, append([]string{l.binaries.LookPath(component)}, l.componentArgs(host, component)...)...)
+	command := append([]string{l.binaries.LookPath(component)}, l.componentArgs(host, component)...)
+	if l.manyServices && component != Etcd {
+		command = slices.Concat([]string{"env", "GOGC=400"}, command,
+			[]string{"--emulated-version=1.33", "--feature-gates=MultiCIDRServiceAllocator=false,DisableAllocatorDualWrite=false"})
+	}
+	return l.NetnsOnly().Start(ctx, host, component, command...)
 }

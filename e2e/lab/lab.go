@@ -58,6 +58,10 @@ type Options struct {
 	// Stacked runs etcd and the control plane on each node, and not on the host "control".
 	Stacked bool
 
+	// ManyServices makes the API server cheaper when there are thousands of Services. It then emulates Kubernetes 1.33 with the former allocator of
+	// cluster IPs: the current one reads all addresses for each new Service. It also uses more memory, and collects garbage less often.
+	ManyServices bool
+
 	// Audit names the users whose requests the API server writes into the file AuditLog. It does not work with Stacked.
 	Audit []string
 
@@ -71,16 +75,17 @@ type Options struct {
 type Lab struct {
 	Name string
 
-	nodes       []Host
-	networks    int
-	families    Families
-	light       bool
-	stacked     bool
-	netnsOnly   bool // see NetnsOnly
-	binaries    binaries.Set
-	rest        *rest.Config
-	client      kubernetes.Interface
-	connections *connrotation.Dialer
+	nodes        []Host
+	networks     int
+	families     Families
+	light        bool
+	stacked      bool
+	manyServices bool
+	netnsOnly    bool // see NetnsOnly
+	binaries     binaries.Set
+	rest         *rest.Config
+	client       kubernetes.Interface
+	connections  *connrotation.Dialer
 }
 
 // ErrDown is returned for a lab that is not running.
@@ -180,6 +185,7 @@ func (l *Lab) startCluster(ctx context.Context, o Options, steps *steps) error {
 	if err := l.writeCredentials(); err != nil {
 		return err
 	}
+	l.manyServices = o.ManyServices
 	if err := l.writeAuditPolicy(o.Audit); err != nil {
 		return err
 	}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -67,16 +66,16 @@ func (w *StatusWriter) rival(ref lb.ObjectRef) (name string, remaining time.Dura
 func (w *StatusWriter) Write(ctx context.Context, before, want client.Object) (stored client.Object, again time.Duration, err error) {
 	ref := refOf(before)
 	rival, again := w.rival(ref)
-	if rival == "" && equality.Semantic.DeepEqual(before, want) {
+	if rival == "" && SameStatus(before, want) {
 		return before, 0, nil
 	}
-	contests, content := w.contests, contentOf(want)
-	if addresses := addressesOf(want); addresses != addressesOf(before) {
-		contests, content = w.addresses, addresses
+	contests, content := w.addresses, addressesOf(want)
+	if content == addressesOf(before) {
+		contests, content = w.contests, contentOf(want)
 	}
 	if rival != "" {
 		addMessage(want, rival+" keeps changing the status")
-		if equality.Semantic.DeepEqual(before, want) {
+		if SameStatus(before, want) {
 			return before, again, nil
 		}
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
@@ -75,6 +77,19 @@ func writable[O client.Object](o O) O {
 	part.SetAnnotations(o.GetAnnotations())
 	reflect.ValueOf(part).Elem().FieldByName("Status").Set(reflect.ValueOf(o).Elem().FieldByName("Status"))
 	return part
+}
+
+// SameStatus reports whether two versions of an object agree in all that [WriteStatus] writes.
+func SameStatus(a, b client.Object) bool {
+	status := func(o client.Object) any { return reflect.ValueOf(o).Elem().FieldByName("Status").Addr().Interface() }
+	return maps.Equal(a.GetAnnotations(), b.GetAnnotations()) && equality.Semantic.DeepEqual(status(a), status(b))
+}
+
+// CopyStatus returns a Service whose status and annotations may be changed. It shares everything else with svc.
+func CopyStatus(svc *corev1.Service) *corev1.Service {
+	out := *svc
+	out.Annotations, out.Status = maps.Clone(svc.Annotations), *svc.Status.DeepCopy()
+	return &out
 }
 
 func newLike[O client.Object](o O) O {

@@ -174,19 +174,22 @@ func (r *responder) setFilter(t table) {
 	r.targets = targets
 }
 
-// sendBurst sends the next frames for entries that this node still owns. If the link's send queue stays full, sendBurst skips the remaining
-// entries in this round, because waiting for the queue would delay joining the multicast groups.
+// sendBurst sends the next frames for entries that this node still owns. Over ARP, the replies follow after all requests, because a request ends
+// the outage of most clients. If the link's send queue stays full, sendBurst skips the remaining frames in this round, because waiting for the queue
+// would delay joining the multicast groups.
 func (r *responder) sendBurst(entries []*entry) {
 	var buf frameBuffer
+	entries = slices.DeleteFunc(entries, func(e *entry) bool {
+		now := r.table.find(e.Address)
+		return now == nil || !now.continues(e) || !r.draws(now)
+	})
 	for _, e := range entries {
-		if now := r.table.find(e.Address); now == nil || !now.continues(e) || !r.draws(now) {
-			continue
+		if errors.Is(r.sendGratuitous(e, &buf), os.ErrDeadlineExceeded) {
+			return
 		}
-		err := r.sendGratuitous(e, &buf)
-		if r.protocol == protocolARP {
-			err = r.send(e, gratuitousReply(&buf, &r.endpoint, e.Address))
-		}
-		if errors.Is(err, os.ErrDeadlineExceeded) {
+	}
+	for _, e := range entries {
+		if r.protocol != protocolARP || errors.Is(r.send(e, gratuitousReply(&buf, &r.endpoint, e.Address)), os.ErrDeadlineExceeded) {
 			return
 		}
 	}

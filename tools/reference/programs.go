@@ -46,7 +46,7 @@ var variables = table{
 	{"`METALLB_ML_SECRET_KEY_PATH`", "directory with the key that encrypts gossip"},
 	{"`METALLB_ML_SECRET_NAME`", "Secret with this key; the controller creates the Secret if it is missing"},
 	{"`METALLB_DEPLOYMENT`", "name of the controller's Deployment"},
-	{"`GOGC`", "how much the heap may grow between two garbage collections, in percent; default: 25 for the speaker, 50 for the controller"},
+	{"`GOGC`", "how much the heap may grow between two garbage collections, in percent; default: 25 for the speaker, 50 for the controller, and up to 100 during a burst of changes"},
 	{"`KUBECONFIG`", "kubeconfig file, to run outside of a cluster"},
 	{"`METALLB_BGP_TYPE`, `METALLB_BGP_DEBOUNCE_TIMEOUT`, `FRRK8S_NAMESPACE`, `FRR_LOGGING_LEVEL`, `FRR_CONFIG_FILE`, `FRR_RELOADER_PID_FILE`", "settings for MetalLB's FRR modes; they have no effect in Herald"},
 }

@@ -8,13 +8,16 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// bench has the state that outlasts an experiment. One lab runs at a time.
+// bench has the state that outlasts an experiment.
 type bench struct {
 	options
 	// releasedRoot is the root directory of the released commit, once it is built.
@@ -32,6 +35,7 @@ type trial struct {
 	commit, tested string
 	runs           int
 	figures        *results
+	adding         *sync.Mutex // guards figures
 	began          time.Time
 }
 
@@ -40,7 +44,7 @@ const trialLimit = 30 * time.Minute
 
 // measure runs an experiment. This commit comes last, so that a shared lab has its manifest, with which both commits work.
 func (b *bench) measure(ctx context.Context, e experiment) (figures results, err error) {
-	this := trial{bench: b, experiment: e.name, commit: thisCommit, tested: b.root, runs: cmp.Or(b.runs, e.runs), figures: &figures}
+	this := trial{bench: b, experiment: e.name, commit: thisCommit, tested: b.root, runs: cmp.Or(b.runs, e.runs), figures: &figures, adding: new(sync.Mutex)}
 	trials := []trial{this}
 	if b.compare && e.compared {
 		if b.releasedRoot == "" {
@@ -51,22 +55,34 @@ func (b *bench) measure(ctx context.Context, e experiment) (figures results, err
 		trials = append(trials, this)
 		trials[0].commit, trials[0].tested = herald.Released, b.releasedRoot
 	}
-	for _, t := range trials {
-		fmt.Printf("\n%s, %s: %s\n", e.name, t.commit, e.what)
-		limited, cancel := context.WithTimeout(ctx, trialLimit)
-		t.began = time.Now()
-		err := e.measure(limited, &t)
-		cancel()
-		if err != nil {
-			b.bulk = nil // its state is unknown
-			return nil, err
+	var running errgroup.Group
+	for i := range trials {
+		t := &trials[i]
+		if e.together && t.commit != thisCommit {
+			t.bench = &bench{options: b.options}
+			t.lab += "-old"
+			running.Go(func() error { return errors.Join(t.run(ctx, e), lab.Down(context.WithoutCancel(ctx), t.lab)) })
+		} else if err = t.run(ctx, e); err != nil {
+			break
 		}
 	}
-	return figures, nil
+	return figures, errors.Join(err, running.Wait())
+}
+
+func (t *trial) run(ctx context.Context, e experiment) error {
+	fmt.Printf("\n%s, %s: %s\n", e.name, t.commit, e.what)
+	ctx, cancel := context.WithTimeout(ctx, trialLimit)
+	defer cancel()
+	t.began = time.Now()
+	err := e.measure(ctx, t)
+	if err != nil {
+		t.bulk = nil // its state is unknown
+	}
+	return err
 }
 
 func (t *trial) progress(format string, args ...any) {
-	fmt.Printf("%5.0f s  %s\n", time.Since(t.began).Seconds(), fmt.Sprintf(format, args...))
+	fmt.Printf("%5.0f s  %-11s  %s\n", time.Since(t.began).Seconds(), t.commit, fmt.Sprintf(format, args...))
 }
 
 // add records a figure from its samples. The median of an even number is the mean of the middle two, so that two runs do not report the better one.
@@ -86,6 +102,8 @@ func (t *trial) addMean(name, unit string, samples ...float64) {
 
 func (t *trial) addSpread(name, unit string, s spread) {
 	t.progress("%s: %s", name, s.format(unit))
+	t.adding.Lock()
+	defer t.adding.Unlock()
 	t.figures.set(t.experiment, name, unit, t.commit, s)
 }
 

@@ -66,7 +66,7 @@ func concurrently(count int, do func(int) error) error {
 
 // newBulk replaces the lab by one that is ready for many Services.
 func (t *trial) newBulk(ctx context.Context, advertisement string) error {
-	if err := t.install(ctx, lab.Options{Light: true, Audit: accounts}, bulkPool+advertisement); err != nil {
+	if err := t.install(ctx, lab.Options{Light: true, ManyServices: true, Audit: accounts}, bulkPool+advertisement); err != nil {
 		return err
 	}
 	t.bulk = &bulk{}

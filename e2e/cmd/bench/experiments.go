@@ -14,8 +14,10 @@ type experiment struct {
 	simulated string
 	// standard experiments run by default, and compared ones also with the released commit.
 	standard, compared bool
-	runs               int
-	measure            func(context.Context, *trial) error
+	// together means that both commits run at the same time, in two labs. That saves time where the labs mostly wait.
+	together bool
+	runs     int
+	measure  func(context.Context, *trial) error
 }
 
 const (
@@ -26,13 +28,13 @@ const (
 
 // experiments is in the order in which they run. Those from "announce" to "memory" share a lab, and each needs the state that the earlier ones leave.
 var experiments = []experiment{
-	{name: "idle", what: "3 nodes at rest: CPU, memory and API requests", standard: true, compared: true, measure: idle},
+	{name: "idle", what: "3 nodes at rest: CPU, memory and API requests", standard: true, compared: true, together: true, measure: idle},
 	{name: "idle100", what: "100 speakers at rest: API requests", simulated: hundredMembers, standard: true, compared: true, measure: idleHundred},
-	{name: "cable", what: "layer 2: the owner's cable is pulled", simulated: lightNodes, standard: true, compared: true, runs: 7, measure: sequence("cable")},
+	{name: "cable", what: "layer 2: the owner's cable is pulled", simulated: lightNodes, standard: true, compared: true, together: true, runs: 7, measure: sequence("cable")},
 	{name: "keepalived", what: "the same with keepalived, and its CPU at rest", standard: true, runs: 5, measure: keepalived},
 	{name: "assign", what: "time to an address: at 10 Services a second, and for 3,000 at once", simulated: lightNodes, standard: true, compared: true, runs: 2, measure: assign},
 	{name: "announce", what: "5,000 Services are created and announced: CPU time", simulated: bulkServices, standard: true, compared: true, measure: announce},
-	{name: "gratuitous", what: "10,000 Services: a cable is pulled, time to the last gratuitous ARP", simulated: bulkServices, standard: true, compared: true, runs: 2, measure: gratuitous},
+	{name: "gratuitous", what: "10,000 Services: a cable is pulled, time to the last gratuitous ARP", simulated: bulkServices, standard: true, compared: true, runs: 1, measure: gratuitous},
 	{
 		name: "death", what: "10,000 Services and 100 speakers: API writes after a node dies", standard: true, compared: true, measure: death,
 		simulated: bulkServices + "; the node controller; " + hundredMembers + ". The dead node's addresses go to real speakers",

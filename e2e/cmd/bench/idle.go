@@ -14,8 +14,9 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// warmUp lets the work of the start end.
-const warmUp = 15 * time.Second
+// warmUps is the age of the lab at the start of a measurement, in multiples of its length. For two minutes after their start, the speakers look for each other,
+// and gossip repeats each join.
+const warmUps = 2.25
 
 // installWeb creates a lab in which Herald announces one dual-stack Service. The kubelets are real, so they run the probes of the manifest.
 func (t *trial) installWeb(ctx context.Context) error {
@@ -33,12 +34,19 @@ func idle(ctx context.Context, t *trial) error {
 	return steps(func() error { return t.installWeb(ctx) }, func() error { return t.measureRest(ctx) })
 }
 
+// onRealNodes keeps the Service away from the simulated speakers, which would not report it.
+const onRealNodes = `{"spec":{"nodeSelectors":[{"matchExpressions":[{"key":"` + simulatedLabel + `","operator":"DoesNotExist"}]}]}}`
+
 func idleHundred(ctx context.Context, t *trial) error {
 	return steps(
 		func() error { return t.installWeb(ctx) },
 		t.stopKubernetesControllers,
+		func() error {
+			return t.kubectl(ctx, "patch l2advertisements lan -n "+herald.Namespace+" --type merge -p "+onRealNodes)
+		},
 		func() error { return t.startSimulation(ctx) },
 		func() error { return t.registerSimulated(ctx) },
+		func() error { return sleep(ctx, t.idle/2) },
 		func() error { return t.measureRest(ctx) },
 	)
 }
@@ -52,7 +60,7 @@ func (t *trial) measureRest(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := sleep(ctx, min(warmUp, t.idle)); err != nil {
+	if err := sleep(ctx, time.Duration(warmUps*float64(t.idle))-time.Since(t.began)); err != nil {
 		return err
 	}
 	return t.profiled(ctx, t.experiment, pods[:2], func() error {
