@@ -3606,6 +3606,9 @@ spec:
   - expression: request.userInfo.username == 'system:serviceaccount:metallb-system:controller'
     name: controller
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
     - apiGroups:
       - ""
@@ -3615,6 +3618,7 @@ spec:
       - UPDATE
       resources:
       - pods/status
+      scope: '*'
   validations:
   - expression: variables.before.metadata.all(k, k == 'managedFields' || k in variables.after.metadata)
       && variables.after.metadata.all(k, k == 'managedFields' || k in variables.before.metadata

@@ -30,6 +30,12 @@ type simulation struct {
 // ringComplete is printed when each simulated speaker knows all members.
 const ringComplete = "the ring is complete"
 
+// patient is the gossip timing of the simulated speakers. They share the CPU time of one process. With the default timing, they would take each
+// delay for a failure, and the resulting messages would cause further delays.
+const patient = `{"TCPTimeout": "10s", "PushPullInterval": "10s", "ProbeTimeout": "5s", "ProbeInterval": "10s", "GossipInterval": "200ms",
+	"GossipToTheDeadTime": "30s", "QueueCheckInterval": "30s", "RetransmitMult": 4, "SuspicionMult": 4, "SuspicionMaxTimeoutMult": 2,
+	"AwarenessMaxMultiplier": 8, "GossipNodes": 3, "HandoffQueueDepth": 1024, "UDPBufferSize": 1400}`
+
 // simulate runs the gossip and the state machine of each simulated speaker, until ctx ends. They report their networks, so the real speakers elect them.
 func simulate(ctx context.Context, file string) error {
 	text, err := os.ReadFile(file)
@@ -45,7 +51,7 @@ func simulate(ctx context.Context, file string) error {
 	var all []*members.Members
 	for i := range simulatedSpeakers {
 		name, address := simulatedNode(i)
-		m, err := members.New(log.NewNopLogger(), members.Config{NodeName: name, BindAddr: address.String(), SecretKey: s.Key, Watched: true}, speakers)
+		m, err := members.New(log.NewNopLogger(), members.Config{NodeName: name, BindAddr: address.String(), SecretKey: s.Key, Overrides: []byte(patient)}, speakers)
 		if err != nil {
 			return err
 		}
@@ -56,7 +62,7 @@ func simulate(ctx context.Context, file string) error {
 		}
 		d := driver.New(log.NewNopLogger(), driver.Config{Machine: machine, Members: m, Announcer: layer2.New(log.NewNopLogger(), layer2.Config{})})
 		d.SetLinks([]lb.Link{{Name: "eth0", ARP: true, Addrs: []netip.Prefix{netip.PrefixFrom(address, 24)}}})
-		d.Post(ownership.Cluster{})
+		d.Post(ownership.Cluster{Tolerance: 5 * time.Second})
 		all = append(all, m)
 		running.Go(func() error { return d.Start(ctx) })
 	}

@@ -64,7 +64,7 @@ func (t *trial) startSimulation(ctx context.Context) error {
 		func() error { _, err := t.cluster.Exec(ctx, simulationHost, "sh", "-ec", script.String()); return err },
 		func() (err error) { self, err = os.Executable(); return err },
 		func() error {
-			return t.cluster.Start(ctx, simulationHost, "simulation", "env", simulationVariable+"="+file, self)
+			return t.cluster.Start(ctx, simulationHost, "simulation", "env", "GOGC=400", simulationVariable+"="+file, "nice", "-n", "-10", self)
 		},
 		func() error { return herald.Await(ctx, "the simulated speakers to join", joined) },
 		func() error { t.progress(ringComplete); return nil },

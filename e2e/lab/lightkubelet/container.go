@@ -171,7 +171,9 @@ func (c *container) runReadinessProbe(ctx context.Context) {
 	if probe == nil {
 		return
 	}
-	period := func(p *corev1.Probe) time.Duration { return max(time.Duration(p.PeriodSeconds)*time.Second, time.Second) }
+	period := func(p *corev1.Probe) time.Duration {
+		return max(time.Duration(p.PeriodSeconds)*time.Second, time.Second)
+	}
 	for startup := c.spec.StartupProbe; startup != nil && ctx.Err() == nil && !c.probe(ctx, startup); {
 		sleep(ctx, period(startup))
 	}

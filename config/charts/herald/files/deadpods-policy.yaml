@@ -7,12 +7,17 @@ metadata:
   name: metallb-dead-pods
 spec:
   failurePolicy: Fail
+  # This field is atomic, so it spells out the defaults. Otherwise, a server-side apply would conflict with an earlier "kubectl apply".
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
       - apiGroups: [""]
         apiVersions: [v1]
         operations: [UPDATE]
         resources: [pods/status]
+        scope: "*"
   matchConditions:
     - name: controller
       expression: request.userInfo.username == 'system:serviceaccount:metallb-system:controller'
