@@ -60,7 +60,7 @@ func (b *bench) measure(ctx context.Context, e experiment) (figures results, err
 		t := &trials[i]
 		if e.together && t.commit != thisCommit {
 			t.bench = &bench{options: b.options}
-			t.lab += "-old"
+			t.lab += "old"
 			running.Go(func() error { return errors.Join(t.run(ctx, e), lab.Down(context.WithoutCancel(ctx), t.lab)) })
 		} else if err = t.run(ctx, e); err != nil {
 			break
