@@ -118,12 +118,12 @@ func (t *trial) spreadBulk(ctx context.Context, owners map[string]lab.Host, vict
 		return err
 	}
 	return steps(
+		func() error { return t.planReports(ctx, owners) }, // first: while the ring grows, statuses may be missing
 		func() error { return t.startSimulation(ctx) },
 		func() error { return t.freezeSpeakers(ctx) },
 		func() error { return t.registerSimulated(ctx) },
 		func() error { return concurrently(len(moving), label) },
 		func() error { return t.apply(ctx, realHeirs) },
-		func() error { return t.planReports(ctx, owners) },
 		func() error { return t.reportForSimulated(ctx) },
 	)
 }
