@@ -31,9 +31,9 @@ type simulation struct {
 const ringComplete = "the ring is complete"
 
 // patient is the gossip timing of the simulated speakers. They share the CPU time of one process. With the default timing, they would take each
-// delay for a failure, and the resulting messages would cause further delays.
-const patient = `{"TCPTimeout": "10s", "PushPullInterval": "10s", "ProbeTimeout": "5s", "ProbeInterval": "10s", "GossipInterval": "200ms",
-	"GossipToTheDeadTime": "30s", "QueueCheckInterval": "30s", "RetransmitMult": 4, "SuspicionMult": 4, "SuspicionMaxTimeoutMult": 2,
+// delay for a failure, and the resulting messages would cause further delays. They still report a silent member soon, as in a real ring.
+const patient = `{"TCPTimeout": "10s", "PushPullInterval": "10s", "ProbeTimeout": "700ms", "ProbeInterval": "1s", "GossipInterval": "200ms",
+	"GossipToTheDeadTime": "30s", "QueueCheckInterval": "30s", "RetransmitMult": 4, "SuspicionMult": 20, "SuspicionMaxTimeoutMult": 2,
 	"AwarenessMaxMultiplier": 8, "GossipNodes": 3, "HandoffQueueDepth": 1024, "UDPBufferSize": 1400}`
 
 // simulate runs the gossip and the state machine of each simulated speaker, until ctx ends. They report their networks, so the real speakers elect them.
