@@ -14,6 +14,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/watch"
@@ -93,6 +94,11 @@ func (m memory) List(_ context.Context, into client.ObjectList, options ...clien
 		}
 	}
 	return nil
+}
+
+// Get finds no single object.
+func (m memory) Get(_ context.Context, key client.ObjectKey, _ client.Object, _ ...client.GetOption) error {
+	return apierrors.NewNotFound(corev1.Resource("objects"), key.Name)
 }
 
 // Watch returns a watch that never reports a change.
