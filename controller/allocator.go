@@ -112,7 +112,7 @@ func (a *allocator) load(c lb.Config, stored []v1beta1.IPAddressPool, all []lb.S
 		assignments.RestoreReservations(config.Reservations(stored))
 		for i, d := range assignments.Load(c.Pools, c.PoolsIncomplete, all) {
 			svc := all[i]
-			if d.Reason != lb.IPKept || d.Pool != svc.Pool || !slices.Equal(d.Addresses, svc.Addresses) {
+			if d.Reason != lb.IPKept || d.Pool != svc.Pool || d.OnNodes != svc.OnNodes || !slices.Equal(d.Addresses, svc.Addresses) {
 				a.wake(svc.Key)
 			}
 		}

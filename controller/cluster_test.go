@@ -93,12 +93,12 @@ func (c *cluster) restart() {
 	snapshots := newSnapshots(l, apiCache{api: cached}, c.api, metrics.NewClient(c.updates), "metallb-system")
 	snapshots.complete = true
 	reports := newServiceReports(l, events, metrics.NewAssignments(prometheus.NewRegistry()))
-	c.services = newServices(l, cached, c.api, kube.NewStatusWriter(cached, c.api, events), snapshots, c, reports, func() {}, "")
+	c.services = newServices(l, cached, c.api, c.api, kube.NewStatusWriter(cached, c.api, events), snapshots, c, reports, func() {}, "")
 	c.reporter = &configStatuses{
-		logger: l, writer: c.writer, events: events, state: &kube.ConfigurationState{}, snapshots: snapshots, allocator: c.allocator, changed: wake.New(),
+		logger: l, writer: c.writer, events: events, state: &kube.ConfigurationState{}, snapshots: snapshots, allocator: c.allocator, changed: wake.New(), urgent: wake.New(),
 	}
 	c.problems = kube.NewProblemReporter(l, events, c.reporter.state)
-	snapshots.subscribers = append(snapshots.subscribers, c.reporter.changed.Notify)
+	snapshots.subscribers = append(snapshots.subscribers, c.reporter.snapshotTaken)
 	queues := &serviceQueues{kube.NewQueue[lb.ServiceKey](), kube.NewQueue[lb.ServiceKey]()}
 	c.queues.Store(queues)
 	c.t.Cleanup(func() {

@@ -9,6 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/go-kit/log/level"
+
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/config"
@@ -32,6 +34,17 @@ type configStatuses struct {
 	snapshots *snapshots
 	allocator *allocator
 	changed   wake.Signal
+	// urgent ends the pause between two rounds.
+	urgent wake.Signal
+}
+
+// snapshotTaken does not let a pool that has to follow another network wait for the next round: its Services move only after the write.
+func (s *configStatuses) snapshotTaken() {
+	s.changed.Notify()
+	latest := s.snapshots.latest.Load()
+	if slices.ContainsFunc(latest.config.Pools, func(p lb.Pool) bool { return len(p.Followed) > 0 && len(latest.objects.Find(p).Moves) > 0 }) {
+		s.urgent.Notify()
+	}
 }
 
 // Start writes statuses until ctx ends, that is, until this replica stops leading.
@@ -42,7 +55,11 @@ func (s *configStatuses) Start(ctx context.Context) error {
 			problems.Report(latest.objects, latest.allocationProblems(), func(lb.ObjectRef) bool { return true })
 			err = s.write(ctx, latest)
 		}
-		wake.Pause(ctx, configStatusPause)
+		select {
+		case <-ctx.Done():
+		case <-s.urgent:
+		case <-time.After(configStatusPause):
+		}
 		return 0, err
 	}, s.logger)
 	return nil
@@ -63,11 +80,9 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 	quarantine := s.allocator.quarantine()
 	for ref, now := range latest.objects.All() {
 		want := now.DeepCopyObject().(client.Object)
+		var moves []string
 		if pool, ok := want.(*v1beta1.IPAddressPool); ok {
-			if status, known := usage[pool.Name]; known {
-				status.Conditions, status.LastValid = pool.Status.Conditions, pool.Status.LastValid
-				pool.Status = status
-			}
+			moves = latest.setPoolStatus(pool, usage)
 		}
 		// The snapshot is incomplete if the cluster has MetalLB's RBAC roles. The cluster may then also have MetalLB's CRDs, which lack these fields.
 		if latest.complete {
@@ -76,7 +91,11 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 			latest.setConditions(ref, want)
 			config.SetLastValid(want, latest.lastValid[ref])
 		}
-		_, again, err := s.writer.Write(ctx, now, want)
+		stored, again, err := s.writer.Write(ctx, now, want)
+		for i := 0; i < len(moves) && stored != nil; i++ {
+			level.Info(s.logger).Log("msg", "network changed", "pool", ref.Name, "detail", moves[i])
+			s.events.Normal(now, lb.NetworkChanged, moves[i])
+		}
 		if again > 0 { // another program keeps changing the status
 			time.AfterFunc(again, s.changed.Notify)
 		}
@@ -87,6 +106,29 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 		}
 	}
 	return failed
+}
+
+// setPoolStatus sets the usage of a pool, and the addresses that it has from the nodes. It describes the networks that are new in the status.
+func (s *snapshot) setPoolStatus(pool *v1beta1.IPAddressPool, usage map[string]v1beta1.IPAddressPoolStatus) (moves []string) {
+	if status, known := usage[pool.Name]; known {
+		old := pool.Status
+		status.Conditions, status.LastValid, status.Addresses, status.FollowedNetworks = old.Conditions, old.LastValid, old.Addresses, old.FollowedNetworks
+		pool.Status = status
+	}
+	valid := s.config.Pool(lb.PoolName(pool.Name))
+	if valid == nil || !s.complete {
+		return nil
+	}
+	found := s.objects.Find(*valid)
+	config.SetFound(&pool.Status, *valid, found)
+	c := kube.Condition{Type: kube.ConditionAddressesFound, Reason: found.Reason, Message: found.Message}
+	if found.Reason == lb.AddressesFound {
+		c.Status = metav1.ConditionTrue
+	} else if found.Reason != "" {
+		c.Status = metav1.ConditionFalse
+	}
+	kube.SetConditions(pool, c)
+	return found.Moves
 }
 
 func (s *snapshot) setConditions(ref lb.ObjectRef, o client.Object) {

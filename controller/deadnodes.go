@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/go-kit/log/level"
@@ -21,8 +20,6 @@ import (
 )
 
 const (
-	// reportLife is how long an unchanged report counts. A speaker withdraws its report earlier, unless it has stopped.
-	reportLife = 70 * time.Second
 	// markPause is the shortest time between two removals on one node. Speakers wait longer after a false alarm, but their reports could be forged.
 	markPause = 2 * time.Second
 	// actionRetry is the pause after a failed attempt, and actionTimeout limits one attempt.
@@ -41,16 +38,10 @@ type deadNodes struct {
 	pods      *deadPods
 	changed   wake.Signal
 
-	reports map[lb.NodeName]report
+	reports testimonies
 	// lost and back hold the progress for each node of the last verdict. "marked" holds the time of the last removal on a node.
 	lost, back map[lb.NodeName]*progress
 	marked     map[lb.NodeName]time.Time
-}
-
-// report is the word of one speaker, with the time at which this replica first saw it.
-type report struct {
-	text string
-	seen time.Time
 }
 
 type progress struct {
@@ -165,22 +156,5 @@ func (d *deadNodes) judge(ctx context.Context, now time.Time) (deadpods.Verdict,
 	if err := errors.Join(err, d.cache.List(ctx, &nodes, client.UnsafeDisableDeepCopy)); err != nil {
 		return deadpods.Verdict{}, err
 	}
-	reports, silences := map[lb.NodeName]report{}, map[lb.NodeName][]lb.Silence{}
-	for witness, state := range kube.SpeakerStates(states, nodes.Items) {
-		r := d.reports[witness]
-		if text := kube.Message(state, lb.SilentNodes); text != r.text {
-			r = report{text, now}
-		}
-		if reports[witness] = r; now.Sub(r.seen) < reportLife {
-			silences[witness] = lb.ParseSilences(r.text)
-		}
-	}
-	d.reports = reports
-	var ready []lb.NodeName
-	for node := range slices.Values(nodes.Items) {
-		if kube.Ready(&node) {
-			ready = append(ready, lb.NodeName(node.Name))
-		}
-	}
-	return deadpods.Judge(ready, silences), nil
+	return d.reports.judge(nodes.Items, kube.SpeakerStates(states, nodes.Items), now), nil
 }

@@ -3,13 +3,14 @@
 // Each replica runs a part named "snapshots". It reads the configuration, Nodes and BGP sessions from one cache, parses the configuration, and
 // publishes an immutable snapshot. The webhook and the metrics read this snapshot.
 // On the leader, two writers read the snapshot:
-//   - "services" is the only writer of the status of Services. Its allocator decides on the addresses, without any I/O. The conditions of a
+//   - "services" writes the status of Services. Its allocator decides on the addresses, without any I/O. The conditions of a
 //     Service show which nodes announce the addresses.
 //   - "configStatuses" is the only writer of the status of configuration objects.
 //
 // The leader's "prober" has speakers probe new addresses before a status shows them.
 //
-// On every replica, "deadNodes" takes the pods of a dead node out of Services.
+// On every replica, "deadNodes" takes the pods of a dead node out of Services. On the other replicas than the leader, "unlister" removes
+// its addresses from the Services that list nodes.
 //
 // The only state of the two writers is the last snapshot and their own last writes. After a restart, they read all addresses from the statuses of
 // Services and pools.
@@ -120,17 +121,21 @@ func run(ctx context.Context, args []string) error {
 func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, events *kube.Events, writer *kube.StatusWriter, snapshots *snapshots, elector *leader.Elector, logger logger, o options) error {
 	state := kube.NewConfigurationState(logger, mgr, o.Namespace, kube.ControllerReporter(o.PodName, events))
 	changed := wake.New()
-	services := newServices(logger, mgr.GetClient(), mgr.GetAPIReader(), writer, snapshots, kube.NewAnnouncers(logger, direct, o.Namespace),
+	services := newServices(logger, mgr.GetClient(), mgr.GetAPIReader(), direct, writer, snapshots, kube.NewAnnouncers(logger, direct, o.Namespace),
 		newServiceReports(logger, events, herald.NewAssignments(metrics.Registry)), changed.Notify, o.LoadBalancerClass)
 	services.allocator.grace = o.grace
 	services.allocator.ipam.SetReuseDelay(o.reuseDelay)
 	services.allocator.ipam.SetQuarantineTime(o.quarantine)
 	prober := newProber(logger, mgr.GetClient(), events, snapshots, services.allocator)
 	statuses := &configStatuses{
-		logger: logger, writer: writer, events: events, state: state, snapshots: snapshots, allocator: services.allocator, changed: changed,
+		logger: logger, writer: writer, events: events, state: state, snapshots: snapshots, allocator: services.allocator, changed: changed, urgent: wake.New(),
+	}
+	unlister := &unlister{
+		logger: logger, api: direct, cache: mgr.GetCache(), snapshots: snapshots, class: o.LoadBalancerClass, changed: wake.New(),
+		leads: func() bool { return services.loaded.Load() != nil },
 	}
 	passwords := kube.NewPasswordRole(logger, writer, direct, o.Namespace)
-	snapshots.subscribers = append(snapshots.subscribers, changed.Notify, func() {
+	snapshots.subscribers = append(snapshots.subscribers, statuses.snapshotTaken, unlister.changed.Notify, func() {
 		if latest := snapshots.latest.Load(); latest.complete { // an incomplete snapshot has no BGPPeers
 			passwords.SetPeers(latest.objects.Peers)
 		}
@@ -148,6 +153,6 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 		}
 		return elector.Ready(r)
 	}
-	return errors.Join(mgr.AddReadyzCheck("leader", ready), mgr.Add(events),
+	return errors.Join(mgr.AddReadyzCheck("leader", ready), mgr.Add(events), mgr.Add(unlister),
 		elector.Register(mgr, direct, services, prober, statuses, state, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), watcher: direct, writer: writer, options: o}))
 }

@@ -70,12 +70,15 @@ func (p *prober) possible(a netip.Addr) bool {
 	return latest.awaitsAdvertisement(a) || len(p.speakersFor(latest, a, 1)) > 0
 }
 
-// awaitsAdvertisement reports whether an address is in a new pool that no advertisement selects yet.
+// awaitsAdvertisement reports whether an address is in a new pool that no advertisement selects yet, or whose ranges the speakers do not know yet.
 func (s *snapshot) awaitsAdvertisement(a netip.Addr) bool {
 	pool := s.view.PoolOf(lb.Service{}, a)
-	return len(s.probers) > 0 && time.Since(s.poolsSeen[pool]) < newPoolWait &&
+	if len(s.probers) == 0 || time.Since(s.poolsSeen[pool]) >= newPoolWait {
+		return false
+	}
+	return hasUnstoredNetwork(*s.config.Pool(pool)) ||
 		!slices.ContainsFunc(s.config.L2Advertisements, func(ad lb.L2Advertisement) bool { return slices.Contains(ad.Pools, pool) }) &&
-		!slices.ContainsFunc(s.config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) })
+			!slices.ContainsFunc(s.config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) })
 }
 
 // speakersFor returns up to "limit" speakers that can probe an address, sorted by name.

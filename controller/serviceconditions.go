@@ -68,7 +68,7 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 		return wait, err
 	}
 	read, d, want := s.decide(svc)
-	if d.Probing {
+	if want == nil {
 		return 0, nil
 	}
 	if !kube.SameStatus(svc, want) {
@@ -77,6 +77,9 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 	}
 	if !failed(d) { // forget the last failure, so that reconcile reports it again if it recurs
 		s.reports.update(svc, func(r *serviceReport) { r.failure = "" })
+	}
+	if d.OnNodes { // its conditions are written together with its addresses
+		return 0, nil
 	}
 	announced, again, err := s.announced(ctx, svc, read)
 	if err != nil {
@@ -179,7 +182,7 @@ func (s *services) predict(svc *corev1.Service, read lb.Service, d lb.Decision) 
 			return []kube.Condition{address, notAnnounced(why)}
 		}
 	}
-	if meta.IsStatusConditionTrue(svc.Status.Conditions, kube.Announced) {
+	if meta.IsStatusConditionTrue(svc.Status.Conditions, kube.Announced) && !read.OnNodes {
 		return []kube.Condition{address} // the new address will be announced, too
 	}
 	return []kube.Condition{address, {Type: kube.Announced}}
@@ -191,9 +194,12 @@ func addressCondition(d lb.Decision) kube.Condition {
 		note = ""
 	}
 	c := kube.Condition{Type: kube.AddressAssigned, Status: metav1.ConditionTrue, Reason: lb.IPAllocated}
-	if len(d.Addresses) > 0 {
+	switch {
+	case d.OnNodes:
+		c.Message = kube.NodeAssignmentMessage(d.Pool, note)
+	case len(d.Addresses) > 0:
 		c.Message = kube.AssignmentMessage(d.Addresses, d.Pool, note)
-	} else {
+	default:
 		c.Status, c.Reason, c.Message = metav1.ConditionFalse, lb.ClearAssignment, cmp.Or(note, "waiting for another Service to release the address")
 	}
 	if failed(d) {

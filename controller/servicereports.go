@@ -98,11 +98,11 @@ func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d l
 			r.created = kube.Created(svc, seen)
 		}
 		created, r.failure, r.waiting = r.created, failure, d.Reason
-		if len(d.Addresses) > 0 {
+		if d.Assigned() {
 			r.created, r.waiting = time.Time{}, ""
 		}
 	})
-	if !created.IsZero() && len(d.Addresses) > 0 {
+	if !created.IsZero() && d.Assigned() {
 		s.waits.Observe(time.Since(created).Seconds())
 	}
 	if d.ClearMessage != "" {

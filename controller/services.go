@@ -20,6 +20,7 @@ import (
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/wake"
 )
 
 const (
@@ -32,7 +33,7 @@ const (
 // allServices is the queue key that stands for all Services.
 var allServices = lb.ServiceKey{Namespace: "*", Name: "*"}
 
-// services is the only type that writes the status of Services. It writes the addresses that the allocator decides on, and uses [conditions] to
+// services writes the status of Services; apart from it, only [unlister] does. It writes the addresses that the allocator decides on, and uses [conditions] to
 // write the conditions.
 type services struct {
 	logger     logger
@@ -48,15 +49,17 @@ type services struct {
 	// loaded is the snapshot from which the allocator got its pools. It is nil until all Services are known.
 	loaded    atomic.Pointer[snapshot]
 	poolCheck poolCheck
+	lists     nodeLists
 	// queues holds the work queues. They are processed only while this replica leads.
 	queues atomic.Pointer[serviceQueues]
 }
 
 type serviceQueues struct{ addresses, conditions kube.Queue[lb.ServiceKey] }
 
-func newServices(l logger, c client.Client, stored client.Reader, w *kube.StatusWriter, s *snapshots, a announcers, r *serviceReports, usageChanged func(), class string) *services {
+func newServices(l logger, c client.Client, stored client.Reader, watcher client.WithWatch, w *kube.StatusWriter, s *snapshots, a announcers, r *serviceReports, usageChanged func(), class string) *services {
 	out := &services{logger: l, client: c, stored: stored, writer: w, snapshots: s, announcers: a, reports: r, class: class}
 	out.allocator = newAllocator(out.enqueue, usageChanged)
+	out.lists = nodeLists{api: watcher, endpoints: kube.NewEndpointStore(out.endpointsChanged), needed: wake.New()}
 	s.subscribers = append(s.subscribers, func() { out.enqueue(allServices) })
 	return out
 }
@@ -100,6 +103,7 @@ func (s *services) Start(ctx context.Context) error {
 	conditions := &conditions{s, flowcontrol.NewTokenBucketRateLimiter(conditionsPace, conditionsBurst), map[lb.ServiceKey]time.Time{}}
 	var running sync.WaitGroup
 	running.Go(func() { s.announcers.Start(ctx, s.enqueueConditions, func() { s.enqueueConditions(allServices) }) })
+	running.Go(func() { s.watchEndpoints(ctx) })
 	running.Go(func() { queues.conditions.Run(ctx, 1, conditions.update, failures) })
 	queues.addresses.Run(ctx, serviceWriters, s.process, failures)
 	running.Wait()
@@ -135,16 +139,18 @@ func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Durat
 	}
 	seen := time.Now()
 	read, d, want := s.decide(svc)
-	if d.Probing {
+	if want == nil {
 		return 0, nil
 	}
 	if !kube.SameStatus(svc, want) {
-		kube.SetConditions(want, s.predict(svc, read, d)...)
+		if !d.OnNodes {
+			kube.SetConditions(want, s.predict(svc, read, d)...)
+		}
 		var stored *corev1.Service
 		if stored, wait, err = s.write(ctx, svc, want); stored == nil {
 			return wait, err
 		}
-		level.Info(s.logger).Log("msg", "status written", "service", key, "addresses", lb.JoinAddresses(d.Addresses), "pool", d.Pool, "reason", d.Reason)
+		level.Info(s.logger).Log("msg", "status written", "service", key, "addresses", lb.JoinAddresses(kube.Ingress(want)), "pool", d.Pool, "reason", d.Reason)
 	}
 	s.reports.reportRequest(svc, read.Request)
 	s.reports.reportDecision(svc, seen, d)
@@ -152,10 +158,14 @@ func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Durat
 	return wait, nil
 }
 
-// decide returns three values: svc converted to an lb.Service, the allocator's decision, and a copy of svc with the decided addresses.
+// decide returns three values: svc converted to an lb.Service, the allocator's decision, and a copy of svc with the decided addresses. The copy
+// is nil while the status has to stay as it is. The Service is queued when that ends.
 func (s *services) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, want *corev1.Service) {
 	read, want = kube.Service(svc), kube.CopyStatus(svc)
-	if d = s.allocator.decide(read); !d.KeepStatus && !d.Probing {
+	switch d = s.allocator.decide(read); {
+	case d.Probing, d.OnNodes && !s.setNodeList(want, read, d):
+		want = nil
+	case !d.OnNodes && !d.KeepStatus:
 		kube.SetAddresses(want, d.Addresses, d.Pool)
 	}
 	return read, d, want
@@ -224,7 +234,7 @@ func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		kube.SetAddresses(want, nil, "")
 	}
-	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer || len(s.allocator.addresses(kube.Key(svc))) > 0 {
+	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer || len(s.allocator.addresses(kube.Key(svc))) > 0 || kube.Service(svc).OnNodes {
 		kube.RemoveConditions(want)
 	}
 	if stored, again, err := s.writer.Write(ctx, svc, want); stored == nil {
@@ -248,6 +258,11 @@ func (s *services) load(ctx context.Context) (wait time.Duration, err error) {
 		level.Info(s.logger).Log("msg", "configuration loaded", "pools", len(latest.config.Pools), "services", len(all))
 	}
 	s.loaded.Store(latest)
+	if outdated {
+		s.enqueueOnNodes()
+	} else {
+		s.enqueueLists(before, latest)
+	}
 	if outdated || before.planner != latest.planner {
 		s.enqueueConditions(allServices)
 	} else {
@@ -278,7 +293,7 @@ func (s *services) list(ctx context.Context, namespaces map[string]bool) (out []
 				continue
 			}
 			read := kube.Service(svc)
-			if len(read.Addresses) == 0 && !namespaces[svc.Namespace] {
+			if !read.Holds() && !namespaces[svc.Namespace] {
 				s.enqueue(read.Key)
 				continue
 			}

@@ -20,6 +20,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
@@ -37,7 +38,7 @@ type snapshot struct {
 	// leftovers lists the configuration objects of old MetalLB versions. It is empty if there is an IPAddressPool.
 	leftovers  []string
 	namespaces map[string]bool
-	// poolsSeen holds the time at which each pool appeared. It is zero for the pools of the first snapshot.
+	// poolsSeen holds the time at which each pool appeared, or found its first network. It is zero for the pools of the first snapshot.
 	poolsSeen map[lb.PoolName]time.Time
 	// poolChanges and otherChanges are the values that the counters in [snapshots] had when this snapshot was read.
 	poolChanges, otherChanges uint64
@@ -51,6 +52,8 @@ type snapshot struct {
 	// probers are the ready nodes whose speakers can probe addresses. "conflicts" holds what they report about addresses in use.
 	probers   map[lb.NodeName]bool
 	conflicts map[netip.Addr]lb.Conflict
+	// troubles holds the nodes that Services with the addresses of nodes leave out.
+	troubles map[lb.NodeName]ipam.Trouble
 	// planner explains why no node announces a Service. Its input is the field "view".
 	planner *plan.Planner
 	view    plan.View
@@ -80,6 +83,9 @@ type snapshots struct {
 	edited   atomic.Pointer[time.Time]
 	complete bool
 	keeper   config.Keeper
+	health   nodeHealth
+	// recheck triggers a snapshot when the health of a node may have changed by itself.
+	recheck *time.Timer
 	// surroundings holds what was last read about the control plane, at the time "looked".
 	surroundings config.Surroundings
 	looked       time.Time
@@ -191,9 +197,10 @@ func (s *snapshots) read(ctx context.Context) error {
 	latest := s.latest.Load()
 	edited := latest == nil || latest.poolChanges != poolChanges || latest.otherChanges != otherChanges
 	next.addNodes(nodes.Items, states.Items, sessions.Items)
-	objects.Surroundings = s.look(ctx, edited, next.states)
+	objects.Surroundings = s.look(ctx, edited, next)
 	next.objects.Surroundings = objects.Surroundings
-	if edited || !maps.Equal(objects.ClusterAddresses(nil), latest.objects.ClusterAddresses(nil)) {
+	if edited || !maps.Equal(objects.ClusterAddresses(nil), latest.objects.ClusterAddresses(nil)) ||
+		latest.usesReports() && !reflect.DeepEqual(objects.Surroundings, latest.objects.Surroundings) {
 		if objects.RecordedPools, err = kube.RecordedPools(ctx, reader); err != nil {
 			return err
 		}
@@ -209,6 +216,7 @@ func (s *snapshots) read(ctx context.Context) error {
 		next.namespaces[n.Name] = true
 	}
 	next.addPoolsSeen(latest)
+	s.addTroubles(next, nodes.Items)
 	if next.complete {
 		next.addPlanner(latest)
 		next.addConflicts()
@@ -225,7 +233,7 @@ func (s *snapshots) read(ctx context.Context) error {
 const lookPause, lookTimeout = 10 * time.Second, time.Second
 
 // look returns the surroundings. It reads the addresses of the control plane only after a change, such as a new node or pool.
-func (s *snapshots) look(ctx context.Context, edited bool, states map[lb.NodeName]v1beta1.ConfigurationStateStatus) config.Surroundings {
+func (s *snapshots) look(ctx context.Context, edited bool, next *snapshot) config.Surroundings {
 	if edited && time.Since(s.looked) >= lookPause {
 		ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 		defer cancel()
@@ -233,18 +241,39 @@ func (s *snapshots) look(ctx context.Context, edited bool, states map[lb.NodeNam
 			s.looked = time.Now()
 		}
 	}
-	kube.AddNetworks(&s.surroundings, states)
+	kube.AddReports(&s.surroundings, next.states, next.ready)
 	return s.surroundings
+}
+
+// usesReports reports whether a pool gets its addresses from the nodes or their networks.
+func (s *snapshot) usesReports() bool {
+	return slices.ContainsFunc(s.config.Pools, func(p lb.Pool) bool { return p.Nodes != nil || len(p.Followed) > 0 })
+}
+
+func (s *snapshots) addTroubles(next *snapshot, nodes []corev1.Node) {
+	var again time.Duration
+	if next.troubles, again = s.health.troubles(nodes, next, time.Now()); s.recheck != nil {
+		s.recheck.Stop()
+	}
+	if again > 0 && next.usesNodes() {
+		s.recheck = time.AfterFunc(again, s.changed.Notify)
+	}
 }
 
 func (s *snapshot) addPoolsSeen(before *snapshot) {
 	s.poolsSeen = map[lb.PoolName]time.Time{}
 	for i := 0; i < len(s.config.Pools) && before != nil; i++ {
 		name := s.config.Pools[i].Name
-		if s.poolsSeen[name] = before.poolsSeen[name]; !slices.ContainsFunc(before.config.Pools, func(p lb.Pool) bool { return p.Name == name }) {
+		old := before.config.Pool(name)
+		if s.poolsSeen[name] = before.poolsSeen[name]; old == nil || hasUnstoredNetwork(s.config.Pools[i]) && !hasUnstoredNetwork(*old) {
 			s.poolsSeen[name] = time.Now()
 		}
 	}
+}
+
+// hasUnstoredNetwork reports whether a pool follows a network that its status does not show yet, so that the speakers do not know its ranges.
+func hasUnstoredNetwork(p lb.Pool) bool {
+	return slices.ContainsFunc(p.Followed, func(f lb.Followed) bool { return f.Network.IsValid() && !f.Stored })
 }
 
 // addNodes adds the state of the nodes and the reports of their speakers.

@@ -84,7 +84,7 @@ func (w reviewSource) Losing(ctx context.Context, before, after lb.Config) (lose
 	}
 	var holders []lb.Service
 	for i := range list.Items {
-		if svc := kube.Service(&list.Items[i]); kube.Handled(&list.Items[i], w.options.LoadBalancerClass) && len(svc.Addresses) > 0 {
+		if svc := kube.Service(&list.Items[i]); kube.Handled(&list.Items[i], w.options.LoadBalancerClass) && svc.Holds() {
 			holders = append(holders, svc)
 		}
 	}

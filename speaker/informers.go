@@ -66,7 +66,7 @@ func (in *inputs) nodeChanged(before, after client.Object) {
 	in.changes.addAll()
 }
 
-// configChanged ignores changes of the status, except for changes of status.lastValid.
+// configChanged ignores changes of the status, except for those that the configuration depends on.
 func (in *inputs) configChanged(before, after client.Object) {
 	if config.Edited(before, after) {
 		in.changes.addAll()

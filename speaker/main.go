@@ -128,7 +128,7 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e *e
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
 	key := &gossipKey{logger: l, options: o, members: gossip, api: mgr.GetAPIReader()}
 	proxy := &proxyCheck{logger: l, changed: func(down bool) { e.driver.Post(ownership.ProxyDown(down)) }}
-	node := &nodeCheck{services: store, links: links, layer2: e.driver, reporter: reporter}
+	node := &nodeCheck{services: store, links: links, layer2: e.driver, reporter: reporter, host: speaker.host}
 	for _, part := range []manager.Runnable{
 		events, secrets, store, links, manager.RunnableFunc(speaker.followLinks), e.driver, key, proxy, sessions, states, contests,
 		ring, reporter, reporter.state, reporter.layer2Statuses, reporter.bgpStatuses, speaker.services.rules, node, speaker,

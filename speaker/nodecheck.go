@@ -216,6 +216,7 @@ type nodeCheck struct {
 	links    *link.Watcher
 	layer2   *driver.Driver
 	reporter *reporter
+	host     *hostReport
 	root     string // the parent directory of /proc and /sys; "/" if empty
 	// notForwarding is the last list of sysctls that turn forwarding off.
 	notForwarding []string
@@ -226,6 +227,7 @@ func (c *nodeCheck) Start(ctx context.Context) error {
 	for wake.Pause(ctx, nodeCheckInterval) {
 		links := c.links.Links()
 		c.report(links, c.serviceAddresses(links))
+		c.host.update(ctx) // the link of IPVS is not usable, so it starts no round
 	}
 	return nil
 }

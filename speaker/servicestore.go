@@ -4,13 +4,10 @@ import (
 	"context"
 	"maps"
 	"reflect"
-	"slices"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -26,32 +23,23 @@ type serviceStore struct {
 	durations *durations
 	// changed is called for a Service that Herald handles or has handled, if anything has changed that the store keeps. It must not block.
 	changed func(lb.ServiceKey)
-	// servicesRead and slicesRead are closed when all objects of the kind are known.
-	servicesRead, slicesRead chan struct{}
+	// servicesRead is closed when all Services are known.
+	servicesRead chan struct{}
+	endpoints    *kube.EndpointStore
 
 	mu      sync.Mutex
 	handled observed
-	// slices holds the EndpointSlices by their Service, even if Herald does not handle it: its type may change.
-	slices map[lb.ServiceKey][]endpointSlice
-	// serviceOf holds the name of the Service of each EndpointSlice.
-	serviceOf map[types.NamespacedName]string
-}
-
-type endpointSlice struct {
-	name      string
-	endpoints []lb.Endpoint
 }
 
 func newServiceStore(api client.WithWatch, class string, d *durations, changed func(lb.ServiceKey)) *serviceStore {
-	return &serviceStore{
-		api: api, class: class, durations: d, changed: changed, servicesRead: make(chan struct{}), slicesRead: make(chan struct{}),
-		handled: observed{}, slices: map[lb.ServiceKey][]endpointSlice{}, serviceOf: map[types.NamespacedName]string{},
-	}
+	s := &serviceStore{api: api, class: class, durations: d, changed: changed, servicesRead: make(chan struct{}), handled: observed{}}
+	s.endpoints = kube.NewEndpointStore(s.endpointsChanged)
+	return s
 }
 
 // Start watches until ctx ends.
 func (s *serviceStore) Start(ctx context.Context) error {
-	servicesRead, slicesRead := sync.OnceFunc(func() { close(s.servicesRead) }), sync.OnceFunc(func() { close(s.slicesRead) })
+	servicesRead := sync.OnceFunc(func() { close(s.servicesRead) })
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		kube.Mirror[*corev1.Service]{Set: s.setService, Deleted: s.deleteService, Listed: func(exists map[types.NamespacedName]bool) {
@@ -59,11 +47,7 @@ func (s *serviceStore) Start(ctx context.Context) error {
 			servicesRead()
 		}}.Run(ctx, s.api, &corev1.ServiceList{})
 	})
-	notHeadless, _ := labels.Parse("!" + corev1.IsHeadlessService) // the text is valid
-	kube.Mirror[*discoveryv1.EndpointSlice]{Set: s.setSlice, Deleted: s.deleteSlice, Listed: func(exists map[types.NamespacedName]bool) {
-		s.retainSlices(exists)
-		slicesRead()
-	}}.Run(ctx, s.api, &discoveryv1.EndpointSliceList{}, client.MatchingLabelsSelector{Selector: notHeadless})
+	s.endpoints.Run(ctx, s.api)
 	watching.Wait()
 	return nil
 }
@@ -106,15 +90,7 @@ func (s *serviceStore) setService(svc *corev1.Service) {
 
 // update stores a Service with its current endpoints. It needs the lock.
 func (s *serviceStore) update(svc lb.Service) {
-	now := &plan.ServiceEndpoints{Service: svc}
-	for i, slice := range s.slices[svc.Key] {
-		if i == 0 {
-			now.Endpoints = slices.Clip(slice.endpoints)
-		} else {
-			now.Endpoints = append(now.Endpoints, slice.endpoints...)
-		}
-	}
-	s.handled[svc.Key] = now
+	s.handled[svc.Key] = &plan.ServiceEndpoints{Service: svc, Endpoints: s.endpoints.Of(svc.Key)}
 	s.changed(svc.Key)
 }
 
@@ -135,53 +111,9 @@ func (s *serviceStore) retainServices(exists map[types.NamespacedName]bool) {
 	}
 }
 
-func (s *serviceStore) setSlice(slice *discoveryv1.EndpointSlice) {
-	name, service := client.ObjectKeyFromObject(slice), slice.Labels[discoveryv1.LabelServiceName]
-	endpoints := kube.Endpoints([]discoveryv1.EndpointSlice{*slice})
+func (s *serviceStore) endpointsChanged(key lb.ServiceKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if before, known := s.serviceOf[name]; known && before != service {
-		s.setEndpoints(name, before, nil)
-	}
-	s.serviceOf[name] = service
-	s.setEndpoints(name, service, endpoints)
-}
-
-func (s *serviceStore) deleteSlice(name types.NamespacedName) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.setEndpoints(name, s.serviceOf[name], nil)
-	delete(s.serviceOf, name)
-}
-
-func (s *serviceStore) retainSlices(exists map[types.NamespacedName]bool) {
-	s.mu.Lock()
-	known := slices.Collect(maps.Keys(s.serviceOf))
-	s.mu.Unlock()
-	for _, name := range known {
-		if !exists[name] {
-			s.deleteSlice(name)
-		}
-	}
-}
-
-// setEndpoints replaces what one EndpointSlice adds to a Service. It needs the lock.
-func (s *serviceStore) setEndpoints(slice types.NamespacedName, service string, endpoints []lb.Endpoint) {
-	key := lb.ServiceKey{Namespace: slice.Namespace, Name: service}
-	all := s.slices[key]
-	switch i := slices.IndexFunc(all, func(o endpointSlice) bool { return o.name == slice.Name }); {
-	case i < 0 && len(endpoints) == 0, i >= 0 && slices.Equal(all[i].endpoints, endpoints):
-		return
-	case i < 0:
-		all = append(all, endpointSlice{slice.Name, endpoints})
-	case len(endpoints) == 0:
-		all = slices.Delete(all, i, i+1)
-	default:
-		all[i].endpoints = endpoints
-	}
-	if s.slices[key] = all; len(all) == 0 {
-		delete(s.slices, key)
-	}
 	if known := s.handled[key]; known != nil {
 		s.update(known.Service)
 	}

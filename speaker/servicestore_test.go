@@ -87,7 +87,7 @@ func TestTheStoreFollowsServicesAndTheirEndpoints(t *testing.T) {
 		s := newServiceStore(c, "", newDurations(prometheus.NewRegistry(), nil), changes.addService)
 		go func() { _ = s.Start(ctx) }()
 		<-s.servicesRead
-		<-s.slicesRead
+		<-s.endpoints.Read
 		for _, step := range []struct {
 			name    string
 			do      func() error

@@ -28,6 +28,7 @@ type speaker struct {
 	layer2    *driver.Driver
 	tolerance *pauseTolerance
 	reporter  *reporter
+	host      *hostReport
 	started   time.Time
 	// opening is the time when the speaker became able to open its BGP sessions. For that, it needs a plan and permission to read the passwords.
 	opening atomic.Pointer[time.Time]
@@ -39,7 +40,7 @@ func newSpeaker(l logger, in *inputs, store *serviceStore, s *sessions, layer2 *
 		logger: l, inputs: in, decisions: newDecisions(in.changes.addServiceLater, rules.isMissing),
 		services: services{store: store, node: in.options.node, rules: rules},
 		sessions: s, layer2: layer2, tolerance: newPauseTolerance(in.options, "/sys", r),
-		reporter: r, started: time.Now(),
+		reporter: r, host: &hostReport{inputs: in, state: r.state}, started: time.Now(),
 	}
 }
 
@@ -83,7 +84,7 @@ func (s *speaker) Start(ctx context.Context) error {
 	if err := s.inputs.awaitCRDs(ctx); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("watch Kubernetes: %w", err)
 	}
-	for _, known := range []<-chan struct{}{s.inputs.linksRead, s.services.store.servicesRead, s.services.store.slicesRead, s.layer2.Searched()} {
+	for _, known := range []<-chan struct{}{s.inputs.linksRead, s.services.store.servicesRead, s.services.store.endpoints.Read, s.layer2.Searched()} {
 		select {
 		case <-ctx.Done():
 			return nil
@@ -147,6 +148,7 @@ func (s *speaker) readView(ctx context.Context, events []ownership.Event) ([]own
 	if err != nil || c == nil {
 		return events, err
 	}
+	s.host.update(ctx)
 	s.reporter.reportProblems(c.objects, c.problems)
 	s.sessions.setProblems(c.objects, c.problems)
 	s.decisions.setView(view)

@@ -126,10 +126,10 @@ func readInto(t *testing.T, store *serviceStore) {
 	store.retainServices(exists)
 	clear(exists)
 	for i := range endpoints.Items {
-		store.setSlice(&endpoints.Items[i])
+		store.endpoints.Set(&endpoints.Items[i])
 		exists[client.ObjectKeyFromObject(&endpoints.Items[i])] = true
 	}
-	store.retainSlices(exists)
+	store.endpoints.Retain(exists)
 }
 
 // mustRound marks the given Services as changed and runs a round. If no Service is given, it marks everything as changed.

@@ -3,7 +3,7 @@ package v1beta1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // IPAddressPool contains the addresses that Herald can assign to Services of type LoadBalancer. To make the addresses
-// reachable, an L2Advertisement or BGPAdvertisement must select the pool.
+// reachable, an L2Advertisement or BGPAdvertisement must select the pool, unless it has nodeAddresses.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -15,6 +15,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Available IPv4",type=integer,JSONPath=`.status.availableIPv4`
 // +kubebuilder:printcolumn:name="Assigned IPv6",type=integer,JSONPath=`.status.assignedIPv6`
 // +kubebuilder:printcolumn:name="Available IPv6",type=integer,JSONPath=`.status.availableIPv6`
+// +kubebuilder:printcolumn:name="Found Addresses",type=string,JSONPath=`.status.addresses`,priority=1
 type IPAddressPool struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -24,6 +25,9 @@ type IPAddressPool struct {
 }
 
 // IPAddressPoolSpec contains the addresses and the rules for their assignment.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.addresses) || has(self.followNetwork) || has(self.nodeAddresses)",message="a pool needs addresses, followNetwork or nodeAddresses; for the addresses of all nodes, write nodeAddresses: {}",fieldPath=".addresses",reason="FieldValueRequired"
+// +kubebuilder:validation:XValidation:rule="!has(self.nodeAddresses) || !has(self.addresses) && !has(self.followNetwork)",message="a pool with nodeAddresses cannot also have addresses or followNetwork: use two pools",fieldPath=".nodeAddresses"
 type IPAddressPoolSpec struct {
 	// Addresses are the ranges of the pool, IPv4 or IPv6, in the order in which they are used. Each is a CIDR such as
 	// "198.51.100.0/24", a first and a last address such as "198.51.100.10-198.51.100.20", or a single address. A CIDR means its whole
@@ -33,11 +37,26 @@ type IPAddressPoolSpec struct {
 	// The length limits are so high that no real object reaches them. The API server needs them to estimate the cost of the rule.
 	// A longer rule would cost too much. The webhook checks the rest, such as the ends of a range.
 	//
+	// +optional
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=100000
 	// +kubebuilder:validation:items:MaxLength=100
 	// +kubebuilder:validation:items:XValidation:rule=`self.contains("/") ? isCIDR(self) : self.matches("[.:]")`,message="each item in spec.addresses must be a CIDR such as 198.51.100.0/24 (no spaces, leading zeros or netmask), a first and a last address such as 198.51.100.10-198.51.100.20, or a single address"
-	Addresses []string `json:"addresses"`
+	Addresses []string `json:"addresses,omitempty"`
+
+	// FollowNetwork adds ranges in networks of the nodes whose prefix can change. When it changes, each Service keeps the host part of its
+	// address. These ranges are used after those in addresses.
+	//
+	// +optional
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	FollowNetwork []FollowNetwork `json:"followNetwork,omitempty"`
+
+	// NodeAddresses lets the pool offer the nodes' own addresses in place of ranges. A Service then lists the addresses of the nodes that can
+	// serve it, and Services need different ports. Nothing is announced. An empty object selects all nodes.
+	//
+	// +optional
+	NodeAddresses *NodeAddresses `json:"nodeAddresses,omitempty"`
 
 	// AutoAssign allows assignment to Services that do not request this pool. If it is false, only Services with the
 	// annotation metallb.io/address-pool or metallb.io/loadBalancerIPs get an address from it. Default: true.
@@ -154,8 +173,21 @@ type IPAddressPoolStatus struct {
 	// +listType=atomic
 	Quarantined []QuarantinedAddress `json:"quarantined,omitempty"`
 
+	// Addresses lists the first 256 current ranges or addresses of a pool with followNetwork or nodeAddresses.
+	//
+	// +optional
+	// +listType=atomic
+	Addresses []string `json:"addresses,omitempty"`
+
+	// FollowedNetworks are the networks that the items of spec.followNetwork follow. The controller and the speakers read them from here.
+	//
+	// +optional
+	// +listType=atomic
+	FollowedNetworks []FollowedNetwork `json:"followedNetworks,omitempty"`
+
 	// Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
 	// mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
+	// A pool with followNetwork or nodeAddresses also has the condition AddressesFound, which says where its addresses come from.
 	//
 	// +optional
 	// +listType=map

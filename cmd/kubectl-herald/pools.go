@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 func poolsCommand(a *app) *cobra.Command {
@@ -53,12 +54,16 @@ func printPools(p printer, all diagnosis.Pools) {
 		if pool.AdvertisementsUnknown {
 			row[5] = "unknown"
 		}
+		if pool.OnNodes {
+			row[1], row[2], row[5] = "", "", "(not needed)"
+		}
 		if p.wide {
 			row[7] = strings.Join(pool.Addresses, ", ")
 		}
 		rows = append(rows, row)
 	}
 	p.table([]string{"POOL", "IPV4 IN USE", "IPV6 IN USE", "RESERVED", "FOR", "ADVERTISED BY", "INVALID", "ADDRESSES"}, rows)
+	printSources(p, all.Pools)
 	var quarantined []diagnosis.Quarantined
 	unlisted := 0
 	for _, pool := range all.Pools {
@@ -68,6 +73,21 @@ func printPools(p printer, all diagnosis.Pools) {
 		fmt.Fprintf(p.out, "… and %d more\n", unlisted)
 	}
 	p.unreadable(all.Unreadable)
+}
+
+// printSources shows where pools get their addresses from, and the ports that Services have on the addresses of nodes.
+func printSources(p printer, all []diagnosis.Pool) {
+	var sources, ports [][]string
+	for _, pool := range all {
+		if pool.Source != "" {
+			sources = append(sources, []string{string(pool.Name), lb.JoinNames(pool.Addresses), pool.Source})
+		}
+		for _, use := range pool.Ports {
+			ports = append(ports, []string{string(pool.Name), use.Port, use.Service})
+		}
+	}
+	p.table([]string{"POOL", "ADDRESSES NOW", "SOURCE"}, sources)
+	p.table([]string{"POOL", "PORT", "SERVICE"}, ports)
 }
 
 func printQuarantine(p printer, all []diagnosis.Quarantined) {

@@ -72,7 +72,7 @@ func withDetailsOf(key lb.ServiceKey) readStep {
 func keyOf(r *clusterreader.Reader, text string) (lb.ServiceKey, error) {
 	if addr, err := netip.ParseAddr(text); err == nil {
 		addr = addr.Unmap()
-		i := slices.IndexFunc(r.Cluster.Services, func(s diagnosis.Service) bool { return slices.Contains(s.Addresses, addr) })
+		i := slices.IndexFunc(r.Cluster.Services, func(s diagnosis.Service) bool { return slices.Contains(s.Shown(), addr) })
 		if i < 0 {
 			return lb.ServiceKey{}, fmt.Errorf("%s See also: kubectl herald pools find %s", r.Cluster.WhoHas(addr).Verdict, addr)
 		}

@@ -119,7 +119,7 @@ func (r *Reader) Read(ctx context.Context) error {
 		}
 	}
 	c.Pods, c.States, c.Sessions = pods.Items, kube.SpeakerStates(states.Items, nodes.Items), sessions.Items
-	kube.AddNetworks(&surroundings, c.States)
+	kube.AddReports(&surroundings, c.States, c.Ready)
 	c.Objects.Surroundings = surroundings
 	class, known := c.LoadBalancerClass()
 	for i := range services.Items {

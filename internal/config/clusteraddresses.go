@@ -13,12 +13,16 @@ import (
 
 // Surroundings holds the addresses of the cluster that neither Nodes nor configuration objects show. The lists are sorted.
 type Surroundings struct {
-	APIServers []netip.Addr
+	APIServers     []netip.Addr
+	APIServerPorts []uint16
 	// Gateways and Networks are the default gateways and the networks of the nodes, as the speakers report them.
 	Gateways []netip.Addr
 	Networks []netip.Prefix
 	// ServiceRanges hold the cluster IPs.
 	ServiceRanges []netip.Prefix
+	// Hosts holds the reports of the speakers about their nodes. Voters are the ready nodes with a speaker, whose networks a pool can follow.
+	Hosts  map[lb.NodeName]lb.Host
+	Voters []lb.NodeName
 }
 
 // ClusterAddresses returns the addresses that the cluster depends on, each with a description such as "the address of node a".
@@ -75,6 +79,9 @@ func (o Objects) OverlapWarnings(pool lb.Pool) (out []string) {
 		out = append(out, fmt.Sprintf("IPAddressPool %s contains addresses that the cluster needs: %s; Herald does not assign them unless spec.allowClusterAddresses is true",
 			pool.Name, lb.JoinNames(used)))
 	}
+	if len(pool.Omitted) > 0 {
+		out = append(out, OmittedWarning(pool))
+	}
 	var pods []netip.Prefix
 	for _, n := range o.Nodes {
 		pods = append(pods, n.PodRanges...)
@@ -88,6 +95,11 @@ func (o Objects) OverlapWarnings(pool lb.Pool) (out []string) {
 		}
 	}
 	return out
+}
+
+// OmittedWarning names the addresses that a pool does not get from the nodes or their networks, because other pools have them.
+func OmittedWarning(pool lb.Pool) string {
+	return fmt.Sprintf("IPAddressPool %s leaves out addresses: %s", pool.Name, lb.JoinNames(pool.Omitted))
 }
 
 func overlappingWith(pool lb.Pool, all []netip.Prefix) []netip.Prefix {

@@ -44,9 +44,9 @@ func (k *Keeper) LastValid(o Objects) map[lb.ObjectRef]string {
 func SetLastValid(o metav1.Object, text string) { lastValidOf(o).SetString(text) }
 
 // Changed reports whether a change of an object requires a new call of Parse. This is the case if the object was [Edited], or if its
-// status.lastValid differs.
+// status.lastValid or status.followedNetworks differs.
 func Changed(before, after metav1.Object) bool {
-	if Edited(before, after) {
+	if Edited(before, after) || followsOtherNetworks(before, after) {
 		return true
 	}
 	a, b := lastValidOf(before), lastValidOf(after)

@@ -44,10 +44,21 @@ func parsePools(all *report, o Objects) []lb.Pool {
 	for _, raw := range byPrecedence(poolKind, o.Pools, o.history.inUse) {
 		r := all.forObject(refTo(poolKind, &raw))
 		pool := parsePool(r, raw, o.Namespaces)
+		if pool.Followed = o.parseFollowed(r, raw, pools); raw.Spec.NodeAddresses != nil {
+			pool.Nodes = o.parseNodeAddresses(r, raw.Spec)
+		}
 		withPool := used.Clone()
 		parseRanges(r, &pool, raw, withPool)
 		if !r.invalid {
 			pools, used = append(pools, pool), withPool
+		}
+	}
+	for i := range pools {
+		addFollowedRanges(&pools[i], used)
+	}
+	for i := range pools {
+		if pools[i].Nodes != nil {
+			leaveToRanges(&pools[i], used)
 		}
 	}
 	slices.SortFunc(pools, comparePools)
@@ -105,7 +116,7 @@ func parseServiceAllocation(r *objectReport, raw v1beta1.ServiceAllocation, name
 
 // parseRanges sets the ranges of the pool, and adds them to the used ranges.
 func parseRanges(r *objectReport, pool *lb.Pool, raw v1beta1.IPAddressPool, used usedRanges) {
-	if len(raw.Spec.Addresses) == 0 {
+	if len(raw.Spec.Addresses)+len(raw.Spec.FollowNetwork) == 0 && raw.Spec.NodeAddresses == nil {
 		r.add("spec.addresses", "pool %q has no prefixes defined", raw.Name)
 	}
 	for i, text := range raw.Spec.Addresses {

@@ -25,8 +25,13 @@ func prefixesOf(raw []v1beta1.IPAddressPool, valid []lb.Pool) map[lb.PoolName]po
 	out := map[lb.PoolName]poolPrefixes{}
 	for _, p := range valid {
 		i := slices.IndexFunc(raw, func(r v1beta1.IPAddressPool) bool { return r.Name == string(p.Name) })
-		for j, r := range p.Ranges { // a valid pool has one range for each item of spec.addresses
-			out[p.Name] = append(out[p.Name], rangePrefix{text: raw[i].Spec.Addresses[j], shortest: shortestPrefix(r)})
+		for j, text := range raw[i].Spec.Addresses { // a valid pool begins with one range for each of them
+			out[p.Name] = append(out[p.Name], rangePrefix{text: text, shortest: shortestPrefix(p.Ranges[j])})
+		}
+		for _, f := range p.Followed { // the prefix lengths are the same in each network
+			for _, hosts := range f.Hosts {
+				out[p.Name] = append(out[p.Name], rangePrefix{text: hosts.String(), shortest: shortestPrefix(hosts)})
+			}
 		}
 	}
 	return out

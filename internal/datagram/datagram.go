@@ -2,7 +2,7 @@
 //
 // For each system call of package net, the Go runtime may wake a thread. That thread then checks for a while whether the call blocks. In a process that is
 // mostly idle, this check costs more than the call itself. The system calls of this package never block, so they can bypass the runtime.
-// Two changes reduced the CPU use of an idle speaker from 1.24 % to 0.86 % of a core: this package, and a kernel timer in internal/ownership/driver.
+// For the same reason, internal/ownership/driver uses a timer of the kernel.
 package datagram
 
 import (

@@ -24,6 +24,8 @@ type Address struct {
 	// BGP lists the nodes that advertise the address. Peers lists the routers that get the routes.
 	BGP   []lb.NodeName `json:"bgp,omitempty"`
 	Peers []lb.PeerName `json:"peers,omitempty"`
+	// OwnedBy is set if the address is a node's own, and needs no announcement. It is "a node" if the user cannot read the Nodes.
+	OwnedBy lb.NodeName `json:"ownedBy,omitempty"`
 	// Unannounced explains why no node announces this address. It is set only if a node has a report for the Service.
 	Unannounced string `json:"unannounced,omitempty"`
 	reason      lb.Reason
@@ -33,7 +35,7 @@ type Address struct {
 }
 
 // Announced reports whether a node announces the address.
-func (a Address) Announced() bool { return a.Layer2 != "" || len(a.BGP) > 0 }
+func (a Address) Announced() bool { return a.Layer2 != "" || len(a.BGP) > 0 || a.OwnedBy != "" }
 
 // Failed reports whether no node announces the address, or the last announcing node is NotReady.
 func (a Address) Failed() bool { return !a.Announced() && (!a.Unknown || a.Unannounced != "") }
@@ -41,6 +43,9 @@ func (a Address) Failed() bool { return !a.Announced() && (!a.Unknown || a.Unann
 // Announcers describes the nodes that announce the address, such as "node1 (layer 2)", or why there are none.
 func (a Address) Announcers() string {
 	var out []string
+	if a.OwnedBy != "" {
+		out = append(out, string(a.OwnedBy)+" (its own address)")
+	}
 	if a.Layer2 != "" {
 		out = append(out, string(a.Layer2)+" (layer 2)")
 	}
@@ -63,6 +68,9 @@ func (a Address) Announcers() string {
 // addressesOf returns the addresses of a Service with the nodes that announce them. It ignores peers whose session is down. It also ignores the
 // reports of NotReady nodes, because these reports are stale.
 func (c Cluster) addressesOf(s Service, down downSessions) []Address {
+	if s.OnNodes {
+		return c.nodeAddressesOf(s)
+	}
 	out, service, layer2 := make([]Address, len(s.Addresses)), s.Key.String(), c.Layer2[s.Key]
 	for i, addr := range s.Addresses {
 		a := Address{Address: addr, Service: service, Pool: s.Pool}
@@ -280,6 +288,8 @@ func (c Cluster) WhoHas(addr netip.Addr) Announcements {
 		out.Verdict = fmt.Sprintf("No Service has the address %s.", addr)
 	case found[0].Unknown:
 		out.Verdict = fmt.Sprintf("It is unknown which node announces %s.", addr)
+	case found[0].OwnedBy != "":
+		out.Verdict = fmt.Sprintf("%s is the own address of %s.", addr, found[0].OwnedBy)
 	default:
 		out.Verdict = fmt.Sprintf("%s is announced by %s.", addr, found[0].Announcers())
 	}

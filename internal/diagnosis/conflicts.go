@@ -46,7 +46,7 @@ func (d *Diagnosis) quarantineFor(s Service) (out []Quarantined) {
 		for _, q := range d.Objects.Pools[i].Status.Quarantined {
 			a, _ := netip.ParseAddr(q.Address)
 			fromPool := cmp.Or(string(s.Request.Pool), d.Objects.Pools[i].Name) == d.Objects.Pools[i].Name
-			if slices.Contains(s.Request.Addresses, a) || len(s.Request.Addresses)+len(s.Addresses) == 0 && fromPool {
+			if slices.Contains(s.Request.Addresses, a) || len(s.Request.Addresses) == 0 && !s.Holds() && fromPool {
 				out = append(out, q)
 			}
 		}

@@ -83,9 +83,12 @@ func (d *Diagnosis) faults() ([]fault, ServiceCounts) {
 // faultOf returns what is wrong with a Service, or nil.
 func (d *Diagnosis) faultOf(s Service) *fault {
 	var f *fault
-	if len(s.Addresses) == 0 {
+	switch {
+	case len(s.Shown()) == 0:
 		f = d.whyNoAddress(s)
-	} else {
+	case s.OnNodes:
+		f = cmp.Or(whyNotServed(s), whyOtherAddress(s))
+	default:
 		f = cmp.Or(d.whyUnannounced(s), whyOtherAddress(s), whyConflict(s))
 	}
 	if f != nil {
@@ -109,7 +112,7 @@ func (d *Diagnosis) whyNoAddress(s Service) *fault {
 	}
 	decision := d.allocator.Assign(s.Service)
 	d.allocator.Release(s.Key)
-	if len(decision.Addresses) > 0 {
+	if decision.Assigned() {
 		return waiting
 	}
 	return &fault{effect: withoutAddress, reason: string(decision.Reason), message: withoutPrefix(s, decision.Message)}

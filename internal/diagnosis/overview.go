@@ -90,7 +90,11 @@ func (d *Diagnosis) configProblems() []Problem {
 		})
 	}
 	for _, p := range d.view.Config.Pools {
-		if layer2, bgp := advertisementsOf(p.Name, d.view.Config); len(layer2)+len(bgp) == 0 {
+		if found := d.found(p); found.Reason != "" && found.Reason != lb.AddressesFound {
+			message := fmt.Sprintf("IPAddressPool %s lacks addresses: %s", p.Name, found.Message)
+			out = append(out, newProblem(string(found.Reason), message, "kubectl herald pools"))
+		}
+		if layer2, bgp := advertisementsOf(p.Name, d.view.Config); len(layer2)+len(bgp) == 0 && p.Nodes == nil {
 			message := fmt.Sprintf("no advertisement selects IPAddressPool %s, so no node announces its addresses", p.Name)
 			out = append(out, newProblem(string(lb.NoMatchingAdvertisement), message, getCommand(d.Namespace, "l2advertisements,bgpadvertisements")))
 		}

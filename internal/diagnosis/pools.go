@@ -32,6 +32,11 @@ type Pool struct {
 	// QuarantinedAddresses is the number of addresses that other machines use. Quarantined may list only some of them.
 	QuarantinedAddresses int64         `json:"quarantinedAddresses,omitempty"`
 	Quarantined          []Quarantined `json:"quarantined,omitempty"`
+	// Source says where the addresses of a pool with nodeAddresses or followNetwork come from.
+	Source string `json:"source,omitempty"`
+	// OnNodes means that the pool has nodeAddresses, and needs no advertisement. Ports lists the ports of its Services.
+	OnNodes bool      `json:"onNodes,omitempty"`
+	Ports   []PortUse `json:"ports,omitempty"`
 	// For describes which Services may use the pool.
 	For string `json:"for,omitempty"`
 	// Advertisements lists the advertisements that select the pool. AdvertisementsUnknown means that some advertisements could not be read.
@@ -52,8 +57,9 @@ func (d *Diagnosis) IPAddressPools() Pools {
 			AssignedIPv4: usage[i].AssignedIPv4, AvailableIPv4: usage[i].AvailableIPv4,
 			AssignedIPv6: usage[i].AssignedIPv6, AvailableIPv6: usage[i].AvailableIPv6,
 		}
-		for _, r := range p.Ranges {
-			row.Addresses = append(row.Addresses, describeRange(r))
+		row.Addresses, row.Source = append([]string{}, p.Describe()...), d.found(p).Message
+		if p.Nodes != nil {
+			row.OnNodes, row.Ports, row.Advertisements = true, d.portsIn(p.Name), nil
 		}
 		out.Pools = append(out.Pools, row)
 	}
@@ -93,13 +99,6 @@ func whyInvalid(pool lb.PoolName, problems []lb.Problem) string {
 	return ""
 }
 
-func describeRange(r lb.Range) string {
-	if r.First == r.Last {
-		return r.First.String()
-	}
-	return r.String()
-}
-
 // usersOf describes the Services that may use a pool.
 func usersOf(p lb.Pool) string {
 	var conditions []string
@@ -137,14 +136,16 @@ type Found struct {
 func (d *Diagnosis) Find(a netip.Addr) Found {
 	out := Found{Address: a, Unreadable: d.Unreadable}
 	for _, s := range d.Services {
-		if slices.Contains(s.Addresses, a) {
+		if slices.Contains(s.Shown(), a) {
 			out.Services = append(out.Services, s.Key.String())
 		}
 	}
-	excluded := false
+	excluded, ofNode := false, false
 	for _, p := range d.view.Config.Pools {
 		if slices.ContainsFunc(p.Ranges, func(r lb.Range) bool { return r.Contains(a) }) {
 			out.Pool, excluded = p.Name, !p.Contains(a)
+		} else if p.Nodes.Has(a) && !ofNode {
+			out.Pool, ofNode = p.Name, true
 		}
 	}
 	_, blocked := d.allocator.ConflictOf(lb.Service{Addresses: []netip.Addr{a}})
@@ -157,6 +158,8 @@ func (d *Diagnosis) Find(a netip.Addr) Found {
 		out.Verdict = fmt.Sprintf("%s from pool %s is assigned to %s.", a, out.Pool, lb.JoinNames(out.Services))
 	case out.Pool == "":
 		out.Verdict = fmt.Sprintf("%s is in no pool.", a)
+	case ofNode:
+		out.Verdict = fmt.Sprintf("%s is the address of a node, in pool %s.", a, out.Pool)
 	case excluded:
 		out.Verdict = fmt.Sprintf("%s is in pool %s, which never assigns it because of avoidBuggyIPs.", a, out.Pool)
 	case blocked != "":

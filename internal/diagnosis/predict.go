@@ -93,18 +93,18 @@ func serviceChanges(now, then settled) []ServiceChange {
 	for _, s := range then.Services {
 		old, existed := before[s.Key]
 		delete(before, s.Key)
-		c := ServiceChange{Service: s.Key.String(), Before: old.Addresses, After: s.Addresses, Why: announcementLoss(now, then, s, existed)}
-		lost := slices.ContainsFunc(old.Addresses, func(a netip.Addr) bool { return !slices.Contains(s.Addresses, a) })
-		if lost || !existed && len(s.Addresses) == 0 {
+		c := ServiceChange{Service: s.Key.String(), Before: old.Shown(), After: s.Shown(), Why: announcementLoss(now, then, s, existed)}
+		lost := slices.ContainsFunc(c.Before, func(a netip.Addr) bool { return !slices.Contains(c.After, a) })
+		if lost || !existed && len(c.After) == 0 {
 			c.Why = cmp.Or(then.refusals[s.Key], "it gets no address")
 		}
-		if c.Why != "" || !slices.Equal(old.Addresses, s.Addresses) {
+		if c.Why != "" || !slices.Equal(c.Before, c.After) {
 			out = append(out, c)
 		}
 	}
 	for key, s := range before {
-		if len(s.Addresses) > 0 {
-			out = append(out, ServiceChange{Service: key.String(), Before: s.Addresses, Why: cmp.Or(then.Ignored[key], "it is deleted")})
+		if len(s.Shown()) > 0 {
+			out = append(out, ServiceChange{Service: key.String(), Before: s.Shown(), Why: cmp.Or(then.Ignored[key], "it is deleted")})
 		}
 	}
 	slices.SortFunc(out, func(a, b ServiceChange) int { return cmp.Compare(a.Service, b.Service) })

@@ -38,7 +38,7 @@ type owner struct {
 // settle runs the decision code of the controller and the speakers for all Services.
 func settle(a *ipam.Allocator, c Cluster) settled {
 	out := settled{Diagnosis: New(c)}
-	out.Services, out.refusals = assign(a, out.view.Config, c.Services)
+	out.Services, out.refusals = out.assign(a, c.Services)
 	services := out.withEndpoints()
 	out.owners = electOwners(out.view, services)
 	out.routes, out.advertised = computeRoutes(out.view, services)
@@ -63,7 +63,8 @@ func (s settled) whyUnannounced(service Service, addresses []netip.Addr) string 
 
 // assign chooses the addresses of all Services, as the controller does after a change of the pools. It also returns why Services
 // lose addresses or get none.
-func assign(a *ipam.Allocator, c lb.Config, services []Service) ([]Service, map[lb.ServiceKey]string) {
+func (d *Diagnosis) assign(a *ipam.Allocator, services []Service) ([]Service, map[lb.ServiceKey]string) {
+	c := d.view.Config
 	out, index, recorded := slices.Clone(services), map[lb.ServiceKey]int{}, make([]lb.Service, len(services))
 	for i, s := range services {
 		index[s.Key], recorded[i] = i, s.Service
@@ -73,7 +74,8 @@ func assign(a *ipam.Allocator, c lb.Config, services []Service) ([]Service, map[
 		s := &out[index[key]]
 		why[key] = withoutPrefix(*s, cmp.Or(decision.ClearMessage, decision.Message))
 		if !decision.KeepStatus {
-			s.Addresses, s.Pool = decision.Addresses, decision.Pool
+			s.NodeAddresses = s.Shown()
+			s.Addresses, s.Pool, s.OnNodes = decision.Addresses, decision.Pool, decision.OnNodes
 		}
 	}
 	for i, decision := range a.Load(c.Pools, c.PoolsIncomplete, recorded) {
@@ -86,6 +88,7 @@ func assign(a *ipam.Allocator, c lb.Config, services []Service) ([]Service, map[
 			}
 		}
 	}
+	d.listNodes(a, out, why)
 	return out, why
 }
 
@@ -99,6 +102,7 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 	out := slices.Clone(after)
 	for i, s := range out {
 		out[i].Addresses, out[i].Pool = had[s.Key].Addresses, had[s.Key].Pool
+		out[i].OnNodes, out[i].NodeAddresses = had[s.Key].OnNodes, had[s.Key].NodeAddresses
 		delete(had, s.Key)
 	}
 	for _, s := range before { // loop over the slice, not the map: the order of the releases decides which waiting Service gets which address

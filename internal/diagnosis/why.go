@@ -81,7 +81,7 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	if e.Problem != nil {
 		e.Verdict = e.Problem.Message
 	}
-	if d.complete && f != nil && (f.effect == withoutAddress || f.effect == otherAddress) {
+	if d.complete && f != nil && (f.effect == withoutAddress && !s.OnNodes || f.effect == otherAddress) {
 		e.Pools = d.allocator.ExplainPools(s.Service)
 	}
 	if d.complete && len(s.Addresses) > 0 && e.Endpoints != nil && e.Endpoints.Ready > 0 {
@@ -92,6 +92,9 @@ func (d *Diagnosis) Why(s Service) Explanation {
 
 // describeAnnounced describes a Service without a fault. The result "unknown" is true if nothing shows whether a node announces the Service.
 func describeAnnounced(s Service, addresses []Address) (text string, unknown bool) {
+	if s.OnNodes {
+		return describeOnNodes(s), false
+	}
 	var by []string
 	for _, a := range addresses {
 		if a.Announced() {
@@ -110,7 +113,7 @@ func describeAnnounced(s Service, addresses []Address) (text string, unknown boo
 // whyNotForwarded returns why packets might not reach the pods of an announced Service. It returns nil if no node reports such a problem.
 func whyNotForwarded(states map[lb.NodeName]v1beta1.ConfigurationStateStatus, s Service, addresses []Address) *Problem {
 	for _, a := range addresses {
-		for _, node := range append([]lb.NodeName{a.Layer2}, a.BGP...) {
+		for _, node := range append([]lb.NodeName{a.Layer2, a.OwnedBy}, a.BGP...) {
 			if reason, message := forwardingFailure(states[node], a.Address); reason != "" {
 				p := newProblem(string(reason), fmt.Sprintf("%s is announced, but packets might not reach its pods: %s: %s", s.Key, node, message), "")
 				return &p

@@ -40,7 +40,7 @@ func (a *Allocator) Reset() {
 // No Service takes an address from another Service. Load sorts the given Services in this order, and returns the decisions in the same order.
 func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service) []lb.Decision {
 	slices.SortFunc(services, func(x, y lb.Service) int {
-		return cmp.Or(cmp.Compare(min(1, len(y.Addresses)), min(1, len(x.Addresses))), lb.CompareAge(&x, &y))
+		return cmp.Or(cmp.Compare(turn(x), turn(y)), lb.CompareAge(&x, &y))
 	})
 	a.SetPools(pools, incomplete)
 	a.Restore(services)
@@ -53,11 +53,22 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 	return decisions
 }
 
+// turn is lower for the Services that Load assigns first.
+func turn(svc lb.Service) int {
+	if svc.Holds() {
+		return 0
+	}
+	return 1
+}
+
 // Losers returns a sorted list of the Services that would lose an address with these pools. If there is no pool at all, Services keep their
 // addresses until a pool is created, but still count as losers. Addresses of another load balancer are ignored. Losers reorders the slice "holders".
 func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb.ServiceKey) {
 	for i, d := range NewAllocator().Load(pools, incomplete, holders) {
-		if !d.KeepStatus && (len(without(holders[i].Addresses, d.Addresses)) > 0 || len(pools) == 0 && !incomplete) {
+		svc := holders[i]
+		lost := len(without(svc.Addresses, d.Addresses)) > 0 || svc.OnNodes
+		lost = lost && (!d.OnNodes || !svc.OnNodes && !svc.Foreign) // such a Service stays on the addresses of nodes
+		if !d.KeepStatus && (lost || len(pools) == 0 && !incomplete) {
 			losers = append(losers, holders[i].Key)
 		}
 	}
@@ -88,12 +99,18 @@ func (a *Allocator) Restore(services []lb.Service) {
 		byAge[i] = new(a.withLostAddresses(services[i]))
 	}
 	slices.SortFunc(byAge, lb.CompareAge)
+	a.restoreClaims(byAge)
 	for _, svc := range byAge {
-		if _, known := a.assignments[svc.Key]; known || a.isForeign(*svc) {
+		if known, ok := a.assignments[svc.Key]; ok {
+			a.renumberRecorded(*svc, known)
+			continue
+		}
+		if a.isForeign(*svc) || a.withCurrent(*svc).OnNodes {
 			continue
 		}
 		if need, refusal := neededFamilies(*svc); refusal.Reason == "" {
-			kept, _ := a.keep(*svc, need)
+			moved, _ := a.renumber(*svc)
+			kept, _ := a.keep(moved, need)
 			a.record(*svc, kept)
 			a.confirmShown(*svc)
 		}
@@ -114,7 +131,9 @@ func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision 
 	}
 	d := a.assign(svc)
 	a.setLost(svc.Key, without(shown, d.Addresses), d.ClearMessage)
-	d.ClearMessage = a.lost[svc.Key].why
+	if !svc.OnNodes { // the addresses of nodes need no handover
+		d.ClearMessage = a.lost[svc.Key].why
+	}
 	a.serveWaiting()
 	return d
 }
@@ -122,6 +141,9 @@ func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision 
 // isRecreated reports whether the Service replaces a deleted Service of the same name. With a reuse delay, the new Service gets the
 // addresses of the deleted Service. Without a reuse delay, waiting Services get these addresses first.
 func (a *Allocator) isRecreated(svc lb.Service) bool {
+	if c, ok := a.claims[svc.Key]; ok {
+		return c.uid != svc.UID
+	}
 	former, ok := a.assignments[svc.Key]
 	return ok && former.uid != svc.UID && len(svc.Addresses) == 0
 }
@@ -135,6 +157,7 @@ func (a *Allocator) assign(svc lb.Service) lb.Decision {
 	d, missing := decide(svc)
 	svc.Pool = d.Pool
 	a.record(svc, d.Addresses)
+	a.recordClaim(svc, d)
 	a.confirmShown(svc)
 	if !missing.empty() {
 		a.waiting.add(svc, missing)
@@ -174,6 +197,7 @@ func (a *Allocator) remove(key lb.ServiceKey) {
 	a.waiting.remove(key)
 	a.setLost(key, nil, "")
 	a.free(key)
+	a.dropClaim(key)
 }
 
 // NewlyAssigned returns the Services that got addresses while waiting. It also returns the Services that can now show an address in their status:

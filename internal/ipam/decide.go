@@ -11,18 +11,27 @@ import (
 
 // decide returns which addresses the Service should have, and what the Service still needs. The caller records the addresses.
 func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
-	inStatus := svc.Addresses
+	inStatus := svc
 	svc = a.withCurrent(svc)
 	wanted, refusal := neededFamilies(svc)
 	if refusal.Reason != "" {
 		refusal.ClearMessage = clearMessage(svc, nil, refusal.Message)
 		return refusal, need{}
 	}
-	wanted.hadBoth = a.hadBoth(svc, inStatus)
-	kept, why := a.keep(svc, wanted)
-	d, missing, replaced := a.choose(svc, wanted, kept)
-	d.ClearMessage = clearMessage(svc, d.Addresses, cmp.Or(why, replaced))
-	return describeNew(d, inStatus), missing
+	svc.Request.Addresses = a.withNetworks(svc)
+	if svc.OnNodes {
+		d, missing := a.decideOnNodes(svc, wanted)
+		return a.describeNew(d, inStatus), missing
+	}
+	wanted.hadBoth = a.hadBoth(svc, inStatus.Addresses)
+	moved, whyNotMoved := a.renumber(svc)
+	kept, why := a.keep(moved, wanted)
+	d, missing, replaced := a.choose(moved, wanted, kept)
+	d.ClearMessage = clearMessage(svc, d.Addresses, cmp.Or(why, whyNotMoved, replaced))
+	if inStatus.OnNodes { // it has got these addresses while it was waiting
+		d.ClearMessage = releasedPorts(inStatus, requestsOther)
+	}
+	return a.describeNew(d, inStatus), missing
 }
 
 // hadBoth reports whether a Service had both families until this decision. The status counts too, because [Allocator.Restore] does not record
@@ -48,7 +57,7 @@ func (a *Allocator) decideForeign(svc lb.Service) (lb.Decision, need) {
 	default:
 		d, missing = a.decide(svc)
 	}
-	if len(d.Addresses) == 0 {
+	if !d.Assigned() {
 		d.KeepStatus = true
 		d.Message += "; the Service keeps the address in its status, which Herald did not assign"
 	}
@@ -70,15 +79,25 @@ func clearMessage(svc lb.Service, now []netip.Addr, why string) string {
 
 // describeNew sets Reason and Message if the decision has addresses that the status does not show yet. A repeated decision therefore has the
 // same message until the controller writes the status.
-func describeNew(d lb.Decision, inStatus []netip.Addr) lb.Decision {
-	added := without(d.Addresses, inStatus)
-	if len(added) == 0 || d.Reason != lb.IPKept && d.Reason != lb.AdditionalAssignFailed {
+func (a *Allocator) describeNew(d lb.Decision, inStatus lb.Service) lb.Decision {
+	if d.Reason != lb.IPKept && d.Reason != lb.AdditionalAssignFailed {
 		return d
 	}
-	d.Reason, d.Message = lb.IPAllocated, fmt.Sprintf("Assigned IP %q", added)
-	if len(added) < len(d.Addresses) {
+	added := without(d.Addresses, inStatus.Addresses)
+	replaced := slices.IndexFunc(inStatus.Addresses, func(old netip.Addr) bool { return slices.Contains(added, a.successor(inStatus.Pool, old)) })
+	switch {
+	case d.OnNodes && (!inStatus.OnNodes || inStatus.Pool != d.Pool):
+		d.Message = fmt.Sprintf("Assigned the addresses of the nodes of pool %q", d.Pool)
+	case len(added) == 0:
+		return d
+	case replaced >= 0:
+		d.Message = fmt.Sprintf("Assigned IP %q in place of %s, because the network has changed", added, inStatus.Addresses[replaced])
+	case len(added) < len(d.Addresses):
 		d.Message = fmt.Sprintf("Assigned additional IP %q", added)
+	default:
+		d.Message = fmt.Sprintf("Assigned IP %q", added)
 	}
+	d.Reason = lb.IPAllocated
 	return d
 }
 
@@ -102,7 +121,8 @@ func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (
 	a.free(svc.Key) // the new addresses may include the current ones
 	other, n := a.allocate(svc, wanted)
 	switch {
-	case len(kept) == 0, requested != "" && len(other.Addresses) > 0, len(other.Addresses) > len(kept):
+	case len(kept) == 0, requested != "" && other.Assigned(), len(other.Addresses) > len(kept),
+		other.OnNodes && a.poolNamed(other.Pool).hasNodesFor(wanted):
 		return other, n, cmp.Or(requested, held.Message)
 	case requested != "":
 		held.Reason, held.Message = other.Reason, other.Message
@@ -135,10 +155,15 @@ func checkRequest(svc lb.Service, wanted families) lb.Decision {
 // On success, Reason is IPKept. Later, describeNew changes Reason to IPAllocated if the status does not show the addresses yet.
 func (a *Allocator) allocate(svc lb.Service, wanted families) (lb.Decision, need) {
 	n, why := a.needOf(svc, wanted)
+	if _, holds := a.claims[svc.Key]; holds {
+		n.holder = svc.Key
+	}
 	if why == "" {
-		if addrs := a.find(n); addrs != nil {
-			d := lb.Decision{Addresses: addrs, Pool: a.poolOf(addrs[0]).Name, Reason: lb.IPKept}
-			return d, a.secondFamily(svc, wanted, addrs)
+		switch p, addrs := a.find(n); {
+		case p != nil && p.Nodes != nil:
+			return lb.Decision{OnNodes: true, Only: n.only, Pool: p.Name, Reason: lb.IPKept}, need{}
+		case p != nil:
+			return lb.Decision{Addresses: addrs, Pool: p.Name, Reason: lb.IPKept}, a.secondFamily(svc, wanted, addrs)
 		}
 		why = a.whyNotFound(n)
 	}

@@ -13,6 +13,7 @@ import (
 func (f *finder) ExplainPools(svc lb.Service) []lb.PoolVerdict {
 	wanted, refusal := neededFamilies(svc)
 	refusal.Message = cmp.Or(refusal.Message, checkRequest(svc, wanted).Message)
+	svc.Request.Addresses = f.withNetworks(svc)
 	out := make([]lb.PoolVerdict, len(f.pools))
 	for i, p := range f.pools {
 		out[i] = lb.PoolVerdict{Pool: p.Name, WhyNot: cmp.Or(refusal.Message, f.whyNotFrom(p, svc, wanted))}
@@ -22,8 +23,8 @@ func (f *finder) ExplainPools(svc lb.Service) []lb.PoolVerdict {
 
 // whyNotFrom returns why a Service gets no address from a pool, or "".
 func (f *finder) whyNotFrom(p *pool, svc lb.Service, wanted families) string {
-	n := need{families: wanted, sharing: sharingOf(svc), addresses: svc.Request.Addresses}
-	elsewhere := func(addr netip.Addr) bool { return f.poolOf(addr) != p }
+	n := need{families: wanted, sharing: sharingOf(svc), addresses: svc.Request.Addresses, ports: svc.Ports, holder: svc.Key}
+	elsewhere := func(addr netip.Addr) bool { return f.poolOf(addr) != p && !p.Nodes.Has(addr) }
 	switch {
 	case !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
 		return p.notForService()
@@ -33,10 +34,10 @@ func (f *finder) whyNotFrom(p *pool, svc lb.Service, wanted families) string {
 		return fmt.Sprintf("the Service requests %s", lb.JoinAddresses(n.addresses))
 	case len(n.addresses) == 0 && svc.Request.Pool == "" && !p.AutoAssign:
 		return "autoAssign is false, and the Service does not request this pool"
-	case len(n.addresses) == 0:
-		n.pools = [][]*pool{{p}}
+	case len(n.addresses) == 0 || p.Nodes != nil:
+		n.pools, n.addresses, n.only = [][]*pool{{p}}, nil, n.addresses
 	}
-	if f.find(n) == nil {
+	if !f.canSatisfy(n) {
 		return f.whyNotFound(n)
 	}
 	return ""

@@ -11,40 +11,46 @@ import (
 // finder looks for addresses that a Service can have now. It records nothing.
 type finder struct{ ledger }
 
-// find returns addresses that satisfy n and are available now, or nil.
-func (f *finder) find(n need) []netip.Addr {
+// find returns a pool that can satisfy n now, or nil. It also returns the addresses, unless the pool offers those of nodes.
+func (f *finder) find(n need) (*pool, []netip.Addr) {
 	if len(n.addresses) > 0 {
 		if slices.ContainsFunc(n.addresses, func(addr netip.Addr) bool { return !f.accepts(addr, n.sharing) }) {
-			return nil
+			return nil, nil
 		}
-		return n.addresses
+		return f.poolOf(n.addresses[0]), n.addresses
 	}
 	var formerPool [][]*pool // the Service's former pool is tried first, even if other pools now have free addresses
 	if former := f.formerAddresses(n); len(former) > 0 {
 		if n.families.oneIsEnough && n.families.match(former) { // the former addresses may now be in two pools; the search below looks in one at a time
-			return former
+			return f.poolOf(former[0]), former
 		}
 		formerPool = [][]*pool{{f.poolOf(former[0])}}
 	}
 	lists := slices.Concat(formerPool, n.pools)
 	if n.families.hadBoth {
 		for _, pools := range lists {
-			if addrs := f.findInFirst(pools, n.families, n); addrs != nil {
-				return addrs
+			if p, addrs := f.findInFirst(pools, n.families, n); p != nil {
+				return p, addrs
 			}
 		}
 	}
 	for _, pools := range lists {
 		for _, wanted := range n.families.alternatives() {
-			if addrs := f.findInFirst(pools, wanted, n); addrs != nil {
-				return addrs
+			if p, addrs := f.findInFirst(pools, wanted, n); p != nil {
+				return p, addrs
 			}
 		}
 	}
 	if n.alternative != nil {
 		return f.find(*n.alternative)
 	}
-	return nil
+	return nil, nil
+}
+
+// canSatisfy reports whether find finds a pool.
+func (f *finder) canSatisfy(n need) bool {
+	p, _ := f.find(n)
+	return p != nil
 }
 
 // whyNotFound returns why find returned nil.
@@ -57,8 +63,23 @@ func (f *finder) whyNotFound(n need) string {
 			return fmt.Sprintf("can't share %q with %s: %s", addr, other, why)
 		}
 	}
+	var causes []string
+	var ranges []*pool
+	for _, p := range slices.Concat(n.pools...) {
+		if p.Nodes == nil {
+			ranges = append(ranges, p)
+		} else {
+			causes = append(causes, fmt.Sprintf("pool %q: %s", p.Name, cmp.Or(f.whyNoPorts(p, n), "no node has an address for "+n.families.String())))
+		}
+	}
+	if len(ranges) > 0 {
+		causes = append(causes, f.whyFull(ranges, n))
+	}
+	return strings.Join(causes, "; ")
+}
+
+func (f *finder) whyFull(pools []*pool, n need) string {
 	var names []string
-	pools := slices.Concat(n.pools...)
 	for _, p := range pools {
 		names = append(names, fmt.Sprintf("%q", p.Name))
 	}
@@ -71,7 +92,7 @@ func (f *finder) whyNotFound(n need) string {
 
 // findInFirst returns addresses from the first pool that can provide them. It uses a resting (recently released) address only if no pool of
 // the same priority has any other free address. However, a Service gets back an address that it has released itself.
-func (f *finder) findInFirst(pools []*pool, wanted families, n need) []netip.Addr {
+func (f *finder) findInFirst(pools []*pool, wanted families, n need) (*pool, []netip.Addr) {
 	for len(pools) > 0 {
 		next := slices.IndexFunc(pools, func(p *pool) bool { return p.priority() != pools[0].priority() })
 		if next < 0 {
@@ -79,14 +100,14 @@ func (f *finder) findInFirst(pools []*pool, wanted families, n need) []netip.Add
 		}
 		for _, resting := range []bool{false, true} {
 			for _, p := range pools[:next] {
-				if addrs := f.findIn(p, wanted, n, resting); addrs != nil {
-					return addrs
+				if addrs := f.findIn(p, wanted, n, resting); addrs != nil || p.hasNodesFor(wanted) && f.whyNoPorts(p, n) == "" {
+					return p, addrs
 				}
 			}
 		}
 		pools = pools[next:]
 	}
-	return nil
+	return nil, nil
 }
 
 // findIn returns one address of each wanted family from the pool (IPv4 first), or nil. The argument "resting" allows recently released addresses.

@@ -56,7 +56,7 @@ func (f *finder) addSecondFamily(svc lb.Service, wanted families, kept []netip.A
 	if missing.empty() {
 		return d, need{}
 	}
-	second := f.find(missing)
+	_, second := f.find(missing)
 	if second == nil {
 		d.Reason = lb.AdditionalAssignFailed
 		d.Message = fmt.Sprintf("pool %q has no free %s address to add to %s", f.poolOf(kept[0]).Name, missing.families, kept[0])

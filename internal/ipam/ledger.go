@@ -17,6 +17,7 @@ type ledger struct {
 	shared     map[string]*sharedAddresses
 	reuse      reuse
 	quarantine quarantine
+	portClaims
 	// freed lists the addresses that may have become available after the last call of serveWaiting. A Service released them, or changed how it shares them.
 	freed []netip.Addr
 }
@@ -25,6 +26,7 @@ func newLedger() ledger {
 	return ledger{
 		assignments: map[lb.ServiceKey]assignment{}, users: map[netip.Addr]users{}, shared: map[string]*sharedAddresses{},
 		quarantine: quarantine{DefaultQuarantineTime, map[netip.Addr]*quarantined{}},
+		portClaims: portClaims{claims: map[lb.ServiceKey]claim{}, claimants: map[lb.Port][]lb.ServiceKey{}},
 	}
 }
 
@@ -133,7 +135,7 @@ func (l *ledger) accepts(addr netip.Addr, s sharing) bool {
 // isForeign reports whether another load balancer serves the Service. An address in a pool always belongs to Herald.
 func (l *ledger) isForeign(svc lb.Service) bool {
 	_, known := l.assignments[svc.Key]
-	return svc.Foreign && !known && !slices.ContainsFunc(svc.Addresses, func(addr netip.Addr) bool { return l.rangeOf(addr) != nil })
+	return svc.Foreign && !known && !l.withCurrent(svc).OnNodes && !slices.ContainsFunc(svc.Addresses, func(addr netip.Addr) bool { return l.rangeOf(addr) != nil })
 }
 
 // withCurrent returns the Service with the addresses and the pool from the ledger, if the ledger has any. The ledger takes precedence,
@@ -141,7 +143,11 @@ func (l *ledger) isForeign(svc lb.Service) bool {
 // Service starts again from its status.
 func (l *ledger) withCurrent(svc lb.Service) lb.Service {
 	if recorded, ok := l.assignments[svc.Key]; ok && recorded.uid == svc.UID && !slices.ContainsFunc(recorded.addresses, l.isQuarantined) {
-		svc.Addresses, svc.Pool = recorded.addresses, recorded.pool
+		svc.Addresses, svc.Pool, svc.OnNodes = recorded.addresses, recorded.pool, false
+	} else if c, ok := l.claims[svc.Key]; ok && c.uid == svc.UID {
+		svc = onNodes(svc, c.pool)
+	} else if p := l.adopting(svc); p != nil {
+		svc = onNodes(svc, p.Name)
 	}
 	return svc
 }

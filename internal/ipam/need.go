@@ -19,6 +19,11 @@ type need struct {
 	pools    [][]*pool
 	families families
 	sharing  sharing
+	// The next three fields count only if one of the pools offers the addresses of nodes. "only" holds the requested addresses of nodes.
+	// The ports that the Service "holder" has already do not count as used.
+	ports  []lb.Port
+	only   []netip.Addr
+	holder lb.ServiceKey
 	// alternative is tried when no address satisfies the fields above. It may be nil.
 	alternative *need
 }
@@ -29,6 +34,11 @@ func (n need) allows(p *pool) bool {
 	return slices.ContainsFunc(n.pools, func(list []*pool) bool { return slices.Contains(list, p) })
 }
 
+// usesNodes reports whether a pool with the addresses of nodes could satisfy the need.
+func (n need) usesNodes() bool {
+	return slices.ContainsFunc(slices.Concat(n.pools...), func(p *pool) bool { return p.Nodes != nil }) || n.alternative != nil && n.alternative.usesNodes()
+}
+
 // String returns a key for the need: two needs have the same key only if they are equal, apart from "service" and "hadBoth".
 // These fields affect which addresses are chosen, but not whether any are available.
 func (n need) String() string {
@@ -36,6 +46,9 @@ func (n need) String() string {
 	fmt.Fprintf(&b, "%s %t %t %q %q %v", n.families, n.families.oneIsEnough, n.families.preferV6, n.sharing.key, n.sharing.podSelector, n.sharing.ports)
 	for _, a := range n.addresses {
 		fmt.Fprintf(&b, " %s", a)
+	}
+	if n.usesNodes() {
+		fmt.Fprintf(&b, " %v %v %s", n.ports, n.only, n.holder)
 	}
 	for i, list := range n.pools {
 		for _, p := range list {
@@ -58,11 +71,13 @@ func (ps *poolSet) whyNoPools() string {
 
 // needOf returns what a Service without addresses needs. If no pool could serve the Service even with all addresses free, needOf returns the reason.
 func (ps *poolSet) needOf(svc lb.Service, wanted families) (need, string) {
-	n := need{service: svc.Key, families: wanted, sharing: sharingOf(svc)}
+	n := need{service: svc.Key, families: wanted, sharing: sharingOf(svc), ports: svc.Ports}
 	var why string
 	switch {
 	case len(ps.pools) == 0:
 		why = ps.whyNoPools()
+	case len(svc.Request.Addresses) > 0 && len(ps.nodePoolsFor(svc, svc.Request.Addresses)) > 0:
+		n.pools, n.only = [][]*pool{ps.nodePoolsFor(svc, svc.Request.Addresses)}, svc.Request.Addresses
 	case len(svc.Request.Addresses) > 0:
 		n.addresses, why = ps.requestedAddresses(svc)
 	case svc.Request.Pool != "":
@@ -81,6 +96,10 @@ func (ps *poolSet) requestedAddresses(svc lb.Service) ([]netip.Addr, string) {
 	for _, addr := range svc.Request.Addresses {
 		r := ps.rangeOf(addr)
 		switch {
+		case r == nil && lb.IsHostPart(addr):
+			return nil, fmt.Sprintf("the host part %q is not among the hosts of a pool that has a network and accepts the Service", addr)
+		case r == nil && slices.ContainsFunc(ps.pools, func(p *pool) bool { return p.Nodes.Has(addr) }):
+			return nil, fmt.Sprintf("%q is the address of a node, but no pool with this address fits the request and accepts the Service", addr)
 		case r == nil:
 			return nil, fmt.Sprintf("%q is not allowed in config: it is in no pool", addr)
 		case r.pool.Excludes(addr):

@@ -30,11 +30,14 @@ func newPools(configured []lb.Pool) (pools []*pool, ranges []*addressRange) {
 	return pools, ranges
 }
 
-// Removes reports whether any address of the old pools is missing from the new pools.
+// Removes reports whether any address of the old pools is missing from the new pools, or a pool with the addresses of nodes is gone.
 func Removes(before, now []lb.Pool) bool {
 	var after poolSet
 	after.pools, after.ranges = newPools(now)
 	for _, p := range before {
+		if still := after.poolNamed(p.Name); p.Nodes != nil && (still == nil || still.Nodes == nil) {
+			return true
+		}
 		for _, r := range p.Ranges {
 			for addr := r.First; r.Contains(addr); {
 				covering := after.rangeOf(addr)

@@ -105,7 +105,7 @@ func (l *ledger) whyBlocked(a netip.Addr) (lb.Reason, string) {
 
 // ConflictOf returns why an address that a Service has or requests is not meant for it. The reason is empty if nothing is wrong.
 func (l *ledger) ConflictOf(svc lb.Service) (reason lb.Reason, message string) {
-	for _, a := range slices.Concat(svc.Addresses, svc.Request.Addresses) {
+	for _, a := range slices.Concat(svc.Addresses, l.withNetworks(svc)) {
 		if reason, message = l.whyBlocked(a); reason != "" {
 			break
 		}

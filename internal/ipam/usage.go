@@ -44,6 +44,9 @@ func (l *ledger) ServiceCounts() map[lb.PoolName]int {
 			counts[r.pool.Name]++
 		}
 	}
+	for _, c := range l.claims {
+		counts[c.pool]++
+	}
 	return counts
 }
 
@@ -71,9 +74,15 @@ func available(capacity, assigned int64) int64 {
 	return max(0, capacity-assigned)
 }
 
-// capacity counts the addresses that a pool can assign. Ranges of 2^62 addresses or more count as MaxInt64.
+// capacity counts the addresses that a pool can assign. Ranges of 2^62 addresses or more count as MaxInt64. The addresses of nodes stay available
+// while Services use them.
 func capacity(p lb.Pool) familyCount {
 	var n familyCount
+	if p.Nodes != nil {
+		for _, a := range p.Nodes.Addresses {
+			*n.of(a.Address.Is4())++
+		}
+	}
 	for _, r := range p.Ranges {
 		switch {
 		case !r.First.Is4():

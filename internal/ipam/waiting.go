@@ -32,7 +32,7 @@ func newWaitingServices() waitingServices {
 }
 
 func (w *waitingServices) add(svc lb.Service, n need) {
-	svc.Addresses = nil // the addresses come from the status and may become stale; serveWaiting uses the addresses in the ledger
+	svc.Addresses, svc.OnNodes = nil, false // the addresses come from the status and may become stale; serveWaiting uses the addresses in the ledger
 	s := &waitingService{svc: svc, group: n.String()}
 	if w.groups[s.group] == nil {
 		w.groups[s.group] = &waitingGroup{need: n}
@@ -57,14 +57,22 @@ func (w *waitingServices) remove(key lb.ServiceKey) {
 // serveWaiting gives the freed addresses to waiting Services, the oldest first. It tries only the groups that can use a freed address,
 // because nothing has changed for the other groups. Two Services that request each other's addresses do not swap: each keeps its own.
 func (a *Allocator) serveWaiting() {
-	for len(a.freed) > 0 && a.serveOldest() {
+	for (len(a.freed) > 0 || a.portsFreed) && a.serveOldest() {
+	}
+	if a.portsFreed { // the Services that still wait may now wait for another Service, and their messages name it
+		for _, group := range a.interestedGroups() {
+			for _, s := range group.services {
+				a.newlyAssigned = append(a.newlyAssigned, s.svc.Key)
+			}
+		}
+		a.portsFreed = false
 	}
 	a.forgetUnused()
 }
 
 func (a *Allocator) serveOldest() bool {
 	for _, group := range a.interestedGroups() {
-		if a.find(group.need) == nil {
+		if !a.canSatisfy(group.need) {
 			continue
 		}
 		svc := group.services[0].svc
@@ -77,11 +85,11 @@ func (a *Allocator) serveOldest() bool {
 	return false
 }
 
-// interestedGroups returns the groups that can use a freed address, sorted by the age of their oldest Service.
+// interestedGroups returns the groups that can use a freed address or port, sorted by the age of their oldest Service.
 func (a *Allocator) interestedGroups() []*waitingGroup {
 	var groups []*waitingGroup
 	for _, g := range a.waiting.groups {
-		if slices.ContainsFunc(a.freed, func(addr netip.Addr) bool { return a.canUse(g.need, addr) }) {
+		if a.portsFreed && g.usesNodes() || slices.ContainsFunc(a.freed, func(addr netip.Addr) bool { return a.canUse(g.need, addr) }) {
 			groups = append(groups, g)
 		}
 	}

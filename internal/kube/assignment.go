@@ -19,7 +19,10 @@ const fromPool = " from pool "
 // record of these addresses, because other programs may overwrite status.loadBalancer. An annotation would not be safe: users can write it,
 // but changing the message requires the permission for services/status.
 func AssignmentMessage(addrs []netip.Addr, pool lb.PoolName, note string) string {
-	message := lb.JoinAddresses(addrs) + fromPool + strconv.Quote(string(pool))
+	return withNote(lb.JoinAddresses(addrs)+fromPool+strconv.Quote(string(pool)), note)
+}
+
+func withNote(message, note string) string {
 	if note != "" {
 		message += "; " + note
 	}

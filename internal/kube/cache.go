@@ -140,7 +140,7 @@ func stripForSpeaker(obj any) (any, error) {
 
 // stripService keeps only the fields that decide which node announces a Service. It drops all annotations except Herald's, because kubectl's
 // last-applied annotation is as large as the object. It drops the conditions too, but keeps AddressAssigned if another program has
-// overwritten the addresses in the status.
+// overwritten the addresses in the status, or NodeAddresses.
 func stripService(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Service); ok {
 		maps.DeleteFunc(o.Annotations, func(name, _ string) bool {
@@ -149,6 +149,9 @@ func stripService(obj any) (any, error) {
 		var kept []metav1.Condition
 		if c := meta.FindStatusCondition(o.Status.Conditions, AddressAssigned); c != nil && overwritten(o) {
 			kept = []metav1.Condition{*c}
+		}
+		if nodePool(o) != "" {
+			kept = []metav1.Condition{*meta.FindStatusCondition(o.Status.Conditions, NodeAddresses)}
 		}
 		o.Namespace, o.OwnerReferences, o.Finalizers, o.Status.Conditions = intern(o.Namespace), nil, nil, kept
 		o.Spec = corev1.ServiceSpec{

@@ -43,7 +43,7 @@ func SetConditions(o client.Object, want ...Condition) {
 // RemoveConditions removes Herald's conditions from a Service, and reports whether it had any.
 func RemoveConditions(svc *corev1.Service) bool {
 	before := len(svc.Status.Conditions)
-	SetConditions(svc, Condition{Type: AddressAssigned}, Condition{Type: Announced}, Condition{Type: AddressConflict})
+	SetConditions(svc, Condition{Type: AddressAssigned}, Condition{Type: Announced}, Condition{Type: AddressConflict}, Condition{Type: NodeAddresses})
 	return len(svc.Status.Conditions) < before
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -64,9 +65,24 @@ func Message(state v1beta1.ConfigurationStateStatus, reason lb.Reason) string {
 	return ""
 }
 
-// AddNetworks sets the gateways and the networks that the speakers report.
-func AddNetworks(s *config.Surroundings, states map[lb.NodeName]v1beta1.ConfigurationStateStatus) {
-	s.Gateways, s.Networks = nil, nil
+// AddReports sets what the speakers report about their nodes. "ready" has an entry for each node. A node keeps its former Host while it has no
+// report, as during a restart of its speaker.
+func AddReports(s *config.Surroundings, states map[lb.NodeName]v1beta1.ConfigurationStateStatus, ready map[lb.NodeName]bool) {
+	former := s.Hosts
+	s.Gateways, s.Networks, s.Hosts, s.Voters = nil, nil, map[lb.NodeName]lb.Host{}, nil
+	for _, node := range slices.Sorted(maps.Keys(ready)) {
+		state, hasSpeaker := states[node]
+		host, known := former[node]
+		if text := Message(state, lb.HostReport); text != "" {
+			host, known = lb.ParseHost(text), true
+		}
+		if known {
+			s.Hosts[node] = host
+		}
+		if ready[node] && (known || hasSpeaker) {
+			s.Voters = append(s.Voters, node)
+		}
+	}
 	for _, state := range states {
 		s.Gateways = append(s.Gateways, parseable(strings.Split(Message(state, lb.Gateways), ","))...)
 		networks, _ := lb.SplitNetworks(Message(state, lb.Connected))
@@ -85,8 +101,13 @@ func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Rea
 	const name = "kubernetes"
 	var endpoints discoveryv1.EndpointSliceList
 	if api.List(ctx, &endpoints, fromWatchCache(), client.InNamespace(metav1.NamespaceDefault), client.MatchingLabels{discoveryv1.LabelServiceName: name}) == nil {
-		s.APIServers = nil
+		s.APIServers, s.APIServerPorts = nil, nil
 		for _, slice := range endpoints.Items {
+			for _, p := range slice.Ports {
+				if p.Port != nil {
+					s.APIServerPorts = lb.SortedSet(append(s.APIServerPorts, uint16(*p.Port)))
+				}
+			}
 			for _, e := range slice.Endpoints {
 				s.APIServers = append(s.APIServers, parseable(e.Addresses)...)
 			}

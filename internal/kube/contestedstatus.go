@@ -26,6 +26,9 @@ const fieldManager = "herald"
 // ConditionValid is a condition type of configuration objects. The condition is False while the object has a problem.
 const ConditionValid = "Valid"
 
+// ConditionAddressesFound is a condition type of pools with nodeAddresses or followNetwork.
+const ConditionAddressesFound = "AddressesFound"
+
 // StatusWriter writes statuses that other programs may write, too. While another program keeps changing an object, the writer restores the
 // object with backoff, and names the program in an event and in a condition.
 type StatusWriter struct {

@@ -17,6 +17,7 @@ const PauseTolerance = prefix + "pause-tolerance"
 // Node converts a Node.
 func Node(n *corev1.Node) lb.Node {
 	out := lb.Node{Name: lb.NodeName(n.Name), Labels: n.Labels, Cordoned: n.Spec.Unschedulable, PodRanges: prefixes(n.Spec.PodCIDRs)}
+	out.KubeletPort = uint16(n.Status.DaemonEndpoints.KubeletEndpoint.Port)
 	_, out.Excluded = n.Labels[corev1.LabelNodeExcludeBalancers]
 	if value, ok := n.Annotations[PauseTolerance]; ok {
 		out.PauseTolerance = &value

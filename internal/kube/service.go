@@ -69,7 +69,9 @@ func Service(svc *corev1.Service) lb.Service {
 		FamilyPolicy:    lb.SingleStack,
 		StatusReplaced:  AssignmentLost(svc),
 	}
-	if out.Foreign = isForeign(svc); out.Foreign {
+	if pool := nodePool(svc); pool != "" {
+		out.OnNodes, out.Pool, out.NodeAddresses = true, pool, Ingress(svc)
+	} else if out.Foreign = isForeign(svc); out.Foreign {
 		out.Pool = "" // do not trust the annotation: users can write it
 	}
 	if d := svc.Spec.TrafficDistribution; d != nil && !out.LocalTraffic {
@@ -99,10 +101,19 @@ func clusterIPs(svc *corev1.Service) []netip.Addr {
 }
 
 // Held returns the addresses in the status of a Service. If another program has overwritten them, it returns the addresses that Herald assigned.
+// The addresses of nodes do not count.
 func Held(svc *corev1.Service) []netip.Addr {
+	if nodePool(svc) != "" {
+		return nil
+	}
 	if assigned := assignment(svc); assigned != nil && overwritten(svc) {
 		return assigned
 	}
+	return Ingress(svc)
+}
+
+// Ingress returns all addresses in the status of a Service.
+func Ingress(svc *corev1.Service) []netip.Addr {
 	var texts []string
 	for _, in := range svc.Status.LoadBalancer.Ingress {
 		texts = append(texts, in.IP)

@@ -18,6 +18,14 @@ type Config struct {
 	BGPAdvertisements []BGPAdvertisement
 }
 
+// Pool returns the pool with a name, or nil.
+func (c Config) Pool(name PoolName) *Pool {
+	if i := slices.IndexFunc(c.Pools, func(p Pool) bool { return p.Name == name }); i >= 0 {
+		return &c.Pools[i]
+	}
+	return nil
+}
+
 // Equal reports whether both configurations are equal.
 func (c Config) Equal(o Config) bool { return reflect.DeepEqual(c, o) }
 
@@ -26,6 +34,12 @@ type Pool struct {
 	Name PoolName
 	// Ranges are used in this order, each from its lowest address.
 	Ranges []Range
+	// Followed lists the networks from which the last ranges come.
+	Followed []Followed
+	// Nodes is set if the pool offers the addresses of nodes. It has no ranges then.
+	Nodes *NodePool
+	// Omitted describes the addresses that would come from Followed or Nodes, but belong to other pools.
+	Omitted []string
 	// AutoAssign allows assignment to Services that do not request this pool.
 	AutoAssign bool
 	// AvoidBuggyIPs excludes IPv4 addresses that end in .0 or .255.
@@ -38,6 +52,23 @@ type Pool struct {
 	AllowClusterAddresses bool
 	// IgnoreConflicts turns off the search for other machines that use the addresses.
 	IgnoreConflicts bool
+}
+
+// Describe returns the ranges of the pool, or the addresses of its nodes.
+func (p Pool) Describe() (out []string) {
+	for _, r := range p.Ranges {
+		if r.First == r.Last {
+			out = append(out, r.First.String())
+		} else {
+			out = append(out, r.String())
+		}
+	}
+	if p.Nodes != nil {
+		for _, a := range p.Nodes.Addresses {
+			out = append(out, a.Address.String())
+		}
+	}
+	return out
 }
 
 // Withholds reports whether the pool assigns an address to no Service, although a Service that has it may keep it.
@@ -149,4 +180,5 @@ type Node struct {
 	// Addresses are the InternalIPs of the node, and ExternalAddresses its ExternalIPs.
 	Addresses, ExternalAddresses []netip.Addr
 	PodRanges                    []netip.Prefix
+	KubeletPort                  uint16
 }

@@ -32,6 +32,19 @@ const (
 	Gateways         Reason = "gateways"
 )
 
+// Reasons for pools that get their addresses from the nodes or their networks. HostReport is a condition of speakers, whose message comes
+// from [Host.String].
+const (
+	AddressesFound    Reason = "addressesFound"
+	NoMatchingNetwork Reason = "noMatchingNetwork"
+	NetworkChanged    Reason = "networkChanged"
+	NoMatchingNode    Reason = "noMatchingNode"
+	ProxyUsesIPVS     Reason = "proxyUsesIPVS"
+	OnNodes           Reason = "nodeAddresses"
+	NoServingNode     Reason = "noServingNode"
+	HostReport        Reason = "host"
+)
+
 // Reasons for the announcement of a Service, over layer 2 and BGP.
 const (
 	Announced                   Reason = "announced"

@@ -21,7 +21,7 @@ const nothingToDo = "Nothing to do."
 
 // Reasons explains every Reason. The troubleshooting documentation is generated from this list.
 func Reasons() []ReasonGroup {
-	return []ReasonGroup{addressReasons, conflictReasons, announcementReasons, takeoverReasons, deadPodReasons, sessionReasons, configurationReasons}
+	return []ReasonGroup{addressReasons, conflictReasons, sourceReasons, announcementReasons, takeoverReasons, deadPodReasons, sessionReasons, configurationReasons}
 }
 
 // Explain returns the explanation of a reason. It accepts the spellings of events, logs and conditions. The result is empty for unknown reasons.
@@ -72,6 +72,23 @@ var conflictReasons = ReasonGroup{
 		{Gateways, "The message lists the default gateways of the node.", nothingToDo},
 	},
 }
+
+var sourceReasons = ReasonGroup{
+	Title: "Pools with nodeAddresses or followNetwork",
+	Where: "events and condition AddressesFound of the IPAddressPool; conditions of the Service and of the speakers' ConfigurationStates",
+	Reasons: []ReasonInfo{
+		{AddressesFound, "The pool has addresses, and the message says where they come from.", nothingToDo},
+		{NoMatchingNetwork, "Most nodes have no network that an item of followNetwork could follow.", "Check within and interface of the item, and that the nodes have addresses in the network."},
+		{NetworkChanged, "The pool follows another network, and its Services move there with their host parts.", nothingToDo},
+		{NoMatchingNode, "No node gives an address to the pool.", "Check nodeSelectors and type under nodeAddresses, and that no range of another pool contains the addresses of the nodes."},
+		{ProxyUsesIPVS, "kube-proxy is in IPVS mode, in which nodes cannot reach each other if Services have their addresses.", useOtherProxyMode},
+		{OnNodes, "The Service has its ports on the nodes' own addresses, which need no announcement.", nothingToDo},
+		{NoServingNode, "None of the nodes of the pool can serve the Service.", "Read the message: it gives the cause for each node."},
+		{HostReport, "The message lists the networks of the node, the ports of its speaker, and its addresses behind NAT.", nothingToDo},
+	},
+}
+
+const useOtherProxyMode = "Use a pool with free addresses; or set the mode of kube-proxy to nftables or iptables, and delete the link kube-ipvs0 on each node."
 
 var announcementReasons = ReasonGroup{
 	Title: "Announcement of a Service",
@@ -189,6 +206,11 @@ func AllocationCauses() []Cause {
 		{"unknown pool", "Correct the name in the annotation metallb.io/address-pool, or create the pool."},
 		{"its serviceAllocation does not select", "Request another pool, or add the namespace and the labels of the Service to the serviceAllocation of this pool."},
 		{"no pool with autoAssign", "Name a pool in the Service's annotation metallb.io/address-pool, or create a pool for all Services."},
+		{"is not among the hosts", "Request a host part that is in followNetwork of a pool, and check the condition AddressesFound of that pool."},
+		{"is in use by", "Give one of the two Services another port, or an address from another pool."},
+		{"is reserved for", "Give the Service another port. If the nodes do not need the port, add it to nodeAddresses.allowedPorts of the pool."},
+		{"is in IPVS mode", useOtherProxyMode},
+		{"no node has an address", "Read the condition AddressesFound of the pool, and check the IP families of the Service."},
 		{"it is in no pool", "Request an address that is in a pool, or add the requested address to a pool."},
 		{"but the Service requests pool", "Request an address that is in this pool, or remove the annotation metallb.io/address-pool."},
 		{"do not match the IP families", "Request one address for each IP family of the Service."},

@@ -34,12 +34,27 @@ type Service struct {
 	// Addresses lists the addresses in the Service's status, in the same order. If another program has overwritten them, this field lists the
 	// addresses that Herald assigned.
 	Addresses []netip.Addr
-	// Pool is the pool named in the annotation ip-allocated-from-pool. It is empty if Foreign is true.
+	// OnNodes means that the Service has its ports on the addresses of the nodes of its pool. NodeAddresses then holds the addresses in its
+	// status. Addresses is empty, so that no speaker announces them.
+	OnNodes       bool
+	NodeAddresses []netip.Addr
+	// Pool is the pool that the Service records as the source of its addresses. It is empty if Foreign is true.
 	Pool PoolName
 	// Foreign is true if the status shows an address or a host name that Herald did not assign.
 	Foreign bool
 	// StatusReplaced is true if another program has replaced the whole status, including Herald's record of the assigned addresses.
 	StatusReplaced bool
+}
+
+// Holds reports whether the Service has addresses, or ports on the addresses of nodes.
+func (s Service) Holds() bool { return len(s.Addresses) > 0 || s.OnNodes }
+
+// Shown returns the addresses on which clients connect to the Service.
+func (s Service) Shown() []netip.Addr {
+	if s.OnNodes {
+		return s.NodeAddresses
+	}
+	return s.Addresses
 }
 
 // CompareAge sorts the oldest Service first. Services of the same age are sorted by namespace and name.
@@ -98,9 +113,12 @@ type Endpoint struct {
 type Decision struct {
 	// Addresses lists the addresses that the Service has from now on, in the order of its status.
 	Addresses []netip.Addr
-	Pool      PoolName
-	Reason    Reason
-	Message   string
+	// OnNodes means that the Service has its ports on the addresses of the pool's nodes instead. If Only is set, it has them only on these addresses.
+	OnNodes bool
+	Only    []netip.Addr
+	Pool    PoolName
+	Reason  Reason
+	Message string
 	// ClearMessage says why the Service lost addresses. It is empty otherwise.
 	ClearMessage string
 	// KeepStatus means that Herald assigns no address to the Service. The address from another load balancer must stay in the status.
@@ -108,6 +126,9 @@ type Decision struct {
 	// Probing means that the status must stay as it is, until a speaker has probed the new addresses.
 	Probing bool
 }
+
+// Assigned reports whether the Service has addresses from now on, or ports on the addresses of nodes.
+func (d Decision) Assigned() bool { return len(d.Addresses) > 0 || d.OnNodes }
 
 // JoinAddresses returns "192.0.2.1,2001:db8::1".
 func JoinAddresses(addrs []netip.Addr) string { return join(addrs, ",", netip.Addr.String) }

@@ -22,13 +22,14 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 		byIndex[l.Attrs().Index] = l
 	}
 	prefixes, bonded := usableAddrs(addrs), bondedLinks(links)
+	deprecated := usableAddrs(slices.DeleteFunc(slices.Clone(addrs), func(a netlink.Addr) bool { return a.Flags&unix.IFA_F_DEPRECATED == 0 }))
 	out := []lb.Link{}
 	for _, l := range links {
 		a := l.Attrs()
 		if a.RawFlags&unix.IFF_LOOPBACK != 0 {
 			continue
 		}
-		value := lb.Link{Name: a.Name, Index: a.Index, MAC: a.HardwareAddr, Addrs: prefixes[a.Index], Bonded: bonded[a.Index]}
+		value := lb.Link{Name: a.Name, Index: a.Index, MAC: a.HardwareAddr, Addrs: prefixes[a.Index], Deprecated: deprecated[a.Index], Bonded: bonded[a.Index]}
 		if master := byIndex[a.MasterIndex]; master != nil {
 			value.BondPort = master.Type() == "bond" || master.Type() == "team"
 		}

@@ -112,7 +112,10 @@ func TestSnapshot(t *testing.T) {
 		{Name: "blue", Index: 5, MAC: testMAC, VRF: "blue", UnusableReason: "ARP is disabled (NOARP)"},
 		{Name: "br0", Index: 3, MAC: testMAC, ARP: true}, // its link-local addresses are not usable
 		{Name: "elsewhere", Index: 6, MAC: testMAC, UnusableReason: "port of another link"},
-		{Name: "eth0", Index: 2, MAC: testMAC, ARP: true, NDP: true, Addrs: prefixes("192.0.2.1/24", "192.0.2.9/24", "2001:db8::9/64", "fe80::2/64", "2001:db8::1/64", "2001:db8::2/64")},
+		{
+			Name: "eth0", Index: 2, MAC: testMAC, ARP: true, NDP: true, Deprecated: prefixes("2001:db8::2/64"),
+			Addrs: prefixes("192.0.2.1/24", "192.0.2.9/24", "2001:db8::9/64", "fe80::2/64", "2001:db8::1/64", "2001:db8::2/64"),
+		},
 		{Name: "eth1", Index: 9, MAC: testMAC, ARP: true, NDP: true, VRF: "blue", Addrs: prefixes("fe80::9/64")},
 		{Name: "in-br0", Index: 4, MAC: testMAC, UnusableReason: "port of bridge br0"},
 	}

@@ -111,13 +111,20 @@ func (d *document) pools(all *diagnosis.Diagnosis) {
 	d.add(`<h2 id="pools">Pools</h2>`+"\n<p>%v</p>\n", pools.Verdict)
 	addTable(d, "Pools", []string{"Pool", "Addresses, from the first to the last", "For", "Advertised by"}, pools.Pools, func(p diagnosis.Pool) {
 		d.add(`<tr><th scope="row">%v</th><td>`, p.Name)
-		d.strip(p.Name, "IPv4", p.AssignedIPv4, p.AvailableIPv4, p.ReservedIPv4, all.UsageMap(p.Name, true))
-		d.strip(p.Name, "IPv6", p.AssignedIPv6, p.AvailableIPv6, p.ReservedIPv6, all.UsageMap(p.Name, false))
+		if !p.OnNodes {
+			d.strip(p.Name, "IPv4", p.AssignedIPv4, p.AvailableIPv4, p.ReservedIPv4, all.UsageMap(p.Name, true))
+			d.strip(p.Name, "IPv6", p.AssignedIPv6, p.AvailableIPv6, p.ReservedIPv6, all.UsageMap(p.Name, false))
+		}
+		if p.Source != "" {
+			d.add("<p>%v</p>", p.Source)
+		}
 		if p.Invalid != "" {
 			d.add(`<p><span class="bad">invalid:</span> %v</p>`, p.Invalid)
 		}
 		d.add("</td><td>%v</td><td>", p.For)
 		switch {
+		case p.OnNodes:
+			d.add("not needed")
 		case p.AdvertisementsUnknown:
 			d.span(diagnosis.Unknown, "unknown")
 		case len(p.Advertisements) == 0:

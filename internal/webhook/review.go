@@ -49,7 +49,18 @@ func newReview(objects config.Objects, c change) review {
 			r.denials = append(r.denials, p.String())
 		}
 	}
+	r.denials = append(r.denials, r.refusedNodeAddresses()...)
 	return r
+}
+
+// refusedNodeAddresses denies a new pool with nodeAddresses if the cluster cannot use it.
+func (r review) refusedNodeAddresses() []string {
+	before, after := r.before.Pool(lb.PoolName(r.name)), r.after.Pool(lb.PoolName(r.name))
+	if r.kind.name != "IPAddressPool" || after == nil || after.Nodes == nil || after.Nodes.Refusal == "" || before != nil && before.Nodes != nil {
+		return nil
+	}
+	ref := lb.ObjectRef{Kind: r.kind.name, Namespace: r.object.GetNamespace(), Name: r.name}
+	return []string{lb.Problem{Object: ref, Field: "spec.nodeAddresses", Message: after.Nodes.Refusal}.String()}
 }
 
 // withoutField clears Problem.Field. Otherwise, an old problem would count as new after the invalid item has moved within its list.

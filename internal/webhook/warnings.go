@@ -47,13 +47,21 @@ func (r review) rangeWarnings() []string {
 	return nil
 }
 
-// overlaps warns if the changed pool contains addresses that the cluster uses for something else.
-func (r review) overlaps() []string {
-	i := slices.IndexFunc(r.after.Pools, func(p lb.Pool) bool { return string(p.Name) == r.name })
-	if r.kind.name != "IPAddressPool" || i < 0 {
+// overlaps warns if the changed pool contains addresses that the cluster or another pool uses, or finds no addresses on the nodes.
+func (r review) overlaps() (out []string) {
+	pool := r.after.Pool(lb.PoolName(r.name))
+	if r.kind.name != "IPAddressPool" || pool == nil {
 		return nil
 	}
-	return r.objects.OverlapWarnings(r.after.Pools[i])
+	if found := r.objects.Find(*pool); found.Reason != "" && found.Reason != lb.AddressesFound {
+		out = append(out, fmt.Sprintf("IPAddressPool %s lacks addresses: %s", r.name, found.Message))
+	}
+	for _, other := range r.after.Pools {
+		if before := r.before.Pool(other.Name); other.Name != pool.Name && before != nil && len(other.Omitted) > len(before.Omitted) {
+			out = append(out, config.OmittedWarning(other))
+		}
+	}
+	return append(out, r.objects.OverlapWarnings(*pool)...)
 }
 
 func (r review) advertisementWithoutPool() []string {
@@ -83,7 +91,7 @@ func (r review) poolsWithoutAdvertisement() []string {
 	after := advertised(r.after)
 	var out []string
 	for _, p := range r.after.Pools {
-		if before.Has(p.Name) && !after.Has(p.Name) {
+		if p.Nodes == nil && before.Has(p.Name) && !after.Has(p.Name) {
 			out = append(out, fmt.Sprintf("no advertisement selects IPAddressPool %s: no node will announce its addresses", p.Name))
 		}
 	}

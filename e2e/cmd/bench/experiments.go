@@ -53,6 +53,8 @@ var experiments = []experiment{
 	{name: "long", what: "15 minutes with busy cores and 10 % packet loss", simulated: lightNodes, runs: 1, measure: sequence("lossy")},
 	{name: "new", what: "from creating a Service to the first answer for its address", simulated: lightNodes, compared: true, runs: 3, measure: sequence("new")},
 	{name: "burst", what: "until 1,000 new Services have an address, in a complete cluster", simulated: lightNodes, compared: true, runs: 3, measure: sequence("burst")},
+	{name: "unlist", what: "a node of a pool with nodeAddresses loses power", simulated: lightNodes, runs: 4, measure: unlisting},
+	{name: "prefix", what: "the router changes the prefix of 100 Services", simulated: lightNodes, runs: 7, measure: prefixChange},
 	{name: "moves", what: "layer 2: open connections during planned changes", simulated: lightNodes, runs: 5, measure: sequence("moves")},
 	{name: "bgp-cable", what: "BGP: the cable of a node is pulled, with and without BFD", simulated: lightNodes, runs: 10, measure: bgpCable},
 	{name: "bgp-moves", what: "BGP: open connections during planned changes", simulated: lightNodes, runs: 5, measure: bgpMoves},

@@ -30,7 +30,7 @@ func run(ctx context.Context) error {
 	flag.StringVar(&node.APIService, "api-service", "", "cluster IP of the Service kubernetes")
 	flag.StringVar(&node.CNI, "cni", "", "directory with CNI plugins")
 	flag.StringVar(&node.Dir, "dir", "/run/light-kubelet", "directory for files of pods")
-	ips := flag.String("node-ip-file", "", "file with the addresses of the node, separated by commas")
+	ips := flag.String("node-ip-file", "", "file with the addresses of the node, separated by commas; FILE.external may have ExternalIPs, one in each line")
 	programs := flag.String("programs", "", "file with one line \"IMAGE PROGRAM\" per known image; IMAGE has no tag")
 	kubeconfig := flag.String("kubeconfig", "/etc/kubernetes/kubelet.kubeconfig", "kubeconfig file of the node")
 	flag.Parse()
@@ -38,6 +38,10 @@ func run(ctx context.Context) error {
 	node.Addresses = func() []string {
 		text, _ := os.ReadFile(*ips)
 		return strings.Split(strings.TrimSpace(string(text)), ",")
+	}
+	node.ExternalAddresses = func() []string {
+		text, _ := os.ReadFile(*ips + ".external")
+		return strings.Fields(string(text))
 	}
 	var err error
 	if node.Programs, err = lightkubelet.ReadPrograms(*programs); err != nil {

@@ -29,6 +29,7 @@ var packages = []struct{ tool, name string }{
 	{"bgpctl", "openbgpd"},
 	{"exabgp", "exabgp"},
 	{"keepalived", "keepalived"},
+	{"radvd", "radvd"},
 }
 
 // EnsurePackages installs missing Debian packages with tools/setup.sh. Several processes may call it at the same time.

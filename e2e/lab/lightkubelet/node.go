@@ -30,13 +30,15 @@ import (
 
 // Node is a light node. Set the exported fields before Start.
 type Node struct {
-	Name       string
-	Addresses  func() []string   // the result may change, as it does for a kubelet that has no --node-ip flag
-	APIService string            // cluster IP of the Service "kubernetes"
-	CNI        string            // directory with CNI plugins
-	Dir        string            // directory for files of pods
-	Programs   map[string]string // image without tag → program file
-	Client     kubernetes.Interface
+	Name      string
+	Addresses func() []string // the result may change, as it does for a kubelet that has no --node-ip flag
+	// ExternalAddresses returns the ExternalIPs.
+	ExternalAddresses func() []string
+	APIService        string            // cluster IP of the Service "kubernetes"
+	CNI               string            // directory with CNI plugins
+	Dir               string            // directory for files of pods
+	Programs          map[string]string // image without tag → program file
+	Client            kubernetes.Interface
 
 	mu      sync.Mutex // guards workers
 	workers map[types.UID]*podWorker
@@ -150,6 +152,9 @@ func (n *Node) writeStatus(ctx context.Context) error {
 	node.Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeHostName, Address: n.Name}}
 	for _, a := range n.Addresses() {
 		node.Status.Addresses = append(node.Status.Addresses, corev1.NodeAddress{Type: corev1.NodeInternalIP, Address: a})
+	}
+	for _, a := range n.ExternalAddresses() {
+		node.Status.Addresses = append(node.Status.Addresses, corev1.NodeAddress{Type: corev1.NodeExternalIP, Address: a})
 	}
 	node.Status.NodeInfo = corev1.NodeSystemInfo{KubeletVersion: "light", OperatingSystem: "linux", Architecture: runtime.GOARCH}
 	now := metav1.Now()

@@ -12,9 +12,10 @@ rules:
     verbs: [patch, update]
   # If no node announces a Service, the controller checks whether it has endpoints and reports that on the Service.
   # The endpoints of the Service "kubernetes" are the addresses of the API server, which no Service may get.
+  # The controller watches endpoints only if a Service has the addresses of nodes.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
-    verbs: [list]
+    verbs: [list, watch]
   # To warn about a pool that overlaps the cluster IPs.
   - apiGroups: [networking.k8s.io]
     resources: [servicecidrs]

@@ -1912,12 +1912,16 @@ spec:
     - jsonPath: .status.availableIPv6
       name: Available IPv6
       type: integer
+    - jsonPath: .status.addresses
+      name: Found Addresses
+      priority: 1
+      type: string
     name: v1beta1
     schema:
       openAPIV3Schema:
         description: |-
           IPAddressPool contains the addresses that Herald can assign to Services of type LoadBalancer. To make the addresses
-          reachable, an L2Advertisement or BGPAdvertisement must select the pool.
+          reachable, an L2Advertisement or BGPAdvertisement must select the pool, unless it has nodeAddresses.
         properties:
           apiVersion:
             description: |-
@@ -1982,6 +1986,133 @@ spec:
                 - Enabled
                 - Disabled
                 type: string
+              followNetwork:
+                description: |-
+                  FollowNetwork adds ranges in networks of the nodes whose prefix can change. When it changes, each Service keeps the host part of its
+                  address. These ranges are used after those in addresses.
+                items:
+                  description: FollowNetwork describes addresses in a network of the
+                    nodes whose prefix can change.
+                  properties:
+                    hosts:
+                      description: |-
+                        Hosts are the host parts of the addresses, with zeros in place of the network: "::200-::250", or "0.0.0.200-0.0.0.250". They are
+                        written like the items of spec.addresses, and are all of one family.
+                      items:
+                        maxLength: 100
+                        type: string
+                      maxItems: 64
+                      minItems: 1
+                      type: array
+                    interface:
+                      description: 'Interface is the name of the network interface
+                        on which the nodes have the network. Default: any interface.'
+                      maxLength: 15
+                      type: string
+                    within:
+                      description: |-
+                        Within is a CIDR that contains the network to follow, and all its future prefixes. For example, "2000::/3" means a public IPv6 network.
+                        Default: any network of the family of the hosts.
+                      maxLength: 100
+                      type: string
+                  required:
+                  - hosts
+                  type: object
+                maxItems: 16
+                minItems: 1
+                type: array
+              nodeAddresses:
+                description: |-
+                  NodeAddresses lets the pool offer the nodes' own addresses in place of ranges. A Service then lists the addresses of the nodes that can
+                  serve it, and Services need different ports. Nothing is announced. An empty object selects all nodes.
+                properties:
+                  allowedPorts:
+                    description: |-
+                      AllowedPorts are ports that Services may have, although they are reserved: those of SSH, Kubernetes, Herald and common network plugins,
+                      and the NodePorts 30000-32767. Each item is a number such as 22, or a range such as "30000-30100". A program on the nodes can no longer
+                      be reached on a port that a Service has.
+                    items:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      x-kubernetes-int-or-string: true
+                    maxItems: 256
+                    type: array
+                  nodeSelectors:
+                    description: 'NodeSelectors select nodes by their labels. A node
+                      must match one of them. Default: all nodes.'
+                    items:
+                      description: |
+                        LabelSelector selects objects by their labels. An object must match all matchLabels and all matchExpressions. An empty
+                        selector matches every object.
+                      properties:
+                        matchExpressions:
+                          description: MatchExpressions are further conditions on
+                            the labels.
+                          items:
+                            description: LabelSelectorRequirement is a condition on
+                              one label.
+                            properties:
+                              key:
+                                description: Key is the name of the label.
+                                type: string
+                              operator:
+                                description: |-
+                                  Operator is In (the label has one of the values), NotIn (it has none of them, or the object lacks the label),
+                                  Exists (the object has the label) or DoesNotExist.
+                                enum:
+                                - In
+                                - NotIn
+                                - Exists
+                                - DoesNotExist
+                                type: string
+                              values:
+                                description: Values are the values for In and NotIn.
+                                  They must be empty for Exists and DoesNotExist.
+                                items:
+                                  type: string
+                                type: array
+                                x-kubernetes-list-type: atomic
+                            required:
+                            - key
+                            - operator
+                            type: object
+                            x-kubernetes-validations:
+                            - message: 'invalid label selector: the operators In and
+                                NotIn need values, and the other operators must have
+                                none'
+                              rule: (self.operator == "In" || self.operator == "NotIn")
+                                == (has(self.values) && size(self.values) > 0)
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        matchLabels:
+                          additionalProperties:
+                            type: string
+                          description: MatchLabels are labels that an object must
+                            have, with their values.
+                          type: object
+                      type: object
+                      x-kubernetes-map-type: atomic
+                    type: array
+                  reservedPorts:
+                    description: ReservedPorts are more ports that no Service may
+                      have, for example that of an SSH server on port 2222. The items
+                      are like those of allowedPorts.
+                    items:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      x-kubernetes-int-or-string: true
+                    maxItems: 256
+                    type: array
+                  type:
+                    description: 'Type is InternalIP or ExternalIP. Default: ExternalIP
+                      where a node has one, and otherwise InternalIP.'
+                    enum:
+                    - InternalIP
+                    - ExternalIP
+                    type: string
+                type: object
               serviceAllocation:
                 description: |-
                   ServiceAllocation reserves the pool for some Services. These Services use reserved pools first, and pools without
@@ -2112,13 +2243,28 @@ spec:
                       x-kubernetes-map-type: atomic
                     type: array
                 type: object
-            required:
-            - addresses
             type: object
+            x-kubernetes-validations:
+            - fieldPath: .addresses
+              message: 'a pool needs addresses, followNetwork or nodeAddresses; for
+                the addresses of all nodes, write nodeAddresses: {}'
+              reason: FieldValueRequired
+              rule: has(self.addresses) || has(self.followNetwork) || has(self.nodeAddresses)
+            - fieldPath: .nodeAddresses
+              message: 'a pool with nodeAddresses cannot also have addresses or followNetwork:
+                use two pools'
+              rule: '!has(self.nodeAddresses) || !has(self.addresses) && !has(self.followNetwork)'
           status:
             description: IPAddressPoolStatus is the status of an IPAddressPool. An
               address that several Services share counts once.
             properties:
+              addresses:
+                description: Addresses lists the first 256 current ranges or addresses
+                  of a pool with followNetwork or nodeAddresses.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               assignedIPv4:
                 description: AssignedIPv4 is the number of IPv4 addresses in use.
                 format: int64
@@ -2141,6 +2287,7 @@ spec:
                 description: |-
                   Conditions contain the condition Valid. If the object is invalid, Valid is False, and its message gives the reason. Most
                   mistakes are refused when the object is applied, but some appear later, for example when another object is deleted.
+                  A pool with followNetwork or nodeAddresses also has the condition AddressesFound, which says where its addresses come from.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -2199,6 +2346,28 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              followedNetworks:
+                description: FollowedNetworks are the networks that the items of spec.followNetwork
+                  follow. The controller and the speakers read them from here.
+                items:
+                  description: FollowedNetwork is the network that an item of spec.followNetwork
+                    follows.
+                  properties:
+                    interface:
+                      description: Interface is the interface of the item.
+                      type: string
+                    network:
+                      description: Network is the prefix of the network.
+                      type: string
+                    within:
+                      description: Within is the CIDR of the item.
+                      type: string
+                  required:
+                  - network
+                  - within
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               lastValid:
                 description: |-
                   LastValid is Herald's record of the last valid version of this object. Herald uses that version while the current version is

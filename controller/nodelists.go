@@ -1,0 +1,95 @@
+package main
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/internal/ipam"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/wake"
+)
+
+// nodeLists has what the leader needs to keep the Services of pools with nodeAddresses up to date.
+type nodeLists struct {
+	api       client.WithWatch
+	endpoints *kube.EndpointStore
+	// needed signals that a Service lists nodes. Other clusters do without a watch of EndpointSlices.
+	needed wake.Signal
+}
+
+// watchEndpoints runs until ctx ends. The store outlives a term as leader, and catches up in the next.
+func (s *services) watchEndpoints(ctx context.Context) {
+	select {
+	case <-ctx.Done():
+		return
+	case <-s.lists.needed:
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		s.lists.endpoints.Run(ctx, s.lists.api)
+	}()
+	select {
+	case <-done:
+	case <-s.lists.endpoints.Read:
+		s.enqueueOnNodes()
+		<-done
+	}
+}
+
+func (s *services) endpointsChanged(key lb.ServiceKey) {
+	s.allocator.change(func(a *ipam.Allocator) {
+		if a.IsOnNodes(key) {
+			s.enqueue(key)
+		}
+	})
+}
+
+func (s *services) enqueueOnNodes() {
+	s.allocator.change(func(a *ipam.Allocator) {
+		for _, key := range a.OnNodes() {
+			s.enqueue(key)
+		}
+	})
+}
+
+// enqueueLists queues the Services that list nodes, if the health of the nodes differs between two snapshots.
+func (s *services) enqueueLists(before, now *snapshot) {
+	if !maps.Equal(before.troubles, now.troubles) {
+		s.enqueueOnNodes()
+	}
+}
+
+// setNodeList writes the addresses and all conditions of a Service that has its ports on nodes. It returns false while the endpoints are unknown.
+func (s *services) setNodeList(want *corev1.Service, read lb.Service, d lb.Decision) bool {
+	s.lists.needed.Notify()
+	select {
+	case <-s.lists.endpoints.Read:
+	default:
+		return false
+	}
+	var list ipam.NodeList
+	troubles, endpoints := s.snapshots.latest.Load().troubles, s.lists.endpoints.Of(read.Key)
+	s.allocator.change(func(a *ipam.Allocator) { list = a.ListNodes(read, troubles, endpoints) })
+	assigned, reachable := addressCondition(d), kube.Condition{Type: kube.Announced, Status: metav1.ConditionTrue, Reason: list.Reason, Message: list.Message}
+	if list.Reason != lb.OnNodes {
+		reachable.Status = metav1.ConditionFalse
+	}
+	if len(list.Addresses) == 0 {
+		assigned.Status, assigned.Reason, assigned.Message = metav1.ConditionFalse, list.Reason, list.Message
+	}
+	kube.SetNodeAddresses(want, list.Addresses, d.Pool)
+	kube.SetConditions(want, assigned, reachable, kube.Condition{Type: kube.AddressConflict})
+	return true
+}
+
+// usesNodes reports whether a pool has nodeAddresses.
+func (s *snapshot) usesNodes() bool {
+	return slices.ContainsFunc(s.config.Pools, func(p lb.Pool) bool { return p.Nodes != nil })
+}

@@ -1,0 +1,96 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/ipam"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// PortUse is a port that a Service has on the addresses of nodes.
+type PortUse struct {
+	Port    string `json:"port"`
+	Service string `json:"service"`
+	number  uint16
+}
+
+// portsIn returns the ports of the Services of a pool with nodeAddresses, sorted.
+func (c Cluster) portsIn(pool lb.PoolName) (out []PortUse) {
+	for _, s := range c.Services {
+		for i := 0; i < len(s.Ports) && s.OnNodes && s.Pool == pool; i++ {
+			out = append(out, PortUse{s.Ports[i].String(), s.Key.String(), s.Ports[i].Number})
+		}
+	}
+	slices.SortFunc(out, func(a, b PortUse) int {
+		return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Service, b.Service))
+	})
+	return out
+}
+
+// found says where a pool gets its addresses from. If the user cannot read what that depends on, the condition of the pool tells.
+func (d *Diagnosis) found(pool lb.Pool) config.Found {
+	if !d.lacks("Node", "ConfigurationState") {
+		return d.Objects.Find(pool)
+	}
+	for i := range d.Objects.Pools {
+		if c := meta.FindStatusCondition(d.Objects.Pools[i].Status.Conditions, "AddressesFound"); c != nil && d.Objects.Pools[i].Name == string(pool.Name) {
+			return config.Found{Reason: lb.Explain(c.Reason).Reason, Message: c.Message}
+		}
+	}
+	return config.Found{}
+}
+
+// nodeAddressesOf returns the addresses of nodes that a Service lists.
+func (c Cluster) nodeAddressesOf(s Service) (out []Address) {
+	for _, addr := range s.NodeAddresses {
+		a := Address{Address: addr, Service: s.Key.String(), Pool: s.Pool, OwnedBy: "a node"}
+		for _, n := range c.Objects.Nodes {
+			if slices.Contains(n.Addresses, addr) || slices.Contains(n.ExternalAddresses, addr) {
+				a.OwnedBy = n.Name
+			}
+		}
+		out = append(out, a)
+	}
+	return out
+}
+
+// whyNotServed returns why clients get no answer on the addresses of nodes that a Service lists, or nil.
+func whyNotServed(s Service) *fault {
+	if c := s.Announced; c != nil && c.Status != metav1.ConditionTrue {
+		return &fault{effect: unannounced, reason: c.Reason, message: c.Message}
+	}
+	return nil
+}
+
+func describeOnNodes(s Service) string {
+	if s.Announced == nil {
+		return fmt.Sprintf("%s is on the addresses of nodes", s.Key)
+	}
+	return fmt.Sprintf("%s is %s", s.Key, s.Announced.Message)
+}
+
+// listNodes sets the addresses of the Services that have their ports on nodes, as the controller does. It assumes that Ready nodes work. It adds the
+// reason for a Service that loses some of them.
+func (d *Diagnosis) listNodes(a *ipam.Allocator, services []Service, why map[lb.ServiceKey]string) {
+	troubles := map[lb.NodeName]ipam.Trouble{}
+	for _, n := range d.Objects.Nodes {
+		ready, exists := d.Ready[n.Name]
+		troubles[n.Name] = ipam.TroubleOf(n, ready || !exists, d.view.Reports[n.Name].ProxyDown)
+	}
+	for i, s := range services {
+		if !s.OnNodes {
+			services[i].NodeAddresses = nil
+			continue
+		}
+		list := a.ListNodes(s.Service, troubles, d.Endpoints[s.Key])
+		if services[i].NodeAddresses, why[s.Key] = list.Addresses, list.Message; list.Reason == lb.OnNodes {
+			why[s.Key] = "it is then " + list.Message
+		}
+	}
+}

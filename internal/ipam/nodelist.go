@@ -1,0 +1,152 @@
+package ipam
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// MaxListedNodes limits the nodes whose addresses a Service lists. kube-proxy writes rules for each address, and DNS answers grow with them.
+const MaxListedNodes = 32
+
+// Trouble says why a node should not get the clients of a Service. The zero value means that nothing is wrong.
+type Trouble struct {
+	Text string
+	// Slight means that the node is better than none.
+	Slight bool
+}
+
+// TroubleOf returns the Trouble that Kubernetes and the node's own speaker show.
+func TroubleOf(n lb.Node, ready, proxyDown bool) Trouble {
+	switch {
+	case !ready:
+		return Trouble{Text: "not ready"}
+	case n.Excluded:
+		return Trouble{Text: "excluded by the label node.kubernetes.io/exclude-from-external-load-balancers"}
+	case n.NetworkUnavailable:
+		return Trouble{Text: "the condition NetworkUnavailable is True"}
+	case proxyDown:
+		return Trouble{Text: "kube-proxy has failed", Slight: true}
+	}
+	return Trouble{}
+}
+
+// NodeList holds the addresses of nodes that a Service lists.
+type NodeList struct {
+	// Addresses has IPv4 first, and is otherwise sorted by node. The inner addresses of nodes behind NAT come last.
+	Addresses []netip.Addr
+	// Reason is [lb.OnNodes] if clients can reach the Service. Message names the nodes, and those that are left out.
+	Reason  lb.Reason
+	Message string
+}
+
+// ListNodes returns the addresses for a Service whose last decision has OnNodes.
+func (a *Allocator) ListNodes(svc lb.Service, troubles map[lb.NodeName]Trouble, endpoints []lb.Endpoint) NodeList {
+	c, listed := a.claims[svc.Key], svc.Shown()
+	p := a.poolNamed(c.pool)
+	switch {
+	case p == nil || p.Nodes == nil:
+		return NodeList{listed, lb.OnNodes, "the pool is gone or invalid, so the list no longer follows the nodes"}
+	case p.Nodes.Unchecked && !slices.ContainsFunc(listed, p.Nodes.Has):
+		return NodeList{nil, lb.NoSpeaker, "no speaker has reported yet whether kube-proxy can use the addresses of nodes"}
+	}
+	var chosen []lb.NodeAddress
+	leftOut := map[string][]lb.NodeName{}
+	for _, v4 := range []bool{true, false} {
+		offered := slices.DeleteFunc(slices.Clone(p.Nodes.Addresses), func(n lb.NodeAddress) bool { return n.Address.Is4() != v4 || !c.covers(n.Address) })
+		chosen = append(chosen, atMost(serving(offered, svc, troubles, endpoints), listed)...)
+		for _, n := range offered {
+			if text := troubles[n.Node].Text; text != "" && !slices.Contains(chosen, n) {
+				leftOut[text] = append(leftOut[text], n.Node)
+			}
+		}
+	}
+	out := NodeList{Addresses: addressesOf(chosen, listed)}
+	out.Reason, out.Message = describeList(chosen, svc, endpoints, len(leftOut) > 0)
+	var causes []string
+	for _, text := range slices.Sorted(maps.Keys(leftOut)) {
+		causes = append(causes, fmt.Sprintf("%s (%s)", lb.JoinNames(lb.SortedSet(leftOut[text])), text))
+	}
+	if len(causes) > 0 {
+		out.Message += "; left out: " + strings.Join(causes, ", ")
+	}
+	return out
+}
+
+// serving returns the addresses of one family whose nodes can serve a Service. Nodes with slight trouble, or with only terminating endpoints,
+// count if there are no others.
+func serving(offered []lb.NodeAddress, svc lb.Service, troubles map[lb.NodeName]Trouble, endpoints []lb.Endpoint) []lb.NodeAddress {
+	terminates := map[lb.NodeName]bool{}
+	for _, e := range endpoints {
+		if only, seen := terminates[e.Node]; e.Serving && len(offered) > 0 && e.IPv6 == offered[0].Address.Is6() {
+			terminates[e.Node] = e.Terminating && (only || !seen)
+		}
+	}
+	var best, rest []lb.NodeAddress
+	for _, n := range offered {
+		trouble := troubles[n.Node]
+		switch terminating, hasPod := terminates[n.Node]; {
+		case trouble.Text != "" && !trouble.Slight, svc.LocalTraffic && !hasPod:
+		case trouble.Slight, svc.LocalTraffic && terminating:
+			rest = append(rest, n)
+		default:
+			best = append(best, n)
+		}
+	}
+	if len(best) > 0 {
+		return best
+	}
+	return rest
+}
+
+// atMost applies MaxListedNodes. A listed node stays, so that a node that joins or returns does not displace one that clients use.
+func atMost(all []lb.NodeAddress, listed []netip.Addr) []lb.NodeAddress {
+	if len(all) <= MaxListedNodes {
+		return all
+	}
+	picked := map[lb.NodeName]bool{}
+	for _, onlyListed := range []bool{true, false} {
+		for _, n := range all {
+			if len(picked) < MaxListedNodes && (!onlyListed || slices.Contains(listed, n.Address)) {
+				picked[n.Node] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(all, func(n lb.NodeAddress) bool { return !picked[n.Node] })
+}
+
+// addressesOf returns each address once: several nodes can be behind one router. While a speaker restarts, its inner address stays as it is.
+func addressesOf(chosen []lb.NodeAddress, listed []netip.Addr) (out []netip.Addr) {
+	for _, n := range chosen {
+		if !slices.Contains(out, n.Address) {
+			out = append(out, n.Address)
+		}
+	}
+	for _, n := range chosen {
+		if n.Inner.IsValid() && (!n.Unsure || slices.Contains(listed, n.Inner)) && !slices.Contains(out, n.Inner) {
+			out = append(out, n.Inner)
+		}
+	}
+	return out
+}
+
+func describeList(chosen []lb.NodeAddress, svc lb.Service, endpoints []lb.Endpoint, troubled bool) (lb.Reason, string) {
+	var nodes []lb.NodeName
+	for _, n := range chosen {
+		nodes = append(nodes, n.Node)
+	}
+	switch {
+	case len(nodes) == 0 && troubled && !svc.LocalTraffic:
+	case !slices.ContainsFunc(endpoints, func(e lb.Endpoint) bool { return e.Serving }):
+		return lb.NoEndpoints, "the Service has no ready endpoint"
+	case len(nodes) > 0:
+		return lb.OnNodes, "on the addresses of " + lb.JoinNames(lb.SortedSet(nodes))
+	case svc.LocalTraffic:
+		return lb.NoLocalEndpoints, "externalTrafficPolicy is Local, and no usable node of the pool has a ready endpoint"
+	}
+	return lb.NoServingNode, "no node of the pool can serve the Service"
+}

@@ -1,0 +1,170 @@
+package ipam
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// All Services of a pool with nodeAddresses share its addresses, so what a Service gets is a claim to its ports. The claim covers all nodes of the
+// pool, whether they can serve the Service now or not.
+
+// portClaims records which Service has which ports on the addresses of nodes.
+type portClaims struct {
+	claims    map[lb.ServiceKey]claim
+	claimants map[lb.Port][]lb.ServiceKey
+	// portsFreed means that a claim has ended after the last call of serveWaiting.
+	portsFreed bool
+}
+
+type claim struct {
+	uid    string
+	pool   lb.PoolName
+	ports  []lb.Port
+	v4, v6 bool
+	// only limits the claim to some addresses of the pool, if it is set.
+	only []netip.Addr
+}
+
+// OnNodes returns the Services that have ports on the addresses of nodes.
+func (c *portClaims) OnNodes() []lb.ServiceKey { return slices.Collect(maps.Keys(c.claims)) }
+
+// IsOnNodes reports whether a Service is one of them.
+func (c *portClaims) IsOnNodes(key lb.ServiceKey) bool {
+	_, ok := c.claims[key]
+	return ok
+}
+
+// recordClaim replaces the claim of a Service.
+func (c *portClaims) recordClaim(svc lb.Service, d lb.Decision) {
+	if !d.OnNodes {
+		c.dropClaim(svc.Key)
+		return
+	}
+	wanted, _ := neededFamilies(svc)
+	now, old := claim{svc.UID, d.Pool, svc.Ports, wanted.v4, wanted.v6, d.Only}, c.claims[svc.Key]
+	if old.pool != now.pool || old.v4 != now.v4 || old.v6 != now.v6 || !slices.Equal(old.ports, now.ports) || !slices.Equal(old.only, now.only) {
+		c.dropClaim(svc.Key)
+		for _, port := range now.ports {
+			c.claimants[port] = append(c.claimants[port], svc.Key)
+		}
+	}
+	c.claims[svc.Key] = now
+}
+
+func (c *portClaims) dropClaim(key lb.ServiceKey) {
+	old, ok := c.claims[key]
+	if !ok {
+		return
+	}
+	delete(c.claims, key)
+	c.portsFreed = true
+	for _, port := range old.ports {
+		if c.claimants[port] = slices.DeleteFunc(c.claimants[port], func(k lb.ServiceKey) bool { return k == key }); len(c.claimants[port]) == 0 {
+			delete(c.claimants, port)
+		}
+	}
+}
+
+// covers reports whether a claim includes an address of its pool.
+func (c claim) covers(a netip.Addr) bool {
+	return families{v4: c.v4, v6: c.v6}.contains(a) && (len(c.only) == 0 || slices.Contains(c.only, a))
+}
+
+// claimed returns the addresses to which packets for a claim are sent.
+func (ps *poolSet) claimed(c claim) map[netip.Addr]bool {
+	out := map[netip.Addr]bool{}
+	if p := ps.poolNamed(c.pool); p != nil && p.Nodes != nil {
+		for _, a := range p.Nodes.Addresses {
+			if c.covers(a.Address) {
+				out[a.Address] = true
+				if a.Inner.IsValid() && !a.Unsure {
+					out[a.Inner] = true
+				}
+			}
+		}
+	}
+	return out
+}
+
+// meet reports whether two claims have an address in common, or will have one when a node joins. A claim from an unknown pool could have any address.
+func (ps *poolSet) meet(a, b claim) bool {
+	if common := a.v4 && b.v4 || a.v6 && b.v6; !common {
+		return false
+	}
+	if p := ps.poolNamed(b.pool); p == nil || p.Nodes == nil || a.pool == b.pool && len(a.only)+len(b.only) == 0 {
+		return true
+	}
+	theirs := ps.claimed(b)
+	for addr := range ps.claimed(a) {
+		if theirs[addr] {
+			return true
+		}
+	}
+	return false
+}
+
+// whyNoPorts returns why a Service cannot have its ports on the nodes of a pool, or "".
+func (l *ledger) whyNoPorts(p *pool, n need) string {
+	if p.Nodes.Refusal != "" {
+		return p.Nodes.Refusal
+	}
+	for _, port := range n.ports {
+		if use := p.Nodes.UseOf(port); use != "" {
+			return fmt.Sprintf("port %s is reserved for %s, and is not in spec.nodeAddresses.allowedPorts", port, use)
+		}
+	}
+	wanted := claim{pool: p.Name, v4: n.families.v4, v6: n.families.v6, only: n.only}
+	for _, port := range n.ports {
+		for _, other := range l.claimants[port] {
+			if other != n.holder && l.meet(wanted, l.claims[other]) {
+				return fmt.Sprintf("port %s is in use by %s", port, other)
+			}
+		}
+	}
+	return ""
+}
+
+// hasNodesFor reports whether the pool has the address of a node in each of the families.
+func (p *pool) hasNodesFor(wanted families) bool {
+	return p.Nodes != nil && (!wanted.v4 || p.capacity.v4 > 0) && (!wanted.v6 || p.capacity.v6 > 0)
+}
+
+// nodePoolsFor returns the pools that have all these addresses of nodes, and that a Service may use.
+func (ps *poolSet) nodePoolsFor(svc lb.Service, addrs []netip.Addr) (out []*pool) {
+	for _, p := range ps.pools {
+		if p.Nodes != nil && !slices.ContainsFunc(addrs, func(a netip.Addr) bool { return !p.Nodes.Has(a) }) &&
+			(svc.Request.Pool == "" || svc.Request.Pool == p.Name) && p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels) {
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+// poolOfListed returns the first pool for a Service that has one of these addresses of nodes, or nil.
+func (ps *poolSet) poolOfListed(svc lb.Service, listed []netip.Addr) *pool {
+	for _, addr := range listed {
+		if pools := ps.nodePoolsFor(svc, []netip.Addr{addr}); len(pools) > 0 {
+			return pools[0]
+		}
+	}
+	return nil
+}
+
+// adopting returns the pool for a Service to which another load balancer has given the addresses of nodes, or nil.
+func (ps *poolSet) adopting(svc lb.Service) *pool {
+	if !svc.Foreign {
+		return nil
+	}
+	return ps.poolOfListed(svc, svc.Addresses)
+}
+
+// onNodes returns a Service that has its ports on the nodes of a pool.
+func onNodes(svc lb.Service, pool lb.PoolName) lb.Service {
+	svc.NodeAddresses = svc.Shown()
+	svc.OnNodes, svc.Pool, svc.Addresses, svc.Foreign = true, pool, nil, false
+	return svc
+}

@@ -1,0 +1,92 @@
+package ipam
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// When a pool follows another network, each of its Services gets the address with the same host part. The old address is enough to find it, so
+// that also works if the network has changed while no controller ran.
+
+// successor returns the address that replaces one from an earlier network of a pool. It returns other addresses unchanged.
+func (ps *poolSet) successor(name lb.PoolName, addr netip.Addr) netip.Addr {
+	if ps.rangeOf(addr) != nil {
+		return addr
+	}
+	if p := ps.poolNamed(name); p != nil {
+		for _, f := range p.Followed {
+			if next, ok := f.Successor(addr); ok {
+				return next
+			}
+		}
+	}
+	return addr
+}
+
+// renumber returns a Service with its addresses in the current networks of its pool. It leaves out an address whose successor the Service cannot
+// have, and says why.
+func (f *finder) renumber(svc lb.Service) (_ lb.Service, why string) {
+	old := svc.Addresses
+	svc.Addresses = nil
+	for _, addr := range old {
+		next := f.successor(svc.Pool, addr)
+		if next == addr {
+			svc.Addresses = append(svc.Addresses, addr)
+			continue
+		}
+		_, taken := f.users[next].conflict(svc.Key, sharingOf(svc))
+		if p := f.poolOf(next); p != nil && p.Name == svc.Pool && taken == "" && !f.isBlocked(next) {
+			svc.Addresses = append(svc.Addresses, next)
+		} else {
+			why = fmt.Sprintf("the network has changed, and %s is not available", next)
+		}
+	}
+	return svc, why
+}
+
+// renumberRecorded moves the recorded addresses of a Service at once, before another Service can take their successors.
+func (f *finder) renumberRecorded(svc lb.Service, recorded assignment) {
+	svc.Addresses, svc.Pool = recorded.addresses, recorded.pool
+	if moved, why := f.renumber(svc); why == "" && recorded.uid == svc.UID && !slices.Equal(moved.Addresses, recorded.addresses) {
+		f.record(svc, moved.Addresses)
+	}
+}
+
+// withNetworks returns the addresses that a Service requests, with each host part replaced by its address. If several pools have the host part, the
+// Service stays where it is, or gets the first pool that has all its addresses.
+func (l *ledger) withNetworks(svc lb.Service) []netip.Addr {
+	requested := svc.Request.Addresses
+	if !slices.ContainsFunc(requested, lb.IsHostPart) {
+		return requested
+	}
+	var first []netip.Addr
+	for _, p := range l.pools {
+		if svc.Request.Pool != "" && svc.Request.Pool != p.Name || !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels) {
+			continue
+		}
+		addrs := make([]netip.Addr, len(requested))
+		for i, addr := range requested {
+			addrs[i] = p.withNetwork(addr)
+		}
+		if !slices.ContainsFunc(addrs, func(addr netip.Addr) bool { return l.poolOf(addr) != p }) && (first == nil || p.Name == svc.Pool) {
+			first = addrs
+		}
+	}
+	if first == nil {
+		return requested
+	}
+	return first
+}
+
+// withNetwork returns the address of a host part. It returns other addresses unchanged.
+func (p *pool) withNetwork(host netip.Addr) netip.Addr {
+	for _, f := range p.Followed {
+		if addr, ok := f.AddressOf(host); ok {
+			return addr
+		}
+	}
+	return host
+}

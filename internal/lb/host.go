@@ -1,0 +1,71 @@
+package lb
+
+import (
+	"net/netip"
+	"strconv"
+	"strings"
+)
+
+// Host is what a speaker reports about its node for the pools that get their addresses from the nodes or their networks.
+type Host struct {
+	// Networks are the networks in which the node has an address that is not deprecated, without the host bits.
+	Networks []Network
+	// Translated lists the ExternalIPs of the node that none of its links has. A router translates them to an InternalIP.
+	Translated []netip.Addr
+	// Ports are those of the speaker.
+	Ports []Port
+	// IPVS means that the node has the link of kube-proxy's IPVS mode.
+	IPVS bool
+}
+
+// The beginnings of the lines of a [Host].
+const (
+	hostNetwork    = "network "
+	hostTranslated = "translated address "
+	hostPort       = "port "
+	hostIPVS       = "kube-proxy uses IPVS"
+)
+
+// maxHostLines limits the length of a report.
+const maxHostLines = 128
+
+// String returns the message of the condition [HostReport], with one line for each fact.
+func (h Host) String() string {
+	var lines []string
+	if h.IPVS {
+		lines = append(lines, hostIPVS)
+	}
+	for _, p := range h.Ports {
+		lines = append(lines, hostPort+p.String())
+	}
+	for _, a := range h.Translated {
+		lines = append(lines, hostTranslated+a.String())
+	}
+	for _, n := range h.Networks {
+		lines = append(lines, hostNetwork+n.String())
+	}
+	return strings.Join(lines[:min(len(lines), maxHostLines)], "\n")
+}
+
+// ParseHost reads the result of [Host.String]. It skips other lines.
+func ParseHost(text string) (h Host) {
+	lines := strings.SplitN(text, "\n", maxHostLines+1)
+	for _, line := range lines[:min(len(lines), maxHostLines)] {
+		h.IPVS = h.IPVS || line == hostIPVS
+		if rest, ok := strings.CutPrefix(line, hostNetwork); ok {
+			if n := (Network{}); n.UnmarshalText([]byte(rest)) == nil {
+				h.Networks = append(h.Networks, n.Masked())
+			}
+		} else if rest, ok := strings.CutPrefix(line, hostTranslated); ok {
+			if a, ok := ParseAddress(rest); ok {
+				h.Translated = append(h.Translated, a)
+			}
+		} else if rest, ok := strings.CutPrefix(line, hostPort); ok {
+			protocol, number, _ := strings.Cut(rest, "/")
+			if n, err := strconv.ParseUint(number, 10, 16); err == nil {
+				h.Ports = append(h.Ports, Port{protocol, uint16(n)})
+			}
+		}
+	}
+	return h
+}

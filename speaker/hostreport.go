@@ -1,0 +1,56 @@
+package main
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// hostReport tells the controller what it needs for pools with nodeAddresses or followNetwork.
+type hostReport struct {
+	inputs *inputs
+	state  *kube.ConfigurationState
+	// mu keeps an older report from replacing a newer one.
+	mu sync.Mutex
+}
+
+// update does not block.
+func (h *hostReport) update(ctx context.Context) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	var node corev1.Node
+	if in := h.inputs; in.links.Ready() && in.cache.Get(ctx, client.ObjectKey{Name: string(in.options.node)}, &node) == nil {
+		h.state.SetHost(describeHost(in.options, in.links.Links(), kube.Node(&node)))
+	}
+}
+
+// describeHost counts a link without a carrier, too: the restart of a switch is no change of the network.
+func describeHost(o options, links []lb.Link, node lb.Node) lb.Host {
+	gossip := uint16(o.gossip.bindPort)
+	h := lb.Host{Ports: []lb.Port{{Protocol: "TCP", Number: gossip}, {Protocol: "UDP", Number: gossip}}, Translated: slices.Clone(node.ExternalAddresses)}
+	if o.MetricsPort != 0 {
+		h.Ports = append(h.Ports, lb.Port{Protocol: "TCP", Number: uint16(o.MetricsPort)})
+	}
+	for _, l := range links {
+		if l.Name == ipvsLink {
+			h.IPVS = true
+			continue
+		}
+		for _, p := range l.Addrs {
+			h.Translated = slices.DeleteFunc(h.Translated, func(a netip.Addr) bool { return a == p.Addr() })
+			n := lb.Network{Link: l.Name, Addr: p.Masked()}
+			preferred := p.Addr().IsGlobalUnicast() && !p.IsSingleIP() && !slices.Contains(l.Deprecated, p)
+			if preferred && (l.Usable(p.Addr()) || l.UnusableReason == lb.NoCarrier) && !slices.Contains(h.Networks, n) {
+				h.Networks = append(h.Networks, n)
+			}
+		}
+	}
+	return h
+}

@@ -1,0 +1,36 @@
+package main
+
+import (
+	"net/netip"
+	"reflect"
+	"testing"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+func TestDescribeHost(t *testing.T) {
+	list := func(texts ...string) (out []netip.Prefix) {
+		for _, text := range texts {
+			out = append(out, netip.MustParsePrefix(text))
+		}
+		return out
+	}
+	links := []lb.Link{
+		{Name: "docker0", Addrs: list("172.17.0.1/16"), UnusableReason: "excluded by ^docker.*"},
+		{
+			Name: "eth0", ARP: true, NDP: true, Deprecated: list("2001:db8:1::1/64", "2001:db8:2::2/64"),
+			Addrs: list("203.0.113.1/32", "2001:db8:2::1/64", "fe80::1/64", "2001:db8:1::1/64", "2001:db8:2::2/64"),
+		},
+		{Name: "eth1", Addrs: list("192.0.2.1/24"), UnusableReason: lb.NoCarrier},
+		{Name: ipvsLink, Addrs: list("203.0.113.2/32"), UnusableReason: "excluded by ^kube-ipvs.*"},
+	}
+	node := lb.Node{ExternalAddresses: []netip.Addr{netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("203.0.113.2")}}
+	host := describeHost(options{gossip: gossipOptions{bindPort: 7000}}, links, node)
+	const want = "kube-proxy uses IPVS\nport TCP/7000\nport UDP/7000\ntranslated address 203.0.113.2\nnetwork eth0 2001:db8:2::/64\nnetwork eth1 192.0.2.0/24"
+	if host.String() != want {
+		t.Errorf("got\n%s\nwant\n%s", host, want)
+	}
+	if read := lb.ParseHost(want + "\nnetwork nonsense\nport TCP/99999"); !reflect.DeepEqual(read, host) {
+		t.Errorf("the controller reads %+v", read)
+	}
+}
