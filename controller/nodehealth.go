@@ -51,11 +51,12 @@ func (h *nodeHealth) troubles(nodes []corev1.Node, s *snapshot, now time.Time) (
 		f, known := h.failures[n.Name]
 		dead := slices.ContainsFunc(verdict.Lost, func(l deadpods.Loss) bool { return l.Node == n.Name }) ||
 			f.dead && slices.Contains(verdict.Suspected, n.Name) // a witness can drop out
-		f, known = f.update(known, dead, s.ready[n.Name], now)
+		proxyDown := kube.Message(s.states[n.Name], lb.ProxyFailed) != ""
+		f, known = f.update(known, dead, s.ready[n.Name] && !proxyDown, now)
 		if known {
 			failures[n.Name] = f
 		}
-		trouble, left := ipam.TroubleOf(n, s.ready[n.Name], kube.Message(s.states[n.Name], lb.ProxyFailed) != ""), f.ended.Add(f.rest).Sub(now)
+		trouble, left := ipam.TroubleOf(n, s.ready[n.Name], proxyDown, s.objects.Hosts), f.ended.Add(f.rest).Sub(now)
 		switch {
 		case dead:
 			trouble, left = silent, firstRest // the reports may expire
@@ -74,8 +75,8 @@ func (h *nodeHealth) troubles(nodes []corev1.Node, s *snapshot, now time.Time) (
 }
 
 // update returns the failure after a look at its node. The result "known" is false if there is nothing to remember.
-func (f failure) update(known, dead, ready bool, now time.Time) (_ failure, _ bool) {
-	failing, failed := dead || !ready, known && f.ended.IsZero()
+func (f failure) update(known, dead, works bool, now time.Time) (_ failure, _ bool) {
+	failing, failed := dead || !works, known && f.ended.IsZero()
 	if known && !failed && now.Sub(f.ended) >= calmTime {
 		f, known = failure{}, false
 	}

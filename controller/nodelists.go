@@ -23,7 +23,7 @@ type nodeLists struct {
 	needed wake.Signal
 }
 
-// watchEndpoints runs until ctx ends. The store outlives a term as leader, and catches up in the next.
+// watchEndpoints runs until ctx ends.
 func (s *services) watchEndpoints(ctx context.Context) {
 	select {
 	case <-ctx.Done():

@@ -59,7 +59,7 @@ type serviceQueues struct{ addresses, conditions kube.Queue[lb.ServiceKey] }
 func newServices(l logger, c client.Client, stored client.Reader, watcher client.WithWatch, w *kube.StatusWriter, s *snapshots, a announcers, r *serviceReports, usageChanged func(), class string) *services {
 	out := &services{logger: l, client: c, stored: stored, writer: w, snapshots: s, announcers: a, reports: r, class: class}
 	out.allocator = newAllocator(out.enqueue, usageChanged)
-	out.lists = nodeLists{api: watcher, endpoints: kube.NewEndpointStore(out.endpointsChanged), needed: wake.New()}
+	out.lists = nodeLists{api: watcher, needed: wake.New()}
 	s.subscribers = append(s.subscribers, func() { out.enqueue(allServices) })
 	return out
 }
@@ -98,6 +98,7 @@ func (s *services) enqueueConditions(key lb.ServiceKey) {
 func (s *services) Start(ctx context.Context) error {
 	failures := log.With(s.logger, "kind", "Service")
 	queues := &serviceQueues{kube.NewQueue[lb.ServiceKey](), kube.NewQueue[lb.ServiceKey]()}
+	s.lists.endpoints = kube.NewEndpointStore(s.endpointsChanged) // those from an earlier term as leader are out of date
 	s.queues.Store(queues)
 	s.enqueue(allServices)
 	conditions := &conditions{s, flowcontrol.NewTokenBucketRateLimiter(conditionsPace, conditionsBurst), map[lb.ServiceKey]time.Time{}}

@@ -89,6 +89,8 @@ type snapshots struct {
 	// surroundings holds what was last read about the control plane, at the time "looked".
 	surroundings config.Surroundings
 	looked       time.Time
+	// unheard holds the time since which the speaker of a node has no report.
+	unheard map[lb.NodeName]time.Time
 }
 
 func newSnapshots(l logger, c cache.Cache, stored client.Reader, m *metrics.Client, namespace string) *snapshots {
@@ -241,8 +243,29 @@ func (s *snapshots) look(ctx context.Context, edited bool, next *snapshot) confi
 			s.looked = time.Now()
 		}
 	}
+	s.forgetSpeakers(next)
 	kube.AddReports(&s.surroundings, next.states, next.ready)
 	return s.surroundings
+}
+
+// hostLife is how long the report about a node outlasts its speaker. A restart takes less time.
+const hostLife = 5 * time.Minute
+
+func (s *snapshots) forgetSpeakers(next *snapshot) {
+	hosts, unheard := maps.Clone(s.surroundings.Hosts), map[lb.NodeName]time.Time{} // earlier snapshots share the map
+	for node := range hosts {
+		switch since, known := s.unheard[node]; {
+		case kube.Message(next.states[node], lb.HostReport) != "":
+		case !known:
+			unheard[node] = time.Now()
+			time.AfterFunc(hostLife, s.changed.Notify)
+		case time.Since(since) < hostLife:
+			unheard[node] = since
+		default:
+			delete(hosts, node)
+		}
+	}
+	s.surroundings.Hosts, s.unheard = hosts, unheard
 }
 
 // usesReports reports whether a pool gets its addresses from the nodes or their networks.

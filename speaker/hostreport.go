@@ -35,7 +35,7 @@ func (h *hostReport) update(ctx context.Context) {
 func describeHost(o options, links []lb.Link, node lb.Node) lb.Host {
 	gossip := uint16(o.gossip.bindPort)
 	h := lb.Host{Ports: []lb.Port{{Protocol: "TCP", Number: gossip}, {Protocol: "UDP", Number: gossip}}, Translated: slices.Clone(node.ExternalAddresses)}
-	if o.MetricsPort != 0 {
+	if h.IgnoresExcludeLabel = o.ignoreExcludeLabel; o.MetricsPort != 0 {
 		h.Ports = append(h.Ports, lb.Port{Protocol: "TCP", Number: uint16(o.MetricsPort)})
 	}
 	for _, l := range links {

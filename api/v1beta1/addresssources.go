@@ -76,4 +76,10 @@ type FollowedNetwork struct {
 
 	// Network is the prefix of the network.
 	Network string `json:"network"`
+
+	// Earlier lists up to three earlier networks, the newest first. A Service with an address in one of them moves to the current network.
+	//
+	// +optional
+	// +listType=atomic
+	Earlier []string `json:"earlier,omitempty"`
 }

@@ -64,6 +64,9 @@ func drainCommand(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if len(r.Cluster.Listing(node)) > 0 {
+				fmt.Fprintf(a.ErrOut, "\nServices no longer list the addresses of %s. Change DNS records and port forwardings that name them.", node)
+			}
 			fmt.Fprintf(a.ErrOut, "\n%s announces nothing any more. %s\nTo let the node announce again: kubectl herald drain %[1]s --undo\n",
 				node, whenSafe(a.now(), d.DrainTime(node, a.now())))
 			return nil
@@ -112,6 +115,9 @@ func drain(ctx context.Context, r *clusterreader.Reader, node lb.NodeName) error
 	}
 	for {
 		left, err := countAnnounced(ctx, r.WithWatch, r.Cluster.Namespace, node)
+		if err == nil && left == 0 {
+			left, err = countListing(ctx, r, node)
+		}
 		if err != nil || left == 0 {
 			return err
 		}
@@ -143,6 +149,20 @@ func setExcluded(ctx context.Context, c client.Client, node lb.NodeName, value s
 		return fmt.Errorf("label node %s: %w", node, err)
 	}
 	return nil
+}
+
+// countListing counts the Services that still list the addresses of a node.
+func countListing(ctx context.Context, r *clusterreader.Reader, node lb.NodeName) (int, error) {
+	now := r.Cluster
+	now.Services = nil
+	for _, key := range r.Cluster.Listing(node) {
+		var svc corev1.Service
+		if err := r.Get(ctx, types.NamespacedName(key), &svc); client.IgnoreNotFound(err) != nil {
+			return 0, err
+		}
+		now.Services = append(now.Services, clusterreader.Service(&svc))
+	}
+	return len(now.Listing(node)), nil
 }
 
 // countAnnounced counts the Services that a node announces.

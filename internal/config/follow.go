@@ -37,9 +37,7 @@ func (o Objects) parseFollowed(r *objectReport, raw v1beta1.IPAddressPool, pools
 				r.add(field+".hosts", "the host parts overlap with those of pool %q, which may follow the same network", other.Name)
 			}
 		}
-		if f.Network = storedNetwork(f, raw.Status.FollowedNetworks); f.Network.IsValid() {
-			f.Stored = true
-		} else {
+		if f = withStored(f, raw.Status.FollowedNetworks, i); !f.Stored {
 			f.Network, _ = o.nextNetwork(f)
 		}
 		out = append(out, f)
@@ -90,12 +88,28 @@ func collide(a, b lb.Followed) bool {
 		slices.ContainsFunc(a.Hosts, func(r lb.Range) bool { return slices.ContainsFunc(b.Hosts, r.Overlaps) })
 }
 
-// storedNetwork returns the network of an item from the status of its pool. After an edit of "within", the item keeps its network if that still fits.
-func storedNetwork(f lb.Followed, stored []v1beta1.FollowedNetwork) (out netip.Prefix) {
+// withStored adds the networks from the status of the pool to the item with an index. After an edit, the item keeps its network if that still fits.
+// Otherwise, that network counts as an earlier one.
+func withStored(f lb.Followed, stored []v1beta1.FollowedNetwork, index int) lb.Followed {
 	for _, s := range stored {
 		network, err := netip.ParsePrefix(s.Network)
-		if err == nil && s.Interface == f.Link && f.Fits(network) && (!out.IsValid() || s.Within == f.Within.String()) {
-			out = network.Masked()
+		if err == nil && s.Interface == f.Link && f.Fits(network) && (!f.Stored || s.Within == f.Within.String()) {
+			f.Network, f.Earlier, f.Stored = network.Masked(), networks(s.Earlier), true
+		}
+	}
+	if !f.Stored && index < len(stored) {
+		f.Earlier = networks([]string{stored[index].Network})
+	}
+	return f
+}
+
+// maxEarlier limits the earlier networks of an item. One is enough, unless the controller stops again and again before it has moved all Services.
+const maxEarlier = 3
+
+func networks(texts []string) (out []netip.Prefix) {
+	for _, text := range texts[:min(len(texts), maxEarlier)] {
+		if network, err := netip.ParsePrefix(text); err == nil {
+			out = append(out, network.Masked())
 		}
 	}
 	return out

@@ -2,6 +2,8 @@ package config
 
 import (
 	"fmt"
+	"net/netip"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -61,7 +63,13 @@ func (o Objects) follow(out *Found, all []lb.Followed) (explanations []string) {
 		case next != f.Network:
 			out.Moves = append(out.Moves, fmt.Sprintf("the pool follows the network %s in place of %s", next, f.Network))
 		}
-		out.Networks = append(out.Networks, v1beta1.FollowedNetwork{Within: f.Within.String(), Interface: f.Link, Network: next.String()})
+		stored := v1beta1.FollowedNetwork{Within: f.Within.String(), Interface: f.Link, Network: next.String()}
+		for _, n := range append([]netip.Prefix{f.Network}, f.Earlier...) {
+			if n.IsValid() && n != next && len(stored.Earlier) < maxEarlier {
+				stored.Earlier = append(stored.Earlier, n.String())
+			}
+		}
+		out.Networks = append(out.Networks, stored)
 	}
 	return explanations
 }
@@ -82,5 +90,5 @@ func SetFound(status *v1beta1.IPAddressPoolStatus, pool lb.Pool, found Found) {
 func followsOtherNetworks(before, after metav1.Object) bool {
 	a, isPool := before.(*v1beta1.IPAddressPool)
 	b, _ := after.(*v1beta1.IPAddressPool)
-	return isPool && !slices.Equal(a.Status.FollowedNetworks, b.Status.FollowedNetworks)
+	return isPool && !reflect.DeepEqual(a.Status.FollowedNetworks, b.Status.FollowedNetworks)
 }

@@ -70,6 +70,10 @@ func TestWhichNetworkAPoolFollows(t *testing.T) {
 			want = strings.ReplaceAll("N200-N250", "N", strings.TrimSuffix(prefix(tc.want), "/64"))
 		}
 		onSpeaker, _ := config.Parse(config.Objects{Pools: o.Pools})
+		old, _ := netip.ParseAddr(strings.TrimSuffix(prefix(tc.stored), "/64") + "210")
+		if _, moves := onSpeaker.Pools[0].Followed[0].Successor(old); moves != (tc.stored != "" && tc.stored != tc.want) {
+			t.Errorf("%s: %s has a successor: %t", tc.name, old, moves)
+		}
 		if got := strings.Join(onSpeaker.Pools[0].Describe(), " "); got != want || !strings.Contains(found.Message, tc.message) || (found.Reason == lb.AddressesFound) != (want != "") {
 			t.Errorf("%s: the pool has %q, with %s: %s; want %q with %q", tc.name, got, found.Reason, found.Message, want, tc.message)
 		}

@@ -24,7 +24,8 @@ type Address struct {
 	// BGP lists the nodes that advertise the address. Peers lists the routers that get the routes.
 	BGP   []lb.NodeName `json:"bgp,omitempty"`
 	Peers []lb.PeerName `json:"peers,omitempty"`
-	// OwnedBy is set if the address is a node's own, and needs no announcement. It is "a node" if the user cannot read the Nodes.
+	// OwnedBy is set if the address is a node's own, and needs no announcement. It lists several nodes if they are behind one router,
+	// and is "a node" if the user cannot read the Nodes.
 	OwnedBy lb.NodeName `json:"ownedBy,omitempty"`
 	// Unannounced explains why no node announces this address. It is set only if a node has a report for the Service.
 	Unannounced string `json:"unannounced,omitempty"`

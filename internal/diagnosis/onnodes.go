@@ -50,12 +50,26 @@ func (d *Diagnosis) found(pool lb.Pool) config.Found {
 func (c Cluster) nodeAddressesOf(s Service) (out []Address) {
 	for _, addr := range s.NodeAddresses {
 		a := Address{Address: addr, Service: s.Key.String(), Pool: s.Pool, OwnedBy: "a node"}
+		var owners []lb.NodeName
 		for _, n := range c.Objects.Nodes {
 			if slices.Contains(n.Addresses, addr) || slices.Contains(n.ExternalAddresses, addr) {
-				a.OwnedBy = n.Name
+				owners = append(owners, n.Name)
 			}
 		}
+		if len(owners) > 0 {
+			a.OwnedBy = lb.NodeName(lb.JoinNames(owners))
+		}
 		out = append(out, a)
+	}
+	return out
+}
+
+// Listing returns the Services that list an address which only this node has.
+func (c Cluster) Listing(node lb.NodeName) (out []lb.ServiceKey) {
+	for _, s := range c.Services {
+		if slices.ContainsFunc(c.nodeAddressesOf(s), func(a Address) bool { return a.OwnedBy == node }) {
+			out = append(out, s.Key)
+		}
 	}
 	return out
 }
@@ -81,7 +95,7 @@ func (d *Diagnosis) listNodes(a *ipam.Allocator, services []Service, why map[lb.
 	troubles := map[lb.NodeName]ipam.Trouble{}
 	for _, n := range d.Objects.Nodes {
 		ready, exists := d.Ready[n.Name]
-		troubles[n.Name] = ipam.TroubleOf(n, ready || !exists, d.view.Reports[n.Name].ProxyDown)
+		troubles[n.Name] = ipam.TroubleOf(n, ready || !exists, d.view.Reports[n.Name].ProxyDown, d.Objects.Hosts)
 	}
 	for i, s := range services {
 		if !s.OnNodes {

@@ -95,7 +95,7 @@ func serviceChanges(now, then settled) []ServiceChange {
 		delete(before, s.Key)
 		c := ServiceChange{Service: s.Key.String(), Before: old.Shown(), After: s.Shown(), Why: announcementLoss(now, then, s, existed)}
 		lost := slices.ContainsFunc(c.Before, func(a netip.Addr) bool { return !slices.Contains(c.After, a) })
-		if lost || !existed && len(c.After) == 0 {
+		if lost && !staysOnNodes(old, s) || !existed && len(c.After) == 0 {
 			c.Why = cmp.Or(then.refusals[s.Key], "it gets no address")
 		}
 		if c.Why != "" || !slices.Equal(c.Before, c.After) {
@@ -109,6 +109,13 @@ func serviceChanges(now, then settled) []ServiceChange {
 	}
 	slices.SortFunc(out, func(a, b ServiceChange) int { return cmp.Compare(a.Service, b.Service) })
 	return out
+}
+
+// staysOnNodes reports whether a Service on the addresses of nodes keeps some address in each of its families.
+func staysOnNodes(before, after Service) bool {
+	return before.OnNodes && after.OnNodes && !slices.ContainsFunc(before.NodeAddresses, func(a netip.Addr) bool {
+		return !slices.ContainsFunc(after.NodeAddresses, func(b netip.Addr) bool { return a.Is4() == b.Is4() })
+	})
 }
 
 // announcementLoss describes how a change makes a Service less reachable, or returns "". For a new Service, each unannounced
@@ -206,6 +213,10 @@ func (p *Prediction) Summarize() {
 		p.Verdict = fmt.Sprintf("This change disrupts %s.", Count(lost, "Service", "Services"))
 	case len(p.Services)+len(p.Owners)+len(p.Routes) == 0:
 		p.Verdict = "This change affects no Service."
+	case slices.ContainsFunc(p.Services, func(c ServiceChange) bool {
+		return slices.ContainsFunc(c.Before, func(a netip.Addr) bool { return !slices.Contains(c.After, a) })
+	}):
+		p.Verdict = "All Services stay reachable, but some no longer on the addresses of the same nodes."
 	default:
 		p.Verdict = "No Service loses an address."
 	}

@@ -20,15 +20,15 @@ type Trouble struct {
 	Slight bool
 }
 
-// TroubleOf returns the Trouble that Kubernetes and the node's own speaker show.
-func TroubleOf(n lb.Node, ready, proxyDown bool) Trouble {
+// TroubleOf returns the Trouble that Kubernetes and the speakers show. "hosts" holds their reports. Without any, the speakers might ignore the label.
+func TroubleOf(n lb.Node, ready, proxyDown bool, hosts map[lb.NodeName]lb.Host) Trouble {
 	switch {
 	case !ready:
 		return Trouble{Text: "not ready"}
-	case n.Excluded:
-		return Trouble{Text: "excluded by the label node.kubernetes.io/exclude-from-external-load-balancers"}
 	case n.NetworkUnavailable:
 		return Trouble{Text: "the condition NetworkUnavailable is True"}
+	case n.Excluded && !slices.ContainsFunc(slices.Collect(maps.Values(hosts)), func(h lb.Host) bool { return h.IgnoresExcludeLabel }):
+		return Trouble{Text: "excluded by the label node.kubernetes.io/exclude-from-external-load-balancers", Slight: len(hosts) == 0}
 	case proxyDown:
 		return Trouble{Text: "kube-proxy has failed", Slight: true}
 	}
@@ -49,8 +49,9 @@ func (a *Allocator) ListNodes(svc lb.Service, troubles map[lb.NodeName]Trouble, 
 	c, listed := a.claims[svc.Key], svc.Shown()
 	p := a.poolNamed(c.pool)
 	switch {
-	case p == nil || p.Nodes == nil:
-		return NodeList{listed, lb.OnNodes, "the pool is gone or invalid, so the list no longer follows the nodes"}
+	case !p.hasNodes():
+		listed = slices.DeleteFunc(slices.Clone(listed), func(addr netip.Addr) bool { return a.rangeOf(addr) != nil }) // older speakers would announce them
+		return NodeList{listed, lb.OnNodes, "on its last addresses, because its pool is gone, is invalid, or has no nodes"}
 	case p.Nodes.Unchecked && !slices.ContainsFunc(listed, p.Nodes.Has):
 		return NodeList{nil, lb.NoSpeaker, "no speaker has reported yet whether kube-proxy can use the addresses of nodes"}
 	}
@@ -58,9 +59,10 @@ func (a *Allocator) ListNodes(svc lb.Service, troubles map[lb.NodeName]Trouble, 
 	leftOut := map[string][]lb.NodeName{}
 	for _, v4 := range []bool{true, false} {
 		offered := slices.DeleteFunc(slices.Clone(p.Nodes.Addresses), func(n lb.NodeAddress) bool { return n.Address.Is4() != v4 || !c.covers(n.Address) })
-		chosen = append(chosen, atMost(serving(offered, svc, troubles, endpoints), listed)...)
-		for _, n := range offered {
-			if text := troubles[n.Node].Text; text != "" && !slices.Contains(chosen, n) {
+		picked := atMost(serving(offered, svc, troubles, endpoints), listed)
+		chosen = append(chosen, picked...)
+		for _, n := range offered { // a full list names no others: in a large cluster, the trouble of any node would change each Service
+			if text := troubles[n.Node].Text; text != "" && len(picked) < MaxListedNodes && !slices.Contains(picked, n) {
 				leftOut[text] = append(leftOut[text], n.Node)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 // decideOnNodes is decide for a Service that has its ports on the addresses of nodes. As with other addresses, the Service keeps them until it
 // can get what it requests.
 func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision, need) {
-	held, why := a.keepPorts(svc, wanted)
+	held, why := a.keepPorts(svc, wanted, choices)
 	invalid := checkRequest(svc, wanted)
 	switch {
 	case invalid.Reason != "" && why != "":
@@ -21,7 +21,12 @@ func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision,
 		held.Reason, held.Message = invalid.Reason, invalid.Message
 		return held, need{}
 	case why == "" && a.satisfies(held, svc):
+		if p := a.poolNamed(held.Pool); p.hasNodes() && wanted.dual() && !p.hasNodesFor(wanted) {
+			held.Reason, held.Message = lb.AdditionalAssignFailed, fmt.Sprintf("pool %q has no node with an %s address", p.Name, onlyFamily(p.capacity.v4 == 0))
+		}
 		return held, need{}
+	case why == "" && svc.Request.Pool == "" && len(svc.Request.Addresses) == 0: // it only lacks the other nodes of its pool
+		svc.Request.Pool = held.Pool
 	}
 	other, missing := a.allocate(svc, wanted)
 	switch {
@@ -29,6 +34,10 @@ func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision,
 		other.ClearMessage = releasedPorts(svc, why)
 	case !other.Assigned():
 		held.Reason, held.Message = other.Reason, other.Message
+		if len(held.Only) > 0 && len(svc.Request.Addresses) == 0 && svc.Request.Pool != held.Pool { // it also waits for the other nodes of its pool
+			rest := need{pools: [][]*pool{{a.poolNamed(held.Pool)}}, families: wanted, ports: svc.Ports, holder: svc.Key, alternative: &missing}
+			return held, rest
+		}
 		return held, missing
 	case !other.OnNodes:
 		other.ClearMessage = releasedPorts(svc, requestsOther)
@@ -45,35 +54,40 @@ func releasedPorts(svc lb.Service, why string) string {
 // satisfies reports whether a Service has what it requests. While pools are unknown, the request may refer to one of them.
 func (a *Allocator) satisfies(held lb.Decision, svc lb.Service) bool {
 	p := a.poolNamed(held.Pool)
-	return p == nil || p.Nodes == nil || a.incomplete && a.requestsUnknown(svc.Request) && len(svc.Request.Addresses) == 0 ||
+	return !p.hasNodes() || a.inGrace && slices.ContainsFunc(held.Only, func(addr netip.Addr) bool { return !p.Nodes.Has(addr) }) ||
+		a.incomplete && a.requestsUnknown(svc.Request) && len(svc.Request.Addresses) == 0 ||
 		(svc.Request.Pool == "" || svc.Request.Pool == held.Pool) && slices.Equal(svc.Request.Addresses, held.Only)
 }
 
-// keepPorts returns the claim that a Service may keep, or why it loses it. If its pool is gone, it moves to one with the same addresses.
-func (f *finder) keepPorts(svc lb.Service, wanted families) (_ lb.Decision, why string) {
+// keepPorts returns the claim that a Service may keep, or why it loses it. If its pool is gone, it moves to one with the same addresses. The function
+// "options" returns the values to try for claim.only.
+func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, lb.Service, families) [][]netip.Addr) (_ lb.Decision, why string) {
 	held := lb.Decision{OnNodes: true, Pool: svc.Pool, Only: f.claims[svc.Key].only, Reason: lb.IPKept}
-	p := f.poolNamed(svc.Pool)
-	if p == nil || p.Nodes == nil {
+	own := f.poolNamed(svc.Pool)
+	p := own
+	if !p.hasNodes() {
 		unrequested := svc
 		unrequested.Request.Pool = ""
 		p = f.poolOfListed(unrequested, svc.NodeAddresses)
 	}
 	switch {
-	case p == nil && (f.incomplete || f.inGrace):
+	case p == nil && (f.incomplete && own == nil || f.inGrace):
 		return held, f.whyNotFrozen(svc)
 	case p == nil:
-		return held, "the pool is gone, or no longer has nodeAddresses"
+		return held, "the pool is gone, or no longer has addresses of nodes"
 	case !f.inGrace && !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
 		return held, p.notForService()
 	}
 	held.Pool = p.Name
-	for _, only := range choices(p, svc, wanted) {
-		if held.Only, why = only, f.whyNoPorts(p, need{families: wanted, ports: svc.Ports, only: only, holder: svc.Key}); why == "" {
-			return held, ""
-		}
+	all := options(p, svc, wanted)
+	if len(all) == 0 && f.inGrace && len(svc.Request.Addresses) > 0 && !slices.ContainsFunc(svc.Request.Addresses, p.Nodes.Has) { // its node may register again
+		all = append(all, svc.Request.Addresses)
 	}
-	if why == "" {
-		why = "the request is invalid, or the pool no longer has the requested address"
+	why = "the request is invalid, or the pool no longer has the requested address"
+	for _, only := range all {
+		if held.Only, why = only, f.whyNoPorts(p, need{families: wanted, ports: svc.Ports, only: only, holder: svc.Key}); why == "" {
+			break
+		}
 	}
 	return held, why
 }
@@ -86,26 +100,28 @@ func (f *finder) whyNotFrozen(svc lb.Service) string {
 	return ""
 }
 
-// choices returns the values of claim.only for a Service, best first. A Service that requests other addresses than it lists keeps the
-// listed ones, and gets no more of them.
-func choices(p *pool, svc lb.Service, wanted families) (out [][]netip.Addr) {
-	requested, valid := svc.Request.Addresses, checkRequest(svc, wanted).Reason == ""
-	if valid && len(requested) == 0 {
-		return [][]netip.Addr{nil}
+// choices returns the values of claim.only for a Service, best first. The last resort are the addresses that it lists. A Service that requests others
+// than these has to get them from allocate.
+func choices(p *pool, svc lb.Service, wanted families) [][]netip.Addr {
+	requested, listed := svc.Request.Addresses, onlyListed(p, svc, wanted)
+	moves := len(requested) > 0 && len(listed) > 0 && len(without(listed[0], requested)) > 0
+	if moves || checkRequest(svc, wanted).Reason != "" || slices.ContainsFunc(requested, func(a netip.Addr) bool { return !p.Nodes.Has(a) }) {
+		return listed
 	}
-	missing := func(a netip.Addr) bool { return !p.Nodes.Has(a) || !wanted.contains(a) }
-	listed := slices.DeleteFunc(slices.Clone(svc.NodeAddresses), missing)
-	if valid && !slices.ContainsFunc(requested, missing) && len(without(listed, requested)) == 0 {
-		out = append(out, requested)
-	}
-	if len(listed) > 0 {
-		out = append(out, listed)
-	}
-	return out
+	return append([][]netip.Addr{requested}, listed...)
 }
 
-// restoreClaims records the claims of Services, which are sorted by age. New pools or nodes can make two claims meet. The Service that the ledger
-// knows then keeps its claim, and otherwise the older one.
+// onlyListed is like choices, but has only the last resort.
+func onlyListed(p *pool, svc lb.Service, wanted families) [][]netip.Addr {
+	listed := slices.DeleteFunc(slices.Clone(svc.NodeAddresses), func(a netip.Addr) bool { return !p.Nodes.Has(a) || !wanted.contains(a) })
+	if len(listed) == 0 {
+		return nil
+	}
+	return [][]netip.Addr{listed}
+}
+
+// restoreClaims records the claims of Services, which are sorted by age. New pools or nodes can make two claims meet. So each Service first gets the
+// addresses that it lists, and then the rest. Services that the ledger knows come first.
 func (a *Allocator) restoreClaims(byAge []*lb.Service) {
 	var known, others []lb.Service
 	for _, svc := range byAge {
@@ -119,10 +135,12 @@ func (a *Allocator) restoreClaims(byAge []*lb.Service) {
 	for _, svc := range known {
 		a.dropClaim(svc.Key)
 	}
-	for _, svc := range slices.Concat(known, others) {
-		if wanted, refusal := neededFamilies(svc); refusal.Reason == "" {
-			if held, why := a.keepPorts(svc, wanted); why == "" {
-				a.recordClaim(svc, held)
+	for _, options := range []func(*pool, lb.Service, families) [][]netip.Addr{onlyListed, choices} {
+		for _, svc := range slices.Concat(known, others) {
+			if wanted, refusal := neededFamilies(svc); refusal.Reason == "" {
+				if held, why := a.keepPorts(svc, wanted, options); why == "" {
+					a.recordClaim(svc, held)
+				}
 			}
 		}
 	}

@@ -166,11 +166,18 @@ func TestPoolsOfNodesChange(t *testing.T) {
 	c.apply(service("young", created(2)))
 	c.apply(service("old", created(1)))
 	c.load(nodes("a", 1), nodes("b", 1, 2))
-	c.want(t, "old", "192.0.2.1,192.0.2.2 b", "")
-	c.want(t, "young", "", "in use by default/old")
-
+	c.crash()
+	c.want(t, "old", "192.0.2.2 b", "in use by default/young")
+	c.want(t, "young", "192.0.2.1 a", "")
 	c.remove("young")
+	c.want(t, "old", "192.0.2.1,192.0.2.2 b", "")
+
 	c.grace = true
+	c.load(nodes("b"))
+	c.want(t, "old", "192.0.2.1,192.0.2.2 b", "")
+	if losers := ipam.Losers(c.pools, false, c.inOrder()); len(losers) != 1 {
+		t.Errorf("without nodes, %s lose their addresses", losers)
+	}
 	c.load(pool("lan", "198.51.100.1"))
 	c.want(t, "old", "192.0.2.1,192.0.2.2 b", "")
 	c.load(pool("lan", "198.51.100.1"), nodes("nodes", 1, 2))
@@ -183,6 +190,42 @@ func TestPoolsOfNodesChange(t *testing.T) {
 	refused.Nodes.Refusal = "IPVS"
 	c.load(refused)
 	c.want(t, "old", "", "IPVS")
+
+	c.load(nodes("nodes", 1, 2))
+	c.load(pool("lan", "192.0.2.2-192.0.2.9"))
+	c.want(t, "old", "192.0.2.1 nodes", "")
+}
+
+func TestAServiceOnOneNodeKeepsItsPort(t *testing.T) {
+	c := newController(nodes("nodes", 1, 2))
+	c.apply(service("a", created(1), requests("192.0.2.1")))
+	c.apply(service("b", created(2), requests("192.0.2.2")))
+	c.apply(service("a", created(1)))
+	c.crash()
+	c.want(t, "a", "192.0.2.1 nodes", "in use by default/b")
+	c.remove("a")
+	c.apply(service("waiting"))
+	c.grace = true
+	c.load(nodes("nodes", 1))
+	c.load(nodes("nodes", 1, 2))
+	c.want(t, "b", "192.0.2.2 nodes", "")
+}
+
+func TestAServiceOnNodesLacksAFamily(t *testing.T) {
+	p := nodes("nodes", 1)
+	p.Nodes.Addresses = p.Nodes.Addresses[:1]
+	c := newController(p)
+	c.apply(service("web"))
+	c.apply(service("web", dual(lb.RequireDualStack)))
+	c.want(t, "web", "192.0.2.1 nodes", "no node with an IPv6 address")
+}
+
+func TestSpeakersDecideAboutTheExcludeLabel(t *testing.T) {
+	excluded := lb.Node{Excluded: true}
+	respected, ignored := ipam.TroubleOf(excluded, true, false, map[lb.NodeName]lb.Host{"a": {}}), ipam.TroubleOf(excluded, true, false, map[lb.NodeName]lb.Host{"a": {IgnoresExcludeLabel: true}})
+	if unknown := ipam.TroubleOf(excluded, true, false, nil); respected.Text == "" || respected.Slight || ignored.Text != "" || !unknown.Slight {
+		t.Errorf("respected: %v, ignored: %v, unknown: %v", respected, ignored, unknown)
+	}
 }
 
 func TestAServiceOfServiceLBKeepsItsPort(t *testing.T) {

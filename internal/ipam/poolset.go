@@ -30,12 +30,13 @@ func newPools(configured []lb.Pool) (pools []*pool, ranges []*addressRange) {
 	return pools, ranges
 }
 
-// Removes reports whether any address of the old pools is missing from the new pools, or a pool with the addresses of nodes is gone.
+// Removes reports whether any address of the old pools is missing from the new pools. The address of a node has to stay in its pool.
 func Removes(before, now []lb.Pool) bool {
 	var after poolSet
 	after.pools, after.ranges = newPools(now)
 	for _, p := range before {
-		if still := after.poolNamed(p.Name); p.Nodes != nil && (still == nil || still.Nodes == nil) {
+		if still := after.poolNamed(p.Name); p.Nodes != nil &&
+			slices.ContainsFunc(p.Nodes.Addresses, func(n lb.NodeAddress) bool { return still == nil || !still.Nodes.Has(n.Address) }) {
 			return true
 		}
 		for _, r := range p.Ranges {

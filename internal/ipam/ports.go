@@ -74,6 +74,11 @@ func (c claim) covers(a netip.Addr) bool {
 	return families{v4: c.v4, v6: c.v6}.contains(a) && (len(c.only) == 0 || slices.Contains(c.only, a))
 }
 
+// overlaps reports whether two claims to the same pool have an address in common, whichever nodes the pool has.
+func (c claim) overlaps(o claim) bool {
+	return len(c.only)+len(o.only) == 0 || slices.ContainsFunc(c.only, o.covers) || slices.ContainsFunc(o.only, c.covers)
+}
+
 // claimed returns the addresses to which packets for a claim are sent.
 func (ps *poolSet) claimed(c claim) map[netip.Addr]bool {
 	out := map[netip.Addr]bool{}
@@ -95,7 +100,7 @@ func (ps *poolSet) meet(a, b claim) bool {
 	if common := a.v4 && b.v4 || a.v6 && b.v6; !common {
 		return false
 	}
-	if p := ps.poolNamed(b.pool); p == nil || p.Nodes == nil || a.pool == b.pool && len(a.only)+len(b.only) == 0 {
+	if p := ps.poolNamed(b.pool); !p.hasNodes() || a.pool == b.pool && a.overlaps(b) {
 		return true
 	}
 	theirs := ps.claimed(b)
@@ -127,6 +132,9 @@ func (l *ledger) whyNoPorts(p *pool, n need) string {
 	}
 	return ""
 }
+
+// hasNodes reports whether the pool exists, and has the address of a node.
+func (p *pool) hasNodes() bool { return p != nil && p.Nodes != nil && len(p.Nodes.Addresses) > 0 }
 
 // hasNodesFor reports whether the pool has the address of a node in each of the families.
 func (p *pool) hasNodesFor(wanted families) bool {

@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// When a pool follows another network, each of its Services gets the address with the same host part. The old address is enough to find it, so
-// that also works if the network has changed while no controller ran.
+// When a pool follows another network, each of its Services gets the address with the same host part. The status of the pool lists the earlier
+// networks, so that also works after a restart.
 
 // successor returns the address that replaces one from an earlier network of a pool. It returns other addresses unchanged.
 func (ps *poolSet) successor(name lb.PoolName, addr netip.Addr) netip.Addr {

@@ -8,10 +8,13 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// following returns a pool with a fixed IPv4 range, and three host parts in a network.
+// following returns a pool with a fixed IPv4 range, and three host parts in a network. The first network is 2001:db8:1::/64.
 func following(network string) lb.Pool {
 	p, hosts := pool("home", "192.0.2.1-192.0.2.9"), pool("", "::200-::202").Ranges
 	f := lb.Followed{Within: netip.MustParsePrefix("2000::/3"), Hosts: hosts, Network: netip.MustParsePrefix(network)}
+	if first := netip.MustParsePrefix("2001:db8:1::/64"); f.Network != first {
+		f.Earlier = []netip.Prefix{first}
+	}
 	p.Followed, p.Ranges = []lb.Followed{f}, append(p.Ranges, f.Ranges()...)
 	return p
 }
@@ -67,4 +70,14 @@ func TestRequestedHostParts(t *testing.T) {
 	c.want(t, "late", "", `can't share "2001:db8:1::201" with default/web`)
 	c.remove("web")
 	c.want(t, "late", "2001:db8:1::201 home", "")
+}
+
+func TestAnEditIsNoChangeOfTheNetwork(t *testing.T) {
+	before := following("2001:db8:2::/64")
+	before.Ranges = append(pool("", "2001:db8:9::200").Ranges, before.Ranges...)
+	c := newController(before)
+	c.apply(service("web", ipv6()))
+	c.grace = true
+	c.load(following("2001:db8:2::/64"))
+	c.want(t, "web", "2001:db8:9::200 home", "when the grace period for pool changes ends")
 }

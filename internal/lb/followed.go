@@ -15,6 +15,8 @@ type Followed struct {
 	Hosts []Range
 	// Network is the network in use. It is invalid if there has never been one.
 	Network netip.Prefix
+	// Earlier lists the last networks before it.
+	Earlier []netip.Prefix
 	// Stored means that the status of the pool shows Network, so that the speakers know it.
 	Stored bool
 }
@@ -51,13 +53,13 @@ func (f Followed) AddressOf(host netip.Addr) (netip.Addr, bool) {
 	return f.inNetwork(host), true
 }
 
-// Successor returns the address that replaces one from an earlier network. That network may have had another prefix length.
+// Successor returns the address that replaces one from an earlier network.
 func (f Followed) Successor(a netip.Addr) (netip.Addr, bool) {
-	if !f.Within.Contains(a) {
+	i := slices.IndexFunc(f.Earlier, func(network netip.Prefix) bool { return network.Contains(a) })
+	if i < 0 {
 		return netip.Addr{}, false
 	}
-	earlier := netip.PrefixFrom(a, a.BitLen()-f.HostBits()).Masked().Addr()
-	return f.AddressOf(combine(a, earlier, func(x, y byte) byte { return x &^ y }))
+	return f.AddressOf(combine(a, f.Earlier[i].Addr(), func(x, y byte) byte { return x &^ y }))
 }
 
 func (f Followed) inNetwork(host netip.Addr) netip.Addr {

@@ -16,6 +16,8 @@ type Host struct {
 	Ports []Port
 	// IPVS means that the node has the link of kube-proxy's IPVS mode.
 	IPVS bool
+	// IgnoresExcludeLabel is the flag --ignore-exclude-lb of the speaker.
+	IgnoresExcludeLabel bool
 }
 
 // The beginnings of the lines of a [Host].
@@ -24,6 +26,7 @@ const (
 	hostTranslated = "translated address "
 	hostPort       = "port "
 	hostIPVS       = "kube-proxy uses IPVS"
+	hostIgnores    = "flag --ignore-exclude-lb"
 )
 
 // maxHostLines limits the length of a report.
@@ -34,6 +37,9 @@ func (h Host) String() string {
 	var lines []string
 	if h.IPVS {
 		lines = append(lines, hostIPVS)
+	}
+	if h.IgnoresExcludeLabel {
+		lines = append(lines, hostIgnores)
 	}
 	for _, p := range h.Ports {
 		lines = append(lines, hostPort+p.String())
@@ -51,7 +57,7 @@ func (h Host) String() string {
 func ParseHost(text string) (h Host) {
 	lines := strings.SplitN(text, "\n", maxHostLines+1)
 	for _, line := range lines[:min(len(lines), maxHostLines)] {
-		h.IPVS = h.IPVS || line == hostIPVS
+		h.IPVS, h.IgnoresExcludeLabel = h.IPVS || line == hostIPVS, h.IgnoresExcludeLabel || line == hostIgnores
 		if rest, ok := strings.CutPrefix(line, hostNetwork); ok {
 			if n := (Network{}); n.UnmarshalText([]byte(rest)) == nil {
 				h.Networks = append(h.Networks, n.Masked())

@@ -477,6 +477,14 @@ spec:
                   description: FollowedNetwork is the network that an item of spec.followNetwork
                     follows.
                   properties:
+                    earlier:
+                      description: Earlier lists up to three earlier networks, the
+                        newest first. A Service with an address in one of them moves
+                        to the current network.
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: atomic
                     interface:
                       description: Interface is the interface of the item.
                       type: string

@@ -80,8 +80,10 @@ func TestTheListFollowsPodsAndLabels(t *testing.T) {
 	awaitStatus(ctx, t, "local")
 
 	narrower := pool("nodes", "nodeAddresses: {nodeSelectors: [{matchLabels: {kubernetes.io/hostname: node3}}]}")
-	await(ctx, t, plugin("plan -f -", narrower), "disrupts 1 Service", "default/everywhere", "on the addresses of node3")
-	kubectl(ctx, t, "label node node1 node.kubernetes.io/exclude-from-external-load-balancers=")
+	await(ctx, t, plugin("plan -f -", narrower), "no longer on the addresses of the same nodes", "default/everywhere")
+	await(ctx, t, plugin("plan -f -", pool("nodes", "nodeAddresses: {type: ExternalIP}")), "disrupts 2 Services")
+	await(ctx, t, plugin("drain node1 --wait", ""), "no longer list the addresses of node1", "power it off")
+	await(ctx, t, plugin("doctor --from-lan eth0", ""), "Only the announcing node answers", "!no node announces it")
 	awaitAddresses(ctx, t, "everywhere", 80, of("node2", "node3")...)
 	await(ctx, t, get("service everywhere"), "left out: node1 (excluded by the label")
 	kubectl(ctx, t, "label node node1 node.kubernetes.io/exclude-from-external-load-balancers-")
