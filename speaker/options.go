@@ -137,7 +137,7 @@ func (o *options) setPauseTolerance(text string) error {
 	if o.pauseTolerance = nil; text == "auto" {
 		return nil
 	}
-	tolerance, err := parseTolerance(text)
+	tolerance, err := ownership.ParseTolerance(text)
 	o.pauseTolerance = &tolerance
 	return err
 }

@@ -30,6 +30,9 @@ type Config struct {
 	// Claimed is called when another machine sends a gratuitous frame for an address that this node answers all requests for. The MAC address is the
 	// one that the frame gives out, and is valid only during the call. Claimed is called from several goroutines, and must not block. It may be nil.
 	Claimed func(netip.Addr, net.HardwareAddr)
+	// Outdated reports whether the last call of Set may no longer be right. The Announcer then sends nothing. Outdated is called from several
+	// goroutines, and must not block. It may be nil.
+	Outdated func() bool
 }
 
 // Announcer makes this node answer for addresses on its links.
@@ -73,6 +76,9 @@ func New(logger log.Logger, cfg Config) *Announcer {
 	}
 	if cfg.Claimed == nil {
 		cfg.Claimed = func(netip.Addr, net.HardwareAddr) {}
+	}
+	if cfg.Outdated == nil {
+		cfg.Outdated = func() bool { return false }
 	}
 	a := &Announcer{
 		logger:     logger,

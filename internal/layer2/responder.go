@@ -113,7 +113,7 @@ func (r *responder) answer() {
 			continue
 		}
 		e.requests.Add(1)
-		if r.write(reply) == nil {
+		if !r.announcer.config.Outdated() && r.write(reply) == nil {
 			e.responses.Add(1)
 		}
 	}
@@ -222,9 +222,9 @@ func (r *responder) sendGratuitous(e *entry, buf *frameBuffer) error {
 	return r.send(e, gratuitousRequest(buf, &r.endpoint, e.Address))
 }
 
-// send sends a gratuitous frame, unless the Announcer is quiet.
+// send sends a gratuitous frame, unless the Announcer is quiet or outdated.
 func (r *responder) send(e *entry, frame []byte) error {
-	if r.announcer.quiet.Load() || !r.giveMACOf(e.Absent, frame) {
+	if r.announcer.quiet.Load() || r.announcer.config.Outdated() || !r.giveMACOf(e.Absent, frame) {
 		return nil
 	}
 	err := r.write(frame)

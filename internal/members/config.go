@@ -30,6 +30,8 @@ type Config struct {
 	WAN bool
 	// Watched means that pings or another faster check detect most failures. Gossip then probes less often, which saves CPU time.
 	Watched bool
+	// Suspicion is how long a suspect member has to answer. Zero leaves that to the other settings.
+	Suspicion time.Duration
 	// Overrides is the content of the memberlist configuration file, if there is one. It replaces all
 	// timing settings; see [ParseOverrides].
 	Overrides []byte
@@ -54,6 +56,9 @@ func (c Config) memberlistConfig() (*memberlist.Config, error) {
 	mc, err := c.profile()
 	if err != nil {
 		return nil, fmt.Errorf("configure memberlist: %w", err)
+	}
+	if c.Suspicion > 0 {
+		mc.SuspicionMult, mc.SuspicionMaxTimeoutMult = max(1, int(c.Suspicion/mc.ProbeInterval)), 1
 	}
 	mc.Name = c.NodeName
 	mc.BindAddr, mc.AdvertiseAddr = c.BindAddr, advertised

@@ -11,6 +11,7 @@
 //	speakers.go  Which speakers run?
 //	standing.go  So which nodes are candidates, and which nodes forward packets?
 //	services.go  Who owns each address? Package plan ranks the candidates.
+//	labels.go    Where do Nodes and Services come from if there is no cluster?
 //	holds.go     Whose MAC address do clients have, and whose should they get?
 //	exchange.go  What do the other speakers know about that?
 //	start.go     What does a new speaker assume if nobody knows?

@@ -69,6 +69,7 @@ type ownLinks struct {
 	nodes       []NodeAddress
 	newNeighbor bool
 
+	label         Label
 	proxyDown     bool
 	notForwarding []string
 	omitted       []lb.Network

@@ -28,6 +28,10 @@ type Config struct {
 	Pings    Pings
 	// RestartTime is how long a node without a speaker keeps its clients.
 	RestartTime time.Duration
+	// HangTime is how long the speaker of a working node may be silent, if that is longer than the pause tolerance of the node.
+	HangTime time.Duration
+	// Inputs returns the events [Cluster] and [Service] for a program without a cluster. It must be pure, and may be nil.
+	Inputs func([]Participant) []Event
 }
 
 // Pings says whom a speaker pings.
@@ -57,6 +61,8 @@ type Machine struct {
 	peers []*node
 	own   ownLinks
 	round round
+	// participants is the last argument of Config.Inputs.
+	participants []Participant
 
 	services  services
 	addresses addresses
@@ -74,6 +80,7 @@ func New(c Config) *Machine {
 	m.me = &node{Peer: c.Self, report: Report{Unusable: true, Run: c.Run}}
 	m.own.routed, m.exchanges.due = &link{state: up}, Never
 	m.conflicts = conflicts{identities: map[MAC]identity{}, released: map[netip.Addr]Time{}, defendAt: map[netip.Addr]Time{}}
+	m.updateInputs()
 	return m
 }
 
@@ -115,7 +122,9 @@ func (m *Machine) update() {
 	m.updateLinks()
 	lost, gained := m.updatePeers()
 	m.tryToStart()
-	gained = m.updateSelf() || gained || m.services.all
+	gained = m.updateSelf() || gained
+	m.updateInputs()
+	gained = gained || m.services.all
 	m.updateSilences()
 	m.eachLink(func(l *link) { l.chooseWatched(m.now) })
 	m.changed = false

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"strings"
 	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
@@ -21,6 +22,7 @@ type Report struct {
 	ProxyDown bool `json:"proxyDown,omitempty"`
 	// Networks is nil if the speaker is unusable, or its networks are unknown.
 	Networks []lb.Network `json:"networks,omitempty"`
+	Label    Label        `json:"label,omitempty"`
 	// Run is Config.Run. Seq counts the changes of the Report and the Details in that run.
 	Run uint32 `json:"run,omitempty"`
 	Seq uint32 `json:"seq,omitempty"`
@@ -116,7 +118,18 @@ const (
 	maxLinks, maxHolders = 64, 64
 	// MaxTolerance is the longest time for which a node can ask the others to wait.
 	MaxTolerance = 30 * time.Second
+	// VirtualTolerance is the pause tolerance of a virtual machine. Snapshots and migrations pause it far more often than it dies.
+	VirtualTolerance = time.Second
 )
+
+// ParseTolerance parses a pause tolerance that a user has set.
+func ParseTolerance(text string) (time.Duration, error) {
+	tolerance, err := time.ParseDuration(strings.TrimSpace(text))
+	if err != nil || tolerance < 0 || tolerance > MaxTolerance {
+		return 0, fmt.Errorf("%.40q is not a duration from 0s to %s", text, MaxTolerance)
+	}
+	return tolerance, nil
+}
 
 // ParseReport reads gossip metadata. It treats metadata in another format as empty.
 func ParseReport(text []byte) (r Report) {

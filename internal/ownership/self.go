@@ -64,7 +64,7 @@ func (m *Machine) describeSelf() (r Report, d Details) {
 			d.Recovering = append(d.Recovering, n)
 		}
 	}
-	r.Unusable, r.ProxyDown = len(r.Networks) == 0, m.own.proxyDown
+	r.Unusable, r.ProxyDown, r.Label = len(r.Networks) == 0, m.own.proxyDown, m.own.label
 	if m.deaf() { // this node must not leave its addresses to nodes that cannot learn of it
 		r.ProxyDown = m.me.report.ProxyDown
 	}
@@ -108,7 +108,7 @@ func (m *Machine) fitting(networks []lb.Network) []lb.Network {
 		}
 		slices.SortStableFunc(networks, func(a, b lb.Network) int { return cmp.Compare(rank(a), rank(b)) })
 		fit := sort.Search(len(networks), func(n int) bool {
-			text, err := json.Marshal(Report{ProxyDown: true, Networks: networks[:n+1], Run: math.MaxUint32, Seq: math.MaxUint32})
+			text, err := json.Marshal(Report{ProxyDown: true, Networks: networks[:n+1], Label: m.own.label, Run: math.MaxUint32, Seq: math.MaxUint32})
 			return err != nil || len(text) > maxReport
 		})
 		m.own.omitted = slices.DeleteFunc(slices.Clone(networks[fit:]), func(n lb.Network) bool { return n.Addr.Bits() == 0 })
@@ -120,7 +120,7 @@ func (m *Machine) fitting(networks []lb.Network) []lb.Network {
 
 // equal ignores Seq.
 func (r Report) equal(o Report) bool {
-	return r.Unusable == o.Unusable && r.ProxyDown == o.ProxyDown && r.Run == o.Run && slices.Equal(r.Networks, o.Networks)
+	return r.Unusable == o.Unusable && r.ProxyDown == o.ProxyDown && r.Label == o.Label && r.Run == o.Run && slices.Equal(r.Networks, o.Networks)
 }
 
 func (d Details) equal(o Details) bool {

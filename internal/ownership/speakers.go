@@ -27,6 +27,9 @@ type node struct {
 	details           Details
 	// formerRun is the run of the previous speaker, whose reports may still arrive.
 	formerRun uint32
+	// gossiped is the last report from gossip. runAt is the time at which the run in "report" last changed.
+	gossiped Report
+	runAt    Time
 	// networks are those in which the node last forwarded packets, or nil if they are unknown.
 	networks []lb.Network
 	// newMACs names the links whose MAC address has changed in this step.
@@ -126,6 +129,7 @@ func (e Member) apply(m *Machine) {
 		}
 	}
 	n.Peer, n.member, n.assumed, m.own.rewire = e.Peer, true, 0, m.own.rewire || n.Peer != e.Peer
+	n.gossiped = e.Report
 	if m.setReport(n, e.Report); n.report.Seq != n.detailsOf.Seq && n.askAt == 0 {
 		m.ask(n)
 	}
@@ -140,10 +144,20 @@ func (m *Machine) setReport(n *node, r Report) {
 		return
 	case r.Run == 0 || r.Run != n.report.Run:
 		n.formerRun, n.leaving, n.returns, n.stoppedAt, n.hangs, n.unanswered = n.report.Run, false, false, 0, false, 0
+		n.runAt = m.now
 		m.ask(n)
 	}
 	n.report = r
 	m.updateNetworksOf(n)
+}
+
+// confirmRun drops a run that gossip does not confirm. Its State was a replay, which would otherwise hide the real speaker for good.
+func (m *Machine) confirmRun(n *node) {
+	if n.member && n.gossiped.Run != 0 && n.gossiped.Run != n.report.Run && !m.before(n.runAt+rejoinTime) {
+		n.formerRun = 0
+		m.setReport(n, n.gossiped)
+		n.formerRun = 0 // gossip may only be late
+	}
 }
 
 // updateNetworksOf keeps the last networks of a node while its new speaker has not told any.
@@ -253,7 +267,7 @@ func (m *Machine) probe(n *node) {
 	}
 	switch silent := m.now - n.probedSince; {
 	case m.now < n.probedAt+pause:
-	case n.unanswered >= decisive && silent >= m.tolerance(n):
+	case n.unanswered >= decisive && silent >= max(m.tolerance(n), m.config.HangTime):
 		m.broadcast(Message{Crashed: n.Name, Silent: silent})
 		m.stopped(n, silent)
 		m.recheck = m.now

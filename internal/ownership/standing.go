@@ -40,6 +40,7 @@ func subset(some, all []lb.Network) bool {
 // updatePeers updates the standing of all other nodes. It returns the nodes that have only lost something, and whether any node has gained something.
 func (m *Machine) updatePeers() (lost []*node, gained bool) {
 	for _, n := range m.peers {
+		m.confirmRun(n)
 		m.restorePaths(n)
 		m.limitAssumption(n)
 		before, dead := n.standing, n.dead

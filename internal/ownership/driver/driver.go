@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-kit/log"
@@ -33,6 +34,8 @@ type Config struct {
 	Announcer *layer2.Announcer
 	// Observe gets the results of each step that concern users, before the announcer gets them. It must not block, and may be nil.
 	Observe func(Result)
+	// Answering gets all announcements after each change, before the announcer gets them. It must not block, and may be nil.
+	Answering func([]lb.Announcement)
 }
 
 // Result is the result of a step.
@@ -59,6 +62,9 @@ type Driver struct {
 	gossip  gossip
 	table   neighborTable
 	lookout *layer2.Lookout
+
+	// due is the time of the next step, and "resumed" the time of the last step that came after a pause. Both are ownership.Time values.
+	due, resumed atomic.Int64
 
 	// mu guards the queue and the timer. The timer is nil unless Start runs.
 	mu    sync.Mutex
@@ -144,6 +150,21 @@ func (d *Driver) SetLinks(links []lb.Link) {
 	d.Post(ownership.Links(d.usable))
 }
 
+// After a pause of pauseTime, the others may have taken the addresses of this node. Their messages have arrived within catchUpTime.
+const pauseTime, catchUpTime = 400 * time.Millisecond, 300 * time.Millisecond
+
+// Outdated is the callback of the same name in [layer2.Config]. It reports whether this process has just been frozen. Its announcer would
+// otherwise go on with an old burst, and answer old requests.
+func (d *Driver) Outdated() bool {
+	now := time.Since(d.zero)
+	return d.overdue(now) || now < ownership.Time(d.resumed.Load())+catchUpTime
+}
+
+func (d *Driver) overdue(now ownership.Time) bool {
+	due := ownership.Time(d.due.Load())
+	return due != 0 && now-due > pauseTime
+}
+
 // Inspect calls a function between two steps. That function may only read.
 func (d *Driver) Inspect(read func(*ownership.Machine)) {
 	d.stepping.Lock()
@@ -226,7 +247,11 @@ func (d *Driver) Step() {
 			d.replies = append(d.replies, ownership.Target{Link: link, Addr: from, MAC: ownership.MACOf(mac)})
 		})
 	}
+	if d.overdue(now) {
+		d.resumed.Store(int64(now))
+	}
 	a := d.machine.Step(now, append(events, &d.replies)...)
+	d.due.Store(int64(max(a.Next, now)))
 	d.carryOut(a)
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -252,6 +277,9 @@ func (d *Driver) carryOut(a *ownership.Actions) {
 	}
 	if len(a.Answer)+len(a.Withdraw) > 0 {
 		d.answers = merged(d.answers, a.Answer, a.Withdraw)
+		if d.Answering != nil {
+			d.Answering(d.answers)
+		}
 		d.Announcer.Set(d.links, d.answers)
 	}
 	if a.Refresh {

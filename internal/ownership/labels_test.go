@@ -1,0 +1,28 @@
+package ownership
+
+import (
+	"net/netip"
+	"testing"
+	"time"
+)
+
+func TestLabelsReachTheInputsInTheSameStep(t *testing.T) {
+	var got []Participant
+	m := New(Config{Self: Peer{"a", netip.MustParseAddrPort("192.0.2.1:7947")}, Run: 1, Inputs: func(all []Participant) []Event {
+		got = all
+		return nil
+	}})
+	other := Member{Peer{"b", netip.MustParseAddrPort("192.0.2.2:7947")}, Report{Run: 3, Seq: 1, Label: "real"}}
+	if a := m.Step(time.Second, Label("own"), other); a.Publish == nil || a.Publish.Label != "own" || len(got) != 2 || got[0].Label != "own" || got[1].Label != "real" {
+		t.Fatalf("published %+v, and the inputs got %+v", a.Publish, got)
+	}
+
+	// Somebody replays a State of an earlier run.
+	m.Step(2*time.Second, Message{State: &State{From: "b", Report: Report{Run: 1, Seq: 9, Label: "replayed"}}})
+	if m.Step(2*time.Second + rejoinTime); got[1].Label != "real" {
+		t.Errorf("after a replay: got the label %q, want that from gossip", got[1].Label)
+	}
+	if m.Step(time.Minute, Message{State: &State{From: "b", Report: Report{Run: 3, Seq: 2, Label: "newer"}}}); got[1].Label != "newer" {
+		t.Errorf("after a replay: got the label %q, want that of the real speaker", got[1].Label)
+	}
+}
