@@ -58,6 +58,9 @@ type Options struct {
 	// Stacked runs etcd and the control plane on each node, and not on the host "control".
 	Stacked bool
 
+	// Kubeadm starts the nodes without a cluster. [Lab.RunKubeadm] then creates one.
+	Kubeadm bool
+
 	// ManyServices makes the API server cheaper when there are thousands of Services. It then emulates Kubernetes 1.33 with the former allocator of
 	// cluster IPs: the current one reads all addresses for each new Service. It also uses more memory, and collects garbage less often.
 	ManyServices bool
@@ -83,6 +86,7 @@ type Lab struct {
 	manyServices bool
 	netnsOnly    bool // see NetnsOnly
 	binaries     binaries.Set
+	kubeadm      binaries.Kubeadm // empty without Options.Kubeadm
 	rest         *rest.Config
 	client       kubernetes.Interface
 	connections  *connrotation.Dialer
@@ -108,6 +112,11 @@ func Up(ctx context.Context, o Options) (*Lab, error) {
 	steps.done("programs are available")
 
 	l := &Lab{Name: o.Name, nodes: nodeNames(o.Nodes, o.FarNodes), networks: o.Networks, families: o.Families, light: o.Light, stacked: o.Stacked, binaries: set}
+	if o.Kubeadm {
+		if l.kubeadm, err = l.binaries.EnsureKubeadm(ctx, steps.printf); err != nil {
+			return nil, err
+		}
+	}
 	if err := l.start(ctx, o, steps); err != nil {
 		return nil, fmt.Errorf("start lab %s: %w (it is kept for inspection; logs are in %s/logs)", o.Name, err, l.dir())
 	}
@@ -151,6 +160,9 @@ func (o *Options) setDefaults() error {
 	if o.Stacked && o.FarNodes > 0 {
 		return errors.New("a stacked control plane needs all nodes on the LAN")
 	}
+	if o.Kubeadm && (o.Light || o.Stacked || o.NetworkOnly || o.FarNodes > 0) {
+		return errors.New("kubeadm needs real kubelets on the LAN, and creates its own control plane")
+	}
 	if o.Networks < 1 || o.Networks > MaxNetworks {
 		return fmt.Errorf("%d networks: want 1 to %d", o.Networks, MaxNetworks)
 	}
@@ -173,7 +185,11 @@ func (l *Lab) start(ctx context.Context, o Options, steps *steps) error {
 	if err := l.createNetwork(ctx); err != nil {
 		return err
 	}
-	if !o.NetworkOnly {
+	if o.Kubeadm {
+		if err := l.startBareNodes(ctx); err != nil {
+			return err
+		}
+	} else if !o.NetworkOnly {
 		if err := l.startCluster(ctx, o, steps); err != nil {
 			return err
 		}
@@ -244,7 +260,7 @@ func (l *Lab) saveInitialState(o Options) error {
 	return l.store().change(func(st *state) {
 		*st = state{
 			Name: o.Name, Nodes: o.Nodes, FarNodes: o.FarNodes, Families: o.Families, Networks: o.Networks, ProxyMode: o.ProxyMode, Light: o.Light,
-			Stacked: o.Stacked, Kubernetes: o.Kubernetes, NetworkOnly: o.NetworkOnly, Programs: o.Programs, Boot: bootID(), Namespaces: l.namespaces(), Cgroups: groups, Processes: map[string]Process{},
+			Stacked: o.Stacked, Kubeadm: o.Kubeadm, Kubernetes: o.Kubernetes, NetworkOnly: o.NetworkOnly, Programs: o.Programs, Boot: bootID(), Namespaces: l.namespaces(), Cgroups: groups, Processes: map[string]Process{},
 		}
 	})
 }
@@ -270,6 +286,14 @@ func Open(ctx context.Context, name string) (*Lab, error) {
 	}
 	if l.binaries, err = binaries.Ensure(ctx, st.Kubernetes, func(string, ...any) {}); err != nil {
 		return nil, err
+	}
+	if st.Kubeadm {
+		if l.kubeadm, err = l.binaries.EnsureKubeadm(ctx, func(string, ...any) {}); err != nil {
+			return nil, err
+		}
+		if _, err := os.Stat(l.Kubeconfig()); err != nil { // kubeadm has not run yet
+			return l, nil
+		}
 	}
 	return l, l.connect()
 }

@@ -48,6 +48,9 @@ func (l *Lab) prepareNode(node Host) error {
 		l.kubeconfig(string(node)): "kubelet.kubeconfig", l.kubeconfig("kube-proxy"): "kube-proxy.kubeconfig", l.kubeconfig("admin"): "admin.kubeconfig",
 		l.pki("ca.crt"): "ca.crt", l.pki(string(node) + ".crt"): "kubelet.crt", l.pki(string(node) + ".key"): "kubelet.key",
 	}
+	if l.kubeadm.Version != "" { // kubeadm creates its own
+		credentials = nil
+	}
 	for from, to := range credentials {
 		if err := copyFile(from, filepath.Join(dir, "etc/kubernetes", to), 0o600); err != nil {
 			return err
@@ -109,6 +112,9 @@ func (l *Lab) nodeEnvironment(node Host, st state) []string {
 	}
 	if st.Light {
 		env = append(env, "LIGHT=1")
+	}
+	if st.Kubeadm {
+		env = append(env, "KUBEADM=1")
 	}
 	return env
 }

@@ -6,6 +6,7 @@
 # CACHE     directory with the programs of the lab
 # PROGRAMS  directory with the programs that a light node runs in place of images
 # LIGHT     set for a light node
+# KUBEADM   set if kubeadm creates the cluster
 set -eu
 
 # Keep mounts private to the node, and do not keep the network namespaces of other hosts alive.
@@ -64,12 +65,16 @@ for link in $(ip -oneline link show type veth | sed -n 's/^[0-9]*: \(veth[^@:]*\
 	ip link delete "$link" 2>/dev/null || true
 done
 
-# The lab writes this file when the Node object exists.
-await_registration() { until [ -e /run/lab/node/registered ]; do sleep 0.05; done; }
+# The lab writes the file "registered" when the Node object exists. kubeadm writes its files just before it wants the kubelet to start.
+registration=/run/lab/node/registered proxy_kubeconfig=/etc/kubernetes/kube-proxy.kubeconfig
+if [ -n "${KUBEADM:-}" ]; then
+	registration=/var/lib/kubelet/config.yaml proxy_kubeconfig=/etc/kubernetes/admin.conf
+fi
+await_registration() { until [ -e $registration ]; do sleep 0.05; done; }
 
 proxy() {
 	await_registration
-	exec kube-proxy --kubeconfig=/etc/kubernetes/kube-proxy.kubeconfig --hostname-override="$NODE" \
+	exec kube-proxy --kubeconfig=$proxy_kubeconfig --hostname-override="$NODE" \
 		--proxy-mode="$PROXY_MODE" --cluster-cidr="$POD_RANGES" --conntrack-max-per-core=0 \
 		--conntrack-tcp-timeout-established=0s --conntrack-tcp-timeout-close-wait=0s --healthz-bind-address=0.0.0.0:10256
 }
@@ -82,6 +87,11 @@ kubelet_with_images() {
 		ctr -n k8s.io images import "$image"
 	done
 	await_registration
+	if [ -n "${KUBEADM:-}" ]; then
+		. /var/lib/kubelet/kubeadm-flags.env
+		exec kubelet --config=/var/lib/kubelet/config.yaml --kubeconfig=/etc/kubernetes/kubelet.conf \
+			--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf $KUBELET_KUBEADM_ARGS
+	fi
 	exec kubelet --config=/etc/kubernetes/kubelet.yaml --kubeconfig=/etc/kubernetes/kubelet.kubeconfig \
 		--hostname-override="$NODE" --node-ip="$(cat /etc/kubernetes/node-ip)"
 }

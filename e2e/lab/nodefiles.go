@@ -1,5 +1,20 @@
 package lab
 
+// kubeletOnSharedMachine is a part of the configuration of each kubelet. Image garbage collection and disk eviction are off, because nodes share
+// the disk of the machine.
+const kubeletOnSharedMachine = `resolvConf: /etc/kubernetes/resolv.conf
+cgroupDriver: cgroupfs
+failCgroupV1: false
+failSwapOn: false
+imageGCHighThresholdPercent: 100
+evictionHard:
+  memory.available: 100Mi
+  nodefs.available: "0%"
+  nodefs.inodesFree: "0%"
+  imagefs.available: "0%"
+  imagefs.inodesFree: "0%"
+`
+
 // nodeFiles are templates for the files in /etc of a node.
 var nodeFiles = map[string]string{
 	"hostname":   "{{.Node}}\n",
@@ -11,7 +26,6 @@ var nodeFiles = map[string]string{
 	// No resolver runs on the router, so lookups of names outside the cluster fail immediately.
 	"kubernetes/resolv.conf": "nameserver {{.Router}}\n",
 
-	// Image garbage collection and disk eviction are off, because nodes share the disk of the machine.
 	"kubernetes/kubelet.yaml": `apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 authentication:
@@ -22,18 +36,7 @@ authorization: {mode: Webhook}
 tlsCertFile: /etc/kubernetes/kubelet.crt
 tlsPrivateKeyFile: /etc/kubernetes/kubelet.key
 containerRuntimeEndpoint: unix:///run/containerd/containerd.sock
-resolvConf: /etc/kubernetes/resolv.conf
-cgroupDriver: cgroupfs
-failCgroupV1: false
-failSwapOn: false
-imageGCHighThresholdPercent: 100
-evictionHard:
-  memory.available: 100Mi
-  nodefs.available: "0%"
-  nodefs.inodesFree: "0%"
-  imagefs.available: "0%"
-  imagefs.inodesFree: "0%"
-`,
+` + kubeletOnSharedMachine,
 
 	// restrict_oom_score_adj: the lab may lack CAP_SYS_RESOURCE, which is needed to lower an OOM score.
 	// Both Debian's containerd 1 and containerd 2 read version 2 of this file.

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"debug/elf"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -76,14 +77,31 @@ func programLayer(program string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tarOf(entry{filepath.Base(program), 0o755, data})
+	entries := []entry{{filepath.Base(program), 0o755, data}}
+	if loader := loaderOf(data); loader != "" { // the programs of conda-forge need it, but no library
+		if data, err = os.ReadFile(loader); err != nil {
+			return nil, err
+		}
+		entries = append(entries, entry{loader[1:], 0o755, data})
+	}
+	return tarOf(entries...)
+}
+
+// loaderOf returns the path of the dynamic loader that a program needs, or "".
+func loaderOf(program []byte) string {
+	file, err := elf.NewFile(bytes.NewReader(program))
+	if err != nil || file.Section(".interp") == nil {
+		return ""
+	}
+	path, _ := file.Section(".interp").Data()
+	return string(bytes.TrimRight(path, "\x00"))
 }
 
 func imageConfig(program string, layer []byte) ([]byte, error) {
 	return json.Marshal(map[string]any{
 		"architecture": runtime.GOARCH,
 		"os":           "linux",
-		"config":       map[string]any{"Entrypoint": []string{"/" + program}},
+		"config":       map[string]any{"Entrypoint": []string{"/" + program}, "Env": []string{"PATH=/"}},
 		"rootfs":       map[string]any{"type": "layers", "diff_ids": []string{fmt.Sprintf("sha256:%x", sha256.Sum256(layer))}},
 	})
 }

@@ -13,7 +13,11 @@ import (
 
 // condaKubernetes returns the source that takes a release of Kubernetes from conda-forge. It needs micromamba.
 func condaKubernetes(release string) source {
-	programs := []string{"kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubectl", "kubelet"}
+	return conda(release, "kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubectl", "kubelet")
+}
+
+// conda returns the source of some programs of a release of Kubernetes.
+func conda(release string, programs ...string) source {
 	return source{
 		step: "downloading Kubernetes " + release + " from conda-forge with micromamba (about 15 s)",
 		key:  fixedKey(release),
