@@ -32,7 +32,7 @@ BIN := build/bin
 FUZZTIME ?= 30s
 # Packages without goroutines. The race detector would find nothing in them, and would slow down their many random tests.
 # tools/repocheck restricts their imports, but does not check that they start no goroutines.
-PURE := ./internal/config ./internal/deadpods ./internal/diagnosis ./internal/ipam ./internal/lb ./internal/ownership ./internal/ownership/simulator ./internal/plan
+PURE := ./internal/apiaddress ./internal/config ./internal/deadpods ./internal/diagnosis ./internal/ipam ./internal/lb ./internal/ownership ./internal/ownership/simulator ./internal/plan
 # Kubernetes versions of the lab (e2e/lab/binaries), besides the one that it usually runs.
 OLDEST_KUBERNETES := 1.31
 NEWEST_KUBERNETES := 1.36
@@ -131,7 +131,7 @@ manifests: ## Render config/manifests from the kustomize bases
 chart: ## Copy CRDs, roles, webhook and dashboard from config/ into the chart
 	mkdir -p $(CHART)/files/rbac $(CHART)/charts/crds/templates
 	$(KUSTOMIZE) build config/charts/crds | sed 's/namespace: metallb-system$$/namespace: {{ .Release.Namespace }}/' >$(CHART)/charts/crds/templates/crds.yaml
-	cp config/rbac/{controller,speaker,metrics-reader}.yaml $(CHART)/files/rbac
+	cp config/rbac/{controller,api-server-address,speaker,metrics-reader}.yaml $(CHART)/files/rbac
 	cp config/deadpods/rbac.yaml $(CHART)/files/rbac/dead-pods.yaml
 	cp config/deadpods/policy.yaml $(CHART)/files/deadpods-policy.yaml
 	cp config/controllers/excludel2.yaml config/webhook/webhook.yaml $(CHART)/files

@@ -104,6 +104,7 @@ func run(ctx context.Context, args []string) error {
 	if o.statusPage {
 		err = mgr.AddMetricsServerExtraHandler("/herald/", http.StripPrefix("/herald", statuspage.New(direct, o.Namespace, "")))
 	}
+	go kube.WatchAPIAddressPods(ctx, direct, snapshots.lookAgain)
 	if err := errors.Join(err, mgr.Add(snapshots)); err != nil {
 		return err
 	}

@@ -91,6 +91,8 @@ type snapshots struct {
 	looked       time.Time
 	// unheard holds the time since which the speaker of a node has no report.
 	unheard map[lb.NodeName]time.Time
+	// outdated means that a pod for the address of the API server has appeared or disappeared since then.
+	outdated atomic.Bool
 }
 
 func newSnapshots(l logger, c cache.Cache, stored client.Reader, m *metrics.Client, namespace string) *snapshots {
@@ -236,11 +238,13 @@ const lookPause, lookTimeout = 10 * time.Second, time.Second
 
 // look returns the surroundings. It reads the addresses of the control plane only after a change, such as a new node or pool.
 func (s *snapshots) look(ctx context.Context, edited bool, next *snapshot) config.Surroundings {
-	if edited && time.Since(s.looked) >= lookPause {
+	if outdated := s.outdated.Swap(false); outdated || edited && time.Since(s.looked) >= lookPause {
 		ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 		defer cancel()
 		if kube.AddControlPlane(ctx, &s.surroundings, s.stored); ctx.Err() == nil {
 			s.looked = time.Now()
+		} else if outdated {
+			s.lookAgain()
 		}
 	}
 	s.forgetSpeakers(next)
@@ -281,6 +285,12 @@ func (s *snapshots) addTroubles(next *snapshot, nodes []corev1.Node) {
 	if again > 0 && next.usesNodes() {
 		s.recheck = time.AfterFunc(again, s.changed.Notify)
 	}
+}
+
+// lookAgain causes a snapshot with the current addresses of the control plane.
+func (s *snapshots) lookAgain() {
+	s.outdated.Store(true)
+	s.changed.Notify()
 }
 
 func (s *snapshot) addPoolsSeen(before *snapshot) {

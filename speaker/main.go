@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
+	"github.com/herald-lb/herald/internal/apiaddress/member"
 	"github.com/herald-lb/herald/internal/bfd"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
@@ -36,13 +37,16 @@ func main() {
 	}
 }
 
-// run runs either the speaker or the speaker's child process for BFD.
+// run runs the speaker, its child process for BFD, or the program for the address of the API server.
 func run(args []string) error {
 	if slices.Equal(args, []string{bfdCommand}) {
 		return bfd.Serve(os.Stdin, os.Stdout)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	if len(args) > 0 && args[0] == lb.APIAddressCommand {
+		return member.Main(ctx, args[1:])
+	}
 	defer process.TuneGC(25)() // with 10,000 Services, a value of 50 would need 20 MB more memory
 	o, err := parseOptions(args)
 	if errors.Is(err, flag.ErrHelp) {

@@ -36,9 +36,10 @@ type app struct {
 
 	// connect returns a client with the permissions of the user.
 	connect func() (client.WithWatch, error)
-	// readLog and readMetrics read from a pod of Herald.
+	// readLog, readMetrics and readStatus read from a pod of Herald.
 	readLog     func(context.Context, *corev1.Pod, corev1.PodLogOptions) (string, error)
 	readMetrics func(context.Context, *corev1.Pod) (string, error)
+	readStatus  func(context.Context, *corev1.Pod) ([]byte, error)
 }
 
 func newApp(streams genericiooptions.IOStreams) *app {
@@ -46,7 +47,7 @@ func newApp(streams genericiooptions.IOStreams) *app {
 	pods := podReader{flags}
 	return &app{
 		IOStreams: streams, flags: flags, now: time.Now, addresses: machineAddresses,
-		connect: func() (client.WithWatch, error) { return newClient(flags) }, readLog: pods.log, readMetrics: pods.metrics,
+		connect: func() (client.WithWatch, error) { return newClient(flags) }, readLog: pods.log, readMetrics: pods.metrics, readStatus: pods.status,
 	}
 }
 
@@ -91,7 +92,7 @@ func rootCommand(a *app) *cobra.Command {
 	root.SetOut(a.Out)
 	root.SetErr(a.ErrOut)
 	root.AddCommand(statusCommand(a), whyCommand(a), whoCommand(a), poolsCommand(a), bgpCommand(a), doctorCommand(a), reportCommand(a),
-		planCommand(a), drainCommand(a), failoversCommand(a), uiCommand(a), versionCommand(a))
+		planCommand(a), drainCommand(a), failoversCommand(a), uiCommand(a), apiServerManifestCommand(a), versionCommand(a))
 	return root
 }
 

@@ -22,7 +22,7 @@ func doctorCommand(a *app) *cobra.Command {
 		Use: "doctor", Short: "Look for problems in Herald's environment: kube-proxy, other load balancers, permissions, clocks, the webhook", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var surroundings diagnosis.Surroundings
-			d, err := a.diagnose(cmd.Context(), withSurroundings(&surroundings), withLAN(link, &surroundings))
+			d, err := a.diagnose(cmd.Context(), withSurroundings(&surroundings), withLAN(link, &surroundings), a.withAPIMembers)
 			if err != nil {
 				return err
 			}
@@ -107,6 +107,10 @@ func printCheckup(p printer, c diagnosis.Checkup) {
 		problems = append(problems, check.Problems...)
 	}
 	p.table([]string{"CHECK", "RESULT", "NOTE"}, rows)
+	if len(c.APIAddresses) > 0 {
+		fmt.Fprintln(p.out)
+		p.apiAddresses(c.APIAddresses)
+	}
 	p.problems(problems)
 	for _, hint := range c.Hints {
 		fmt.Fprintf(p.out, "\nHint: %s\n", hint.Message)

@@ -54,7 +54,7 @@ func (r podReader) log(ctx context.Context, pod *corev1.Pod, options corev1.PodL
 func (r podReader) metrics(ctx context.Context, pod *corev1.Pod) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
 	defer cancel()
-	port, err := metricsPort(pod)
+	port, err := namedPort(pod, "metricshttps")
 	if err != nil {
 		return "", err
 	}
@@ -74,15 +74,15 @@ func (r podReader) metrics(ctx context.Context, pod *corev1.Pod) (string, error)
 	return getMetrics(ctx, local, token.Status.Token)
 }
 
-func metricsPort(pod *corev1.Pod) (int32, error) {
+func namedPort(pod *corev1.Pod, name string) (int32, error) {
 	for _, c := range pod.Spec.Containers {
 		for _, p := range c.Ports {
-			if p.Name == "metricshttps" {
+			if p.Name == name {
 				return p.ContainerPort, nil
 			}
 		}
 	}
-	return 0, errors.New("the pod has no port with the name metricshttps")
+	return 0, errors.New("the pod has no port with the name " + name)
 }
 
 // forward forwards a free port of this machine to a port of a pod until ctx ends. It returns the local port.

@@ -64,7 +64,7 @@ func reportFiles(ctx context.Context, a *app) ([]reportFile, error) {
 		return nil, err
 	}
 	var surroundings diagnosis.Surroundings
-	d, err := diagnoseWith(ctx, r, withNeededReports, withSurroundings(&surroundings))
+	d, err := diagnoseWith(ctx, r, withNeededReports, withSurroundings(&surroundings), a.withAPIMembers)
 	if err != nil {
 		return nil, err
 	}

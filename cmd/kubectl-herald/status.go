@@ -15,7 +15,7 @@ func statusCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Show whether Herald works, and what to do about each problem", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			d, err := a.diagnose(cmd.Context(), withNeededReports)
+			d, err := a.diagnose(cmd.Context(), withNeededReports, a.withAPIMembers)
 			if err != nil {
 				return err
 			}
@@ -50,6 +50,7 @@ func printOverview(p printer, o diagnosis.Overview) {
 		fmt.Fprintf(p.out, "BGP sessions:  %s\n", sessions)
 	}
 	fmt.Fprintf(p.out, "Services:      %s\n", services)
+	p.apiAddresses(o.APIAddresses)
 
 	var rows [][]string
 	for _, n := range o.Nodes {

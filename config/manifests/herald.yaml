@@ -3134,6 +3134,22 @@ kind: Role
 metadata:
   labels:
     app: metallb
+  name: metallb-system:api-server-address
+  namespace: kube-system
+rules:
+- apiGroups:
+  - ""
+  resources:
+  - pods
+  verbs:
+  - list
+  - watch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  labels:
+    app: metallb
   name: controller
   namespace: metallb-system
 rules:
@@ -3503,6 +3519,22 @@ rules:
   - /metrics
   verbs:
   - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  labels:
+    app: metallb
+  name: metallb-system:api-server-address
+  namespace: kube-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: metallb-system:api-server-address
+subjects:
+- kind: ServiceAccount
+  name: controller
+  namespace: metallb-system
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

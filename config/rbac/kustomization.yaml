@@ -2,5 +2,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - controller.yaml
+  - api-server-address.yaml
   - speaker.yaml
   - metrics-reader.yaml

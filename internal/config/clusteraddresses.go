@@ -15,6 +15,8 @@ import (
 type Surroundings struct {
 	APIServers     []netip.Addr
 	APIServerPorts []uint16
+	// APIAddresses are the addresses that Herald provides for the API server.
+	APIAddresses []netip.Addr
 	// Gateways and Networks are the default gateways and the networks of the nodes, as the speakers report them.
 	Gateways []netip.Addr
 	Networks []netip.Prefix
@@ -38,7 +40,7 @@ func (o Objects) ClusterAddresses(peers []lb.Peer) map[netip.Addr]string {
 	for _, n := range o.Nodes {
 		add("the address of node "+string(n.Name), slices.Concat(n.Addresses, n.ExternalAddresses)...)
 	}
-	add("the address of the API server", o.APIServers...)
+	add("the address of the API server", slices.Concat(o.APIServers, o.APIAddresses)...)
 	add("the default gateway of a node", o.Gateways...)
 	for _, p := range peers {
 		add("the address of BGPPeer "+string(p.Name), p.Address)

@@ -35,7 +35,7 @@ func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigM
 	}
 	for _, program := range otherPrograms {
 		i := slices.IndexFunc(pods, func(p corev1.Pod) bool {
-			return p.Namespace != herald && slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
+			return p.Namespace != herald && p.Labels[lb.APIAddressLabel] == "" && slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
 				return strings.Contains(c.Image, program.image) && (program.image != "kube-vip" || kubeVIPServesServices(c))
 			})
 		})

@@ -46,6 +46,8 @@ type Surroundings struct {
 type Checkup struct {
 	Verdict string  `json:"verdict"`
 	Checks  []Check `json:"checks"`
+	// APIAddresses is the same as in [Overview].
+	APIAddresses []APIAddress `json:"apiServerAddresses,omitempty"`
 	// Hints name possible causes of trouble that no check can confirm. They do not count as problems.
 	Hints      []Problem    `json:"hints,omitempty"`
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
@@ -81,6 +83,8 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 		checkClocks(s.Heartbeats),
 		d.needs(checkLAN(d.Cluster, s), "Service", "Node", "ServiceL2Status"),
 	}}
+	out.Checks = append(out.Checks, d.checkAPIAddresses()...)
+	out.APIAddresses, _ = d.apiAddresses()
 	out.Hints = d.firewallHints(s.Addresses)
 	failed, skipped := 0, 0
 	for _, c := range out.Checks {

@@ -32,6 +32,8 @@ type Cluster struct {
 	BGP       map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus
 	Endpoints map[lb.ServiceKey][]lb.Endpoint
 	Events    []corev1.Event
+	// APIMembers are the pods that provide the address of the API server. Package clusterreader does not set this field.
+	APIMembers []APIMember
 	// Ignored holds the Services that Herald would ignore after the change that "kubectl herald plan" previews, each with the reason.
 	// Package clusterreader does not set this field.
 	Ignored map[lb.ServiceKey]string

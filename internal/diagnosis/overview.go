@@ -19,6 +19,8 @@ type Overview struct {
 	Sessions    SessionCount  `json:"bgpSessions"`
 	Services    ServiceCounts `json:"services"`
 	Nodes       []NodeSummary `json:"nodes"`
+	// APIAddresses is empty unless Herald provides the address of the API server.
+	APIAddresses []APIAddress `json:"apiServerAddresses,omitempty"`
 
 	Unreadable []Unreadable `json:"unreadable,omitempty"`
 }
@@ -40,19 +42,21 @@ func (d *Diagnosis) Overview() Overview {
 	sessions := d.BGPSessions()
 	o := Overview{Problems: []Problem{}, Nodes: []NodeSummary{}, Pools: len(d.view.Config.Pools), Sessions: sessions.SessionCount, Unreadable: d.Unreadable}
 	o.Controllers, o.Speakers = d.Components()
+	var apiProblems []Problem
+	o.APIAddresses, apiProblems = d.apiAddresses()
 	if len(d.Pods) == 0 && slices.Contains(d.Unreadable, Unreadable{"IPAddressPool", MissingCRD}) {
 		o.Verdict = "Herald is not installed."
-		o.Problems = []Problem{{
+		o.Problems = append([]Problem{{
 			Message: fmt.Sprintf("the CRD of IPAddressPools is missing, and there is no Herald pod in namespace %s", d.Namespace),
 			Remedy:  "Install Herald, or pass its namespace with --herald-namespace.",
-		}}
+		}}, apiProblems...)
 		return o
 	}
 	o.Nodes = d.nodeSummaries()
 	faults, counts := d.faults()
 	o.Services = counts
 	o.Problems = append(o.Problems, slices.Concat(
-		podProblems(d.Cluster), nodeProblems(d.Cluster, speakerReasons...), d.configProblems(), sessionProblems(sessions.Sessions), serviceProblems(faults),
+		apiProblems, podProblems(d.Cluster), nodeProblems(d.Cluster, speakerReasons...), d.configProblems(), sessionProblems(sessions.Sessions), serviceProblems(faults),
 	)...)
 	o.Verdict = o.verdict()
 	return o

@@ -114,6 +114,9 @@ func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Rea
 		}
 		slices.SortFunc(s.APIServers, netip.Addr.Compare)
 	}
+	if pods, err := APIAddressPods(ctx, api); err == nil {
+		s.APIAddresses = slices.SortedFunc(maps.Keys(pods), netip.Addr.Compare)
+	}
 	var (
 		cidrs  networkingv1.ServiceCIDRList
 		svc    corev1.Service

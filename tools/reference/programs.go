@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
 )
 
@@ -20,8 +21,11 @@ var flagLine = regexp.MustCompile(`(?m)^  -(\S+)(?: (\S+))?\n\s+\t(.*)$`)
 // flags returns the page about flags, from what the controller and the speaker print with --help.
 func flags(controller, speaker string) (string, error) {
 	var out strings.Builder
-	for _, program := range []struct{ name, path string }{{"controller", controller}, {"speaker", speaker}} {
-		help, err := exec.Command(program.path, "--help").CombinedOutput()
+	for _, program := range []struct {
+		name, path string
+		args       []string
+	}{{"controller", controller, nil}, {"speaker", speaker, nil}, {"speaker " + lb.APIAddressCommand, speaker, []string{lb.APIAddressCommand}}} {
+		help, err := exec.Command(program.path, append(program.args, "--help")...).CombinedOutput()
 		if err != nil {
 			return "", fmt.Errorf("%s --help: %w: %s", program.path, err, help)
 		}
@@ -87,6 +91,7 @@ func metricsTable() (string, error) {
 	metrics.RegisterConflicts(r, nil)
 	metrics.RegisterNeighbors(r, nil)
 	metrics.NewDurations(r, nil, nil)
+	metrics.RegisterAPIAddress(r, nil)
 	metrics.RegisterBGP(r, nil)
 	metrics.RegisterBFD(r, nil, nil)
 	rows := table{{"metric", "labels", "meaning"}}

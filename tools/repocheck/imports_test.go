@@ -59,9 +59,18 @@ var rules = map[string]rule{
 		mayImport: []string{"internal/lb", "internal/ownership", "internal/layer2", "internal/link", "internal/members", "internal/neighbors"},
 	},
 
+	"internal/apiaddress": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/ownership"}},
+	"internal/apiaddress/member": {
+		reason: "it provides the address of the API server, so it must work without one",
+		mayImport: []string{
+			"internal/lb", "internal/apiaddress", "internal/ownership", "internal/ownership/driver", "internal/layer2", "internal/link", "internal/members",
+			"internal/redirect", "internal/logging", "internal/metrics", "internal/process",
+		},
+	},
+
 	"internal/plan/scenarios": {reason: "it has only tests"},
 
-	"internal/diagnosis": {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/ipam", "internal/plan"})},
+	"internal/diagnosis": {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/ipam", "internal/plan", "internal/apiaddress"})},
 
 	"internal/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/diagnosis", "internal/kube", "internal/access"}},
 	"internal/statuspage":    {reason: "it only shows the results of internal/diagnosis", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/clusterreader"}},
@@ -76,6 +85,7 @@ var rules = map[string]rule{
 	"internal/members": {reason: ioPackage, mayImport: []string{"internal/datagram"}},
 
 	"internal/neighbors": {reason: ioPackage, mayImport: []string{"internal/datagram"}},
+	"internal/redirect":  {reason: ioPackage},
 	"internal/arpquery":  {reason: ioPackage},
 
 	"internal/access":   {reason: independent},
@@ -90,8 +100,8 @@ var rules = map[string]rule{
 	"controller": {reason: program, mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/deadpods", "internal/ipam", "internal/leader", "internal/plan", "internal/statuspage", "internal/webhook"})},
 	"speaker": {reason: program, mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/plan", "internal/layer2", "internal/bgp", "internal/bfd", "internal/members", "internal/ownership", "internal/ownership/driver"})},
-	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/clusterreader", "internal/statuspage", "internal/kube", "internal/webhook", "internal/access", "internal/arpquery"})},
+		[]string{"internal/plan", "internal/layer2", "internal/bgp", "internal/bfd", "internal/members", "internal/ownership", "internal/ownership/driver", "internal/apiaddress/member"})},
+	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/clusterreader", "internal/statuspage", "internal/kube", "internal/webhook", "internal/access", "internal/arpquery", "internal/apiaddress"})},
 }
 
 // impure lists packages whose results depend on more than their arguments. A pure package must not import them.
@@ -101,6 +111,7 @@ var impure = []string{"net/http", "os", "github.com/go-kit/log", "k8s.io/client-
 var wrapped = map[string]string{
 	"github.com/osrg/gobgp":           "internal/bgp",
 	"github.com/hashicorp/memberlist": "internal/members",
+	"github.com/google/nftables":      "internal/redirect",
 }
 
 func TestImports(t *testing.T) {

@@ -40,7 +40,7 @@ type trial struct {
 }
 
 // trialLimit only ends trials that hang.
-const trialLimit = 30 * time.Minute
+const trialLimit = time.Hour
 
 // measure runs an experiment. This commit comes last, so that a shared lab has its manifest, with which both commits work.
 func (b *bench) measure(ctx context.Context, e experiment) (figures results, err error) {

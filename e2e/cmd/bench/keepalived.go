@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -47,7 +46,7 @@ func (t *trial) measureKeepalived(ctx context.Context, name, settings string) er
 	defer stop()
 	nodes := t.cluster.NodeNames()
 	for i, node := range nodes {
-		if err := errors.Join(t.acceptConnections(ctx, node), t.startKeepalived(ctx, node, fmt.Sprintf(keepalivedConfig, 150-50*i, settings, virtualAddress))); err != nil {
+		if err := errors.Join(t.acceptConnections(ctx, node), herald.StartKeepalived(ctx, t.cluster, node, fmt.Sprintf(keepalivedConfig, 150-50*i, settings, virtualAddress))); err != nil {
 			return err
 		}
 	}
@@ -83,15 +82,6 @@ func (t *trial) cableOutage(ctx context.Context, client, node lab.Host, address 
 		func() error { return clients.AwaitSteady(ctx, time.Now()) },
 	)
 	return milliseconds(clients.Stop()[0].Outage), errors.Join(err, t.cluster.CableIn(ctx, node))
-}
-
-func (t *trial) startKeepalived(ctx context.Context, node lab.Host, config string) error {
-	file := func(name string) string { return filepath.Join(t.cluster.HostDir(node), name) }
-	if err := errors.Join(os.MkdirAll(file(""), 0o755), os.WriteFile(file("keepalived.conf"), []byte(config), 0o644)); err != nil {
-		return err
-	}
-	return t.cluster.Start(ctx, node, "keepalived", "keepalived", "--dont-fork", "--log-console", "--no-syslog", "--vrrp",
-		"--use-file", file("keepalived.conf"), "--pid", file("keepalived.pid"), "--vrrp_pid", file("vrrp.pid"))
 }
 
 // measureKeepalivedLoad needs less time than Herald, because all work of keepalived repeats within a second.

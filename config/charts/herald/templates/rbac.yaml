@@ -3,7 +3,7 @@
 {{- if .Values.rbac.create }}
 {{- $fullname := include "herald.fullname" . }}
 {{- $named := dict "memberlist" (include "herald.memberlistSecret" .) }}
-{{- range $file := compact (list "controller" "speaker" "metrics-reader" (ternary "dead-pods" "" (not (not .Values.controller.removeDeadPods)))) }}
+{{- range $file := compact (list "controller" "api-server-address" "speaker" "metrics-reader" (ternary "dead-pods" "" (not (not .Values.controller.removeDeadPods)))) }}
 {{- range $document := splitList "\n---\n" ($.Files.Get (printf "files/rbac/%s.yaml" $file)) }}
 {{- $object := fromYaml $document }}
 {{- $prefix := ternary "" (printf "%s-" $fullname) (hasPrefix "metallb-" $object.metadata.name) }}
@@ -13,6 +13,9 @@ kind: {{ $object.kind }}
 metadata:
   {{- if hasPrefix "Cluster" $object.kind }}
   name: {{ $object.metadata.name | replace "metallb-system:" (printf "%s:" $fullname) }}
+  {{- else if eq $object.metadata.namespace "kube-system" }}
+  name: {{ $object.metadata.name | replace "metallb-system:" (printf "%s:" $fullname) }}
+  namespace: kube-system
   {{- else }}
   name: {{ $prefix }}{{ $object.metadata.name }}
   namespace: {{ $.Release.Namespace }}
@@ -23,7 +26,7 @@ metadata:
 roleRef:
   apiGroup: {{ .apiGroup }}
   kind: {{ .kind }}
-  {{- if eq .kind "ClusterRole" }}
+  {{- if hasPrefix "metallb-system:" .name }}
   name: {{ .name | replace "metallb-system:" (printf "%s:" $fullname) }}
   {{- else }}
   name: {{ $prefix }}{{ .name }}

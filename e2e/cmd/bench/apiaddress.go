@@ -1,0 +1,285 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/manifests"
+	"github.com/herald-lb/herald/e2e/internal/probe"
+	"github.com/herald-lb/herald/e2e/lab"
+)
+
+var apiAddress = netip.MustParseAddr("192.168.10.10")
+
+// apiCluster is a cluster of three control-plane nodes that kubeadm has created. Herald or keepalived provides the address of its API server.
+type apiCluster struct {
+	*trial
+	keepalived bool
+	runs       int
+}
+
+// withBoth runs a measurement with Herald, and then with keepalived.
+func withBoth(measure func(apiCluster, context.Context) error) func(context.Context, *trial) error {
+	return func(ctx context.Context, t *trial) error {
+		return errors.Join(measure(apiCluster{t, false, t.runs}, ctx), measure(apiCluster{t, true, t.runs}, ctx))
+	}
+}
+
+func (c apiCluster) add(name, unit string, samples ...float64) {
+	c.trial.add(name+map[bool]string{false: ", Herald", true: ", keepalived"}[c.keepalived], unit, samples...)
+}
+
+func (c apiCluster) create(ctx context.Context) error {
+	if err := c.up(ctx, lab.Options{Kubeadm: true}); err != nil {
+		return err
+	}
+	if !c.keepalived {
+		return herald.CreateCluster(ctx, c.cluster, c.tested, apiAddress)
+	}
+	if err := c.restartKeepalived(ctx, c.cluster.NodeNames()...); err != nil {
+		return err
+	}
+	return c.cluster.RunKubeadm(ctx, netip.AddrPortFrom(apiAddress, herald.APIPort))
+}
+
+// restartKeepalived stands for a reboot: keepalived runs outside the nodes, so a power cut does not end it.
+func (c apiCluster) restartKeepalived(ctx context.Context, nodes ...lab.Host) (err error) {
+	for _, node := range nodes {
+		if c.keepalived {
+			err = errors.Join(err, c.cluster.Stop(node, "keepalived", syscall.SIGTERM),
+				herald.StartKeepalived(ctx, c.cluster, node, fmt.Sprintf(herald.KeepalivedForAPI, apiAddress)))
+		}
+	}
+	return err
+}
+
+// awaitHealthy returns the owner as soon as all nodes could own the address.
+func (c apiCluster) awaitHealthy(ctx context.Context) (lab.Host, error) {
+	nodes := c.cluster.NodeNames()
+	err := herald.AwaitAPIServers(ctx, c.cluster, apiAddress, nodes...)
+	if err == nil && !c.keepalived {
+		err = herald.AwaitAPIMembers(ctx, c.cluster, apiAddress, nodes...)
+	}
+	if err := errors.Join(err, sleep(ctx, time.Second+rand.N(time.Second))); err != nil { // a fault must not be in step with periodic packets
+		return "", err
+	}
+	return herald.AwaitOwner(ctx, c.cluster, apiAddress, herald.AnyHost)
+}
+
+// start measures how long the cluster takes to start from nothing, and after a power cut.
+func (c apiCluster) start(ctx context.Context) error {
+	began := time.Now()
+	if err := c.create(ctx); err != nil {
+		return err
+	}
+	c.add("from nothing", "s", time.Since(began).Seconds())
+	var times []float64
+	for range c.runs {
+		if _, err := c.awaitHealthy(ctx); err != nil {
+			return err
+		}
+		began = time.Now()
+		if err := errors.Join(c.restartKeepalived(ctx, c.cluster.NodeNames()...), herald.CutAllPower(ctx, c.cluster)); err != nil {
+			return err
+		}
+		times = append(times, time.Since(began).Seconds())
+	}
+	c.add("after a power cut", "s", times...)
+	return nil
+}
+
+// failover measures the outage after each kind of fault of the owner.
+func (c apiCluster) failover(ctx context.Context) error {
+	if err := c.create(ctx); err != nil {
+		return err
+	}
+	l := c.cluster
+	signal := func(name string) func(context.Context, lab.Host) error {
+		return func(ctx context.Context, n lab.Host) error {
+			return herald.SignalOn(ctx, l, n, herald.APIServerProcess, name)
+		}
+	}
+	for _, fault := range []struct {
+		name       string
+		begin, end func(context.Context, lab.Host) error
+	}{
+		{"cable", l.CableOut, l.CableIn},
+		{"hang", signal("STOP"), signal("CONT")},
+		{"kill", signal("KILL"), func(ctx context.Context, n lab.Host) error { return herald.ReplaceAPIServer(ctx, l, n, apiAddress, 0) }}, // without the backoff of the kubelet
+		{"power", l.Kill, func(ctx context.Context, n lab.Host) error {
+			return errors.Join(c.restartKeepalived(ctx, n), l.PowerOn(ctx, n))
+		}},
+	} {
+		var outages []float64
+		for range c.runs {
+			owner, err := c.awaitHealthy(ctx)
+			if err != nil {
+				return err
+			}
+			p := herald.ProbeAPI(l, apiAddress, 0)
+			err = steps(func() error { return fault.begin(ctx, owner) }, func() error { return awaitSteady(ctx, p) })
+			outages = append(outages, milliseconds(p.Stop().Outage))
+			if err := errors.Join(err, fault.end(ctx, owner)); err != nil {
+				return err
+			}
+			c.progress("%s of %s: %.0f ms", fault.name, owner, outages[len(outages)-1])
+		}
+		c.add(fault.name, "ms", outages...)
+	}
+	return nil
+}
+
+// awaitSteady waits until all connections of one second have succeeded.
+func awaitSteady(ctx context.Context, p *probe.Probe) error {
+	return herald.Await(ctx, "connections to succeed", func(ctx context.Context) error {
+		since := time.Now()
+		if err := sleep(ctx, time.Second); err != nil {
+			return err
+		}
+		if r := p.ReportSince(since); r.Failed > 0 || r.Attempts == 0 {
+			return errors.New(r.String())
+		}
+		return nil
+	})
+}
+
+// restarts counts the connections that fail while the API servers restart in turn, and the moves of the address while etcd has no quorum.
+func (c apiCluster) restarts(ctx context.Context) error {
+	if c.keepalived { // each run takes a minute
+		c.runs = min(c.runs, 3)
+	}
+	return steps(func() error { return c.create(ctx) }, func() error { return c.restartInTurn(ctx) }, func() error { return c.loseQuorum(ctx) })
+}
+
+func (c apiCluster) restartInTurn(ctx context.Context) error {
+	var failed, reset, late []float64
+	for range c.runs {
+		if _, err := c.awaitHealthy(ctx); err != nil {
+			return err
+		}
+		p := herald.ProbeAPI(c.cluster, apiAddress, 5*time.Second)
+		var err error
+		for _, node := range c.cluster.NodeNames() {
+			err = errors.Join(err, herald.ReplaceAPIServer(ctx, c.cluster, node, apiAddress, 0))
+		}
+		report := p.Stop()
+		if err != nil {
+			return err
+		}
+		slow := slices.DeleteFunc(p.Attempts(), func(a probe.Attempt) bool { return a.Err != nil || a.Took < time.Second })
+		failed, reset, late = append(failed, float64(report.Failed)), append(reset, float64(report.Reset)), append(late, float64(len(slow)))
+		c.progress("%s, %d late; %v", report, len(slow), report.FirstErr)
+	}
+	c.add("failed connections", "", failed...)
+	c.add("reset connections", "", reset...)
+	c.add("late connections", "", late...)
+	return nil
+}
+
+// quorumLoss is how long etcd has no quorum.
+const quorumLoss = 12 * time.Second
+
+// loseQuorum freezes two members of etcd. They include the member of the owner in every other run.
+func (c apiCluster) loseQuorum(ctx context.Context) error {
+	var failed, moves []float64
+	for run := range c.runs {
+		owner, err := c.awaitHealthy(ctx)
+		if err != nil {
+			return err
+		}
+		frozen := slices.DeleteFunc(c.cluster.NodeNames(), herald.Only(owner))
+		if run%2 == 1 {
+			frozen[0] = owner
+		}
+		signal := func(name string) error {
+			return errors.Join(herald.SignalOn(ctx, c.cluster, frozen[0], herald.EtcdProcess, name), herald.SignalOn(ctx, c.cluster, frozen[1], herald.EtcdProcess, name))
+		}
+		p := herald.ProbeAPI(c.cluster, apiAddress, time.Second)
+		var macs []string
+		watch := func(d time.Duration) error {
+			for end := time.Now().Add(d); time.Now().Before(end) && ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
+				entry, err := c.cluster.Exec(ctx, lab.Client, "ip", "-brief", "neighbour", "show", apiAddress.String())
+				if err != nil {
+					return err
+				}
+				if fields := strings.Fields(entry); len(fields) > 2 {
+					macs = append(macs, fields[2])
+				}
+			}
+			return ctx.Err()
+		}
+		err = errors.Join(signal("STOP"), watch(quorumLoss), signal("CONT"), watch(quorumLoss/2))
+		report := p.Stop()
+		if err != nil {
+			return err
+		}
+		failed, moves = append(failed, 100*float64(report.Failed)/float64(report.Attempts)), append(moves, float64(len(slices.Compact(macs))-1))
+		c.progress("no quorum: %s, %.0f moves", report, moves[run])
+	}
+	c.add("failed connections without a quorum", "%", failed...)
+	c.add("moves without a quorum", "", moves...)
+	return nil
+}
+
+// apiIdle measures a member beside a speaker that announces one Service.
+func apiIdle(ctx context.Context, t *trial) error {
+	c := apiCluster{trial: t}
+	if err := steps(
+		func() error { return c.create(ctx) },
+		func() error {
+			return t.kubectl(ctx, "label nodes --all node.kubernetes.io/exclude-from-external-load-balancers-")
+		},
+		func() error { return herald.Install(ctx, t.cluster, t.tested) },
+		func() error { return t.apply(ctx, manifests.Pool+"---\n"+manifests.Service+"---\n"+manifests.Web) },
+		func() error { return sleep(ctx, time.Duration(warmUps*float64(t.idle))) },
+	); err != nil {
+		return err
+	}
+	pods, err := t.pods(ctx)
+	if err != nil {
+		return err
+	}
+	processes, err := t.processes(ctx, pods[1:])
+	if err != nil {
+		return err
+	}
+	nodes := t.cluster.NodeNames()
+	for _, node := range nodes {
+		pids, err := herald.PIDsOn(ctx, t.cluster, node, herald.MemberProcess)
+		if err != nil {
+			return err
+		}
+		processes = append(processes, process{node, pids})
+	}
+	loads, err := t.measureLoad(ctx, t.idle, processes)
+	if err != nil {
+		return err
+	}
+	var resident []float64
+	for _, p := range processes {
+		text, err := t.cluster.Exec(ctx, p.host, "cut", "-d ", "-f2", "/proc/"+p.pids[0]+"/statm")
+		if err != nil {
+			return err
+		}
+		pages, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+		if err != nil {
+			return err
+		}
+		resident = append(resident, pages*float64(os.Getpagesize())/1e6)
+	}
+	t.addLoad("a speaker", loads[:len(nodes)]...)
+	t.addLoad("a member", loads[len(nodes):]...)
+	t.add("memory of a speaker", "MB", resident[:len(nodes)]...)
+	t.add("memory of a member", "MB", resident[len(nodes):]...)
+	return nil
+}

@@ -1,0 +1,257 @@
+//go:build e2e
+
+package apiaddress
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/must"
+	"github.com/herald-lb/herald/e2e/internal/probe"
+	"github.com/herald-lb/herald/e2e/lab"
+)
+
+func TestTheAddressFollowsTheAPIServers(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, address netip.Addr) {
+		s := newSite(t, address)
+		first, second, third := s.nodes[0], s.nodes[1], s.nodes[2]
+
+		// The first node owns the address before any API server runs.
+		s.startMember(first, secret)
+		s.awaitOwner(herald.Only(first))
+
+		s.startAPIServer(second)
+		s.startMember(second, secret)
+		s.startMember(third, secret)
+		s.awaitOwner(herald.Only(second))
+		for _, host := range append(s.nodes, lab.Far) {
+			s.await(host, "/", string(second))
+			s.await(host, "/client", herald.NodeAddress(host, address).String())
+		}
+		if addresses := s.run(second, "ip", "address"); strings.Contains(addresses, address.String()+"/") {
+			t.Errorf("an interface of the owner has the address:\n%s", addresses)
+		}
+
+		s.startAPIServer(third)
+		s.servers[second].Close()
+		s.awaitOwner(herald.Only(third))
+
+		s.startAPIServer(first)
+		must.Succeed(t, s.CableOut(s.ctx, third))
+		s.awaitOwner(herald.Only(first))
+		s.awaitRelease(third)
+	})
+}
+
+func TestANodeThatReturnsLeavesTheAddressWhereItIs(t *testing.T) {
+	for name, fault := range map[string]struct {
+		begin, end func(*site, lab.Host)
+		// isolated means that the node cannot tell whether it is the last one, and so goes on delivering its own packets.
+		isolated bool
+	}{
+		"member killed":  {begin: func(s *site, n lab.Host) { s.stopMember(n, syscall.SIGKILL) }, end: func(s *site, n lab.Host) { s.startMember(n, secret) }},
+		"member stopped": {begin: func(s *site, n lab.Host) { s.stopMember(n, syscall.SIGTERM) }, end: func(s *site, n lab.Host) { s.startMember(n, secret) }},
+		"member frozen":  {begin: func(s *site, n lab.Host) { s.signalMember(n, "STOP") }, end: func(s *site, n lab.Host) { s.signalMember(n, "CONT") }},
+		"not ready":      {begin: func(s *site, n lab.Host) { s.unready.Store(n, true) }, end: func(s *site, n lab.Host) { s.unready.Delete(n) }},
+		"cable": {
+			begin: func(s *site, n lab.Host) { must.Succeed(s.t, s.CableOut(s.ctx, n)) }, end: func(s *site, n lab.Host) { must.Succeed(s.t, s.CableIn(s.ctx, n)) },
+		},
+		"switch port": {begin: (*site).isolate, end: (*site).unisolate, isolated: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, old := running(t, ipv4)
+			if !s.delivers(old) {
+				t.Fatalf("the kernel of the owner %s does not deliver the packets", old)
+			}
+			fault.begin(s, old)
+			owner := s.awaitOwner(herald.OtherThan(old))
+			if fault.isolated {
+				time.Sleep(8 * time.Second) // until gossip has lost the node
+			} else {
+				s.awaitRelease(old)
+			}
+			s.stays(owner, func() {
+				fault.end(s, old)
+				s.awaitMembers()
+			})
+			s.awaitRelease(old)
+			s.await(old, "/", string(owner))
+		})
+	}
+}
+
+func (s *site) isolate(n lab.Host)   { must.Succeed(s.t, s.Isolate(s.ctx, lab.LAN, n)) }
+func (s *site) unisolate(n lab.Host) { must.Succeed(s.t, s.Unisolate(s.ctx, lab.LAN, n)) }
+
+func TestAShortPauseOfTheMemberMovesNothing(t *testing.T) {
+	must.Succeed(t, herald.Repeat(t.Logf, func() error {
+		s, owner := running(t, ipv4)
+		s.run(owner, "sh", "-c", `kill -STOP $(cat "$0"); sleep 1.2; kill -CONT $(cat "$0"); sleep 2`, s.HostDir(owner)+"/pid")
+		if now := s.awaitOwner(herald.AnyHost); now != owner {
+			return fmt.Errorf("the address has moved from %s to %s", owner, now)
+		}
+		return nil
+	}))
+}
+
+// A node that hears nobody elects itself.
+func TestANodeThatWasAloneDoesNotTakeTheAddress(t *testing.T) {
+	s, owner := running(t, ipv4)
+	for i, node := range s.others(owner) {
+		s.stays(owner, func() {
+			s.isolate(node)
+			if i == 1 { // it also boots behind a blocked switch port
+				s.stopMember(node, syscall.SIGKILL)
+				s.startMember(node, secret)
+			}
+			s.await(node, "/", string(node))
+			time.Sleep(6 * time.Second)
+			s.unisolate(node)
+			s.awaitMembers()
+		})
+	}
+}
+
+func TestTheAddressStaysWhileNoAPIServerIsReady(t *testing.T) {
+	s, owner := running(t, ipv4)
+	time.Sleep(5 * time.Second) // the others have been ready for long
+	s.stays(owner, func() {
+		for _, node := range append([]lab.Host{owner}, s.others(owner)...) { // the owner notices the loss of etcd first
+			s.unready.Store(node, true)
+			time.Sleep(time.Second)
+		}
+	})
+	s.stays(owner, func() {
+		for _, node := range append(s.others(owner), owner) { // and recovers last
+			s.unready.Delete(node)
+			time.Sleep(time.Second)
+		}
+	})
+}
+
+func TestTheLastNodeKeepsAnswering(t *testing.T) {
+	s, owner := running(t, ipv4)
+	last := s.others(owner)[0]
+	for _, node := range s.others(last) {
+		must.Succeed(t, s.CableOut(s.ctx, node))
+	}
+	s.awaitOwner(herald.Only(last))
+}
+
+// The kernel refuses connections between the moment at which the API server closes its port and the handover.
+func TestAClosedPortRefusesOnlyIfNoOtherNodeCanServe(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, address netip.Addr) {
+		s, owner := running(t, address)
+		target := netip.AddrPortFrom(address, herald.APIPort)
+		p := probe.Start(probe.Options{Dial: s.DialFrom(lab.Client), Address: target, Timeout: 10 * time.Second})
+		must.Succeed(t, s.servers[owner].Listener.Close()) // the member does not notice that yet
+		time.Sleep(100 * time.Millisecond)
+		s.servers[owner].Close()
+		s.awaitOwner(herald.OtherThan(owner))
+		if report := p.Stop(); report.Failed > 0 || report.Attempts == 0 {
+			t.Errorf("%s: %v", report, report.FirstErr)
+		}
+
+		for _, node := range s.others(owner) {
+			s.servers[node].Close()
+		}
+		must.Succeed(t, herald.Await(s.ctx, "a refusal", func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, time.Second)
+			defer cancel()
+			if _, err := s.Dial(ctx, lab.Client, "tcp", target.String()); !errors.Is(err, syscall.ECONNREFUSED) {
+				return errors.Join(errors.New("not refused"), err)
+			}
+			return nil
+		}))
+	})
+}
+
+// Without a reset, a kubelet would wait for its timeout.
+func TestConnectionsToTheLostOwnerAreReset(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, address netip.Addr) {
+		s, old := running(t, address)
+		conns := map[lab.Host]io.ReadWriter{}
+		for _, host := range append(s.others(old), lab.Client) {
+			conn := s.dial(host)
+			must.Succeed(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+			conns[host] = conn
+		}
+		must.Succeed(t, s.CableOut(s.ctx, old))
+		s.awaitOwner(herald.OtherThan(old))
+		for host, conn := range conns {
+			must.Get(io.WriteString(conn, "GET"))(t)
+			if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+				t.Errorf("the connection of %s: got %v, want a reset", host, err)
+			}
+		}
+	})
+}
+
+func TestANodeWithAnotherSecretIsNoMember(t *testing.T) {
+	s, owner := running(t, ipv4)
+	stranger := s.others(owner)[0]
+	s.stopMember(stranger, syscall.SIGTERM)
+	s.startMember(stranger, "the secret of another cluster")
+	must.Succeed(t, herald.AwaitAPIMembers(s.ctx, s.Lab, s.address, stranger))
+	must.Succeed(t, herald.AwaitAPIMembers(s.ctx, s.Lab, s.address, s.others(stranger)...))
+	if text := must.Get(os.ReadFile(s.LogFile(stranger, "member")))(t); strings.Contains(string(text), "secret of") {
+		t.Errorf("the log contains the secret:\n%s", text)
+	}
+}
+
+func TestTheOwnerSurvivesChangesOfItsNode(t *testing.T) {
+	s := newSite(t, ipv4)
+	node := s.nodes[0]
+	s.run(node, "ip", "-4", "address", "flush", "dev", "eth0")
+	s.startMember(node, secret)
+	time.Sleep(time.Second) // the member starts before DHCP has finished
+	s.run(node, "ip", "address", "add", "192.168.10.99/24", "dev", "eth0")
+	must.Get(herald.AwaitOwner(s.ctx, s.Lab, ipv4, herald.Only(node)))(t)
+
+	s.run(node, "ip", "address", "del", "192.168.10.99/24", "dev", "eth0")
+	s.run(node, "ip", "address", "add", herald.NodeAddress(node, ipv4).String()+"/24", "dev", "eth0")
+	s.awaitOwner(herald.Only(node))
+
+	s.run(node, "sh", "-c", "nft list ruleset | nft --check --file -") // administrators save the rules in this way
+	s.run(node, "nft", "flush", "ruleset")
+	s.awaitOwner(herald.Only(node))
+
+	s.stopMember(node, syscall.SIGTERM)
+	if rules := s.run(node, "nft", "list", "ruleset"); rules != "" {
+		t.Errorf("the member has left rules behind:\n%s", rules)
+	}
+}
+
+// The steps are those of the page "Move from kube-vip or keepalived".
+func TestMoveFromKeepalived(t *testing.T) {
+	s := newSite(t, ipv4)
+	for _, node := range s.nodes {
+		s.startAPIServer(node)
+		must.Succeed(t, herald.StartKeepalived(s.ctx, s.Lab, node, fmt.Sprintf(herald.KeepalivedForAPI, ipv4)))
+	}
+	must.Get(herald.AwaitOwner(s.ctx, s.Lab, ipv4, herald.AnyHost))(t)
+	time.Sleep(5 * time.Second) // the node with the highest address may still take over
+	owner := s.awaitOwner(herald.AnyHost)
+	s.stays(owner, func() {
+		s.startMember(owner, secret)
+		must.Succeed(t, herald.AwaitAPIMembers(s.ctx, s.Lab, s.address, owner))
+		for _, node := range s.others(owner) {
+			s.startMember(node, secret)
+		}
+		s.awaitMembers()
+		for _, node := range append(s.others(owner), owner) {
+			must.Succeed(t, s.Stop(node, "keepalived", syscall.SIGTERM))
+		}
+	})
+	must.Succeed(t, s.CableOut(s.ctx, owner))
+	s.awaitOwner(herald.OtherThan(owner))
+}

@@ -1,0 +1,154 @@
+// Package apiaddress decides which control-plane nodes may own the address of the Kubernetes API server. It is pure.
+//
+// For package ownership, the address is a Service with externalTrafficPolicy Local, and the API servers are its endpoints. There is no cluster
+// that could list them, so each member publishes its [State], and [Inputs] builds the Service from all states.
+//
+// Unlike the address of a Service, this address never moves back to a node that has recovered: each move breaks the watches of all kubelets.
+package apiaddress
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/plan"
+)
+
+// Health says how well a node can serve the clients of the address. A higher value is better.
+type Health uint8
+
+const (
+	// Leaving means that the member stops.
+	Leaving Health = iota
+	// Down means that the API server of the node does not answer, or shuts down.
+	Down
+	// NotReady means that the API server answers, but fails its readiness check. It may be starting, or may have lost etcd.
+	NotReady
+	// Ready means that the API server passes its readiness check.
+	Ready
+)
+
+// String returns the health as users see it.
+func (h Health) String() string {
+	return [...]string{"leaving", "down", "not ready", "ready"}[min(h, Ready)]
+}
+
+// SteadyTime is how long a Health must last to count as steady. If etcd loses its quorum, all API servers notice that within this time.
+const SteadyTime = 4 * time.Second
+
+// State is what a member publishes.
+type State struct {
+	Health Health `json:"health"`
+	// Steady means that Health has not changed for SteadyTime.
+	Steady bool `json:"steady,omitempty"`
+	// Assigned means that another program has put the address on an interface of the node, so its kernel answers for the address.
+	Assigned bool `json:"assigned,omitempty"`
+	// Owns means that the member considers itself the owner. If several do, the one with the highest Term has taken over last.
+	Owns bool   `json:"owns,omitempty"`
+	Term uint32 `json:"term,omitempty"`
+}
+
+// Label encodes the state.
+func (s State) Label() ownership.Label {
+	text, _ := json.Marshal(s) // this type cannot fail
+	return ownership.Label(text)
+}
+
+// Member is a node with its last state.
+type Member struct {
+	ownership.Participant
+	State
+}
+
+// Members decodes the labels. A node without a valid label counts as leaving.
+func Members(all []ownership.Participant) []Member {
+	out := make([]Member, len(all))
+	for i, p := range all {
+		if out[i].Participant = p; json.Unmarshal([]byte(p.Label), &out[i].State) != nil || out[i].Health > Ready {
+			out[i].State = State{}
+		}
+	}
+	return out
+}
+
+// Inputs returns the function for ownership.Config.Inputs. The tolerance is how long the other nodes wait for this node while it is silent.
+func Inputs(address netip.Addr, tolerance time.Duration) func([]ownership.Participant) []ownership.Event {
+	const name = "api-server"
+	return func(all []ownership.Participant) []ownership.Event {
+		var nodes []lb.Node
+		advertisement := lb.L2Advertisement{Name: name, Pools: []lb.PoolName{name}, DrainTime: new(time.Duration(0))}
+		for _, p := range all {
+			nodes, advertisement.Nodes = append(nodes, lb.Node{Name: p.Name}), append(advertisement.Nodes, p.Name)
+		}
+		config := lb.Config{
+			Pools:            []lb.Pool{{Name: name, Ranges: []lb.Range{{First: address, Last: address}}}},
+			L2Advertisements: []lb.L2Advertisement{advertisement},
+		}
+		s := plan.ServiceEndpoints{Service: lb.Service{Key: lb.ServiceKey{Name: name}, Addresses: []netip.Addr{address}, Pool: name, LocalTraffic: true}}
+		for _, m := range candidates(Members(all)) {
+			s.Endpoints = append(s.Endpoints, lb.Endpoint{Node: m.Name, IPv6: address.Is6(), Serving: true})
+		}
+		return []ownership.Event{
+			ownership.Cluster{View: plan.NewView(config, nodes, nil), Tolerance: tolerance},
+			ownership.Service{Key: s.Service.Key, ServiceEndpoints: &s},
+		}
+	}
+}
+
+// candidates returns the members among which package plan elects the owner:
+//
+//  1. Only the healthiest members count. So some node owns the address even if no API server is ready.
+//  2. An owner that is not ready also counts, until it is clear that another API server does better.
+//  3. If the kernel of a node answers for the address, that node wins. Otherwise, two nodes would answer.
+//  4. The present owner wins.
+func candidates(all []Member) []Member {
+	all = only(all, func(m Member) bool { return m.Answers })
+	best := Leaving
+	for _, m := range all {
+		best = max(best, m.Health)
+	}
+	replacement := slices.ContainsFunc(all, func(m Member) bool { return m.Health == Ready && m.Steady })
+	all = only(all, func(m Member) bool {
+		return m.Health == best || m.Owns && m.Health == NotReady && (!m.Steady || !replacement)
+	})
+	if assigned := only(all, func(m Member) bool { return m.Assigned }); len(assigned) > 0 {
+		all = assigned
+	}
+	owners := only(all, func(m Member) bool { return m.Owns })
+	if len(owners) == 0 {
+		return all
+	}
+	return []Member{slices.MaxFunc(owners, func(a, b Member) int {
+		return cmp.Or(cmp.Compare(a.Term, b.Term), cmp.Compare(a.Health, b.Health), cmp.Compare(b.Name, a.Name))
+	})}
+}
+
+func only(all []Member, wanted func(Member) bool) []Member {
+	return slices.DeleteFunc(slices.Clone(all), func(m Member) bool { return !wanted(m) })
+}
+
+// Elected returns the state after an election. "connected" is the result of [ownership.Machine.Connected].
+//
+// A node that is cut off elects itself, because it cannot know that it is not the last one. It gets no term, so it loses the address when it returns.
+// An owner without a term gets one as soon as the others accept it.
+func (s State) Elected(wins, connected bool, others []Member) State {
+	present := only(others, func(m Member) bool { return m.Answers })
+	accepted := len(present) > 0 && !slices.ContainsFunc(present, func(m Member) bool { return m.Owns })
+	next := s.Term
+	for _, m := range others {
+		next = max(next, m.Term)
+	}
+	switch {
+	case !wins:
+	case !s.Owns && connected, s.Owns && s.Term == 0 && accepted && connected:
+		s.Term = next + 1
+	case !s.Owns:
+		s.Term = 0
+	}
+	s.Owns = wins
+	return s
+}

@@ -1,0 +1,220 @@
+package member
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/herald-lb/herald/internal/apiaddress"
+	"github.com/herald-lb/herald/internal/wake"
+)
+
+// A killed API server is noticed at once, because its kernel closes the connection of the check. One that hangs is noticed within
+// checkPause + slowTime + hangTime. A slow answer to /readyz alone is no hang: the API server waits two seconds for etcd.
+const (
+	checkPause = time.Second
+	slowTime   = 300 * time.Millisecond
+	hangTime   = 1500 * time.Millisecond
+	// readyTime is how much longer the answer to /readyz may take.
+	readyTime = 2 * time.Second
+	// minPause limits the checks of a server that closes each connection.
+	minPause = 100 * time.Millisecond
+	// maxAnswer limits the headers and the body of an answer together.
+	maxAnswer = 64 << 10
+)
+
+// finding is the result of a check. "why" is empty if the API server is ready.
+type finding struct {
+	health apiaddress.Health
+	why    string
+}
+
+// check watches the API server of this node.
+type check struct {
+	server    netip.AddrPort
+	tokenFile string
+	// conn stays open between two checks. It may be nil.
+	conn *connection
+}
+
+// run passes on each finding until ctx ends.
+func (c *check) run(ctx context.Context, found func(finding)) {
+	defer c.close()
+	for ctx.Err() == nil {
+		began := time.Now()
+		if f := c.once(ctx); ctx.Err() == nil {
+			found(f)
+		}
+		if c.conn == nil {
+			wake.Pause(ctx, checkPause/2)
+		} else if err := c.conn.await(checkPause); !errors.Is(err, os.ErrDeadlineExceeded) {
+			c.close()
+			wake.Pause(ctx, minPause-time.Since(began))
+		}
+	}
+}
+
+func (c *check) close() {
+	if c.conn != nil {
+		c.conn.close()
+		c.conn = nil
+	}
+}
+
+func (c *check) once(ctx context.Context) finding {
+	reused := c.conn != nil
+	status, body, err := c.askReady(ctx)
+	if err == nil {
+		return judge(status, body)
+	}
+	c.close()
+	switch {
+	case errors.Is(err, errSlow):
+		return finding{apiaddress.NotReady, err.Error()}
+	case reused && !errors.Is(err, errHangs): // the server may have closed only this connection
+		return c.once(ctx)
+	}
+	return finding{apiaddress.Down, err.Error()}
+}
+
+var (
+	errSlow  = errors.New("/readyz does not answer in time")
+	errHangs = errors.New("the API server hangs")
+)
+
+func (c *check) askReady(ctx context.Context) (status int, body string, err error) {
+	if c.conn == nil {
+		if c.conn, err = dial(ctx, c.server); err != nil {
+			return 0, "", err
+		}
+	}
+	if err := c.conn.send("/readyz", c.token()); err != nil {
+		return 0, "", err
+	}
+	if err = c.conn.await(slowTime); errors.Is(err, os.ErrDeadlineExceeded) {
+		if err := c.ping(ctx); err != nil {
+			return 0, "", fmt.Errorf("%w: %w", errHangs, err)
+		}
+		if err = c.conn.await(readyTime); errors.Is(err, os.ErrDeadlineExceeded) {
+			err = errSlow
+		}
+	}
+	if err != nil {
+		return 0, "", err
+	}
+	return c.conn.receive()
+}
+
+// token reads the file for each check, because the kubelet replaces the token. Without one, the answer of the API server shows the problem.
+func (c *check) token() string {
+	if c.tokenFile == "" {
+		return ""
+	}
+	token, _ := readSecret(c.tokenFile)
+	return string(token)
+}
+
+// ping sends a request that needs no etcd. Any answer shows that the API server runs, even a refusal.
+func (c *check) ping(ctx context.Context) error {
+	deadline := time.Now().Add(hangTime)
+	conn, err := dial(ctx, c.server)
+	if err != nil {
+		return err
+	}
+	defer conn.close()
+	if err := conn.send("/version", ""); err != nil {
+		return err
+	}
+	return conn.await(time.Until(deadline))
+}
+
+// judge reads an answer to /readyz. Its body has a line like "[-]etcd failed: reason withheld" for each check that has failed.
+func judge(status int, body string) finding {
+	var failed []string
+	for line := range strings.Lines(body) {
+		if rest, ok := strings.CutPrefix(line, "[-]"); ok {
+			name, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
+			if failed = append(failed, name); name == "shutdown" {
+				return finding{apiaddress.Down, "the API server shuts down"}
+			}
+		}
+	}
+	switch {
+	case status == http.StatusOK:
+		return finding{health: apiaddress.Ready}
+	case len(failed) > 0:
+		return finding{apiaddress.NotReady, fmt.Sprintf("/readyz fails the checks %.200q", strings.Join(failed, ", "))}
+	case status == http.StatusUnauthorized:
+		return finding{apiaddress.NotReady, "/readyz returns 401: allow anonymous requests for this path, or set --token-file"}
+	}
+	return finding{apiaddress.NotReady, fmt.Sprintf("/readyz returns %d", status)}
+}
+
+// connection is an HTTP/1.1 connection. Unlike an http.Client, it shows when the server closes it, and it needs no goroutines.
+type connection struct {
+	*tls.Conn
+	limit  *io.LimitedReader
+	reader *bufio.Reader
+	// keep stops ctx from closing the connection.
+	keep func() bool
+}
+
+// dial does not verify the certificate, just like the probes of the kubelet: the connection does not leave this node.
+func dial(ctx context.Context, server netip.AddrPort) (*connection, error) {
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: hangTime, KeepAlive: -1}, Config: &tls.Config{InsecureSkipVerify: true}}
+	conn, err := dialer.DialContext(ctx, "tcp", server.String())
+	if err != nil {
+		return nil, err
+	}
+	c := &connection{Conn: conn.(*tls.Conn), limit: &io.LimitedReader{R: conn}}
+	c.reader, c.keep = bufio.NewReader(c.limit), context.AfterFunc(ctx, func() { _ = c.NetConn().Close() })
+	return c, nil
+}
+
+func (c *connection) close() {
+	c.keep()
+	_ = c.NetConn().Close()
+}
+
+func (c *connection) send(path, token string) error {
+	request, err := http.NewRequest(http.MethodGet, "https://"+c.RemoteAddr().String()+path, http.NoBody)
+	if err != nil {
+		return err
+	}
+	if request.Header.Set("User-Agent", "herald-api-server-address"); token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
+	}
+	c.limit.N = maxAnswer
+	return errors.Join(c.SetWriteDeadline(time.Now().Add(hangTime)), request.Write(c.Conn))
+}
+
+// await returns when something has arrived, or the connection has ended.
+func (c *connection) await(limit time.Duration) error {
+	if err := c.SetReadDeadline(time.Now().Add(limit)); err != nil {
+		return err
+	}
+	_, err := c.reader.Peek(1)
+	return err
+}
+
+func (c *connection) receive() (status int, body string, err error) {
+	if err := c.SetReadDeadline(time.Now().Add(hangTime)); err != nil {
+		return 0, "", err
+	}
+	response, err := http.ReadResponse(c.reader, nil)
+	if err != nil {
+		return 0, "", err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	return response.StatusCode, string(text), err
+}

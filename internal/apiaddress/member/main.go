@@ -1,0 +1,121 @@
+// Package member is the program that provides the address of the Kubernetes API server on a control-plane node. It needs no API server.
+//
+//	check ─► State ─► gossip ─► apiaddress.Inputs ─► ownership.Machine ─┬─► redirect           delivers the packets to this node
+//	                                                                    └─► layer2.Announcer   answers ARP and NDP
+package member
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"net/netip"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/go-kit/log"
+	"github.com/go-kit/log/level"
+
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/link"
+	"github.com/herald-lb/herald/internal/logging"
+	"github.com/herald-lb/herald/internal/version"
+)
+
+// Main runs the program with these arguments until ctx ends.
+func Main(ctx context.Context, args []string) error {
+	o, err := parseOptions(args)
+	if errors.Is(err, flag.ErrHelp) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if o.deriveFrom != "" {
+		return deriveKey(o.deriveFrom, o.keyFile, o.address)
+	}
+	logger, err := logging.New(os.Stdout, o.logLevel)
+	if err != nil {
+		return fmt.Errorf("--log-level: %w", err)
+	}
+	key, err := readSecret(o.keyFile)
+	if err != nil {
+		return fmt.Errorf("--key-file: %w", err)
+	}
+	level.Info(logger).Log("msg", "member starting", "version", version.String(), "node", o.node, "ip", o.address)
+	web, err := serve(o)
+	if err != nil {
+		return err
+	}
+	defer web.close()
+
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	links := link.New(logger, nil)
+	watching.Go(func() { _ = links.Start(ctx) }) // it retries until ctx ends
+
+	// A member is tied to one link and one address of the node. If they change, a new member replaces it.
+	for {
+		at, found := awaitPlace(ctx, logger, links, o.address)
+		if !found {
+			return nil
+		}
+		m := &member{options: o, logger: logger, place: at, links: links, report: web.set}
+		if err := m.run(ctx, key); err != nil {
+			return err
+		}
+	}
+}
+
+// place is the link and the address with which this node is in the network of the shared address.
+type place struct {
+	link  string
+	index int
+	addr  netip.Addr
+}
+
+// awaitPlace waits until this node is in the network of an address. The result is false if ctx ends first.
+func awaitPlace(ctx context.Context, l log.Logger, links *link.Watcher, address netip.Addr) (place, bool) {
+	for logged := false; ctx.Err() == nil; {
+		if all := places(links.Links(), address); len(all) > 0 {
+			return all[0], true
+		}
+		if links.Ready() && !logged {
+			logged = true
+			level.Error(l).Log("msg", "waiting for an interface with another address in the network of this address", "ip", address)
+		}
+		select {
+		case <-ctx.Done():
+		case <-links.Changed():
+		}
+	}
+	return place{}, false
+}
+
+// places returns the possible places, the best first.
+func places(links []lb.Link, address netip.Addr) (out []place) {
+	for _, l := range links {
+		for _, p := range l.Addrs {
+			if l.Usable(address) && p.Contains(address) && p.Addr() != address {
+				out = append(out, place{l.Name, l.Index, p.Addr()})
+			}
+		}
+	}
+	return out
+}
+
+// only returns the link of the place, without the shared address. It also reports whether any link has that address.
+func (p place) only(links []lb.Link, address netip.Addr) (out []lb.Link, assigned bool) {
+	shared := func(p netip.Prefix) bool { return p.Addr() == address }
+	out = []lb.Link{}
+	for _, l := range links {
+		if assigned = assigned || slices.ContainsFunc(l.Addrs, shared); l.Index == p.index {
+			l.Addrs = slices.DeleteFunc(slices.Clone(l.Addrs), shared)
+			out = append(out, l)
+		}
+	}
+	return out, assigned
+}

@@ -1,0 +1,28 @@
+package lb
+
+import (
+	"fmt"
+	"net/netip"
+)
+
+// The pods that provide the address of the API server are in APIAddressNamespace, and have the label APIAddressLabel with the value "true". Their
+// annotation with the same key holds the address, because the value of a label cannot hold an IPv6 address.
+const (
+	APIAddressNamespace = "kube-system"
+	APIAddressLabel     = "metallb.io/api-server-address"
+)
+
+// APIAddressCommand is the first argument that makes the speaker's program provide the address of the API server.
+const APIAddressCommand = "api-server-address"
+
+// ParseAPIAddress parses an address for the API server.
+func ParseAPIAddress(text string) (netip.Addr, error) {
+	a, err := netip.ParseAddr(text)
+	switch {
+	case err != nil:
+		return netip.Addr{}, fmt.Errorf("%.60q is not an IP address: want one like 192.168.10.10 or fd00:10::10, without a port or prefix length", text)
+	case !a.IsGlobalUnicast() || a.Zone() != "" || a.Is4In6():
+		return netip.Addr{}, fmt.Errorf("%.60q cannot be the address of a host in a LAN: want a free unicast address in the network of the nodes", text)
+	}
+	return a, nil
+}

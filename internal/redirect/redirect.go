@@ -1,0 +1,103 @@
+// Package redirect makes the kernel deliver the packets for an address to this node, although no interface has that address. The kernel
+// therefore never answers ARP for it and never uses it as a source, and the kubelet cannot take it for the address of the node.
+//
+// The package installs one nftables table, whose rules apply only while a set has an element. The elements of the sets expire, so the rules
+// stop applying if the process is killed or frozen. A packet to the loopback address renews an element. A netlink transaction could do that, too,
+// but would wait for the transactions of kube-proxy, and would make iptables-nft start its own again.
+//
+// This package needs the capability CAP_NET_ADMIN.
+package redirect
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"syscall"
+	"time"
+)
+
+// Lifetime is how long a call of [Redirect.Set] has an effect.
+const Lifetime = 4 * time.Second
+
+// Config configures a Redirect.
+type Config struct {
+	// Address is the shared address, and To an address of this node.
+	Address, To netip.Addr
+	// Port is the TCP port for State.HideRefusals.
+	Port uint16
+}
+
+// State says which rules apply.
+type State struct {
+	// Deliver sends new connections to this node, also those of the node itself and of its pods. It resets their older connections, which
+	// lead to another node.
+	Deliver bool
+	// HideRefusals drops the reset with which the kernel refuses a connection to the closed port. The client then repeats its SYN after a
+	// second, and reaches the next owner of the address.
+	HideRefusals bool
+}
+
+// Redirect owns the table for one address. Only Set and Repair may be called at the same time.
+type Redirect struct {
+	Config
+	// socket sends the commands to itself.
+	socket *net.UDPConn
+}
+
+// Open installs the table, and replaces the table of an earlier process. No rule applies yet.
+func Open(c Config) (*Redirect, error) {
+	loopback := netip.IPv6Loopback()
+	if c.Address.Is4() {
+		loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	}
+	socket, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(loopback, 0)))
+	if err != nil {
+		return nil, fmt.Errorf("open a socket on %s: %w", loopback, err)
+	}
+	r := &Redirect{c, socket}
+	if err := r.Repair(); err != nil {
+		return nil, errors.Join(err, socket.Close())
+	}
+	return r, nil
+}
+
+// ErrMissing means that another program has deleted the table, for example with "nft flush ruleset".
+var ErrMissing = errors.New("the nftables table is gone")
+
+// Set applies a state for the Lifetime. It does not block.
+func (r *Redirect) Set(s State) error {
+	var command byte
+	if s.Deliver {
+		command |= deliverBit
+	}
+	if s.HideRefusals {
+		command |= hideBit
+	}
+	_, err := r.socket.WriteToUDPAddrPort([]byte{command}, r.local())
+	switch {
+	case errors.Is(err, syscall.EPERM): // the last rule has dropped the packet
+		return nil
+	case err == nil:
+		return ErrMissing
+	}
+	return fmt.Errorf("renew the redirect of %s: %w", r.Address, err)
+}
+
+func (r *Redirect) local() netip.AddrPort { return r.socket.LocalAddr().(*net.UDPAddr).AddrPort() }
+
+// Repair installs the table again. No rule applies until the next call of Set.
+func (r *Redirect) Repair() error {
+	if err := r.replaceTable(r.addRules); err != nil {
+		return fmt.Errorf("install the nftables table for %s (this needs NET_ADMIN, and a kernel with nftables and NAT): %w", r.Address, err)
+	}
+	return nil
+}
+
+// Close deletes the table.
+func (r *Redirect) Close() error {
+	if err := errors.Join(r.replaceTable(nil), r.socket.Close()); err != nil {
+		return fmt.Errorf("delete the nftables table for %s: %w", r.Address, err)
+	}
+	return nil
+}
