@@ -28,10 +28,10 @@ type apiCluster struct {
 	runs       int
 }
 
-// withBoth runs a measurement with Herald, and then with keepalived.
-func withBoth(measure func(apiCluster, context.Context) error) func(context.Context, *trial) error {
+// withBoth runs a measurement with keepalived, and then with Herald. keepalived gets fewer runs, to save time.
+func withBoth(measure func(apiCluster, context.Context) error, keepalivedRuns int) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
-		return errors.Join(measure(apiCluster{t, false, t.runs}, ctx), measure(apiCluster{t, true, t.runs}, ctx))
+		return errors.Join(measure(apiCluster{t, true, min(t.runs, keepalivedRuns)}, ctx), measure(apiCluster{t, false, t.runs}, ctx))
 	}
 }
 
@@ -155,9 +155,6 @@ func awaitSteady(ctx context.Context, p *probe.Probe) error {
 
 // restarts counts the connections that fail while the API servers restart in turn, and the moves of the address while etcd has no quorum.
 func (c apiCluster) restarts(ctx context.Context) error {
-	if c.keepalived { // each run takes a minute
-		c.runs = min(c.runs, 3)
-	}
 	return steps(func() error { return c.create(ctx) }, func() error { return c.restartInTurn(ctx) }, func() error { return c.loseQuorum(ctx) })
 }
 

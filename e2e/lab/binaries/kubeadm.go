@@ -36,15 +36,13 @@ func (s *Set) EnsureKubeadm(ctx context.Context, printf func(string, ...any)) (k
 		return k, fmt.Errorf("read the version of the kubelet: %w", err)
 	}
 	k.Version = strings.TrimSpace(strings.TrimPrefix(string(output), "Kubernetes "))
-	from := conda(strings.TrimPrefix(k.Version, "v"), "kubeadm")
-	if strings.HasPrefix(k.Version, "v"+Newest+".") {
-		from = module{name: "kubernetes", program: "k8s.io/kubernetes/cmd/kubeadm"}.source(s.source, "1 min")
+	if !filepath.IsAbs(s.LookPath("kubeadm")) { // the compiled Kubernetes has it
+		dir, err := component{"kubeadm", []source{conda(strings.TrimPrefix(k.Version, "v"), "kubeadm")}}.ensure(ctx, s.Cache, printf)
+		if err != nil {
+			return k, err
+		}
+		s.Path = append(s.Path, dir)
 	}
-	dir, err := component{"kubeadm", []source{from}}.ensure(ctx, s.Cache, printf)
-	if err != nil {
-		return k, err
-	}
-	s.Path = append(s.Path, dir)
 	for program, tag := range map[string]string{"etcd": EtcdTag, "kube-apiserver": k.Version, "kube-controller-manager": k.Version, "kube-scheduler": k.Version} {
 		file := s.LookPath(program)
 		dir, err := component{"image-" + program, []source{{

@@ -1,7 +1,6 @@
 package binaries
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -17,8 +16,6 @@ type module struct {
 	name string
 	args []string // for go build
 	env  []string
-	// program is a package to build in place of the tools.
-	program string
 }
 
 // source returns the source that compiles the module. dir is the directory of the module e2e.
@@ -55,7 +52,7 @@ func (m module) build(ctx context.Context, source, staging string) error {
 		flags += stampKubernetes(version)
 	}
 	args := append([]string{"build", "-trimpath", "-ldflags", flags, "-o", staging + "/"}, m.args...)
-	if err := goCommand(ctx, source, m.env, append(args, cmp.Or(m.program, "tool"))...); err != nil {
+	if err := goCommand(ctx, source, m.env, append(args, "tool")...); err != nil {
 		return fmt.Errorf("build %s: %w", m.name, err)
 	}
 	if m.name == "etcd" { // the main package is the root of the module "server"
