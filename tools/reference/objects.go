@@ -108,6 +108,7 @@ func permissions() (string, error) {
 	for _, section := range []struct{ title, file string }{
 		{"controller", "config/rbac/controller.yaml"},
 		{"dead-pods", "config/deadpods/rbac.yaml"},
+		{"api-server-address", "config/rbac/api-server-address.yaml"},
 		{"speaker", "config/rbac/speaker.yaml"},
 		{"metrics-reader", "config/rbac/metrics-reader.yaml"},
 		{"prometheus", "config/prometheus/rbac.yaml"},
