@@ -24,6 +24,8 @@ const Lifetime = 4 * time.Second
 type Config struct {
 	// Address is the shared address, and To an address of this node.
 	Address, To netip.Addr
+	// Link is the index of the link on which clients send to the address.
+	Link int
 	// Port is the TCP port for State.HideRefusals.
 	Port uint16
 }

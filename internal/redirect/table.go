@@ -14,11 +14,12 @@ import (
 // The table, in the syntax of nft(8):
 //
 //	chain commands     hook output       udp sport P udp dport P, for each set: update @SET { meta nfproto timeout 4s or 1ms }; then drop
+//	chain passing      hook prerouting   ip daddr ADDRESS iif LINK meta nfproto != @deliver notrack
 //	chain arriving     hook prerouting   ip daddr ADDRESS meta nfproto @deliver dnat to NODE
 //	chain local        hook output       ip daddr ADDRESS meta nfproto @deliver dnat to NODE
 //	chain stale-local  hook output       ip daddr ADDRESS meta nfproto @deliver reject with tcp reset
 //	chain stale-pods   hook forward      ip daddr ADDRESS meta nfproto @deliver reject with tcp reset
-//	chain refusals     hook postrouting  ip saddr ADDRESS meta nfproto @hide tcp sport PORT tcp sequence 0 tcp flags rst,ack drop
+//	chain refusals     hook postrouting  ip saddr ADDRESS meta nfproto @hide ct status dnat tcp sport PORT tcp sequence 0 tcp flags rst,ack drop
 //
 // The sets are flags: their only element is the IP family, which all these packets have in common. nft(8) could not read a rule with a constant key.
 
@@ -26,7 +27,7 @@ import (
 const deliverBit, hideBit = 1, 2
 
 // The priorities of the chains. kube-proxy translates destinations at -100, and the kernel restores the source of replies at 100.
-const firstPriority, natPriority, filterPriority, lastPriority = -450, -110, -10, 110
+const firstPriority, rawPriority, natPriority, filterPriority, lastPriority = -450, -300, -110, -10, 110
 
 // family holds what differs between IPv4 and IPv6.
 type family struct {
@@ -87,6 +88,11 @@ func (r *Redirect) addRules(c *nftables.Conn, table *nftables.Table) error {
 		update(hide, hideBit, hideBit, Lifetime), update(hide, hideBit, 0, time.Millisecond),
 		command.then(drop))
 
+	// During a handover, a SYN can pass through the next owner. If that node tracked the connection, it would not translate the repeated SYN.
+	chain("passing", nftables.ChainTypeFilter, nftables.ChainHookPrerouting, rawPriority, inFamily.address(f.destination, r.Address).then(
+		&expr.Meta{Key: expr.MetaKeyIIF, Register: 1}, &expr.Cmp{Register: 1, Data: binary.NativeEndian.AppendUint32(nil, uint32(r.Link))},
+		&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: 1}, &expr.Lookup{SourceRegister: 1, SetName: deliver.Name, SetID: deliver.ID, Invert: true}, &expr.Notrack{}))
+
 	delivered := inFamily.address(f.destination, r.Address).while(deliver)
 	translate := delivered.then(&expr.Immediate{Register: 1, Data: r.To.AsSlice()}, &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.number), RegAddrMin: 1})
 	chain("arriving", nftables.ChainTypeNAT, nftables.ChainHookPrerouting, natPriority, translate)
@@ -100,7 +106,7 @@ func (r *Redirect) addRules(c *nftables.Conn, table *nftables.Table) error {
 	// The answer to a SYN for a closed port has the sequence number 0, and the flags RST and ACK (RFC 9293 section 3.10.7.1).
 	const rstAck = 0x14
 	chain("refusals", nftables.ChainTypeFilter, nftables.ChainHookPostrouting, lastPriority,
-		inFamily.address(f.source, r.Address).while(hide).protocol(unix.IPPROTO_TCP).transport(0, binary.BigEndian.AppendUint16(nil, r.Port)...).
+		inFamily.address(f.source, r.Address).while(hide).translated().protocol(unix.IPPROTO_TCP).transport(0, binary.BigEndian.AppendUint16(nil, r.Port)...).
 			transport(4, 0, 0, 0, 0).bits(13, rstAck, rstAck).then(drop))
 	return nil
 }
@@ -122,6 +128,15 @@ func (r rule) address(offset uint32, want netip.Addr) rule {
 // while matches as long as a set has its element.
 func (r rule) while(set *nftables.Set) rule {
 	return r.then(&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: 1}, &expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID})
+}
+
+// translated matches the packets of connections whose destination NAT has changed.
+func (r rule) translated() rule {
+	const destinationNAT = 1 << 5 // IPS_DST_NAT
+	none := make([]byte, 4)
+	return r.then(&expr.Ct{Key: expr.CtKeySTATUS, Register: 1},
+		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 4, Mask: binary.NativeEndian.AppendUint32(nil, destinationNAT), Xor: none},
+		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: none})
 }
 
 // transport matches bytes at an offset from the TCP or UDP header.

@@ -175,6 +175,22 @@ func TestAClosedPortRefusesOnlyIfNoOtherNodeCanServe(t *testing.T) {
 	})
 }
 
+// The client sends to the next owner too early, as the old owner does when it forwards the last packets.
+func TestAConnectionThatPassedTheNextOwnerSucceeds(t *testing.T) {
+	s, old := running(t, ipv4)
+	next := s.others(old)[0]
+	s.unready.Store(s.others(old)[1], true)
+	time.Sleep(2 * time.Second)
+	mac := strings.Fields(s.run(next, "ip", "-brief", "link", "show", "eth0"))[2]
+	s.run(lab.Client, "ip", "neighbour", "replace", ipv4.String(), "dev", "eth0", "lladdr", mac, "nud", "permanent")
+	p := probe.Start(probe.Options{Dial: s.DialFrom(lab.Client), Address: netip.AddrPortFrom(ipv4, herald.APIPort), Timeout: 10 * time.Second})
+	s.isolate(old)
+	s.awaitOwner(herald.Only(next))
+	if report := p.Stop(); report.Failed > 0 || report.Attempts == 0 {
+		t.Errorf("%s: %v", report, report.FirstErr)
+	}
+}
+
 // Without a reset, a kubelet would wait for its timeout.
 func TestConnectionsToTheLostOwnerAreReset(t *testing.T) {
 	bothFamilies(t, func(t *testing.T, address netip.Addr) {

@@ -63,7 +63,7 @@ type member struct {
 // run returns when ctx has ended, or this node has moved to another place.
 func (m *member) run(ctx context.Context, key []byte) (err error) {
 	level.Info(m.logger).Log("msg", "found the network of the address", "link", m.link, "nodeIP", m.addr)
-	if m.redirect, err = redirect.Open(redirect.Config{Address: m.address, To: m.addr, Port: uint16(m.apiPort)}); err != nil {
+	if m.redirect, err = redirect.Open(redirect.Config{Address: m.address, To: m.addr, Link: m.index, Port: uint16(m.apiPort)}); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, m.redirect.Close()) }()
