@@ -40,7 +40,7 @@ func (o Objects) ClusterAddresses(peers []lb.Peer) map[netip.Addr]string {
 	for _, n := range o.Nodes {
 		add("the address of node "+string(n.Name), slices.Concat(n.Addresses, n.ExternalAddresses)...)
 	}
-	add("the address of the API server", slices.Concat(o.APIServers, o.APIAddresses)...)
+	add("the address of the API server", o.APIServers...)
 	add("the default gateway of a node", o.Gateways...)
 	for _, p := range peers {
 		add("the address of BGPPeer "+string(p.Name), p.Address)
@@ -53,6 +53,9 @@ func (o Objects) ClusterAddresses(peers []lb.Peer) map[netip.Addr]string {
 		if n.Addr().Is4() {
 			add("the broadcast address of "+n.String(), netipx.PrefixLastIP(n))
 		}
+	}
+	for _, a := range o.APIAddresses {
+		out[a] = lb.APIAddressUse
 	}
 	return out
 }
@@ -75,7 +78,11 @@ func within(pool lb.Pool, all map[netip.Addr]string) (out map[netip.Addr]string)
 func (o Objects) OverlapWarnings(pool lb.Pool) (out []string) {
 	var used []string
 	for _, a := range slices.SortedFunc(maps.Keys(pool.ClusterAddresses), netip.Addr.Compare) {
-		used = append(used, fmt.Sprintf("%s (%s)", a, pool.ClusterAddresses[a]))
+		if pool.ClusterAddresses[a] == lb.APIAddressUse {
+			out = append(out, fmt.Sprintf("IPAddressPool %s contains %s, %s; no Service gets it", pool.Name, a, lb.APIAddressUse))
+		} else {
+			used = append(used, fmt.Sprintf("%s (%s)", a, pool.ClusterAddresses[a]))
+		}
 	}
 	if len(used) > 0 && !pool.AllowClusterAddresses {
 		out = append(out, fmt.Sprintf("IPAddressPool %s contains addresses that the cluster needs: %s; Herald does not assign them unless spec.allowClusterAddresses is true",

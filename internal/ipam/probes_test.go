@@ -153,6 +153,11 @@ func TestAddressesOfTheCluster(t *testing.T) {
 	n.allocator.SetPools([]lb.Pool{p}, false)
 	n.apply(service("c", requests("192.0.2.1")))
 	want(t, "with the permission", n.pass(0, "c"), "192.0.2.1")
+	p.ClusterAddresses[addrs("192.0.2.2")[0]] = lb.APIAddressUse
+	n.allocator.SetPools([]lb.Pool{p}, false)
+	n.apply(service("e", requests("192.0.2.2")))
+	n.pass(0, "e")
+	want(t, "the address of the API server", n.why[key("e")], `Failed to allocate IP for "default/e": 192.0.2.2 is `+lb.APIAddressUse)
 }
 
 func TestNoServiceEverShowsATakenAddress(t *testing.T) {

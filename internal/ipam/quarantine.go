@@ -97,7 +97,9 @@ func (l *ledger) whyBlocked(a netip.Addr) (lb.Reason, string) {
 	if q := l.quarantine.entries[a]; q != nil {
 		return lb.AddressInUse, fmt.Sprintf("%s is used by another machine, with the MAC address %s", a, q.Machine())
 	}
-	if p := l.poolOf(a); p != nil && p.Withholds(a) {
+	if p := l.poolOf(a); p != nil && p.ClusterAddresses[a] == lb.APIAddressUse {
+		return lb.ClusterAddress, fmt.Sprintf("%s is %s", a, lb.APIAddressUse)
+	} else if p != nil && p.Withholds(a) {
 		return lb.ClusterAddress, fmt.Sprintf("%s is %s, and pool %q does not have allowClusterAddresses", a, p.ClusterAddresses[a], p.Name)
 	}
 	return "", ""

@@ -15,6 +15,9 @@ const (
 // APIAddressCommand is the first argument that makes the speaker's program provide the address of the API server.
 const APIAddressCommand = "api-server-address"
 
+// APIAddressUse describes such an address in Pool.ClusterAddresses. No pool may assign it: two nodes would answer for it.
+const APIAddressUse = "the address that Herald provides for the API server"
+
 // ParseAPIAddress parses an address for the API server.
 func ParseAPIAddress(text string) (netip.Addr, error) {
 	a, err := netip.ParseAddr(text)

@@ -73,7 +73,8 @@ func (p Pool) Describe() (out []string) {
 
 // Withholds reports whether the pool assigns an address to no Service, although a Service that has it may keep it.
 func (p Pool) Withholds(a netip.Addr) bool {
-	return !p.AllowClusterAddresses && p.ClusterAddresses[a] != ""
+	use := p.ClusterAddresses[a]
+	return use == APIAddressUse || use != "" && !p.AllowClusterAddresses
 }
 
 // DetectsConflicts reports whether it is a conflict if another machine uses an address of the pool.

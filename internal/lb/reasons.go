@@ -217,6 +217,7 @@ func AllocationCauses() []Cause {
 		{"can't share", "Request another address. To share the requested address, give both Services the same annotation metallb.io/allow-shared-ip, and different ports."},
 		{"is used by another machine", "Request another address, or remove this address from the other machine."},
 		{"does not have allowClusterAddresses", "Request another address, or set allowClusterAddresses in the pool if this is on purpose."},
+		{APIAddressUse, "Request another address."},
 		{"other machines use", "Give the pool addresses that no other machine uses. If one machine answers for addresses that it does not use, set conflictDetection to Disabled in the pool."},
 		{"no available IPs", "Add addresses of the missing IP family to the pool."},
 	}
