@@ -84,8 +84,10 @@ func Inputs(address netip.Addr, tolerance time.Duration) func([]ownership.Partic
 		for _, p := range all {
 			nodes, advertisement.Nodes = append(nodes, lb.Node{Name: p.Name}), append(advertisement.Nodes, p.Name)
 		}
+		// A node that has met no member yet would take the owner for a stranger, and defend the address against it.
+		alone := len(all) < 2
 		config := lb.Config{
-			Pools:            []lb.Pool{{Name: name, Ranges: []lb.Range{{First: address, Last: address}}}},
+			Pools:            []lb.Pool{{Name: name, Ranges: []lb.Range{{First: address, Last: address}}, IgnoreConflicts: alone}},
 			L2Advertisements: []lb.L2Advertisement{advertisement},
 		}
 		s := plan.ServiceEndpoints{Service: lb.Service{Key: lb.ServiceKey{Name: name}, Addresses: []netip.Addr{address}, Pool: name, LocalTraffic: true}}
