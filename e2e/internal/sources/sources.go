@@ -3,7 +3,9 @@ package sources
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -14,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/lab"
@@ -56,35 +59,41 @@ func CreateMany(ctx context.Context, l *lab.Lab, count int, port func(n int32) i
 	return creates.Wait()
 }
 
-// Addresses returns the addresses of all Services of type LoadBalancer, by name.
-func Addresses(ctx context.Context, l *lab.Lab) (map[string][]netip.Addr, error) {
-	list, err := l.Client().CoreV1().Services("default").List(ctx, metav1.ListOptions{ResourceVersion: "0"})
+// AwaitAll waits until a function accepts the addresses of each Service of type LoadBalancer. It watches them, because frequent lists would slow
+// down the API server.
+func AwaitAll(ctx context.Context, l *lab.Lab, what string, accept func(name string, addresses []netip.Addr) bool) (all map[string][]netip.Addr, err error) {
+	services := l.Client().CoreV1().Services("default")
+	list, err := services.List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, err
 	}
-	out := map[string][]netip.Addr{}
-	for i := range list.Items {
-		if svc := &list.Items[i]; svc.Spec.Type == corev1.ServiceTypeLoadBalancer {
-			if out[svc.Name], err = herald.AddressesOf(svc); err != nil {
-				return nil, err
+	events, err := services.Watch(ctx, metav1.ListOptions{ResourceVersion: list.ResourceVersion})
+	if err != nil {
+		return nil, err
+	}
+	defer events.Stop()
+	all, refused := map[string][]netip.Addr{}, map[string][]netip.Addr{}
+	set := func(svc *corev1.Service, exists bool) {
+		delete(all, svc.Name)
+		delete(refused, svc.Name)
+		if exists && svc.Spec.Type == corev1.ServiceTypeLoadBalancer {
+			if all[svc.Name], _ = herald.AddressesOf(svc); !accept(svc.Name, all[svc.Name]) {
+				refused[svc.Name] = all[svc.Name]
 			}
 		}
 	}
-	return out, nil
-}
-
-// AwaitAll waits until a function accepts the addresses of each Service of type LoadBalancer.
-func AwaitAll(ctx context.Context, l *lab.Lab, what string, accept func(name string, addresses []netip.Addr) bool) (all map[string][]netip.Addr, err error) {
-	err = herald.Await(ctx, what, func(ctx context.Context) error {
-		all, err = Addresses(ctx, l)
-		for name, addresses := range all {
-			if !accept(name, addresses) {
-				return fmt.Errorf("the Service %s has %s", name, addresses)
-			}
+	for i := range list.Items {
+		set(&list.Items[i], true)
+	}
+	for len(refused) > 0 {
+		event := <-events.ResultChan() // the watch ends with ctx
+		svc, ok := event.Object.(*corev1.Service)
+		if !ok {
+			return nil, fmt.Errorf("wait for %s: Services have %v: %w", what, refused, errors.Join(ctx.Err(), io.EOF))
 		}
-		return err
-	})
-	return all, err
+		set(svc, event.Type != watch.Deleted)
+	}
+	return all, nil
 }
 
 // AwaitAnswers waits until each address has accepted a connection from the client. It tries each of them about every 250 ms.

@@ -50,7 +50,7 @@ func begin(t *testing.T, page string) context.Context {
 	t.Helper()
 	t.Cleanup(func() {
 		ctx := context.Background()
-		for name := range must.Get(sources.Addresses(ctx, cluster))(t) {
+		for name := range must.Get(sources.AwaitAll(ctx, cluster, "Services", func(string, []netip.Addr) bool { return true }))(t) {
 			_ = cluster.Client().CoreV1().Services("default").Delete(ctx, name, metav1.DeleteOptions{})
 		}
 		kubectl(ctx, t, "-n metallb-system delete ipaddresspools,l2advertisements --all")
