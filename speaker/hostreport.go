@@ -45,9 +45,10 @@ func describeHost(o options, links []lb.Link, node lb.Node) lb.Host {
 		}
 		for _, p := range l.Addrs {
 			h.Translated = slices.DeleteFunc(h.Translated, func(a netip.Addr) bool { return a == p.Addr() })
+		}
+		for _, p := range l.Preferred {
 			n := lb.Network{Link: l.Name, Addr: p.Masked()}
-			preferred := p.Addr().IsGlobalUnicast() && !p.IsSingleIP() && !slices.Contains(l.Deprecated, p)
-			if preferred && (l.Usable(p.Addr()) || l.UnusableReason == lb.NoCarrier) && !slices.Contains(h.Networks, n) {
+			if !p.IsSingleIP() && (l.Usable(p.Addr()) || l.UnusableReason == lb.NoCarrier) && !slices.Contains(h.Networks, n) {
 				h.Networks = append(h.Networks, n)
 			}
 		}

@@ -16,12 +16,12 @@ func TestDescribeHost(t *testing.T) {
 		return out
 	}
 	links := []lb.Link{
-		{Name: "docker0", Addrs: list("172.17.0.1/16"), UnusableReason: "excluded by ^docker.*"},
+		{Name: "docker0", Preferred: list("172.17.0.1/16"), UnusableReason: "excluded by ^docker.*"},
 		{
-			Name: "eth0", ARP: true, NDP: true, Deprecated: list("2001:db8:1::1/64", "2001:db8:2::2/64"),
+			Name: "eth0", ARP: true, NDP: true, Preferred: list("203.0.113.1/32", "2001:db8:2::1/64", "2001:db8:2::3/64"),
 			Addrs: list("203.0.113.1/32", "2001:db8:2::1/64", "fe80::1/64", "2001:db8:1::1/64", "2001:db8:2::2/64"),
 		},
-		{Name: "eth1", Addrs: list("192.0.2.1/24"), UnusableReason: lb.NoCarrier},
+		{Name: "eth1", Preferred: list("192.0.2.1/24"), UnusableReason: lb.NoCarrier},
 		{Name: ipvsLink, Addrs: list("203.0.113.2/32"), UnusableReason: "excluded by ^kube-ipvs.*"},
 	}
 	node := lb.Node{ExternalAddresses: []netip.Addr{netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("203.0.113.2")}}

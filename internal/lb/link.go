@@ -16,8 +16,9 @@ type Link struct {
 	MAC net.HardwareAddr
 	// Addrs are the addresses with their prefix lengths, sorted. Addresses that may soon be gone are at the end.
 	Addrs []netip.Prefix
-	// Deprecated lists those of Addrs whose preferred lifetime has ended (RFC 4862 section 5.5.4).
-	Deprecated []netip.Prefix
+	// Preferred lists the addresses whose preferred lifetime has not ended (RFC 4862 section 5.5.4), sorted. Unlike Addrs, it includes those that the
+	// kernel still checks for duplicates: their network is known already.
+	Preferred []netip.Prefix
 	// ARP means that IPv4 addresses can be announced here: the link is up, has carrier, supports broadcast and ARP, and
 	// is not a port of another link.
 	ARP bool
@@ -67,7 +68,7 @@ func (l Link) LinkLocal() netip.Addr {
 // Equal reports whether all fields are equal.
 func (l Link) Equal(o Link) bool {
 	return l.Name == o.Name && l.Index == o.Index && bytes.Equal(l.MAC, o.MAC) &&
-		slices.Equal(l.Addrs, o.Addrs) && slices.Equal(l.Deprecated, o.Deprecated) && l.ARP == o.ARP && l.NDP == o.NDP && l.Bonded == o.Bonded && l.BondPort == o.BondPort &&
+		slices.Equal(l.Addrs, o.Addrs) && slices.Equal(l.Preferred, o.Preferred) && l.ARP == o.ARP && l.NDP == o.NDP && l.Bonded == o.Bonded && l.BondPort == o.BondPort &&
 		l.VRF == o.VRF && l.UnusableReason == o.UnusableReason
 }
 

@@ -22,14 +22,14 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 		byIndex[l.Attrs().Index] = l
 	}
 	prefixes, bonded := usableAddrs(addrs), bondedLinks(links)
-	deprecated := usableAddrs(slices.DeleteFunc(slices.Clone(addrs), func(a netlink.Addr) bool { return a.Flags&unix.IFA_F_DEPRECATED == 0 }))
+	preferred := preferredAddrs(addrs)
 	out := []lb.Link{}
 	for _, l := range links {
 		a := l.Attrs()
 		if a.RawFlags&unix.IFF_LOOPBACK != 0 {
 			continue
 		}
-		value := lb.Link{Name: a.Name, Index: a.Index, MAC: a.HardwareAddr, Addrs: prefixes[a.Index], Deprecated: deprecated[a.Index], Bonded: bonded[a.Index]}
+		value := lb.Link{Name: a.Name, Index: a.Index, MAC: a.HardwareAddr, Addrs: prefixes[a.Index], Preferred: preferred[a.Index], Bonded: bonded[a.Index]}
 		if master := byIndex[a.MasterIndex]; master != nil {
 			value.BondPort = master.Type() == "bond" || master.Type() == "team"
 		}
@@ -94,6 +94,18 @@ func usableAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
 		slices.SortFunc(prefixes, func(x, y netip.Prefix) int { return cmp.Or(ends[x.Addr()]-ends[y.Addr()], x.Compare(y)) })
 	}
 	return out
+}
+
+// preferredAddrs returns the addresses of each link that are not deprecated, even if they are tentative.
+func preferredAddrs(addrs []netlink.Addr) map[int][]netip.Prefix {
+	var preferred []netlink.Addr
+	for _, a := range addrs {
+		if a.Flags&unix.IFA_F_DEPRECATED == 0 && a.IP.IsGlobalUnicast() {
+			a.Flags &= unix.IFA_F_DADFAILED
+			preferred = append(preferred, a)
+		}
+	}
+	return usableAddrs(preferred)
 }
 
 // hasNoNetwork reports whether an IPv6 address has the prefix length 128. DHCPv6 assigns such addresses (RFC 8415 section 21.6).

@@ -98,6 +98,7 @@ func TestSnapshot(t *testing.T) {
 		addr(2, "2001:db8::1/64", unix.IFA_F_TEMPORARY),
 		addr(2, "2001:db8::2/64", unix.IFA_F_DEPRECATED),
 		addr(2, "2001:db8::9/64", 0),
+		addr(2, "2001:db8:1::1/64", unix.IFA_F_TENTATIVE),
 		addr(3, "fe80::3/64", unix.IFA_F_TENTATIVE),
 		addr(3, "fe80::4/64", unix.IFA_F_PERMANENT|unix.IFA_F_DADFAILED),
 		addr(9, "fe80::9/64", unix.IFA_F_TENTATIVE|unix.IFA_F_OPTIMISTIC),
@@ -113,7 +114,7 @@ func TestSnapshot(t *testing.T) {
 		{Name: "br0", Index: 3, MAC: testMAC, ARP: true}, // its link-local addresses are not usable
 		{Name: "elsewhere", Index: 6, MAC: testMAC, UnusableReason: "port of another link"},
 		{
-			Name: "eth0", Index: 2, MAC: testMAC, ARP: true, NDP: true, Deprecated: prefixes("2001:db8::2/64"),
+			Name: "eth0", Index: 2, MAC: testMAC, ARP: true, NDP: true, Preferred: prefixes("192.0.2.1/24", "192.0.2.9/24", "2001:db8::1/64", "2001:db8::9/64", "2001:db8:1::1/64"),
 			Addrs: prefixes("192.0.2.1/24", "192.0.2.9/24", "2001:db8::9/64", "fe80::2/64", "2001:db8::1/64", "2001:db8::2/64"),
 		},
 		{Name: "eth1", Index: 9, MAC: testMAC, ARP: true, NDP: true, VRF: "blue", Addrs: prefixes("fe80::9/64")},
