@@ -41,6 +41,8 @@ func TestRolesNameTheSecretsThatTheyGrant(t *testing.T) {
 			{APIGroups: []string{""}, Resources: []string{"secrets"}, ResourceNames: []string{"memberlist"}, Verbs: []string{"get"}},
 		},
 		"metallb-bgp-passwords": nil, // the controller writes the rules
+
+		"metallb-system:api-server-address": nil,
 	}
 	got := map[string][]rbacv1.PolicyRule{}
 	for _, role := range decoded[*rbacv1.Role](t) {
