@@ -43,6 +43,16 @@ type failure struct {
 	rest  time.Duration
 }
 
+func (s *snapshots) addTroubles(next *snapshot, nodes []corev1.Node) {
+	var again time.Duration
+	if next.troubles, again = s.health.troubles(nodes, next, time.Now()); s.recheck != nil {
+		s.recheck.Stop()
+	}
+	if again > 0 && next.usesNodes() {
+		s.recheck = time.AfterFunc(again, s.changed.Notify)
+	}
+}
+
 // troubles returns the nodes with trouble. It also returns the time after which that may change by itself, or 0.
 func (h *nodeHealth) troubles(nodes []corev1.Node, s *snapshot, now time.Time) (_ map[lb.NodeName]ipam.Trouble, again time.Duration) {
 	verdict := h.reports.judge(nodes, s.states, now)

@@ -38,6 +38,21 @@ func Await(ctx context.Context, what string, check func(context.Context) error) 
 	}
 }
 
+// AwaitTexts waits up to 90 s until a command prints all texts. A text that begins with "!" must be absent.
+func AwaitTexts(ctx context.Context, run func(context.Context) string, texts ...string) error {
+	ctx, cancel := context.WithTimeout(ctx, 90*time.Second)
+	defer cancel()
+	return Await(ctx, fmt.Sprintf("%q", texts), func(ctx context.Context) error {
+		output := run(ctx)
+		for _, text := range texts {
+			if text, absent := strings.CutPrefix(text, "!"); strings.Contains(output, text) == absent {
+				return fmt.Errorf("got %s", output)
+			}
+		}
+		return nil
+	})
+}
+
 // repetitions is how often Repeat tries.
 const repetitions = 5
 

@@ -92,20 +92,9 @@ func create(ctx context.Context, t *testing.T, name string, port int32, changes 
 	must.Get(cluster.Client().CoreV1().Services("default").Create(ctx, svc, metav1.CreateOptions{}))(t)
 }
 
-// await waits until a command prints all texts. A text that begins with "!" must be absent.
 func await(ctx context.Context, t *testing.T, run func(context.Context) string, texts ...string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(ctx, 90*time.Second)
-	defer cancel()
-	must.Succeed(t, herald.Await(ctx, fmt.Sprintf("%q", texts), func(ctx context.Context) error {
-		output := run(ctx)
-		for _, text := range texts {
-			if text, absent := strings.CutPrefix(text, "!"); strings.Contains(output, text) == absent {
-				return fmt.Errorf("got %s", output)
-			}
-		}
-		return nil
-	}))
+	must.Succeed(t, herald.AwaitTexts(ctx, run, texts...))
 }
 
 // get returns a function that prints an object as JSON.

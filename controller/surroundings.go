@@ -1,0 +1,62 @@
+package main
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// lookPause limits how often the addresses of the control plane are read, and lookTimeout how long that may delay a snapshot.
+const lookPause, lookTimeout = 10 * time.Second, time.Second
+
+// look returns the surroundings. It reads the addresses of the control plane only after a change, such as a new node or pool.
+func (s *snapshots) look(ctx context.Context, edited bool, next *snapshot) config.Surroundings {
+	if outdated := s.outdated.Swap(false); outdated || edited && time.Since(s.looked) >= lookPause {
+		ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+		defer cancel()
+		if kube.AddControlPlane(ctx, &s.surroundings, s.stored); ctx.Err() == nil {
+			s.looked = time.Now()
+		} else if outdated {
+			s.lookAgain()
+		}
+	}
+	s.forgetSpeakers(next)
+	kube.AddReports(&s.surroundings, next.states, next.ready)
+	return s.surroundings
+}
+
+// hostLife is how long the report about a node outlasts its speaker. A restart takes less time.
+const hostLife = 5 * time.Minute
+
+func (s *snapshots) forgetSpeakers(next *snapshot) {
+	hosts, unheard := maps.Clone(s.surroundings.Hosts), map[lb.NodeName]time.Time{} // earlier snapshots share the map
+	for node := range hosts {
+		switch since, known := s.unheard[node]; {
+		case kube.Message(next.states[node], lb.HostReport) != "":
+		case !known:
+			unheard[node] = time.Now()
+			time.AfterFunc(hostLife, s.changed.Notify)
+		case time.Since(since) < hostLife:
+			unheard[node] = since
+		default:
+			delete(hosts, node)
+		}
+	}
+	s.surroundings.Hosts, s.unheard = hosts, unheard
+}
+
+// usesReports reports whether a pool gets its addresses from the nodes or their networks.
+func (s *snapshot) usesReports() bool {
+	return slices.ContainsFunc(s.config.Pools, func(p lb.Pool) bool { return p.Nodes != nil || len(p.Followed) > 0 })
+}
+
+// lookAgain causes a snapshot with the current addresses of the control plane.
+func (s *snapshots) lookAgain() {
+	s.outdated.Store(true)
+	s.changed.Notify()
+}
