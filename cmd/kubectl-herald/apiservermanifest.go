@@ -24,6 +24,9 @@ var apiServerTemplate string
 // statusPort is the name of the port on which a member serves its metrics and its status.
 const statusPort = "metrics"
 
+// rke2Port is the port at which nodes join RKE2.
+const rke2Port = "9345"
+
 // secretFiles has the key that signs the tokens of service accounts, for each distribution. It is the same on all control-plane nodes.
 var secretFiles = map[string]string{
 	"kubeadm": "/etc/kubernetes/pki/sa.key",
@@ -36,11 +39,12 @@ type apiServerManifest struct {
 	Address                         netip.Addr
 	Distribution, Image, SecretFile string
 	APIPort                         int
+	ExtraPorts                      []uint16
 }
 
 func apiServerManifestCommand(a *app) *cobra.Command {
 	var m apiServerManifest
-	var address string
+	var address, extraPorts string
 	command := &cobra.Command{
 		Use: "api-server-manifest --address ADDRESS", Short: "Print the manifest that gives the Kubernetes API server an address with failover", Args: cobra.NoArgs,
 		Long: "Print the manifest that gives the Kubernetes API server an address with failover. This command needs no cluster.\n\n" +
@@ -52,7 +56,7 @@ func apiServerManifestCommand(a *app) *cobra.Command {
 			if a.output != "" && a.output != "yaml" {
 				return errors.New("--output: this command prints only YAML")
 			}
-			if err := m.complete(address); err != nil {
+			if err := m.complete(address, extraPorts); err != nil {
 				return err
 			}
 			return m.template().Execute(a.Out, m)
@@ -64,6 +68,7 @@ func apiServerManifestCommand(a *app) *cobra.Command {
 	flags.StringVar(&m.Image, "image", "", "the image of Herald's speaker (default: the released image with the version of this plugin)")
 	flags.StringVar(&m.SecretFile, "secret-file", "", "a file with a secret that is the same on all control-plane nodes (default: the key that signs service account tokens)")
 	flags.IntVar(&m.APIPort, "api-server-port", 6443, "the port of the API server")
+	flags.StringVar(&extraPorts, "extra-ports", "", "further TCP ports of the address, separated by commas; RKE2 always gets "+rke2Port)
 	return command
 }
 
@@ -74,12 +79,18 @@ var (
 )
 
 // complete checks the flags, and fills in the defaults.
-func (m *apiServerManifest) complete(address string) (err error) {
+func (m *apiServerManifest) complete(address, extraPorts string) (err error) {
 	if address == "" {
 		return errors.New("--address: missing; choose a free address in the network of the control-plane nodes")
 	}
 	if m.Address, err = lb.ParseAPIAddress(address); err != nil {
 		return fmt.Errorf("--address: %w", err)
+	}
+	if m.Distribution == "rke2" {
+		extraPorts += "," + rke2Port
+	}
+	if m.ExtraPorts, err = apiaddress.ParsePorts(extraPorts); err != nil {
+		return fmt.Errorf("--extra-ports: %w", err)
 	}
 	if m.SecretFile == "" {
 		m.SecretFile = secretFiles[m.Distribution]

@@ -42,8 +42,8 @@ func printManifest(t *testing.T, args ...string) (string, int) {
 
 func TestAPIServerManifest(t *testing.T) {
 	const file = `/a "file": {{with}} #signs`
-	for _, distribution := range []string{"kubeadm", "k3s", "rke2"} {
-		text, status := printManifest(t, "--address=FD00:10::10", "--distribution", distribution, "--secret-file", file)
+	for distribution, ports := range map[string]string{"kubeadm": "443,8443", "k3s": "443,8443", "rke2": "443,8443,9345"} {
+		text, status := printManifest(t, "--address=FD00:10::10", "--distribution", distribution, "--secret-file", file, "--extra-ports=8443, 443,443,")
 		documents := strings.Split(text, "\n---\n")
 		var pod corev1.Pod
 		var set appsv1.DaemonSet
@@ -63,6 +63,9 @@ func TestAPIServerManifest(t *testing.T) {
 		if _, err := namedPort(&pod, statusPort); err != nil || pod.Spec.Volumes[0].HostPath.Path != file {
 			t.Errorf("%s: %v; got the secret file %q, want %q", distribution, err, pod.Spec.Volumes[0].HostPath.Path, file)
 		}
+		if args := pod.Spec.Containers[0].Args; !slices.Contains(args, "--extra-ports="+ports) {
+			t.Errorf("%s: got the arguments %q, want the extra ports %s", distribution, args, ports)
+		}
 		if slices.ContainsFunc(pod.Spec.Containers[0].VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == pod.Spec.Volumes[0].Name }) {
 			t.Errorf("%s: the member can read the secret", distribution)
 		}
@@ -74,6 +77,7 @@ func TestAPIServerManifestRefusesBadInput(t *testing.T) {
 		"--address=", "--address=192.0.2.1:6443", "--address=192.0.2.1/24", "--address=api.example.org", "--address=127.0.0.1", "--address=fe80::1",
 		"--address=fd00::1%eth0", "--address=::ffff:192.0.2.1", "--address=255.255.255.255", "--distribution=talos", "--api-server-port=0",
 		"--secret-file=relative", "--secret-file=/a/../b", "--secret-file=/a\nb", "--image=a b", "--image=", "--output=json",
+		"--extra-ports=0", "--extra-ports=65536", "--extra-ports=80-90", "--extra-ports=1,2,3,4,5,6,7,8,9",
 	} {
 		name, _, _ := strings.Cut(flag, "=")
 		if text, status := printManifest(t, "--address=192.0.2.1", flag); status != exitFailed || !strings.HasPrefix(text, "error: "+name+": ") {

@@ -245,6 +245,16 @@ spec:
       for: 1m
       labels:
         severity: critical
+    - alert: MetalLBAPIServerAddressUnsafe
+      annotations:
+        description: '{{ $labels.ip }} has no owner, or several machines answer for
+          it. See: kubectl herald doctor'
+        summary: The address of the API server does not have exactly one owner
+      expr: sum by (ip) (metallb_api_server_address_owner) != 1 or max by (ip) (metallb_api_server_address_conflicts)
+        > 0
+      for: 1m
+      labels:
+        severity: critical
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

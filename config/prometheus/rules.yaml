@@ -137,3 +137,11 @@ spec:
             description: '{{ $labels.pod }} has no BGP session with {{ $labels.peer }}. Find the reason with: kubectl get bgpsessionstates -A'
           labels:
             severity: critical
+        - alert: MetalLBAPIServerAddressUnsafe
+          expr: sum by (ip) (metallb_api_server_address_owner) != 1 or max by (ip) (metallb_api_server_address_conflicts) > 0
+          for: 1m
+          annotations:
+            summary: The address of the API server does not have exactly one owner
+            description: '{{ $labels.ip }} has no owner, or several machines answer for it. See: kubectl herald doctor'
+          labels:
+            severity: critical

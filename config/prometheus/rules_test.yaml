@@ -162,3 +162,31 @@ tests:
             exp_annotations:
               summary: Speakers cannot reach each other
               description: 'Gossip with the speaker on node-b fails on port 7946 (UDP), as seen by 2 of the others. Several nodes may answer for the same address. See: kubectl get configurationstates -A'
+
+  - name: addresses of the API server with one owner, two, none, and a conflict
+    interval: 15s
+    input_series:
+      - {series: 'metallb_api_server_address_owner{ip="192.0.2.1", instance="n"}', values: 1x2 0x18}
+      - {series: 'metallb_api_server_address_owner{ip="192.0.2.1", instance="m"}', values: 0x2 1x18}
+      - {series: 'metallb_api_server_address_owner{ip="192.0.2.2", instance="n"}', values: 1x20}
+      - {series: 'metallb_api_server_address_owner{ip="192.0.2.2", instance="m"}', values: 1x20}
+      - {series: 'metallb_api_server_address_owner{ip="192.0.2.3", instance="n"}', values: 0x20}
+      - {series: 'metallb_api_server_address_owner{ip="192.0.2.4", instance="n"}', values: 1x20}
+      - {series: 'metallb_api_server_address_conflicts{ip="192.0.2.1", instance="n"}', values: 0x20}
+      - {series: 'metallb_api_server_address_conflicts{ip="192.0.2.4", instance="n"}', values: 1x20}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: MetalLBAPIServerAddressUnsafe
+        exp_alerts:
+          - exp_labels: {severity: critical, ip: 192.0.2.2}
+            exp_annotations:
+              summary: The address of the API server does not have exactly one owner
+              description: '192.0.2.2 has no owner, or several machines answer for it. See: kubectl herald doctor'
+          - exp_labels: {severity: critical, ip: 192.0.2.3}
+            exp_annotations:
+              summary: The address of the API server does not have exactly one owner
+              description: '192.0.2.3 has no owner, or several machines answer for it. See: kubectl herald doctor'
+          - exp_labels: {severity: critical, ip: 192.0.2.4}
+            exp_annotations:
+              summary: The address of the API server does not have exactly one owner
+              description: '192.0.2.4 has no owner, or several machines answer for it. See: kubectl herald doctor'

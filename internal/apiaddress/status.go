@@ -1,10 +1,6 @@
 package apiaddress
 
-import (
-	"net/netip"
-
-	"github.com/herald-lb/herald/internal/lb"
-)
+import "github.com/herald-lb/herald/internal/lb"
 
 // StatusPath is where a member serves its [Status], on the port of its metrics.
 const StatusPath = "/status"
@@ -23,15 +19,4 @@ type Status struct {
 	// Assigned is the field of [State]. Conflicts lists the MAC addresses of other machines that answer for the address.
 	Assigned  bool     `json:"assigned,omitempty"`
 	Conflicts []string `json:"conflicts,omitempty"`
-}
-
-// GossipPort is the default port, TCP and UDP, on which the members find each other and gossip.
-const GossipPort = 7947
-
-// MetricsPort returns the default port of the metrics. It depends on the IP family, so that a node can run one member for each.
-func MetricsPort(address netip.Addr) int {
-	if address.Is4() {
-		return 9121
-	}
-	return 9122
 }

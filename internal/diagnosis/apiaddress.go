@@ -62,9 +62,22 @@ func (c Cluster) apiAddresses() (out []APIAddress, problems []Problem) {
 				a.Ready++
 			}
 		}
-		out = append(out, a)
+		out, problems = append(out, a), append(problems, c.nodesWithout(members)...)
 	}
 	return out, problems
+}
+
+// nodesWithout reports the control-plane nodes that have none of the members for an address.
+func (c Cluster) nodesWithout(members []APIMember) (out []Problem) {
+	for _, n := range c.Objects.Nodes {
+		if _, controlPlane := n.Labels["node-role.kubernetes.io/control-plane"]; controlPlane && !slices.ContainsFunc(members, func(m APIMember) bool { return m.Node == n.Name }) {
+			out = append(out, Problem{
+				Message: fmt.Sprintf("API server address %s: control-plane node %s has no pod for this address", members[0].Address, n.Name),
+				Remedy:  "With kubeadm, copy the manifest into /etc/kubernetes/manifests on that node; kubeadm reset deletes it. Otherwise, look at the events of the DaemonSet.",
+			})
+		}
+	}
+	return out
 }
 
 // problems returns what is wrong with one of the members for an address.

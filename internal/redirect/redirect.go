@@ -26,8 +26,8 @@ type Config struct {
 	Address, To netip.Addr
 	// Link is the index of the link on which clients send to the address.
 	Link int
-	// Port is the TCP port for State.HideRefusals.
-	Port uint16
+	// Ports are the TCP ports that are delivered, besides pings. Other ports stay closed, because firewalld accepts all translated connections.
+	Ports []uint16
 }
 
 // State says which rules apply.
@@ -35,9 +35,14 @@ type State struct {
 	// Deliver sends new connections to this node, also those of the node itself and of its pods. It resets their older connections, which
 	// lead to another node.
 	Deliver bool
-	// HideRefusals drops the reset with which the kernel refuses a connection to the closed port. The client then repeats its SYN after a
+	// Unassigned says that no interface has the address. Otherwise, connections without a translation end on this node, and no rule disturbs them.
+	Unassigned bool
+	// HideRefusals drops the reset with which the kernel refuses a connection to a closed port. The client then repeats its SYN after a
 	// second, and reaches the next owner of the address.
 	HideRefusals bool
+	// Evict resets the connections that were delivered earlier, unless Deliver is set. Those of the node itself and of its pods would
+	// otherwise outlast a move.
+	Evict bool
 }
 
 // Redirect owns the table for one address. Only Set and Repair may be called at the same time.
@@ -70,11 +75,10 @@ var ErrMissing = errors.New("the nftables table is gone")
 // Set applies a state for the Lifetime. It does not block.
 func (r *Redirect) Set(s State) error {
 	var command byte
-	if s.Deliver {
-		command |= deliverBit
-	}
-	if s.HideRefusals {
-		command |= hideBit
+	for flag, on := range [...]bool{deliver: s.Deliver, unassigned: s.Unassigned, hide: s.HideRefusals, evict: s.Evict} {
+		if on {
+			command |= 1 << flag
+		}
 	}
 	_, err := r.socket.WriteToUDPAddrPort([]byte{command}, r.local())
 	switch {

@@ -116,6 +116,7 @@ var remedies = map[string]string{
 	"MetalLBAddressPoolUsage85Percent": fillingPool,
 	"MetalLBAddressPoolUsage95Percent": fillingPool,
 	"MetalLBSpeakersUnreachable":       "Permit port 7946, TCP and UDP, between all nodes. See [speakersUnreachable](../troubleshooting/reasons.md#speakersunreachable).",
+	"MetalLBAPIServerAddressUnsafe":    "Follow the advice of `kubectl herald doctor`. This alert needs [the metrics of the members](../how-to/api-server-address.md#see-who-owns-the-address).",
 	"MetalLBBGPSessionDown":            "Look up the reason in [BGP sessions](../troubleshooting/reasons.md#bgp-sessions). Other nodes may still advertise the addresses.",
 }
 

@@ -1,5 +1,10 @@
 # A Service has the address of the API server, and each node has another problem with that address.
 apiVersion: v1
+kind: Node
+metadata: {name: node5, labels: {node-role.kubernetes.io/control-plane: ""}}
+status: {conditions: [{type: Ready, status: "True"}]}
+---
+apiVersion: v1
 kind: Pod
 metadata:
   name: herald-api-server-address-node1

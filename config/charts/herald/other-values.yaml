@@ -15,6 +15,7 @@ unused:
     [prometheus.rbacProxy, prometheus.secureMetricsPort]
   Kubernetes no longer has PodSecurityPolicies: [psp]
   these alerts are not about pools:
+    - prometheus.prometheusRule.apiServerAddress.excludePools
     - prometheus.prometheusRule.bgpSessionDown.excludePools
     - prometheus.prometheusRule.configNotLoaded.excludePools
     - prometheus.prometheusRule.contestedStatus.excludePools

@@ -25,13 +25,12 @@ var apiAddress = netip.MustParseAddr("192.168.10.10")
 type apiCluster struct {
 	*trial
 	keepalived bool
-	runs       int
 }
 
-// withBoth runs a measurement with keepalived, and then with Herald. keepalived gets fewer runs, to save time.
-func withBoth(measure func(apiCluster, context.Context) error, keepalivedRuns int) func(context.Context, *trial) error {
+// withBoth runs a measurement with keepalived, and then with Herald.
+func withBoth(measure func(apiCluster, context.Context) error) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
-		return errors.Join(measure(apiCluster{t, true, min(t.runs, keepalivedRuns)}, ctx), measure(apiCluster{t, false, t.runs}, ctx))
+		return errors.Join(measure(apiCluster{t, true}, ctx), measure(apiCluster{t, false}, ctx))
 	}
 }
 
@@ -78,23 +77,31 @@ func (c apiCluster) awaitHealthy(ctx context.Context) (lab.Host, error) {
 
 // start measures how long the cluster takes to start from nothing, and after a power cut.
 func (c apiCluster) start(ctx context.Context) error {
-	began := time.Now()
-	if err := c.create(ctx); err != nil {
-		return err
-	}
-	c.add("from nothing", "s", time.Since(began).Seconds())
-	var times []float64
-	for range c.runs {
-		if _, err := c.awaitHealthy(ctx); err != nil {
+	var fromNothing, afterCut []float64
+	timed := func(times *[]float64, do func() error) func() error {
+		return func() error {
+			began := time.Now()
+			if err := do(); err != nil {
+				return err
+			}
+			_, err := c.awaitHealthy(ctx)
+			*times = append(*times, time.Since(began).Seconds())
 			return err
 		}
-		began = time.Now()
-		if err := errors.Join(c.restartKeepalived(ctx, c.cluster.NodeNames()...), herald.CutAllPower(ctx, c.cluster)); err != nil {
+	}
+	for run := range c.runs {
+		if err := steps(
+			timed(&fromNothing, func() error { return c.create(ctx) }),
+			timed(&afterCut, func() error {
+				return errors.Join(c.restartKeepalived(ctx, c.cluster.NodeNames()...), herald.CutAllPower(ctx, c.cluster))
+			}),
+		); err != nil {
 			return err
 		}
-		times = append(times, time.Since(began).Seconds())
+		c.progress("from nothing: %.0f s, after a power cut: %.0f s", fromNothing[run], afterCut[run])
 	}
-	c.add("after a power cut", "s", times...)
+	c.add("from nothing", "s", fromNothing...)
+	c.add("after a power cut", "s", afterCut...)
 	return nil
 }
 
@@ -127,7 +134,8 @@ func (c apiCluster) failover(ctx context.Context) error {
 				return err
 			}
 			p := herald.ProbeAPI(l, apiAddress, 0)
-			err = steps(func() error { return fault.begin(ctx, owner) }, func() error { return awaitSteady(ctx, p) })
+			steady := func() error { return awaitSteady(ctx, p) }
+			err = steps(steady, func() error { return fault.begin(ctx, owner) }, steady) // at the fault, the client knows the MAC address of the owner
 			outages = append(outages, milliseconds(p.Stop().Outage))
 			if err := errors.Join(err, fault.end(ctx, owner)); err != nil {
 				return err

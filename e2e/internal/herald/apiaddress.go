@@ -104,9 +104,9 @@ func AwaitAPIMembers(ctx context.Context, l *lab.Lab, address netip.Addr, nodes 
 
 // APIAddressMetrics returns the metrics of the member on a node.
 func APIAddressMetrics(ctx context.Context, l *lab.Lab, address netip.Addr, node lab.Host) (string, error) {
-	port := uint16(9121)
+	port := uint16(7948)
 	if address.Is6() {
-		port = 9122
+		port = 7949
 	}
 	return l.Exec(ctx, lab.Client, "curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "3",
 		"http://"+netip.AddrPortFrom(NodeAddress(node, address), port).String()+"/metrics")

@@ -12,7 +12,7 @@ import (
 // KeepalivedForAPI is a configuration for the address of the API server, and takes that address. The rest has the defaults of keepalived.conf(5).
 const KeepalivedForAPI = `
 vrrp_script ready {
-	script "/usr/bin/curl --silent --fail --insecure --noproxy 127.0.0.1 --output /dev/null https://127.0.0.1:6443/readyz"
+	script "/usr/bin/curl --silent --fail --insecure --noproxy localhost --output /dev/null https://localhost:6443/readyz"
 }
 vrrp_instance api {
 	interface eth0

@@ -52,6 +52,12 @@ func TestTheAddressFollowsTheAPIServers(t *testing.T) {
 	})
 }
 
+// The members renew their rules every second. That must not disturb the kubelets, not even for a moment.
+func TestClientsOnAllNodesReachOnlyTheOwner(t *testing.T) {
+	s, owner := running(t, ipv4)
+	s.staysFor(s.nodes, owner, func() { time.Sleep(4 * time.Second) })
+}
+
 func TestANodeThatReturnsLeavesTheAddressWhereItIs(t *testing.T) {
 	for name, fault := range map[string]struct {
 		begin, end func(*site, lab.Host)
@@ -247,27 +253,38 @@ func TestTheOwnerSurvivesChangesOfItsNode(t *testing.T) {
 	}
 }
 
-// The steps are those of the page "Move from kube-vip or keepalived".
-func TestMoveFromKeepalived(t *testing.T) {
-	s := newSite(t, ipv4)
-	for _, node := range s.nodes {
-		s.startAPIServer(node)
-		must.Succeed(t, herald.StartKeepalived(s.ctx, s.Lab, node, fmt.Sprintf(herald.KeepalivedForAPI, ipv4)))
-	}
-	must.Get(herald.AwaitOwner(s.ctx, s.Lab, ipv4, herald.AnyHost))(t)
-	time.Sleep(5 * time.Second) // the node with the highest address may still take over
-	owner := s.awaitOwner(herald.AnyHost)
-	s.stays(owner, func() {
-		s.startMember(owner, secret)
-		must.Succeed(t, herald.AwaitAPIMembers(s.ctx, s.Lab, s.address, owner))
-		for _, node := range s.others(owner) {
-			s.startMember(node, secret)
+// Their packets never pass the next owner, which would reset the connection.
+func TestClientsOnTheOldOwnerLeaveItsAPIServer(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, address netip.Addr) {
+		s, old := running(t, address)
+		conn := s.dial(old)
+		s.unready.Store(old, true)
+		owner := s.awaitOwner(herald.OtherThan(old))
+		s.await(old, "/", string(owner))
+		must.Succeed(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+		must.Get(io.WriteString(conn, "GET"))(t)
+		if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+			t.Errorf("got %v, want a reset", err)
 		}
-		s.awaitMembers()
-		for _, node := range append(s.others(owner), owner) {
-			must.Succeed(t, s.Stop(node, "keepalived", syscall.SIGTERM))
-		}
+		s.run(old, "sh", "-c", "nft list ruleset | nft --check --file -")
 	})
-	must.Succeed(t, s.CableOut(s.ctx, owner))
-	s.awaitOwner(herald.OtherThan(owner))
+}
+
+// firewalld accepts each connection that NAT has changed, whatever its other rules say.
+func TestOnlyTheListedPortsAndPingsReachTheOwner(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, address netip.Addr) {
+		s, owner := running(t, address)
+		const etcd = 2379
+		s.serve(owner, etcd, nil).Start()
+		reaches := func(a netip.Addr) bool {
+			ctx, cancel := context.WithTimeout(s.ctx, 2*time.Second)
+			defer cancel()
+			conn, err := s.Dial(ctx, lab.Client, "tcp", netip.AddrPortFrom(a, etcd).String())
+			return err == nil && conn.Close() == nil
+		}
+		if own, shared := reaches(herald.NodeAddress(owner, address)), reaches(address); !own || shared {
+			t.Errorf("port %d answers at the node's address: %t, and at the shared one: %t; want only the first", etcd, own, shared)
+		}
+		s.run(lab.Client, "ping", "-c1", "-w10", address.String())
+	})
 }

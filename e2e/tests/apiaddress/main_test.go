@@ -111,7 +111,7 @@ func (s *site) startMember(node lab.Host, secret string) {
 	program := []string{must.Get(filepath.Abs(root + "/build/bin/speaker"))(s.t), "api-server-address", "--address", s.address.String(), "--key-file", dir + "/key"}
 	s.run(node, append(program, "--derive-key-from", dir+"/secret")...)
 	must.Succeed(s.t, s.Start(s.ctx, node, "member", slices.Concat(
-		[]string{"sh", "-c", `echo $$ >"$0"; exec setpriv --bounding-set=-all,+net_admin,+net_raw "$@"`, dir + "/pid"}, program, []string{"--node-name", string(node)})...))
+		[]string{"sh", "-c", `echo $$ >"$0"; exec setpriv --bounding-set=-all,+net_admin,+net_raw "$@"`, dir + "/pid"}, program, []string{"--node-name", string(node), "--extra-ports", "80"})...))
 }
 
 func (s *site) signalMember(node lab.Host, signal string) {
@@ -162,13 +162,25 @@ func (s *site) check(from lab.Host, path, want string) error {
 // stays runs a function, and then waits for longer than a burst of gratuitous frames. All that time, the client must reach only the owner.
 func (s *site) stays(owner lab.Host, during func()) {
 	s.t.Helper()
-	p := probe.Start(probe.Options{Dial: s.DialFrom(lab.Client), Address: netip.AddrPortFrom(s.address, 80), Path: "/", AllowSlow: true})
+	s.staysFor([]lab.Host{lab.Client}, owner, during)
+}
+
+// staysFor is like stays, with a client on each of some hosts.
+func (s *site) staysFor(hosts []lab.Host, owner lab.Host, during func()) {
+	s.t.Helper()
+	probes := map[lab.Host]*probe.Probe{}
+	for _, host := range hosts {
+		probes[host] = probe.Start(probe.Options{Dial: s.DialFrom(host), Address: netip.AddrPortFrom(s.address, 80), Path: "/", AllowSlow: true})
+		defer probes[host].Stop()
+	}
 	during()
 	time.Sleep(6 * time.Second)
-	p.Stop()
-	for _, a := range p.Attempts() {
-		if a.Answer != string(owner) {
-			s.t.Fatalf("at %s, the client got %q, %v; want only answers of %s", a.Start.Format(time.StampMilli), a.Answer, a.Err, owner)
+	for host, p := range probes {
+		p.Stop()
+		attempts := p.Attempts()
+		if i := slices.IndexFunc(attempts, func(a probe.Attempt) bool { return a.Answer != string(owner) }); i >= 0 {
+			a := attempts[i]
+			s.t.Errorf("at %s, %s got %q, %v; want only answers of %s", a.Start.Format(time.StampMilli), host, a.Answer, a.Err, owner)
 		}
 	}
 }

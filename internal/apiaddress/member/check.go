@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/herald-lb/herald/internal/apiaddress"
@@ -40,8 +41,9 @@ type finding struct {
 
 // check watches the API server of this node.
 type check struct {
-	server    netip.AddrPort
-	tokenFile string
+	server     netip.AddrPort
+	extraPorts []uint16
+	tokenFile  string
 	// conn stays open between two checks. It may be nil.
 	conn *connection
 }
@@ -74,7 +76,7 @@ func (c *check) once(ctx context.Context) finding {
 	reused := c.conn != nil
 	status, body, err := c.askReady(ctx)
 	if err == nil {
-		return judge(status, body)
+		return c.withExtraPorts(ctx, judge(status, body))
 	}
 	c.close()
 	switch {
@@ -84,6 +86,23 @@ func (c *check) once(ctx context.Context) finding {
 		return c.once(ctx)
 	}
 	return finding{apiaddress.Down, err.Error()}
+}
+
+// withExtraPorts takes back the readiness if one of these ports is closed. RKE2, for example, can stop while its API server goes on.
+func (c *check) withExtraPorts(ctx context.Context, f finding) finding {
+	if f.health != apiaddress.Ready {
+		return f
+	}
+	for _, port := range c.extraPorts {
+		conn, err := (&net.Dialer{Timeout: slowTime}).DialContext(ctx, "tcp", netip.AddrPortFrom(c.server.Addr(), port).String())
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			return finding{apiaddress.NotReady, fmt.Sprintf("port %d is closed", port)}
+		}
+		if err == nil {
+			_ = conn.Close()
+		}
+	}
+	return f
 }
 
 var (
@@ -123,7 +142,8 @@ func (c *check) token() string {
 	return string(token)
 }
 
-// ping sends a request that needs no etcd. Any answer shows that the API server runs, even a refusal.
+// ping sends a request that needs no etcd, and waits in no queue of an overloaded API server: the FlowSchema "probes" exempts this path.
+// Any answer shows that the API server runs, even a refusal.
 func (c *check) ping(ctx context.Context) error {
 	deadline := time.Now().Add(hangTime)
 	conn, err := dial(ctx, c.server)
@@ -131,7 +151,7 @@ func (c *check) ping(ctx context.Context) error {
 		return err
 	}
 	defer conn.close()
-	if err := conn.send("/version", ""); err != nil {
+	if err := conn.send("/livez?exclude=etcd", ""); err != nil {
 		return err
 	}
 	return conn.await(time.Until(deadline))

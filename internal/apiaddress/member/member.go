@@ -63,7 +63,8 @@ type member struct {
 // run returns when ctx has ended, or this node has moved to another place.
 func (m *member) run(ctx context.Context, key []byte) (err error) {
 	level.Info(m.logger).Log("msg", "found the network of the address", "link", m.link, "nodeIP", m.addr)
-	if m.redirect, err = redirect.Open(redirect.Config{Address: m.address, To: m.addr, Link: m.index, Port: uint16(m.apiPort)}); err != nil {
+	ports := append([]uint16{uint16(m.apiPort)}, m.extraPorts...)
+	if m.redirect, err = redirect.Open(redirect.Config{Address: m.address, To: m.addr, Link: m.index, Ports: ports}); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, m.redirect.Close()) }()
@@ -98,7 +99,7 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 	running.Go(func() { stop(m.driver.Start(parts)) })
 	running.Go(func() { beacon.Start(parts, gossip) })
 	running.Go(func() {
-		(&check{server: netip.AddrPortFrom(m.addr, uint16(m.apiPort)), tokenFile: m.tokenFile}).run(parts, m.found)
+		(&check{server: netip.AddrPortFrom(m.addr, uint16(m.apiPort)), extraPorts: m.extraPorts, tokenFile: m.tokenFile}).run(parts, m.found)
 	})
 	return m.follow(ctx, parts)
 }
@@ -195,6 +196,9 @@ func (m *member) update(leaving bool) error {
 	m.mu.Lock()
 	f, steady := m.finding, time.Since(m.since) >= apiaddress.SteadyTime
 	m.rules.HideRefusals = slices.ContainsFunc(all[1:], func(o apiaddress.Member) bool { return o.Answers && o.Health > apiaddress.Down })
+	m.rules.Unassigned = !m.assigned
+	// Clients may stay with an API server that works, or has just begun to shut down.
+	m.rules.Evict = steady && f.health != apiaddress.Ready && status.Owner != "" && status.Owner != lb.NodeName(m.node)
 	m.mu.Unlock()
 	if leaving {
 		f = finding{health: apiaddress.Leaving}

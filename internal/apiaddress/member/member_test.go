@@ -2,6 +2,7 @@ package member
 
 import (
 	"bytes"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -41,7 +42,7 @@ func TestFindings(t *testing.T) {
 		"huge answer": {answer(200, strings.Repeat("x", 2*maxAnswer)), apiaddress.Down, "EOF"},
 		"hangs":       {func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }, apiaddress.Down, "hangs"},
 		"waits for etcd": {func(_ http.ResponseWriter, r *http.Request) {
-			if r.URL.Path == "/readyz" {
+			if r.URL.String() != "/livez?exclude=etcd" { // other requests wait in a queue, or for etcd
 				<-r.Context().Done()
 			}
 		}, apiaddress.NotReady, "in time"},
@@ -77,6 +78,19 @@ func TestAClosedConnectionIsNoFailure(t *testing.T) {
 	server.Close()
 	if got := c.once(t.Context()); got.health != apiaddress.Down {
 		t.Errorf("without a server: got %+v, want down", got)
+	}
+}
+
+func TestAClosedExtraPortMeansNotReady(t *testing.T) {
+	c, _ := checkOf(t, func(http.ResponseWriter, *http.Request) {})
+	other, server := checkOf(t, nil)
+	c.extraPorts = []uint16{other.server.Port()}
+	if got := c.once(t.Context()); got.health != apiaddress.Ready {
+		t.Errorf("got %+v, want ready", got)
+	}
+	server.Close()
+	if got, want := c.once(t.Context()), (finding{apiaddress.NotReady, fmt.Sprintf("port %d is closed", other.server.Port())}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 
@@ -126,6 +140,7 @@ func TestBadFlags(t *testing.T) {
 		"--address=192.0.2.1/24":                               "--address: ",
 		"--address=224.0.0.1":                                  "--address: ",
 		"--gossip-port=70000":                                  "--gossip-port: ",
+		"--extra-ports=80,http":                                "--extra-ports: ",
 		"--pause-tolerance=1h":                                 "--pause-tolerance: ",
 		"--node-name=" + strings.Repeat("a", 254):              "--node-name: ",
 		"--log-level=loud":                                     "--log-level: ",

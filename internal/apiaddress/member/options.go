@@ -21,6 +21,7 @@ type options struct {
 	node                             string
 	keyFile, deriveFrom, tokenFile   string
 	apiPort, gossipPort, metricsPort int
+	extraPorts                       []uint16
 	tolerance                        time.Duration
 	logLevel                         string
 }
@@ -36,8 +37,9 @@ func parseOptions(args []string) (o options, err error) {
 	fs.StringVar(&o.deriveFrom, "derive-key-from", "", "write --key-file, derived from the secret in this `file`, and exit")
 	fs.StringVar(&o.tokenFile, "token-file", "", "`file` with a bearer token for the readiness check, if the API server refuses anonymous requests")
 	fs.IntVar(&o.apiPort, "api-server-port", 6443, "port of the API server")
+	extraPorts := fs.String("extra-ports", "", "further TCP `ports` of the address, separated by commas; a node is not ready while one of them is closed")
 	fs.IntVar(&o.gossipPort, "gossip-port", apiaddress.GossipPort, "port, TCP and UDP, on which the members find each other and gossip")
-	fs.IntVar(&o.metricsPort, "port", 0, "HTTP port for /metrics, /status and /healthz (default 9121 for an IPv4 address, 9122 for an IPv6 address)")
+	fs.IntVar(&o.metricsPort, "port", 0, "HTTP port for /metrics, /status and /healthz (default 7948 for an IPv4 address, 7949 for an IPv6 address)")
 	tolerance := fs.String("pause-tolerance", "", "how long the other nodes wait while this node is silent, as a `duration` (default: 1s on a virtual machine, otherwise 0s)")
 	fs.StringVar(&o.logLevel, "log-level", "info", "one of "+strings.Join(logging.Levels, ", "))
 	if err := process.Parse(fs, args); err != nil {
@@ -45,6 +47,9 @@ func parseOptions(args []string) (o options, err error) {
 	}
 	if o.address, err = lb.ParseAPIAddress(*address); err != nil {
 		return o, fmt.Errorf("--address: %w", err)
+	}
+	if o.extraPorts, err = apiaddress.ParsePorts(*extraPorts); err != nil {
+		return o, fmt.Errorf("--extra-ports: %w", err)
 	}
 	if o.metricsPort == 0 {
 		o.metricsPort = apiaddress.MetricsPort(o.address)

@@ -121,6 +121,10 @@ prometheus:
       enabled: true
       labels:
         severity: critical
+    apiServerAddress:
+      enabled: true
+      labels:
+        severity: critical
     # Additional rules. They are added to the rule group of the alerts above.
     extraAlerts: []
 

@@ -120,6 +120,18 @@ spec:
             {{- include "herald.strings" . | nindent 12 }}
           {{- end }}
         {{- end }}
+        {{- if .apiServerAddress.enabled }}
+        - alert: MetalLBAPIServerAddressUnsafe
+          expr: sum by (ip) (metallb_api_server_address_owner) != 1 or max by (ip) (metallb_api_server_address_conflicts) > 0
+          for: 1m
+          annotations:
+            summary: The address of the API server does not have exactly one owner
+            description: {{`'{{ $labels.ip }} has no owner, or several machines answer for it. See: kubectl herald doctor'`}}
+          {{- with .apiServerAddress.labels }}
+          labels:
+            {{- include "herald.strings" . | nindent 12 }}
+          {{- end }}
+        {{- end }}
         {{- range $alert := .extraAlerts }}
         {{- range $field, $texts := pick $alert "labels" "annotations" }}
         {{- $_ := set $alert $field (include "herald.strings" $texts | fromYaml) }}
