@@ -90,8 +90,10 @@ func (r *Redirect) addRules(c *nftables.Conn, table *nftables.Table) error {
 	var commands []rule
 	for flag, set := range sets {
 		update := func(timeout time.Duration) rule {
-			return rule{&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: 1},
-				&expr.Dynset{SrcRegKey: 1, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: timeout}}
+			return rule{
+				&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: 1},
+				&expr.Dynset{SrcRegKey: 1, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: timeout},
+			}
 		}
 		// An update also adds a missing element. So only a flag that is set may get the short timeout.
 		commands = append(commands, command.bits(8, 1<<flag, 1<<flag).then(update(Lifetime)...), command.bits(8, 1<<flag, 0).while(set).then(update(time.Millisecond)...))

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/manifests"
 	"github.com/herald-lb/herald/e2e/internal/probe"
@@ -27,15 +29,33 @@ type apiCluster struct {
 	keepalived bool
 }
 
-// withBoth runs a measurement with keepalived, and then with Herald.
+// withBoth runs a measurement with Herald, and then with keepalived.
 func withBoth(measure func(apiCluster, context.Context) error) func(context.Context, *trial) error {
 	return func(ctx context.Context, t *trial) error {
-		return errors.Join(measure(apiCluster{t, true}, ctx), measure(apiCluster{t, false}, ctx))
+		return errors.Join(measure(apiCluster{t, false}, ctx), measure(apiCluster{t, true}, ctx))
 	}
 }
 
+// withBothAtOnce is like withBoth, with a second lab for keepalived. It saves time if the result does not depend on a quiet machine.
+func withBothAtOnce(measure func(apiCluster, context.Context) error) func(context.Context, *trial) error {
+	return func(ctx context.Context, t *trial) error {
+		second := *t
+		second.bench = &bench{options: t.options}
+		second.lab += "2"
+		var running errgroup.Group
+		running.Go(func() error {
+			return errors.Join(measure(apiCluster{&second, true}, ctx), lab.Down(context.WithoutCancel(ctx), second.lab))
+		})
+		return errors.Join(measure(apiCluster{t, false}, ctx), running.Wait())
+	}
+}
+
+func (c apiCluster) program() string {
+	return map[bool]string{false: "Herald", true: "keepalived"}[c.keepalived]
+}
+
 func (c apiCluster) add(name, unit string, samples ...float64) {
-	c.trial.add(name+map[bool]string{false: ", Herald", true: ", keepalived"}[c.keepalived], unit, samples...)
+	c.trial.add(name+", "+c.program(), unit, samples...)
 }
 
 func (c apiCluster) create(ctx context.Context) error {
@@ -98,7 +118,7 @@ func (c apiCluster) start(ctx context.Context) error {
 		); err != nil {
 			return err
 		}
-		c.progress("from nothing: %.0f s, after a power cut: %.0f s", fromNothing[run], afterCut[run])
+		c.progress("%s from nothing: %.0f s, after a power cut: %.0f s", c.program(), fromNothing[run], afterCut[run])
 	}
 	c.add("from nothing", "s", fromNothing...)
 	c.add("after a power cut", "s", afterCut...)

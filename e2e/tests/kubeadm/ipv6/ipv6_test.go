@@ -20,8 +20,10 @@ var (
 
 func TestMain(m *testing.M) {
 	herald.Fixture{
-		Lab:   lab.Options{Name: "kubeadm6", Kubeadm: true, Families: lab.IPv6Only},
-		SetUp: func(ctx context.Context, l *lab.Lab) error { return herald.CreateCluster(ctx, l, "../../../..", address) },
+		Lab: lab.Options{Name: "kubeadm6", Kubeadm: true, Families: lab.IPv6Only},
+		SetUp: func(ctx context.Context, l *lab.Lab) error {
+			return herald.CreateCluster(ctx, l, "../../../..", address)
+		},
 		BeforeTests: func(_ context.Context, l *lab.Lab) error {
 			cluster = l
 			return nil
