@@ -344,3 +344,19 @@ func TestAListWaitsForSpeakersButDoesNotChangeWithoutThem(t *testing.T) {
 		c.want(t, "web", "192.0.2.1,10.0.0.1 nodes", "")
 	}
 }
+
+func TestAPoolOfNodesHasAPriorityLikeAnyOther(t *testing.T) {
+	onNodes, onRange := nodes("nodes", 1, 2), pool("range", "198.51.100.1")
+
+	c := newController(with(onNodes, reservedForAll, priority(1)), with(onRange, reservedForAll, priority(2)))
+	c.apply(service("first", created(0)))
+	c.apply(service("second", created(1)))
+	c.want(t, "first", bothNodes, "")
+	c.want(t, "second", "198.51.100.1 range", "")
+
+	c = newController(with(onRange, reservedForAll, priority(1)), with(onNodes, reservedForAll, priority(2)))
+	c.apply(service("first", created(0)))
+	c.apply(service("second", created(1)))
+	c.want(t, "first", "198.51.100.1 range", "")
+	c.want(t, "second", bothNodes, "")
+}
