@@ -87,6 +87,7 @@ func servedMetrics(t *testing.T) (names []string) {
 	t.Helper()
 	r := prometheus.NewRegistry()
 	metrics.NewClient(r)
+	metrics.RegisterAPIAddress(r, func() metrics.APIAddress { return metrics.APIAddress{} })
 	metrics.RegisterPools(r, func() []metrics.Pool { return []metrics.Pool{{}} })
 	metrics.NewAssignments(r)
 	metrics.RegisterWaiting(r, func() map[string]int { return map[string]int{"": 0} })
