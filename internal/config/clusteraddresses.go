@@ -17,6 +17,9 @@ type Surroundings struct {
 	APIServerPorts []uint16
 	// APIAddresses are the addresses that Herald provides for the API server.
 	APIAddresses []netip.Addr
+	// APIMemberPorts are the ports that the members for these addresses need, and APIMemberNodes the nodes of the members.
+	APIMemberPorts []lb.Port
+	APIMemberNodes []lb.NodeName
 	// Gateways and Networks are the default gateways and the networks of the nodes, as the speakers report them.
 	Gateways []netip.Addr
 	Networks []netip.Prefix

@@ -119,7 +119,13 @@ func (o Objects) addPorts(ports map[lb.Port]string, n lb.Node) {
 	if n.KubeletPort != 0 {
 		ports[lb.Port{Protocol: "TCP", Number: n.KubeletPort}] = "the kubelet"
 	}
-	if slices.ContainsFunc(slices.Concat(n.Addresses, n.ExternalAddresses), func(a netip.Addr) bool { return slices.Contains(o.APIServers, a) }) {
+	hasAPIServer := slices.ContainsFunc(slices.Concat(n.Addresses, n.ExternalAddresses), func(a netip.Addr) bool { return slices.Contains(o.APIServers, a) })
+	if hasAPIServer || slices.Contains(o.APIMemberNodes, n.Name) { // a member that is being replaced has no pod for a moment
+		for _, p := range o.APIMemberPorts {
+			ports[p] = lb.APIAddressPortUse
+		}
+	}
+	if hasAPIServer {
 		for _, number := range o.APIServerPorts {
 			ports[lb.Port{Protocol: "TCP", Number: number}] = "the API server"
 		}

@@ -116,6 +116,7 @@ func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Rea
 	}
 	if pods, err := APIAddressPods(ctx, api); err == nil {
 		s.APIAddresses = slices.SortedFunc(maps.Keys(pods), netip.Addr.Compare)
+		s.APIMemberPorts, s.APIMemberNodes = apiMemberPorts(pods)
 	}
 	var (
 		cidrs  networkingv1.ServiceCIDRList

@@ -3,6 +3,8 @@ package lb
 import (
 	"fmt"
 	"net/netip"
+	"strconv"
+	"strings"
 )
 
 // The pods that provide the address of the API server are in APIAddressNamespace, and have the label APIAddressLabel with the value "true". Their
@@ -28,4 +30,28 @@ func ParseAPIAddress(text string) (netip.Addr, error) {
 		return netip.Addr{}, fmt.Errorf("%.60q cannot be the address of a host in a LAN: want a free unicast address in the network of the nodes", text)
 	}
 	return a, nil
+}
+
+// APIAddressPortUse describes the result of [APIAddressPorts] in NodePool.Reserved.
+const APIAddressPortUse = "the address of the API server"
+
+// APIAddressPorts returns the ports of its node that a member with these arguments names. The arguments are the one place that is right in each
+// manifest, also in an edited one. A containerPort would not do: on the host network, it collides with the hostPort of the program behind the port.
+func APIAddressPorts(args []string) (ports []Port) {
+	protocols := map[string][]string{"api-server-port": {"TCP"}, "extra-ports": {"TCP"}, "gossip-port": {"TCP", "UDP"}, "port": {"TCP"}}
+	for i, arg := range args {
+		flag, value, joined := strings.Cut(arg, "=")
+		if !joined && i+1 < len(args) {
+			value = args[i+1]
+		}
+		for _, protocol := range protocols[strings.TrimLeft(flag, "-")] {
+			for field := range strings.FieldsSeq(strings.ReplaceAll(value, ",", " ")) {
+				number, err := strconv.ParseUint(field, 10, 16)
+				if err == nil && number != 0 {
+					ports = append(ports, Port{Protocol: protocol, Number: uint16(number)})
+				}
+			}
+		}
+	}
+	return ports
 }
