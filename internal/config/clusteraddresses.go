@@ -41,7 +41,7 @@ func (o Objects) ClusterAddresses(peers []lb.Peer) map[netip.Addr]string {
 		}
 	}
 	for _, n := range o.Nodes {
-		add("the address of node "+string(n.Name), slices.Concat(n.Addresses, n.ExternalAddresses)...)
+		add(lb.NodeAddressUse+string(n.Name), slices.Concat(n.Addresses, n.ExternalAddresses)...)
 	}
 	add("the address of the API server", o.APIServers...)
 	add("the default gateway of a node", o.Gateways...)

@@ -15,27 +15,6 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// commonPorts are the ports that the nodes of most clusters need. kube-proxy would send their traffic to the pods of a Service instead, also
-// the traffic between nodes.
-var commonPorts = []lb.PortRange{
-	{Protocol: "TCP", First: 22, Last: 22, Use: "SSH"},
-	{Protocol: "TCP", First: 179, Last: 179, Use: "BGP"},
-	{Protocol: "TCP", First: 2379, Last: 2380, Use: "etcd"},
-	{Protocol: "UDP", First: 3784, Last: 3785, Use: "BFD"},
-	{Protocol: "UDP", First: 4784, Last: 4784, Use: "BFD"},
-	{Protocol: "UDP", First: 4789, Last: 4789, Use: "the pod network (VXLAN)"},
-	{Protocol: "UDP", First: 6081, Last: 6081, Use: "the pod network (Geneve)"},
-	{Protocol: "TCP", First: 6443, Last: 6443, Use: "the API server"},
-	{First: 7946, Last: 7949, Use: "Herald"},
-	{Protocol: "UDP", First: 8472, Last: 8472, Use: "the pod network (VXLAN)"},
-	{Protocol: "TCP", First: 9120, Last: 9120, Use: "Herald"},
-	{Protocol: "TCP", First: 9345, Last: 9345, Use: "RKE2"},
-	{Protocol: "TCP", First: 10248, Last: 10259, Use: "the kubelet and other programs of Kubernetes"},
-	{First: 30000, Last: 32767, Use: "NodePorts"},
-	{Protocol: "TCP", First: 50000, Last: 50001, Use: "the API of Talos"},
-	{Protocol: "UDP", First: 51820, Last: 51821, Use: "the pod network (WireGuard)"},
-}
-
 // parseNodeAddresses compiles spec.nodeAddresses.
 func (o Objects) parseNodeAddresses(r *objectReport, spec v1beta1.IPAddressPoolSpec) *lb.NodePool {
 	const field = "spec.nodeAddresses"
@@ -48,7 +27,7 @@ func (o Objects) parseNodeAddresses(r *objectReport, spec v1beta1.IPAddressPoolS
 	}
 	pool := &lb.NodePool{
 		Allowed:  r.ports(field+".allowedPorts", raw.AllowedPorts),
-		Reserved: slices.Concat(r.ports(field+".reservedPorts", raw.ReservedPorts), commonPorts),
+		Reserved: slices.Concat(r.ports(field+".reservedPorts", raw.ReservedPorts), lb.CommonPorts()),
 		Refusal:  o.whyNoNodeAddresses(), Unchecked: len(o.Hosts) == 0,
 	}
 	selectors := r.selectors(field+".nodeSelectors", raw.NodeSelectors)

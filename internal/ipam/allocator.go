@@ -83,7 +83,7 @@ func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb
 // Existing assignments stay until the caller assigns each Service again, in the order of [Allocator.Load]. SetPools also empties the list of
 // waiting Services. Otherwise, a waiting Service could take a free address that another Service needs to replace a lost address.
 func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
-	a.incomplete = incomplete || len(pools) == 0
+	a.incomplete, a.invalid = incomplete || len(pools) == 0, incomplete
 	a.pools, a.ranges = newPools(pools)
 	a.waiting = newWaitingServices()
 	a.forgetUnused()
@@ -96,6 +96,7 @@ func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 func (a *Allocator) Restore(services []lb.Service) {
 	byAge := make([]*lb.Service, len(services))
 	for i := range services {
+		a.cancelMove(services[i].Key)
 		byAge[i] = new(a.withLostAddresses(services[i]))
 	}
 	slices.SortFunc(byAge, lb.CompareAge)
@@ -150,16 +151,16 @@ func (a *Allocator) isRecreated(svc lb.Service) bool {
 
 func (a *Allocator) assign(svc lb.Service) lb.Decision {
 	a.waiting.remove(svc.Key)
+	a.cancelMove(svc.Key)
+	before := a.withCurrent(svc)
 	decide := a.decide
 	if a.isForeign(svc) {
-		decide = a.decideForeign
+		decide, before = a.decideForeign, lb.Service{}
 	}
 	d, missing := decide(svc)
-	svc.Pool = d.Pool
-	a.record(svc, d.Addresses)
-	a.recordClaim(svc, d)
-	a.confirmShown(svc)
+	a.recordDecision(svc, before, d)
 	if !missing.empty() {
+		svc.Pool = d.Pool
 		a.waiting.add(svc, missing)
 	}
 	return d
@@ -168,7 +169,9 @@ func (a *Allocator) assign(svc lb.Service) lb.Decision {
 // Showable returns the part of a decision that the status of the Service may show now. If that is not the whole decision,
 // [Allocator.NewlyAssigned] returns the Service as soon as it may show more.
 func (a *Allocator) Showable(svc lb.Service, d lb.Decision) lb.Decision {
-	if a.awaitsProbe(svc, d.Addresses) {
+	waits := a.awaitProbes(svc, d.Addresses)
+	a.serveWaiting() // a move may have ended
+	if waits {
 		return lb.Decision{Probing: true}
 	}
 	return a.released(svc, d)
@@ -198,6 +201,7 @@ func (a *Allocator) remove(key lb.ServiceKey) {
 	a.setLost(key, nil, "")
 	a.free(key)
 	a.dropClaim(key)
+	delete(a.grants, key)
 }
 
 // NewlyAssigned returns the Services that got addresses while waiting. It also returns the Services that can now show an address in their status:

@@ -159,6 +159,7 @@ func (a *Allocator) allocate(svc lb.Service, wanted families) (lb.Decision, need
 		n.holder = svc.Key
 	}
 	if why == "" {
+		n.regained = a.regainedBy(svc.Key)
 		switch p, addrs := a.find(n); {
 		case p != nil && p.Nodes != nil:
 			return lb.Decision{OnNodes: true, Only: n.only, Pool: p.Name, Reason: lb.IPKept}, need{}

@@ -14,7 +14,7 @@ type finder struct{ ledger }
 // find returns a pool that can satisfy n now, or nil. It also returns the addresses, unless the pool offers those of nodes.
 func (f *finder) find(n need) (*pool, []netip.Addr) {
 	if len(n.addresses) > 0 {
-		if slices.ContainsFunc(n.addresses, func(addr netip.Addr) bool { return !f.accepts(addr, n.sharing) }) {
+		if slices.ContainsFunc(n.addresses, func(addr netip.Addr) bool { return !f.accepts(addr, n) }) {
 			return nil, nil
 		}
 		return f.poolOf(n.addresses[0]), n.addresses
@@ -56,7 +56,8 @@ func (f *finder) canSatisfy(n need) bool {
 // whyNotFound returns why find returned nil.
 func (f *finder) whyNotFound(n need) string {
 	for _, addr := range n.addresses {
-		if _, why := f.whyBlocked(addr); why != "" {
+		if f.isBlockedFor(addr, n) {
+			_, why := f.whyBlocked(addr)
 			return why
 		}
 		if other, why := f.users[addr].conflict(noService, n.sharing); why != "" {
@@ -87,7 +88,7 @@ func (f *finder) whyFull(pools []*pool, n need) string {
 	if len(names) > 1 {
 		word = "pools"
 	}
-	return fmt.Sprintf("no available IPs in %s %s for %s%s", word, strings.Join(names, ", "), n.families, cmp.Or(f.whyQuarantined(pools, n.families), f.whyWithheld(pools, n.families)))
+	return fmt.Sprintf("no available IPs in %s %s for %s%s", word, strings.Join(names, ", "), n.families, f.whyQuarantined(pools, n.families)+f.whyWithheld(pools, n))
 }
 
 // findInFirst returns addresses from the first pool that can provide them. It uses a resting (recently released) address only if no pool of
@@ -132,16 +133,16 @@ func (f *finder) findIn(p *pool, wanted families, n need, resting bool) []netip.
 // findAddress returns the address that the Service had until recently, if it is available. Otherwise, it returns an address that is not resting.
 func (f *finder) findAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	for _, r := range f.reuse.former[n.service] {
-		if r.address.Is4() == v4 && f.poolOf(r.address) == p && f.accepts(r.address, n.sharing) {
+		if r.address.Is4() == v4 && f.poolOf(r.address) == p && f.accepts(r.address, n) {
 			return r.address, true
 		}
 	}
-	return f.lowest(p, v4, n.sharing)
+	return f.lowest(p, v4, n)
 }
 
 // lowest returns the first address in the pool that is free or can be shared.
-func (f *finder) lowest(p *pool, v4 bool, s sharing) (netip.Addr, bool) {
-	best, found := f.lowestShared(p, v4, s)
+func (f *finder) lowest(p *pool, v4 bool, n need) (netip.Addr, bool) {
+	best, found := f.lowestShared(p, v4, n)
 	for _, r := range p.ranges {
 		if r.First.Is4() != v4 || *p.quarantined.of(v4) >= maxQuarantine {
 			continue
@@ -159,17 +160,17 @@ func (f *finder) lowest(p *pool, v4 bool, s sharing) (netip.Addr, bool) {
 	return best.addr, found
 }
 
-// lowestShared returns the first address in the pool that s can share. It considers only addresses that are in use with the sharing key s.key.
-func (f *finder) lowestShared(p *pool, v4 bool, s sharing) (position, bool) {
+// lowestShared returns the first address in the pool that a Service can share. It considers only addresses that are in use with its sharing key.
+func (f *finder) lowestShared(p *pool, v4 bool, n need) (position, bool) {
 	var best position
 	found := false
-	shared := f.shared[s.key]
-	if shared == nil || shared.full(s) {
+	shared := f.shared[n.sharing.key]
+	if shared == nil || shared.full(n.sharing) {
 		return best, false
 	}
 	for addr := range shared.addrs {
 		r := f.rangeOf(addr)
-		if addr.Is4() != v4 || r == nil || r.pool != p || p.Excludes(addr) || !f.accepts(addr, s) {
+		if addr.Is4() != v4 || r == nil || r.pool != p || p.Excludes(addr) || !f.accepts(addr, n) {
 			continue
 		}
 		if at := (position{r.order, addr}); !found || at.compare(best) < 0 {

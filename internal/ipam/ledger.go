@@ -26,7 +26,7 @@ func newLedger() ledger {
 	return ledger{
 		assignments: map[lb.ServiceKey]assignment{}, users: map[netip.Addr]users{}, shared: map[string]*sharedAddresses{},
 		quarantine: quarantine{DefaultQuarantineTime, map[netip.Addr]*quarantined{}},
-		portClaims: portClaims{claims: map[lb.ServiceKey]claim{}, claimants: map[lb.Port][]lb.ServiceKey{}},
+		portClaims: portClaims{claims: map[lb.ServiceKey]claim{}, claimants: map[lb.Port][]lb.ServiceKey{}, grants: map[lb.ServiceKey]grant{}},
 	}
 }
 
@@ -49,6 +49,8 @@ type assignment struct {
 	pool      lb.PoolName
 	addresses []netip.Addr
 	sharing   sharing
+	// origin is set while the Service moves to addresses that are not confirmed yet.
+	origin *origin
 }
 
 // Services returns the Services with recorded addresses.
@@ -93,6 +95,7 @@ func (l *ledger) addUser(addr netip.Addr, key lb.ServiceKey, s sharing) {
 }
 
 func (l *ledger) free(key lb.ServiceKey) {
+	l.cancelMove(key)
 	old, ok := l.assignments[key]
 	if !ok {
 		return
@@ -128,8 +131,8 @@ func (l *ledger) isTaken(addr netip.Addr) bool {
 }
 
 // accepts reports whether a Service without an address can get this one, alone or by sharing it.
-func (l *ledger) accepts(addr netip.Addr, s sharing) bool {
-	return l.users[addr].accept(s) && !l.isBlocked(addr)
+func (l *ledger) accepts(addr netip.Addr, n need) bool {
+	return l.users[addr].accept(n.sharing) && !l.isBlockedFor(addr, n)
 }
 
 // isForeign reports whether another load balancer serves the Service. An address in a pool always belongs to Herald.

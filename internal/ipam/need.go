@@ -19,11 +19,14 @@ type need struct {
 	pools    [][]*pool
 	families families
 	sharing  sharing
-	// The next three fields count only if one of the pools offers the addresses of nodes. "only" holds the requested addresses of nodes.
-	// The ports that the Service "holder" has already do not count as used.
-	ports  []lb.Port
-	only   []netip.Addr
-	holder lb.ServiceKey
+	// regained holds addresses that the Service may have again, although their pool withholds them.
+	regained []netip.Addr
+	// The next four fields count only if one of the pools offers the addresses of nodes. "only" holds the requested addresses of nodes.
+	// The ports that the Service "holder" has already do not count as used. "granted" lists them if it keeps its claim.
+	ports   []lb.Port
+	granted []lb.Port
+	only    []netip.Addr
+	holder  lb.ServiceKey
 	// alternative is tried when no address satisfies the fields above. It may be nil.
 	alternative *need
 }
@@ -46,6 +49,9 @@ func (n need) String() string {
 	fmt.Fprintf(&b, "%s %t %t %q %q %v", n.families, n.families.oneIsEnough, n.families.preferV6, n.sharing.key, n.sharing.podSelector, n.sharing.ports)
 	for _, a := range n.addresses {
 		fmt.Fprintf(&b, " %s", a)
+	}
+	for _, a := range n.regained {
+		fmt.Fprintf(&b, " again %s", a)
 	}
 	if n.usesNodes() {
 		fmt.Fprintf(&b, " %v %v %s", n.ports, n.only, n.holder)

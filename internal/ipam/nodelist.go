@@ -52,6 +52,8 @@ func (a *Allocator) ListNodes(svc lb.Service, troubles map[lb.NodeName]Trouble, 
 	case !p.hasNodes():
 		listed = slices.DeleteFunc(slices.Clone(listed), func(addr netip.Addr) bool { return a.rangeOf(addr) != nil }) // older speakers would announce them
 		return NodeList{listed, lb.OnNodes, "on its last addresses, because its pool is gone, is invalid, or has no nodes"}
+	case p.Nodes.Refusal != "":
+		return NodeList{nil, lb.ProxyUsesIPVS, p.Nodes.Refusal}
 	case p.Nodes.Unchecked && !slices.ContainsFunc(listed, p.Nodes.Has):
 		return NodeList{nil, lb.NoSpeaker, "no speaker has reported yet whether kube-proxy can use the addresses of nodes"}
 	}

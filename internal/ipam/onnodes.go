@@ -21,6 +21,7 @@ func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision,
 		held.Reason, held.Message = invalid.Reason, invalid.Message
 		return held, need{}
 	case why == "" && a.satisfies(held, svc):
+		held.Message = a.whyNotAgain(held.Pool, svc.Ports)
 		if p := a.poolNamed(held.Pool); p.hasNodes() && wanted.dual() && !p.hasNodesFor(wanted) {
 			held.Reason, held.Message = lb.AdditionalAssignFailed, fmt.Sprintf("pool %q has no node with an %s address", p.Name, onlyFamily(p.capacity.v4 == 0))
 		}
@@ -45,6 +46,19 @@ func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision,
 	return other, missing
 }
 
+// whyNotAgain returns why a Service would not get the ports that it keeps in a pool, or "".
+func (ps *poolSet) whyNotAgain(name lb.PoolName, ports []lb.Port) string {
+	p := ps.poolNamed(name)
+	if !p.hasNodes() {
+		return ""
+	}
+	why := whyReserved(p.Nodes, ports, nil)
+	if why == "" {
+		return ""
+	}
+	return why + "; the Service keeps the port, but a new Service would not get it"
+}
+
 const requestsOther = "the Service requests another address"
 
 func releasedPorts(svc lb.Service, why string) string {
@@ -60,7 +74,7 @@ func (a *Allocator) satisfies(held lb.Decision, svc lb.Service) bool {
 }
 
 // keepPorts returns the claim that a Service may keep, or why it loses it. If its pool is gone, it moves to one with the same addresses. The function
-// "options" returns the values to try for claim.only.
+// "options" returns the values to try for claim.only. A pool's Refusal ends no claim, because it may be a false alarm: the list is empty while it lasts.
 func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, lb.Service, families) [][]netip.Addr) (_ lb.Decision, why string) {
 	held := lb.Decision{OnNodes: true, Pool: svc.Pool, Only: f.claims[svc.Key].only, Reason: lb.IPKept}
 	own := f.poolNamed(svc.Pool)
@@ -71,7 +85,7 @@ func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, 
 		p = f.poolOfListed(unrequested, svc.NodeAddresses)
 	}
 	switch {
-	case p == nil && (f.incomplete && own == nil || f.inGrace):
+	case p == nil && (f.invalid && own == nil || f.inGrace):
 		return held, f.whyNotFrozen(svc)
 	case p == nil:
 		return held, "the pool is gone, or no longer has addresses of nodes"
@@ -84,8 +98,11 @@ func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, 
 		all = append(all, svc.Request.Addresses)
 	}
 	why = "the request is invalid, or the pool no longer has the requested address"
+	granted, _ := f.grantedTo(svc)
 	for _, only := range all {
-		if held.Only, why = only, f.whyNoPorts(p, need{families: wanted, ports: svc.Ports, only: only, holder: svc.Key}); why == "" {
+		held.Only = only
+		why = f.whyPortsTaken(p, need{families: wanted, ports: svc.Ports, granted: granted, only: only, holder: svc.Key})
+		if why == "" {
 			break
 		}
 	}
@@ -94,7 +111,11 @@ func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, 
 
 // whyNotFrozen returns why a Service may not keep its addresses while its pool is unknown, or "". Only the pool could allow a new port.
 func (f *finder) whyNotFrozen(svc lb.Service) string {
-	if c, known := f.claims[svc.Key]; known && !slices.Equal(c.ports, svc.Ports) {
+	granted, known := f.grantedTo(svc)
+	if !known {
+		return whyReserved(defaultNodes, svc.Ports, granted)
+	}
+	if slices.ContainsFunc(svc.Ports, func(p lb.Port) bool { return !slices.Contains(granted, p) }) {
 		return "the ports have changed while the pool is gone or invalid"
 	}
 	return ""
@@ -121,13 +142,13 @@ func onlyListed(p *pool, svc lb.Service, wanted families) [][]netip.Addr {
 }
 
 // restoreClaims records the claims of Services, which are sorted by age. New pools or nodes can make two claims meet. So each Service first gets the
-// addresses that it lists, and then the rest. Services that the ledger knows come first.
+// addresses that it lists, and then the rest. Services that the ledger knows come first, and only with what they have claimed: Assign decides about the rest.
 func (a *Allocator) restoreClaims(byAge []*lb.Service) {
 	var known, others []lb.Service
 	for _, svc := range byAge {
 		switch current := a.withCurrent(*svc); {
 		case current.OnNodes && a.IsOnNodes(svc.Key):
-			known = append(known, current)
+			known = append(known, a.claims[svc.Key].narrow(current))
 		case current.OnNodes:
 			others = append(others, current)
 		}

@@ -189,11 +189,102 @@ func TestPoolsOfNodesChange(t *testing.T) {
 	refused := nodes("nodes", 1, 2)
 	refused.Nodes.Refusal = "IPVS"
 	c.load(refused)
-	c.want(t, "old", "", "IPVS")
+	c.want(t, "old", "nodes", "")
 
 	c.load(nodes("nodes", 1, 2))
 	c.load(pool("lan", "192.0.2.2-192.0.2.9"))
 	c.want(t, "old", "192.0.2.1 nodes", "")
+}
+
+func TestARefusalOnlySuspendsAService(t *testing.T) {
+	refused, spare := nodes("nodes", 1, 2), pool("spare", "198.51.100.1-198.51.100.9")
+	refused.Nodes.Refusal = "IPVS"
+	c := newController(nodes("nodes", 1, 2), spare)
+	c.apply(service("web"))
+	c.apply(service("pinned", on("TCP/81"), requests("192.0.2.2")))
+	c.load(refused, spare)
+	c.crash()
+	c.want(t, "web", "nodes", "")
+	list := c.allocator.ListNodes(c.services[key("web")], nil, nil)
+	want(t, "the cause", fmt.Sprint(list.Reason, ": ", list.Message), "proxyUsesIPVS: IPVS")
+	c.apply(service("new", on("TCP/82")))
+	c.want(t, "new", "198.51.100.1 spare", "")
+	c.load(nodes("nodes", 1, 2), spare)
+	c.want(t, "web", bothNodes, "")
+	c.want(t, "pinned", "192.0.2.2 nodes", "")
+}
+
+// edit changes the spec of a Service, but the controller does not look at it yet.
+func (c *controller) edit(name string, change serviceOption) {
+	svc := c.services[key(name)]
+	change(&svc)
+	c.services[svc.Key] = svc
+}
+
+func TestAnEditDuringAReloadTakesNoPort(t *testing.T) {
+	for _, tc := range []struct {
+		running       lb.Service
+		edit          serviceOption
+		status, older string
+	}{
+		{service("running", created(2), on("TCP/81")), on("TCP/80", "TCP/81"), bothNodes, ""},
+		{service("running", created(2), ipv6()), dual(lb.RequireDualStack), "2001:db8::1,2001:db8::2 nodes", bothNodes},
+	} {
+		c := newController(nodes("nodes", 1, 2))
+		c.apply(service("older", created(1)))
+		c.apply(tc.running)
+		c.edit("older", tc.edit)
+		c.load(c.pools...)
+		c.want(t, "running", tc.status, "")
+		c.want(t, "older", tc.older, "in use by default/running")
+	}
+}
+
+func TestAnUpgradeThatReservesAPortTakesItFromNobody(t *testing.T) {
+	c := newController(nodes("nodes", 1, 2))
+	c.apply(service("running", on("TCP/9443")))
+	c.apply(service("edited"))
+	c.apply(service("reloaded", on("TCP/81")))
+	c.pools[0].Nodes.Reserved = lb.CommonPorts()
+	c.crash()
+	c.apply(service("running", on("TCP/9443", "TCP/8000")))
+	c.load(c.pools...)
+	c.want(t, "running", bothNodes, "the Service keeps the port, but a new Service would not get it")
+
+	c.apply(service("new", on("TCP/5473")))
+	c.want(t, "new", "", "port TCP/5473 is reserved")
+	c.edit("edited", on("TCP/80", "TCP/4240"))
+	c.allocator.Assign(c.services[key("edited")]) // the write of this decision fails
+	c.edit("reloaded", on("TCP/81", "TCP/8132"))
+	c.load(c.pools...)
+	c.want(t, "edited", "", "port TCP/4240 is reserved")
+	c.want(t, "reloaded", "", "port TCP/8132 is reserved")
+
+	c.pools[0].Nodes.Reserved = append(lb.CommonPorts(), lb.PortRange{First: 9443, Last: 9443, Use: "the user"})
+	c.load(c.pools...)
+	c.want(t, "running", "", "reserved for")
+}
+
+func TestTheOnlyPoolIsDeleted(t *testing.T) {
+	allowing := nodes("nodes", 1, 2)
+	allowing.Nodes.Allowed = []lb.PortRange{{First: 179, Last: 179}}
+	c := newController(allowing)
+	c.apply(service("web"))
+	c.apply(service("edited", on("TCP/81")))
+	c.apply(service("reloaded", on("TCP/82")))
+	c.apply(service("allowed", on("TCP/179")))
+	c.grace = true
+	c.edit("reloaded", on("TCP/82", "TCP/2222"))
+	c.load()
+	c.want(t, "reloaded", "", "the ports have changed")
+	c.want(t, "allowed", bothNodes, "")
+	c.edit("edited", on("TCP/81", "TCP/22"))
+	c.crash()
+	c.want(t, "edited", "", "port TCP/22 is reserved for SSH")
+	c.want(t, "web", bothNodes, "")
+	c.grace = false
+	c.load()
+	c.want(t, "web", "", "the pool is gone")
 }
 
 func TestAServiceOnOneNodeKeepsItsPort(t *testing.T) {

@@ -15,6 +15,8 @@ type poolSet struct {
 	ranges []*addressRange
 	// incomplete means that a pool is invalid or not read yet. Any address outside the known pools might belong to that pool.
 	incomplete bool
+	// invalid means that the cause is an invalid pool, and not just that there is no pool.
+	invalid bool
 	// inGrace means that Services keep addresses which the pools no longer allow.
 	inGrace bool
 	// leftovers names the address configuration objects that another load balancer left behind.

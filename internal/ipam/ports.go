@@ -16,6 +16,8 @@ import (
 type portClaims struct {
 	claims    map[lb.ServiceKey]claim
 	claimants map[lb.Port][]lb.ServiceKey
+	// grants outlasts a claim, because the status of a Service may still show a claim that has ended.
+	grants map[lb.ServiceKey]grant
 	// portsFreed means that a claim has ended after the last call of serveWaiting.
 	portsFreed bool
 }
@@ -27,6 +29,31 @@ type claim struct {
 	v4, v6 bool
 	// only limits the claim to some addresses of the pool, if it is set.
 	only []netip.Addr
+}
+
+// grant holds the ports of the last claim of a Service.
+type grant struct {
+	uid   string
+	ports []lb.Port
+}
+
+// grantedTo returns the ports that a Service on the nodes has got. After a restart, that is unknown, and all its ports count.
+func (c *portClaims) grantedTo(svc lb.Service) (ports []lb.Port, known bool) {
+	g, known := c.grants[svc.Key]
+	if !known || g.uid != svc.UID {
+		return svc.Ports, false
+	}
+	return g.ports, true
+}
+
+// narrow returns a Service without the ports and the families that it has added since its claim.
+func (c claim) narrow(svc lb.Service) lb.Service {
+	svc.Ports = slices.DeleteFunc(slices.Clone(svc.Ports), func(p lb.Port) bool { return !slices.Contains(c.ports, p) })
+	claimed := slices.DeleteFunc(slices.Clone(svc.ClusterIPs), func(a netip.Addr) bool { return !families{v4: c.v4, v6: c.v6}.contains(a) })
+	if len(claimed) == 1 && len(svc.ClusterIPs) == 2 {
+		svc.ClusterIPs, svc.FamilyPolicy = claimed, lb.SingleStack
+	}
+	return svc
 }
 
 // OnNodes returns the Services that have ports on the addresses of nodes.
@@ -52,7 +79,7 @@ func (c *portClaims) recordClaim(svc lb.Service, d lb.Decision) {
 			c.claimants[port] = append(c.claimants[port], svc.Key)
 		}
 	}
-	c.claims[svc.Key] = now
+	c.claims[svc.Key], c.grants[svc.Key] = now, grant{svc.UID, svc.Ports}
 }
 
 func (c *portClaims) dropClaim(key lb.ServiceKey) {
@@ -117,10 +144,13 @@ func (l *ledger) whyNoPorts(p *pool, n need) string {
 	if p.Nodes.Refusal != "" {
 		return p.Nodes.Refusal
 	}
-	for _, port := range n.ports {
-		if use := p.Nodes.UseOf(port); use != "" {
-			return fmt.Sprintf("port %s is reserved for %s, and is not in spec.nodeAddresses.allowedPorts", port, use)
-		}
+	return l.whyPortsTaken(p, n)
+}
+
+// whyPortsTaken returns which port of a Service the nodes or another Service need, or "".
+func (l *ledger) whyPortsTaken(p *pool, n need) string {
+	if why := whyReserved(p.Nodes, n.ports, n.granted); why != "" {
+		return why
 	}
 	wanted := claim{pool: p.Name, v4: n.families.v4, v6: n.families.v6, only: n.only}
 	for _, port := range n.ports {
@@ -132,6 +162,25 @@ func (l *ledger) whyNoPorts(p *pool, n need) string {
 	}
 	return ""
 }
+
+// whyReserved returns why a Service that has got some ports may not have all that it wants, or "".
+func whyReserved(p *lb.NodePool, wanted, granted []lb.Port) string {
+	for _, port := range wanted {
+		use := p.UseOf(port)
+		if slices.Contains(granted, port) {
+			use = p.StrictUseOf(port)
+		}
+		if use != "" {
+			return fmt.Sprintf("port %s is reserved for %s, and is not in spec.nodeAddresses.allowedPorts", port, use)
+		}
+	}
+	return ""
+}
+
+// defaultNodes stands in for an unknown pool.
+var defaultNodes = &lb.NodePool{Reserved: lb.CommonPorts()}
+
+func isCommonPort(port lb.Port) bool { return defaultNodes.StrictUseOf(port) != "" }
 
 // hasNodes reports whether the pool exists, and has the address of a node.
 func (p *pool) hasNodes() bool { return p != nil && p.Nodes != nil && len(p.Nodes.Addresses) > 0 }
@@ -152,11 +201,13 @@ func (ps *poolSet) nodePoolsFor(svc lb.Service, addrs []netip.Addr) (out []*pool
 	return out
 }
 
-// poolOfListed returns the first pool for a Service that has one of these addresses of nodes, or nil.
+// poolOfListed returns the first pool for a Service that has one of these addresses of nodes and can be used, or nil.
 func (ps *poolSet) poolOfListed(svc lb.Service, listed []netip.Addr) *pool {
 	for _, addr := range listed {
-		if pools := ps.nodePoolsFor(svc, []netip.Addr{addr}); len(pools) > 0 {
-			return pools[0]
+		for _, p := range ps.nodePoolsFor(svc, []netip.Addr{addr}) {
+			if p.Nodes.Refusal == "" {
+				return p
+			}
 		}
 	}
 	return nil

@@ -36,13 +36,13 @@ func newProbes() probes {
 // SetProbing sets the function that reports whether a speaker can probe an address. Without it, no Service waits for a probe.
 func (a *Allocator) SetProbing(possible func(netip.Addr) bool) { a.probes.possible = possible }
 
-// awaitsProbe reports whether a Service has to wait before it shows these addresses. If so, [Allocator.NewlyAssigned] returns it later.
-func (a *Allocator) awaitsProbe(svc lb.Service, addrs []netip.Addr) (waits bool) {
+// awaitProbes confirms the addresses that need no probe, and reports whether the Service has to wait for others. If so,
+// [Allocator.NewlyAssigned] returns it later.
+func (a *Allocator) awaitProbes(svc lb.Service, addrs []netip.Addr) (waits bool) {
 	for _, addr := range addrs {
-		p := a.poolOf(addr)
 		switch {
 		case a.probes.confirmed[addr]:
-		case p == nil || !p.DetectsConflicts(addr) || a.probes.possible == nil || !a.probes.possible(addr):
+		case !a.canProbe(addr):
 			a.confirm(addr)
 		case slices.Contains(a.probes.awaited[addr], svc.Key):
 			waits = true
@@ -53,12 +53,23 @@ func (a *Allocator) awaitsProbe(svc lb.Service, addrs []netip.Addr) (waits bool)
 	return waits
 }
 
+func (a *Allocator) canProbe(addr netip.Addr) bool {
+	p := a.poolOf(addr)
+	return p != nil && p.DetectsConflicts(addr) && a.probes.possible != nil && a.probes.possible(addr)
+}
+
+// isUnconfirmed reports whether a probe has refused an address, or may still refuse it.
+func (a *Allocator) isUnconfirmed(addr netip.Addr) bool {
+	return !a.probes.confirmed[addr] && (a.isQuarantined(addr) || a.canProbe(addr))
+}
+
 // confirm lets the Services with these addresses show them.
 func (a *Allocator) confirm(addrs ...netip.Addr) {
 	for _, addr := range addrs {
 		if len(a.users[addr]) > 0 && !a.isQuarantined(addr) {
 			a.probes.confirmed[addr] = true
 			a.endWait(addr)
+			a.finishMoves(addr)
 		}
 	}
 }
@@ -173,5 +184,6 @@ func (a *Allocator) Probed(addrs []netip.Addr, used []lb.Conflict) (added []lb.C
 	}
 	a.serveWaiting()
 	a.confirm(addrs...)
+	a.serveWaiting() // moves may have ended
 	return added
 }

@@ -40,7 +40,7 @@ func newNetwork(p lb.Pool, taken ...string) *network {
 
 func (n *network) apply(svc lb.Service) {
 	if old, exists := n.services[svc.Key]; exists {
-		svc.Addresses, svc.Pool = old.Addresses, old.Pool
+		svc.Addresses, svc.Pool, svc.OnNodes = old.Addresses, old.Pool, old.OnNodes
 	}
 	n.services[svc.Key], n.queue[svc.Key] = svc, true
 }
@@ -53,7 +53,7 @@ func (n *network) reconcile() {
 			continue
 		}
 		if d := n.allocator.Showable(svc, n.allocator.Assign(svc)); !d.Probing {
-			svc.Addresses, svc.Pool = d.Addresses, d.Pool
+			svc.Addresses, svc.Pool, svc.OnNodes = d.Addresses, d.Pool, d.OnNodes
 			n.services[svc.Key], n.why[svc.Key] = svc, d.Message
 			n.allocator.SetShown(svc.Key, d.Addresses)
 		}
@@ -158,6 +158,33 @@ func TestAddressesOfTheCluster(t *testing.T) {
 	n.apply(service("e", requests("192.0.2.2")))
 	n.pass(0, "e")
 	want(t, "the address of the API server", n.why[key("e")], `Failed to allocate IP for "default/e": 192.0.2.2 is `+lb.APIAddressUse)
+}
+
+// MetalLB assigns such an address like any other.
+func TestAMigratedPoolWithTheAddressOfANode(t *testing.T) {
+	const node, gateway = "192.0.2.2", "192.0.2.1"
+	for _, request := range []serviceOption{requests(), requests(node)} {
+		p := pool("p", gateway, node)
+		p.ClusterAddresses = map[netip.Addr]string{addrs(gateway)[0]: "the default gateway of a node", addrs(node)[0]: "the address of node n"}
+		n := newNetwork(p, gateway, node)
+		n.apply(service("web", has(node), request, shares("key", "TCP/80")))
+		n.apply(service("mistake", has(gateway)))
+		n.pass(0, "web")
+		n.allocator.Release(key("web"))
+		delete(n.services, key("web"))
+		n.apply(service("web", uid("new"), request, shares("key", "TCP/80")))
+		want(t, "the recreated Service", n.pass(0, "web"), node)
+		n.apply(service("mail", request, shares("key", "TCP/25")))
+		want(t, "a Service that shares the address", n.pass(0, "mail"), node)
+		n.apply(service("git", request, shares("key", "TCP/22")))
+		want(t, "a Service with the port of SSH", n.pass(0, "git"), "")
+		want(t, "its message names the way out", strings.Contains(n.why[key("git")], "allowClusterAddresses"), true)
+
+		n.allocator.Release(key("mistake"))
+		delete(n.services, key("mistake"))
+		n.apply(service("mistake", uid("new")))
+		want(t, "a recreated Service that had the gateway's address", n.pass(0, "mistake"), "")
+	}
 }
 
 func TestNoServiceEverShowsATakenAddress(t *testing.T) {

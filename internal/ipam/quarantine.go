@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
@@ -92,6 +93,26 @@ func (l *ledger) isBlocked(a netip.Addr) bool {
 	return l.isQuarantined(a) || p != nil && p.Withholds(a)
 }
 
+// isBlockedFor is like isBlocked, but knows that Services may have the address of a node from another load balancer, or from the time before
+// the node. Such a Service gets it again when it is recreated, and others may share it on ports that the node does not need.
+func (l *ledger) isBlockedFor(a netip.Addr, n need) bool {
+	if !l.isWithheldForNode(a) {
+		return l.isBlocked(a)
+	}
+	shares := len(l.users[a]) > 0 && !slices.ContainsFunc(n.sharing.ports, isCommonPort)
+	return !shares && !slices.Contains(n.regained, a)
+}
+
+func (l *ledger) isWithheldForNode(a netip.Addr) bool {
+	p := l.poolOf(a)
+	return p != nil && p.Withholds(a) && strings.HasPrefix(p.ClusterAddresses[a], lb.NodeAddressUse)
+}
+
+// regainedBy returns the withheld addresses of nodes that a Service has had until recently.
+func (l *ledger) regainedBy(key lb.ServiceKey) []netip.Addr {
+	return slices.DeleteFunc(l.reuse.addressesOf(key), func(a netip.Addr) bool { return !l.isWithheldForNode(a) })
+}
+
 // whyBlocked returns the cause of isBlocked. The reason is empty if there is none.
 func (l *ledger) whyBlocked(a netip.Addr) (lb.Reason, string) {
 	if q := l.quarantine.entries[a]; q != nil {
@@ -134,11 +155,12 @@ func (l *ledger) whyQuarantined(pools []*pool, wanted families) string {
 	return fmt.Sprintf("; other machines use %d of the addresses, and %s uses %d of these", total, most, byMachine[most])
 }
 
-// whyWithheld explains the lowest unused address of some pools that the cluster needs, or returns "".
-func (l *ledger) whyWithheld(pools []*pool, wanted families) string {
+// whyWithheld explains the lowest address of some pools that a Service could have if the cluster did not need it, or returns "".
+func (l *ledger) whyWithheld(pools []*pool, n need) string {
 	for _, p := range pools {
 		for _, a := range slices.SortedFunc(maps.Keys(p.ClusterAddresses), netip.Addr.Compare) {
-			if _, why := l.whyBlocked(a); why != "" && wanted.contains(a) && len(l.users[a]) == 0 {
+			if l.isBlockedFor(a, n) && n.families.contains(a) && l.users[a].accept(n.sharing) {
+				_, why := l.whyBlocked(a)
 				return "; " + why
 			}
 		}

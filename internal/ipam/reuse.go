@@ -126,7 +126,7 @@ func (l *ledger) addResting(r release) {
 // not use.
 func (f *finder) formerAddresses(n need) (addrs []netip.Addr) {
 	for _, r := range f.reuse.former[n.service] {
-		if p := f.poolOf(r.address); p != nil && n.allows(p) && n.families.contains(r.address) && f.accepts(r.address, n.sharing) {
+		if p := f.poolOf(r.address); p != nil && n.allows(p) && n.families.contains(r.address) && f.accepts(r.address, n) {
 			addrs = append(addrs, r.address)
 		}
 	}

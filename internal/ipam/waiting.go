@@ -99,7 +99,7 @@ func (a *Allocator) interestedGroups() []*waitingGroup {
 
 // canUse reports whether the address could satisfy n, fully or in part.
 func (f *finder) canUse(n need, addr netip.Addr) bool {
-	if !f.accepts(addr, n.sharing) {
+	if !f.accepts(addr, n) {
 		return false
 	}
 	if len(n.addresses) > 0 {

@@ -71,6 +71,9 @@ func (p Pool) Describe() (out []string) {
 	return out
 }
 
+// NodeAddressUse begins the description of a node's address in [Pool.ClusterAddresses]. The name of the node follows.
+const NodeAddressUse = "the address of node "
+
 // Withholds reports whether the pool assigns an address to no Service, although a Service that has it may keep it.
 func (p Pool) Withholds(a netip.Addr) bool {
 	use := p.ClusterAddresses[a]

@@ -117,6 +117,33 @@ func TestARequestedAddress(t *testing.T) {
 	cluster.wantAddresses(ctx, t, "moves", "192.168.10.100 fd00:10::100")
 }
 
+func TestARefusedRequestCostsNoAddress(t *testing.T) {
+	ctx := herald.Begin(t, cluster.Lab)
+	const old, next = "192.168.10.140 fd00:10::140", "192.168.10.141 fd00:10::141"
+	cluster.pool(ctx, t, "full", `addresses: [192.168.10.140/32, "fd00:10::140/128"]`)
+	cluster.pool(ctx, t, "next", `addresses: [192.168.10.141-192.168.10.142, "fd00:10::141-fd00:10::142"]`)
+	occupy(ctx, t, "192.168.10.142")
+	cluster.service(ctx, t, "running", "full")
+	cluster.wantAddresses(ctx, t, "running", old)
+	clients := must.Get(herald.StartSlowClients(ctx, cluster.Lab, lab.Client, cluster.addresses(ctx, t, "running")))(t)
+	cluster.service(ctx, t, "waiting", "full")
+	await(ctx, t, cluster.get("service waiting"), "no available IPs")
+
+	cluster.kubectl(ctx, t, "", "annotate", "service", "running", "metallb.io/address-pool-", "metallb.io/loadBalancerIPs=192.168.10.142,fd00:10::142")
+	await(ctx, t, cluster.get("service running"), "192.168.10.142 is used by another machine")
+	cluster.wantAddresses(ctx, t, "running", old)
+	await(ctx, t, cluster.get("service waiting"), "!ingress")
+	for _, report := range clients.Stop() {
+		if report.Failed+report.Reset > 0 {
+			t.Errorf("%s: %v", report, report.FirstErr)
+		}
+	}
+
+	cluster.kubectl(ctx, t, "", "annotate", "--overwrite", "service", "running", "metallb.io/loadBalancerIPs=192.168.10.141,fd00:10::141")
+	cluster.wantAddresses(ctx, t, "waiting", old)
+	cluster.wantAddresses(ctx, t, "running", next)
+}
+
 func TestQuarantineSurvivesARestartAndEnds(t *testing.T) {
 	ctx := herald.Begin(t, cluster.Lab)
 	cluster.pool(ctx, t, "small", `addresses: [192.168.10.110/32, "fd00:10::110/128"]`)
