@@ -17,30 +17,40 @@ import (
 type hostReport struct {
 	inputs *inputs
 	state  *kube.ConfigurationState
-	// mu keeps an older report from replacing a newer one.
-	mu sync.Mutex
+	// mu guards proxy, and keeps an older report from replacing a newer one.
+	mu    sync.Mutex
+	proxy proxyMode
 }
 
-// update does not block.
-func (h *hostReport) update(ctx context.Context) {
+// update reports the present state. On a node with the link of IPVS, it can wait for kube-proxy for a second.
+func (h *hostReport) update(ctx context.Context) { h.report(ctx, false) }
+
+// refresh is like update, but also notices a new mode of kube-proxy.
+func (h *hostReport) refresh(ctx context.Context) { h.report(ctx, true) }
+
+func (h *hostReport) report(ctx context.Context, askAgain bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var node corev1.Node
 	if in := h.inputs; in.links.Ready() && in.cache.Get(ctx, client.ObjectKey{Name: string(in.options.node)}, &node) == nil {
-		h.state.SetHost(describeHost(in.options, in.links.Links(), kube.Node(&node)))
+		links := in.links.Links()
+		h.proxy.learn(ctx, links, askAgain)
+		h.state.SetHost(describeHost(in.options, links, kube.Node(&node), h.proxy.inUse(links)))
 	}
 }
 
 // describeHost counts a link without a carrier, too: the restart of a switch is no change of the network.
-func describeHost(o options, links []lb.Link, node lb.Node) lb.Host {
+func describeHost(o options, links []lb.Link, node lb.Node, usesIPVS bool) lb.Host {
 	gossip := uint16(o.gossip.bindPort)
 	h := lb.Host{Ports: []lb.Port{{Protocol: "TCP", Number: gossip}, {Protocol: "UDP", Number: gossip}}, Translated: slices.Clone(node.ExternalAddresses)}
 	if h.IgnoresExcludeLabel = o.ignoreExcludeLabel; o.MetricsPort != 0 {
 		h.Ports = append(h.Ports, lb.Port{Protocol: "TCP", Number: uint16(o.MetricsPort)})
 	}
+	h.KubeRouter = holdsServices(links, kubeRouterLink)
+	h.IPVS = usesIPVS || h.KubeRouter
+	h.Cilium = slices.ContainsFunc(links, func(l lb.Link) bool { return l.Name == ciliumLink })
 	for _, l := range links {
-		if l.Name == ipvsLink {
-			h.IPVS = true
+		if l.Name == ipvsLink || l.Name == kubeRouterLink {
 			continue
 		}
 		for _, p := range l.Addrs {

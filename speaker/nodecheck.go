@@ -227,7 +227,7 @@ func (c *nodeCheck) Start(ctx context.Context) error {
 	for wake.Pause(ctx, nodeCheckInterval) {
 		links := c.links.Links()
 		c.report(links, c.serviceAddresses(links))
-		c.host.update(ctx) // the link of IPVS is not usable, so it starts no round
+		c.host.refresh(ctx) // the link of IPVS is not usable, so it starts no round
 	}
 	return nil
 }

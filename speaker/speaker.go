@@ -40,7 +40,7 @@ func newSpeaker(l logger, in *inputs, store *serviceStore, s *sessions, layer2 *
 		logger: l, inputs: in, decisions: newDecisions(in.changes.addServiceLater, rules.isMissing),
 		services: services{store: store, node: in.options.node, rules: rules},
 		sessions: s, layer2: layer2, tolerance: newPauseTolerance(in.options, "/sys", r),
-		reporter: r, host: &hostReport{inputs: in, state: r.state}, started: time.Now(),
+		reporter: r, host: &hostReport{inputs: in, state: r.state, proxy: proxyMode{url: proxyModeURL}}, started: time.Now(),
 	}
 }
 

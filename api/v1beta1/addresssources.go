@@ -77,6 +77,17 @@ type FollowedNetwork struct {
 	// Network is the prefix of the network.
 	Network string `json:"network"`
 
+	// FoundOn is the interface on which most nodes have had the network. The pool takes a successor only from there. It is empty if the item
+	// names an interface.
+	//
+	// +optional
+	FoundOn string `json:"foundOn,omitempty"`
+
+	// FoundOnByNode has the interfaces of up to 256 nodes that differ from foundOn, by the name of the node.
+	//
+	// +optional
+	FoundOnByNode map[string]string `json:"foundOnByNode,omitempty"`
+
 	// Earlier lists up to three earlier networks, the newest first. A Service with an address in one of them moves to the current network.
 	//
 	// +optional

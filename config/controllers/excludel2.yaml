@@ -25,3 +25,6 @@ data:
     - ^vxlan(-v6)?\.calico$
     - ^cilium_.*
     - ^ovn-k8s-.*
+    - ^ovn0$
+    - ^kube-bridge$
+    - ^br-[0-9a-f]{12}$

@@ -25,6 +25,8 @@ type Surroundings struct {
 	Networks []netip.Prefix
 	// ServiceRanges hold the cluster IPs.
 	ServiceRanges []netip.Prefix
+	// PodAddresses are the addresses of some pods.
+	PodAddresses []netip.Addr
 	// Hosts holds the reports of the speakers about their nodes. Voters are the ready nodes with a speaker, whose networks a pool can follow.
 	Hosts  map[lb.NodeName]lb.Host
 	Voters []lb.NodeName
@@ -94,14 +96,10 @@ func (o Objects) OverlapWarnings(pool lb.Pool) (out []string) {
 	if len(pool.Omitted) > 0 {
 		out = append(out, OmittedWarning(pool))
 	}
-	var pods []netip.Prefix
-	for _, n := range o.Nodes {
-		pods = append(pods, n.PodRanges...)
-	}
 	for _, kind := range []struct {
 		name   string
 		ranges []netip.Prefix
-	}{{"pods", pods}, {"cluster IPs", o.ServiceRanges}} {
+	}{{"pods", o.podRanges()}, {"cluster IPs", o.ServiceRanges}} {
 		if common := overlappingWith(pool, kind.ranges); len(common) > 0 {
 			out = append(out, fmt.Sprintf("IPAddressPool %s overlaps the addresses of %s: %s; a Service may get an address that is in use", pool.Name, kind.name, lb.JoinNames(common)))
 		}

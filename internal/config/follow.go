@@ -95,6 +95,7 @@ func withStored(f lb.Followed, stored []v1beta1.FollowedNetwork, index int) lb.F
 		network, err := netip.ParsePrefix(s.Network)
 		if err == nil && s.Interface == f.Link && f.Fits(network) && (!f.Stored || s.Within == f.Within.String()) {
 			f.Network, f.Earlier, f.Stored = network.Masked(), networks(s.Earlier), true
+			f.FoundOn = storedLinks(s)
 		}
 	}
 	if !f.Stored && index < len(stored) {
@@ -116,20 +117,22 @@ func networks(texts []string) (out []netip.Prefix) {
 }
 
 // nextNetwork returns the network that an item should follow now, and explains the choice. The item leaves its network only if that is no
-// longer preferred on most nodes, and another one is. It never goes from a public network to a private one: the latter outlasts an outage of the
-// provider, so the item would never go back.
+// longer preferred on most nodes, and another one on the same link is. It never goes from a public network to a private one: the latter outlasts
+// an outage of the provider, so the item would never go back.
 func (o Objects) nextNetwork(f lb.Followed) (_ netip.Prefix, explanation string) {
-	votes, nodes := o.votes(f), len(o.Voters)
+	nodes, main := len(o.Voters), o.mainLinks()
+	votes := o.votes(f, func(lb.NodeName, string) bool { return true })
+	onMainLink := o.votes(f, func(node lb.NodeName, link string) bool { return slices.Contains(main[node], link) })
+	onSameLink := o.votes(f, func(node lb.NodeName, link string) bool { return cmp.Or(f.FoundOn.Of(node), link) == link })
 	ranked := slices.SortedFunc(maps.Keys(votes), func(a, b netip.Prefix) int {
-		return cmp.Or(votes[b]-votes[a], privacy(a)-privacy(b), a.Compare(b))
+		return cmp.Or(onMainLink[b]-onMainLink[a], votes[b]-votes[a], privacy(a)-privacy(b), a.Compare(b))
+	})
+	best := slices.IndexFunc(ranked, func(n netip.Prefix) bool {
+		return 2*onSameLink[n] > nodes && (!f.Network.IsValid() || privacy(n) <= privacy(f.Network))
 	})
 	chosen := f.Network
-	if !chosen.IsValid() || 2*votes[chosen] < nodes {
-		if i := slices.IndexFunc(ranked, func(n netip.Prefix) bool {
-			return 2*votes[n] > nodes && (!f.Network.IsValid() || privacy(n) <= privacy(f.Network))
-		}); i >= 0 {
-			chosen = ranked[i]
-		}
+	if best >= 0 && (!chosen.IsValid() || 2*votes[chosen] < nodes) {
+		chosen = ranked[best]
 	}
 	var others []string
 	for _, n := range ranked {
@@ -146,7 +149,7 @@ func (o Objects) nextNetwork(f lb.Followed) (_ netip.Prefix, explanation string)
 	case 2*votes[chosen] > nodes:
 		fmt.Fprintf(&text, "%s is preferred on %d of %d nodes, and stays in use while it is", chosen, votes[chosen], nodes)
 	default:
-		fmt.Fprintf(&text, "%s is preferred on only %d of %d nodes, and stays in use until a successor is preferred on most nodes", chosen, votes[chosen], nodes)
+		fmt.Fprintf(&text, "%s is preferred on only %d of %d nodes, and stays in use until a successor on the same link is preferred on most nodes", chosen, votes[chosen], nodes)
 	}
 	if len(others) > 0 {
 		fmt.Fprintf(&text, "; other matching networks, with their numbers of nodes: %s; to choose one, set within or interface", lb.JoinNames(others))
@@ -154,13 +157,14 @@ func (o Objects) nextNetwork(f lb.Followed) (_ netip.Prefix, explanation string)
 	return chosen, text.String()
 }
 
-// votes counts the nodes that prefer each network that an item could follow. The networks of pods do not count.
-func (o Objects) votes(f lb.Followed) map[netip.Prefix]int {
+// votes counts the nodes that prefer each network that an item could follow, on the links that count. The networks of pods do not count.
+func (o Objects) votes(f lb.Followed, counts func(node lb.NodeName, link string) bool) map[netip.Prefix]int {
 	votes := map[netip.Prefix]int{}
 	for _, node := range o.Voters {
 		var own []netip.Prefix
 		for _, n := range o.Hosts[node].Networks {
-			if (f.Link == "" || f.Link == n.Link) && f.Fits(n.Addr) && !slices.Contains(own, n.Addr) {
+			matches := (f.Link == "" || f.Link == n.Link) && f.Fits(n.Addr)
+			if matches && counts(node, n.Link) && !slices.Contains(own, n.Addr) {
 				own = append(own, n.Addr)
 				votes[n.Addr]++
 			}
@@ -174,8 +178,11 @@ func (o Objects) votes(f lb.Followed) map[netip.Prefix]int {
 	return votes
 }
 
+// sharedSpace is for carrier-grade NAT (RFC 6598). Pod networks and VPNs use it, too.
+var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
+
 func privacy(n netip.Prefix) int {
-	if n.Addr().IsPrivate() {
+	if n.Addr().IsPrivate() || sharedSpace.Contains(n.Addr()) {
 		return 1
 	}
 	return 0

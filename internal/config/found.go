@@ -46,6 +46,9 @@ func (o Objects) Find(pool lb.Pool) Found {
 	if len(pool.Omitted) > 0 {
 		parts = append(parts, "left out: "+lb.JoinNames(pool.Omitted))
 	}
+	if pool.Nodes != nil && pool.Nodes.Warning != "" {
+		parts = append(parts, "warning: "+pool.Nodes.Warning)
+	}
 	out.Message = strings.Join(parts, "; ")
 	return out
 }
@@ -64,6 +67,9 @@ func (o Objects) follow(out *Found, all []lb.Followed) (explanations []string) {
 			out.Moves = append(out.Moves, fmt.Sprintf("the pool follows the network %s in place of %s", next, f.Network))
 		}
 		stored := v1beta1.FollowedNetwork{Within: f.Within.String(), Interface: f.Link, Network: next.String()}
+		if f.Link == "" {
+			storeLinks(&stored, o.linksWith(next, f.FoundOn))
+		}
 		for _, n := range append([]netip.Prefix{f.Network}, f.Earlier...) {
 			if n.IsValid() && n != next && len(stored.Earlier) < maxEarlier {
 				stored.Earlier = append(stored.Earlier, n.String())

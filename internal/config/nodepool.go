@@ -28,7 +28,7 @@ func (o Objects) parseNodeAddresses(r *objectReport, spec v1beta1.IPAddressPoolS
 	pool := &lb.NodePool{
 		Allowed:  r.ports(field+".allowedPorts", raw.AllowedPorts),
 		Reserved: slices.Concat(r.ports(field+".reservedPorts", raw.ReservedPorts), lb.CommonPorts()),
-		Refusal:  o.whyNoNodeAddresses(), Unchecked: len(o.Hosts) == 0,
+		Refusal:  o.whyNoNodeAddresses(), Warning: o.ciliumWarning(), Unchecked: len(o.Hosts) == 0,
 	}
 	selectors := r.selectors(field+".nodeSelectors", raw.NodeSelectors)
 	ports := map[lb.Port]string{}
@@ -46,19 +46,40 @@ func (o Objects) parseNodeAddresses(r *objectReport, spec v1beta1.IPAddressPoolS
 
 // whyNoNodeAddresses returns why the cluster cannot use the addresses of nodes for Services, or "". In IPVS mode, kube-proxy adds each address of a
 // Service to a link of its node, unless the node has it already (pkg/proxy/ipvs/proxier.go in Kubernetes). The other modes only match the address,
-// protocol and port of packets.
+// protocol and port of packets. The service proxy of kube-router adds the addresses, too.
 func (o Objects) whyNoNodeAddresses() string {
+	const effect = "it would add the addresses of the other nodes to the link %s, and could no longer reach these nodes"
+	if nodes := o.nodesWhere(func(h lb.Host) bool { return h.KubeRouter }); nodes != "" {
+		return fmt.Sprintf("the service proxy of kube-router runs on %s: "+effect, nodes, "kube-dummy-if")
+	}
+	if nodes := o.nodesWhere(func(h lb.Host) bool { return h.IPVS }); nodes != "" {
+		return fmt.Sprintf("kube-proxy is in IPVS mode on %s: "+effect, nodes, "kube-ipvs0")
+	}
+	return ""
+}
+
+// ciliumWarning is no refusal, because a speaker sees neither the version of Cilium nor its settings.
+func (o Objects) ciliumWarning() string {
+	nodes := o.nodesWhere(func(h lb.Host) bool { return h.Cilium })
+	if nodes == "" {
+		return ""
+	}
+	return fmt.Sprintf("Cilium runs on %s: in place of kube-proxy, its versions 1.19.0 to 1.19.4 drop all other traffic to a node whose address "+
+		"a Service has, also SSH; use 1.19.5 or later", nodes)
+}
+
+// nodesWhere names the nodes whose reports match, or returns "".
+func (o Objects) nodesWhere(matches func(lb.Host) bool) string {
 	var nodes []lb.NodeName
 	for node, host := range o.Hosts {
-		if host.IPVS {
+		if matches(host) {
 			nodes = append(nodes, node)
 		}
 	}
 	if len(nodes) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("kube-proxy is in IPVS mode on %s: it would add the addresses of the other nodes to the link kube-ipvs0, and could no longer reach these nodes",
-		lb.JoinNames(lb.SortedSet(nodes)))
+	return lb.JoinNames(lb.SortedSet(nodes))
 }
 
 // addressesOf returns at most one address of each family.

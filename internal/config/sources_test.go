@@ -161,3 +161,127 @@ func TestMistakesInTheSourcesOfAPool(t *testing.T) {
 		}
 	}
 }
+
+// following is a pool with followNetwork whose status the leader keeps up to date.
+type following struct{ config.Objects }
+
+// report sets the networks of the nodes, and returns the network that the pool follows then.
+func (f *following) report(networks ...string) (network, message string) {
+	gateways := f.Gateways
+	f.Surroundings = reporting(networks...)
+	f.Gateways = gateways
+	parsed, _ := config.Parse(f.Objects)
+	found := f.Find(parsed.Pools[0])
+	config.SetFound(&f.Pools[0].Status, parsed.Pools[0], found)
+	return found.Networks[0].Network, found.Message
+}
+
+func TestAPoolStaysOnItsLink(t *testing.T) {
+	const home, next, other = "2001:db8:a::/64", "2001:db8:f::/64", "2001:db8:c::/64"
+	// The third node has its links the other way round.
+	nodes := func(lan ...string) (out []string) {
+		for _, links := range [][2]string{{"eth0", "eth1"}, {"eth0", "eth1"}, {"eth1", "eth0"}} {
+			out = append(out, links[1]+" "+other)
+			for _, network := range lan {
+				out[len(out)-1] += ", " + links[0] + " " + network
+			}
+		}
+		return out
+	}
+	for name, status := range map[string]string{
+		"a new pool":             "",
+		"a status without links": "followedNetworks: [{within: '2000::/3', network: '" + home + "', earlier: ['2001:db8:9::/64']}]",
+	} {
+		f := following{config.Objects{Pools: []v1beta1.IPAddressPool{poolWith(t, "home", "followNetwork: [{within: '2000::/3', hosts: ['::200']}]")}}}
+		if err := yaml.UnmarshalStrict([]byte(status), &f.Pools[0].Status); err != nil {
+			t.Fatal(err)
+		}
+		for i, step := range []struct {
+			nodes         []string
+			want, message string
+		}{
+			{nodes(home), home, ""},
+			{nodes(), home, "successor on the same link is preferred on most nodes; other matching networks, with their numbers of nodes: " + other + " on 3"},
+			{nil, home, ""},
+			{[]string{"", "", nodes()[2]}, home, ""},
+			{nodes(), home, ""},
+			{nodes(home), home, ""},
+			{[]string{nodes(next)[0], "", nodes(next)[2]}, next, ""},
+			{nodes(), next, ""},
+			{[]string{"br0 " + next, "br0 " + next, "br0 " + next}, next, ""},
+			{[]string{"br0 " + home, "br0 " + home, "br0 " + home}, home, ""},
+		} {
+			got, message := f.report(step.nodes...)
+			if got != step.want || !strings.Contains(message, step.message) {
+				t.Errorf("%s, step %d: the pool follows %s, want %s; the message is %q", name, i, got, step.want, message)
+			}
+		}
+		f.Pools[0].Spec.FollowNetwork[0].Interface = "eth1"
+		if got, _ := f.report(nodes()...); got != other {
+			t.Errorf("%s: with another interface, the pool follows %s", name, got)
+		}
+	}
+}
+
+func TestAPoolPrefersTheMainLinkOfTheNodes(t *testing.T) {
+	const lan, networks = "192.168.10.0/24", "eth0 192.168.10.0/24, ovn9 100.64.0.0/16, bridge 172.18.0.0/16"
+	address := []netip.Addr{netip.MustParseAddr("192.168.10.1")}
+	for name, tc := range map[string]struct {
+		known                 config.Objects
+		hosts, networks, want string
+	}{
+		"the address of the node":    {config.Objects{Nodes: []lb.Node{{Name: "node1", Addresses: address}}}, "0.0.0.100", networks, lan},
+		"its gateway":                {config.Objects{Surroundings: config.Surroundings{Gateways: address}}, "0.0.0.100", networks, lan},
+		"the other family":           {config.Objects{Nodes: []lb.Node{{Name: "node1", Addresses: address}}}, "::100", networks + ", bridge fd00:1::/64, eth0 fd00:2::/64", "fd00:2::/64"},
+		"shared space is not public": {config.Objects{}, "0.0.0.100", "eth0 10.0.0.0/24, ovn9 100.64.0.0/16", "10.0.0.0/24"},
+	} {
+		f := following{tc.known}
+		f.Pools = []v1beta1.IPAddressPool{poolWith(t, "home", "followNetwork: [{hosts: ['"+tc.hosts+"']}]")}
+		if got, _ := f.report(tc.networks); got != tc.want {
+			t.Errorf("%s: the pool follows %s, want %s", name, got, tc.want)
+		}
+	}
+}
+
+func TestProxiesThatCannotUseTheAddressesOfNodes(t *testing.T) {
+	for report, want := range map[string]string{
+		"kube-proxy uses IPVS":                     "proxyUsesIPVS: kube-proxy is in IPVS mode on a",
+		"kube-proxy uses IPVS\nlink kube-dummy-if": "proxyUsesIPVS: the service proxy of kube-router runs on a",
+		"link cilium_host":                         "addressesFound: the addresses of a; warning: Cilium runs on a: in place of kube-proxy, its versions 1.19.0 to 1.19.4",
+	} {
+		o := config.Objects{
+			Pools: []v1beta1.IPAddressPool{poolWith(t, "nodes", "nodeAddresses: {}")},
+			Nodes: []lb.Node{{Name: "a", Addresses: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}},
+		}
+		o.Hosts = map[lb.NodeName]lb.Host{"a": lb.ParseHost(report)}
+		c, _ := config.Parse(o)
+		found := o.Find(c.Pools[0])
+		if got := fmt.Sprint(found.Reason, ": ", found.Message); !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAPoolInTheRangeOfPods(t *testing.T) {
+	for _, tc := range []struct{ name, pod, pool, want string }{
+		{"the podCIDR, and no pod", "", "10.244.1.0/28", "of pods: 10.244.1.0/24"},
+		{"the podCIDR, in use", "10.244.1.200", "10.244.1.0/28", "of pods: 10.244.1.0/24"},
+		{"the podCIDR, and a pod on the host", "192.0.2.1", "10.244.1.0/28", "of pods: 10.244.1.0/24"},
+		{"an unused podCIDR", "10.0.3.7", "10.244.1.0/28", ""},
+		{"the real range", "10.0.3.7", "10.0.3.128/28", "of pods: 10.0.3.0/24"},
+		{"beside a pod on the host", "192.0.2.1", "192.0.2.128/28", ""},
+	} {
+		o := config.Objects{
+			Pools: []v1beta1.IPAddressPool{pool("p", tc.pool)},
+			Nodes: []lb.Node{{Name: "a", Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, PodRanges: []netip.Prefix{netip.MustParsePrefix("10.244.1.0/24")}}},
+		}
+		if tc.pod != "" {
+			o.PodAddresses = []netip.Addr{netip.MustParseAddr(tc.pod)}
+		}
+		c, _ := config.Parse(o)
+		got := strings.Join(o.OverlapWarnings(c.Pools[0]), "\n")
+		if !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
+		}
+	}
+}

@@ -265,6 +265,17 @@ func TestAnUpgradeThatReservesAPortTakesItFromNobody(t *testing.T) {
 	c.want(t, "running", "", "reserved for")
 }
 
+func TestAServiceDoesNotMoveToNodesThatNoSpeakerHasChecked(t *testing.T) {
+	lan, unchecked := pool("lan", "198.51.100.1"), nodes("nodes", 1, 2)
+	unchecked.Nodes.Unchecked = true
+	c := newController(lan, unchecked)
+	c.apply(service("web"))
+	c.apply(service("web", requestsPool("nodes")))
+	c.want(t, "web", "198.51.100.1 lan", "no speaker has reported")
+	c.load(lan, nodes("nodes", 1, 2))
+	c.want(t, "web", bothNodes, "")
+}
+
 func TestTheOnlyPoolIsDeleted(t *testing.T) {
 	allowing := nodes("nodes", 1, 2)
 	allowing.Nodes.Allowed = []lb.PortRange{{First: 179, Last: 179}}

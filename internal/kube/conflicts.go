@@ -95,7 +95,7 @@ func AddReports(s *config.Surroundings, states map[lb.NodeName]v1beta1.Configura
 	s.Gateways, s.Networks = slices.Compact(s.Gateways), slices.Compact(s.Networks)
 }
 
-// AddControlPlane sets the addresses of the API server and the ranges of cluster IPs. It keeps the former values of what it cannot read.
+// AddControlPlane sets the addresses of the API server and of some pods, and the ranges of cluster IPs. It keeps the former values of what it cannot read.
 // Clusters before Kubernetes 1.33 have no ServiceCIDRs: only the cluster IPs of the API server are known there.
 func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Reader) {
 	const name = "kubernetes"
@@ -136,6 +136,7 @@ func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Rea
 	if slices.SortFunc(ranges, netip.Prefix.Compare); ranges != nil {
 		s.ServiceRanges = ranges
 	}
+	addPodAddresses(ctx, s, api)
 }
 
 // prefixes parses the texts that are CIDRs.

@@ -1,6 +1,7 @@
 package lb
 
 import (
+	"cmp"
 	"math/bits"
 	"net/netip"
 	"slices"
@@ -15,10 +16,33 @@ type Followed struct {
 	Hosts []Range
 	// Network is the network in use. It is invalid if there has never been one.
 	Network netip.Prefix
+	// FoundOn holds the links on which the nodes have had Network.
+	FoundOn NodeLinks
 	// Earlier lists the last networks before it.
 	Earlier []netip.Prefix
 	// Stored means that the status of the pool shows Network, so that the speakers know it.
 	Stored bool
+}
+
+// NodeLinks names one link of each node. The zero value means that the links are unknown.
+type NodeLinks struct {
+	// Usual is the link of the nodes that are not in Others.
+	Usual  string
+	Others map[NodeName]string
+}
+
+// Of returns the link of a node, or "".
+func (l NodeLinks) Of(node NodeName) string { return cmp.Or(l.Others[node], l.Usual) }
+
+// Set sets the link of a node. Set Usual first.
+func (l *NodeLinks) Set(node NodeName, link string) {
+	if link == l.Of(node) {
+		return
+	}
+	if l.Others == nil {
+		l.Others = map[NodeName]string{}
+	}
+	l.Others[node] = link
 }
 
 // HostBits returns the number of bits that the highest host part needs.

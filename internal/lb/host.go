@@ -14,8 +14,10 @@ type Host struct {
 	Translated []netip.Addr
 	// Ports are those of the speaker.
 	Ports []Port
-	// IPVS means that the node has the link of kube-proxy's IPVS mode.
-	IPVS bool
+	// IPVS means that the node's proxy adds the addresses of Services to a link. KubeRouter means that this proxy is that of kube-router.
+	IPVS, KubeRouter bool
+	// Cilium means that the node has the link of Cilium's agent.
+	Cilium bool
 	// IgnoresExcludeLabel is the flag --ignore-exclude-lb of the speaker.
 	IgnoresExcludeLabel bool
 }
@@ -26,6 +28,8 @@ const (
 	hostTranslated = "translated address "
 	hostPort       = "port "
 	hostIPVS       = "kube-proxy uses IPVS"
+	hostKubeRouter = "link kube-dummy-if"
+	hostCilium     = "link cilium_host"
 	hostIgnores    = "flag --ignore-exclude-lb"
 )
 
@@ -37,6 +41,12 @@ func (h Host) String() string {
 	var lines []string
 	if h.IPVS {
 		lines = append(lines, hostIPVS)
+	}
+	if h.KubeRouter {
+		lines = append(lines, hostKubeRouter)
+	}
+	if h.Cilium {
+		lines = append(lines, hostCilium)
 	}
 	if h.IgnoresExcludeLabel {
 		lines = append(lines, hostIgnores)
@@ -58,6 +68,7 @@ func ParseHost(text string) (h Host) {
 	lines := strings.SplitN(text, "\n", maxHostLines+1)
 	for _, line := range lines[:min(len(lines), maxHostLines)] {
 		h.IPVS, h.IgnoresExcludeLabel = h.IPVS || line == hostIPVS, h.IgnoresExcludeLabel || line == hostIgnores
+		h.KubeRouter, h.Cilium = h.KubeRouter || line == hostKubeRouter, h.Cilium || line == hostCilium
 		if rest, ok := strings.CutPrefix(line, hostNetwork); ok {
 			if n := (Network{}); n.UnmarshalText([]byte(rest)) == nil {
 				h.Networks = append(h.Networks, n.Masked())

@@ -13,6 +13,8 @@ type NodePool struct {
 	Reserved, Allowed []PortRange
 	// Refusal says why no Service may use the pool. It is empty otherwise.
 	Refusal string
+	// Warning says how the pool may harm the cluster. It is empty otherwise.
+	Warning string
 	// Unchecked means that no speaker has told yet whether the cluster can use such a pool.
 	Unchecked bool
 }

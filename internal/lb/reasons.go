@@ -81,14 +81,14 @@ var sourceReasons = ReasonGroup{
 		{NoMatchingNetwork, "Most nodes have no network that an item of followNetwork could follow.", "Check within and interface of the item, and that the nodes have addresses in the network."},
 		{NetworkChanged, "The pool follows another network, and its Services move there with their host parts.", nothingToDo},
 		{NoMatchingNode, "No node gives an address to the pool.", "Check nodeSelectors and type under nodeAddresses, and that no range of another pool contains the addresses of the nodes."},
-		{ProxyUsesIPVS, "kube-proxy is in IPVS mode, in which nodes cannot reach each other if Services have their addresses.", useOtherProxyMode},
+		{ProxyUsesIPVS, "kube-proxy is in IPVS mode, or the service proxy of kube-router runs. Nodes could not reach each other if Services had their addresses.", useOtherProxyMode},
 		{OnNodes, "The Service has its ports on the nodes' own addresses, which need no announcement.", nothingToDo},
 		{NoServingNode, "None of the nodes of the pool can serve the Service.", "Read the message: it gives the cause for each node."},
 		{HostReport, "The message lists the networks of the node, the ports of its speaker, and its addresses behind NAT.", nothingToDo},
 	},
 }
 
-const useOtherProxyMode = "Use a pool with free addresses; or set the mode of kube-proxy to nftables or iptables, and delete the link kube-ipvs0 on each node."
+const useOtherProxyMode = "Use a pool with free addresses; or set the mode of kube-proxy to nftables or iptables, and delete the link kube-ipvs0 or kube-dummy-if on each node."
 
 var announcementReasons = ReasonGroup{
 	Title: "Announcement of a Service",
@@ -210,6 +210,7 @@ func AllocationCauses() []Cause {
 		{"is in use by", "Give one of the two Services another port, or an address from another pool."},
 		{"is reserved for", "Give the Service another port. If the nodes do not need the port, add it to nodeAddresses.allowedPorts of the pool."},
 		{"is in IPVS mode", useOtherProxyMode},
+		{"the service proxy of kube-router", useOtherProxyMode},
 		{"no node has an address", "Read the condition AddressesFound of the pool, and check the IP families of the Service."},
 		{"it is in no pool", "Request an address that is in a pool, or add the requested address to a pool."},
 		{"but the Service requests pool", "Request an address that is in this pool, or remove the annotation metallb.io/address-pool."},

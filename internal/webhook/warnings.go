@@ -56,6 +56,9 @@ func (r review) overlaps() (out []string) {
 	if found := r.objects.Find(*pool); found.Reason != "" && found.Reason != lb.AddressesFound {
 		out = append(out, fmt.Sprintf("IPAddressPool %s lacks addresses: %s", r.name, found.Message))
 	}
+	if pool.Nodes != nil && pool.Nodes.Warning != "" {
+		out = append(out, fmt.Sprintf("IPAddressPool %s can cut off the nodes: %s", r.name, pool.Nodes.Warning))
+	}
 	for _, other := range r.after.Pools {
 		if before := r.before.Pool(other.Name); other.Name != pool.Name && before != nil && len(other.Omitted) > len(before.Omitted) {
 			out = append(out, config.OmittedWarning(other))

@@ -485,6 +485,17 @@ spec:
                         type: string
                       type: array
                       x-kubernetes-list-type: atomic
+                    foundOn:
+                      description: |-
+                        FoundOn is the interface on which most nodes have had the network. The pool takes a successor only from there. It is empty if the item
+                        names an interface.
+                      type: string
+                    foundOnByNode:
+                      additionalProperties:
+                        type: string
+                      description: FoundOnByNode has the interfaces of up to 256 nodes
+                        that differ from foundOn, by the name of the node.
+                      type: object
                     interface:
                       description: Interface is the interface of the item.
                       type: string

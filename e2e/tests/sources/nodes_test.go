@@ -161,18 +161,48 @@ nft add rule ip cloud in ip daddr `+public+" dnat to 192.168.10.12")
 	}
 }
 
-// A link with the name that kube-proxy uses stands in for its IPVS mode, which the lab does not run.
-func TestIPVSIsRefused(t *testing.T) {
+// addLink stands in for a program that the lab does not run. It returns the function that removes the link.
+func addLink(ctx context.Context, t *testing.T, node lab.Host, name string) (remove func()) {
+	t.Helper()
+	shell(ctx, t, node, fmt.Sprintf("ip link add %[1]s type bridge; ip address add 10.96.255.1/32 dev %[1]s", name))
+	remove = func() { _, _ = cluster.Exec(context.Background(), node, "ip", "link", "delete", name) }
+	t.Cleanup(remove)
+	return remove
+}
+
+func TestAProxyWithIPVSIsRefused(t *testing.T) {
+	const cause = "the service proxy of kube-router runs on node2"
 	ctx := begin(t, sources.NodesPage)
 	create(ctx, t, "web", 80)
 	awaitAddresses(ctx, t, "web", 80, of(everyNode...)...)
-	shell(ctx, t, "node2", "ip link add kube-ipvs0 type bridge")
-	t.Cleanup(func() { _, _ = cluster.Exec(context.Background(), "node2", "ip", "link", "delete", "kube-ipvs0") })
-	await(ctx, t, get("service web"), "kube-proxy is in IPVS mode on node2", `!"ip"`)
+	apply(ctx, t, pool("spare", "addresses: [192.168.10.200/30, 'fd00:10::200/126']"))
+	remove := addLink(ctx, t, "node2", "kube-dummy-if")
+	await(ctx, t, get("service web"), cause, `!"ip"`)
+	await(ctx, t, plugin("why web", ""), cause)
 	await(ctx, t, get("-n metallb-system ipaddresspool nodes"), "ProxyUsesIPVS")
-	must.Succeed(t, herald.AwaitDenial(ctx, cluster, pool("more", "nodeAddresses: {}"), "spec.nodeAddresses: kube-proxy is in IPVS mode on node2"))
-	shell(ctx, t, "node2", "ip link delete kube-ipvs0")
+	must.Succeed(t, herald.AwaitDenial(ctx, cluster, pool("more", "nodeAddresses: {}"), "spec.nodeAddresses: "+cause))
+	remove()
 	awaitAddresses(ctx, t, "web", 80, of(everyNode...)...)
+}
+
+// One report has both links, so the warning shows that the controller knows of them.
+func TestCiliumAndALeftoverOfIPVSTakeNoAddress(t *testing.T) {
+	ctx := begin(t, sources.NodesPage)
+	create(ctx, t, "web", 80)
+	awaitAddresses(ctx, t, "web", 80, of(everyNode...)...)
+	changes := watchChanges(ctx, t, "web")
+	addLink(ctx, t, "node2", "kube-ipvs0")
+	addLink(ctx, t, "node2", "cilium_host")
+	await(ctx, t, get("-n metallb-system ipaddresspool nodes"), "warning: Cilium runs on node2", "!ProxyUsesIPVS")
+	await(ctx, t, func(ctx context.Context) string {
+		command := cluster.Kubectl(ctx, "apply", "--dry-run=server", "-f", "-")
+		command.Stdin = strings.NewReader(pool("more", "nodeAddresses: {}"))
+		output, _ := command.CombinedOutput()
+		return string(output)
+	}, "Warning: IPAddressPool more can cut off the nodes", "created")
+	if got := changes(); len(got) != 1 {
+		t.Errorf("the Service had these lists: %s", got)
+	}
 }
 
 // ServiceLB leaves the addresses of the nodes in the status. The Service is created before the pool, as on the pages.

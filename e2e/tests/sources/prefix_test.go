@@ -108,6 +108,32 @@ func TestFalseSignsChangeNothing(t *testing.T) {
 	awaitAddresses(ctx, t, "blog", 80, blogV4, sources.In(next, blogHost))
 }
 
+func TestThePoolStaysOnItsLink(t *testing.T) {
+	home, other, next := sources.Prefix(0x41), sources.Prefix(0x40), sources.Prefix(0x42)
+	ctx := beginWithProvider(t, home)
+	changes := watchChanges(ctx, t, "blog")
+	for i, node := range cluster.NodeNames() {
+		address := sources.In(other, netip.MustParseAddr(fmt.Sprint("::", i+1)))
+		shell(ctx, t, node, fmt.Sprintf("ip link add eth7 up type veth peer name veth7; ip link set veth7 up; ip address add %s/64 dev eth7 nodad", address))
+		t.Cleanup(func() { shell(context.Background(), t, node, "ip link delete eth7") })
+	}
+	await(ctx, t, homePool, other.String()+" on 3")
+
+	must.Succeed(t, sources.Advertise(ctx, cluster, lab.Router, netip.Prefix{}, home))
+	await(ctx, t, homePool, home.String()+" is preferred on only 0 of 3 nodes")
+	restartControllers(ctx, t)
+	create(ctx, t, "later", 80)
+	must.Get(herald.AwaitAddresses(ctx, cluster, "default", "later", 2))(t)
+	must.Succeed(t, sources.Advertise(ctx, cluster, lab.Router, home))
+	await(ctx, t, homePool, home.String()+" is preferred on 3 of 3 nodes")
+	awaitAddresses(ctx, t, "blog", 80, blogV4, sources.In(home, blogHost))
+	if got := changes(); len(got) != 1 {
+		t.Errorf("the Service had these addresses: %s", got)
+	}
+	must.Succeed(t, sources.Advertise(ctx, cluster, lab.Router, next, home))
+	awaitAddresses(ctx, t, "blog", 80, blogV4, sources.In(next, blogHost))
+}
+
 func TestAnotherMachineHasTheNewAddress(t *testing.T) {
 	old, next := sources.Prefix(0x31), sources.Prefix(0x32)
 	ctx := beginWithProvider(t, old)

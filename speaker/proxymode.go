@@ -1,0 +1,72 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"net/http"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+const (
+	// proxyModeURL is where kube-proxy tells its mode, with the default of its flag --metrics-bind-address.
+	proxyModeURL = "http://127.0.0.1:10249/proxyMode"
+	// kubeRouterLink is to the service proxy of kube-router what ipvsLink is to kube-proxy.
+	kubeRouterLink = "kube-dummy-if"
+	ciliumLink     = "cilium_host"
+)
+
+// holdsServices reports whether a link has the addresses of Services. A proxy that uses it adds at least that of the Service "kubernetes".
+func holdsServices(links []lb.Link, name string) bool {
+	isGlobal := func(p netip.Prefix) bool { return p.Addr().IsGlobalUnicast() }
+	return slices.ContainsFunc(links, func(l lb.Link) bool { return l.Name == name && slices.ContainsFunc(l.Addrs, isGlobal) })
+}
+
+// proxyMode tells a link of IPVS that is in use from one that an earlier mode has left behind.
+type proxyMode struct {
+	url string
+	// asked means that kube-proxy has been asked since the link got addresses.
+	asked bool
+	// last is the last answer of kube-proxy. It outlasts a restart of kube-proxy.
+	last string
+}
+
+// inUse reports whether the link is in use. Without an answer of kube-proxy, a link with addresses is.
+func (p *proxyMode) inUse(links []lb.Link) bool {
+	return holdsServices(links, ipvsLink) && p.last != "iptables" && p.last != "nftables"
+}
+
+// learn asks kube-proxy if the link has addresses. Unless "again" is set, it asks only once.
+func (p *proxyMode) learn(ctx context.Context, links []lb.Link, again bool) {
+	switch {
+	case !holdsServices(links, ipvsLink):
+		p.asked, p.last = false, ""
+	case again || !p.asked:
+		p.asked, p.last = true, cmp.Or(askProxyMode(ctx, p.url), p.last)
+	}
+}
+
+// askProxyMode returns "" if there is no answer.
+func askProxyMode(ctx context.Context, url string) string {
+	const maxLength = 32
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
+	if err != nil {
+		return ""
+	}
+	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = response.Body.Close() }()
+	mode, err := io.ReadAll(io.LimitReader(response.Body, maxLength))
+	if err != nil || response.StatusCode != http.StatusOK {
+		return ""
+	}
+	return string(mode)
+}

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+func linkWithAddress(name, address string) []lb.Link {
+	return []lb.Link{{Name: name, Addrs: []netip.Prefix{netip.MustParsePrefix(address)}}}
+}
+
+func TestALeftoverLinkIsNoIPVS(t *testing.T) {
+	var answer atomic.Value
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		mode := answer.Load().(string)
+		if mode == "" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		_, _ = io.WriteString(w, mode)
+	}))
+	defer proxy.Close()
+	used, empty := linkWithAddress(ipvsLink, "10.96.0.1/32"), linkWithAddress(ipvsLink, "fe80::1/64")
+	p := &proxyMode{url: proxy.URL}
+	for i, step := range []struct {
+		name, answer string
+		links        []lb.Link
+		want         bool
+	}{
+		{"the first report", "iptables", used, false},
+		{"kube-proxy restarts", "", used, false},
+		{"it uses IPVS now", "ipvs", used, true},
+		{"it uses nftables now", "nftables", used, false},
+		{"the link has no addresses", "", empty, false},
+		{"it has addresses, and kube-proxy does not tell", "", used, true},
+	} {
+		answer.Store(step.answer)
+		p.learn(t.Context(), step.links, i > 0)
+		if got := p.inUse(step.links); got != step.want {
+			t.Errorf("%s: got %t", step.name, got)
+		}
+	}
+}
+
+func TestOtherProxiesAreReported(t *testing.T) {
+	// Released controllers know only the first line, and skip the others.
+	for name, want := range map[string]string{kubeRouterLink: "kube-proxy uses IPVS\nlink kube-dummy-if\n", ciliumLink: "link cilium_host\n"} {
+		host := describeHost(options{}, linkWithAddress(name, "10.96.0.1/32"), lb.Node{}, false)
+		if text := host.String(); !strings.HasPrefix(text, want) || lb.ParseHost(text).String() != text {
+			t.Errorf("with %s, the report is %q", name, text)
+		}
+	}
+	if describeHost(options{}, linkWithAddress(kubeRouterLink, "fe80::1/64"), lb.Node{}, false).IPVS {
+		t.Error("a link without the addresses of Services counts")
+	}
+}
