@@ -9,6 +9,7 @@
 package redirect
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -58,15 +59,32 @@ func Open(c Config) (*Redirect, error) {
 	if c.Address.Is4() {
 		loopback = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	}
-	socket, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(loopback, 0)))
+	socket, err := (&net.ListenConfig{Control: Privileged}).ListenPacket(context.Background(), "udp", netip.AddrPortFrom(loopback, 0).String())
 	if err != nil {
 		return nil, fmt.Errorf("open a socket on %s: %w", loopback, err)
 	}
-	r := &Redirect{c, socket}
+	r := &Redirect{c, socket.(*net.UDPConn)}
 	if err := r.Repair(); err != nil {
 		return nil, errors.Join(err, socket.Close())
 	}
 	return r, nil
+}
+
+// ownPriority tells the packets of this process from others. A priority above 6 needs NET_ADMIN or NET_RAW: see socket(7). Unlike a mark, it
+// does not meet the routing rules of a network plugin. Queues look at the low four bits, which mean "best effort".
+const ownPriority = 0x48520000
+
+// Privileged is for net.Dialer.Control. The table takes commands only from such a socket, and does not deliver its connections to this node: they
+// reach another machine that answers for the address.
+func Privileged(_, _ string, c syscall.RawConn) error {
+	var refusal error
+	err := c.Control(func(fd uintptr) {
+		refusal = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_PRIORITY, ownPriority)
+	})
+	if refusal != nil {
+		return fmt.Errorf("set the priority of a socket (this needs NET_ADMIN): %w", refusal)
+	}
+	return err
 }
 
 // ErrMissing means that another program has deleted the table, for example with "nft flush ruleset".

@@ -27,6 +27,11 @@ func (r rule) from(link int) rule {
 	return r.then(&expr.Meta{Key: expr.MetaKeyIIF, Register: 1}, &expr.Cmp{Register: 1, Data: binary.NativeEndian.AppendUint32(nil, uint32(link))})
 }
 
+// own matches the packets of sockets that [Privileged] has prepared.
+func (r rule) own() rule {
+	return r.then(&expr.Meta{Key: expr.MetaKeyPRIORITY, Register: 1}, &expr.Cmp{Register: 1, Data: binary.NativeEndian.AppendUint32(nil, ownPriority)})
+}
+
 // while matches as long as a set has its element.
 func (r rule) while(set *nftables.Set) rule {
 	return r.then(&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: 1}, &expr.Lookup{SourceRegister: 1, SetName: set.Name, SetID: set.ID})

@@ -12,12 +12,12 @@ import (
 
 // The table, in the syntax of nft(8):
 //
-//	chain commands     hook output       udp sport P udp dport P, for each set: update @SET { timeout 4s }, or @SET update @SET { timeout 1ms }; then drop
+//	chain commands     hook output       meta priority OWN udp sport P udp dport P, for each set: update @SET { timeout 4s }, or @SET update @SET { timeout 1ms }; then drop
 //	chain passing      hook prerouting   ip daddr ADDRESS iif LINK @unassigned != @deliver notrack
 //	chain arriving     hook prerouting   ip daddr ADDRESS @deliver, for each port and for pings: dnat to NODE
-//	chain local        hook output       the same
-//	chain stale-local  hook output       ip daddr ADDRESS @deliver @unassigned reject with tcp reset
-//	chain stale-pods   hook forward      the same
+//	chain local        hook output       meta priority OWN accept; then the same
+//	chain stale-local  hook output       meta priority OWN accept; then ip daddr ADDRESS @deliver @unassigned reject with tcp reset
+//	chain stale-pods   hook forward      the same reject
 //	chain evicted      hook input        @evict != @deliver ct status dnat ct original daddr ADDRESS reject with tcp reset
 //	chain refusals     hook postrouting  ip saddr ADDRESS @hide ct status dnat tcp sequence 0 tcp flags rst,ack drop
 //
@@ -86,7 +86,7 @@ func (r *Redirect) addRules(c *nftables.Conn, table *nftables.Table) error {
 	drop := &expr.Verdict{Kind: expr.VerdictDrop}
 
 	port := binary.BigEndian.AppendUint16(nil, r.local().Port())
-	command := inFamily.address(f.destination, r.local().Addr()).protocol(unix.IPPROTO_UDP).transport(0, port...).transport(2, port...)
+	command := inFamily.own().address(f.destination, r.local().Addr()).protocol(unix.IPPROTO_UDP).transport(0, port...).transport(2, port...)
 	var commands []rule
 	for flag, set := range sets {
 		update := func(timeout time.Duration) rule {
@@ -111,13 +111,14 @@ func (r *Redirect) addRules(c *nftables.Conn, table *nftables.Table) error {
 	for _, port := range r.Ports {
 		translations = append(translations, delivered.protocol(unix.IPPROTO_TCP).transport(2, binary.BigEndian.AppendUint16(nil, port)...).then(translate...))
 	}
+	bypass := rule{}.own().then(&expr.Verdict{Kind: expr.VerdictAccept})
 	chain("arriving", nftables.ChainTypeNAT, nftables.ChainHookPrerouting, natPriority, translations...)
-	chain("local", nftables.ChainTypeNAT, nftables.ChainHookOutput, natPriority, translations...)
+	chain("local", nftables.ChainTypeNAT, nftables.ChainHookOutput, natPriority, append([]rule{bypass}, translations...)...)
 
 	// A packet that still has the address after NAT belongs to a connection with the previous owner, or is for another port.
 	reset := &expr.Reject{Type: unix.NFT_REJECT_TCP_RST}
 	stale := delivered.while(sets[unassigned]).protocol(unix.IPPROTO_TCP).then(reset)
-	chain("stale-local", nftables.ChainTypeFilter, nftables.ChainHookOutput, filterPriority, stale)
+	chain("stale-local", nftables.ChainTypeFilter, nftables.ChainHookOutput, filterPriority, bypass, stale)
 	chain("stale-pods", nftables.ChainTypeFilter, nftables.ChainHookForward, filterPriority, stale)
 
 	chain("evicted", nftables.ChainTypeFilter, nftables.ChainHookInput, filterPriority,
