@@ -89,6 +89,8 @@ type snapshots struct {
 	// surroundings holds what was last read about the control plane, at the time "looked".
 	surroundings config.Surroundings
 	looked       time.Time
+	// formerMembers adds to the surroundings.
+	formerMembers formerMembers
 	// unheard holds the time since which the speaker of a node has no report.
 	unheard map[lb.NodeName]time.Time
 	// outdated means that a pod for the address of the API server has appeared or disappeared since then.

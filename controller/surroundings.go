@@ -27,7 +27,7 @@ func (s *snapshots) look(ctx context.Context, edited bool, next *snapshot) confi
 	}
 	s.forgetSpeakers(next)
 	kube.AddReports(&s.surroundings, next.states, next.ready)
-	return s.surroundings
+	return s.formerMembers.add(s.surroundings, time.Now(), func() { time.AfterFunc(memberLife, s.changed.Notify) })
 }
 
 // hostLife is how long the report about a node outlasts its speaker. A restart takes less time.
