@@ -68,6 +68,7 @@ type silence struct {
 	// speaker gets answers.
 	alerted           Time
 	reported, refuted bool
+	reliability
 
 	failed bool
 	// failedAt is the time of the failure, and returnedAt the time of the first answer after it.
@@ -167,6 +168,7 @@ func (m *Machine) answered(p *path) {
 		return
 	}
 	l.nodeAnswered = m.now
+	p.gotAnswer(m.now, m.alive(n))
 	for _, asker := range p.askers {
 		m.sendTo(asker, Message{Works: p.id})
 	}
@@ -257,6 +259,9 @@ func (m *Machine) judgeNode(p *path) {
 	n := p.node
 	p.checks = max(0, p.checks-1)
 	m.changed = m.changed || p.missed == 3
+	if p.refuted {
+		p.missedWrongly(m.now)
+	}
 	if p == n.gossipPath && m.alive(n) && n.member && m.now >= p.silentSince+filteredTime+n.details.Tolerance {
 		m.forgetPaths(n)
 		return

@@ -19,6 +19,10 @@ const (
 	firstFlap = 2 * time.Second
 	lastFlap  = 32 * time.Second
 	calmTime  = 10 * time.Minute
+	// A path that misses refutedPings after another speaker has found its node working is unreliable: a firewall may limit pings. Its silence
+	// supports no report until it has worked for refutedTime.
+	refutedPings = 3
+	refutedTime  = time.Minute
 )
 
 // testimony is what this speaker reports about another node.
@@ -30,6 +34,31 @@ type testimony struct {
 	// delay is how long the node must be silent before a report. lostAt is the time of its last failure.
 	delay  time.Duration
 	lostAt Time
+}
+
+// reliability says whether the silence of a path is evidence against its node.
+type reliability struct {
+	// wrong counts the pings in a row that got no answer although the node was known to work.
+	wrong int
+	// wrongAt is the last time at which that made the path unreliable.
+	unreliable bool
+	wrongAt    Time
+}
+
+// missedWrongly records a missing answer on a refuted path.
+func (r *reliability) missedWrongly(now Time) {
+	r.wrong++
+	if r.wrong >= refutedPings {
+		r.unreliable, r.wrongAt = true, now
+	}
+}
+
+// gotAnswer records an answer. While the node has no speaker, the lack of refutations proves nothing.
+func (r *reliability) gotAnswer(now Time, speakerRuns bool) {
+	r.wrong = 0
+	if speakerRuns && now >= r.wrongAt+refutedTime {
+		r.unreliable = false
+	}
 }
 
 // updateSilences updates Status.Silences.
@@ -81,7 +110,8 @@ func (m *Machine) updateTestimony(n *node, mayReport bool) bool {
 	}
 	switch reported := n.silence.Node != ""; {
 	case silent && !reported:
-		if mayReport && p.failedAt >= m.own.trusted && m.cutsPods(n) && m.before(p.failedAt+reportTime) && !m.before(p.failedAt+n.delay) {
+		credible := p.failedAt >= m.own.trusted && !p.unreliable
+		if mayReport && credible && m.cutsPods(n) && m.before(p.failedAt+reportTime) && !m.before(p.failedAt+n.delay) {
 			n.silence, n.reportEnds, n.run = lb.Silence{Node: n.Name, For: m.now - n.failedSince}, p.failedAt+reportTime, n.report.Run
 		}
 	case silent:

@@ -3,6 +3,7 @@ package ownership
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -34,6 +35,40 @@ func TestASpeakerThatMayBeCutOffReportsNobody(t *testing.T) {
 			}
 			if fmt.Sprint(got) != tc.want {
 				t.Errorf("reported %v, want %s", got, tc.want)
+			}
+		})
+	}
+}
+
+// Node b answers only some pings for a while, and the other speakers say that it works. Then its speaker restarts, and cannot say so any more.
+func TestAPathThatWasRefutedSupportsNoReport(t *testing.T) {
+	b := ip("10.0.0.2")
+	for name, tc := range map[string]struct {
+		// limited is how long b drops pings after a refutation. "calm" passes before the restart, and "absent" after it.
+		limited, calm, absent time.Duration
+		reports               int
+	}{
+		"it limits pings":            {limited: 200 * time.Millisecond},
+		"its speaker stays away":     {limited: 200 * time.Millisecond, absent: 2 * refutedTime},
+		"it has stopped doing that":  {limited: 200 * time.Millisecond, calm: 2 * refutedTime, reports: 1},
+		"only a single ping is lost": {reports: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := threeNodes()
+			f.silent = []netip.Addr{b}
+			for !slices.ContainsFunc(f.sent, func(m Message) bool { return m.Check == b }) {
+				f.pass(time.Millisecond)
+			}
+			f.step(Message{Works: b})
+			f.pass(tc.limited)
+			f.silent = nil
+			f.pass(100*time.Millisecond + tc.calm)
+			f.step(Message{Leaving: "b", Returns: true})
+			f.pass(tc.absent)
+			f.silent = []netip.Addr{b}
+			f.pass(time.Second)
+			if got := f.Status().Silences; len(got) != tc.reports {
+				t.Errorf("reported %v, want %d reports", got, tc.reports)
 			}
 		})
 	}
