@@ -3,13 +3,13 @@ package main
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/link"
 )
 
 // nodeSettings are the kernel settings of this node that decide whether announced addresses work. A setting
@@ -51,21 +51,21 @@ func readNodeSettings(root string, links []lb.Link) nodeSettings {
 	return settings
 }
 
-func readLinkSettings(root, link string) linkSettings {
-	ipv4 := func(of, name string, fallback int) int {
-		return readSysctl(root, "net/ipv4/conf/"+of+"/"+name, fallback)
+func readLinkSettings(root, name string) linkSettings {
+	ipv4 := func(of, setting string, fallback int) int {
+		return readSysctl(root, "net/ipv4/conf/"+of+"/"+setting, fallback)
 	}
-	effective := func(name string, fallback int) int {
-		return max(ipv4("all", name, fallback), ipv4(link, name, fallback))
+	effective := func(setting string, fallback int) int {
+		return max(ipv4("all", setting, fallback), ipv4(name, setting, fallback))
 	}
 	return linkSettings{
 		arpIgnore:   effective("arp_ignore", 1),
 		arpAnnounce: effective("arp_announce", 2),
 		rpFilter:    effective("rp_filter", 0),
-		forwarding:  ipv4(link, "forwarding", 1) != 0,
-		wireless:    wireless(root, link),
-		promiscuous: readNumber(filepath.Join(root, "sys/class/net", link, "flags"), 0)&unix.IFF_PROMISC != 0,
-		bridge:      readBridgeSettings(root, link),
+		forwarding:  ipv4(name, "forwarding", 1) != 0,
+		wireless:    link.Wireless(filepath.Join(root, "sys"), name),
+		promiscuous: readNumber(filepath.Join(root, "sys/class/net", name, "flags"), 0)&unix.IFF_PROMISC != 0,
+		bridge:      readBridgeSettings(root, name),
 	}
 }
 
@@ -78,14 +78,6 @@ func readBridgeSettings(root, link string) bridgeSettings {
 			readNumber(filepath.Join(root, "sys/class/net", link, "bridge/nf_call_"+program), 0) != 0
 	}
 	return bridgeSettings{filters("iptables"), filters("ip6tables")}
-}
-
-// wireless looks for the entries that wireless drivers create: "phy80211" for drivers that use cfg80211, "wireless" for older drivers.
-func wireless(root, link string) bool {
-	return slices.ContainsFunc([]string{"phy80211", "wireless"}, func(name string) bool {
-		_, err := os.Stat(filepath.Join(root, "sys/class/net", link, name))
-		return err == nil
-	})
 }
 
 // readDefaultRoutes reads /proc/net/route: a header, and one line for each route of the main table. The columns are

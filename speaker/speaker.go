@@ -152,7 +152,7 @@ func (s *speaker) readView(ctx context.Context, events []ownership.Event) ([]own
 	s.reporter.reportProblems(c.objects, c.problems)
 	s.sessions.setProblems(c.objects, c.problems)
 	s.decisions.setView(view)
-	return append(events, ownership.Cluster{View: view, Tolerance: s.tolerance.of(view.Nodes)}), nil
+	return append(events, ownership.Cluster{View: view, Tolerance: s.tolerance.of(view.Nodes, view.Links)}), nil
 }
 
 // followLinks passes on each change of the links until ctx ends. Layer 2 must not wait for a round.

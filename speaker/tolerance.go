@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -11,30 +12,59 @@ import (
 	"github.com/herald-lb/herald/internal/ownership"
 )
 
+// unsteadyTolerance is the pause tolerance of a node on Wi-Fi or in a VPN. A scan for networks alone silences Wi-Fi for more than 100 ms.
+const unsteadyTolerance = time.Second
+
 // pauseTolerance finds out how long the other nodes should wait for this node while it is silent, and reports the result.
 type pauseTolerance struct {
 	*reporter
-	// fallback applies unless the Node has an annotation. "origin" says where it comes from.
+	// sys is the directory of sysfs.
+	sys string
+	// fallback applies unless the Node has an annotation. "origin" says where it comes from. "fixed" means that the node's link does not matter.
 	fallback time.Duration
 	origin   string
+	fixed    bool
 }
 
 // newPauseTolerance reads the network cards from sysfs, which is in the directory "sys".
 func newPauseTolerance(o options, sys string, r *reporter) *pauseTolerance {
-	if o.pauseTolerance != nil {
-		return &pauseTolerance{r, *o.pauseTolerance, "set by --l2-pause-tolerance"}
+	p := &pauseTolerance{reporter: r, sys: sys, origin: steadyOrigin}
+	card, driver := link.Paravirtual(sys)
+	switch {
+	case o.pauseTolerance != nil:
+		p.fallback, p.origin, p.fixed = *o.pauseTolerance, "set by --l2-pause-tolerance", true
+	case card != "":
+		p.fallback, p.origin, p.fixed = ownership.VirtualTolerance, fmt.Sprintf("%s is a paravirtual interface (%s)", card, driver), true
 	}
-	if name, driver := link.Paravirtual(sys); name != "" {
-		return &pauseTolerance{r, ownership.VirtualTolerance, fmt.Sprintf("%s is a paravirtual interface (%s)", name, driver)}
+	return p
+}
+
+const steadyOrigin = "the node has no paravirtual interface"
+
+// followLink sets the fallback by the links with the node's addresses. It stays while no link has one, as during a gap of Wi-Fi.
+func (p *pauseTolerance) followLink(node lb.Node, links []lb.Link) {
+	ofNode := func(a netip.Prefix) bool { return slices.Contains(node.Addresses, a.Addr()) }
+	for _, l := range links {
+		if !slices.ContainsFunc(l.Addrs, ofNode) {
+			continue
+		}
+		if link.Unsteady(p.sys, l.Name) {
+			p.fallback, p.origin = unsteadyTolerance, l.Name+" is wireless or a tunnel"
+			return
+		}
+		p.fallback, p.origin = 0, steadyOrigin
 	}
-	return &pauseTolerance{r, 0, "the node has no paravirtual interface"}
 }
 
 // of returns the tolerance of this node.
-func (p *pauseTolerance) of(nodes []lb.Node) time.Duration {
+func (p *pauseTolerance) of(nodes []lb.Node, links []lb.Link) time.Duration {
+	i := slices.IndexFunc(nodes, func(n lb.Node) bool { return n.Name == p.node })
+	if i >= 0 && !p.fixed {
+		p.followLink(nodes[i], links)
+	}
 	tolerance, origin := p.fallback, p.origin
 	var problems []string
-	if i := slices.IndexFunc(nodes, func(n lb.Node) bool { return n.Name == p.node }); i >= 0 && nodes[i].PauseTolerance != nil {
+	if i >= 0 && nodes[i].PauseTolerance != nil {
 		if annotated, err := ownership.ParseTolerance(*nodes[i].PauseTolerance); err != nil {
 			problems = []string{fmt.Sprintf("Node %s: annotation %s: %v; the tolerance stays %s", p.node, kube.PauseTolerance, err, tolerance)}
 		} else {

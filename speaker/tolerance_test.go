@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -48,9 +49,38 @@ func TestPauseTolerance(t *testing.T) {
 				n.Annotations = map[string]string{"metallb.io/pause-tolerance": tc.annotation}
 			}
 		}))
-		got := newPauseTolerance(s.inputs.options, sys, s.reporter).of([]lb.Node{n})
+		got := newPauseTolerance(s.inputs.options, sys, s.reporter).of([]lb.Node{n}, nil)
 		if problems := strings.Join(events, "\n"); got != tc.want || !strings.Contains(problems, tc.problem) || tc.problem == "" && problems != "" {
 			t.Errorf("%s: tolerance %s with the problems %q, want %s and %q", name, got, problems, tc.want, tc.problem)
+		}
+	}
+}
+
+func TestWiFiAndTunnelsHaveATolerance(t *testing.T) {
+	sys := t.TempDir()
+	for file, content := range map[string]string{
+		"eth0/type": "1", "wlan0/phy80211": "", "tailscale0/type": "65534", "zt0/tun_flags": "0x1002", "wlan0.7/lower_wlan0": "",
+		"br0/lower_eth0": "", "br0/lower_zt0": "",
+	} {
+		path := filepath.Join(sys, "class/net", file)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(content+"\n"), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	own, other := netip.MustParsePrefix("192.0.2.1/24"), netip.MustParsePrefix("100.64.0.1/32")
+	nodes := []lb.Node{{Name: "node-a", Addresses: []netip.Addr{own.Addr()}}}
+	for name, want := range map[string]time.Duration{"eth0": 0, "br0": 0, "wlan0": time.Second, "tailscale0": time.Second, "zt0": time.Second, "wlan0.7": time.Second} {
+		s := newTestSpeaker(t, interceptor.Funcs{})
+		links := []lb.Link{{Name: "tailscale0", Addrs: []netip.Prefix{other}}, {Name: name, Addrs: []netip.Prefix{own}}}
+		automatic := newPauseTolerance(s.inputs.options, sys, s.reporter)
+		if got := automatic.of(nodes, links); got != want {
+			t.Errorf("with the node's address on %s, the tolerance is %s, want %s", name, got, want)
+		}
+		if got := automatic.of(nodes, links[:1]); got != want {
+			t.Errorf("after %s has lost the address, the tolerance is %s, want %s", name, got, want)
+		}
+		if got := newPauseTolerance(options{pauseTolerance: new(time.Duration)}, sys, s.reporter).of(nodes, links); got != 0 {
+			t.Errorf("on %s, the tolerance is %s in spite of the flag", name, got)
 		}
 	}
 }
