@@ -265,8 +265,8 @@ func (w *World) busy(ctx context.Context) (func(context.Context) error, error) {
 	return func(context.Context) error { stop(); return nil }, nil
 }
 
-// countMarks returns how often Herald has marked a pod as not ready.
-func (w *World) countMarks(ctx context.Context) (count int, err error) {
+// CountMarks returns how often Herald has marked a pod as not ready.
+func (w *World) CountMarks(ctx context.Context) (count int, err error) {
 	events, err := w.Client().CoreV1().Events("default").List(ctx, metav1.ListOptions{FieldSelector: "reason=podsTakenOut,involvedObject.kind=Pod"})
 	if err != nil {
 		return 0, err

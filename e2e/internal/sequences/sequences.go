@@ -95,7 +95,7 @@ func (w *World) Measure(ctx context.Context, s Sequence, runs int) (results []Re
 }
 
 func (w *World) runOnce(ctx context.Context, s Sequence) (Result, error) {
-	before, err := w.countMarks(ctx)
+	before, err := w.CountMarks(ctx)
 	if err != nil {
 		return Result{}, err
 	}
@@ -104,7 +104,7 @@ func (w *World) runOnce(ctx context.Context, s Sequence) (Result, error) {
 	if w.undoSince(ctx, first, &err); err != nil {
 		return r, err
 	}
-	r.Marked, err = w.countMarks(ctx)
+	r.Marked, err = w.CountMarks(ctx)
 	r.Marked = max(0, r.Marked-before) // events expire
 	return r, err
 }
