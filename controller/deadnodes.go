@@ -36,6 +36,7 @@ type deadNodes struct {
 	cache     client.Reader
 	namespace string
 	pods      *deadPods
+	roster    func() lb.Roster
 	changed   wake.Signal
 
 	reports testimonies
@@ -49,8 +50,8 @@ type progress struct {
 	attempts int
 }
 
-func newDeadNodes(l logger, cache client.Reader, namespace string, pods *deadPods) *deadNodes {
-	return &deadNodes{logger: l, cache: cache, namespace: namespace, pods: pods, changed: wake.New(), marked: map[lb.NodeName]time.Time{}}
+func newDeadNodes(l logger, cache client.Reader, namespace string, pods *deadPods, roster func() lb.Roster) *deadNodes {
+	return &deadNodes{logger: l, cache: cache, namespace: namespace, pods: pods, roster: roster, changed: wake.New(), marked: map[lb.NodeName]time.Time{}}
 }
 
 // watch runs until ctx ends. It waits while a permission or the CRD is missing.
@@ -156,5 +157,5 @@ func (d *deadNodes) judge(ctx context.Context, now time.Time) (deadpods.Verdict,
 	if err := errors.Join(err, d.cache.List(ctx, &nodes, client.UnsafeDisableDeepCopy)); err != nil {
 		return deadpods.Verdict{}, err
 	}
-	return d.reports.judge(nodes.Items, kube.SpeakerStates(states, nodes.Items), now), nil
+	return d.reports.judge(nodes.Items, d.roster(), kube.SpeakerStates(states, nodes.Items), now), nil
 }

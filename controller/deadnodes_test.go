@@ -68,9 +68,11 @@ func (c *threeNodes) Warning(o runtime.Object, reason lb.Reason, message string)
 	c.Normal(o, reason, message)
 }
 
+func unknownRoster() lb.Roster { return lb.Roster{} }
+
 func (c *threeNodes) restart() {
 	pods := &deadPods{logger: log.NewNopLogger(), api: c.api, cache: c.api, events: c, metrics: metrics.NewDeadPods(prometheus.NewRegistry())}
-	c.deadNodes = newDeadNodes(pods.logger, c.api, "default", pods)
+	c.deadNodes = newDeadNodes(pods.logger, c.api, "default", pods, unknownRoster)
 }
 
 func (c *threeNodes) must(err error) {
@@ -101,7 +103,7 @@ func (c *threeNodes) podOnC() *corev1.Pod {
 
 func (c *threeNodes) wantReady(want bool) {
 	c.t.Helper()
-	if _, ready := kube.DeadPod(c.podOnC()); ready != want {
+	if kube.GetsConnections(c.podOnC()) != want {
 		c.t.Fatalf("conditions of the pod %v, want ready: %t", c.podOnC().Status.Conditions, want)
 	}
 }
@@ -186,7 +188,7 @@ func TestWithoutItsRoleTheControllerSaysSoOnce(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		var output strings.Builder
-		err := newDeadNodes(log.NewLogfmtLogger(&output), api, "default", &deadPods{api: api}).watch(ctx, nil)
+		err := newDeadNodes(log.NewLogfmtLogger(&output), api, "default", &deadPods{api: api}, unknownRoster).watch(ctx, nil)
 		if err != nil || strings.Count(output.String(), "\n") != 1 || !strings.Contains(output.String(), "ClusterRole dead-pods") {
 			t.Errorf("error %v, and the log:\n%s", err, &output)
 		}

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -41,15 +42,13 @@ func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.T
 	if err != nil {
 		return err
 	}
-	chosen, err := d.choose(ctx, pods, suspected)
-	if err != nil {
-		return err
-	}
+	chosen, unread := d.choose(ctx, loss.Node, pods, suspected)
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return chosen[string(p.UID)] == nil })
 	// Pods of the same Service are written together, so that Kubernetes updates its EndpointSlices only once.
 	slices.SortFunc(pods, func(a, b corev1.Pod) int { return chosen[string(a.UID)][0].Compare(chosen[string(b.UID)][0]) })
 	why := fmt.Sprintf("node %q does not answer %s", loss.Node, lb.JoinNames(loss.Witnesses))
 	written, err := eachPod(pods, func(p *corev1.Pod) error { return kube.TakeOut(ctx, d.api, p, why) })
+	err = errors.Join(unread, err)
 	if len(written) == 0 {
 		return err
 	}
@@ -74,26 +73,55 @@ func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.T
 	return err
 }
 
-func (d *deadPods) choose(ctx context.Context, pods []corev1.Pod, suspected []lb.NodeName) (map[string][]lb.ServiceKey, error) {
-	var ready []deadpods.Pod
-	var namespaces []string
+// choose returns the pods to take out, as [deadpods.Choose] does. If a namespace cannot be read, it returns the pods of the others, and the error.
+func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.Pod, suspected []lb.NodeName) (map[string][]lb.ServiceKey, error) {
+	var stored corev1.Node
+	if err := d.cache.Get(ctx, client.ObjectKey{Name: string(node)}, &stored); err != nil {
+		return nil, fmt.Errorf("read node %s: %w", node, err)
+	}
+	byNamespace := map[string][]*corev1.Pod{}
 	for i := range pods {
-		if p, ok := kube.DeadPod(&pods[i]); ok {
-			ready, namespaces = append(ready, p), append(namespaces, pods[i].Namespace)
+		if pod := &pods[i]; kube.GetsConnections(pod) {
+			byNamespace[pod.Namespace] = append(byNamespace[pod.Namespace], pod)
 		}
 	}
-	namespaces = lb.SortedSet(namespaces)
-	services := make([][]deadpods.Service, len(namespaces))
+	var mu sync.Mutex
+	chosen := map[string][]lb.ServiceKey{}
 	var requests errgroup.Group
 	requests.SetLimit(podRequests)
-	for i, namespace := range namespaces {
-		requests.Go(func() (err error) {
-			services[i], err = kube.ServicesOfPods(ctx, d.cache, d.api, namespace, d.class)
+	for namespace, ready := range byNamespace {
+		requests.Go(func() error {
+			found, err := d.chooseIn(ctx, namespace, ready, stored.Spec.Unschedulable, suspected)
+			mu.Lock()
+			defer mu.Unlock()
+			maps.Copy(chosen, found)
 			return err
 		})
 	}
 	err := requests.Wait()
-	return deadpods.Choose(ready, slices.Concat(services...), suspected), err
+	return chosen, err
+}
+
+// chooseIn does the work of choose in one namespace. Its requests run at the same time, because clients wait.
+func (d *deadPods) chooseIn(ctx context.Context, namespace string, pods []*corev1.Pod, cordoned bool, suspected []lb.NodeName) (map[string][]lb.ServiceKey, error) {
+	known, err := kube.ServicesIn(ctx, d.cache, namespace, d.class)
+	if err != nil || known == nil {
+		return nil, err
+	}
+	var candidates []deadpods.Pod
+	var workloads errgroup.Group
+	workloads.Go(func() (err error) {
+		candidates, err = kube.DeadPods(ctx, d.api, namespace, pods, cordoned)
+		return err
+	})
+	services, err := kube.WithEndpoints(ctx, d.api, namespace, known)
+	err = errors.Join(err, workloads.Wait())
+	for i, p := range candidates {
+		if p.Endangered() && err == nil {
+			level.Info(d.logger).Log("msg", "pod of a dead node left to Kubernetes: a rollout or a drain could delete it if it were not ready", "pod", namespace+"/"+pods[i].Name)
+		}
+	}
+	return deadpods.Choose(candidates, services, suspected), err
 }
 
 // putBack undoes takeOut. The pods themselves say which of them were taken out, so that also works after a restart.

@@ -96,7 +96,7 @@ func run(ctx context.Context, args []string) error {
 	}
 	if o.webhookMode != webhookOnly && o.removeDeadPods {
 		pods := &deadPods{logger: logger, api: direct, cache: mgr.GetCache(), events: events, metrics: herald.NewDeadPods(metrics.Registry), class: o.LoadBalancerClass}
-		nodes := newDeadNodes(logger, mgr.GetCache(), o.Namespace, pods)
+		nodes := newDeadNodes(logger, mgr.GetCache(), o.Namespace, pods, snapshots.roster)
 		if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return nodes.watch(ctx, mgr.GetCache()) })); err != nil {
 			return err
 		}

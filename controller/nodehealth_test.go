@@ -8,50 +8,95 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/internal/ipam"
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
 )
 
-func TestANodeRestsAfterAFailure(t *testing.T) {
+// readyNodes returns ready Nodes with these names.
+func readyNodes(names ...string) (nodes []corev1.Node) {
+	for _, name := range names {
+		node := corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: "True"}}
+		nodes = append(nodes, node)
+	}
+	return nodes
+}
+
+// speakerState returns the ConfigurationState of a speaker with one condition.
+func speakerState(node lb.NodeName, reason lb.Reason, message string) v1beta1.ConfigurationState {
+	state := v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{kube.LabelNodeName: string(node)}}}
+	state.Status.Conditions = []metav1.Condition{{Type: string(reason), Message: message}}
+	return state
+}
+
+func snapshotOfNodes(nodes []corev1.Node, states ...v1beta1.ConfigurationState) *snapshot {
+	s := &snapshot{}
+	for i := range nodes {
+		s.objects.Nodes = append(s.objects.Nodes, kube.Node(&nodes[i]))
+	}
+	s.addNodes(nodes, states, nil)
+	kube.AddReports(&s.objects.Surroundings, s.states, s.ready)
+	return s
+}
+
+func TestANodeWithoutASpeakerIsNoWitness(t *testing.T) {
 	var health nodeHealth
-	start := time.Now()
-	for _, step := range []struct {
-		second, witnesses int
-		ready             corev1.ConditionStatus
-		want              ipam.Trouble
-		again             time.Duration
-	}{
-		{0, 0, "True", ipam.Trouble{}, 0},
-		{1, 1, "True", ipam.Trouble{}, 0},
-		{2, 2, "True", silent, firstRest},
-		{3, 1, "True", silent, firstRest}, // a witness has dropped out
-		{4, 0, "True", resting, firstRest},
-		{9, 0, "True", ipam.Trouble{}, 0},
-		{10, 2, "True", silent, firstRest},
-		{60, 2, "Unknown", ipam.Trouble{Text: "not ready"}, 0},
-		{100, 0, "True", resting, 2 * firstRest},
-		{110, 0, "True", ipam.Trouble{}, 0},
-		{800, 2, "True", silent, firstRest},
-		{801, 0, "True", resting, firstRest}, // it has been calm
-		{900, 2, "True", silent, firstRest},
-		{960, 0, "True", resting, lastRest}, // the reports have ended, and Kubernetes has noticed nothing
-	} {
-		s := &snapshot{states: map[lb.NodeName]v1beta1.ConfigurationStateStatus{}, ready: map[lb.NodeName]bool{}}
-		var nodes []corev1.Node
-		for i, name := range []lb.NodeName{"a", "b", "c"} {
-			node := corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: string(name)}}
-			node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: "True"}}
-			if name == "c" {
-				node.Status.Conditions[0].Status = step.ready
-			}
-			if s.states[name] = (v1beta1.ConfigurationStateStatus{}); i < step.witnesses {
-				s.states[name] = v1beta1.ConfigurationStateStatus{Conditions: []metav1.Condition{{Type: string(lb.SilentNodes), Message: lb.JoinSilences([]lb.Silence{{Node: "c"}})}}}
-			}
-			nodes, s.objects.Nodes, s.ready[name] = append(nodes, node), append(s.objects.Nodes, kube.Node(&node)), kube.Ready(&node)
+	nodes, now := readyNodes("a", "b", "tainted"), time.Now()
+	report := func(message string) *snapshot {
+		return snapshotOfNodes(nodes, speakerState("a", lb.SilentNodes, message), speakerState("b", lb.SilentNodes, ""))
+	}
+	troubles, _ := health.troubles(nodes, report("b is silent for 80ms"), now)
+	if troubles["b"] != silent || !troubles["tainted"].Unconfirmed {
+		t.Errorf("troubles %+v, want b silent, and tainted unconfirmed", troubles)
+	}
+	troubles, _ = health.troubles(nodes, report("b answers again"), now.Add(time.Second))
+	if troubles["b"].Text != "" {
+		t.Errorf("b is back, but has the trouble %+v", troubles["b"])
+	}
+	troubles, _ = health.troubles(nodes, report(""), now.Add(hostLife))
+	if got := troubles["tainted"]; !got.Slight || got.Unconfirmed {
+		t.Errorf("a node that has had no speaker for %s has the trouble %+v", hostLife, got)
+	}
+}
+
+func TestAllProgramsAgreeWhichNodesTakePart(t *testing.T) {
+	nodes := readyNodes("plain", "labeled", "offline", "tainted")
+	nodes[1].Labels = map[string]string{corev1.LabelNodeExcludeBalancers: ""}
+	nodes[2].Status.Conditions = append(nodes[2].Status.Conditions, corev1.NodeCondition{Type: corev1.NodeNetworkUnavailable, Status: "True"})
+	running := []lb.NodeName{"labeled", "offline", "plain"}
+	for _, flag := range []bool{false, true} {
+		var states []v1beta1.ConfigurationState
+		var pods []corev1.Pod // their arguments do not show the flag, as with a wrapper script
+		for _, node := range running {
+			states = append(states, speakerState(node, lb.HostReport, lb.Host{IgnoresExcludeLabel: flag, Ports: []lb.Port{{Protocol: "TCP", Number: 7946}}}.String()))
+			pods = append(pods, corev1.Pod{
+				ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"component": "speaker"}}, Spec: corev1.PodSpec{NodeName: string(node)},
+				Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: "True"}}},
+			})
 		}
-		if got, again := health.troubles(nodes, s, start.Add(time.Duration(step.second)*time.Second)); got["c"] != step.want || again != step.again {
-			t.Errorf("second %d: got %v and %s, want %v and %s", step.second, got, again, step.want, step.again)
+		s := snapshotOfNodes(nodes, states...)
+		s.addPlanner(nil)
+		troubles, _ := new(nodeHealth).troubles(nodes, s, time.Now())
+		speaker := plan.NewView(lb.Config{}, s.objects.Nodes, nil)
+		speaker.Speakers, speaker.IgnoreExcludeLabel = running, flag
+		shown := map[lb.NodeName]diagnosis.Health{}
+		for _, n := range diagnosis.New(diagnosis.Cluster{Objects: s.objects, Ready: s.ready, States: s.states, Pods: pods}).Overview().Nodes {
+			shown[n.Node] = n.Health
+		}
+		for _, n := range s.objects.Nodes {
+			want := n.Name == "plain" || n.Name == "labeled" && flag
+			for who, got := range map[string]bool{
+				"the speakers":                speaker.Obstacle(n) == "",
+				"the controller's lists":      troubles[n.Name].Text == "",
+				"the controller's conditions": s.view.Obstacle(n) == "",
+				"the plugin":                  shown[n.Name] == diagnosis.Good,
+			} {
+				if got != want {
+					t.Errorf("with --ignore-exclude-lb=%t, node %s takes part for %s: %t", flag, n.Name, who, got)
+				}
+			}
 		}
 	}
 }

@@ -174,6 +174,14 @@ func (s *snapshots) note(before, now client.Object) {
 	s.changed.Notify()
 }
 
+// roster returns the Roster of the latest snapshot.
+func (s *snapshots) roster() lb.Roster {
+	if latest := s.latest.Load(); latest != nil {
+		return latest.objects.Roster()
+	}
+	return lb.Roster{}
+}
+
 func (s *snapshots) editedWithin(d time.Duration) bool {
 	edited := s.edited.Load()
 	return edited != nil && time.Since(*edited) < d
@@ -273,7 +281,8 @@ func (s *snapshot) addNodes(nodes []corev1.Node, states []v1beta1.ConfigurationS
 // addPlanner sets the planner. It reuses the previous planner unless an input of the condition Announced has changed.
 func (s *snapshot) addPlanner(before *snapshot) {
 	s.view = plan.NewView(s.config, s.objects.Nodes, s.states)
-	s.view.Speakers = []lb.NodeName{}
+	s.view.Roster = s.objects.Roster()
+	s.view.Speakers = []lb.NodeName{} // a speaker that restarts announces nothing
 	for _, n := range s.view.Nodes {
 		if s.speakers[n.Name] && s.ready[n.Name] {
 			s.view.Speakers = append(s.view.Speakers, n.Name)
@@ -283,8 +292,6 @@ func (s *snapshot) addPlanner(before *snapshot) {
 		s.planner = before.planner
 		return
 	}
-	// The view assumes that speakers respect the label exclude-from-external-load-balancers, although they may ignore the label. A wrong assumption
-	// matters little: whether a Service counts as announced depends on the reports of speakers, not on the planner.
 	s.planner = plan.New(s.view)
 }
 

@@ -25,14 +25,15 @@ type testimony struct {
 }
 
 // judge takes the current reports, and returns the verdict.
-func (t *testimonies) judge(nodes []corev1.Node, states map[lb.NodeName]v1beta1.ConfigurationStateStatus, now time.Time) deadpods.Verdict {
+func (t *testimonies) judge(nodes []corev1.Node, roster lb.Roster, states map[lb.NodeName]v1beta1.ConfigurationStateStatus, now time.Time) deadpods.Verdict {
 	reports, silences := testimonies{}, map[lb.NodeName][]lb.Silence{}
 	for witness, state := range states {
 		r := (*t)[witness]
 		if text := kube.Message(state, lb.SilentNodes); text != r.text {
 			r = testimony{text, now}
 		}
-		if reports[witness] = r; now.Sub(r.seen) < reportLife {
+		reports[witness], silences[witness] = r, nil
+		if now.Sub(r.seen) < reportLife {
 			silences[witness] = lb.ParseSilences(r.text)
 		}
 	}
@@ -43,5 +44,5 @@ func (t *testimonies) judge(nodes []corev1.Node, states map[lb.NodeName]v1beta1.
 			ready = append(ready, lb.NodeName(node.Name))
 		}
 	}
-	return deadpods.Judge(ready, silences)
+	return deadpods.Judge(ready, roster, silences)
 }

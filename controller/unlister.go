@@ -69,7 +69,7 @@ func (u *unlister) remove(ctx context.Context, dead []netip.Addr) error {
 	workqueue.ParallelizeUntil(ctx, serviceWriters, len(list.Items), func(i int) {
 		svc := &list.Items[i]
 		read := kube.Service(svc)
-		alive := slices.DeleteFunc(slices.Clone(read.NodeAddresses), func(a netip.Addr) bool { return slices.Contains(dead, a) })
+		alive := withoutDead(read.NodeAddresses, dead)
 		if kube.Handled(svc, u.class) && len(alive) < len(read.NodeAddresses) {
 			want := kube.CopyStatus(svc)
 			kube.SetNodeAddresses(want, alive, read.Pool)
@@ -80,6 +80,14 @@ func (u *unlister) remove(ctx context.Context, dead []netip.Addr) error {
 	return errors.Join(append(failed, ctx.Err())...)
 }
 
+// withoutDead removes the dead addresses from a list. Like the leader, it keeps them if their IP family has no other.
+func withoutDead(listed, dead []netip.Addr) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(listed), func(a netip.Addr) bool {
+		replaces := func(other netip.Addr) bool { return other.Is4() == a.Is4() && !slices.Contains(dead, other) }
+		return slices.Contains(dead, a) && slices.ContainsFunc(listed, replaces)
+	})
+}
+
 // deadAddresses returns the addresses that only dead nodes have. It returns none unless a pool has nodeAddresses.
 func (s *snapshot) deadAddresses() (dead []netip.Addr) {
 	if !s.usesNodes() {
@@ -87,7 +95,7 @@ func (s *snapshot) deadAddresses() (dead []netip.Addr) {
 	}
 	var alive []netip.Addr
 	for _, n := range s.objects.Nodes {
-		if s.troubles[n.Name] == silent {
+		if s.troubles[n.Name].Silent {
 			dead = slices.Concat(dead, n.Addresses, n.ExternalAddresses)
 		} else {
 			alive = append(alive, n.ExternalAddresses...)

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -39,5 +40,13 @@ func TestAStandbyUnlistsADeadNode(t *testing.T) {
 				t.Errorf("leading: %t: the Services have %v, want %s", leads, got, want)
 			}
 		})
+	}
+}
+
+func TestAStandbyLeavesTheLastAddressOfAFamily(t *testing.T) {
+	dead4, alive4, dead6 := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2"), netip.MustParseAddr("2001:db8::1")
+	got := withoutDead([]netip.Addr{dead4, alive4, dead6}, []netip.Addr{dead4, dead6})
+	if want := []netip.Addr{alive4, dead6}; !slices.Equal(got, want) {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

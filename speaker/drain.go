@@ -7,6 +7,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
 )
 
 // drain tracks the period in which a node still advertises its BGP routes after it gets the exclude label. If the node already has the label when the
@@ -30,9 +31,9 @@ func (d *drain) update(excluded bool, now time.Time) (draining, begun bool) {
 
 // draining reports whether this node is being drained: it has the exclude label, but still advertises its BGP routes. When a drain begins, this
 // method sets a timer, so that the speaker decides again when the drain time is over.
-func (in *inputs) draining(nodes []lb.Node) bool {
-	excluded := slices.ContainsFunc(nodes, func(n lb.Node) bool { return n.Name == in.options.node && n.Excluded })
-	draining, begun := in.drain.update(excluded && !in.options.ignoreExcludeLabel, time.Now())
+func (in *inputs) draining(view plan.View) bool {
+	excluded := slices.ContainsFunc(view.Nodes, func(n lb.Node) bool { return n.Name == view.Node && view.Excludes(n) })
+	draining, begun := in.drain.update(excluded, time.Now())
 	if begun {
 		level.Info(in.logger).Log("msg", "node is excluded: draining its BGP routes", "for", in.drain.time)
 		time.AfterFunc(in.drain.time, in.changes.addAll)

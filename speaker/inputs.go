@@ -55,8 +55,9 @@ func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 		return plan.View{}, err
 	}
 	view := plan.NewView(in.configuration.Config, nodes, nil) // gossip has newer reports than the ConfigurationStates
-	view.Node, view.Draining, view.Links = in.options.node, in.draining(nodes), in.links.Links()
+	view.Node, view.Links = in.options.node, in.links.Links()
 	view.IgnoreExcludeLabel, view.DrainTime = in.options.ignoreExcludeLabel, in.options.layer2DrainTime
+	view.Draining = in.draining(view)
 	return view, nil
 }
 

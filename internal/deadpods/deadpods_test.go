@@ -7,13 +7,19 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Each node is a letter. A report "ab" means that a has lost b, and "aB" that b answers a again.
+// Each node is a letter, in upper case if the roster knows no speaker there. A report "ab" means that a has lost b, and "aB" that b answers a again.
 func TestJudge(t *testing.T) {
 	for name, tc := range map[string]struct{ ready, reports, lost, back string }{
+		"a third node has no speaker":            {"abC", "ab", "b", ""},
+		"the dead node has lost its speaker":     {"abC", "ac bc", "c", ""},
+		"that does not spare a witness":          {"abC", "ac", "", ""},
+		"a speaker is newer than the roster":     {"abC", "ab cA", "", "a"},
+		"half of the nodes with a speaker":       {"abcdEF", "ac bc ad bd", "", ""},
 		"two witnesses":                          {"abc", "ac bc", "c", ""},
 		"one witness of two":                     {"abc", "ac", "", ""},
 		"one witness says it twice":              {"abc", "ac ac", "", ""},
@@ -32,8 +38,12 @@ func TestJudge(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var ready []lb.NodeName
+			var roster lb.Roster
 			for _, letter := range tc.ready {
-				ready = append(ready, lb.NodeName(letter))
+				ready = append(ready, lb.NodeName(unicode.ToLower(letter)))
+				if unicode.IsLower(letter) {
+					roster.Speakers = append(roster.Speakers, lb.NodeName(letter))
+				}
 			}
 			reports := map[lb.NodeName][]lb.Silence{}
 			for r := range strings.FieldsSeq(tc.reports) {
@@ -41,7 +51,7 @@ func TestJudge(t *testing.T) {
 				text := lb.JoinSilences(append(reports[witness], lb.Silence{Node: lb.NodeName(node), For: time.Second, Over: node != r[1:]}))
 				reports[witness] = lb.ParseSilences("a line of a later version\n" + text)
 			}
-			v, lost, back := Judge(ready, reports), "", ""
+			v, lost, back := Judge(ready, roster, reports), "", ""
 			for _, l := range v.Lost {
 				if lost += string(l.Node); l.Silent != time.Second {
 					t.Errorf("%s is silent for %s, want 1s", l.Node, l.Silent)
@@ -78,10 +88,26 @@ func TestChoose(t *testing.T) {
 		"two IP families":                 {[]Service{ours(replica, living), ours(replica, living)}, "[replica]"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			chosen := Choose([]Pod{{"replica", true}, {"database", false}}, tc.services, []lb.NodeName{"dead", "suspected"})
+			chosen := Choose([]Pod{{UID: "replica", Owner: ReplicaSet}, {UID: "database"}}, tc.services, []lb.NodeName{"dead", "suspected"})
 			if got := fmt.Sprint(slices.Sorted(maps.Keys(chosen))); got != tc.want || len(chosen["replica"]) > 1 {
 				t.Errorf("chosen %v, want %s, each with one Service", chosen, tc.want)
 			}
 		})
+	}
+}
+
+func TestAPodThatKubernetesWouldDeleteIsLeftAlone(t *testing.T) {
+	services := []Service{{Handled: true, OptsIn: true, Ready: []Endpoint{{Node: "dead"}, {"living", "alive"}}}}
+	for pod, want := range map[Pod]int{
+		{Owner: DaemonSet}:                 1,
+		{Owner: DaemonSet, Outdated: true}: 0,
+		{Owner: DaemonSet, Guarded: true}:  1,
+		{Owner: ReplicaSet}:                1,
+		{Owner: ReplicaSet, Guarded: true}: 0,
+		{Owner: OtherOwner, Guarded: true}: 0,
+	} {
+		if chosen := Choose([]Pod{pod}, services, []lb.NodeName{"dead"}); len(chosen) != want {
+			t.Errorf("%+v: %d pods are chosen, want %d", pod, len(chosen), want)
+		}
 	}
 }

@@ -1,5 +1,6 @@
 // Package deadpods decides which pods the controller takes out of Services when their node dies. Kubernetes would need about 50 s to do that.
-// The package is pure: [Judge] finds the nodes from the reports of the speakers, and [Choose] finds the pods.
+// The package is pure: [Judge] finds the nodes from the reports of the speakers, and [Choose] finds the pods. [Absence] decides when
+// a node leaves the Services that list nodes.
 package deadpods
 
 import (
@@ -33,7 +34,9 @@ type Loss struct {
 // A node is dead if two other nodes say so, or the only other one. The word of a node does not count if it is suspected itself. If half of the
 // nodes are suspected, the fault is probably in the network, and no node counts as dead. One of two nodes can: its witness reports it only while
 // a third machine answers, and has reached the API server with that report.
-func Judge(ready []lb.NodeName, reports map[lb.NodeName][]lb.Silence) (v Verdict) {
+//
+// Only nodes with a speaker count: others can neither report nor be reported. The reports may be newer than the roster.
+func Judge(ready []lb.NodeName, roster lb.Roster, reports map[lb.NodeName][]lb.Silence) (v Verdict) {
 	losses, back := map[lb.NodeName]*Loss{}, map[lb.NodeName]bool{}
 	for _, witness := range slices.Sorted(maps.Keys(reports)) {
 		for _, s := range reports[witness] {
@@ -50,11 +53,18 @@ func Judge(ready []lb.NodeName, reports map[lb.NodeName][]lb.Silence) (v Verdict
 		}
 	}
 	v.Suspected = slices.Sorted(maps.Keys(losses))
-	split := len(losses) > 1 && 2*len(losses) >= len(ready)
+	watched := 0
+	for _, node := range ready {
+		_, hasReport := reports[node]
+		if roster.HasSpeaker(node) || hasReport || losses[node] != nil {
+			watched++
+		}
+	}
+	split := len(losses) > 1 && 2*len(losses) >= watched
 	for _, node := range v.Suspected {
 		l := losses[node]
 		l.Witnesses = slices.DeleteFunc(l.Witnesses, func(w lb.NodeName) bool { return losses[w] != nil })
-		if len(l.Witnesses) >= min(2, len(ready)-1) && !split {
+		if len(l.Witnesses) >= min(2, watched-1) && !split {
 			v.Lost = append(v.Lost, *l)
 			delete(back, node)
 		}

@@ -8,9 +8,38 @@ import (
 
 // Pod is a ready pod on a dead node.
 type Pod struct {
-	UID string
-	// Replaceable means that a ReplicaSet or a DaemonSet controls the pod. Other pods may have an operator that reacts to their readiness.
-	Replaceable bool
+	UID   string
+	Owner Owner
+	// Outdated means that the pod's DaemonSet is rolling out another revision, or may be.
+	Outdated bool
+	// Guarded means that the node is cordoned, and that a PodDisruptionBudget selects the pod, or may do so.
+	Guarded bool
+}
+
+// Owner is the kind of the object that controls a pod.
+type Owner int
+
+// The pods of other owners may have an operator that reacts to their readiness.
+const (
+	OtherOwner Owner = iota
+	ReplicaSet
+	DaemonSet
+)
+
+// Endangered reports whether a mark could make Kubernetes delete a pod that it would otherwise keep. Nobody can undo that, so missed pings
+// are not enough: the pod stays until Kubernetes gives up on the node. In Kubernetes 1.36, an unready pod has these effects:
+//
+//   - A DaemonSet replaces it if it is outdated, regardless of maxUnavailable and maxSurge (pkg/controller/daemon/update.go).
+//   - An eviction can pass over its budget (pkg/registry/core/pod/storage/eviction.go). A drain repeats its evictions until they succeed,
+//     and skips the pods of DaemonSets.
+//   - A ReplicaSet or a Job that shrinks picks it first, but deletes no more pods (ActivePodsWithRanks and ActivePods in pkg/controller).
+//   - A Deployment that rolls picks it first, within a limit that the readiness of old pods does not raise (pkg/controller/deployment/rolling.go).
+//   - A StatefulSet goes by ordinals, and waits for it (pkg/controller/statefulset/stateful_set_control.go).
+func (p Pod) Endangered() bool {
+	if p.Owner == DaemonSet {
+		return p.Outdated
+	}
+	return p.Guarded
 }
 
 // Service is a Service of any type, with its endpoints of one IP family.
@@ -33,6 +62,7 @@ type Endpoint struct {
 // Choose returns the pods to take out, by UID, each with its Services that Herald handles. "services" must hold all Services of the pods.
 //
 // Readiness belongs to a pod, so one Service can protect the pod: by opting out, or by having no ready endpoint on a node that is not suspected.
+// No Service can opt in for a pod that is [Pod.Endangered].
 func Choose(pods []Pod, services []Service, suspected []lb.NodeName) map[string][]lb.ServiceKey {
 	type findings struct {
 		services           []lb.ServiceKey
@@ -40,7 +70,7 @@ func Choose(pods []Pod, services []Service, suspected []lb.NodeName) map[string]
 	}
 	all := make(map[string]*findings, len(pods))
 	for _, p := range pods {
-		all[p.UID] = &findings{permitted: p.Replaceable}
+		all[p.UID] = &findings{permitted: p.Owner != OtherOwner, blocked: p.Endangered()}
 	}
 	for _, s := range services {
 		survives := slices.ContainsFunc(s.Ready, func(e Endpoint) bool { return !slices.Contains(suspected, e.Node) })

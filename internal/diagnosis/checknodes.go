@@ -19,7 +19,7 @@ func checkExcludedNodes(view plan.View) Check {
 	const label, command = "the label node.kubernetes.io/exclude-from-external-load-balancers", "kubectl get nodes --show-labels"
 	excluded := map[lb.NodeName]bool{}
 	for _, n := range view.Nodes {
-		if n.Excluded && !view.IgnoreExcludeLabel {
+		if view.Excludes(n) {
 			excluded[n.Name] = true
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // DrainTime returns how long a node can still serve open connections after other nodes have taken over its addresses. If the node is already excluded,
 // or the events cannot be read, DrainTime assumes that the node served all Services until now.
 func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
-	uncertain := d.lacks("Event") || slices.ContainsFunc(d.view.Nodes, func(n lb.Node) bool { return n.Name == node && n.Excluded })
+	uncertain := d.lacks("Event") || slices.ContainsFunc(d.view.Nodes, func(n lb.Node) bool { return n.Name == node && d.view.Excludes(n) })
 	lost := map[string]time.Time{} // for each Service, the last time that it moved away from the node
 	for _, m := range slices.Backward(movesIn(d.Events)) {
 		if m.From == node {

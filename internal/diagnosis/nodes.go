@@ -71,15 +71,18 @@ func (d *Diagnosis) nodeSummaries() []NodeSummary {
 }
 
 func nodeState(n lb.Node, ready bool, view plan.View) (string, Health) {
+	obstacle := view.Obstacle(n)
 	switch {
 	case !ready:
 		return "NotReady", Bad
-	case n.Excluded && !view.IgnoreExcludeLabel:
+	case obstacle == lb.NodeLabeledExcludeBalancers:
 		return "excluded by its label", Unknown
+	case obstacle == lb.NodeNetworkUnavailable:
+		return "NetworkUnavailable", Unknown
+	case obstacle == lb.NoSpeaker:
+		return "no ready speaker", Bad
 	case view.Speakers == nil:
 		return "Ready, speaker unknown", Unknown
-	case !slices.Contains(view.Speakers, n.Name):
-		return "no ready speaker", Bad
 	}
 	return "Ready", Good
 }

@@ -94,8 +94,15 @@ func describeOnNodes(s Service) string {
 func (d *Diagnosis) listNodes(a *ipam.Allocator, services []Service, why map[lb.ServiceKey]string) {
 	troubles := map[lb.NodeName]ipam.Trouble{}
 	for _, n := range d.Objects.Nodes {
+		roster := d.Objects.Roster()
 		ready, exists := d.Ready[n.Name]
-		troubles[n.Name] = ipam.TroubleOf(n, ready || !exists, d.view.Reports[n.Name].ProxyDown, d.Objects.Hosts)
+		if !exists { // a planned node will be ready, and get a speaker
+			ready, roster.Speakers = true, nil
+		}
+		troubles[n.Name] = ipam.TroubleOf(n, roster, ipam.NodeState{
+			Ready: ready, ProxyDown: d.view.Reports[n.Name].ProxyDown, SettingsUnknown: !d.Objects.KnowsSpeakerSettings(),
+			SpeakerMayReturn: true, // only the controller knows for how long it has been missing
+		})
 	}
 	for i, s := range services {
 		if !s.OnNodes {

@@ -70,8 +70,12 @@ func (c Cluster) LoadBalancerClass() (class string, known bool) {
 	return flagOf(pods, "lb-class"), len(pods) > 0
 }
 
-// IgnoresExcludeLabel reports whether speakers also announce from nodes with the exclude label.
+// IgnoresExcludeLabel reports whether speakers also announce from nodes with the exclude label. It goes by their reports, as the controller does.
+// For speakers that report nothing, it reads the arguments of their pods.
 func (c Cluster) IgnoresExcludeLabel() bool {
+	if c.Objects.KnowsSpeakerSettings() {
+		return c.Objects.Roster().IgnoreExcludeLabel
+	}
 	args := argsFrom(c.podsOf(speaker), "ignore-exclude-lb")
 	if len(args) == 0 {
 		return false

@@ -88,7 +88,7 @@ func computeRoutes(view plan.View, services []plan.ServiceEndpoints) ([]Route, m
 	}
 	nodes, advertised := map[route][]lb.NodeName{}, map[serviceAddress]bool{}
 	for _, n := range view.Nodes {
-		if len(view.Config.Peers) == 0 || view.Speakers != nil && !slices.Contains(view.Speakers, n.Name) {
+		if len(view.Config.Peers) == 0 || !view.HasSpeaker(n.Name) {
 			continue
 		}
 		planner, merged := plannerOf(n.Name, view), plan.NewRoutes()

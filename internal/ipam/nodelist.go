@@ -18,18 +18,35 @@ type Trouble struct {
 	Text string
 	// Slight means that the node is better than none.
 	Slight bool
+	// Unconfirmed means that the trouble may be none. The node stays in a list that has it.
+	Unconfirmed bool
+	// Silent means that the node does not answer. It stays in a list that would otherwise be empty: clients gain nothing from an empty list, and
+	// after a short gap, the node would refuse them.
+	Silent bool
 }
 
-// TroubleOf returns the Trouble that Kubernetes and the speakers show. "hosts" holds their reports. Without any, the speakers might ignore the label.
-func TroubleOf(n lb.Node, ready, proxyDown bool, hosts map[lb.NodeName]lb.Host) Trouble {
+// NodeState is what Kubernetes and the speakers show about a node.
+type NodeState struct {
+	Ready, ProxyDown bool
+	// SettingsUnknown means that the speakers might ignore the exclude label, although the roster does not say so.
+	SettingsUnknown bool
+	// SpeakerMayReturn means that the roster may be too young to know a speaker that is restarting.
+	SpeakerMayReturn bool
+}
+
+// TroubleOf returns the Trouble of a node.
+func TroubleOf(n lb.Node, roster lb.Roster, state NodeState) Trouble {
+	obstacle := roster.Obstacle(n)
 	switch {
-	case !ready:
+	case !state.Ready:
 		return Trouble{Text: "not ready"}
-	case n.NetworkUnavailable:
+	case n.NetworkUnavailable: // it outweighs the exclude label, which may be slight
 		return Trouble{Text: "the condition NetworkUnavailable is True"}
-	case n.Excluded && !slices.ContainsFunc(slices.Collect(maps.Values(hosts)), func(h lb.Host) bool { return h.IgnoresExcludeLabel }):
-		return Trouble{Text: "excluded by the label node.kubernetes.io/exclude-from-external-load-balancers", Slight: len(hosts) == 0}
-	case proxyDown:
+	case obstacle == lb.NodeLabeledExcludeBalancers:
+		return Trouble{Text: "excluded by the label node.kubernetes.io/exclude-from-external-load-balancers", Slight: state.SettingsUnknown}
+	case obstacle == lb.NoSpeaker:
+		return Trouble{Text: "no speaker runs there", Slight: true, Unconfirmed: state.SpeakerMayReturn}
+	case state.ProxyDown:
 		return Trouble{Text: "kube-proxy has failed", Slight: true}
 	}
 	return Trouble{}
@@ -57,19 +74,24 @@ func (a *Allocator) ListNodes(svc lb.Service, troubles map[lb.NodeName]Trouble, 
 	case p.Nodes.Unchecked && !slices.ContainsFunc(listed, p.Nodes.Has):
 		return NodeList{nil, lb.NoSpeaker, "no speaker has reported yet whether kube-proxy can use the addresses of nodes"}
 	}
-	var chosen []lb.NodeAddress
+	var chosen, kept []lb.NodeAddress // the chosen ones serve; the list keeps these and some silent ones
 	leftOut := map[string][]lb.NodeName{}
 	for _, v4 := range []bool{true, false} {
 		offered := slices.DeleteFunc(slices.Clone(p.Nodes.Addresses), func(n lb.NodeAddress) bool { return n.Address.Is4() != v4 || !c.covers(n.Address) })
 		picked := atMost(serving(offered, svc, troubles, endpoints), listed)
-		chosen = append(chosen, picked...)
+		if len(picked) == 0 {
+			picked = silentAmong(offered, listed, troubles)
+		} else {
+			chosen = append(chosen, picked...)
+		}
+		kept = append(kept, picked...)
 		for _, n := range offered { // a full list names no others: in a large cluster, the trouble of any node would change each Service
-			if text := troubles[n.Node].Text; text != "" && len(picked) < MaxListedNodes && !slices.Contains(picked, n) {
+			if text := troubles[n.Node].Text; text != "" && len(picked) < MaxListedNodes && !slices.Contains(chosen, n) {
 				leftOut[text] = append(leftOut[text], n.Node)
 			}
 		}
 	}
-	out := NodeList{Addresses: addressesOf(chosen, listed)}
+	out := NodeList{Addresses: addressesOf(kept, listed)}
 	out.Reason, out.Message = describeList(chosen, svc, endpoints, len(leftOut) > 0)
 	var causes []string
 	for _, text := range slices.Sorted(maps.Keys(leftOut)) {
@@ -90,9 +112,13 @@ func serving(offered []lb.NodeAddress, svc lb.Service, troubles map[lb.NodeName]
 			terminates[e.Node] = e.Terminating && (only || !seen)
 		}
 	}
+	listed := svc.Shown()
 	var best, rest []lb.NodeAddress
 	for _, n := range offered {
 		trouble := troubles[n.Node]
+		if trouble.Unconfirmed && slices.Contains(listed, n.Address) {
+			trouble = Trouble{}
+		}
 		switch terminating, hasPod := terminates[n.Node]; {
 		case trouble.Text != "" && !trouble.Slight, svc.LocalTraffic && !hasPod:
 		case trouble.Slight, svc.LocalTraffic && terminating:
@@ -105,6 +131,16 @@ func serving(offered []lb.NodeAddress, svc lb.Service, troubles map[lb.NodeName]
 		return best
 	}
 	return rest
+}
+
+// silentAmong returns the listed addresses whose nodes are silent.
+func silentAmong(offered []lb.NodeAddress, listed []netip.Addr, troubles map[lb.NodeName]Trouble) (out []lb.NodeAddress) {
+	for _, n := range offered {
+		if troubles[n.Node].Silent && slices.Contains(listed, n.Address) {
+			out = append(out, n)
+		}
+	}
+	return out
 }
 
 // atMost applies MaxListedNodes. A listed node stays, so that a node that joins or returns does not displace one that clients use.

@@ -322,14 +322,6 @@ func TestAServiceOnNodesLacksAFamily(t *testing.T) {
 	c.want(t, "web", "192.0.2.1 nodes", "no node with an IPv6 address")
 }
 
-func TestSpeakersDecideAboutTheExcludeLabel(t *testing.T) {
-	excluded := lb.Node{Excluded: true}
-	respected, ignored := ipam.TroubleOf(excluded, true, false, map[lb.NodeName]lb.Host{"a": {}}), ipam.TroubleOf(excluded, true, false, map[lb.NodeName]lb.Host{"a": {IgnoresExcludeLabel: true}})
-	if unknown := ipam.TroubleOf(excluded, true, false, nil); respected.Text == "" || respected.Slight || ignored.Text != "" || !unknown.Slight {
-		t.Errorf("respected: %v, ignored: %v, unknown: %v", respected, ignored, unknown)
-	}
-}
-
 func TestAServiceOfServiceLBKeepsItsPort(t *testing.T) {
 	c := newController()
 	c.apply(service("pending", created(1)))

@@ -66,11 +66,9 @@ func PodsOn(ctx context.Context, api client.Reader, node lb.NodeName) ([]corev1.
 	return pods.Items, nil
 }
 
-// DeadPod converts a pod. The result "ready" is false if the pod gets no new connections anyway.
-func DeadPod(pod *corev1.Pod) (p deadpods.Pod, ready bool) {
-	owner := metav1.GetControllerOfNoCopy(pod)
-	replaceable := owner != nil && owner.APIVersion == "apps/v1" && (owner.Kind == "ReplicaSet" || owner.Kind == "DaemonSet")
-	return deadpods.Pod{UID: string(pod.UID), Replaceable: replaceable}, pod.DeletionTimestamp == nil && podCondition(pod, corev1.PodReady).Status == corev1.ConditionTrue
+// GetsConnections reports whether a pod is ready, and does not terminate.
+func GetsConnections(pod *corev1.Pod) bool {
+	return pod.DeletionTimestamp == nil && podCondition(pod, corev1.PodReady).Status == corev1.ConditionTrue
 }
 
 func podCondition(pod *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
@@ -86,8 +84,8 @@ func IsTakenOut(pod *corev1.Pod) bool {
 	return ready.Status == corev1.ConditionFalse && ready.Reason == markReason && podCondition(pod, corev1.ContainersReady).Status == corev1.ConditionTrue
 }
 
-// ServicesOfPods returns all Services of a namespace with their ready endpoints, or nil if Herald handles none of them.
-func ServicesOfPods(ctx context.Context, cache, api client.Reader, namespace, class string) ([]deadpods.Service, error) {
+// ServicesIn returns all Services of a namespace by name, without keys and endpoints. It returns nil if Herald handles none of them.
+func ServicesIn(ctx context.Context, cache client.Reader, namespace, class string) (map[string]deadpods.Service, error) {
 	var services corev1.ServiceList
 	if err := cache.List(ctx, &services, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list the Services of namespace %s: %w", namespace, err)
@@ -102,6 +100,11 @@ func ServicesOfPods(ctx context.Context, cache, api client.Reader, namespace, cl
 	if !handles {
 		return nil, nil
 	}
+	return known, nil
+}
+
+// WithEndpoints returns the result of ServicesIn with the ready endpoints.
+func WithEndpoints(ctx context.Context, api client.Reader, namespace string, known map[string]deadpods.Service) ([]deadpods.Service, error) {
 	var list discoveryv1.EndpointSliceList
 	if err := api.List(ctx, &list, fromWatchCache(), client.InNamespace(namespace)); err != nil {
 		return nil, fmt.Errorf("list the EndpointSlices of namespace %s: %w", namespace, err)

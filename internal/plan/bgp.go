@@ -56,9 +56,9 @@ func blocked(v *View) lb.BGPVerdict {
 		return lb.BGPVerdict{}
 	case v.Nodes[i].NetworkUnavailable:
 		return notAdvertised(lb.NodeNetworkUnavailable, "the node's NetworkUnavailable condition is True")
-	case v.Nodes[i].Excluded && !v.IgnoreExcludeLabel && v.Draining:
+	case v.Excludes(v.Nodes[i]) && v.Draining:
 		return notAdvertised(lb.NodeLabeledExcludeBalancers, "the node has the exclude label: its routes are withdrawn after the drain time")
-	case v.Nodes[i].Excluded && !v.IgnoreExcludeLabel:
+	case v.Excludes(v.Nodes[i]):
 		return notAdvertised(lb.NodeLabeledExcludeBalancers, "the node has the exclude label")
 	}
 	return lb.BGPVerdict{}

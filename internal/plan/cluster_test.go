@@ -31,8 +31,8 @@ func newCluster() *cluster {
 				Pools:            []lb.Pool{{Name: "blue", Ranges: []lb.Range{ranged("10.0.0.0", "10.0.0.255"), ranged("2001:db8::", "2001:db8::ff")}}},
 				L2Advertisements: []lb.L2Advertisement{{Name: "lan", Pools: []lb.PoolName{"blue"}, Nodes: abc}},
 			},
-			Speakers: abc,
-			Links:    []lb.Link{{Name: "eth0", ARP: true, NDP: true}, {Name: "eth1", ARP: true}, {Name: "eth2", UnusableReason: "no carrier"}},
+			Roster: lb.Roster{Speakers: abc},
+			Links:  []lb.Link{{Name: "eth0", ARP: true, NDP: true}, {Name: "eth1", ARP: true}, {Name: "eth2", UnusableReason: "no carrier"}},
 		},
 		svc: lb.Service{
 			Key:       lb.ServiceKey{Namespace: "default", Name: "web"},

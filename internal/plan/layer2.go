@@ -30,7 +30,7 @@ type layer2Planner struct {
 func newLayer2Planner(v *View) layer2Planner {
 	p := layer2Planner{view: v, byPool: map[lb.PoolName][]l2Advertisement{}, own: Networks(v.Links)}
 	for _, n := range v.Nodes {
-		if v.blocker(n) == "" {
+		if v.Obstacle(n) == "" {
 			p.eligible = append(p.eligible, n.Name)
 		}
 		if n.Cordoned {

@@ -64,7 +64,7 @@ func (s ServiceEndpoints) Terminates(node, owner lb.NodeName, a netip.Addr) bool
 // Excludes reports whether the label exclude-from-external-load-balancers keeps a node from announcing.
 func (p *Planner) Excludes(node lb.NodeName) bool {
 	n, _ := p.node(node)
-	return n.Excluded && !p.view.IgnoreExcludeLabel
+	return p.view.Excludes(n)
 }
 
 // HasNode reports whether a Node with this name exists.

@@ -28,19 +28,6 @@ const WhyDeleted = "the Service was deleted, is not of type LoadBalancer, or has
 // New returns a Planner. The caller must not change the view afterwards.
 func New(v View) *Planner { return &Planner{&v, newLayer2Planner(&v), newBGPPlanner(&v)} }
 
-// blocker returns the reason why a node cannot announce, or "" if it can.
-func (v *View) blocker(n lb.Node) lb.Reason {
-	switch {
-	case n.Excluded && !v.IgnoreExcludeLabel:
-		return lb.NodeLabeledExcludeBalancers
-	case n.NetworkUnavailable:
-		return lb.NodeNetworkUnavailable
-	case v.Speakers != nil && !slices.Contains(v.Speakers, n.Name):
-		return lb.NoSpeaker
-	}
-	return ""
-}
-
 // PoolOf returns the pool that contains an address of a Service. After a pool was split, the two addresses of a Service may
 // be in different pools. If no pool contains the address, PoolOf returns svc.Pool, which may be empty. So an address in no pool stays
 // announced if svc.Pool is set. This is intended, because the user may be moving its range to another pool.

@@ -251,5 +251,5 @@ func (p *Planner) blockerOf(node lb.NodeName) lb.Reason {
 	if i < 0 {
 		return lb.NoSpeaker
 	}
-	return p.view.blocker(p.view.Nodes[i])
+	return p.view.Obstacle(p.view.Nodes[i])
 }

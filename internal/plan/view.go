@@ -20,9 +20,8 @@ type View struct {
 	Config lb.Config
 	// Nodes is sorted by name.
 	Nodes []lb.Node
-	// Speakers are the nodes with a live speaker that has a plan and a usable link. Nil means that gossip is off, and
-	// that every Node counts as having a speaker.
-	Speakers []lb.NodeName
+	// Roster counts only live speakers that have a plan and a usable link. Without gossip, they are unknown.
+	lb.Roster
 	// Restarting lists the nodes that forward packets while their speakers are gone for a moment.
 	Restarting []lb.NodeName
 	// OldRanking means that some speaker is from MetalLB, or is as old as commit 197dc21. All speakers must elect the same owner, so the election then
@@ -32,8 +31,6 @@ type View struct {
 	Reports map[lb.NodeName]Report
 	// Links are the links of this node.
 	Links []lb.Link
-	// IgnoreExcludeLabel allows nodes with the label node.kubernetes.io/exclude-from-external-load-balancers to announce.
-	IgnoreExcludeLabel bool
 	// Draining means that this node has just received the exclude label. The node keeps advertising its routes for a short
 	// time, with the community GRACEFUL_SHUTDOWN.
 	Draining bool

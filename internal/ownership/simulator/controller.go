@@ -47,7 +47,7 @@ func (w *world) judge() {
 			reports[n.name] = w.reports[n.name]
 		}
 	}
-	verdict := deadpods.Judge(ready, reports)
+	verdict := deadpods.Judge(ready, lb.Roster{}, reports)
 	w.deadNodes = slices.DeleteFunc(w.deadNodes, func(n lb.NodeName) bool { return !slices.Contains(verdict.Suspected, n) })
 	for _, loss := range verdict.Lost {
 		if slices.Contains(w.deadNodes, loss.Node) {

@@ -1,0 +1,114 @@
+package deadpods
+
+import (
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// kube-proxy refuses clients on an address that its Service does not list. So a node returns to the lists as soon as it works, and a node that
+// fails again and again is removed later.
+const (
+	// A node that has recovered from a failure must fail for firstPatience before it is removed again, and twice as long after each further
+	// removal, up to lastPatience. That ends when it has not failed for calmTime.
+	firstPatience = 10 * time.Second
+	lastPatience  = 40 * time.Second
+	calmTime      = 10 * time.Minute
+	// Speakers stop reporting a silent node after a minute. If the reports end after longSilence, the node counts as silent for noticeTime more:
+	// Kubernetes is late if the node has led the controller managers.
+	longSilence = 55 * time.Second
+	noticeTime  = 30 * time.Second
+	// reportCheck is the time between two looks at a silent node, whose reports may expire.
+	reportCheck = 5 * time.Second
+)
+
+// Absence decides when a node is missing from the Services that list nodes. The zero value is a node that has never failed.
+type Absence struct {
+	silence, proxy failure
+	// reported means that speakers report the node as silent. If they have only given up, it counts as silent until the time "presumed".
+	reported bool
+	presumed time.Time
+}
+
+// Observation is what is known about a node at one moment.
+type Observation struct {
+	Node    lb.NodeName
+	Verdict Verdict
+	// Ready is the word of Kubernetes, and ProxyDown that of the node's speaker.
+	Ready, ProxyDown bool
+}
+
+// Observe records the state of the node.
+func (a *Absence) Observe(o Observation, now time.Time) {
+	back, began := slices.Contains(o.Verdict.Back, o.Node), now
+	i := slices.IndexFunc(o.Verdict.Lost, func(l Loss) bool { return l.Node == o.Node })
+	if i >= 0 {
+		began = now.Add(-o.Verdict.Lost[i].Silent)
+	}
+	witnessLeft := a.reported && slices.Contains(o.Verdict.Suspected, o.Node) && !back
+	reported := i >= 0 || witnessLeft
+	switch {
+	case back, !o.Ready:
+		a.presumed = time.Time{}
+	case a.reported && !reported && now.Sub(a.silence.since) >= longSilence:
+		a.presumed = now.Add(noticeTime)
+	}
+	a.reported = reported
+	a.silence.observe(reported || now.Before(a.presumed), began, now)
+	if back { // a reboot is no false alarm
+		a.silence.forgive()
+	}
+	a.proxy.observe(o.ProxyDown, now, now)
+	a.proxy.forgive()
+}
+
+// Silent reports whether the node is left out because it does not answer.
+func (a *Absence) Silent() bool { return a.silence.counts }
+
+// ProxyDown reports whether the node is left out because its kube-proxy has failed.
+func (a *Absence) ProxyDown() bool { return a.proxy.counts }
+
+// Deadlines returns the times at which the node needs another Observation, even if nothing changes.
+func (a *Absence) Deadlines(now time.Time) (out []time.Time) {
+	if a.silence.failing {
+		out = append(out, now.Add(reportCheck))
+	}
+	for _, f := range []failure{a.silence, a.proxy} {
+		if f.failing && !f.counts {
+			out = append(out, f.since.Add(f.patience))
+		}
+	}
+	return out
+}
+
+// failure follows one kind of failure of a node.
+type failure struct {
+	// failing means that the node has failed at the time "since". "counts" means that this has lasted for the time "patience".
+	failing, counts bool
+	since, ended    time.Time
+	patience        time.Duration
+	// removed means that the last failure has counted, and has not raised the patience yet.
+	removed bool
+}
+
+func (f *failure) observe(failing bool, began, now time.Time) {
+	switch {
+	case failing && !f.failing:
+		f.since, f.removed = began, false
+		if now.Sub(f.ended) >= calmTime {
+			f.patience = 0
+		}
+	case !failing && f.failing:
+		f.ended, f.removed = now, f.counts
+	}
+	f.failing = failing
+	f.counts = failing && now.Sub(f.since) >= f.patience
+}
+
+// forgive raises the patience once for a removal that has ended.
+func (f *failure) forgive() {
+	if f.removed {
+		f.removed, f.patience = false, min(max(2*f.patience, firstPatience), lastPatience)
+	}
+}

@@ -1,0 +1,81 @@
+package kube
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/internal/deadpods"
+)
+
+// labelTemplateGeneration is the label of a DaemonSet's pod that names the version of its template.
+const labelTemplateGeneration = "pod-template-generation"
+
+// DeadPods converts pods of one namespace and one node. It reads DaemonSets and PodDisruptionBudgets only if a pod needs that. The result
+// is valid even after an error: it assumes the worst of what could not be read.
+func DeadPods(ctx context.Context, api client.Reader, namespace string, pods []*corev1.Pod, cordoned bool) ([]deadpods.Pod, error) {
+	var (
+		sets                appsv1.DaemonSetList
+		budgets             policyv1.PodDisruptionBudgetList
+		setsErr, budgetsErr error
+	)
+	list := func(kind string, into client.ObjectList) error {
+		if err := api.List(ctx, into, fromWatchCache(), client.InNamespace(namespace)); err != nil {
+			return fmt.Errorf("list the %s of namespace %s: %w", kind, namespace, err)
+		}
+		return nil
+	}
+	if slices.ContainsFunc(pods, func(p *corev1.Pod) bool { return ownerOf(p) == deadpods.DaemonSet }) {
+		setsErr = list("DaemonSets", &sets)
+	}
+	if cordoned {
+		budgetsErr = list("PodDisruptionBudgets", &budgets)
+	}
+	out := make([]deadpods.Pod, len(pods))
+	for i, pod := range pods {
+		out[i] = deadpods.Pod{
+			UID: string(pod.UID), Owner: ownerOf(pod),
+			Outdated: setsErr != nil || slices.ContainsFunc(sets.Items, func(set appsv1.DaemonSet) bool { return replaces(&set, pod) }),
+			Guarded:  budgetsErr != nil || slices.ContainsFunc(budgets.Items, func(b policyv1.PodDisruptionBudget) bool { return guards(&b, pod) }),
+		}
+	}
+	return out, errors.Join(setsErr, budgetsErr)
+}
+
+func ownerOf(pod *corev1.Pod) deadpods.Owner {
+	owner := metav1.GetControllerOfNoCopy(pod)
+	switch {
+	case owner == nil || owner.APIVersion != "apps/v1":
+	case owner.Kind == "ReplicaSet":
+		return deadpods.ReplicaSet
+	case owner.Kind == "DaemonSet":
+		return deadpods.DaemonSet
+	}
+	return deadpods.OtherOwner
+}
+
+// replaces reports whether a DaemonSet may be about to replace a pod. After a rollback, a pod of an earlier generation is up to date again. Only
+// the status shows that, and it does not count the revisions of misscheduled pods.
+func replaces(set *appsv1.DaemonSet, pod *corev1.Pod) bool {
+	if !metav1.IsControlledBy(pod, set) || set.Spec.UpdateStrategy.Type == appsv1.OnDeleteDaemonSetStrategyType {
+		return false
+	}
+	generation, labeled := pod.Labels[labelTemplateGeneration]
+	newest := labeled && generation == set.Annotations[appsv1.DeprecatedTemplateGeneration]
+	status := set.Status
+	allUpdated := status.ObservedGeneration >= set.Generation && status.UpdatedNumberScheduled >= status.CurrentNumberScheduled && status.NumberMisscheduled == 0
+	return !newest && !allUpdated
+}
+
+func guards(budget *policyv1.PodDisruptionBudget, pod *corev1.Pod) bool {
+	selector, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)
+	return err == nil && selector.Matches(labels.Set(pod.Labels)) // evictions ignore a budget with an invalid selector, too
+}
