@@ -255,7 +255,7 @@ speaker:
   # Seconds between repeated ARP and NDP announcements of each address. Empty or 0 means 60.
   gratuitousARPInterval: null
   # How long the other nodes wait for a silent node before they take its addresses, from 0s to 30s. Empty or "auto" means 1s on virtual
-  # machines, which pause for snapshots, and 0s on other nodes. The Node annotation metallb.io/pause-tolerance takes precedence.
+  # machines, on Wi-Fi and in tunnels, and 0s on other nodes. The Node annotation metallb.io/pause-tolerance takes precedence.
   pauseTolerance: ""
   image:
     repository: ghcr.io/herald-lb/speaker
