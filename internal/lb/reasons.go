@@ -81,7 +81,7 @@ var sourceReasons = ReasonGroup{
 		{NoMatchingNetwork, "Most nodes have no network that an item of followNetwork could follow.", "Check within and interface of the item, and that the nodes have addresses in the network."},
 		{NetworkChanged, "The pool follows another network, and its Services move there with their host parts.", nothingToDo},
 		{NoMatchingNode, "No node gives an address to the pool.", "Check nodeSelectors and type under nodeAddresses, and that no range of another pool contains the addresses of the nodes."},
-		{ProxyUsesIPVS, "kube-proxy is in IPVS mode, or the service proxy of kube-router runs. Nodes could not reach each other if Services had their addresses.", useOtherProxyMode},
+		{ProxyUsesIPVS, "With kube-proxy in IPVS mode, or with the service proxy of kube-router, nodes cannot reach each other if Services have their addresses.", useOtherProxyMode},
 		{OnNodes, "The Service has its ports on the nodes' own addresses, which need no announcement.", nothingToDo},
 		{NoServingNode, "None of the nodes of the pool can serve the Service.", "Read the message: it gives the cause for each node."},
 		{HostReport, "The message lists the networks of the node, the ports of its speaker, and its addresses behind NAT.", nothingToDo},
