@@ -202,7 +202,7 @@ func (w *World) restartInTurn(ctx context.Context) error {
 // awaitPods waits until each running node has a ready speaker and a ready web pod.
 func (w *World) awaitPods(ctx context.Context) error {
 	return herald.Await(ctx, "a speaker and a web pod on each node", func(ctx context.Context) error {
-		pods, err := w.Client().CoreV1().Pods("").List(ctx, metav1.ListOptions{LabelSelector: "controller-revision-hash"})
+		pods, err := w.Client().CoreV1().Pods("").List(ctx, metav1.ListOptions{LabelSelector: "controller-revision-hash,app in (metallb,web)"})
 		if err != nil {
 			return err
 		}
