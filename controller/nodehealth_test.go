@@ -47,7 +47,7 @@ func TestANodeWithoutASpeakerIsNoWitness(t *testing.T) {
 	report := func(message string) *snapshot {
 		return snapshotOfNodes(nodes, speakerState("a", lb.SilentNodes, message), speakerState("b", lb.SilentNodes, ""))
 	}
-	troubles, _ := health.troubles(nodes, report("b is silent for 80ms"), now)
+	troubles, _ := health.troubles(nodes, report("b is silent for 1s"), now)
 	if troubles["b"] != silent || !troubles["tainted"].Unconfirmed {
 		t.Errorf("troubles %+v, want b silent, and tainted unconfirmed", troubles)
 	}

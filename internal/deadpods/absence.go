@@ -10,6 +10,8 @@ import (
 // kube-proxy refuses clients on an address that its Service does not list. So a node returns to the lists as soon as it works, and a node that
 // fails again and again is removed later.
 const (
+	// shortGap is the silence for which a node always stays. A kube-proxy needs about as long to restore its rules.
+	shortGap = time.Second
 	// A node that has recovered from a failure must fail for firstPatience before it is removed again, and twice as long after each further
 	// removal, up to lastPatience. That ends when it has not failed for calmTime.
 	firstPatience = 10 * time.Second
@@ -55,11 +57,11 @@ func (a *Absence) Observe(o Observation, now time.Time) {
 		a.presumed = now.Add(noticeTime)
 	}
 	a.reported = reported
-	a.silence.observe(reported || now.Before(a.presumed), began, now)
+	a.silence.observe(reported || now.Before(a.presumed), began, now, shortGap)
 	if back { // a reboot is no false alarm
 		a.silence.forgive()
 	}
-	a.proxy.observe(o.ProxyDown, now, now)
+	a.proxy.observe(o.ProxyDown, now, now, 0)
 	a.proxy.forgive()
 }
 
@@ -92,12 +94,13 @@ type failure struct {
 	removed bool
 }
 
-func (f *failure) observe(failing bool, began, now time.Time) {
+// observe records whether the node fails. A node that has been calm gets the patience "least".
+func (f *failure) observe(failing bool, began, now time.Time, least time.Duration) {
 	switch {
 	case failing && !f.failing:
 		f.since, f.removed = began, false
 		if now.Sub(f.ended) >= calmTime {
-			f.patience = 0
+			f.patience = least
 		}
 	case !failing && f.failing:
 		f.ended, f.removed = now, f.counts

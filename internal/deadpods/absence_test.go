@@ -12,7 +12,8 @@ func TestAbsence(t *testing.T) {
 	node := []lb.NodeName{""}
 	var (
 		works     = Observation{Ready: true}
-		lost      = Observation{Ready: true, Verdict: Verdict{Lost: []Loss{{}}, Suspected: node}}
+		lost      = Observation{Ready: true, Verdict: Verdict{Lost: []Loss{{Silent: shortGap}}, Suspected: node}}
+		justLost  = Observation{Ready: true, Verdict: Verdict{Lost: []Loss{{Silent: 80 * time.Millisecond}}, Suspected: node}}
 		suspected = Observation{Ready: true, Verdict: Verdict{Suspected: node}}
 		back      = Observation{Ready: true, Verdict: Verdict{Back: node}}
 		disputed  = Observation{Ready: true, Verdict: Verdict{Back: node, Suspected: node}}
@@ -25,8 +26,9 @@ func TestAbsence(t *testing.T) {
 		out    bool
 	}
 	for name, steps := range map[string][]step{
+		"gaps of less than a second":   {{0, justLost, false}, {1, back, false}, {5, justLost, false}, {6, justLost, true}},
 		"three gaps":                   {{0, lost, true}, {1, works, false}, {1, back, false}, {5, lost, false}, {9, back, false}, {20, lost, false}, {26, back, false}},
-		"longer and longer gaps":       {{0, lost, true}, {1, back, false}, {5, lost, false}, {15, lost, true}, {16, back, false}, {20, lost, false}, {39, lost, false}, {40, lost, true}},
+		"longer and longer gaps":       {{0, lost, true}, {1, back, false}, {5, lost, false}, {15, lost, true}, {16, back, false}, {20, lost, false}, {38, lost, false}, {39, lost, true}},
 		"it has been calm":             {{0, lost, true}, {1, back, false}, {601, lost, true}},
 		"two reboots":                  {{0, lost, true}, {20, works, false}, {30, lost, true}},
 		"one witness is not enough":    {{0, suspected, false}},
