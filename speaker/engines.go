@@ -54,7 +54,7 @@ func newEngines(l logger, o options, d *durations) *engines {
 		leaving:  wake.New(),
 	}
 	claimed := func(a netip.Addr, mac net.HardwareAddr) { e.driver.Claimed(a, mac) }
-	e.layer2 = layer2.New(l, layer2.Config{Refresh: o.refresh, Gained: d.frameSent, Claimed: claimed})
+	e.layer2 = layer2.New(l, layer2.Config{Refresh: o.refresh, Limit: o.frameLimit, Gained: d.frameSent, Claimed: claimed})
 	return e
 }
 

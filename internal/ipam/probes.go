@@ -1,6 +1,7 @@
 package ipam
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"slices"
@@ -122,14 +123,20 @@ func (a *Allocator) Following(addr netip.Addr, n int) (out []netip.Addr) {
 	return out
 }
 
-// lengths returns a function that says how long the machine with a quarantined address must be silent.
-func (a *Allocator) lengths() func(netip.Addr) time.Duration {
+// requestedInVain returns the addresses that waiting Services request.
+func (a *Allocator) requestedInVain() map[netip.Addr]bool {
 	requested := map[netip.Addr]bool{}
 	for _, g := range a.waiting.groups {
 		for _, addr := range g.addresses {
 			requested[addr] = true
 		}
 	}
+	return requested
+}
+
+// lengths returns a function that says how long the machine with a quarantined address must be silent.
+func (a *Allocator) lengths() func(netip.Addr) time.Duration {
+	requested := a.requestedInVain()
 	return func(addr netip.Addr) time.Duration {
 		if requested[addr] {
 			return a.quarantine.length / impatience
@@ -138,8 +145,8 @@ func (a *Allocator) lengths() func(netip.Addr) time.Duration {
 	}
 }
 
-// Recheck returns the quarantined addresses that need a probe, sorted, and the time at which the next one does. That time is zero if the quarantine
-// is empty.
+// Recheck returns the quarantined addresses that need a probe, and the time at which the next one does. That time is zero if the quarantine
+// is empty. Requested addresses come first, and then those that have waited longest, because a large quarantine has more than a link may send.
 func (a *Allocator) Recheck() (due []netip.Addr, next time.Time) {
 	lengthOf := a.lengths()
 	for addr, q := range a.quarantine.entries {
@@ -154,7 +161,9 @@ func (a *Allocator) Recheck() (due []netip.Addr, next time.Time) {
 			next = probe
 		}
 	}
-	slices.SortFunc(due, netip.Addr.Compare)
+	slices.SortFunc(due, func(x, y netip.Addr) int {
+		return cmp.Or(cmp.Compare(lengthOf(x), lengthOf(y)), a.quarantine.entries[x].probed.Compare(a.quarantine.entries[y].probed), x.Compare(y))
+	})
 	return due, next
 }
 

@@ -23,11 +23,13 @@ import (
 )
 
 // annotationProbe holds the controller's last request in the ConfigurationState of a speaker. Only that speaker watches the object.
-const annotationProbe = prefix + "probe"
+const annotationProbe, annotationProbePace = prefix + "probe", prefix + "probe-pace"
 
 // RequestProbe asks the speaker of a node to probe addresses.
 func RequestProbe(ctx context.Context, c client.Client, namespace string, node lb.NodeName, r lb.ProbeRequest) error {
-	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]string{annotationProbe: r.String()}}})
+	// The pace names its request, because an older controller would not replace it.
+	annotations := map[string]string{annotationProbe: r.String(), annotationProbePace: fmt.Sprint(r.ID, " ", r.Pace)}
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": annotations}})
 	if err != nil {
 		return err
 	}
@@ -44,6 +46,7 @@ func (s *ConfigurationState) OnProbeRequest(handle func(lb.ProbeRequest)) {
 	s.look = func(o client.Object) {
 		text := o.GetAnnotations()[annotationProbe]
 		if r := lb.ParseProbeRequest(text); last != nil && text != *last && r.ID != 0 {
+			r.Pace = lb.ParsePace(strings.TrimPrefix(o.GetAnnotations()[annotationProbePace], fmt.Sprint(r.ID, " ")))
 			handle(r)
 		}
 		last = &text

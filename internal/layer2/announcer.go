@@ -22,6 +22,8 @@ type Config struct {
 	// Refresh is the interval at which each address is announced again while nothing changes. It varies randomly by up to 25 %. Without a refresh,
 	// switches may forget the port of a MAC address after 5 minutes (IEEE 802.1D-2004 section 7.9.2). Zero turns the refresh off.
 	Refresh time.Duration
+	// Limit caps the unrequested frames on each link: those of the Announcer, of its Lookout, and pings.
+	Limit FrameLimit
 	// Segment opens the connections to links. The default is the kernel.
 	Segment Segment
 	// Gained is called for each address that this node gains, after the first gratuitous frame for that address
@@ -39,6 +41,7 @@ type Config struct {
 type Announcer struct {
 	logger  log.Logger
 	config  Config
+	budget  *budget
 	wake    wake.Signal // the desired state changed, or a responder failed
 	changed wake.Signal
 	desired atomic.Pointer[desired]
@@ -83,6 +86,7 @@ func New(logger log.Logger, cfg Config) *Announcer {
 	a := &Announcer{
 		logger:     logger,
 		config:     cfg,
+		budget:     newBudget(cfg.Limit),
 		wake:       wake.New(),
 		changed:    wake.New(),
 		responders: map[endpoint]*responder{},
@@ -139,6 +143,10 @@ func (a *Announcer) Defend(addr netip.Addr) {
 		}
 	}
 }
+
+// Ping calls a function that sends one ARP or NDP frame on the link with this index, if the budget allows that now. It reports whether it has. The
+// function must not block.
+func (a *Announcer) Ping(link int, send func()) bool { return a.budget.ping(link, send) }
 
 // Start answers and announces until ctx ends, and returns when all sockets are closed. It sends nothing
 // when an address is withdrawn: the new owner announces itself.

@@ -549,7 +549,7 @@ func TestMissedRoundsAreNotSentTogether(t *testing.T) {
 	s := newSchedule(0, start)
 	s.add([]*entry{{}}, start)
 	late := start.Add(time.Minute)
-	if n := len(s.due(late)) + len(s.due(late)); n != 1 {
+	if n := len(slices.Concat(s.due(late))) + len(slices.Concat(s.due(late))); n != 1 {
 		t.Errorf("%d rounds at the same time, want 1", n)
 	}
 	if next := s.next(late); !next.Equal(late.Add(rounds[1])) {

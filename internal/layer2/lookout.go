@@ -20,8 +20,8 @@ import (
 const (
 	// A Lookout reads framesPerSecond from each socket, after a burst of frameBurst. The kernel drops the rest.
 	framesPerSecond, frameBurst = 5000, 2000
-	// maxQueries limits the queries that wait for the socket.
-	maxQueries = 4096
+	// maxQueries limits the periodic queries that wait for the goroutine of Start.
+	maxQueries = 1 << 16
 	// reopenPause is the pause before another attempt to open a socket.
 	reopenPause = 5 * time.Second
 )
@@ -39,13 +39,19 @@ type Use struct {
 // the answers of the [Announcer].
 type Lookout struct {
 	logger log.Logger
+	budget *budget
+	open   func(lb.Link, protocol) (Conn, error)
 	seen   func(Use)
+	asked  func(round uint64)
 	wake   wake.Signal
 
 	listening atomic.Pointer[lb.Listening]
-	mu        sync.Mutex // guards the next two fields
-	links     []lb.Link
-	queries   []lb.Query
+	// current is the ID of the last round.
+	current atomic.Uint64
+	mu      sync.Mutex // guards the next three fields
+	links   []lb.Link
+	queries []lb.Query
+	round   *lb.Round
 
 	// Only the goroutine of Start uses posts.
 	posts map[endpoint]*post
@@ -58,13 +64,16 @@ type post struct {
 	linkLocal netip.Addr
 	// listening is the value for which the filter and the groups are set.
 	listening *lb.Listening
-	groups    groups
-	ended     chan struct{}
+	// deaf means that the filter is out of date.
+	deaf   bool
+	groups groups
+	ended  chan struct{}
 }
 
-// NewLookout returns a Lookout. It calls "seen" from several goroutines. That function must not block, and may get other addresses than were asked for.
-func NewLookout(l log.Logger, seen func(Use)) *Lookout {
-	o := &Lookout{logger: l, seen: seen, wake: wake.New(), posts: map[endpoint]*post{}}
+// NewLookout returns a Lookout that shares the budget of this Announcer. It calls "seen" and "asked" from several goroutines, and they must not
+// block. "seen" may get other addresses than were asked for.
+func (a *Announcer) NewLookout(seen func(Use), asked func(round uint64)) *Lookout {
+	o := &Lookout{logger: a.logger, budget: a.budget, open: openLookout, seen: seen, asked: asked, wake: wake.New(), posts: map[endpoint]*post{}}
 	o.listening.Store(&lb.Listening{})
 	return o
 }
@@ -83,8 +92,18 @@ func (o *Lookout) Listen(l *lb.Listening) {
 	o.wake.Notify()
 }
 
-// Ask sends the queries, after the last call of Listen has taken effect.
-func (o *Lookout) Ask(queries []lb.Query) {
+// Ask sends a round after the last call of Listen has taken effect, and ends the previous round. It calls "asked" when all queries have left the
+// node. It never does if one of them cannot be sent, or if its answer could not be received.
+func (o *Lookout) Ask(round *lb.Round) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.round = round
+	o.current.Store(round.ID)
+	o.wake.Notify()
+}
+
+// Sweep sends queries whenever the budget has room, unless their addresses are no longer listened for.
+func (o *Lookout) Sweep(queries []lb.Query) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.queries) < maxQueries {
@@ -104,19 +123,24 @@ func (o *Lookout) Start(ctx context.Context) {
 		case <-retry:
 		}
 		o.mu.Lock()
-		links, queries := o.links, o.queries
-		o.queries = nil
+		links, queries, round := o.links, o.queries, o.round
+		o.queries, o.round = nil, nil
 		o.mu.Unlock()
 		if retry = nil; !o.openPosts(links) {
 			retry = time.After(reopenPause)
 		}
 		for _, p := range o.posts {
-			if err := p.listen(o.listening.Load()); err != nil {
+			err := p.listen(o.listening.Load())
+			p.deaf = err != nil
+			if err != nil {
 				level.Debug(o.logger).Log("msg", "cannot listen for conflicts", "link", p.link, "error", err)
 				retry = time.After(reopenPause)
 			}
-			p.ask(queries)
 		}
+		if round != nil {
+			o.ask(round)
+		}
+		o.sweep(queries)
 	}
 }
 
@@ -133,11 +157,12 @@ func (o *Lookout) openPosts(links []lb.Link) (complete bool) {
 		}
 		_ = p.conn.Close()
 		<-p.ended
+		o.budget.forget(&p.endpoint)
 		return true
 	})
 	for at, link := range wanted {
 		if o.posts[at] == nil {
-			conn, err := openLookout(link, at.protocol)
+			conn, err := o.open(link, at.protocol)
 			if err != nil {
 				continue
 			}
@@ -175,16 +200,50 @@ func (p *post) listen(l *lb.Listening) error {
 	return err
 }
 
-// ask sends the queries for this link and protocol. It gives up if the link's queue stays full.
-func (p *post) ask(queries []lb.Query) {
-	var buf frameBuffer
-	for _, q := range queries {
-		if q.Link != p.link || !p.carries(q.Address) {
-			continue
+// classOf maps each pace to the class of its queries.
+var classOf = map[lb.Pace]class{lb.Prompt: classPromptProbe, lb.Measured: classMeasuredProbe, lb.AtRest: classIdleProbe}
+
+func (o *Lookout) ask(round *lb.Round) {
+	o.budget.expect(round.Newcomers)
+	var left atomic.Int64
+	left.Store(int64(len(round.Queries)))
+	wanted := func(lb.Query) bool { return o.current.Load() == round.ID }
+	o.submit(classOf[round.Pace], round.Queries, wanted, func() {
+		if left.Add(-1) == 0 {
+			o.asked(round.ID)
 		}
-		if _, err := p.conn.Write(p.query(&buf, q, p.linkLocal)); err != nil {
-			return
+	})
+}
+
+func (o *Lookout) sweep(queries []lb.Query) {
+	wanted := func(q lb.Query) bool {
+		_, found := slices.BinarySearchFunc(o.listening.Load().Addresses, q.Address, netip.Addr.Compare)
+		return found
+	}
+	o.submit(classIdle, queries, wanted, func() {})
+}
+
+// submit passes queries to the budget. It sends those that are still wanted when their turn comes, and calls "sent" after each of them.
+func (o *Lookout) submit(c class, queries []lb.Query, wanted func(lb.Query) bool, sent func()) {
+	for _, p := range o.posts {
+		var frames []outgoing
+		linkLocal := p.linkLocal
+		for _, q := range queries {
+			if p.deaf || q.Link != p.link || !p.carries(q.Address) {
+				continue
+			}
+			frames = append(frames, outgoing{frameKey{socket: &p.endpoint, class: c, address: q.Address}, func(buf *frameBuffer) error {
+				if !wanted(q) {
+					return errObsolete
+				}
+				_, err := p.conn.Write(p.query(buf, q, linkLocal))
+				if err == nil {
+					sent()
+				}
+				return err
+			}})
 		}
+		o.budget.submit(p.index, frames)
 	}
 }
 

@@ -70,6 +70,7 @@ func (r *responder) close() {
 		level.Debug(r.logger).Log("msg", "cannot close socket", "error", err)
 	}
 	r.ended.Wait()
+	r.announcer.budget.forget(&r.endpoint)
 }
 
 // err returns why the responder has failed, or nil.
@@ -138,7 +139,8 @@ func (r *responder) maintain() {
 		if delays := r.refreshes.Swap(nil); delays != nil {
 			r.schedule.addPasses(*delays, now)
 		}
-		r.sendRefresh(r.schedule.refresh(r.table, now))
+		r.sendRefresh(classRepeat, r.schedule.pass(r.table, now))
+		r.sendRefresh(classIdle, r.schedule.refresh(r.table, now))
 		r.defend()
 		pause := time.Until(r.schedule.next(now))
 		if !joined {
@@ -174,58 +176,76 @@ func (r *responder) setFilter(t table) {
 	r.targets = targets
 }
 
-// sendBurst sends the next frames for entries that this node still owns. Over ARP, the replies follow after all requests, because a request ends
-// the outage of most clients. If the link's send queue stays full, sendBurst skips the remaining frames in this round, because waiting for the queue
-// would delay joining the multicast groups.
-func (r *responder) sendBurst(entries []*entry) {
-	var buf frameBuffer
-	entries = slices.DeleteFunc(entries, func(e *entry) bool {
-		now := r.table.find(e.Address)
-		return now == nil || !now.continues(e) || !r.draws(now)
-	})
-	for _, e := range entries {
-		if errors.Is(r.sendGratuitous(e, &buf), os.ErrDeadlineExceeded) {
-			return
+// sendBurst sends the next frames of bursts. Over ARP, the replies follow after all requests, because a request ends the outage of most clients.
+func (r *responder) sendBurst(first, repeats []*entry) {
+	var requests, replies []outgoing
+	for i, e := range slices.Concat(first, repeats) {
+		wanted := func(now *entry) bool { return now.continues(e) && r.draws(now) }
+		if r.current(e.Address, wanted) == nil {
+			continue // it must not replace a waiting frame of a newer burst
+		}
+		key := frameKey{class: classRepeat, address: e.Address}
+		if i < len(first) {
+			key.class = classFirst
+		}
+		requests = append(requests, r.gratuitous(key, wanted))
+		if r.protocol == protocolARP {
+			replies = append(replies, r.gratuitous(frameKey{class: classRepeat, address: e.Address, reply: true}, wanted))
 		}
 	}
-	for _, e := range entries {
-		if r.protocol != protocolARP || errors.Is(r.send(e, gratuitousReply(&buf, &r.endpoint, e.Address)), os.ErrDeadlineExceeded) {
-			return
-		}
-	}
+	r.announcer.budget.submit(r.index, append(requests, replies...))
 }
 
 // sendRefresh sends one gratuitous frame for each entry that has the role lb.Owner and is announced on this link.
-func (r *responder) sendRefresh(entries []*entry) {
-	var buf frameBuffer
+func (r *responder) sendRefresh(c class, entries []*entry) {
+	var frames []outgoing
 	for _, e := range entries {
 		if r.draws(e) {
-			_ = r.sendGratuitous(e, &buf)
+			frames = append(frames, r.gratuitous(frameKey{class: c, address: e.Address}, r.draws))
 		}
 	}
+	r.announcer.budget.submit(r.index, frames)
 }
 
 // defend sends one gratuitous frame for each attacked address (RFC 5227 section 2.4). It also moves the clients of a previous owner, but so has the attack.
 func (r *responder) defend() {
-	var buf frameBuffer
+	answers := func(e *entry) bool { return r.announces(e) && e.Role != lb.PreviousOwner }
+	var frames []outgoing
 	for len(r.attacked) > 0 {
-		if e := r.table.find(<-r.attacked); e != nil && r.announces(e) && e.Role != lb.PreviousOwner {
-			_ = r.sendGratuitous(e, &buf)
-		}
+		frames = append(frames, r.gratuitous(frameKey{class: classRepeat, address: <-r.attacked}, answers))
 	}
+	r.announcer.budget.submit(r.index, frames)
 }
 
-func (r *responder) sendGratuitous(e *entry, buf *frameBuffer) error {
-	if r.protocol == protocolNDP {
-		return r.send(e, unsolicitedAdvertisement(buf, &r.endpoint, e.Address))
+// current returns the present entry of an address if it is wanted, and otherwise nil.
+func (r *responder) current(a netip.Addr, wanted func(*entry) bool) *entry {
+	if e := r.announcer.desired.Load().table.find(a); e != nil && wanted(e) {
+		return e
 	}
-	return r.send(e, gratuitousRequest(buf, &r.endpoint, e.Address))
+	return nil
+}
+
+// gratuitous returns a gratuitous frame. It is sent only if the entry of its address is still wanted when its turn comes.
+func (r *responder) gratuitous(key frameKey, wanted func(*entry) bool) outgoing {
+	key.socket = &r.endpoint
+	return outgoing{key, func(buf *frameBuffer) error {
+		e := r.current(key.address, wanted)
+		switch {
+		case e == nil:
+			return errObsolete
+		case r.protocol == protocolNDP:
+			return r.send(e, unsolicitedAdvertisement(buf, &r.endpoint, e.Address))
+		case key.reply:
+			return r.send(e, gratuitousReply(buf, &r.endpoint, e.Address))
+		}
+		return r.send(e, gratuitousRequest(buf, &r.endpoint, e.Address))
+	}}
 }
 
 // send sends a gratuitous frame, unless the Announcer is quiet or outdated.
 func (r *responder) send(e *entry, frame []byte) error {
 	if r.announcer.quiet.Load() || r.announcer.config.Outdated() || !r.giveMACOf(e.Absent, frame) {
-		return nil
+		return errObsolete
 	}
 	err := r.write(frame)
 	if err == nil && e.gratuitous.Add(1) == 1 {

@@ -72,22 +72,25 @@ func (s *schedule) add(entries []*entry, now time.Time) {
 	}
 }
 
-// due returns the entries that need a frame now, the most recently gained entries first. The pause before the next round starts now, so that
+// due returns the entries that need a frame now, the most recently gained entries first. "first" are those whose burst begins. The pause before the next round starts now, so that
 // a process that was stopped for a while does not send all missed rounds at once.
-func (s *schedule) due(now time.Time) []*entry {
-	var out []*entry
+func (s *schedule) due(now time.Time) (first, repeats []*entry) {
 	for i := range slices.Backward(s.bursts) {
 		b := &s.bursts[i]
 		if b.due.After(now) {
 			continue
 		}
-		out = append(out, b.entries...)
+		if b.round == 0 {
+			first = append(first, b.entries...)
+		} else {
+			repeats = append(repeats, b.entries...)
+		}
 		if b.round++; b.round < len(rounds) {
 			b.due = now.Add(rounds[b.round])
 		}
 	}
 	s.bursts = slices.DeleteFunc(s.bursts, func(b burst) bool { return b.round == len(rounds) })
-	return out
+	return first, repeats
 }
 
 // next returns the time at which the next frames are due.
@@ -116,24 +119,37 @@ const refreshSlots = 16
 // refreshSeed distributes the addresses differently in each process.
 var refreshSeed = maphash.MakeSeed()
 
-// refresh returns the entries to announce again now, if it is time for a part of the refresh or of a pass.
+// slots is a set of parts of the addresses.
+type slots [refreshSlots]bool
+
+// refresh returns the entries to announce again now, if it is time for a part of the refresh.
 func (s *schedule) refresh(t table, now time.Time) []*entry {
-	var due [refreshSlots]bool
-	if s.refreshPart > 0 && !now.Before(s.nextRefresh) {
-		s.planRefresh(now)
-		s.slot = (s.slot + 1) % refreshSlots
-		due[s.slot] = true
+	if s.refreshPart == 0 || now.Before(s.nextRefresh) {
+		return nil
 	}
+	s.planRefresh(now)
+	s.slot = (s.slot + 1) % refreshSlots
+	var due slots
+	due[s.slot] = true
+	return due.entries(t)
+}
+
+// pass returns the entries to announce again now, if it is time for a part of a pass.
+func (s *schedule) pass(t table, now time.Time) []*entry {
+	var due slots
 	for i, p := range s.passes {
 		if !now.Before(p.due) {
 			due[p.slot], s.passes[i] = true, pass{now.Add(passPause), p.slot + 1}
 		}
 	}
 	s.passes = slices.DeleteFunc(s.passes, func(p pass) bool { return p.slot == refreshSlots })
-	if due == [refreshSlots]bool{} {
+	return due.entries(t)
+}
+
+func (due slots) entries(t table) (out []*entry) {
+	if due == (slots{}) {
 		return nil
 	}
-	var out []*entry
 	for _, e := range t {
 		if due[maphash.Comparable(refreshSeed, e.Address)%refreshSlots] {
 			out = append(out, e)

@@ -38,11 +38,16 @@ func openConn(link lb.Link, p protocol) (Conn, error) {
 }
 
 // openLookout opens a socket for the frames in which other machines use or probe an address.
-func openLookout(link lb.Link, p protocol) (*packetConn, error) {
+func openLookout(link lb.Link, p protocol) (Conn, error) {
+	etherType, filter := uint16(etherTypeARP), arpUseFilter
 	if p == protocolNDP {
-		return openPacket(link, etherTypeIPv6, ndpUseFilter)
+		etherType, filter = etherTypeIPv6, ndpUseFilter
 	}
-	return openPacket(link, etherTypeARP, arpUseFilter)
+	c, err := openPacket(link, etherType, filter)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
 }
 
 // packetConn is a packet socket that is bound to a link.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,7 +29,32 @@ type ProbeRequest struct {
 	// ID is not zero.
 	ID        uint64
 	Addresses []netip.Addr
+	// Pace is not part of the text of a request, which older speakers have to understand.
+	Pace Pace
 }
+
+// Pace says how much of a link's budget of frames some queries may use.
+type Pace uint8
+
+const (
+	// Prompt queries wait only for a limit that the user has set.
+	Prompt Pace = iota
+	// Measured queries keep the link within its budget.
+	Measured
+	// AtRest queries leave room for a new Service.
+	AtRest
+)
+
+var paces = []string{"prompt", "measured", "at-rest"}
+
+// String returns the name of the pace.
+func (p Pace) String() string { return paces[p] }
+
+// ParsePace reads the result of [Pace.String]. Any other text means Prompt.
+func ParsePace(text string) Pace { return Pace(max(0, slices.Index(paces, text))) }
+
+// ARPPingPause is the time between two pings at rest on a link where pings are ARP frames.
+const ARPPingPause = 550 * time.Millisecond
 
 // ProbeResult is the answer to the ProbeRequest with the same ID.
 type ProbeResult struct {
@@ -36,11 +62,18 @@ type ProbeResult struct {
 	Used []Conflict
 	// Proxies are the MAC addresses of machines that answer for every address. Their answers do not count.
 	Proxies []string
+	// Progress is about a newer request, whose frames wait for the budget of the link.
+	Progress ProbeProgress
 }
+
+// ProbeProgress shows that a speaker still works on a request. Count grows every few seconds.
+type ProbeProgress struct{ ID, Count uint64 }
 
 const (
 	// MaxProbes limits the addresses in a ProbeRequest.
 	MaxProbes = 128
+	// SingleService is the largest number of addresses that one Service needs.
+	SingleService = 2
 	// MaxConflicts limits the conflicts that one speaker reports.
 	MaxConflicts = 256
 )
@@ -51,6 +84,7 @@ const (
 	ofNode        = " of node "
 	answersAll    = " answers for every address"
 	requestPrefix = "request "
+	progressLine  = "working on request %d, report %d"
 )
 
 // Machine returns the MAC address, followed by the node if there is one.
@@ -103,10 +137,13 @@ func ParseProbeRequest(text string) (r ProbeRequest) {
 
 // String returns a line with the ID, and a line for each finding.
 func (r ProbeResult) String() string {
-	if r.ID == 0 {
-		return "no request yet"
-	}
 	lines := []string{fmt.Sprint(requestPrefix, r.ID)}
+	if r.ID == 0 {
+		lines[0] = "no request yet"
+	}
+	if r.Progress.ID != 0 {
+		lines = append(lines, fmt.Sprintf(progressLine, r.Progress.ID, r.Progress.Count))
+	}
 	for _, mac := range r.Proxies {
 		lines = append(lines, mac+answersAll)
 	}
@@ -125,6 +162,10 @@ func ParseProbeResult(text string) (r ProbeResult) {
 		if mac, found := strings.CutSuffix(line, answersAll); found && isMAC(mac) {
 			r.Proxies = append(r.Proxies, mac)
 		}
+		var p ProbeProgress
+		if _, err := fmt.Sscanf(line, progressLine, &p.ID, &p.Count); err == nil {
+			r.Progress = p
+		}
 	}
 	return r
 }
@@ -137,9 +178,18 @@ type Query struct {
 	InUse bool
 }
 
+// Round is a set of different queries whose sender needs to know when they have left the node.
+type Round struct {
+	ID      uint64
+	Pace    Pace
+	Queries []Query
+	// Newcomers are the addresses that the node has probed for a single new Service. Their bursts have to share the budget with the probes.
+	Newcomers []netip.Addr
+}
+
 // Listening says which frames of other machines a node needs.
 type Listening struct {
 	// Addresses are those for which it needs claims and answers. Reserved is the part of them that no node announces. The node answers
-	// probes for these, so that no other machine takes them. Reserved is sorted.
+	// probes for these, so that no other machine takes them. Both are sorted.
 	Addresses, Reserved []netip.Addr
 }

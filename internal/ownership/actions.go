@@ -21,11 +21,15 @@ type Actions struct {
 	Refresh bool
 
 	// Listen replaces the addresses for which this node needs the event [Sighting], unless it is nil.
-	Listen  *lb.Listening
+	Listen *lb.Listening
+	// Round replaces the previous round, unless it is nil. It asks for the event [Asked].
+	Round *lb.Round
+	// Queries are not urgent.
 	Queries []lb.Query
 	// Defend asks for one gratuitous frame for each address.
 	Defend []netip.Addr
 
+	// Pings need the event [Unsent] if they cannot be sent.
 	Pings []Target
 	// Probes are the speakers to ping over gossip.
 	Probes []Peer

@@ -1,6 +1,7 @@
 package ownership
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"slices"
@@ -15,8 +16,11 @@ import (
 const (
 	// defenseInterval is DEFEND_INTERVAL of RFC 5227. It is also the time between two inquiries about a conflict.
 	defenseInterval = 10 * time.Second
-	// conflictTime is how long the other machine must be silent before a conflict is over.
-	conflictTime = 35 * time.Second
+	// A conflict is over when the other machine has been silent for conflictTime, and in silentInquiries. These may wait for the budget of the link.
+	conflictTime    = 35 * time.Second
+	silentInquiries = 2
+	// maxAsked limits the suspects of one inquiry.
+	maxAsked = 16
 	// sweepInterval is the time between two queries for a watched address. Without them, a machine that only answers clients would stay unnoticed.
 	sweepInterval = 2 * time.Minute
 	// The watched addresses are updated watchDelay after a change, so that a failover does not wait for that, and at most once in watchPause.
@@ -44,15 +48,20 @@ type conflicts struct {
 	watchAt, watchedAt Time
 	// relisten means that Actions.Listen is out of date.
 	relisten bool
-	// unasked holds the watched addresses that are due for a query. askAt is the earliest time of the next queries.
-	unasked        []netip.Addr
-	askAt, sweepAt Time
+	// sweepAt is the time of the next queries for all watched addresses.
+	sweepAt Time
 
 	// suspects is sorted by address. "reported" is in Status.
 	suspects []*suspect
 	reported []lb.Conflict
 
+	// request waits for its inquiry. "pending" is the last request until it is answered, and progressAt the time of the next report about it.
 	request    Probe
+	pending    lb.ProbeProgress
+	progressAt Time
+	// round and newcomers are the values of the last Actions.Round.
+	round      uint64
+	newcomers  []netip.Addr
 	inquiry    *inquiry
 	result     lb.ProbeResult
 	identities map[MAC]identity
@@ -68,6 +77,8 @@ type suspect struct {
 	seen, askAt Time
 	// asked means that an inquiry has ended since the first sighting. "answered" means that the machine was seen during an inquiry.
 	asked, answered bool
+	// silences counts the inquiries that have ended since the last sighting.
+	silences int
 	// node is set if the machine is a node without a speaker.
 	node lb.NodeName
 	// attacked means that clients may have the machine's MAC address.
@@ -96,7 +107,7 @@ func (s Sighting) apply(m *Machine) {
 	}
 	o := c.suspects[i]
 	if o.attacked = o.attacked || s.Broadcast && node == ""; o.MAC == s.MAC {
-		o.Broadcast = o.Broadcast || s.Broadcast
+		o.Broadcast, o.silences = o.Broadcast || s.Broadcast, 0
 		o.seen, o.answered = m.now, o.answered || c.inquiry != nil && c.inquiry.id == 0 && isIn(c.inquiry.addresses, s.Address)
 	}
 	c.due = m.now
@@ -132,18 +143,28 @@ func (m *Machine) watchConflicts() {
 		m.updateWatched()
 	}
 	if len(c.watched)+len(c.released)+len(c.identities) > 0 && c.reached(m.now, c.sweepAt) {
-		c.unasked, c.sweepAt = c.watched, m.now+sweepInterval
+		m.askLater(c.watched)
+		c.sweepAt = m.now + sweepInterval
 		c.due = min(c.due, c.sweepAt)
 		maps.DeleteFunc(c.identities, func(_ MAC, i identity) bool { return m.now >= i.until })
 		maps.DeleteFunc(c.released, func(_ netip.Addr, until Time) bool { return m.now >= until })
 	}
 	m.runInquiries()
+	m.reportProgress()
 	m.updateSuspects()
 	if c.relisten {
 		c.relisten, m.out.Listen = false, &lb.Listening{Addresses: slices.Clone(c.watched), Reserved: c.reserved}
-		for i := 0; c.inquiry != nil && i < len(c.inquiry.queries); i++ {
-			m.out.Listen.Addresses = append(m.out.Listen.Addresses, c.inquiry.queries[i].Address)
+		for i := 0; c.inquiry != nil && i < len(c.inquiry.questions); i++ {
+			m.out.Listen.Addresses = append(m.out.Listen.Addresses, c.inquiry.questions[i].Address)
 		}
+		slices.SortFunc(m.out.Listen.Addresses, netip.Addr.Compare)
+	}
+}
+
+// askLater asks once for watched addresses, when their links have nothing more urgent to send.
+func (m *Machine) askLater(addresses []netip.Addr) {
+	for _, a := range addresses {
+		m.out.Queries = append(m.out.Queries, m.queriesFor(a, true)...)
 	}
 }
 
@@ -179,41 +200,57 @@ func (m *Machine) updateWatched() {
 		slices.SortFunc(list, netip.Addr.Compare)
 	}
 	c.relisten = c.relisten || !slices.Equal(watched, c.watched) || !slices.Equal(reserved, c.reserved)
-	c.unasked = slices.Concat(added, c.unasked[:min(len(c.unasked), len(watched))])
+	m.askLater(added)
 	c.watched, c.reserved, c.watchAt, c.watchedAt = watched, reserved, 0, m.now
 }
 
-// runInquiries continues the inquiry, or begins the most urgent work. All of it shares one limit: MaxProbes addresses in inquiryTime.
+// runInquiries continues the inquiry, or begins the most urgent one. A new Service does not wait for an inquiry about suspects, which begins again later.
 func (m *Machine) runInquiries() {
 	c := &m.conflicts
-	var asked []netip.Addr
-	for _, s := range c.suspects {
-		if len(asked) < lb.MaxProbes && c.reached(m.now, s.askAt) {
-			asked = append(asked, s.Address)
-		}
-	}
-	switch q := c.inquiry; {
-	case q != nil && !q.ended:
-	case c.request.ID != 0:
-		m.beginInquiry(c.request.ID, c.request.Addresses)
-		c.request, c.due = Probe{}, m.now
-	case len(asked)+len(c.unasked) > 0 && !c.reached(m.now, c.askAt):
-	case len(asked) > 0:
-		m.beginInquiry(0, asked)
-	case len(c.unasked) > 0:
-		next := min(len(c.unasked), lb.MaxProbes)
-		for _, a := range c.unasked[:next] {
-			if isIn(c.watched, a) {
-				m.out.Queries = append(m.out.Queries, m.queriesFor(a, true)...)
-			}
-		}
-		c.unasked, c.askAt = c.unasked[next:], m.now+inquiryTime
-		c.due = min(c.due, c.askAt)
+	running := c.inquiry != nil && !c.inquiry.ended
+	requestWaits := running && c.inquiry.id == 0 && c.request.Pace == lb.AtRest
+	switch {
+	case c.request.ID != 0 && !requestWaits:
+		m.beginRequest(c.request)
+		c.request = Probe{}
+	case !running:
+		m.askAboutSuspects()
 	}
 	if q := c.inquiry; q != nil && !q.ended {
 		c.due = min(c.due, m.inquire(q))
-	} else if q != nil && c.reached(m.now, q.began+inquiryTime+lateTime) {
+	} else if q != nil && c.reached(m.now, q.askedAt+answerTime+lateTime) {
 		c.inquiry, c.relisten = nil, true
+	}
+}
+
+// askAboutSuspects begins an inquiry about the suspects that have waited longest. It hurries only if the defense against a new claim waits for it.
+func (m *Machine) askAboutSuspects() {
+	c := &m.conflicts
+	var due []*suspect
+	for _, s := range c.suspects {
+		if c.reached(m.now, s.askAt) {
+			due = append(due, s)
+		}
+	}
+	if due == nil {
+		return
+	}
+	slices.SortStableFunc(due, func(a, b *suspect) int { return cmp.Compare(a.askAt, b.askAt) })
+	due = due[:min(len(due), maxAsked)]
+	var addresses []netip.Addr
+	pace := lb.AtRest
+	for _, s := range due {
+		addresses = append(addresses, s.Address)
+		if s.attacked && !s.asked {
+			pace = lb.Measured
+		}
+	}
+	slices.SortFunc(addresses, netip.Addr.Compare)
+	m.beginInquiry(0, pace, addresses)
+	for _, s := range due {
+		if o := c.inquiry.find(s.Address, s.Link); o != nil && !s.asked {
+			m.askWhoAnswers(c.inquiry, o.Query)
+		}
 	}
 }
 
@@ -223,7 +260,14 @@ func (m *Machine) judgeSuspects(q *inquiry) {
 		if !isIn(q.addresses, s.Address) {
 			continue
 		}
-		if s.askAt = m.now + defenseInterval; len(m.queriesFor(s.Address, true)) > 0 {
+		s.askAt = m.now + defenseInterval
+		if s.seen < q.began {
+			s.silences++
+		}
+		// A suspect that has appeared during the inquiry, or on a link that does not work, may not have been asked what it is.
+		alike := func(o lb.Query) bool { return o.Link == s.Link && o.Address.Is4() == s.Address.Is4() }
+		identified := slices.ContainsFunc(q.identifies, alike) || !m.isUnknown(s.Sighting)
+		if identified && len(m.queriesFor(s.Address, true)) > 0 {
 			s.node, _ = m.machineOf(s.Sighting)
 			s.asked = true
 		}
@@ -236,7 +280,8 @@ func (m *Machine) updateSuspects() {
 	var reported []lb.Conflict
 	c.suspects = slices.DeleteFunc(c.suspects, func(s *suspect) bool {
 		repeats := s.node != "" && slices.ContainsFunc(reported, func(o lb.Conflict) bool { return o.Node == s.node })
-		if repeats || !isIn(c.watched, s.Address) || c.reached(m.now, s.seen+conflictTime) || s.asked && m.harmless(s.Sighting) {
+		over := c.reached(m.now, s.seen+conflictTime) && s.silences >= silentInquiries
+		if repeats || over || !isIn(c.watched, s.Address) || s.asked && m.harmless(s.Sighting) {
 			return true
 		}
 		if !s.asked || !s.answered && !s.Broadcast { // a proxy that has not heard the inquiry would look like a stranger

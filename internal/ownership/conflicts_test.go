@@ -50,7 +50,8 @@ func TestALateAnswerIsAddedToTheResult(t *testing.T) {
 	if f.pass(time.Second); f.Status().Probed.String() != "request 7" {
 		t.Errorf("before the answer: %s", f.Status().Probed)
 	}
-	if f.step(Sighting{Address: free, Link: "eth0", MAC: mac, Source: mac}); len(f.Status().Probed.Used) != 1 {
+	f.step(Sighting{Address: free, Link: "eth0", MAC: mac, Source: mac})
+	if f.pass(time.Second); len(f.Status().Probed.Used) != 1 {
 		t.Errorf("after the answer: %s", f.Status().Probed)
 	}
 }

@@ -62,6 +62,8 @@ type ownLinks struct {
 	// removed holds former addresses, each with the time at which it is forgotten.
 	removed         map[netip.Addr]Time
 	hosts, gateways []netip.Addr
+	// stirredUntil is the time until which pings by ARP are frequent.
+	stirredUntil Time
 	// rewire means that the paths have to be found again.
 	rewire bool
 	// macs and nodes are the last values of Actions.MACs and Actions.Nodes. newNeighbor means that the kernel has just resolved a node.
@@ -94,6 +96,9 @@ type link struct {
 	// paths lead to nodes and hosts. "hosts" holds the latter while the paths are found again.
 	paths, hosts []*path
 	turn         int // the last path that was pinged because it was its turn
+	// rations counts the pings by ARP at rest, and rationedAt is the time of the last one.
+	rations    int
+	rationedAt Time
 	// answered means that somebody has answered in this round. nodeAnswered is the time of the last answer of a node.
 	answered     bool
 	nodeAnswered Time
@@ -206,6 +211,7 @@ func (m *Machine) nextState(l *link) linkState {
 }
 
 func (m *Machine) enter(l *link, next linkState) {
+	m.stir()
 	if !l.works() && next >= recovering {
 		l.restart()
 		m.out.Rejoin = m.out.Rejoin || l == m.own.gossip && m.start.done

@@ -21,7 +21,12 @@ type fixture struct {
 	view   plan.View
 	silent []netip.Addr
 	// The remaining fields collect the actions.
-	replies   Replies
+	replies Replies
+	// asked confirms the last round in the next step, unless the link is stuck. "rounds" holds all rounds.
+	asked     []Event
+	stuck     bool
+	rounds    []*lb.Round
+	pings     int
 	pinged    map[Target]bool
 	answers   map[netip.Addr]lb.Announcement
 	takeovers []Takeover
@@ -69,8 +74,15 @@ func threeNodes(more ...Event) *fixture {
 }
 
 func (f *fixture) step(events ...Event) {
-	a := f.Step(f.now, append(events, &f.replies)...)
-	f.replies, f.next = nil, a.Next
+	a := f.Step(f.now, slices.Concat(f.asked, events, []Event{&f.replies})...)
+	f.replies, f.asked, f.next = nil, nil, a.Next
+	f.pings += len(a.Pings)
+	if a.Round != nil {
+		f.rounds = append(f.rounds, a.Round)
+	}
+	if a.Round != nil && !f.stuck {
+		f.asked, f.next = []Event{Asked(a.Round.ID)}, f.now
+	}
 	for _, to := range a.Pings {
 		if f.pinged[to] = true; !slices.Contains(f.silent, to.Addr) {
 			f.replies = append(f.replies, to)

@@ -126,6 +126,11 @@ func (m *Machine) ping(l *link, troubled bool) {
 		l.turn = (l.turn + 1) % len(l.paths)
 		turn = l.paths[l.turn]
 	}
+	rations := m.rationsPings(l)
+	var rationed *path
+	if rations {
+		rationed = m.rationedPath(l)
+	}
 	for _, p := range l.paths {
 		due := !p.tried || l.state == blocked
 		if p.node == nil {
@@ -133,6 +138,9 @@ func (m *Machine) ping(l *link, troubled bool) {
 				p.known && l.quiet() && m.now >= p.askedAt+hostInterval/5
 		} else {
 			due = due || p.watched || p == turn || p.checks > 0 || troubled || p.missed > 0 && !p.node.dead
+		}
+		if rations && p.usesARP() {
+			due = !p.tried || p == rationed
 		}
 		if due {
 			p.tried, p.asked, p.askedAt = true, true, m.now
@@ -158,7 +166,10 @@ func (m *Machine) answered(p *path) {
 	if !p.known && n != nil && (p.Link != 0 || n.isOld()) { // its MAC address is known now
 		m.own.rewire, m.own.newNeighbor = true, m.own.newNeighbor || n.isOld()
 	}
-	m.changed = m.changed || !p.known || p.missed >= 3
+	if !p.known || p.missed >= 3 {
+		m.changed = true
+		m.stir()
+	}
 	if l.quiet() || l.state == blocked {
 		m.heard(l)
 	}
@@ -258,7 +269,10 @@ func (m *Machine) judge(l *link) {
 func (m *Machine) judgeNode(p *path) {
 	n := p.node
 	p.checks = max(0, p.checks-1)
-	m.changed = m.changed || p.missed == 3
+	if p.missed == 3 {
+		m.changed = true
+		m.stir()
+	}
 	if p.refuted {
 		p.missedWrongly(m.now)
 	}

@@ -78,6 +78,7 @@ type Driver struct {
 	machine  *ownership.Machine
 	pinger   *neighbors.Pinger // nil until the first ping
 	replies  ownership.Replies
+	unsent   []ownership.Event
 	// links are the links of the kernel, and "usable" those with sockets. "answers" is sorted by address.
 	links, usable []lb.Link
 	answers       []lb.Announcement
@@ -87,7 +88,7 @@ type Driver struct {
 func New(l log.Logger, c Config) *Driver {
 	c.Machine.Run = 1 + rand.Uint32N(1<<31)
 	d := &Driver{Config: c, logger: l, zero: time.Now().Add(-time.Hour), frames: map[ownership.Event]bool{}}
-	d.lookout = layer2.NewLookout(l, d.seen)
+	d.lookout = c.Announcer.NewLookout(d.seen, func(round uint64) { d.Post(ownership.Asked(round)) })
 	d.gossip = gossip{Driver: d, busy: make(chan struct{}, maxBusy), searched: make(chan struct{})}
 	d.table = neighborTable{Driver: d, requested: wake.New()}
 	d.table.request(nil)
@@ -250,6 +251,7 @@ func (d *Driver) Step() {
 	if d.overdue(now) {
 		d.resumed.Store(int64(now))
 	}
+	events, d.unsent = append(d.unsent, events...), nil
 	a := d.machine.Step(now, append(events, &d.replies)...)
 	d.due.Store(int64(max(a.Next, now)))
 	d.carryOut(a)
@@ -288,8 +290,11 @@ func (d *Driver) carryOut(a *ownership.Actions) {
 	if a.Listen != nil {
 		d.lookout.Listen(a.Listen)
 	}
+	if a.Round != nil {
+		d.lookout.Ask(a.Round)
+	}
 	if len(a.Queries) > 0 {
-		d.lookout.Ask(a.Queries)
+		d.lookout.Sweep(a.Queries)
 	}
 	for _, addr := range a.Defend {
 		d.Announcer.Defend(addr)
@@ -332,7 +337,11 @@ func (d *Driver) ping(to ownership.Target) {
 	if to.MAC == (ownership.MAC{}) {
 		d.pinger.Echo(to.Addr, to.Link)
 	} else if i := slices.IndexFunc(d.links, func(l lb.Link) bool { return l.Index == to.Link }); i >= 0 {
-		_ = d.pinger.Probe(to.Addr, to.Link, d.links[i].MAC, to.MAC[:]) // without the permission, the announcer reports this link
+		// Without the permission to open a socket, the announcer reports this link.
+		probe := func() { _ = d.pinger.Probe(to.Addr, to.Link, d.links[i].MAC, to.MAC[:]) }
+		if !d.Announcer.Ping(to.Link, probe) {
+			d.unsent = append(d.unsent, ownership.Unsent(to))
+		}
 	}
 	if err != nil {
 		level.Info(d.logger).Log("msg", "cannot ping other nodes", "error", err)

@@ -252,6 +252,9 @@ func (w *world) checkFailover(f Fault) {
 	case len(w.nodes) == 2:
 		limit = 400 * ms
 	}
+	if f.Kind != PowerCut && !w.hasAddress(w.clientLink()) { // the node's next ping by ARP is missed, and after 300 ms it reports that it is cut off
+		limit += lb.ARPPingPause + 300*ms
+	}
 	w.checkAfter(limit)
 }
 

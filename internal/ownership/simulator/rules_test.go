@@ -37,7 +37,7 @@ var rules = []struct{ name, file, code, without string }{
 	{"speakers report a dead node", "witness.go", "all = append(all, n.silence)", ""},
 	{"the answers of a proxy do not count", "inquiries.go", "m.askForDecoys(q, sample)", ""},
 	{"a machine that answers for a node is that node", "inquiries.go", "m.askForNodes(q, sample)", ""},
-	{"the owner asks for its addresses from time to time", "conflicts.go", "c.unasked, c.sweepAt = c.watched,", "c.unasked, c.sweepAt = c.unasked,"},
+	{"the owner asks for its addresses from time to time", "conflicts.go", "m.askLater(c.watched)", ""},
 	{"a link can be cut off", "links.go", "case l.state >= cutOff && m.isCutOff(l):", "case false:"},
 }
 

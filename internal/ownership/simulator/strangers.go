@@ -88,7 +88,12 @@ func (w *world) lookOut(s *speaker, a *ownership.Actions) {
 		}
 		s.defendedAt = w.now
 	}
-	for _, q := range a.Queries {
+	queries := a.Queries
+	if a.Round != nil {
+		queries = slices.Concat(a.Round.Queries, queries)
+		w.deliver(s, ownership.Asked(a.Round.ID))
+	}
+	for _, q := range queries {
 		if q.Link == linkNames[w.clientLink()] {
 			w.query(s, q.Address)
 		}

@@ -1,0 +1,68 @@
+package ownership
+
+import (
+	"slices"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// On a link without addresses and without IPv6, pings are ARP frames, which switches may limit. So they are rare until one of them is missed.
+// The link of gossip still shows at once that a node has failed. Only the failure of a port takes longer to notice.
+
+// Unsent is a ping of the last step that was not sent. It must come in the next step.
+type Unsent Target
+
+func (e Unsent) apply(m *Machine) {
+	m.eachLink(func(l *link) {
+		for _, p := range l.paths {
+			p.asked = p.asked && p.Target != Target(e)
+		}
+	})
+}
+
+// usesARP reports whether the pings of a path are ARP frames.
+func (p *path) usesARP() bool { return p.MAC != MAC{} }
+
+// stirTime is how long pings by ARP are frequent after a change. In that time, a link can count as cut off and a path as failed.
+const stirTime = cutOffTime + shakyTime
+
+// stir has to be called when a path falls silent or answers again, or a link changes its state. Decisions compare the paths of all links, and need
+// fresh answers for that.
+func (m *Machine) stir() { m.own.stirredUntil = m.now + stirTime }
+
+// rationsPings reports whether a link is at rest, as far as its pings by ARP go.
+func (m *Machine) rationsPings(l *link) bool {
+	newlyQuiet := l.quietRounds > 0 && m.now < max(l.quietSince+stirTime, m.addresses.lastBurst+burstTime)
+	if newlyQuiet || m.now < m.own.stirredUntil {
+		return false
+	}
+	return !slices.ContainsFunc(l.paths, func(p *path) bool {
+		if !p.usesARP() || !p.known || p.failed || p.refuted || !l.works() {
+			return false
+		}
+		undecided := p.missed < decisive || m.now < p.silentSince+m.tolerance(p.node)+stirTime
+		return p.checks > 0 || p.missed > 0 && undecided
+	})
+}
+
+// rationedPath returns the path that gets the next ping by ARP of a link at rest, or nil if it is too early. That is the path that has waited
+// longest. Every second time, paths that are watched or silent go first.
+func (m *Machine) rationedPath(l *link) (chosen *path) {
+	if m.now < l.rationedAt+lb.ARPPingPause {
+		return nil
+	}
+	preferred := func(p *path) bool { return l.rations%2 == 0 && (p.watched || p.missed > 0) && !p.node.dead }
+	for _, p := range l.paths {
+		switch {
+		case !p.usesARP():
+		case chosen == nil, preferred(p) && !preferred(chosen):
+			chosen = p
+		case preferred(p) == preferred(chosen) && p.askedAt < chosen.askedAt:
+			chosen = p
+		}
+	}
+	if chosen != nil {
+		l.rationedAt, l.rations = m.now, l.rations+1
+	}
+	return chosen
+}
