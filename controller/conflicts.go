@@ -48,7 +48,15 @@ func (s *services) enqueueConflicts(before, now *snapshot) {
 // absent, but its reason and message describe that problem.
 func (s *services) conflict(svc lb.Service) kube.Condition {
 	c := kube.Condition{Type: kube.AddressConflict}
-	s.allocator.change(func(a *ipam.Allocator) { c.Reason, c.Message = a.ConflictOf(svc) })
+	s.allocator.change(func(a *ipam.Allocator) {
+		c.Reason, c.Message = a.ConflictOf(svc)
+		for _, addr := range svc.Addresses {
+			if node := a.NodeWith(addr); node != "" && c.Reason == "" {
+				c.Reason, c.Message = lb.NodeMisconfigured, fmt.Sprintf("node %q already answered for the requested address %s: "+
+					"remove the address from that node, or its clients will not fail over", node, addr)
+			}
+		}
+	})
 	for _, a := range svc.Addresses {
 		switch other, exists := s.snapshots.latest.Load().conflicts[a]; {
 		case exists && other.Node == "":

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -24,10 +25,15 @@ const (
 	probeAttempts  = 3
 	// probeHoliday is how long no Service waits for speakers that have not answered.
 	probeHoliday = 30 * time.Second
-	// lookAhead is the number of further addresses in a request. They find slow machines before a Service needs their addresses.
-	lookAhead = 8
+	// progressWait is how long the controller waits after a speaker has reported that its frames wait for the budget of a link.
+	progressWait = 5 * time.Second
 	// newPoolWait is how long the Services of a new pool wait for its first advertisement, which is usually next in the same file.
 	newPoolWait = 2 * time.Second
+)
+
+var (
+	errPostponed = errors.New("the request has to be repeated later")
+	errSilent    = errors.New("the speaker does not answer")
 )
 
 // prober has the speakers probe the addresses that the allocator is about to hand out, and those in quarantine. It runs on the leader, and
@@ -38,24 +44,25 @@ type prober struct {
 	events    kube.Recorder
 	snapshots *snapshots
 	allocator *allocator
-	// answered signals a new result.
-	answered wake.Signal
+	// answered signals a new result, and "progressed" a sign that a speaker works on the current request.
+	answered, progressed wake.Signal
 
-	mu sync.Mutex // guards the next three fields
+	mu sync.Mutex // guards the fields up to "failed"
 	// The current request has the IDs from firstID to lastID. "result" is the newest answer to it.
 	firstID, lastID uint64
 	result          lb.ProbeResult
+	progress        lb.ProbeProgress
 	// silent holds the last time at which each speaker has not answered, and "failed" the last time at which no other speaker did, either.
 	silent, failed map[lb.NodeName]time.Time
 
-	// crowded means that the last request has found another machine. "proxies" are those that an event has named.
-	crowded bool
+	// proxies are those that an event has named.
 	proxies map[string]bool
 }
 
 func newProber(l logger, c client.Client, events kube.Recorder, s *snapshots, a *allocator) *prober {
 	p := &prober{
-		logger: l, client: c, events: events, snapshots: s, allocator: a, answered: wake.New(), lastID: uint64(time.Now().UnixMilli()),
+		logger: l, client: c, events: events, snapshots: s, allocator: a, answered: wake.New(), progressed: wake.New(),
+		lastID: uint64(time.Now().UnixMilli()),
 		silent: map[lb.NodeName]time.Time{}, failed: map[lb.NodeName]time.Time{}, proxies: map[string]bool{},
 	}
 	p.firstID = p.lastID + 1
@@ -77,8 +84,11 @@ func (s *snapshot) awaitsAdvertisement(a netip.Addr) bool {
 		return false
 	}
 	return hasUnstoredNetwork(*s.config.Pool(pool)) ||
-		!slices.ContainsFunc(s.config.L2Advertisements, func(ad lb.L2Advertisement) bool { return slices.Contains(ad.Pools, pool) }) &&
-			!slices.ContainsFunc(s.config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) })
+		!s.usesLayer2(pool) && !slices.ContainsFunc(s.config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) })
+}
+
+func (s *snapshot) usesLayer2(pool lb.PoolName) bool {
+	return slices.ContainsFunc(s.config.L2Advertisements, func(ad lb.L2Advertisement) bool { return slices.Contains(ad.Pools, pool) })
 }
 
 // speakersFor returns up to "limit" speakers that can probe an address, sorted by name.
@@ -103,6 +113,11 @@ func (p *prober) stateChanged(state *v1beta1.ConfigurationState) {
 	result := lb.ParseProbeResult(kube.Message(state.Status, lb.Probed))
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if result.Progress.ID == p.lastID && result.Progress != p.progress {
+		p.progress = result.Progress
+		p.progressed.Notify()
+	}
+	result.Progress = lb.ProbeProgress{}
 	if p.firstID <= result.ID && result.ID <= p.lastID && result.String() != p.result.String() {
 		p.result = result
 		p.answered.Notify()
@@ -139,94 +154,146 @@ func (p *prober) probeNext(ctx context.Context) (next time.Time) {
 	latest := p.snapshots.latest.Load()
 	var awaited, due []netip.Addr
 	p.allocator.change(func(a *ipam.Allocator) {
-		due, next = a.Recheck()
+		due, _ = a.Recheck()
 		awaited = a.Awaited()
 	})
-	var batch, impossible []netip.Addr
-	var speakers []lb.NodeName
-	for _, a := range slices.Concat(awaited, due) {
-		if len(batch) == lb.MaxProbes {
-			break
-		}
-		switch nodes := p.speakersFor(latest, a, len(latest.probers)); {
-		case latest.awaitsAdvertisement(a):
-			next = time.Now().Add(newPoolWait / 10)
-		case nodes == nil:
-			impossible = append(impossible, a)
-		case speakers == nil || slices.Equal(nodes, speakers):
-			batch, speakers = append(batch, a), nodes
-		}
+	request := lb.ProbeRequest{Pace: lb.AtRest}
+	batch, speakers, later := p.choose(latest, awaited, 4*lb.MaxProbes) // more than a request, because crowded pools come last
+	if batch != nil {
+		p.allocator.change(func(a *ipam.Allocator) { request = a.Request(batch) })
+		request.Addresses = slices.DeleteFunc(request.Addresses, func(a netip.Addr) bool {
+			return !slices.Contains(batch, a) && !slices.Equal(p.speakersFor(latest, a, len(latest.probers)), speakers)
+		})
+	} else {
+		var dueLater bool
+		request.Addresses, speakers, dueLater = p.choose(latest, due, ipam.SlowProbes)
+		later = later || dueLater
 	}
-	if impossible != nil {
-		p.record(impossible, lb.ProbeResult{})
-		next = time.Now()
+	if len(request.Addresses) == 0 && later {
+		return time.Now().Add(newPoolWait / 10)
 	}
-	if batch == nil {
+	if len(request.Addresses) == 0 {
+		p.allocator.change(func(a *ipam.Allocator) { _, next = a.Recheck() })
 		return next
 	}
-	if last := batch[len(batch)-1]; slices.Contains(awaited, last) {
-		batch = append(batch, p.following(latest, last, speakers, lb.MaxProbes-len(batch))...)
-	}
-	if result, err := p.ask(ctx, speakers, batch); ctx.Err() == nil {
-		p.reportFailure(latest, batch[0], err)
-		p.record(batch, result)
+	result, err := p.ask(ctx, speakers, request)
+	switch {
+	case ctx.Err() != nil, errors.Is(err, errPostponed):
+	case err != nil:
+		p.giveUp(latest, request, speakers)
+	default:
+		p.record(request.Addresses, result)
 	}
 	return time.Now()
 }
 
-// following returns the free addresses to probe ahead. After a hit, it returns as many as fit, because machines tend to be next to each other.
-func (p *prober) following(latest *snapshot, last netip.Addr, speakers []lb.NodeName, room int) (out []netip.Addr) {
-	if !p.crowded {
-		room = min(room, lookAhead)
+// choose returns up to "limit" addresses that the same speakers can probe. "later" means that other addresses wait for an advertisement. It settles
+// the addresses that no speaker can probe.
+func (p *prober) choose(latest *snapshot, addresses []netip.Addr, limit int) (batch []netip.Addr, speakers []lb.NodeName, later bool) {
+	var unprobed, withoutLayer2 []netip.Addr
+	for _, a := range addresses {
+		if len(batch) == limit {
+			break
+		}
+		switch nodes := p.speakersFor(latest, a, len(latest.probers)); {
+		case latest.awaitsAdvertisement(a):
+			later = true
+		case nodes == nil && latest.usesLayer2(latest.view.PoolOf(lb.Service{}, a)):
+			unprobed = append(unprobed, a)
+		case nodes == nil:
+			withoutLayer2 = append(withoutLayer2, a)
+		case speakers == nil || slices.Equal(nodes, speakers):
+			batch, speakers = append(batch, a), nodes
+		}
 	}
-	p.allocator.change(func(a *ipam.Allocator) { out = a.Following(last, room) })
-	return slices.DeleteFunc(out, func(a netip.Addr) bool { return !slices.Equal(p.speakersFor(latest, a, len(latest.probers)), speakers) })
+	if unprobed != nil {
+		p.allocator.use(func(a *ipam.Allocator) { a.Unprobed(unprobed) })
+	}
+	if withoutLayer2 != nil {
+		p.record(withoutLayer2, lb.ProbeResult{})
+	}
+	return batch, speakers, later
 }
 
-// ask asks the speakers in turn until one of them answers. The late answer of an earlier speaker counts, too.
-func (p *prober) ask(ctx context.Context, speakers []lb.NodeName, addresses []netip.Addr) (_ lb.ProbeResult, err error) {
+// ask asks the speakers in turn until one of them answers. The late answer of an earlier speaker counts, too. It sorts the speakers in that order.
+func (p *prober) ask(ctx context.Context, speakers []lb.NodeName, request lb.ProbeRequest) (lb.ProbeResult, error) {
 	p.mu.Lock()
-	p.firstID, p.result = p.lastID+1, lb.ProbeResult{}
+	p.firstID, p.result, p.progress = p.lastID+1, lb.ProbeResult{}, lb.ProbeProgress{}
 	slices.SortStableFunc(speakers, func(a, b lb.NodeName) int { return p.silent[a].Compare(p.silent[b]) })
 	p.mu.Unlock()
 	for attempt := range probeAttempts {
-		node := speakers[attempt%len(speakers)]
-		if result := p.askOne(ctx, node, addresses, firstProbeWait<<attempt); result.ID != 0 || ctx.Err() != nil {
-			return result, nil
+		timeout := firstProbeWait << attempt
+		if request.Pace == lb.AtRest {
+			timeout = progressWait
+		}
+		result, err := p.askOne(ctx, speakers[attempt%len(speakers)], request, timeout)
+		if !errors.Is(err, errSilent) {
+			return result, err
+		}
+		if request.Pace == lb.Prompt && len(request.Addresses) <= lb.SingleService {
+			request.Pace = lb.Measured // the same speaker may be asked again
 		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.progress.ID != 0 { // a speaker works, but has not sent its probes
+		return lb.ProbeResult{}, errPostponed
+	}
+	return lb.ProbeResult{}, errSilent
+}
+
+// askOne waits until the speaker answers or falls silent. A request at rest yields to a Service.
+func (p *prober) askOne(ctx context.Context, node lb.NodeName, request lb.ProbeRequest, timeout time.Duration) (lb.ProbeResult, error) {
+	deadline := time.NewTimer(timeout)
+	defer deadline.Stop()
+	p.mu.Lock()
+	p.lastID++
+	request.ID = p.lastID
+	p.mu.Unlock()
+	writing, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	err := kube.RequestProbe(writing, p.client, p.snapshots.namespace, node, request)
+	for {
+		select {
+		case <-ctx.Done():
+			return lb.ProbeResult{}, ctx.Err()
+		case <-p.answered:
+			if result := p.lastResult(); result.ID != 0 {
+				return result, nil
+			}
+		case <-p.progressed:
+			deadline.Reset(progressWait)
+		case <-p.allocator.needsProbes:
+			if request.Pace == lb.AtRest && p.servicesWait() {
+				return lb.ProbeResult{}, errPostponed
+			}
+		case <-deadline.C:
+			level.Info(p.logger).Log("msg", "the speaker has not answered a probe request", "node", node, "error", err)
+			p.mu.Lock()
+			p.silent[node] = time.Now()
+			p.mu.Unlock()
+			return lb.ProbeResult{}, errSilent
+		}
+	}
+}
+
+func (p *prober) servicesWait() (waits bool) {
+	p.allocator.change(func(a *ipam.Allocator) { waits = len(a.Awaited()) > 0 })
+	return waits
+}
+
+// giveUp handles a request that no speaker has answered.
+func (p *prober) giveUp(latest *snapshot, request lb.ProbeRequest, speakers []lb.NodeName) {
 	speakers = speakers[:min(len(speakers), probeAttempts)]
+	p.mu.Lock()
 	for _, node := range speakers {
 		p.failed[node] = time.Now()
 	}
-	return lb.ProbeResult{}, fmt.Errorf("the speakers on %s do not answer, so addresses are assigned without a probe", lb.JoinNames(speakers))
-}
-
-// askOne returns the zero result if no answer arrives in time.
-func (p *prober) askOne(ctx context.Context, node lb.NodeName, addresses []netip.Addr, timeout time.Duration) lb.ProbeResult {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	p.mu.Lock()
-	p.lastID++
-	request := lb.ProbeRequest{ID: p.lastID, Addresses: addresses}
 	p.mu.Unlock()
-	err := kube.RequestProbe(ctx, p.client, p.snapshots.namespace, node, request)
-	for ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-p.answered:
-		}
-		if result := p.lastResult(); result.ID != 0 {
-			return result
-		}
-	}
-	level.Info(p.logger).Log("msg", "the speaker has not answered a probe request", "node", node, "after", timeout, "error", err)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.silent[node] = time.Now()
-	return lb.ProbeResult{}
+	message := fmt.Sprintf("the speakers on %s do not answer, so addresses are assigned without a probe", lb.JoinNames(speakers))
+	level.Error(p.logger).Log("msg", "cannot probe addresses", "error", message)
+	p.warn(latest, request.Addresses[0], lb.ProbeFailed, message)
+	p.allocator.use(func(a *ipam.Allocator) { a.Unprobed(request.Addresses) })
 }
 
 // record passes a result to the allocator, and reports what is new in it.
@@ -234,7 +301,7 @@ func (p *prober) record(probed []netip.Addr, result lb.ProbeResult) {
 	var added []lb.Conflict
 	p.allocator.use(func(a *ipam.Allocator) { added = a.Probed(probed, result.Used) })
 	latest := p.snapshots.latest.Load()
-	if p.crowded = len(added) > 0; p.crowded {
+	if len(added) > 0 {
 		level.Info(p.logger).Log("msg", "addresses quarantined", "detail", lb.JoinNames(added))
 		p.warn(latest, added[0].Address, lb.Quarantine, "other machines use addresses, so Herald does not assign them: "+lb.JoinNames(added))
 	}
@@ -243,13 +310,6 @@ func (p *prober) record(probed []netip.Addr, result lb.ProbeResult) {
 			p.proxies[mac] = true
 			p.warn(latest, probed[0], lb.ProxyARP, mac+" answers for every address, like a router with proxy ARP, so Herald ignores its answers")
 		}
-	}
-}
-
-func (p *prober) reportFailure(latest *snapshot, a netip.Addr, err error) {
-	if err != nil {
-		level.Error(p.logger).Log("msg", "cannot probe addresses", "error", err)
-		p.warn(latest, a, lb.ProbeFailed, err.Error())
 	}
 }
 

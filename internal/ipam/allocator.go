@@ -172,7 +172,7 @@ func (a *Allocator) Showable(svc lb.Service, d lb.Decision) lb.Decision {
 	waits := a.awaitProbes(svc, d.Addresses)
 	a.serveWaiting() // a move may have ended
 	if waits {
-		return lb.Decision{Probing: true}
+		return a.whileProbing(svc, d.Addresses)
 	}
 	return a.released(svc, d)
 }

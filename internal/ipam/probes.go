@@ -18,6 +18,8 @@ const (
 	rechecks = 3
 	// impatience shortens these times for an address that a Service requests: its user wants it as soon as the other machine is gone.
 	impatience = 10
+	// retryPause is the time after which a quarantined address is probed again if no speaker could do that.
+	retryPause = 30 * time.Second
 )
 
 // probes tracks the addresses that Services may not show yet.
@@ -28,10 +30,17 @@ type probes struct {
 	confirmed map[netip.Addr]bool
 	// awaited holds the Services that wait for the probe of an address.
 	awaited map[netip.Addr][]lb.ServiceKey
+	// requested holds the awaited addresses that a Service requests. onNode holds those that it has got although a node answers for them.
+	requested map[netip.Addr]bool
+	onNode    map[netip.Addr]lb.NodeName
+	crowds    map[lb.PoolName]crowd
 }
 
 func newProbes() probes {
-	return probes{confirmed: map[netip.Addr]bool{}, awaited: map[netip.Addr][]lb.ServiceKey{}}
+	return probes{
+		confirmed: map[netip.Addr]bool{}, awaited: map[netip.Addr][]lb.ServiceKey{},
+		requested: map[netip.Addr]bool{}, onNode: map[netip.Addr]lb.NodeName{}, crowds: map[lb.PoolName]crowd{},
+	}
 }
 
 // SetProbing sets the function that reports whether a speaker can probe an address. Without it, no Service waits for a probe.
@@ -41,6 +50,9 @@ func (a *Allocator) SetProbing(possible func(netip.Addr) bool) { a.probes.possib
 // [Allocator.NewlyAssigned] returns it later.
 func (a *Allocator) awaitProbes(svc lb.Service, addrs []netip.Addr) (waits bool) {
 	for _, addr := range addrs {
+		if !a.probes.confirmed[addr] && slices.Contains(a.withNetworks(svc), addr) {
+			a.probes.requested[addr] = true
+		}
 		switch {
 		case a.probes.confirmed[addr]:
 		case !a.canProbe(addr):
@@ -99,6 +111,8 @@ func (a *Allocator) forgetUnused() {
 		if len(a.users[addr]) == 0 {
 			delete(a.probes.confirmed, addr)
 			delete(a.probes.awaited, addr)
+			delete(a.probes.requested, addr)
+			delete(a.probes.onNode, addr)
 		}
 	}
 	a.freed = a.freed[:0]
@@ -109,8 +123,8 @@ func (a *Allocator) Awaited() []netip.Addr {
 	return slices.SortedFunc(maps.Keys(a.probes.awaited), netip.Addr.Compare)
 }
 
-// Following returns up to n free addresses that follow an address in its range. The next Services will probably get them.
-func (a *Allocator) Following(addr netip.Addr, n int) (out []netip.Addr) {
+// following returns up to n free addresses that follow an address in its range. The next Services will probably get them.
+func (a *Allocator) following(addr netip.Addr, n int) (out []netip.Addr) {
 	r := a.rangeOf(addr)
 	for steps := 0; r != nil && len(out) < n && steps < maxQuarantine; steps++ {
 		if addr = addr.Next(); !r.Contains(addr) {
@@ -154,6 +168,9 @@ func (a *Allocator) Recheck() (due []netip.Addr, next time.Time) {
 		if end := q.LastSeen.Add(lengthOf(addr)); end.Before(probe) {
 			probe = end
 		}
+		if probe.Before(q.retry) {
+			probe = q.retry
+		}
 		if !a.reuse.now.Before(probe) {
 			due = append(due, addr)
 		}
@@ -167,11 +184,36 @@ func (a *Allocator) Recheck() (due []netip.Addr, next time.Time) {
 	return due, next
 }
 
-// Probed records the result of a probe. An address that could not be probed counts as silent. Answers can also arrive late, so "used" may have
+// NodeWith returns the node that answered for an address when a Service got it, or "".
+func (a *Allocator) NodeWith(addr netip.Addr) lb.NodeName { return a.probes.onNode[addr] }
+
+// Unprobed records that no speaker could probe these addresses. Services get theirs, as they would without probes. But a machine that is known to
+// use an address has not been silent, so the quarantine goes on.
+func (a *Allocator) Unprobed(addrs []netip.Addr) {
+	for _, addr := range addrs {
+		if q := a.quarantine.entries[addr]; q != nil {
+			q.retry = a.reuse.now.Add(retryPause)
+		}
+	}
+	a.confirm(addrs...)
+	a.serveWaiting()
+}
+
+// Probed records the result of a probe. A Service gets a requested address that only a node answers for: its user moves the address from that node
+// to Herald, and kube-proxy forwards its packets on every node. Answers can also arrive late, so "used" may have
 // addresses that were probed earlier. Probed returns those that are new in the quarantine.
 func (a *Allocator) Probed(addrs []netip.Addr, used []lb.Conflict) (added []lb.Conflict) {
+	inVain := a.requestedInVain()
+	var onNodes []lb.Conflict
 	for _, c := range used {
 		if p := a.poolOf(c.Address); p == nil || !p.DetectsConflicts(c.Address) || a.probes.confirmed[c.Address] {
+			continue
+		}
+		if c.Node != "" && (a.probes.requested[c.Address] || inVain[c.Address]) {
+			onNodes = append(onNodes, c)
+			if a.isQuarantined(c.Address) {
+				a.endQuarantine(c.Address)
+			}
 			continue
 		}
 		if !a.isQuarantined(c.Address) {
@@ -183,6 +225,7 @@ func (a *Allocator) Probed(addrs []netip.Addr, used []lb.Conflict) (added []lb.C
 		}
 		delete(a.probes.awaited, c.Address)
 	}
+	a.countCrowds(addrs, added)
 	lengthOf := a.lengths()
 	for _, addr := range addrs {
 		if q := a.quarantine.entries[addr]; q != nil && a.reuse.now.Sub(q.LastSeen) >= lengthOf(addr) {
@@ -192,6 +235,11 @@ func (a *Allocator) Probed(addrs []netip.Addr, used []lb.Conflict) (added []lb.C
 		}
 	}
 	a.serveWaiting()
+	for _, c := range onNodes {
+		if len(a.users[c.Address]) > 0 {
+			a.probes.onNode[c.Address] = c.Node
+		}
+	}
 	a.confirm(addrs...)
 	a.serveWaiting() // moves may have ended
 	return added

@@ -28,7 +28,8 @@ type quarantine struct {
 
 type quarantined struct {
 	lb.Quarantined
-	probed time.Time
+	// probed is the time of the last probe. No probe is due before "retry".
+	probed, retry time.Time
 }
 
 // SetQuarantineTime sets how long another machine must be silent before its address is assigned.
@@ -40,7 +41,7 @@ func (l *ledger) RestoreQuarantine(all []lb.Quarantined) {
 		if !l.reuse.now.IsZero() { // like reservations, the entry needs a monotonic time that is not in the future
 			q.LastSeen = l.reuse.now.Add(min(0, q.LastSeen.Sub(l.reuse.now)))
 		}
-		l.quarantine.entries[q.Address] = &quarantined{q, q.LastSeen}
+		l.quarantine.entries[q.Address] = &quarantined{Quarantined: q, probed: q.LastSeen}
 	}
 }
 
@@ -60,7 +61,7 @@ func (l *ledger) addToQuarantine(c lb.Conflict) {
 	if q := l.quarantine.entries[c.Address]; q != nil {
 		q.Conflict, q.LastSeen = c, now
 	} else {
-		l.quarantine.entries[c.Address] = &quarantined{lb.Quarantined{Conflict: c, Since: now, LastSeen: now}, now}
+		l.quarantine.entries[c.Address] = &quarantined{Quarantined: lb.Quarantined{Conflict: c, Since: now, LastSeen: now}, probed: now}
 		*l.poolOf(c.Address).quarantined.of(c.Address.Is4())++
 		delete(l.reuse.resting, c.Address)
 	}

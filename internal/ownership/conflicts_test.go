@@ -2,6 +2,7 @@ package ownership
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -53,5 +54,87 @@ func TestALateAnswerIsAddedToTheResult(t *testing.T) {
 	f.step(Sighting{Address: free, Link: "eth0", MAC: mac, Source: mac})
 	if f.pass(time.Second); len(f.Status().Probed.Used) != 1 {
 		t.Errorf("after the answer: %s", f.Status().Probed)
+	}
+}
+
+// queries returns the addresses of all queries so far.
+func (f *fixture) queries() (all []netip.Addr) {
+	for _, r := range f.rounds {
+		for _, q := range r.Queries {
+			all = append(all, q.Address)
+		}
+	}
+	return all
+}
+
+func TestAFreeAddressNeedsThreeFrames(t *testing.T) {
+	f, _ := watching()
+	f.step(Probe{ID: 7, Addresses: []netip.Addr{ip("10.0.2.1")}})
+	if f.pass(160 * time.Millisecond); len(f.queries()) != 3 || f.Status().Probed.ID != 7 {
+		t.Errorf("the result %q after the queries %s", f.Status().Probed, f.queries())
+	}
+}
+
+func TestAfterAnAnswerTheQueriesAreMeasured(t *testing.T) {
+	f, _ := watching()
+	used, mac := ip("10.0.2.1"), MAC{6}
+	f.step(Probe{ID: 7, Addresses: []netip.Addr{used}})
+	f.step(Sighting{Address: used, Link: "eth0", MAC: mac, Source: mac})
+	f.pass(time.Second)
+	for _, r := range f.rounds[1:] {
+		if r.Pace != lb.Measured || slices.ContainsFunc(r.Queries, func(q lb.Query) bool { return q.Address == used }) {
+			t.Errorf("a later round is %+v", r)
+		}
+	}
+	if !slices.Contains(f.queries(), unusedIPv4) || len(f.Status().Probed.Used) != 1 {
+		t.Errorf("the result %q after the queries %s", f.Status().Probed, f.queries())
+	}
+}
+
+func TestAProbeThatWasNotSentIsNoSilence(t *testing.T) {
+	f, _ := watching()
+	f.stuck = true
+	f.step(Probe{ID: 7, Addresses: []netip.Addr{ip("10.0.2.1")}})
+	if f.pass(5 * time.Second); f.Status().Probed.String() != "no request yet\nworking on request 7, report 3" {
+		t.Errorf("while the probe waits: %s", f.Status().Probed)
+	}
+	f.pass(sendTime)
+	before := f.Status().Probed
+	if f.pass(time.Minute); before.ID != 0 || f.Status().Probed.Progress != before.Progress {
+		t.Errorf("after the speaker has given up: %s", f.Status().Probed)
+	}
+}
+
+func TestAProbeOnALinkThatFailsIsNoSilence(t *testing.T) {
+	f, _ := watching()
+	f.step(Probe{ID: 7, Addresses: []netip.Addr{ip("10.0.2.1")}})
+	down := eth(0, "10.0.0.1/16")
+	down.ARP, down.UnusableReason = false, lb.NoCarrier
+	f.step(Links{down})
+	if f.pass(time.Second); f.Status().Probed.ID != 0 {
+		t.Errorf("got %s", f.Status().Probed)
+	}
+}
+
+func TestAStrangerCountsEvenIfNodesAnswerFirst(t *testing.T) {
+	f, _ := watching()
+	used, stranger := ip("10.0.2.1"), MAC{6}
+	f.peers[0].details.Ports, f.peers[1].details.Ports = []MAC{{2, 1}}, []MAC{{2, 2}}
+	f.step(Probe{ID: 7, Addresses: []netip.Addr{used}})
+	for _, mac := range []MAC{{2, 1}, {2, 2}, stranger} {
+		f.step(Sighting{Address: used, Link: "eth0", MAC: mac, Source: mac})
+	}
+	if f.pass(time.Second); !slices.Equal(f.Status().Probed.Used, []lb.Conflict{{Address: used, MAC: stranger.String()}}) {
+		t.Errorf("got %s", f.Status().Probed)
+	}
+}
+
+func TestAConflictLastsWhileItsQueriesWait(t *testing.T) {
+	f, a := watching()
+	f.step(Sighting{Address: a, Link: "eth0", MAC: MAC{6}, Source: MAC{6}, Broadcast: true})
+	f.pass(time.Second)
+	f.stuck = true
+	if f.pass(10 * conflictTime); len(f.Status().Conflicts) != 1 {
+		t.Errorf("got %v", f.Status().Conflicts)
 	}
 }

@@ -176,7 +176,7 @@ func (m *Machine) askWhoAnswers(q *inquiry, sample lb.Query) {
 // queriesFor returns a query for each working link on which another machine may have an address.
 func (m *Machine) queriesFor(a netip.Addr, inUse bool) (out []lb.Query) {
 	for _, name := range m.planner.ProbeLinks(a) {
-		if slices.ContainsFunc(m.own.links, func(l *link) bool { return l.Name == name && l.works() }) && m.canAsk(a, name) {
+		if m.canAsk(a, name) {
 			out = append(out, lb.Query{Address: a, Link: name, InUse: inUse})
 		}
 	}
@@ -226,9 +226,9 @@ func (m *Machine) askForNodes(q *inquiry, like lb.Query) {
 	}
 }
 
-// canAsk reports whether a link has a socket for the family of an address.
+// canAsk reports whether a link works, and has a socket for the family of an address.
 func (m *Machine) canAsk(a netip.Addr, name string) bool {
-	return slices.ContainsFunc(m.own.links, func(l *link) bool { return l.Name == name && (a.Is4() && l.ARP || a.Is6() && l.NDP) })
+	return slices.ContainsFunc(m.own.links, func(l *link) bool { return l.Name == name && l.works() && (a.Is4() && l.ARP || a.Is6() && l.NDP) })
 }
 
 // settled reports whether another query could not change the result. Only a stranger settles an address of the inquiry: next to a node or a proxy,
@@ -247,12 +247,14 @@ func (m *Machine) settled(q *inquiry, o *question) bool {
 // inquire sends the queries that are due, and ends the inquiry. It returns the time of the next step of the inquiry.
 func (m *Machine) inquire(q *inquiry) Time {
 	c := &m.conflicts
+	if i := slices.IndexFunc(q.questions, func(o *question) bool { return !m.canAsk(o.Address, o.Link) }); i >= 0 {
+		return m.abandon(q, q.questions[i].Link)
+	}
 	if q.sending != nil && m.now < q.roundBegan+sendTime {
 		return q.roundBegan + sendTime
 	}
 	if q.sending != nil {
-		m.abandon(q)
-		return m.now
+		return m.abandon(q, q.sending[0].Link)
 	}
 	var queries []lb.Query
 	next := Never
@@ -285,11 +287,12 @@ func (m *Machine) inquire(q *inquiry) Time {
 	return m.now
 }
 
-// abandon ends an inquiry whose queries have not been sent. That is no silence, so there is no result.
-func (m *Machine) abandon(q *inquiry) {
+// abandon ends an inquiry whose queries may not have reached anybody. That is no silence, so there is no result. It returns the time of the next step.
+func (m *Machine) abandon(q *inquiry, link string) Time {
 	m.endRequest(q.id)
-	m.note("cannot send probes", "", q.sending[0].Link)
+	m.note("cannot send probes", "", link)
 	m.conflicts.inquiry, m.conflicts.relisten = nil, true
+	return m.now
 }
 
 // hear records an answer to an inquiry.

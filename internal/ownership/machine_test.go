@@ -26,7 +26,6 @@ type fixture struct {
 	asked     []Event
 	stuck     bool
 	rounds    []*lb.Round
-	pings     int
 	pinged    map[Target]bool
 	answers   map[netip.Addr]lb.Announcement
 	takeovers []Takeover
@@ -76,7 +75,6 @@ func threeNodes(more ...Event) *fixture {
 func (f *fixture) step(events ...Event) {
 	a := f.Step(f.now, slices.Concat(f.asked, events, []Event{&f.replies})...)
 	f.replies, f.asked, f.next = nil, nil, a.Next
-	f.pings += len(a.Pings)
 	if a.Round != nil {
 		f.rounds = append(f.rounds, a.Round)
 	}
