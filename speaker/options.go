@@ -12,7 +12,6 @@ import (
 
 	"github.com/go-kit/log"
 
-	"github.com/herald-lb/herald/internal/layer2"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/link"
 	"github.com/herald-lb/herald/internal/ownership"
@@ -39,7 +38,7 @@ type options struct {
 	ignoreExcludeLabel bool
 	// refresh is the interval at which each address is announced again. 0 turns the repetition off.
 	refresh    time.Duration
-	frameLimit layer2.FrameLimit
+	frameLimit lb.FrameLimit
 	// watchInterval is the pause between the pings that detect failed nodes. If it is 0, only gossip detects failures.
 	watchInterval time.Duration
 	pings         ownership.Pings
@@ -93,7 +92,7 @@ func parseOptions(args []string) (options, error) {
 	fs.BoolVar(&o.gossip.wan, "ml-wan-config", false, "use longer gossip timeouts, for nodes in different locations")
 	fs.BoolVar(&o.ignoreExcludeLabel, "ignore-exclude-lb", false, "also announce from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers")
 	fs.DurationVar(&o.refresh, "l2-refresh-interval", time.Minute, "how often to repeat the gratuitous ARP or NA of each address, so that switches do not forget the node's MAC address; 0 turns this off")
-	fs.Var(&o.frameLimit, "l2-frame-limit", layer2.FrameLimitUsage)
+	fs.Var(&o.frameLimit, "l2-frame-limit", lb.FrameLimitUsage)
 	fs.Func("gratuitous-arp-interval", "like --l2-refresh-interval, but in `seconds` (MetalLB's flag); 0 leaves --l2-refresh-interval unchanged", o.setRefreshSeconds)
 	fs.DurationVar(&o.watchInterval, "l2-watch-interval", 50*time.Millisecond, "how often to ping other nodes: 20ms to 1s. A failed node is detected within three intervals, if at least two other nodes answer pings. If the interval is 0, gossip detects failed nodes, and slower pings only check the links of this node. The interval is always 0 with --ml-wan-config, and defaults to 0 if a file with memberlist settings exists")
 	fs.Func("l2-ping", "`whom` to ping: all (the default), nodes or none. With all, a node also pings up to five other hosts, if it has only one other node in a network or has just got its carrier back. With none, only gossip detects failures, and a crash of a speaker breaks connections", o.setPings)

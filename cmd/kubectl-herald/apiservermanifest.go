@@ -40,6 +40,7 @@ type apiServerManifest struct {
 	Distribution, Image, SecretFile string
 	APIPort                         int
 	ExtraPorts                      []uint16
+	FrameLimit                      lb.FrameLimit
 }
 
 func apiServerManifestCommand(a *app) *cobra.Command {
@@ -69,6 +70,7 @@ func apiServerManifestCommand(a *app) *cobra.Command {
 	flags.StringVar(&m.SecretFile, "secret-file", "", "a file with a secret that is the same on all control-plane nodes (default: the key that signs service account tokens)")
 	flags.IntVar(&m.APIPort, "api-server-port", 6443, "the port of the API server")
 	flags.StringVar(&extraPorts, "extra-ports", "", "further TCP ports of the address, separated by commas; RKE2 always gets "+rke2Port)
+	flags.Var(&m.FrameLimit, "frame-limit", "the most unrequested ARP and NDP frames that a member sends in any second, at least 4; 0 sets no limit")
 	return command
 }
 

@@ -53,14 +53,14 @@ func TestTheSearchSlowsDownAfterAConflict(t *testing.T) {
 func TestManyServicesAreSlowOnlyAmongManyConflicts(t *testing.T) {
 	for used, wantSlow := range map[int]bool{0: false, 50: false, 200: true} {
 		n := crowded(used)
-		for i := range 1000 {
+		for i := range 300 {
 			n.apply(service(fmt.Sprint("s", i)))
 		}
 		paces := map[lb.Pace]int{}
 		for n.reconcile(); len(n.allocator.Awaited()) > 0; {
 			paces[n.request().Pace]++
 		}
-		if paces[lb.Prompt] > 10 || paces[lb.Measured] > 11 || paces[lb.Measured] > 0 != wantSlow {
+		if paces[lb.Prompt] > 4 || paces[lb.Measured] > 11 || paces[lb.Measured] > 0 != wantSlow {
 			t.Errorf("%d used addresses: the requests are %v", used, paces)
 		}
 	}

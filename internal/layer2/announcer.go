@@ -23,7 +23,7 @@ type Config struct {
 	// switches may forget the port of a MAC address after 5 minutes (IEEE 802.1D-2004 section 7.9.2). Zero turns the refresh off.
 	Refresh time.Duration
 	// Limit caps the unrequested frames on each link: those of the Announcer, of its Lookout, and pings.
-	Limit FrameLimit
+	Limit lb.FrameLimit
 	// Segment opens the connections to links. The default is the kernel.
 	Segment Segment
 	// Gained is called for each address that this node gains, after the first gratuitous frame for that address

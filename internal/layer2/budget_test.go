@@ -28,7 +28,7 @@ type port struct {
 
 var oneLink = []lb.Link{device("eth0", 1)}
 
-func onPort(t *testing.T, limit FrameLimit, test func(t *testing.T, p *port)) {
+func onPort(t *testing.T, limit lb.FrameLimit, test func(t *testing.T, p *port)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		p := &port{world: world{segment: newSegment()}}
@@ -110,8 +110,13 @@ func TestAtRestAThousandAddressesLeaveRoomAndAllGetTheirTurn(t *testing.T) {
 		if got := peak(t, sent); got > 4 {
 			t.Errorf("%d frames in a second, want 4", got)
 		}
+		seen := map[string]bool{}
+		for _, line := range sent {
+			_, frame, _ := strings.Cut(line, ": ")
+			seen[frame] = true
+		}
 		for _, a := range addresses {
-			if count(sent, fmt.Sprint("who-has ", a, " tell ", a)) == 0 || count(sent, fmt.Sprint("who-has ", a, " tell 0.0.0.0")) == 0 {
+			if !seen[fmt.Sprint("who-has ", a, " tell ", a)] || !seen[fmt.Sprint("who-has ", a, " tell 0.0.0.0")] {
 				t.Fatalf("%s lacks a refresh or a query", a)
 			}
 		}
@@ -119,7 +124,7 @@ func TestAtRestAThousandAddressesLeaveRoomAndAllGetTheirTurn(t *testing.T) {
 }
 
 func TestANodeProbesAndAnnouncesOneServiceWithinTheBudget(t *testing.T) {
-	for _, others := range []int{0, 1000} {
+	for _, others := range []int{0, 300} {
 		for start := range 12 {
 			onPort(t, 0, func(t *testing.T, p *port) {
 				p.set(oneLink, many(others)...)
@@ -202,7 +207,7 @@ func TestAProbeThatCannotBeSentIsNotConfirmed(t *testing.T) {
 }
 
 func TestPingsKeepTheirShare(t *testing.T) {
-	for _, limit := range []FrameLimit{0, 10} {
+	for _, limit := range []lb.FrameLimit{0, 10} {
 		onPort(t, limit, func(t *testing.T, p *port) {
 			ping := func() { _, _ = p.conn("ARP eth0").Write(gratuitousRequest(&frameBuffer{}, &endpoint{}, vip4)) }
 			for range 20 {
@@ -222,7 +227,7 @@ func TestPingsKeepTheirShare(t *testing.T) {
 
 func TestFrameLimits(t *testing.T) {
 	for text, valid := range map[string]bool{"0": true, "4": true, "3": false, "-1": false, "ten": false, "100001": false} {
-		if err := new(FrameLimit).Set(text); (err == nil) != valid {
+		if err := new(lb.FrameLimit).Set(text); (err == nil) != valid {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

@@ -129,6 +129,7 @@ func TestValues(t *testing.T) {
 		"interval of announcements":          {"speaker: {gratuitousARPInterval: 30}", speaker, container + ".args", `"--gratuitous-arp-interval=30"`},
 		"dead pods stay":                     {"controller: {removeDeadPods: false}", controller, container + ".args", `"--remove-dead-pods=false"`},
 		"policy for dead pods":               {"controller: {serviceAccount: {name: mine}}", "ValidatingAdmissionPolicy herald-dead-pods", ".spec.matchConditions[0].expression", ":mine'"},
+		"frame limit":                        {"speaker: {frameLimit: 8}", speaker, container + ".args", `"--l2-frame-limit=8"`},
 		"pause tolerance":                    {"speaker: {pauseTolerance: 2.5s}", speaker, container + ".args", `"--l2-pause-tolerance=2.5s"`},
 		"no pause tolerance":                 {"speaker: {pauseTolerance: 0}", speaker, container + ".args", `"--l2-pause-tolerance=0"`},
 		"passive BGP peers":                  {"speaker: {allowPassivePeers: true}", speaker, container + ".securityContext.capabilities.add", `["NET_RAW","SYS_NICE","NET_BIND_SERVICE"]`},

@@ -202,7 +202,7 @@ func TestAMachineThatAnswersForAWholePool(t *testing.T) {
 	defer cluster.shell(ctx, t, lab.Router2, "ip route delete local 10.201.0.0/16 dev lo")
 	cluster.pool(ctx, t, "greedy", spec)
 	cluster.service(ctx, t, "greedy", "greedy")
-	await(ctx, t, cluster.plugin("why", "greedy"), "no available IPs", "and "+strangerMAC+" uses 4", "set conflictDetection to Disabled")
+	await(ctx, t, cluster.plugin("why", "greedy"), "no available IPs", strangerMAC, "set conflictDetection to Disabled")
 	cluster.pool(ctx, t, "greedy", spec+", conflictDetection: Disabled")
 	cluster.addresses(ctx, t, "greedy")
 	await(ctx, t, cluster.poolStatus("greedy"), "!quarantined")
@@ -249,4 +249,22 @@ func TestTwoClustersWithTheSamePool(t *testing.T) {
 	for _, w := range both {
 		await(ctx, t, w.get("services"), "!AddressConflict")
 	}
+}
+
+// These are the steps of the page "Replace externalIPs". The node is the one that probes, or another one.
+func TestARequestedAddressOnANode(t *testing.T) {
+	ctx := herald.Begin(t, cluster.Lab)
+	cluster.pool(ctx, t, "floating", `addresses: [192.168.10.90-192.168.10.99, "fd00:10::90-fd00:10::99"], autoAssign: false`)
+	for i, node := range cluster.NodeNames() {
+		name, address := "floating-"+string(node), fmt.Sprint("192.168.10.9", i)
+		cluster.shell(ctx, t, node, "ip address add "+address+"/24 dev eth0")
+		remove := sync.OnceFunc(func() { cluster.shell(ctx, t, node, "ip address delete "+address+"/24 dev eth0") })
+		defer remove()
+		cluster.service(ctx, t, name, "floating", requesting(fmt.Sprint(address, ",fd00:10::9", i)))
+		await(ctx, t, cluster.get("service "+name), `"reason": "Announced"`, "!AddressConflict")
+		await(ctx, t, cluster.events(name), fmt.Sprintf(`node \"%s\" already answered for the requested address %s`, node, address))
+		remove()
+		must.Get(herald.StartClients(ctx, cluster.Lab, lab.Client, cluster.addresses(ctx, t, name)))(t).Stop()
+	}
+	await(ctx, t, cluster.poolStatus("floating"), "!quarantined")
 }

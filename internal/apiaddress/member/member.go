@@ -79,6 +79,7 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 		return err
 	}
 	announcer := layer2.New(m.logger, layer2.Config{
+		Limit:   m.frameLimit,
 		Refresh: refreshInterval, Claimed: func(a netip.Addr, mac net.HardwareAddr) { m.driver.Claimed(a, mac) }, Outdated: func() bool { return m.driver.Outdated() },
 	})
 	m.changed, m.finding = wake.New(), finding{apiaddress.Down, "not checked yet"}

@@ -87,6 +87,9 @@ spec:
             {{- with .gratuitousARPInterval }}
             - --gratuitous-arp-interval={{ . }}
             {{- end }}
+            {{- with .frameLimit }}
+            - --l2-frame-limit={{ int . }}
+            {{- end }}
             {{- if not (has (toString .pauseTolerance) (list "" "<nil>")) }}
             - --l2-pause-tolerance={{ .pauseTolerance }}
             {{- end }}
