@@ -99,10 +99,10 @@ func (w *window) add(now time.Time, keep int) {
 type linkBudget struct {
 	queues  [classes][]frameKey
 	waiting map[frameKey]func(*frameBuffer) error
-	// all counts every frame, "queued" all but pings, and "rest" those of the classes at rest.
-	all, queued, rest window
-	pingedAt          time.Time
-	timer             *time.Timer
+	// all counts every frame: "pings" and "queued". "rest" counts those of the classes at rest.
+	all, pings, queued, rest window
+	pingedAt                 time.Time
+	timer                    *time.Timer
 }
 
 // budget decides when the unrequested frames of a process are sent.
@@ -298,10 +298,13 @@ func (b *budget) ping(index int, send func()) bool {
 	defer b.mu.Unlock()
 	l := b.link(index)
 	l.pingedAt = time.Now()
-	if b.limit > 0 && (len(l.queues[classFirst]) > 0 || l.all.wait(b.limit, l.pingedAt) > 0) {
+	// Pings are frequent just before a failover, and must leave room for it.
+	full := l.all.wait(b.limit, l.pingedAt) > 0 || l.pings.wait(b.limit/2, l.pingedAt) > 0
+	if b.limit > 0 && (full || len(l.queues[classFirst]) > 0) {
 		return false
 	}
 	send()
+	l.pings.add(time.Now(), b.frames())
 	l.all.add(time.Now(), b.frames())
 	return true
 }

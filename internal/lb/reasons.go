@@ -114,7 +114,7 @@ var announcementReasons = ReasonGroup{
 		{AnnounceFailed, "The node that should announce the Service has no usable network interface for it.", "Check that the interface is up, and that spec.interfaces of the L2Advertisement names it."},
 		{NoMatchingPeer, "No selected BGPPeer on this node carries routes of the address's IP family.", "Check the peers and nodeSelectors, or set dualStackAddressFamily on the BGPPeer."},
 		{SessionsDown, "Nodes advertise the Service over BGP, but none of their sessions is established.", "Look for the cause in the status of the BGPPeer."},
-		{NodeMisconfigured, "A kernel setting on the node breaks traffic to the address.", "Change the setting that the message names."},
+		{NodeMisconfigured, "A kernel setting or an address on the node breaks traffic to the address.", "Change what the message names."},
 	},
 }
 

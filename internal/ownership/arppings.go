@@ -15,7 +15,9 @@ type Unsent Target
 func (e Unsent) apply(m *Machine) {
 	m.eachLink(func(l *link) {
 		for _, p := range l.paths {
-			p.asked = p.asked && p.Target != Target(e)
+			if p.asked && p.Target == Target(e) {
+				p.asked, l.unsent = false, true
+			}
 		}
 	})
 }
@@ -29,6 +31,13 @@ const stirTime = cutOffTime + shakyTime
 // stir has to be called when a path falls silent or answers again, or a link changes its state. Decisions compare the paths of all links, and need
 // fresh answers for that.
 func (m *Machine) stir() { m.own.stirredUntil = m.now + stirTime }
+
+// stirFor is like stir for a path. It ignores a node that only drops some pings, because that may go on forever.
+func (m *Machine) stirFor(p *path) {
+	if !p.refuted {
+		m.stir()
+	}
+}
 
 // rationsPings reports whether a link is at rest, as far as its pings by ARP go.
 func (m *Machine) rationsPings(l *link) bool {

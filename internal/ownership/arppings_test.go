@@ -75,8 +75,15 @@ func TestPingsByARPAreRareAtRest(t *testing.T) {
 
 func TestAPingThatWasNotSentIsNotMissed(t *testing.T) {
 	f, l := plainLink(t)
-	f.pingsByARP(time.Minute, func(to Target) Event { return Unsent(to) })
-	if l.state != up || l.paths[0].missed > 0 {
-		t.Errorf("the link is in state %d, and has missed %d pings", l.state, l.paths[0].missed)
+	lost := false
+	f.pingsByARP(time.Minute, func(to Target) Event {
+		if lost {
+			return Unsent(to)
+		}
+		lost = true
+		return lose(to)
+	})
+	if missed := l.paths[0].missed + l.paths[1].missed; l.state != up || missed != 1 {
+		t.Errorf("after one lost ping, the link is in state %d, and has missed %d", l.state, missed)
 	}
 }

@@ -8,6 +8,7 @@
 //	self.go      What does this node tell the others about itself?
 //	paths.go     Which nodes and hosts are pinged?
 //	rounds.go    Which of them have stopped answering?
+//	arppings.go  How often may a ping be an ARP frame?
 //	speakers.go  Which speakers run?
 //	standing.go  So which nodes are candidates, and which nodes forward packets?
 //	services.go  Who owns each address? Package plan ranks the candidates.

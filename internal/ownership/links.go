@@ -96,6 +96,8 @@ type link struct {
 	// paths lead to nodes and hosts. "hosts" holds the latter while the paths are found again.
 	paths, hosts []*path
 	turn         int // the last path that was pinged because it was its turn
+	// unsent means that a ping of this round was not sent.
+	unsent bool
 	// rations counts the pings by ARP at rest, and rationedAt is the time of the last one.
 	rations    int
 	rationedAt Time

@@ -168,7 +168,7 @@ func (m *Machine) answered(p *path) {
 	}
 	if !p.known || p.missed >= 3 {
 		m.changed = true
-		m.stir()
+		m.stirFor(p)
 	}
 	if l.quiet() || l.state == blocked {
 		m.heard(l)
@@ -255,7 +255,9 @@ func (m *Machine) judge(l *link) {
 			m.judgeNode(p)
 		}
 	}
-	if !l.answered && (expected || l.quietRounds > 0) {
+	staysQuiet := l.quietRounds > 0 && !l.unsent
+	l.unsent = false
+	if !l.answered && (expected || staysQuiet) {
 		if l.quietRounds++; l.quietRounds == 1 {
 			l.quietSince = m.round.began
 		}
@@ -271,7 +273,7 @@ func (m *Machine) judgeNode(p *path) {
 	p.checks = max(0, p.checks-1)
 	if p.missed == 3 {
 		m.changed = true
-		m.stir()
+		m.stirFor(p)
 	}
 	if p.refuted {
 		p.missedWrongly(m.now)
