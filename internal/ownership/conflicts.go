@@ -75,7 +75,7 @@ type conflicts struct {
 type suspect struct {
 	Sighting
 	seen, askAt Time
-	// asked means that an inquiry has ended since the first sighting. "answered" means that the machine was seen during an inquiry.
+	// asked means that an inquiry has ended since the first sighting. "answered" means that the machine was seen during one that has ended.
 	asked, answered bool
 	// silences counts the inquiries that have ended since the last sighting.
 	silences int
@@ -108,7 +108,7 @@ func (s Sighting) apply(m *Machine) {
 	o := c.suspects[i]
 	if o.attacked = o.attacked || s.Broadcast && node == ""; o.MAC == s.MAC {
 		o.Broadcast, o.silences = o.Broadcast || s.Broadcast, 0
-		o.seen, o.answered = m.now, o.answered || c.inquiry != nil && c.inquiry.id == 0 && isIn(c.inquiry.addresses, s.Address)
+		o.seen = m.now
 	}
 	c.due = m.now
 }
@@ -261,7 +261,7 @@ func (m *Machine) judgeSuspects(q *inquiry) {
 			continue
 		}
 		s.askAt = m.now + defenseInterval
-		if s.seen < q.began {
+		if !q.heard(s.Sighting) {
 			s.silences++
 		}
 		// A suspect that has appeared during the inquiry, or on a link that does not work, may not have been asked what it is.
@@ -269,7 +269,7 @@ func (m *Machine) judgeSuspects(q *inquiry) {
 		identified := slices.ContainsFunc(q.identifies, alike) || !m.isUnknown(s.Sighting)
 		if identified && len(m.queriesFor(s.Address, true)) > 0 {
 			s.node, _ = m.machineOf(s.Sighting)
-			s.asked = true
+			s.asked, s.answered = true, s.answered || q.heard(s.Sighting)
 		}
 	}
 }

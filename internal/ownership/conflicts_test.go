@@ -138,3 +138,19 @@ func TestAConflictLastsWhileItsQueriesWait(t *testing.T) {
 		t.Errorf("got %v", f.Status().Conflicts)
 	}
 }
+
+func TestAProxyThatMissesTheFirstInquiryIsNoConflict(t *testing.T) {
+	f, a := watching()
+	answer := Sighting{Address: a, Link: "eth0", MAC: MAC{6}, Source: MAC{6}}
+	f.step(answer)
+	for f.pass(time.Second); f.conflicts.inquiry == nil || f.conflicts.inquiry.ended; {
+		f.pass(10 * time.Millisecond)
+	}
+	f.step(answer)
+	early := f.Status().Conflicts
+	answer.Address = unusedIPv4
+	f.step(answer)
+	if f.pass(time.Second); early != nil || f.Status().Conflicts != nil {
+		t.Errorf("before the answer for the decoy: %v, and after it: %v", early, f.Status().Conflicts)
+	}
+}

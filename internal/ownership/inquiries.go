@@ -158,6 +158,12 @@ func (q *inquiry) find(a netip.Addr, link string) *question {
 	return nil
 }
 
+// heard reports whether the machine of a sighting has answered for its address.
+func (q *inquiry) heard(s Sighting) bool {
+	o := q.find(s.Address, s.Link)
+	return o != nil && slices.ContainsFunc(o.answers, func(a Sighting) bool { return a.MAC == s.MAC })
+}
+
 // askWhoAnswers adds the questions that show what the machine is that has answered a query.
 func (m *Machine) askWhoAnswers(q *inquiry, sample lb.Query) {
 	alike := func(o lb.Query) bool { return o.Link == sample.Link && o.Address.Is4() == sample.Address.Is4() }
