@@ -48,7 +48,7 @@ func (b *bench) measure(ctx context.Context, e experiment) (figures results, err
 	trials := []trial{this}
 	if b.compare && e.compared {
 		if b.releasedRoot == "" {
-			if b.releasedRoot, err = herald.BuildReleased(ctx, b.root, "image-archives"); err != nil {
+			if b.releasedRoot, err = herald.BuildCommit(ctx, b.root, herald.Released, "image-archives"); err != nil {
 				return nil, err
 			}
 		}

@@ -33,6 +33,9 @@ func store(root string, newer results) error {
 	all = all.replace(newer)
 	var lines []string
 	for _, f := range all { // one line for each figure, so that a diff is readable
+		if f.This == nil && f.Released != nil { // only the released commit has this part
+			continue
+		}
 		line, err := json.Marshal(f)
 		if err != nil {
 			return err
@@ -62,7 +65,7 @@ func readStored(root string) (all results, page string, err error) {
 
 // render returns the page with new tables.
 func (r results) render(page string) (string, error) {
-	templates, err := template.New("").Funcs(template.FuncMap{"this": r.cell, "both": r.cells, "parts": r.parts}).Parse(tables)
+	templates, err := template.New("").Funcs(template.FuncMap{"this": r.cell}).Parse(tables)
 	if err != nil {
 		return "", err
 	}
@@ -93,25 +96,4 @@ func (r results) find(experiment, name string) (figure, error) {
 func (r results) cell(experiment, name string) (string, error) {
 	f, err := r.find(experiment, name)
 	return f.This.format(f.Unit), err
-}
-
-// cells returns the values of both commits and their ratio.
-func (r results) cells(experiment, name string) (string, error) {
-	f, err := r.find(experiment, name)
-	return f.This.format(f.Unit) + " | " + f.Released.format(f.Unit) + " | " + f.ratio(), err
-}
-
-// parts returns a row for each part of a total.
-func (r results) parts(experiment, total string) (string, error) {
-	var rows strings.Builder
-	for _, f := range r {
-		if part, ok := strings.CutPrefix(f.Name, total+partSeparator); ok && f.Experiment == experiment {
-			cells, err := r.cells(experiment, f.Name)
-			if err != nil {
-				return "", err
-			}
-			fmt.Fprintf(&rows, "\n| … %s | %s | |", strings.TrimSuffix(part, ", mean"), cells)
-		}
-	}
-	return rows.String(), nil
 }

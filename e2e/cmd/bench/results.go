@@ -28,7 +28,8 @@ type figure struct {
 	Name       string  `json:"name"`
 	Unit       string  `json:"unit,omitempty"`
 	This       *spread `json:"this,omitempty"`
-	Released   *spread `json:"released,omitempty"`
+	// Released is only printed. A stored comparison would be out of date after the next release.
+	Released *spread `json:"-"`
 }
 
 // spread is the minimum, the median and the maximum.

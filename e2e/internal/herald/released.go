@@ -7,19 +7,27 @@ import (
 	"path/filepath"
 )
 
-// Released is the oldest commit from which users can upgrade.
-const Released = "197dc21"
+// The commits that count as released.
+const (
+	// Released is the latest release. Its speakers must work beside those of the working tree.
+	Released = "3a6cdd68"
+	// BeforePoolsOfNodes is the last release that knows only pools of ranges.
+	BeforePoolsOfNodes = "197dc21"
+	// FirstRelease is the oldest commit from which users can upgrade.
+	FirstRelease = "5ad38e9"
+)
 
-// BuildReleased builds a target of the Makefile in a copy of the commit Released, and returns the root directory of that copy.
-func BuildReleased(ctx context.Context, root, target string) (dir string, err error) {
-	if dir, err = filepath.Abs(filepath.Join(root, "build", "_released")); err != nil { // the go command ignores this directory
+// BuildCommit builds a target of the Makefile in a copy of a commit, and returns the root directory of that copy.
+func BuildCommit(ctx context.Context, root, commit, target string) (string, error) {
+	dir, err := filepath.Abs(filepath.Join(root, "build", "_commits", commit)) // the go command ignores this directory
+	if err != nil {
 		return "", err
 	}
-	const script = `mkdir -p "$2" && flock "$2" bash -o pipefail -c 'git archive "$0" | tar -x -C "$1" && make -C "$1" "$2" COMMIT="$0"' "$@"`
-	build := exec.CommandContext(ctx, "bash", "-c", script, "bash", Released, dir, target)
+	const script = `mkdir -p "$1" && flock "$1" bash -o pipefail -c 'git archive "$0" | tar -x -C "$1" && make -C "$1" "$2" COMMIT="$0"' "$0" "$@"`
+	build := exec.CommandContext(ctx, "bash", "-c", script, commit, dir, target)
 	build.Dir = root
 	if output, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build commit %s (a shallow clone needs \"git fetch --unshallow\"): %w\n%s", Released, err, output)
+		return "", fmt.Errorf("build commit %s (a shallow clone needs \"git fetch --unshallow\"): %w\n%s", commit, err, output)
 	}
 	return dir, nil
 }

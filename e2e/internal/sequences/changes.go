@@ -33,7 +33,7 @@ func (w *World) deleteAll(ctx context.Context) (Result, error) {
 }
 
 func (w *World) upgrade(ctx context.Context) (Result, error) {
-	released, err := herald.BuildReleased(ctx, w.Root, "binaries")
+	released, err := herald.BuildCommit(ctx, w.Root, herald.Released, "binaries")
 	if err != nil {
 		return Result{}, err
 	}

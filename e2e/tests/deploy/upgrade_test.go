@@ -3,7 +3,7 @@
 package deploy
 
 import (
-	"context"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -23,44 +23,134 @@ var overBGP = strings.NewReplacer("bfdProfile: fast\n", "bfdProfile: fast\n  ena
 
 const community = "{apiVersion: metallb.io/v1beta1, kind: Community, metadata: {name: names, namespace: metallb-system}, spec: {communities: [{name: a, value: '64512:1'}]}}\n"
 
-func TestUpgradeUnderTraffic(t *testing.T) {
+// withoutRanges has a pool of each kind that has no fixed range, and a Service in each. Later releases reserve the port of the first Service.
+const withoutRanges = `
+{apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: nodes, namespace: metallb-system}, spec: {nodeAddresses: {}, autoAssign: false}}
+---
+apiVersion: metallb.io/v1beta1
+kind: IPAddressPool
+metadata: {name: followed, namespace: metallb-system}
+spec: {followNetwork: [{hosts: [0.0.0.150-0.0.0.160]}], autoAssign: false}
+---
+{apiVersion: metallb.io/v1beta1, kind: L2Advertisement, metadata: {name: followed, namespace: metallb-system}, spec: {ipAddressPools: [followed]}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: on-nodes, annotations: {metallb.io/address-pool: nodes}}
+spec: {type: LoadBalancer, selector: {app: web}, ports: [{name: http, port: 80, targetPort: http}, {name: admin, port: 9443, targetPort: http}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: followed, annotations: {metallb.io/address-pool: followed}}
+spec: {type: LoadBalancer, selector: {app: web}, ports: [{port: 80, targetPort: http}]}
+`
+
+func TestUpgradeAndRollbackUnderTraffic(t *testing.T) {
 	ctx, u := begin(t)
-	installReleased(ctx, t)
-	nodes := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 30}}
-	must.Succeed(t, router.NewFRR(cluster, lab.Router).Start(ctx, router.Config{ASN: 64513, Neighbours: router.NodeNeighbours(cluster, nodes)}))
-	must.Succeed(t, cluster.Apply(ctx, strings.Join([]string{overBGP, manifests.ServiceBGP, community}, "---\n")))
-	onLAN := u.serve()
-	routed := must.Get(herald.AwaitAddresses(ctx, cluster, "default", "routed", 2))(t)
-	u.wantIn(u.run("kubectl -n metallb-system logs daemonset/speaker"), "(commit "+herald.Released)
+	released := u.installCommit(herald.Released)
+	onLAN, routed := u.serveOverLayer2AndBGP()
+	must.Succeed(t, cluster.Apply(ctx, withoutRanges))
+	onLAN = append(onLAN, must.Get(herald.AwaitAddresses(ctx, cluster, "default", "followed", 1))(t)...)
+	onLAN = append(onLAN, must.Get(herald.AwaitAddresses(ctx, cluster, "default", "on-nodes", len(cluster.NodeNames())))(t)...)
 	u.run("make push IMAGES=registry.example.org/herald") // the compiler would compete with the lab for the CPU
-	before := u.stored()
+	addresses := map[lab.Host][]netip.Addr{lab.Client: onLAN, lab.Far: routed}
 
-	clients := must.Get(herald.StartSlowClients(ctx, cluster, lab.Client, onLAN))(t)
-	defer func() { clients.Stop() }()
-	clients = append(clients, must.Get(herald.StartSlowClients(ctx, cluster, lab.Far, routed))(t)...)
-	must.Succeed(t, clients.AwaitSteady(ctx, time.Now()))
-	began := time.Now()
-	t.Log(u.follow("upgrade.md", "Upgrade"))
-	u.wantBuiltImages(workstation.Images)
-	must.Succeed(t, clients.AwaitSteady(ctx, time.Now()))
+	u.underTraffic("the upgrade", addresses, func() {
+		t.Log(u.follow("upgrade.md", "Upgrade"))
+		u.wantBuiltImages(workstation.Images)
+	})
+	u.underTraffic("the rollback", addresses, func() {
+		must.Succeed(t, herald.InstallLight(ctx, cluster, released)) // the nodes still have the images
+		u.wantIn(u.run("kubectl -n metallb-system logs daemonset/speaker"), "(commit "+herald.Released)
+	})
+}
 
-	t.Logf("the upgrade took %v; connections to each address: %v", time.Since(began).Round(time.Second), clients.Stop())
-	for _, client := range clients {
-		for _, a := range client.Attempts() {
-			if a.Err != nil && a.Start.After(began) {
-				t.Errorf("a connection failed after %v: %v", a.Start.Sub(began), a.Err)
-			}
-		}
-	}
-	if diff := cmp.Diff(before, u.stored()); diff != "" {
-		t.Errorf("stored objects (-before +after):\n%s", diff)
+// Users may skip releases.
+func TestObjectsOfOlderReleasesOpen(t *testing.T) {
+	for _, commit := range []string{herald.FirstRelease, herald.BeforePoolsOfNodes} {
+		t.Run(commit, func(t *testing.T) {
+			ctx, u := begin(t)
+			u.installCommit(commit)
+			_, routed := u.serveOverLayer2AndBGP()
+			before := u.stored()
+
+			u.follow("upgrade.md", "Upgrade")
+			u.wantBuiltImages(workstation.Images)
+
+			u.awaitAnswer()
+			must.Get(herald.StartSlowClients(ctx, cluster, lab.Far, routed))(t).Stop()
+			u.run("kubectl -n metallb-system wait configurationstates --all --for=jsonpath={.status.result}=Valid --timeout=2m")
+			u.run("kubectl wait services web routed --for=condition=metallb.io/Announced --timeout=2m")
+			u.wantStored(before)
+		})
 	}
 }
 
-// installReleased builds the old commit, and installs it as its users did: with its own images and manifest, and "kubectl apply".
-func installReleased(ctx context.Context, t *testing.T) {
-	t.Helper()
-	must.Succeed(t, herald.Install(ctx, cluster, must.Get(herald.BuildReleased(ctx, root, "image-archives"))(t)))
+// installCommit builds an old commit, and installs it as its users did: with its own images and manifest, and "kubectl apply". It returns the root
+// directory of that commit.
+func (u user) installCommit(commit string) string {
+	u.t.Helper()
+	dir := must.Get(herald.BuildCommit(u.ctx, root, commit, "image-archives"))(u.t)
+	must.Succeed(u.t, herald.Install(u.ctx, cluster, dir))
+	u.wantIn(u.run("kubectl -n metallb-system logs daemonset/speaker"), "(commit "+commit)
+	return dir
+}
+
+// serveOverLayer2AndBGP creates an object of each kind, and returns the addresses of the Services "web" and "routed".
+func (u user) serveOverLayer2AndBGP() (onLAN, routed []netip.Addr) {
+	u.t.Helper()
+	nodes := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 30}}
+	must.Succeed(u.t, router.NewFRR(cluster, lab.Router).Start(u.ctx, router.Config{ASN: 64513, Neighbours: router.NodeNeighbours(cluster, nodes)}))
+	must.Succeed(u.t, cluster.Apply(u.ctx, strings.Join([]string{overBGP, manifests.ServiceBGP, community}, "---\n")))
+	onLAN = u.serve()
+	routed = must.Get(herald.AwaitAddresses(u.ctx, cluster, "default", "routed", 2))(u.t)
+	u.run(`kubectl -n metallb-system wait --for=create bgpsessionstates -l metallb.io/node=node3 --timeout=2m
+		kubectl -n metallb-system wait bgpsessionstates --all --for=jsonpath={.status.bgpStatus}=Established --timeout=2m`)
+	return onLAN, routed
+}
+
+// underTraffic checks that a change costs no new connection, no open connection and no stored object.
+func (u user) underTraffic(what string, addresses map[lab.Host][]netip.Addr, change func()) {
+	u.t.Helper()
+	before := u.stored()
+	var clients herald.Clients
+	defer func() { clients.Stop() }()
+	for host, to := range addresses {
+		clients = append(clients, must.Get(herald.StartSlowClients(u.ctx, cluster, host, to))(u.t)...)
+	}
+	must.Succeed(u.t, clients.AwaitSteady(u.ctx, time.Now()))
+	var open []*herald.Connections
+	for host, to := range addresses {
+		connections := must.Get(herald.OpenConnections(u.ctx, cluster, host, to, 5))(u.t)
+		defer connections.Stop()
+		open = append(open, connections)
+	}
+
+	began := time.Now()
+	change()
+	must.Succeed(u.t, clients.AwaitSteady(u.ctx, time.Now()))
+
+	u.t.Logf("%s took %v; connections to each address: %v", what, time.Since(began).Round(time.Second), clients.Stop())
+	for _, client := range clients {
+		for _, a := range client.Attempts() {
+			if a.Err != nil && a.Start.After(began) {
+				u.t.Errorf("%s: a new connection failed after %v: %v", what, a.Start.Sub(began), a.Err)
+			}
+		}
+	}
+	for _, connections := range open {
+		for _, err := range connections.Broken() {
+			u.t.Errorf("%s: an open connection broke: %v", what, err)
+		}
+	}
+	u.wantStored(before)
+}
+
+func (u user) wantStored(want []string) {
+	u.t.Helper()
+	if diff := cmp.Diff(want, u.stored()); diff != "" {
+		u.t.Errorf("stored objects (-before +after):\n%s", diff)
+	}
 }
 
 // stored returns what an upgrade must keep: the configuration, the gossip key, and the Services with their addresses.

@@ -223,8 +223,14 @@ func TestTakingOverFromServiceLB(t *testing.T) {
 	}
 }
 
-func TestTheReleasedVersionAnnouncesNoAddressOfANode(t *testing.T) {
-	released := herald.Programs(must.Get(herald.BuildReleased(t.Context(), root, "binaries"))(t))
+func TestReleasedVersionsAnnounceNoAddressOfANode(t *testing.T) {
+	for _, commit := range []string{herald.Released, herald.BeforePoolsOfNodes} {
+		t.Run(commit, func(t *testing.T) { rollBackAndUpgrade(t, commit) })
+	}
+}
+
+func rollBackAndUpgrade(t *testing.T, commit string) {
+	released := herald.Programs(must.Get(herald.BuildCommit(t.Context(), root, commit, "binaries"))(t))
 	ctx := begin(t, sources.NodesPage)
 	create(ctx, t, "web", 80)
 	awaitAddresses(ctx, t, "web", 80, of(everyNode...)...)
