@@ -66,10 +66,13 @@ func run(ctx context.Context, args []string) error {
 	level.Info(logger).Log("msg", "controller starting", "version", version.String())
 	scheme := kube.Scheme()
 	elector := leader.New(logger, leader.Options{Namespace: o.Namespace, Identity: o.PodName, Terms: o.lease}, herald.NewLeaseWrites(metrics.Registry))
-	mgr, err := o.Manager(logger, scheme, kube.ControllerCache(o.Namespace), "", func(m *ctrl.Options) {
+	mgr, err := o.Manager(ctx, logger, scheme, kube.ControllerCache(o.Namespace), "", func(m *ctrl.Options) {
 		m.NewClient = elector.NewClient
 		m.Client.Cache = &client.CacheOptions{DisableFor: []client.Object{&corev1.Secret{}}}
 	})
+	if errors.Is(err, context.Canceled) {
+		return nil
+	}
 	if err != nil {
 		return err
 	}

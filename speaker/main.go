@@ -67,7 +67,10 @@ func run(args []string) error {
 	process.LogIgnored(logger, unused)
 
 	scheme := kube.Scheme()
-	mgr, err := o.Manager(logger, scheme, kube.CacheOptions(o.Namespace, kube.SpeakerReporter(o.PodName, o.node)), "127.0.0.1", func(m *ctrl.Options) { m.NewCache = kube.NewCache })
+	mgr, err := o.Manager(ctx, logger, scheme, kube.CacheOptions(o.Namespace, kube.SpeakerReporter(o.PodName, o.node)), "127.0.0.1", func(m *ctrl.Options) { m.NewCache = kube.NewCache })
+	if errors.Is(err, context.Canceled) {
+		return nil
+	}
 	if err != nil {
 		return err
 	}

@@ -12,9 +12,11 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
+// proxyHealth lists where the health server of kube-proxy (its flag --healthz-bind-address) or of a replacement listens. On a node with an IPv6
+// address, k3s binds it to ::1.
+var proxyHealth = []string{"http://127.0.0.1:10256", "http://[::1]:10256"}
+
 const (
-	// proxyHealth is the health server of kube-proxy (its flag --healthz-bind-address) and of its replacements.
-	proxyHealth = "http://127.0.0.1:10256"
 	// proxyCheckInterval is the pause between checks. It can be long, because the rules stay in the kernel while kube-proxy restarts.
 	proxyCheckInterval = 10 * time.Second
 	// proxyFailures is the number of failed checks in a row after which other nodes take over.
@@ -40,9 +42,9 @@ type proxyCheck struct {
 func (p *proxyCheck) Start(ctx context.Context) error {
 	for wake.Pause(ctx, proxyCheckInterval) {
 		before := p.down()
-		p.record(askProxy(ctx, proxyHealth))
+		p.record(askFirstListener(ctx, proxyHealth))
 		if down := p.down(); down != before && ctx.Err() == nil {
-			level.Info(p.logger).Log("msg", "kube-proxy health changed", "healthy", !down, "url", proxyHealth)
+			level.Info(p.logger).Log("msg", "kube-proxy health changed", "healthy", !down)
 			p.changed(down)
 		}
 	}
@@ -65,6 +67,17 @@ func (p *proxyCheck) record(status int) {
 // seen kube-proxy would report one. Speakers that started after the removal would then get all addresses.
 func (p *proxyCheck) down() bool { return p.answered && p.failures >= proxyFailures }
 
+// askFirstListener returns the status of the first server that accepts the connection, or [refused].
+func askFirstListener(ctx context.Context, servers []string) (status int) {
+	for _, server := range servers {
+		status = askProxy(ctx, server)
+		if status != refused {
+			return status
+		}
+	}
+	return refused
+}
+
 // askProxy asks /livez, because /healthz also fails while the Node is being deleted. Some replacements of kube-proxy have only /healthz.
 func askProxy(ctx context.Context, server string) (status int) {
 	if status = askHealth(ctx, server+"/livez"); status == http.StatusNotFound {
@@ -82,7 +95,7 @@ func askHealth(ctx context.Context, url string) (status int) {
 		return 0
 	}
 	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
-	if errors.Is(err, syscall.ECONNREFUSED) {
+	if nobodyListens(err) {
 		return refused
 	}
 	if err != nil {
@@ -90,4 +103,14 @@ func askHealth(ctx context.Context, url string) (status int) {
 	}
 	_ = response.Body.Close()
 	return response.StatusCode
+}
+
+// nobodyListens reports whether a connection failed because the port is closed, or because the node lacks the IP family.
+func nobodyListens(err error) bool {
+	for _, cause := range []error{syscall.ECONNREFUSED, syscall.EADDRNOTAVAIL, syscall.EAFNOSUPPORT, syscall.ENETUNREACH} {
+		if errors.Is(err, cause) {
+			return true
+		}
+	}
+	return false
 }

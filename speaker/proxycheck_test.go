@@ -1,9 +1,12 @@
 package main
 
 import (
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -56,5 +59,32 @@ func TestKubeProxyIsAskedWhetherItIsAlive(t *testing.T) {
 			t.Errorf("%s: status %d, want %d", name, got, tc.want)
 		}
 		server.Close()
+	}
+}
+
+// k3s binds the port to ::1 on a node with an IPv6 address.
+func TestKubeProxyIsFoundOnEitherLoopbackAddress(t *testing.T) {
+	for _, loopback := range []string{"127.0.0.1", "::1"} {
+		t.Run(loopback, func(t *testing.T) {
+			listener, err := net.Listen("tcp", net.JoinHostPort(loopback, "0"))
+			if err != nil {
+				t.Skipf("this machine lacks the address: %v", err)
+			}
+			server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}}
+			server.Start()
+			port := strconv.Itoa(listener.Addr().(*net.TCPAddr).Port)
+			var servers []string
+			for _, url := range proxyHealth {
+				servers = append(servers, strings.Replace(url, "10256", port, 1))
+			}
+
+			if got := askFirstListener(t.Context(), servers); got != http.StatusOK {
+				t.Errorf("status %d, want %d", got, http.StatusOK)
+			}
+			server.Close()
+			if got := askFirstListener(t.Context(), servers); got != refused {
+				t.Errorf("status %d although nobody listens", got)
+			}
+		})
 	}
 }

@@ -193,7 +193,7 @@ func (r *reporter) reportNode(s ownership.Status) {
 		return nil
 	}
 	r.state.SetNetworks(masked(s.Networks))
-	r.state.SetNodeProblems(lb.ProxyFailed, only(s.ProxyDown, "the health check of kube-proxy fails: "+proxyHealth))
+	r.state.SetNodeProblems(lb.ProxyFailed, only(s.ProxyDown, "the health check of kube-proxy fails: port 10256 on the loopback address"))
 	r.state.SetNodeProblems(lb.ForwardingOff, only(len(s.NotForwarding) > 0, lb.ForwardingOffPrefix+strings.Join(s.NotForwarding, ", ")))
 	r.reportNodeProblems(lb.NetworksLost, only(len(s.Lost) > 0, lb.NetworksLostPrefix+lb.JoinNetworks(masked(s.Lost))))
 	var omitted []string

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"context"
 	"crypto/tls"
 	"fmt"
 	"net"
@@ -26,8 +27,9 @@ import (
 const shutdownTimeout = 3 * time.Second
 
 // Manager returns a manager with the endpoints that the flags enable. The health endpoints listen on healthHost, or on all addresses if
-// healthHost is empty. The function "set" may change the manager's options. Manager also redirects the logs of libraries to l.
-func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Options, healthHost string, set func(*ctrl.Options)) (ctrl.Manager, error) {
+// healthHost is empty. The function "set" may change the manager's options. Manager also redirects the logs of libraries to l. It waits
+// until the API server answers, and returns the error of ctx if that ends first.
+func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Scheme, objects cache.Options, healthHost string, set func(*ctrl.Options)) (ctrl.Manager, error) {
 	logr := logging.Logr(l, f.LogLevel)
 	ctrl.SetLogger(logr)
 	klog.SetLogger(logr)
@@ -36,6 +38,10 @@ func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Opti
 	cfg, err := ctrl.GetConfig()
 	if err != nil {
 		return nil, fmt.Errorf("find the API server: %w", err)
+	}
+	cfg = clientConfig(cfg, l)
+	if err := awaitAPIServer(ctx, l, cfg); err != nil {
+		return nil, err
 	}
 	o := ctrl.Options{
 		Scheme:                  scheme,
@@ -48,7 +54,7 @@ func (f *Flags) Manager(l log.Logger, scheme *runtime.Scheme, objects cache.Opti
 		GracefulShutdownTimeout: new(shutdownTimeout),
 	}
 	set(&o)
-	mgr, err := ctrl.NewManager(clientConfig(cfg, l), o)
+	mgr, err := ctrl.NewManager(cfg, o)
 	if err != nil {
 		return nil, fmt.Errorf("create the manager: %w", err)
 	}

@@ -1,0 +1,57 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/go-kit/log"
+	"github.com/go-kit/log/level"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/rest"
+
+	"github.com/herald-lb/herald/internal/wake"
+)
+
+const (
+	// answerTimeout limits one attempt of awaitAPIServer. Without kube-proxy's rule, the packets go to the default gateway, which may drop them.
+	answerTimeout = 5 * time.Second
+	// reminderInterval is the time between two log messages while the API server does not answer.
+	reminderInterval = 30 * time.Second
+)
+
+// awaitAPIServer returns when the API server answers. A pod reaches it through the Service "kubernetes", so after a reboot it has to wait for
+// kube-proxy. If the program exited instead, the kubelet would start it again only after a backoff of up to 5 minutes.
+func awaitAPIServer(ctx context.Context, l log.Logger, cfg *rest.Config) error {
+	api, err := discovery.NewDiscoveryClientForConfig(cfg)
+	if err != nil {
+		return fmt.Errorf("set up the API client: %w", err)
+	}
+	var logged time.Time
+	for {
+		err := api.RESTClient().Get().AbsPath("/api").Timeout(answerTimeout).Do(ctx).Error()
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if !mayAnswerLater(err) {
+			return nil
+		}
+		if time.Since(logged) >= reminderInterval {
+			logged = time.Now()
+			level.Info(l).Log("msg", "the Service kubernetes does not answer yet; waiting for kube-proxy or the API server", "url", cfg.Host, "error", err)
+		}
+		wake.Pause(ctx, minRetryPause)
+	}
+}
+
+// mayAnswerLater reports whether an error means that the API server is unreachable, overloaded or still starting. A refusal is an answer: the
+// next request reports it.
+func mayAnswerLater(err error) bool {
+	var answer apierrors.APIStatus
+	if errors.As(err, &answer) {
+		return answer.Status().Code >= 500 || apierrors.IsTooManyRequests(err)
+	}
+	return err != nil
+}
