@@ -40,7 +40,7 @@ import (
 var update = flag.Bool("update", false, "write the output of the commands to testdata/*.txt")
 
 // testdata/cluster.yaml describes a healthy cluster; the test adds the real CRD of IPAddressPools. Every other YAML file contains changes to that
-// cluster: changed fields, new objects, and deleted objects (marked by a deletionTimestamp). Comments in the file limit what the user can read:
+// cluster: changed fields, new objects, and deleted objects (a deletionTimestamp, and no finalizer). Comments in the file limit what the user can read:
 //
 //	# forbidden: Pod Node
 //	# missing: BGPSessionState
@@ -169,7 +169,10 @@ func newWorld(t *testing.T, healthy, changes string) client.WithWatch {
 		}
 		var o struct {
 			Kind     string
-			Metadata struct{ Namespace, Name, DeletionTimestamp string }
+			Metadata struct {
+				Namespace, Name, DeletionTimestamp string
+				Finalizers                         []string
+			}
 		}
 		if err := json.Unmarshal(patch, &o); err != nil {
 			t.Fatal(err)
@@ -177,7 +180,7 @@ func newWorld(t *testing.T, healthy, changes string) client.WithWatch {
 		key := o.Kind + " " + o.Metadata.Namespace + "/" + o.Metadata.Name
 		switch existing, exists := objects[key]; {
 		case o.Kind == "": // only comments
-		case o.Metadata.DeletionTimestamp != "":
+		case o.Metadata.DeletionTimestamp != "" && len(o.Metadata.Finalizers) == 0:
 			delete(objects, key)
 		case exists:
 			if objects[key], err = jsonpatch.MergePatch(existing, patch); err != nil {

@@ -64,6 +64,8 @@ type Check struct {
 func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 	pods := Check{Name: "Herald's pods are Ready and run the same version", Problems: slices.Concat(podProblems(d.Cluster), mixedVersions(d.Cluster))}
 	objects := Check{Name: "Configuration objects are valid", Problems: d.configProblems()}
+	rivals := checkOtherPrograms(d.Namespace, s.Pods, s.CiliumConfiguration)
+	rivals.Problems = append(rivals.Problems, d.stuckDeletions()...)
 	configuration := append(config.Kinds(), "Node", "Namespace")
 	out := Checkup{Unreadable: d.Unreadable, Checks: []Check{
 		checkCRDs(d.Cluster, s.PoolCRD),
@@ -78,11 +80,12 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 		d.needs(d.checkOverlaps(), "IPAddressPool", "Node"),
 		checkWebhook(d.Cluster, s),
 		d.needs(checkExcludedNodes(d.view), configuration...),
-		checkOtherPrograms(d.Namespace, s.Pods, s.CiliumConfiguration),
+		rivals,
 		d.needs(checkOtherSpeakers(d.view.Config, s.Pods, s.CiliumConfiguration), "BGPPeer"),
 		checkClocks(s.Heartbeats),
 		d.needs(checkLAN(d.Cluster, s), "Service", "Node", "ServiceL2Status"),
 	}}
+	out.Checks = append(out.Checks, d.checkCilium(s)...)
 	out.Checks = append(out.Checks, d.checkAPIAddresses()...)
 	out.APIAddresses, _ = d.apiAddresses()
 	out.Hints = d.firewallHints(s.Addresses)

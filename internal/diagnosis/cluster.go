@@ -46,6 +46,8 @@ type Service struct {
 	lb.Service
 	// Assigned, Announced and Conflict are the conditions that Herald's controller writes. MetalLB writes none.
 	Assigned, Announced, Conflict *metav1.Condition
+	// AwaitsCleanup means that the Service is being deleted, and has the [CleanupFinalizer].
+	AwaitsCleanup bool
 }
 
 // Layer2Report is a ServiceL2Status.

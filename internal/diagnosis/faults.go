@@ -32,6 +32,7 @@ const (
 	perhapsUnannounced
 	partlyAnnounced
 	otherAddress
+	notDeleted
 )
 
 // effectTexts holds the singular and the plural text of each effect.
@@ -42,6 +43,7 @@ var effectTexts = map[effect][2]string{
 	perhapsUnannounced: {"might not be announced", "might not be announced"},
 	partlyAnnounced:    {"is announced only in part", "are announced only in part"},
 	otherAddress:       {"does not have the address that it requests", "do not have the address that they request"},
+	notDeleted:         {"cannot be deleted", "cannot be deleted"},
 }
 
 func (f fault) problem() Problem {
@@ -84,6 +86,8 @@ func (d *Diagnosis) faults() ([]fault, ServiceCounts) {
 func (d *Diagnosis) faultOf(s Service) *fault {
 	var f *fault
 	switch {
+	case s.AwaitsCleanup:
+		f = whyNotDeleted(s)
 	case len(s.Shown()) == 0:
 		f = d.whyNoAddress(s)
 	case s.OnNodes:

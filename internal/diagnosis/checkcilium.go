@@ -1,0 +1,106 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+var (
+	// From the first of these versions until before the second, Cilium drops packets to all other ports of a LoadBalancer address (its pull request 45572).
+	ciliumDropsPortsFrom  = version.MustParseGeneric("1.19.0")
+	ciliumDropsPortsUntil = version.MustParseGeneric("1.19.5")
+	// ciliumPrefersSameNodeFrom is the first version that knows trafficDistribution: PreferSameNode (its pull request 44771).
+	ciliumPrefersSameNodeFrom = version.MustParseGeneric("1.20.0")
+)
+
+// cilium is what the cluster shows of a Cilium that replaces kube-proxy.
+type cilium struct {
+	settings map[string]string
+	// versions are those of the agents. The list is empty if no image has a version as its tag, or if the pods could not be read.
+	versions []*version.Version
+}
+
+// checkCilium returns one check if Cilium replaces kube-proxy, and none otherwise.
+func (d *Diagnosis) checkCilium(s Surroundings) []Check {
+	if s.CiliumConfiguration == nil {
+		return nil
+	}
+	c := cilium{settings: s.CiliumConfiguration.Data, versions: ciliumVersions(s.Pods)}
+	if mode := c.settings["kube-proxy-replacement"]; mode != "true" && mode != "strict" {
+		return nil
+	}
+	out := Check{Name: "Cilium supports the settings of pools and Services"}
+	out.Problems = slices.Concat(d.nodePortsAtRisk(c), d.sameNodeIgnored(c))
+	if len(out.Problems) == 0 && len(c.versions) == 0 {
+		out.Skipped = "could not find the version of Cilium's agents"
+	}
+	return []Check{d.needs(out, "IPAddressPool", "Service")}
+}
+
+func ciliumVersions(pods []corev1.Pod) []*version.Version {
+	var out []*version.Version
+	for _, pod := range pods {
+		for _, container := range pod.Spec.Containers {
+			if container.Name != "cilium-agent" {
+				continue
+			}
+			image, _, _ := strings.Cut(container.Image, "@")
+			tag := image[strings.LastIndex(image, ":")+1:]
+			if v, err := version.ParseGeneric(tag); err == nil {
+				out = append(out, v)
+			}
+		}
+	}
+	return out
+}
+
+// nodePortsAtRisk returns a problem for each pool with nodeAddresses, if a Service in such a pool would close all other ports of the nodes.
+func (d *Diagnosis) nodePortsAtRisk(c cilium) []Problem {
+	class, _ := d.LoadBalancerClass()
+	ipam := c.settings["default-lb-service-ipam"]
+	countsAsCiliums := class == "" && (ipam == "" || ipam == "lbipam")
+	affected := slices.IndexFunc(c.versions, func(v *version.Version) bool {
+		return v.AtLeast(ciliumDropsPortsFrom) && v.LessThan(ciliumDropsPortsUntil)
+	})
+	if !countsAsCiliums || affected < 0 {
+		return nil
+	}
+	var out []Problem
+	for _, pool := range d.view.Config.Pools {
+		if pool.Nodes == nil {
+			continue
+		}
+		out = append(out, Problem{
+			Message: fmt.Sprintf("a Service in IPAddressPool %s cuts off the nodes: Cilium %s drops packets to all other ports of its addresses, also SSH", pool.Name, c.versions[affected]),
+			Remedy:  fmt.Sprintf("Upgrade Cilium to %s or newer, or set defaultLBServiceIPAM=none in its chart. Until then, use a pool with free addresses.", ciliumDropsPortsUntil),
+		})
+	}
+	return out
+}
+
+// sameNodeIgnored returns a problem if Services rely on PreferSameNode, which Cilium ignores by default.
+func (d *Diagnosis) sameNodeIgnored(c cilium) []Problem {
+	tooOld := slices.ContainsFunc(c.versions, func(v *version.Version) bool { return v.LessThan(ciliumPrefersSameNodeFrom) })
+	if !tooOld && c.settings["enable-service-topology"] == "true" {
+		return nil
+	}
+	var services []lb.ServiceKey
+	for _, s := range d.Services {
+		if s.PrefersSameNode {
+			services = append(services, s.Key)
+		}
+	}
+	if len(services) == 0 {
+		return nil
+	}
+	return []Problem{{
+		Message: "Cilium ignores trafficDistribution: PreferSameNode, so connections can reach the pods of a dead node: " + summary(services[0].String(), len(services)),
+		Remedy:  "Use externalTrafficPolicy: Local, or Cilium 1.20 or newer with loadBalancer.serviceTopology=true in its chart.",
+	}}
+}
