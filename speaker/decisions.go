@@ -68,12 +68,12 @@ func (d *decisions) decide(services observed) []bgpChange {
 	return changes
 }
 
-// forwarded returns the endpoints of a Service. If another node has a serving endpoint, the result leaves out the endpoints on this node until
-// kube-proxy forwards to them.
+// forwarded returns the endpoints of a Service. If another node has a serving endpoint, the result leaves out the ready endpoints on this node
+// until kube-proxy forwards to them.
 func (d *decisions) forwarded(svc *plan.ServiceEndpoints) []lb.Endpoint {
 	others := slices.ContainsFunc(svc.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node != d.node })
 	if !others || !d.rulesMissing(svc.Service.Key) {
 		return svc.Endpoints
 	}
-	return slices.DeleteFunc(slices.Clone(svc.Endpoints), func(e lb.Endpoint) bool { return e.Node == d.node })
+	return slices.DeleteFunc(slices.Clone(svc.Endpoints), func(e lb.Endpoint) bool { return e.Node == d.node && !e.Terminating })
 }

@@ -47,6 +47,26 @@ func TestARapidWeightChangeIsAppliedAfterADelay(t *testing.T) {
 	})
 }
 
+func TestARouteStaysTheLastChoiceUntilKubeProxyForwardsToTheNewPod(t *testing.T) {
+	nodes := []lb.NodeName{"node-a", "node-b"}
+	web := &plan.ServiceEndpoints{
+		Service:   lb.Service{Key: key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, Pool: "blue", LocalTraffic: true},
+		Endpoints: []lb.Endpoint{{Node: "node-a", Serving: true, Terminating: true}, {Node: "node-a", Serving: true}, {Node: "node-b", Serving: true}},
+	}
+	for _, missing := range []bool{true, false} {
+		d := newDecisions(nil, func(lb.ServiceKey) bool { return missing })
+		d.setView(plan.View{Node: "node-a", Config: lb.Config{
+			Peers:             []lb.Peer{{Name: "tor", Nodes: nodes, Remote: lb.Remote{Address: netip.MustParseAddr("198.51.100.1")}}},
+			BGPAdvertisements: []lb.BGPAdvertisement{{Pools: []lb.PoolName{"blue"}, Nodes: nodes, AggregationLength: 32}},
+		}})
+		d.decide(observed{key("web"): web})
+		routes := d.routes.Sessions(d.planner.Peers())[0].Routes
+		if len(routes) != 1 || routes[0].Terminating != missing {
+			t.Errorf("the rules are missing: %t; the routes are %+v", missing, routes)
+		}
+	}
+}
+
 // A change of a BGPAdvertisement changes the routes of all Services.
 func BenchmarkDecideAllOf10000Services(b *testing.B) {
 	services := observed{}

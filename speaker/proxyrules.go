@@ -107,9 +107,22 @@ func (r *proxyRules) askAll(ctx context.Context) bool {
 }
 
 // hasNewEndpoint reports whether a node has just begun to serve a Service with externalTrafficPolicy Local, and another node still serves it.
+// A ready endpoint that follows terminating ones is new, too, if another node has had a ready endpoint meanwhile.
 // Each IP family is checked separately, because it has its own EndpointSlice.
 func hasNewEndpoint(before, now plan.ServiceEndpoints, node lb.NodeName) bool {
-	return now.Service.LocalTraffic && before.Service.UID == now.Service.UID && slices.ContainsFunc(now.Endpoints, func(e lb.Endpoint) bool {
+	if !now.Service.LocalTraffic || before.Service.UID != now.Service.UID {
+		return false
+	}
+	return beginsToServe(before, now, node) || beginsToServe(withoutTerminating(before), withoutTerminating(now), node)
+}
+
+func withoutTerminating(s plan.ServiceEndpoints) plan.ServiceEndpoints {
+	s.Endpoints = slices.DeleteFunc(slices.Clone(s.Endpoints), func(e lb.Endpoint) bool { return e.Terminating })
+	return s
+}
+
+func beginsToServe(before, now plan.ServiceEndpoints, node lb.NodeName) bool {
+	return slices.ContainsFunc(now.Endpoints, func(e lb.Endpoint) bool {
 		stays := func(o lb.Endpoint) bool { return o.Serving && o.IPv6 == e.IPv6 && serves(now, o) }
 		return e.Node == node && e.Serving && !serves(before, e) && slices.ContainsFunc(before.Endpoints, stays)
 	})

@@ -67,6 +67,11 @@ func TestAnEndpointIsNewOnlyIfAnotherNodeStillServes(t *testing.T) {
 		}
 		return s
 	}
+	firstTerminates := func(nodes ...lb.NodeName) plan.ServiceEndpoints {
+		s := localService(nodes...)
+		s.Endpoints[0].Terminating = true
+		return s
+	}
 	for name, tc := range map[string]struct {
 		before, now plan.ServiceEndpoints
 		want        bool
@@ -74,6 +79,8 @@ func TestAnEndpointIsNewOnlyIfAnotherNodeStillServes(t *testing.T) {
 		"a second node":                        {localService("node2"), localService("node1", "node2"), true},
 		"a second node for IPv6":               {withIPv6("node2"), withIPv6("node1", "node2"), true},
 		"the first node for IPv6":              {localService("node1", "node2"), withIPv6("node1", "node2"), false},
+		"a ready pod after a terminating one":  {firstTerminates("node1", "node2"), firstTerminates("node1", "node1", "node2"), true},
+		"the same without another node":        {firstTerminates("node1"), firstTerminates("node1", "node1"), false},
 		"a second pod":                         {localService("node1"), localService("node1", "node1"), false},
 		"the Service is new":                   {plan.ServiceEndpoints{}, localService("node1"), false},
 		"the Service was created again":        {recreated, localService("node1", "node2"), false},

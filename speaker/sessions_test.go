@@ -24,7 +24,6 @@ import (
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
-	"github.com/herald-lb/herald/internal/plan"
 )
 
 // fakeBGP only remembers the sessions and the calls from BFD.
@@ -221,7 +220,7 @@ func (r *fakeBGP) offered() map[lb.PeerName][]string {
 		out[session.Peer.Name] = []string{}
 		for _, route := range session.Routes {
 			text := route.Prefix.String()
-			if slices.Contains(route.Communities, plan.GracefulShutdown) {
+			if slices.Contains(route.Communities, lb.GracefulShutdown) {
 				text += " to be withdrawn"
 			}
 			out[session.Peer.Name] = append(out[session.Peer.Name], text)

@@ -83,6 +83,16 @@ type BGPAdvertisementSpec struct {
 	// +kubebuilder:validation:Enum=endpoints
 	Weighted string `json:"weighted,omitempty"`
 
+	// TerminatingEndpoints says what a node advertises for a Service with externalTrafficPolicy Local while all endpoints on the node
+	// terminate and another node has a ready endpoint. With "avoid", the node marks its routes as the last choice, and routers send new
+	// connections to the other nodes. Most routers also move the open connections, which then break before their pod has exited. With
+	// "use", the routes stay unchanged until the endpoints stop serving. Open connections then last longer, but new connections fail while
+	// a pod exits. If several advertisements create the same route, "use" has precedence. MetalLB does not have this field. Default: avoid.
+	//
+	// +optional
+	// +kubebuilder:validation:Enum=avoid;use
+	TerminatingEndpoints string `json:"terminatingEndpoints,omitempty"`
+
 	// Communities lists up to 63 communities to add to the routes. Each is one of:
 	// a standard community such as "64512:100" (RFC 1997, two numbers from 0 to 65535);
 	// a large community such as "large:64512:1:2" (RFC 8092, three numbers from 0 to 4294967295);

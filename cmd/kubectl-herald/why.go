@@ -121,6 +121,9 @@ func describeEndpoints(e diagnosis.Endpoints) string {
 	if len(e.Nodes) > 0 {
 		text += ", on " + lb.JoinNames(e.Nodes)
 	}
+	if e.Terminating > 0 {
+		text += fmt.Sprintf("; %d of them terminating", e.Terminating)
+	}
 	if e.OnlyLocal {
 		text += " (externalTrafficPolicy Local: only these nodes can forward traffic)"
 	}

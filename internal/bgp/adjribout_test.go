@@ -233,6 +233,7 @@ func TestLocalPref(t *testing.T) {
 		{"default", lb.Attributes{}, 100},
 		{"configured", lb.Attributes{LocalPref: 200}, 200},
 		{"the node is being drained", lb.Attributes{LocalPref: 200, Communities: draining}, 0},
+		{"the endpoints terminate", lb.Attributes{LocalPref: 200, Terminating: true}, 0},
 	} {
 		e := encoder{negotiated: negotiated{internal: true}}
 		i := slices.IndexFunc(e.attributes(c.attributes), func(a bgp.PathAttributeInterface) bool {

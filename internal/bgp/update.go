@@ -111,7 +111,7 @@ func groupKey(r lb.Route) string {
 	if r.MED != nil {
 		med = int64(*r.MED)
 	}
-	return fmt.Sprint(family(r.Prefix), r.LocalPref, med, r.Prepend, r.Communities, r.LargeCommunities, r.Weight, r.Backup)
+	return fmt.Sprint(family(r.Prefix), r.LocalPref, med, r.Prepend, r.SentCommunities(), r.LargeCommunities, r.Weight, r.Backup)
 }
 
 // attributes returns the path attributes except for the next hop.
@@ -127,9 +127,9 @@ func (e *encoder) attributes(a lb.Attributes) []bgp.PathAttributeInterface {
 	if e.negotiated.internal {
 		out = append(out, bgp.NewPathAttributeLocalPref(localPref(a)))
 	}
-	if len(a.Communities) > 0 {
-		values := make([]uint32, len(a.Communities))
-		for i, c := range a.Communities {
+	if communities := a.SentCommunities(); len(communities) > 0 {
+		values := make([]uint32, len(communities))
+		for i, c := range communities {
 			values[i] = uint32(c)
 		}
 		out = append(out, bgp.NewPathAttributeCommunities(values))
@@ -158,8 +158,7 @@ func (e *encoder) linkBandwidth(weight int) bgp.ExtendedCommunityInterface {
 // localPref returns the LOCAL_PREF for internal peers. It is 0 for routes with the community GRACEFUL_SHUTDOWN. Routers lower the
 // preference of these routes only if they come from external peers, so the speaker must set the 0 itself (RFC 8326, section 4).
 func localPref(a lb.Attributes) uint32 {
-	const gracefulShutdown = 65535 << 16
-	if slices.Contains(a.Communities, gracefulShutdown) {
+	if slices.Contains(a.SentCommunities(), lb.GracefulShutdown) {
 		return 0
 	}
 	return cmp.Or(a.LocalPref, defaultLocalPref)

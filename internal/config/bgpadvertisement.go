@@ -22,8 +22,12 @@ const (
 // weightedByEndpoints is the only value of spec.weighted.
 const weightedByEndpoints = "endpoints"
 
+// The values of spec.terminatingEndpoints.
+const avoidTerminating, useTerminating = "avoid", "use"
+
 func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes map[lb.PoolName]poolPrefixes) []lb.BGPAdvertisement {
 	var ads []lb.BGPAdvertisement
+	longest := longestPrepend(o.BGPAdvertisements)
 	for _, raw := range byPrecedence(bgpAdvertisementKind, o.BGPAdvertisements, o.history.inUse) {
 		r := all.forObject(refTo(bgpAdvertisementKind, &raw))
 		nodes := selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), o.Nodes)
@@ -33,7 +37,7 @@ func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes ma
 			}
 		}
 		ad := parseBGPAdvertisement(r, raw, refs.withFallback(o.history.references[r.object]))
-		ad.Nodes = nodes
+		ad.Nodes, ad.LongestPrepend = nodes, longest
 		if r.invalid {
 			continue
 		}
@@ -42,6 +46,17 @@ func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes ma
 	}
 	slices.SortFunc(ads, func(a, b lb.BGPAdvertisement) int { return cmp.Compare(a.Name, b.Name) })
 	return slices.DeleteFunc(ads, func(ad lb.BGPAdvertisement) bool { return o.isForOtherNodes(ad.Nodes) })
+}
+
+// longestPrepend returns the highest valid asPathPrepend. It reads the raw objects, because a speaker does not parse those for other nodes.
+func longestPrepend(ads []v1beta1.BGPAdvertisement) int {
+	longest := 0
+	for i := range ads {
+		if prepend := int(ads[i].Spec.ASPathPrepend); prepend <= maxPrepend {
+			longest = max(longest, prepend)
+		}
+	}
+	return longest
 }
 
 func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, refs references) lb.BGPAdvertisement {
@@ -54,6 +69,10 @@ func parseBGPAdvertisement(r *objectReport, raw v1beta1.BGPAdvertisement, refs r
 		AggregationLengthV6: r.aggregationLength("spec.aggregationLengthV6", s.AggregationLengthV6, 0, 128, "IPv6"),
 		Attributes:          parseAttributes(r, s, refs),
 		WeightedByEndpoints: s.Weighted == weightedByEndpoints,
+		UsesTerminating:     s.TerminatingEndpoints == useTerminating,
+	}
+	if !slices.Contains([]string{"", avoidTerminating, useTerminating}, s.TerminatingEndpoints) {
+		r.add("spec.terminatingEndpoints", "%q is not supported: the values are %s and %s", s.TerminatingEndpoints, avoidTerminating, useTerminating)
 	}
 	if s.Weighted != "" && !ad.WeightedByEndpoints {
 		r.add("spec.weighted", "%q is not supported: the only value is %s", s.Weighted, weightedByEndpoints)

@@ -46,11 +46,15 @@ func TestBGPAdvertisements(t *testing.T) {
 		},
 		"attributes": {
 			v1beta1.BGPAdvertisementSpec{LocalPref: 100, MED: new(uint32(0)), ASPathPrepend: 10},
-			single(lb.BGPAdvertisement{Pools: everything, Nodes: everywhere, Attributes: lb.Attributes{LocalPref: 100, MED: new(uint32(0)), Prepend: 10}}),
+			single(lb.BGPAdvertisement{Pools: everything, Nodes: everywhere, Attributes: lb.Attributes{LocalPref: 100, MED: new(uint32(0)), Prepend: 10}, LongestPrepend: 10}),
 		},
 		"weights": {
 			v1beta1.BGPAdvertisementSpec{Weighted: "endpoints"},
 			single(lb.BGPAdvertisement{Pools: everything, Nodes: everywhere, WeightedByEndpoints: true}),
+		},
+		"terminating endpoints": {
+			v1beta1.BGPAdvertisementSpec{TerminatingEndpoints: "use"},
+			single(lb.BGPAdvertisement{Pools: everything, Nodes: everywhere, UsesTerminating: true}),
 		},
 		"aggregation lengths": {
 			v1beta1.BGPAdvertisementSpec{AggregationLength: new(int32(24)), AggregationLengthV6: new(int32(0))},
@@ -66,6 +70,19 @@ func TestBGPAdvertisements(t *testing.T) {
 				t.Errorf("advertisements (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestASpeakerKnowsTheLongestPrependOfOtherNodes(t *testing.T) {
+	c, _ := config.Parse(config.Objects{
+		Node: "a", Nodes: []lb.Node{node("a", "zone=z1"), node("b", "zone=z2")},
+		BGPAdvertisements: []v1beta1.BGPAdvertisement{
+			bgp("active", v1beta1.BGPAdvertisementSpec{NodeSelectors: selecting("zone=z1")}),
+			bgp("standby", v1beta1.BGPAdvertisementSpec{NodeSelectors: selecting("zone=z2"), ASPathPrepend: 3}),
+		},
+	})
+	if ads := c.BGPAdvertisements; len(ads) != 1 || ads[0].LongestPrepend != 3 {
+		t.Errorf("advertisements %+v, want one whose LongestPrepend is 3", ads)
 	}
 }
 
@@ -105,6 +122,7 @@ func TestProblemsOfBGPAdvertisements(t *testing.T) {
 		"too many prepended ASNs":                   {v1beta1.BGPAdvertisementSpec{ASPathPrepend: 11}, "spec.asPathPrepend", "11 is not between 0 and 10"},
 		"a negative number of prepended ASNs":       {v1beta1.BGPAdvertisementSpec{ASPathPrepend: -1}, "spec.asPathPrepend", "-1 is not between 0 and 10"},
 		"an unknown value of spec.weighted":         {v1beta1.BGPAdvertisementSpec{Weighted: "links"}, "spec.weighted", `"links" is not supported: the only value is endpoints`},
+		"an unknown value of terminatingEndpoints":  {v1beta1.BGPAdvertisementSpec{TerminatingEndpoints: "keep"}, "spec.terminatingEndpoints", `"keep" is not supported: the values are avoid and use`},
 		"an invalid selector":                       {v1beta1.BGPAdvertisementSpec{NodeSelectors: invalidSelector()}, "spec.nodeSelectors[0]", `invalid label selector: "Resembles" is not a valid label selector operator`},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -120,6 +120,9 @@ func computeRoutes(view plan.View, services []plan.ServiceEndpoints) ([]Route, m
 
 func describeAttributes(a lb.Attributes) string {
 	var out []string
+	if a.Terminating {
+		out = append(out, "last choice (pods terminate)")
+	}
 	if a.LocalPref != 0 {
 		out = append(out, fmt.Sprintf("localPref %d", a.LocalPref))
 	}
@@ -129,7 +132,7 @@ func describeAttributes(a lb.Attributes) string {
 	if a.Prepend != 0 {
 		out = append(out, fmt.Sprintf("prepend %d", a.Prepend))
 	}
-	for _, c := range a.Communities {
+	for _, c := range a.SentCommunities() {
 		out = append(out, fmt.Sprintf("community %d:%d", c>>16, c&0xffff))
 	}
 	for _, c := range a.LargeCommunities {

@@ -45,6 +45,8 @@ type NodeVerdict struct {
 type Endpoints struct {
 	Ready int           `json:"ready"`
 	Nodes []lb.NodeName `json:"nodes,omitempty"`
+	// Terminating counts those of the ready endpoints whose pods terminate.
+	Terminating int `json:"terminating,omitempty"`
 	// OnlyLocal means that a node forwards traffic only to its own endpoints.
 	OnlyLocal bool `json:"onlyLocal"`
 }
@@ -181,17 +183,40 @@ func describeBGP(node lb.NodeName, down downSessions, verdict lb.BGPVerdict) str
 		}
 		peers = append(peers, text)
 	}
-	return "advertises to " + strings.Join(peers, ", ")
+	return "advertises to " + strings.Join(peers, ", ") + describeLastChoice(verdict.Routes)
+}
+
+// describeLastChoice names the routes that routers avoid because the pods on the node terminate. It returns "" if there are none.
+func describeLastChoice(routes []lb.AdvertisedRoute) string {
+	var prefixes []string
+	for _, r := range routes {
+		usable := func(o lb.AdvertisedRoute) bool {
+			return o.Prefix == r.Prefix && slices.Equal(o.Peers, r.Peers) && !o.Terminating
+		}
+		if !slices.ContainsFunc(routes, usable) {
+			prefixes = append(prefixes, r.Prefix.String())
+		}
+	}
+	if len(prefixes) == 0 {
+		return ""
+	}
+	return "; the last choice for " + strings.Join(slices.Compact(prefixes), ", ") + ", because its pods terminate"
 }
 
 func readyEndpoints(all []lb.Endpoint, onlyLocal bool) *Endpoints {
-	ready := map[bool]int{}
+	ready, terminating := map[bool]int{}, map[bool]int{}
 	for _, e := range all {
 		if e.Serving {
 			ready[e.IPv6]++
 		}
+		if e.Terminating {
+			terminating[e.IPv6]++
+		}
 	}
-	return &Endpoints{Ready: max(ready[true], ready[false]), Nodes: plan.ServingNodes(all), OnlyLocal: onlyLocal}
+	return &Endpoints{
+		Ready: max(ready[true], ready[false]), Terminating: max(terminating[true], terminating[false]),
+		Nodes: plan.ServingNodes(all), OnlyLocal: onlyLocal,
+	}
 }
 
 // maxEvents limits the number of events in an Explanation.

@@ -164,6 +164,10 @@ type BGPAdvertisement struct {
 	Attributes          Attributes
 	// WeightedByEndpoints sets [Attributes.Weight] on the routes.
 	WeightedByEndpoints bool
+	// UsesTerminating leaves the routes of a node unchanged while its endpoints terminate.
+	UsesTerminating bool
+	// LongestPrepend is the highest [Attributes.Prepend] of all advertisements, including those for other nodes.
+	LongestPrepend int
 }
 
 // SelectsPeer reports whether the advertisement selects the peer.
@@ -197,12 +201,24 @@ type Attributes struct {
 	// Backup means that routers should use the route only if no node has a better one. The route gets the ORIGIN INCOMPLETE: unlike MED and
 	// LOCAL_PREF, routers compare that in all kinds of sessions (RFC 4271, section 9.1.2.2).
 	Backup bool
+	// Terminating means that the endpoints behind the route terminate. The route gets the community GRACEFUL_SHUTDOWN. That community is not
+	// in Communities, because a route for several Services has all their communities, but terminates only if all of them do.
+	Terminating bool
 }
 
 // Equal reports whether all attributes are equal.
 func (a Attributes) Equal(o Attributes) bool {
 	return a.LocalPref == o.LocalPref && (a.MED == nil) == (o.MED == nil) && (a.MED == nil || *a.MED == *o.MED) && a.Prepend == o.Prepend &&
-		slices.Equal(a.Communities, o.Communities) && slices.Equal(a.LargeCommunities, o.LargeCommunities) && a.Weight == o.Weight && a.Backup == o.Backup
+		slices.Equal(a.Communities, o.Communities) && slices.Equal(a.LargeCommunities, o.LargeCommunities) && a.Weight == o.Weight &&
+		a.Backup == o.Backup && a.Terminating == o.Terminating
+}
+
+// SentCommunities returns the standard communities that routers get, sorted.
+func (a Attributes) SentCommunities() []Community {
+	if !a.Terminating {
+		return a.Communities
+	}
+	return SortedSet(append(slices.Clone(a.Communities), GracefulShutdown))
 }
 
 // Conflict compares the BGPAdvertisement fields on which two advertisements of one route must agree. It returns the name of the first field that
@@ -219,6 +235,10 @@ func (a Attributes) Conflict(o Attributes) (field string, value, other uint32) {
 
 // Community is a standard community with the AS number in the upper half (RFC 1997).
 type Community uint32
+
+// GracefulShutdown is the community of routes that will be withdrawn soon. Routers move traffic to other routes while the
+// marked routes still work (RFC 8326, section 4).
+const GracefulShutdown Community = 65535 << 16
 
 // LargeCommunity is a large community (RFC 8092, section 3).
 type LargeCommunity struct{ Global, Local1, Local2 uint32 }

@@ -9,10 +9,6 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// GracefulShutdown is the community of routes that will be withdrawn soon. Routers move traffic to other routes while the
-// marked routes still work (RFC 8326, section 4).
-const GracefulShutdown lb.Community = 65535 << 16
-
 // bgpPlanner decides what one node advertises over BGP.
 type bgpPlanner struct {
 	view *View
@@ -38,7 +34,7 @@ func newBGPPlanner(v *View) bgpPlanner {
 			continue
 		}
 		if b.draining {
-			ad.Attributes.Communities = union(ad.Attributes.Communities, []lb.Community{GracefulShutdown}, cmp.Compare)
+			ad.Attributes.Communities = union(ad.Attributes.Communities, []lb.Community{lb.GracefulShutdown}, cmp.Compare)
 		}
 		here := bgpAdvertisement{ad, selectedPeers(ad, v, netip.IPv4Unspecified()), selectedPeers(ad, v, netip.IPv6Unspecified())}
 		for _, pool := range ad.Pools {
@@ -120,7 +116,7 @@ func (p *bgpPlanner) BGP(svc lb.Service, endpoints []lb.Endpoint) lb.BGPVerdict 
 	if len(svc.Addresses) == 0 {
 		return notAdvertised(skipped[0].Reason, skipped[0].Message)
 	}
-	v := p.advertise(svc)
+	v := p.advertise(svc, endpoints)
 	if svc.LocalTraffic {
 		p.weigh(v.Routes, endpoints)
 	}
@@ -223,13 +219,14 @@ func (p *bgpPlanner) localEndpoints(endpoints []lb.Endpoint) int {
 }
 
 // advertise returns the verdict of a node that can advertise the Service. It gives each weighted route the weight 1.
-func (p *bgpPlanner) advertise(svc lb.Service) lb.BGPVerdict {
+func (p *bgpPlanner) advertise(svc lb.Service, endpoints []lb.Endpoint) lb.BGPVerdict {
 	v := lb.BGPVerdict{Reason: lb.Announced}
 	if p.draining {
 		v = p.blocked
 	}
 	for _, addr := range svc.Addresses {
 		ads, advertised := p.matching(svc, addr), false
+		replaced := svc.LocalTraffic && p.readyOnlyElsewhere(endpointsFor(addr, endpoints))
 		for _, ad := range ads {
 			peers := ad.peersFor(addr)
 			if len(peers) == 0 {
@@ -238,6 +235,9 @@ func (p *bgpPlanner) advertise(svc lb.Service) lb.BGPVerdict {
 			route := lb.Route{Prefix: ad.Prefix(addr), Attributes: ad.Attributes}
 			if ad.WeightedByEndpoints {
 				route.Weight = 1
+			}
+			if replaced && !ad.UsesTerminating {
+				route = lastChoice(route, ad.LongestPrepend)
 			}
 			v.Routes = append(v.Routes, lb.AdvertisedRoute{Peers: peers, Route: route})
 			advertised = true
@@ -254,6 +254,23 @@ func (p *bgpPlanner) advertise(svc lb.Service) lb.BGPVerdict {
 	}
 	slices.SortStableFunc(v.Routes, func(x, y lb.AdvertisedRoute) int { return x.Prefix.Compare(y.Prefix) })
 	return v
+}
+
+// readyOnlyElsewhere reports whether another node has a ready endpoint, and this node has none.
+func (p *bgpPlanner) readyOnlyElsewhere(endpoints []lb.Endpoint) bool {
+	readyOnANode := func(e lb.Endpoint) bool { return e.Serving && !e.Terminating && e.Node != "" }
+	return !readyOn(p.view.Node, endpoints) && slices.ContainsFunc(endpoints, readyOnANode)
+}
+
+// lastChoice marks the route of a node whose endpoints terminate. Kubernetes reports that an endpoint has stopped serving only after its pod
+// has exited, so a withdrawal at that time is too late. An earlier withdrawal is unsafe: only the router knows whether it has another route.
+//
+// The route must lose at each step of the router's decision (RFC 4271, section 9.1.2). GRACEFUL_SHUTDOWN lowers the preference. If an
+// external router ignores that community, the path is no shorter than that of any other node, and the ORIGIN decides.
+func lastChoice(r lb.Route, longestPrepend int) lb.Route {
+	r.Terminating, r.Backup = true, true
+	r.Prepend = max(r.Prepend, longestPrepend)
+	return r
 }
 
 func noPeerFor(addr netip.Addr, where string) string {

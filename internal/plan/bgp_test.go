@@ -78,7 +78,7 @@ func describeRoute(r lb.Route) string {
 	if r.Prepend != 0 {
 		out += fmt.Sprintf(" prepend %d", r.Prepend)
 	}
-	for _, c := range r.Communities {
+	for _, c := range r.SentCommunities() {
 		out += fmt.Sprintf(" %d:%d", c>>16, c&0xffff)
 	}
 	for _, c := range r.LargeCommunities {
@@ -86,6 +86,9 @@ func describeRoute(r lb.Route) string {
 	}
 	if r.Weight != 0 {
 		out += fmt.Sprintf(" weight %d", r.Weight)
+	}
+	if r.Backup {
+		out += " backup"
 	}
 	return out
 }
@@ -208,7 +211,7 @@ func TestWeightsOfRoutes(t *testing.T) {
 	}{
 		{"all nodes are equal with externalTrafficPolicy Cluster", false, here(ready, ready), "10.0.0.1/32 weight 1 to tor"},
 		{"ready endpoints on the node count", true, here(ready, ready, failed, terminating), "10.0.0.1/32 weight 2 to tor"},
-		{"terminating endpoints count if no endpoint on the node is ready", true, here(terminating, terminating, failed), "10.0.0.1/32 weight 2 to tor"},
+		{"terminating endpoints count if no endpoint on the node is ready", true, here(terminating, terminating, failed), "10.0.0.1/32 65535:0 weight 2 backup to tor"},
 		{"endpoints of the other family do not count", true, append(here(ready), lb.Endpoint{Node: "node-a", Serving: true, IPv6: true}), "10.0.0.1/32 weight 1 to tor"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -63,6 +63,7 @@ func (r *Routes) Sessions(peers []lb.Peer) []lb.Session {
 // mergeRoutes merges two routes that have the same prefix and come from different Services or advertisements. The result has
 // the communities of both, and the higher weight. For the other attributes, it takes the values that a router would prefer
 // (RFC 4271, section 9.1.2): the highest LOCAL_PREF, the shortest path, the lowest MED. A missing MED counts as the lowest.
+// So a shared or aggregated route terminates only if all its Services do: the others may have no endpoint on another node.
 func mergeRoutes(a, b lb.Route) lb.Route {
 	return lb.Route{Prefix: a.Prefix, Attributes: lb.Attributes{
 		LocalPref:        max(a.LocalPref, b.LocalPref),
@@ -72,6 +73,7 @@ func mergeRoutes(a, b lb.Route) lb.Route {
 		LargeCommunities: union(a.LargeCommunities, b.LargeCommunities, lb.LargeCommunity.Compare),
 		Weight:           max(a.Weight, b.Weight),
 		Backup:           a.Backup && b.Backup,
+		Terminating:      a.Terminating && b.Terminating,
 	}}
 }
 

@@ -189,7 +189,7 @@ func (p *Planner) overSessions(svc lb.Service, ads []lb.BGPAdvertisement, nodes 
 		b := newBGPPlanner(&view)
 		if conflict := b.conflict(svc); conflict != "" {
 			problem = because(lb.ConflictingAdvertisements, "%s", conflict)
-		} else if b.advertise(svc).Advertises() {
+		} else if b.advertise(svc, nil).Advertises() {
 			advertising = append(advertising, node)
 		}
 	}

@@ -52,6 +52,9 @@ func (d *document) endpoints(e diagnosis.Endpoints) {
 	if len(e.Nodes) > 0 {
 		d.add(", on %v", lb.JoinNames(e.Nodes))
 	}
+	if e.Terminating > 0 {
+		d.add("; %v of them terminating", e.Terminating)
+	}
 	d.add(".")
 	if e.OnlyLocal {
 		d.add(" With externalTrafficPolicy Local, only these nodes can forward traffic.")

@@ -188,6 +188,14 @@ metadata:
 spec:
   weighted: links
 ---
+# want: spec.terminatingEndpoints: Unsupported value: "keep": supported values: "avoid", "use"
+apiVersion: metallb.io/v1beta1
+kind: BGPAdvertisement
+metadata:
+  name: unknown-terminating-endpoints
+spec:
+  terminatingEndpoints: keep
+---
 # want: spec.asPathPrepend in body should be greater than or equal to 0
 apiVersion: metallb.io/v1beta1
 kind: BGPAdvertisement

@@ -92,6 +92,7 @@ spec:
   med: 50
   asPathPrepend: 2
   weighted: endpoints
+  terminatingEndpoints: use
   communities: ["64512:100"]
   ipAddressPools: [lan, dmz]
   ipAddressPoolSelectors:

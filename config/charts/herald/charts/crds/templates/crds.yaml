@@ -505,6 +505,17 @@ spec:
                   type: object
                   x-kubernetes-map-type: atomic
                 type: array
+              terminatingEndpoints:
+                description: |-
+                  TerminatingEndpoints says what a node advertises for a Service with externalTrafficPolicy Local while all endpoints on the node
+                  terminate and another node has a ready endpoint. With "avoid", the node marks its routes as the last choice, and routers send new
+                  connections to the other nodes. Most routers also move the open connections, which then break before their pod has exited. With
+                  "use", the routes stay unchanged until the endpoints stop serving. Open connections then last longer, but new connections fail while
+                  a pod exits. If several advertisements create the same route, "use" has precedence. MetalLB does not have this field. Default: avoid.
+                enum:
+                - avoid
+                - use
+                type: string
               weighted:
                 description: |-
                   Weighted adds a weight to the routes, which tells routers what share of the connections each node should get. With the value
