@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -29,10 +28,7 @@ const statefulFirewall = `table inet filter {
 // TestStatefulFirewall reproduces the problem on the page "Stateful firewalls", and runs the remedies of that page.
 func TestStatefulFirewall(t *testing.T) {
 	ctx := testContext(t)
-	page, err := os.ReadFile(root + "/website/content/docs/how-to/routers/stateful-firewalls.md")
-	must.Succeed(t, err)
-	remedies := regexp.MustCompile("(?ms)^```sh\n(.*?)^```$").FindAllStringSubmatch(string(page), -1)
-	must.Succeed(t, checkEqual("number of remedies with commands", len(remedies), 2))
+	remedies := commandsOf(t, "stateful-firewalls.md", 2)
 
 	peerWithAllNodes(ctx, t, frr, "firewall")
 	create(ctx, t, bgpAdvertisement("firewall"))
@@ -49,8 +45,8 @@ func TestStatefulFirewall(t *testing.T) {
 	}{
 		{"a client in the network of the nodes hangs", "", lab.Client, ""},
 		{"a client in another network works", "", lab.Far, lab.Far},
-		{"a rule without state", remedies[0][1], lab.Client, lab.Client},
-		{"source NAT", remedies[1][1], lab.Client, lab.Router},
+		{"a rule without state", remedies[0], lab.Client, lab.Client},
+		{"source NAT", remedies[1], lab.Client, lab.Router},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			addRules(ctx, t, lab.Router, statefulFirewall)

@@ -4,6 +4,7 @@
 //	GET /hostname  name of the pod
 //	GET /node      name of the node
 //	GET /client    source address of the request
+//	GET /large     16 KiB, which need several packets
 //
 // The environment variables POD_NAME, NODE_NAME and PORT (default 8080) configure the server. The server also answers UDP datagrams on
 // PORT with the name of the pod. It serves HTTP on port 80 too, so that it can replace nginx in the documentation's examples.
@@ -18,6 +19,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 )
 
@@ -50,6 +52,7 @@ func handler(pod, node string) http.Handler {
 	handle("/hostname", func(*http.Request) string { return pod })
 	handle("/node", func(*http.Request) string { return node })
 	handle("/client", func(r *http.Request) string { return r.RemoteAddr })
+	handle("/large", func(*http.Request) string { return strings.Repeat("x", 16<<10) })
 	return mux
 }
 
