@@ -182,11 +182,11 @@ func (d *damage) measure(ctx context.Context, t *testing.T, addresses []netip.Ad
 	awaitIngress(ctx, t, addresses)
 
 	clients.Stop()
-	for _, client := range clients {
+	for i, client := range clients {
 		for _, attempt := range client.Attempts() {
 			d.attempts++
 			if attempt.Err != nil {
-				d.failures = append(d.failures, attempt.Err)
+				d.failures = append(d.failures, fmt.Errorf("%s to %s: %w", attempt.Start.Format(time.StampMilli), addresses[i], attempt.Err))
 			}
 		}
 	}
