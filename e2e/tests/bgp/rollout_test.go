@@ -76,7 +76,7 @@ func TestTerminatingPods(t *testing.T) {
 			peerWithAllNodes(ctx, t, frr, "frr")
 			create(ctx, t, bgpAdvertisement("ingress", c.option))
 			c.workload.start(ctx, t)
-			addresses := service(ctx, t, "ingress", local, func(svc *corev1.Service) { svc.Spec.Selector["app"] = "ingress" })
+			addresses := service(ctx, t, "ingress", local, forIngress)
 			awaitIngress(ctx, t, addresses)
 			if c.resilient {
 				groups, err := frr.StartResilient(ctx, addresses, true)
@@ -93,6 +93,12 @@ func TestTerminatingPods(t *testing.T) {
 			}
 		})
 	}
+}
+
+// forIngress selects the pods, and requests addresses that no other test uses. See askNewConnection for the reason.
+func forIngress(svc *corev1.Service) {
+	svc.Spec.Selector["app"] = "ingress"
+	svc.Annotations["metallb.io/loadBalancerIPs"] = "198.51.100.240,2001:db8:51::f0"
 }
 
 // start creates the workload, and deletes it after the test.
@@ -141,7 +147,7 @@ func awaitIngress(ctx context.Context, t *testing.T, addresses []netip.Addr) {
 		awaitKernel(ctx, t, lab.Router, address, nodes)
 		answered := map[string]bool{}
 		await(ctx, t, "all pods to answer at "+address.String(), func(ctx context.Context) error {
-			pod, err := httpGet(ctx, lab.Far, address, "/hostname")
+			pod, err := askNewConnection(ctx, lab.Far, netip.AddrPortFrom(address, 80).String())
 			if err != nil {
 				return err
 			}
@@ -222,7 +228,7 @@ func holdConnections(ctx context.Context, t *testing.T, addresses []netip.Addr) 
 		h.opened++
 		h.running.Go(func() {
 			useUntilError(conn)
-			if podAnswers(ctx, podAddresses[pod]) {
+			if _, err := askNewConnection(ctx, lab.Control, podAddresses[pod]); err == nil {
 				h.broken.Add(1)
 			}
 		})
@@ -244,15 +250,17 @@ func useUntilError(conn net.Conn) {
 	}
 }
 
-// podAnswers asks a pod directly. It returns false after ctx has ended.
-func podAnswers(ctx context.Context, address string) bool {
-	conn, err := cluster.Dial(ctx, lab.Control, "tcp", address)
+// askNewConnection returns the name of the pod that answers at an address. Unlike curl, it uses no source port that the measuring clients use
+// soon afterwards. A connection that arrives before kube-proxy's rules makes its source port fail for two minutes.
+func askNewConnection(ctx context.Context, from lab.Host, address string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	conn, err := cluster.Dial(ctx, from, "tcp", address)
 	if err != nil {
-		return false
+		return "", err
 	}
 	defer conn.Close()
-	_, err = askName(conn)
-	return err == nil
+	return askName(conn)
 }
 
 // askName returns the name of the pod at the other end of a connection.
