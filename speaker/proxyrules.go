@@ -37,7 +37,8 @@ type proxyRules struct {
 
 // rulesCheck is a pending check of the kube-proxy rules for one Service.
 type rulesCheck struct {
-	url     string
+	// urls has the health check of each IP family, because kube-proxy writes their rules separately. An unused element is empty.
+	urls    [2]string
 	until   time.Time
 	missing bool
 }
@@ -54,9 +55,19 @@ func (r *proxyRules) add(s lb.Service, isNew bool) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	url := fmt.Sprintf("http://%s/", netip.AddrPortFrom(r.address(s.Addresses[0]), s.HealthCheckPort))
-	r.checks[s.Key] = rulesCheck{url, time.Now().Add(ownership.ProxyTime), isNew}
+	c := rulesCheck{until: time.Now().Add(ownership.ProxyTime), missing: isNew}
+	for i := range min(len(s.Addresses), len(c.urls)) {
+		c.urls[i] = fmt.Sprintf("http://%s/", netip.AddrPortFrom(r.address(s.Addresses[i]), s.HealthCheckPort))
+	}
+	r.checks[s.Key] = c
 	r.added.Notify()
+}
+
+// servedOn returns a Service with only those addresses whose IP family has a serving endpoint on the node.
+func servedOn(node lb.NodeName, s plan.ServiceEndpoints) lb.Service {
+	unserved := func(a netip.Addr) bool { return !serves(s, lb.Endpoint{Node: node, IPv6: a.Is6()}) }
+	s.Service.Addresses = slices.DeleteFunc(slices.Clone(s.Service.Addresses), unserved)
+	return s.Service
 }
 
 // isMissing reports whether kube-proxy still lacks the rules for the new endpoint of a Service.
@@ -84,16 +95,17 @@ func (r *proxyRules) askAll(ctx context.Context) bool {
 	r.mu.Lock()
 	checks := maps.Clone(r.checks)
 	r.mu.Unlock()
+	unavailable := func(url string) bool { return url != "" && askHealth(ctx, url) == http.StatusServiceUnavailable }
 	left := false
 	for key, c := range checks {
-		missing := time.Now().Before(c.until) && askHealth(ctx, c.url) == http.StatusServiceUnavailable
+		missing := time.Now().Before(c.until) && slices.ContainsFunc(c.urls[:], unavailable)
 		r.mu.Lock()
 		switch added := r.checks[key] != c; {
 		case added: // an endpoint was added during the request
 			missing = c.missing
 			left = true
 		case missing:
-			r.checks[key] = rulesCheck{c.url, c.until, true}
+			r.checks[key] = rulesCheck{c.urls, c.until, true}
 			left = true
 		default:
 			delete(r.checks, key)

@@ -57,6 +57,32 @@ func TestRulesAreMissingUntilKubeProxyForwards(t *testing.T) {
 	}
 }
 
+// kube-proxy writes the rules of each IP family separately. Here, only those of IPv6 are missing.
+func TestRulesAreMissingUntilKubeProxyForwardsBothFamilies(t *testing.T) {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
+	defer proxy.Close()
+	address := netip.MustParseAddrPort(proxy.Listener.Addr().String())
+	r := newProxyRules(func(like netip.Addr) netip.Addr {
+		if like.Is4() {
+			return netip.Addr{} // no answer, so the rules do not count as missing
+		}
+		return address.Addr()
+	}, func(lb.ServiceKey) {})
+	web := localService("node1")
+	web.Service.HealthCheckPort = address.Port()
+	web.Service.Addresses = append(web.Service.Addresses, netip.MustParseAddr("2001:db8::1"))
+
+	r.add(servedOn("node1", web), true)
+	if r.askAll(t.Context()) {
+		t.Error("the speaker waits for IPv6 although the node has no IPv6 endpoint")
+	}
+	web.Endpoints = append(web.Endpoints, lb.Endpoint{Node: "node1", Serving: true, IPv6: true})
+	r.add(servedOn("node1", web), true)
+	if !r.askAll(t.Context()) {
+		t.Error("the rules count as written although kube-proxy answers 503 for IPv6")
+	}
+}
+
 func TestAnEndpointIsNewOnlyIfAnotherNodeStillServes(t *testing.T) {
 	recreated, cluster := localService("node2"), localService("node1", "node2")
 	recreated.Service.UID, cluster.Service.LocalTraffic = "other", false

@@ -28,9 +28,8 @@ func (s *services) read(b batch) (out observed, first bool) {
 	if first = s.known == nil; first {
 		s.known = s.store.all()
 		for _, svc := range s.known { // kube-proxy may not have written its rules yet
-			here := func(e lb.Endpoint) bool { return e.Serving && e.Node == s.node }
-			if svc.Service.LocalTraffic && slices.ContainsFunc(svc.Endpoints, here) {
-				s.rules.add(svc.Service, false)
+			if svc.Service.LocalTraffic {
+				s.rules.add(servedOn(s.node, *svc), false)
 			}
 		}
 	}
@@ -38,7 +37,7 @@ func (s *services) read(b batch) (out observed, first bool) {
 	for key := range b.services {
 		svc := s.store.get(key)
 		if before := s.known[key]; before != nil && svc != nil && hasNewEndpoint(*before, *svc, s.node) {
-			s.rules.add(svc.Service, true)
+			s.rules.add(servedOn(s.node, *svc), true)
 		}
 		if out[key], s.known[key] = svc, svc; svc == nil {
 			delete(s.known, key)
