@@ -120,6 +120,12 @@ func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (
 
 	a.free(svc.Key) // the new addresses may include the current ones
 	other, n := a.allocate(svc, wanted)
+	if !other.Assigned() && len(n.addresses) > 0 {
+		for _, partner := range a.swapPartners(svc, kept) {
+			a.serve(partner)
+		}
+		other, n = a.allocate(svc, wanted)
+	}
 	if len(kept) > 0 && other.OnNodes && a.poolNamed(other.Pool).Nodes.Unchecked { // the Service would list no node
 		other = failure(svc, fmt.Sprintf("no speaker has reported yet whether pool %q can be used", other.Pool))
 	}

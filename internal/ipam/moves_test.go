@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -111,6 +112,44 @@ func TestServicesSwapAddressesOverAThirdOne(t *testing.T) {
 	n.pass(0, "a")
 	n.apply(service("a", requests("192.0.2.2")))
 	want(t, "addresses", n.pass(0, "a")+" "+n.pass(0, "b"), "192.0.2.2 192.0.2.1")
+}
+
+func TestServicesThatRequestEachOthersAddresses(t *testing.T) {
+	for _, tc := range []struct {
+		name      string
+		requested []string // by a, b and c, which have the hosts 1, 2 and 3
+		want      string
+	}{
+		{"a swap", []string{"2 2", "1 1", "3 3"}, "2 2, 1 1, 3 3"},
+		{"a ring", []string{"2 2", "3 3", "1 1"}, "2 2, 3 3, 1 1"},
+		{"a swap of one family", []string{"2 1", "1 2", "3 3"}, "2 1, 1 2, 3 3"},
+		{"a third Service requests one of them", []string{"3 3", "1 1", "1 1"}, "3 3, 2 2, 1 1"},
+		{"one also requests a used address", []string{"2 9", "1 2", "3 3"}, "1 1, 2 2, 3 3"},
+		{"one still requests what the other wants", []string{"2 1", "1 1", "3 3"}, "1 1, 2 2, 3 3"},
+	} {
+		for _, restart := range []bool{false, true} {
+			p := pool("p", "192.0.2.1-192.0.2.9", "2001:db8::1-2001:db8::9")
+			n := newNetwork(p, "2001:db8::9")
+			names := []string{"a", "b", "c"}
+			for _, name := range names {
+				n.apply(service(name, dual(lb.RequireDualStack)))
+			}
+			n.pass(0, "")
+			for i, hosts := range tc.requested {
+				v4, v6, _ := strings.Cut(hosts, " ")
+				n.apply(service(names[i], dual(lb.RequireDualStack), requests("192.0.2."+v4, "2001:db8::"+v6)))
+			}
+			if restart {
+				n.allocator.Reset()
+				n.load(p)
+			}
+			var got []string
+			for _, name := range names {
+				got = append(got, strings.NewReplacer("192.0.2.", "", ",2001:db8::", " ").Replace(n.pass(0, name)))
+			}
+			want(t, tc.name, strings.Join(got, ", "), tc.want)
+		}
+	}
 }
 
 // Whatever Services request, and whenever probes end: a Service that has an address is never without one, and in the end none waits for a free address.

@@ -69,16 +69,14 @@ func TestRequests(t *testing.T) {
 			assign(service("web", dual(lb.RequireDualStack), requests("2001:db8::5", "192.0.2.5")), "gets 2001:db8::5,192.0.2.5 from blue"),
 			assign(service("web", dual(lb.RequireDualStack), requests("192.0.2.5", "2001:db8::5")), "keeps 2001:db8::5,192.0.2.5 from blue"),
 		}},
-		{"two Services that request each other's address keep their own until one of them requests a free address", []step{
+		{"two Services that request each other's address swap", []step{
 			pools(blue),
 			assign(service("a", requests("192.0.2.1")), "gets 192.0.2.1 from blue"),
 			assign(service("b", requests("192.0.2.2")), "gets 192.0.2.2 from blue"),
 			assign(service("a", requests("192.0.2.2")), `keeps 192.0.2.1 from blue, but pending: can't share "192.0.2.2" with default/b: the address is in use and not shared`),
-			assign(service("b", requests("192.0.2.1")), `keeps 192.0.2.2 from blue, but pending: can't share "192.0.2.1" with default/a: the address is in use and not shared`),
-			nowServed(),
-			assign(service("a", requests("192.0.2.3")), "gets 192.0.2.3 from blue; lost its addresses: the Service requests 192.0.2.3"),
-			nowServed("b"),
-			is("b", "gets 192.0.2.1 from blue; lost its addresses: the Service requests 192.0.2.1"),
+			assign(service("b", requests("192.0.2.1")), "gets 192.0.2.1 from blue; lost its addresses: the Service requests 192.0.2.1"),
+			nowServed("a"),
+			is("a", "gets 192.0.2.2 from blue; lost its addresses: the Service requests 192.0.2.2"),
 		}},
 		{"a Service keeps its address when its request is removed", []step{
 			pools(blue, green),

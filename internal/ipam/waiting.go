@@ -55,7 +55,7 @@ func (w *waitingServices) remove(key lb.ServiceKey) {
 }
 
 // serveWaiting gives the freed addresses to waiting Services, the oldest first. It tries only the groups that can use a freed address,
-// because nothing has changed for the other groups. Two Services that request each other's addresses do not swap: each keeps its own.
+// because nothing has changed for the other groups.
 func (a *Allocator) serveWaiting() {
 	for (len(a.freed) > 0 || a.portsFreed) && a.serveOldest() {
 	}
@@ -75,14 +75,18 @@ func (a *Allocator) serveOldest() bool {
 		if !a.canSatisfy(group.need) {
 			continue
 		}
-		svc := group.services[0].svc
-		before := a.Addresses(svc.Key)
-		d := a.assign(svc)
-		a.addLost(svc.Key, without(before, d.Addresses), d.ClearMessage)
-		a.newlyAssigned = append(a.newlyAssigned, svc.Key)
+		a.serve(group.services[0].svc)
 		return true
 	}
 	return false
+}
+
+// serve assigns a waiting Service.
+func (a *Allocator) serve(svc lb.Service) {
+	before := a.Addresses(svc.Key)
+	d := a.assign(svc)
+	a.addLost(svc.Key, without(before, d.Addresses), d.ClearMessage)
+	a.newlyAssigned = append(a.newlyAssigned, svc.Key)
 }
 
 // interestedGroups returns the groups that can use a freed address or port, sorted by the age of their oldest Service.
