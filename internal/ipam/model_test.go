@@ -7,7 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// model implements the same rules as the Allocator in the simplest way: it tries all possibilities in order.
+// model implements the same rules as the Allocator in the simplest way: it tries all possibilities in order. It leaves out probes and swaps.
 type model struct {
 	pools      []lb.Pool
 	incomplete bool

@@ -142,6 +142,12 @@ func TestARefusedRequestCostsNoAddress(t *testing.T) {
 	cluster.kubectl(ctx, t, "", "annotate", "--overwrite", "service", "running", "metallb.io/loadBalancerIPs=192.168.10.141,fd00:10::141")
 	cluster.wantAddresses(ctx, t, "waiting", old)
 	cluster.wantAddresses(ctx, t, "running", next)
+
+	for service, addresses := range map[string]string{"running": old, "waiting": next} {
+		cluster.kubectl(ctx, t, "", "annotate", "--overwrite", "service", service, "metallb.io/address-pool-", "metallb.io/loadBalancerIPs="+strings.ReplaceAll(addresses, " ", ","))
+	}
+	await(ctx, t, cluster.get("service running"), `"ip": "192.168.10.140"`, `"ip": "fd00:10::140"`)
+	await(ctx, t, cluster.get("service waiting"), `"ip": "192.168.10.141"`, `"ip": "fd00:10::141"`)
 }
 
 func TestQuarantineSurvivesARestartAndEnds(t *testing.T) {
