@@ -33,14 +33,16 @@ func isUnrequested(f lab.Frame) bool {
 	return !target.IsLinkLocalUnicast() && !slices.ContainsFunc(cluster.Hosts(), isTarget)
 }
 
-// peak returns the largest number of frames in any second.
-func peak(frames []lab.Frame) (most int) {
+// peak returns the frames of the second that has the most.
+func peak(frames []lab.Frame) (most []lab.Frame) {
 	first := 0
 	for i, f := range frames {
 		for f.At.Sub(frames[first].At) > time.Second {
 			first++
 		}
-		most = max(most, i-first+1)
+		if i+1-first > len(most) {
+			most = frames[first : i+1]
+		}
 	}
 	return most
 }
@@ -57,9 +59,13 @@ func countFrames(t *testing.T, what string, network lab.Network, limit int, duri
 	total, most, mostOfAll := 0, 0, 0
 	for _, stop := range stops {
 		frames := must.Get(stop())(t)
-		mostOfAll = max(mostOfAll, peak(frames))
+		mostOfAll = max(mostOfAll, len(peak(frames)))
 		frames = slices.DeleteFunc(frames, func(f lab.Frame) bool { return !isUnrequested(f) })
-		total, most = total+len(frames), max(most, peak(frames))
+		busiest := peak(frames)
+		total, most = total+len(frames), max(most, len(busiest))
+		for i := 0; len(busiest) > limit && i < min(len(busiest), 12); i++ {
+			t.Logf("%s %x", busiest[i].At.Format("05.000"), busiest[i].Data)
+		}
 	}
 	t.Logf("%s: %d unrequested frames in %.0f s; at most %d in a second from one node, and %d with all other ARP and NDP", what, total, time.Since(began).Seconds(), most, mostOfAll)
 	if total == 0 || most > limit {
@@ -88,8 +94,6 @@ func failOver(ctx context.Context, t *testing.T, addresses []netip.Addr) {
 	time.Sleep(burstTime)
 }
 
-const secondNetwork = `addresses: [192.168.40.100-192.168.40.199, "fd00:40::1000-fd00:40::1fff"]`
-
 // Only node1 may announce the pool, so it probes and announces each address.
 func TestFramesOfOneNewService(t *testing.T) {
 	ctx := herald.Begin(t, cluster.Lab)
@@ -114,7 +118,7 @@ func TestFramesOfOneNewService(t *testing.T) {
 
 func TestFramesAtRest(t *testing.T) {
 	ctx := herald.Begin(t, cluster.Lab)
-	cluster.pool(ctx, t, "rest", secondNetwork)
+	cluster.pool(ctx, t, "rest", `addresses: [192.168.40.100-192.168.40.199, "fd00:40::1000-fd00:40::1fff"]`)
 	var addresses []netip.Addr
 	countFrames(t, "90 new Services", lab.LAN2, math.MaxInt, func() {
 		addresses = manyServices(ctx, t, "rest", 90)
@@ -134,10 +138,10 @@ func TestFramesWithALimit(t *testing.T) {
 		must.Succeed(t, herald.AwaitReady(ctx, cluster.Lab))
 	}()
 	must.Succeed(t, herald.AwaitReady(ctx, cluster.Lab))
-	cluster.pool(ctx, t, "limit", secondNetwork)
-	used := netip.MustParseAddr("192.168.40.115")
-	cluster.shell(ctx, t, lab.Client, "ip address add 192.168.40.115 dev eth1")
-	defer cluster.shell(ctx, t, lab.Client, "ip address delete 192.168.40.115/32 dev eth1")
+	cluster.pool(ctx, t, "limit", `addresses: [192.168.40.60-192.168.40.99, "fd00:40::2000-fd00:40::2fff"]`)
+	used := netip.MustParseAddr("192.168.40.75")
+	cluster.shell(ctx, t, lab.Client, "ip address add 192.168.40.75 dev eth1")
+	defer cluster.shell(ctx, t, lab.Client, "ip address delete 192.168.40.75/32 dev eth1")
 	var addresses []netip.Addr
 	countFrames(t, "20 new Services with the limit", lab.LAN2, 8, func() {
 		addresses = manyServices(ctx, t, "limit", 20)
