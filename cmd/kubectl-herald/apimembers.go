@@ -64,8 +64,10 @@ func (a *app) askMember(ctx context.Context, pod *corev1.Pod) (*apiaddress.Statu
 		return nil, fmt.Errorf("invalid status: %w", err)
 	}
 	s.APIServer, s.Why = printable(s.APIServer), printable(s.Why)
-	for i, mac := range s.Conflicts {
-		s.Conflicts[i] = printable(mac)
+	for _, macs := range [][]string{s.Conflicts, s.Outsiders} {
+		for i, mac := range macs {
+			macs[i] = printable(mac)
+		}
 	}
 	return &s, nil
 }

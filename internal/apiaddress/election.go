@@ -50,6 +50,8 @@ type State struct {
 	// Owns means that the member considers itself the owner. If several do, the one with the highest Term has taken over last.
 	Owns bool   `json:"owns,omitempty"`
 	Term uint32 `json:"term,omitempty"`
+	// Permit comes from the [Watch] of the member. No other member uses it.
+	Permit Permit `json:"permit,omitempty"`
 }
 
 // Label encodes the state.
@@ -91,14 +93,36 @@ func Inputs(address netip.Addr, tolerance time.Duration) func([]ownership.Partic
 			L2Advertisements: []lb.L2Advertisement{advertisement},
 		}
 		s := plan.ServiceEndpoints{Service: lb.Service{Key: lb.ServiceKey{Name: name}, Addresses: []netip.Addr{address}, Pool: name, LocalTraffic: true}}
-		for _, m := range candidates(Members(all)) {
-			s.Endpoints = append(s.Endpoints, lb.Endpoint{Node: m.Name, IPv6: address.Is6(), Serving: true})
+		if members := Members(all); mayElect(members[0], members[1:]) {
+			for _, m := range candidates(members) {
+				s.Endpoints = append(s.Endpoints, lb.Endpoint{Node: m.Name, IPv6: address.Is6(), Serving: true})
+			}
 		}
 		return []ownership.Event{
 			ownership.Cluster{View: plan.NewView(config, nodes, nil), Tolerance: tolerance},
 			ownership.Service{Key: s.Service.Key, ServiceEndpoints: &s},
 		}
 	}
+}
+
+// mayElect reports whether a member may hold an election. Otherwise, it sees no owner and stays silent, until its [Watch] has asked the network.
+//
+// An owner that has just been lost is replaced without asking, so that a failover takes no longer. But not if its node still answers pings, and
+// not by a node that is alone and cannot serve the clients well: that node has probably been cut off itself.
+func mayElect(self Member, others []Member) bool {
+	if self.Permit == Free || hasOwner(others) {
+		return true
+	}
+	ownerMayLive := slices.ContainsFunc(others, func(m Member) bool { return m.Owns && m.Unheard })
+	return self.Permit == Inherits && !ownerMayLive && (self.Health == Ready || !isAlone(others))
+}
+
+func hasOwner(others []Member) bool {
+	return slices.ContainsFunc(others, func(m Member) bool { return m.Answers && m.Owns })
+}
+
+func isAlone(others []Member) bool {
+	return !slices.ContainsFunc(others, func(m Member) bool { return m.Answers })
 }
 
 // candidates returns the members among which package plan elects the owner:
@@ -135,11 +159,10 @@ func only(all []Member, wanted func(Member) bool) []Member {
 
 // Elected returns the state after an election. "connected" is the result of [ownership.Machine.Connected].
 //
-// A node that is cut off elects itself, because it cannot know that it is not the last one. It gets no term, so it loses the address when it returns.
-// An owner without a term gets one as soon as the others accept it.
+// A node that is cut off elects itself if no machine answers for the address, because it cannot know that it is not the last one. It gets no term, so it
+// loses the address when it returns. An owner without a term gets one as soon as the others accept it.
 func (s State) Elected(wins, connected bool, others []Member) State {
-	present := only(others, func(m Member) bool { return m.Answers })
-	accepted := len(present) > 0 && !slices.ContainsFunc(present, func(m Member) bool { return m.Owns })
+	accepted := !isAlone(others) && !hasOwner(others)
 	next := s.Term
 	for _, m := range others {
 		next = max(next, m.Term)

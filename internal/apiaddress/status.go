@@ -19,4 +19,7 @@ type Status struct {
 	// Assigned is the field of [State]. Conflicts lists the MAC addresses of other machines that answer for the address.
 	Assigned  bool     `json:"assigned,omitempty"`
 	Conflicts []string `json:"conflicts,omitempty"`
+	// Outsiders lists the MAC addresses of machines that answer for the address, and that this member does not hear as members. If Owner is
+	// empty, this member leaves the address to them.
+	Outsiders []string `json:"outsiders,omitempty"`
 }

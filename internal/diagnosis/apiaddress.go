@@ -110,14 +110,22 @@ func (m APIMember) problems(all []APIMember) (out []Problem) {
 		}
 	}
 	if len(unseen) > 0 {
-		add(fmt.Sprintf("Permit port %d, TCP and UDP, between the control-plane nodes, and check that they have the same secret file. Until then, several nodes may answer.", apiaddress.GossipPort),
+		add(fmt.Sprintf("Permit port %d, TCP and UDP, between the control-plane nodes, and check that they have the same secret file. Until then, a failover takes seconds.", apiaddress.GossipPort),
 			"node %s does not see %s", m.Node, lb.JoinNames(unseen))
+	}
+	if s.Owner == "" && len(s.Outsiders) > 0 {
+		add("If that is a control-plane node, let its member run and reach this one. Otherwise, give that machine another address.",
+			"node %s leaves this address to the machine %s, which it does not hear as a member", m.Node, lb.JoinNames(s.Outsiders))
 	}
 	if s.Assigned {
 		add("Remove keepalived or kube-vip from that node, or remove the address from the interface.", "an interface of node %s has this address", m.Node)
 	}
-	if len(s.Conflicts) > 0 {
-		add("Find the machine by its MAC address, and give it another address.", "the machine %s also answers for this address", lb.JoinNames(s.Conflicts))
+	conflicts := s.Conflicts
+	if s.Owner == m.Node {
+		conflicts = lb.SortedSet(slices.Concat(conflicts, s.Outsiders))
+	}
+	if len(conflicts) > 0 {
+		add("Find the machine by its MAC address, and give it another address.", "the machine %s also answers for this address", lb.JoinNames(conflicts))
 	}
 	return out
 }
@@ -130,6 +138,7 @@ func (c Cluster) checkAPIAddresses() []Check {
 	}
 	check := Check{Name: "The address of the API server can fail over", Problems: problems}
 	for _, s := range c.Services {
+		check.Problems = append(check.Problems, c.takenMemberPorts(s)...)
 		for _, a := range addresses {
 			if slices.Contains(s.Addresses, a.Address) {
 				check.Problems = append(check.Problems, Problem{
@@ -142,4 +151,21 @@ func (c Cluster) checkAPIAddresses() []Check {
 		check.Skipped = "could not read pods/proxy"
 	}
 	return []Check{check}
+}
+
+// takenMemberPorts reports the ports of members that a Service has on their nodes. A pool reserves these ports, unless it allows them by name.
+func (c Cluster) takenMemberPorts(s Service) (out []Problem) {
+	onMember := slices.ContainsFunc(c.Objects.Nodes, func(n lb.Node) bool {
+		listed := slices.ContainsFunc(n.Addresses, func(a netip.Addr) bool { return slices.Contains(s.NodeAddresses, a) })
+		return listed && slices.Contains(c.Objects.APIMemberNodes, n.Name)
+	})
+	for _, port := range s.Ports {
+		if onMember && slices.Contains(c.Objects.APIMemberPorts, port) {
+			out = append(out, Problem{
+				Message: fmt.Sprintf("Service %s has port %s on the control-plane nodes, and can lock out the clients of the API server", s.Key, port),
+				Remedy:  "Give the Service another port, or remove the port from spec.nodeAddresses.allowedPorts of its pool.",
+			})
+		}
+	}
+	return out
 }

@@ -20,6 +20,8 @@ type Participant struct {
 	Label Label
 	// Answers means that the node can answer ARP and NDP requests now.
 	Answers bool
+	// Unheard means that the node answers pings, but its member has fallen silent without having stopped. It hangs, or a firewall drops its gossip.
+	Unheard bool
 }
 
 func (l Label) apply(m *Machine) { m.own.label, m.changed = l, true }
@@ -30,7 +32,9 @@ func (m *Machine) updateInputs() {
 		return
 	}
 	var all []Participant
-	m.eachNode(func(n *node) { all = append(all, Participant{n.Name, n.report.Label, n.standing.speaks}) })
+	m.eachNode(func(n *node) {
+		all = append(all, Participant{n.Name, n.report.Label, n.standing.speaks, m.fallenSilent(n)})
+	})
 	if slices.Equal(all, m.participants) {
 		return
 	}
@@ -38,6 +42,16 @@ func (m *Machine) updateInputs() {
 	for _, e := range m.config.Inputs(all) {
 		e.apply(m)
 	}
+}
+
+func (m *Machine) fallenSilent(n *node) bool {
+	crashed := n.stoppedAt != 0 && !n.hangs
+	return n != m.me && !m.alive(n) && !n.leaving && !crashed && n.gossipPath.answers()
+}
+
+// Participates reports whether a MAC address belongs to this node, or to a participant that answers.
+func (m *Machine) Participates(mac MAC) bool {
+	return m.me.hasMAC(mac) || slices.ContainsFunc(m.peers, func(n *node) bool { return n.standing.speaks && n.hasMAC(mac) })
 }
 
 // Participants returns this node, followed by the others. It returns nil unless Config.Inputs is set. The caller must not change the result.

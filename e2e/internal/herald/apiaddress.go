@@ -104,12 +104,17 @@ func AwaitAPIMembers(ctx context.Context, l *lab.Lab, address netip.Addr, nodes 
 
 // APIAddressMetrics returns the metrics of the member on a node.
 func APIAddressMetrics(ctx context.Context, l *lab.Lab, address netip.Addr, node lab.Host) (string, error) {
+	return APIAddressPage(ctx, l, address, node, "/metrics")
+}
+
+// APIAddressPage returns what the member on a node serves at a path.
+func APIAddressPage(ctx context.Context, l *lab.Lab, address netip.Addr, node lab.Host, path string) (string, error) {
 	port := uint16(7948)
 	if address.Is6() {
 		port = 7949
 	}
 	return l.Exec(ctx, lab.Client, "curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "3",
-		"http://"+netip.AddrPortFrom(NodeAddress(node, address), port).String()+"/metrics")
+		"http://"+netip.AddrPortFrom(NodeAddress(node, address), port).String()+path)
 }
 
 // ProbeAPI opens connections to the API server from the host "client". An attempt succeeds if the process answers: the kernel alone also accepts

@@ -44,6 +44,8 @@ type check struct {
 	server     netip.AddrPort
 	extraPorts []uint16
 	tokenFile  string
+	// control prepares each socket. It may be nil.
+	control func(network, address string, c syscall.RawConn) error
 	// conn stays open between two checks. It may be nil.
 	conn *connection
 }
@@ -112,7 +114,7 @@ var (
 
 func (c *check) askReady(ctx context.Context) (status int, body string, err error) {
 	if c.conn == nil {
-		if c.conn, err = dial(ctx, c.server); err != nil {
+		if c.conn, err = c.dial(ctx); err != nil {
 			return 0, "", err
 		}
 	}
@@ -146,7 +148,7 @@ func (c *check) token() string {
 // Any answer shows that the API server runs, even a refusal.
 func (c *check) ping(ctx context.Context) error {
 	deadline := time.Now().Add(hangTime)
-	conn, err := dial(ctx, c.server)
+	conn, err := c.dial(ctx)
 	if err != nil {
 		return err
 	}
@@ -188,16 +190,17 @@ type connection struct {
 	keep func() bool
 }
 
-// dial does not verify the certificate, just like the probes of the kubelet: the connection does not leave this node.
-func dial(ctx context.Context, server netip.AddrPort) (*connection, error) {
-	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: hangTime, KeepAlive: -1}, Config: &tls.Config{InsecureSkipVerify: true}}
-	conn, err := dialer.DialContext(ctx, "tcp", server.String())
+// dial does not verify the certificate, just like the probes of the kubelet: a connection with a token does not leave this node.
+func (c *check) dial(ctx context.Context) (*connection, error) {
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: hangTime, KeepAlive: -1, Control: c.control}, Config: &tls.Config{InsecureSkipVerify: true}}
+	raw, err := dialer.DialContext(ctx, "tcp", c.server.String())
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{Conn: conn.(*tls.Conn), limit: &io.LimitedReader{R: conn}}
-	c.reader, c.keep = bufio.NewReader(c.limit), context.AfterFunc(ctx, func() { _ = c.NetConn().Close() })
-	return c, nil
+	conn := &connection{Conn: raw.(*tls.Conn), limit: &io.LimitedReader{R: raw}}
+	conn.reader = bufio.NewReader(conn.limit)
+	conn.keep = context.AfterFunc(ctx, func() { _ = conn.NetConn().Close() })
+	return conn, nil
 }
 
 func (c *connection) close() {

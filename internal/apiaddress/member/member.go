@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -46,6 +47,7 @@ type member struct {
 
 	driver   *driver.Driver
 	redirect *redirect.Redirect
+	watcher  *watcher
 	changed  wake.Signal
 
 	// mu guards the next fields. "since" is the time at which the health last changed.
@@ -57,6 +59,7 @@ type member struct {
 	// Only the goroutine of run uses the remaining fields.
 	state    apiaddress.State
 	assigned bool
+	mac      ownership.MAC
 	status   apiaddress.Status
 }
 
@@ -83,6 +86,7 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 		Refresh: refreshInterval, Claimed: func(a netip.Addr, mac net.HardwareAddr) { m.driver.Claimed(a, mac) }, Outdated: func() bool { return m.driver.Outdated() },
 	})
 	m.changed, m.finding = wake.New(), finding{apiaddress.Down, "not checked yet"}
+	m.watcher = newWatcher(m, announcer)
 	m.driver = driver.New(m.logger, driver.Config{
 		Machine: ownership.Config{
 			Self: ownership.Peer{Name: lb.NodeName(m.node)}, Interval: pingInterval, HangTime: silenceTime, Inputs: apiaddress.Inputs(m.address, m.tolerance),
@@ -98,6 +102,7 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 	defer announcer.Quiet()
 	running.Go(func() { stop(announcer.Start(parts)) })
 	running.Go(func() { stop(m.driver.Start(parts)) })
+	running.Go(func() { m.watcher.run(parts) })
 	running.Go(func() { beacon.Start(parts, gossip) })
 	running.Go(func() {
 		(&check{server: netip.AddrPortFrom(m.addr, uint16(m.apiPort)), extraPorts: m.extraPorts, tokenFile: m.tokenFile}).run(parts, m.found)
@@ -133,6 +138,10 @@ func (m *member) setLinks() (moved bool) {
 	var own []lb.Link
 	own, m.assigned = m.only(all, m.address)
 	m.driver.SetLinks(own)
+	m.watcher.lookout.SetLinks(own)
+	if len(own) > 0 {
+		m.mac = ownership.MACOf(own[0].MAC)
+	}
 	now := places(all, m.address)
 	return len(now) > 0 && !slices.Contains(now, m.place)
 }
@@ -199,13 +208,20 @@ func (m *member) update(leaving bool) error {
 	m.rules.HideRefusals = slices.ContainsFunc(all[1:], func(o apiaddress.Member) bool { return o.Answers && o.Health > apiaddress.Down })
 	m.rules.Unassigned = !m.assigned
 	// Clients may stay with an API server that works, or has just begun to shut down.
-	m.rules.Evict = steady && f.health != apiaddress.Ready && status.Owner != "" && status.Owner != lb.NodeName(m.node)
+	elsewhere := status.Owner != lb.NodeName(m.node) && (status.Owner != "" || len(m.status.Outsiders) > 0)
+	m.rules.Evict = steady && f.health != apiaddress.Ready && elsewhere
 	m.mu.Unlock()
 	if leaving {
 		f = finding{health: apiaddress.Leaving}
 	}
 	state := m.state.Elected(status.Owner == lb.NodeName(m.node), connected, all[1:])
-	if state.Health, state.Steady, state.Assigned = f.health, steady, m.assigned; state != m.state {
+	state.Health, state.Steady, state.Assigned = f.health, steady, m.assigned
+	all[0].State = state
+	state.Permit, status.Outsiders = m.watcher.step(apiaddress.Situation{Self: all[0], Others: all[1:], MAC: m.mac, Elected: status.Owner != ""}, m.isMember)
+	if !slices.Equal(status.Outsiders, m.status.Outsiders) {
+		level.Info(m.logger).Log("msg", "machines that answer for the address and are no members", "ip", m.address, "macs", strings.Join(status.Outsiders, ","))
+	}
+	if state != m.state {
 		m.driver.Post(state.Label())
 	}
 	if status.APIServer, status.Why = f.health.String(), f.why; status.Owner != m.status.Owner {
@@ -214,6 +230,11 @@ func (m *member) update(leaving bool) error {
 	m.state, m.status = state, status
 	m.report(status)
 	return m.renew()
+}
+
+func (m *member) isMember(mac ownership.MAC) (is bool) {
+	m.driver.Inspect(func(machine *ownership.Machine) { is = machine.Participates(mac) })
+	return is
 }
 
 func (m *member) renew() error {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/herald-lb/herald/internal/apiaddress"
+	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/metrics"
 )
 
@@ -117,8 +119,9 @@ func (w *web) serveHealth(out http.ResponseWriter, _ *http.Request) {
 func (w *web) metrics() metrics.APIAddress {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	others := lb.SortedSet(slices.Concat(w.status.Conflicts, w.status.Outsiders))
 	return metrics.APIAddress{
 		IP: w.address.String(), Owner: string(w.status.Owner) == w.node, Ready: w.status.APIServer == apiaddress.Ready.String(),
-		Members: len(w.status.Members), Conflicts: len(w.status.Conflicts), Takeovers: w.takeovers,
+		Members: len(w.status.Members), Conflicts: len(others), Takeovers: w.takeovers,
 	}
 }
