@@ -41,8 +41,6 @@ func TestRolesNameTheSecretsThatTheyGrant(t *testing.T) {
 			{APIGroups: []string{""}, Resources: []string{"secrets"}, ResourceNames: []string{"memberlist"}, Verbs: []string{"get"}},
 		},
 		"metallb-bgp-passwords": nil, // the controller writes the rules
-
-		"metallb-system:api-server-address": nil,
 	}
 	got := map[string][]rbacv1.PolicyRule{}
 	for _, role := range decoded[*rbacv1.Role](t) {
@@ -126,6 +124,7 @@ func TestTheSpeakerToleratesOnlyControlPlaneTaints(t *testing.T) {
 	want := []corev1.Toleration{
 		{Key: "node-role.kubernetes.io/control-plane", Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoSchedule},
 		{Key: "node-role.kubernetes.io/master", Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoSchedule},
+		{Key: "CriticalAddonsOnly", Operator: corev1.TolerationOpExists}, // servers of k3s and RKE2
 	}
 	speaker := decoded[*appsv1.DaemonSet](t)[0]
 	if diff := cmp.Diff(want, speaker.Spec.Template.Spec.Tolerations); diff != "" {

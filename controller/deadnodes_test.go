@@ -72,6 +72,7 @@ func unknownRoster() lb.Roster { return lb.Roster{} }
 
 func (c *threeNodes) restart() {
 	pods := &deadPods{logger: log.NewNopLogger(), api: c.api, cache: c.api, events: c, metrics: metrics.NewDeadPods(prometheus.NewRegistry())}
+	pods.confined = func(context.Context, *corev1.Pod) error { return nil }
 	c.deadNodes = newDeadNodes(pods.logger, c.api, "default", pods, unknownRoster)
 }
 

@@ -34,6 +34,8 @@ type deadPods struct {
 	events  kube.Recorder
 	metrics metrics.DeadPods
 	class   string
+	// confined returns an error unless the admission policy limits what this controller can do to a pod.
+	confined func(context.Context, *corev1.Pod) error
 }
 
 // takeOut takes out the pods of a node that has been silent since the given time.
@@ -44,6 +46,12 @@ func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.T
 	}
 	chosen, unread := d.choose(ctx, loss.Node, pods, suspected)
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return chosen[string(p.UID)] == nil })
+	if len(pods) == 0 {
+		return unread
+	}
+	if err := d.confined(ctx, &pods[0]); err != nil {
+		return err
+	}
 	// Pods of the same Service are written together, so that Kubernetes updates its EndpointSlices only once.
 	slices.SortFunc(pods, func(a, b corev1.Pod) int { return chosen[string(a.UID)][0].Compare(chosen[string(b.UID)][0]) })
 	why := fmt.Sprintf("node %q does not answer %s", loss.Node, lb.JoinNames(loss.Witnesses))

@@ -87,18 +87,20 @@ func run(ctx context.Context, args []string) error {
 	}
 	writer := kube.NewStatusWriter(mgr.GetClient(), mgr.GetAPIReader(), events)
 	snapshots := newSnapshots(logger, mgr.GetCache(), mgr.GetAPIReader(), herald.NewClient(metrics.Registry), o.Namespace)
+	snapshots.members.required = o.protectAPIAddress
+	policy := newPodPolicy(direct, o)
 	if o.webhookMode != webhookDisabled {
 		if err := addWebhook(ctx, mgr, direct, writer, snapshots, logger, o); err != nil {
 			return err
 		}
 	}
 	if o.webhookMode != webhookOnly {
-		if err := addParts(ctx, mgr, direct, events, writer, snapshots, elector, logger, o); err != nil {
+		if err := addParts(ctx, mgr, direct, events, writer, snapshots, policy, elector, logger, o); err != nil {
 			return err
 		}
 	}
 	if o.webhookMode != webhookOnly && o.removeDeadPods {
-		pods := &deadPods{logger: logger, api: direct, cache: mgr.GetCache(), events: events, metrics: herald.NewDeadPods(metrics.Registry), class: o.LoadBalancerClass}
+		pods := &deadPods{logger: logger, api: direct, confined: policy.check, cache: mgr.GetCache(), events: events, metrics: herald.NewDeadPods(metrics.Registry), class: o.LoadBalancerClass}
 		nodes := newDeadNodes(logger, mgr.GetCache(), o.Namespace, pods, snapshots.roster)
 		if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return nodes.watch(ctx, mgr.GetCache()) })); err != nil {
 			return err
@@ -107,7 +109,7 @@ func run(ctx context.Context, args []string) error {
 	if o.statusPage {
 		err = mgr.AddMetricsServerExtraHandler("/herald/", http.StripPrefix("/herald", statuspage.New(direct, o.Namespace, "")))
 	}
-	go kube.WatchAPIAddressPods(ctx, direct, snapshots.lookAgain)
+	go kube.WatchAPIAddressPods(ctx, direct, snapshots.lookAgain, snapshots.setUnwatched)
 	if err := errors.Join(err, mgr.Add(snapshots)); err != nil {
 		return err
 	}
@@ -122,7 +124,7 @@ func run(ctx context.Context, args []string) error {
 }
 
 // addParts gives the manager the parts that assign addresses and write statuses. The elector runs the writers only while this replica leads.
-func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, events *kube.Events, writer *kube.StatusWriter, snapshots *snapshots, elector *leader.Elector, logger logger, o options) error {
+func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, events *kube.Events, writer *kube.StatusWriter, snapshots *snapshots, policy *podPolicy, elector *leader.Elector, logger logger, o options) error {
 	state := kube.NewConfigurationState(logger, mgr, o.Namespace, kube.ControllerReporter(o.PodName, events))
 	changed := wake.New()
 	services := newServices(logger, mgr.GetClient(), mgr.GetAPIReader(), direct, writer, snapshots, kube.NewAnnouncers(logger, direct, o.Namespace),
@@ -138,8 +140,9 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 		logger: logger, api: direct, cache: mgr.GetCache(), snapshots: snapshots, class: o.LoadBalancerClass, changed: wake.New(),
 		leads: func() bool { return services.loaded.Load() != nil },
 	}
-	passwords := kube.NewPasswordRole(logger, writer, direct, o.Namespace)
-	snapshots.subscribers = append(snapshots.subscribers, statuses.snapshotTaken, unlister.changed.Notify, func() {
+	passwords := kube.NewPasswordRole(logger, writer, direct, o.Namespace, o.passwordRole)
+	reports := &guardReports{logger: logger, state: state, snapshots: snapshots, policy: policy, changed: wake.New()}
+	snapshots.subscribers = append(snapshots.subscribers, reports.changed.Notify, statuses.snapshotTaken, unlister.changed.Notify, func() {
 		if latest := snapshots.latest.Load(); latest.complete { // an incomplete snapshot has no BGPPeers
 			passwords.SetPeers(latest.objects.Peers)
 		}
@@ -158,5 +161,5 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 		return elector.Ready(r)
 	}
 	return errors.Join(mgr.AddReadyzCheck("leader", ready), mgr.Add(events), mgr.Add(unlister),
-		elector.Register(mgr, direct, services, prober, statuses, state, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), watcher: direct, writer: writer, options: o}))
+		elector.Register(mgr, direct, services, prober, statuses, state, reports, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), watcher: direct, writer: writer, options: o}))
 }

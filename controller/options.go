@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -40,6 +41,9 @@ type options struct {
 	webhook        webhookOptions
 	statusPage     bool
 	removeDeadPods bool
+	// protectAPIAddress stops the assignment of addresses while the controller cannot know the address of the API server.
+	protectAPIAddress bool
+	passwordRole      string
 }
 
 // webhookOptions are the settings of the admission webhook. They are the same as in MetalLB.
@@ -47,6 +51,7 @@ type webhookOptions struct {
 	webhook.ServerOptions
 	disableCertRotation bool
 	service, secret     string
+	configuration       string
 }
 
 func parseOptions(args []string) (options, error) {
@@ -62,12 +67,15 @@ func parseOptions(args []string) (options, error) {
 	fs.StringVar(&o.webhookMode, "webhook-mode", webhookEnabled, "enabled, disabled, or onlywebhook (serve the webhook and do not assign addresses)")
 	fs.BoolVar(&o.webhook.disableCertRotation, "disable-cert-rotation", false, "do not manage the webhook certificate; read it from --cert-dir")
 	fs.StringVar(&o.webhook.CertDir, "cert-dir", "/tmp/k8s-webhook-server/serving-certs", "directory with tls.crt and tls.key for the webhook, if --disable-cert-rotation is set")
-	fs.StringVar(&o.webhook.service, "cert-service-name", "metallb-webhook-service", "Service of the webhook")
+	fs.StringVar(&o.webhook.service, "cert-service-name", cmp.Or(os.Getenv("METALLB_WEBHOOK_SERVICE"), "metallb-webhook-service"), "Service of the webhook")
+	o.webhook.configuration = cmp.Or(os.Getenv("METALLB_WEBHOOK_CONFIGURATION"), "metallb-webhook-configuration")
+	o.passwordRole = cmp.Or(os.Getenv("METALLB_PASSWORD_ROLE"), "metallb-bgp-passwords")
 	fs.StringVar(&o.webhook.secret, "webhook-secret", "metallb-webhook-cert", "Secret with the webhook certificate")
 	fs.BoolVar(&o.webhook.HTTP2, "webhook-http2", false, "enable HTTP/2 for the webhook")
 	fs.StringVar(&o.webhook.ClientCA, "webhook-client-ca", "", "file with CA certificates; the webhook reviews changes only for clients with a certificate signed by one of these CAs (default: for all clients)")
 	fs.BoolVar(&o.statusPage, "status-page", false, "serve a web page with the state of Herald at /herald/ on the metrics port; clients need the RBAC verb get for this path and its subpaths")
-	fs.BoolVar(&o.removeDeadPods, "remove-dead-pods", true, "mark the pods behind LoadBalancer Services as not ready as soon as the speakers lose their node; needs the ClusterRole dead-pods")
+	fs.BoolVar(&o.removeDeadPods, "remove-dead-pods", true, "mark the pods behind LoadBalancer Services as not ready as soon as the speakers lose their node; needs the ClusterRole dead-pods and its admission policy")
+	fs.BoolVar(&o.protectAPIAddress, "protect-api-server-address", true, "assign no new addresses while the controller may not watch the pods in kube-system, which show the address that Herald provides for the API server")
 	switch err := process.Parse(fs, args); {
 	case err != nil:
 		return o, err

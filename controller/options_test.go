@@ -23,10 +23,10 @@ func defaults() options {
 		grace:       time.Minute,
 		reuseDelay:  5 * time.Minute,
 		quarantine:  10 * time.Minute,
-		webhookMode: "enabled", removeDeadPods: true,
+		webhookMode: "enabled", removeDeadPods: true, protectAPIAddress: true, passwordRole: "metallb-bgp-passwords",
 		webhook: webhookOptions{
 			ServerOptions: webhook.ServerOptions{CertDir: "/tmp/k8s-webhook-server/serving-certs"},
-			service:       "metallb-webhook-service", secret: "metallb-webhook-cert",
+			service:       "metallb-webhook-service", secret: "metallb-webhook-cert", configuration: "metallb-webhook-configuration",
 		},
 	}
 }
@@ -43,6 +43,13 @@ func TestOptions(t *testing.T) {
 			nil,
 			func(o *options) {
 				o.memberlistSecret, o.deployment, o.PodName = "memberlist", "controller", "controller-x"
+			},
+		},
+		"names from a kustomization": {
+			map[string]string{"METALLB_WEBHOOK_CONFIGURATION": "a", "METALLB_WEBHOOK_SERVICE": "b", "METALLB_PASSWORD_ROLE": "c"},
+			[]string{"--protect-api-server-address=false"},
+			func(o *options) {
+				o.webhook.configuration, o.webhook.service, o.passwordRole, o.protectAPIAddress = "a", "b", "c", false
 			},
 		},
 		"flags override environment variables": {
@@ -71,7 +78,7 @@ func TestOptions(t *testing.T) {
 				o.memberlistSecret, o.deployment, o.webhookMode = "memberlist", "controller", "disabled"
 				o.webhook = webhookOptions{
 					ServerOptions:       webhook.ServerOptions{CertDir: "/certs", HTTP2: true, ClientCA: "/ca.crt"},
-					disableCertRotation: true, service: "hook", secret: "cert",
+					disableCertRotation: true, service: "hook", secret: "cert", configuration: "metallb-webhook-configuration",
 				}
 			},
 		},

@@ -95,6 +95,7 @@ type snapshots struct {
 	unheard map[lb.NodeName]time.Time
 	// outdated means that a pod for the address of the API server has appeared or disappeared since then.
 	outdated atomic.Bool
+	members  memberSight
 }
 
 func newSnapshots(l logger, c cache.Cache, stored client.Reader, m *metrics.Client, namespace string) *snapshots {
@@ -213,7 +214,7 @@ func (s *snapshots) read(ctx context.Context) error {
 	next.addNodes(nodes.Items, states.Items, sessions.Items)
 	objects.Surroundings = s.look(ctx, edited, next)
 	next.objects.Surroundings = objects.Surroundings
-	if edited || !maps.Equal(objects.ClusterAddresses(nil), latest.objects.ClusterAddresses(nil)) ||
+	if edited || objects.APIAddressesUnknown != latest.objects.APIAddressesUnknown || !maps.Equal(objects.ClusterAddresses(nil), latest.objects.ClusterAddresses(nil)) ||
 		latest.usesReports() && !reflect.DeepEqual(objects.Surroundings, latest.objects.Surroundings) {
 		if objects.RecordedPools, err = kube.RecordedPools(ctx, reader); err != nil {
 			return err

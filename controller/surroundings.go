@@ -19,12 +19,15 @@ func (s *snapshots) look(ctx context.Context, edited bool, next *snapshot) confi
 	if outdated := s.outdated.Swap(false); outdated || edited && time.Since(s.looked) >= lookPause {
 		ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 		defer cancel()
-		if kube.AddControlPlane(ctx, &s.surroundings, s.stored); ctx.Err() == nil {
+		s.noteMembers(kube.AddControlPlane(ctx, &s.surroundings, s.stored), outdated)
+		if ctx.Err() == nil {
 			s.looked = time.Now()
 		} else if outdated {
 			s.lookAgain()
 		}
 	}
+	s.surroundings.APIAddressesUnknown = s.missesMembers()
+	s.retryMembers()
 	s.forgetSpeakers(next)
 	kube.AddReports(&s.surroundings, next.states, next.ready)
 	return s.formerMembers.add(s.surroundings, time.Now(), func() { time.AfterFunc(memberLife, s.changed.Notify) })

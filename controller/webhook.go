@@ -30,7 +30,7 @@ func addWebhook(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, 
 	settings.Restrict = o.TLS.Apply
 	if !o.webhook.disableCertRotation {
 		settings.Certificates = webhook.NewCertificates(logger, direct, types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.secret},
-			types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.service}, writer)
+			types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.service}, o.webhook.configuration, writer)
 		if err := errors.Join(mgr.AddReadyzCheck("webhook", settings.Certificates.Ready), mgr.Add(settings.Certificates)); err != nil {
 			return err
 		}

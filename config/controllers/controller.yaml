@@ -29,6 +29,11 @@ spec:
         component: controller
         # Marks pods that write only while they hold the leader's Lease. MetalLB's controller does not have this label.
         herald-lb.io/leader-election: lease
+      # The names of objects that the controller maintains. With ../default/name-references.yaml, kustomize renames them here, too.
+      annotations:
+        herald-lb.io/webhook-configuration: metallb-webhook-configuration
+        herald-lb.io/webhook-service: metallb-webhook-service
+        herald-lb.io/password-role: metallb-bgp-passwords
     spec:
       serviceAccountName: controller
       terminationGracePeriodSeconds: 10
@@ -78,6 +83,21 @@ spec:
               value: memberlist
             - name: METALLB_DEPLOYMENT
               value: controller
+            - name: METALLB_WEBHOOK_CONFIGURATION
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['herald-lb.io/webhook-configuration']
+            - name: METALLB_WEBHOOK_SERVICE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['herald-lb.io/webhook-service']
+            - name: METALLB_PASSWORD_ROLE
+              valueFrom:
+                fieldRef:
+                  apiVersion: v1
+                  fieldPath: metadata.annotations['herald-lb.io/password-role']
           ports:
             - name: metricshttps
               containerPort: 9120

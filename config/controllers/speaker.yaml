@@ -32,8 +32,8 @@ spec:
       nodeSelector:
         kubernetes.io/os: linux
       priorityClassName: system-node-critical
-      # Only the taints of control-plane nodes are tolerated. A node with a NoExecute taint loses its speaker, and its
-      # addresses move to other nodes.
+      # Only the taints of control-plane nodes are tolerated: k3s and RKE2 use CriticalAddonsOnly for their servers. A node with
+      # another NoExecute taint loses its speaker, and its addresses move to other nodes.
       tolerations:
         - key: node-role.kubernetes.io/control-plane
           operator: Exists
@@ -41,6 +41,8 @@ spec:
         - key: node-role.kubernetes.io/master
           operator: Exists
           effect: NoSchedule
+        - key: CriticalAddonsOnly
+          operator: Exists
       securityContext:
         seccompProfile:
           type: RuntimeDefault
@@ -79,9 +81,9 @@ spec:
                 fieldRef:
                   apiVersion: v1
                   fieldPath: status.podIP
-            # The speakers find each other by these pod labels.
+            # The speakers find each other by this pod label. The label "app" is left out, because kustomizations often replace it.
             - name: METALLB_ML_LABELS
-              value: app=metallb,component=speaker
+              value: component=speaker
             - name: METALLB_ML_SECRET_KEY_PATH
               value: /etc/ml_secret_key
           ports:

@@ -10,6 +10,8 @@ resources:
   - ../deadpods
   - ../controllers
   - ../webhook
+configurations:
+  - name-references.yaml
 labels:
   - pairs:
       app: metallb

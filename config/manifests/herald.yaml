@@ -3156,22 +3156,6 @@ kind: Role
 metadata:
   labels:
     app: metallb
-  name: metallb-system:api-server-address
-  namespace: kube-system
-rules:
-- apiGroups:
-  - ""
-  resources:
-  - pods
-  verbs:
-  - list
-  - watch
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  labels:
-    app: metallb
   name: controller
   namespace: metallb-system
 rules:
@@ -3372,6 +3356,13 @@ rules:
   - patch
   - update
 - apiGroups:
+  - metallb.io
+  resources:
+  - configurationstates
+  - configurationstates/status
+  verbs:
+  - own-node-only
+- apiGroups:
   - ""
   resourceNames:
   - memberlist
@@ -3379,6 +3370,21 @@ rules:
   - secrets
   verbs:
   - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  labels:
+    app: metallb
+  name: metallb-system:api-server-address
+rules:
+- apiGroups:
+  - ""
+  resources:
+  - pods
+  verbs:
+  - list
+  - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -3480,6 +3486,7 @@ rules:
   - pods/status
   verbs:
   - patch
+  - mark-only
 - apiGroups:
   - apps
   resources:
@@ -3559,22 +3566,6 @@ kind: RoleBinding
 metadata:
   labels:
     app: metallb
-  name: metallb-system:api-server-address
-  namespace: kube-system
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: metallb-system:api-server-address
-subjects:
-- kind: ServiceAccount
-  name: controller
-  namespace: metallb-system
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  labels:
-    app: metallb
   name: controller
   namespace: metallb-system
 roleRef:
@@ -3616,6 +3607,21 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: speaker
+  namespace: metallb-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  labels:
+    app: metallb
+  name: metallb-system:api-server-address
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: metallb-system:api-server-address
+subjects:
+- kind: ServiceAccount
+  name: controller
   namespace: metallb-system
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -3732,6 +3738,10 @@ spec:
     type: RollingUpdate
   template:
     metadata:
+      annotations:
+        herald-lb.io/password-role: metallb-bgp-passwords
+        herald-lb.io/webhook-configuration: metallb-webhook-configuration
+        herald-lb.io/webhook-service: metallb-webhook-service
       labels:
         app: metallb
         component: controller
@@ -3766,6 +3776,21 @@ spec:
           value: memberlist
         - name: METALLB_DEPLOYMENT
           value: controller
+        - name: METALLB_WEBHOOK_CONFIGURATION
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: metadata.annotations['herald-lb.io/webhook-configuration']
+        - name: METALLB_WEBHOOK_SERVICE
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: metadata.annotations['herald-lb.io/webhook-service']
+        - name: METALLB_PASSWORD_ROLE
+          valueFrom:
+            fieldRef:
+              apiVersion: v1
+              fieldPath: metadata.annotations['herald-lb.io/password-role']
         image: ghcr.io/herald-lb/controller:v0.1.0
         imagePullPolicy: IfNotPresent
         lifecycle:
@@ -3850,7 +3875,10 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConditions:
+  - expression: '!request.userInfo.username.startsWith(''system:node:'')'
+    name: no-kubelet
   - expression: request.userInfo.username == 'system:serviceaccount:metallb-system:controller'
+      || authorizer.requestResource.check('mark-only').allowed() && !authorizer.requestResource.check('unlisted-verb').allowed()
     name: controller
   matchConstraints:
     matchPolicy: Equivalent
@@ -3893,6 +3921,57 @@ spec:
     name: is
 ---
 apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app: metallb
+  name: metallb-speaker-reports
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: has(request.userInfo.extra) && 'authentication.kubernetes.io/node-name'
+      in request.userInfo.extra
+    name: token-of-a-pod
+  - expression: request.userInfo.username == 'system:serviceaccount:metallb-system:speaker'
+      || authorizer.requestResource.check('own-node-only').allowed() && !authorizer.requestResource.check('unlisted-verb').allowed()
+    name: speaker
+  - expression: '!authorizer.group('''').resource(''services'').subresource(''status'').check(''update'').allowed()'
+    name: not-the-controller
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - v1beta1
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - configurationstates
+      - configurationstates/status
+      scope: '*'
+  validations:
+  - expression: variables.state.metadata.name == 'speaker-' + variables.node || size(variables.node)
+      > 245 && variables.state.metadata.name.startsWith('speaker-' + variables.node.substring(0,
+      220))
+    message: A speaker may write only the ConfigurationState of its own node
+  - expression: variables.label == variables.node || size(variables.node) > 63 &&
+      variables.label.startsWith(variables.node.substring(0, 40))
+    message: A speaker may write only the ConfigurationState of its own node, and
+      label it only with that node
+  variables:
+  - expression: request.userInfo.extra['authentication.kubernetes.io/node-name'][0]
+    name: node
+  - expression: 'request.operation == ''DELETE'' ? oldObject : object'
+    name: state
+  - expression: variables.state.metadata.?labels[?'metallb.io/node-name'].orValue(variables.node)
+    name: label
+---
+apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   labels:
@@ -3900,6 +3979,17 @@ metadata:
   name: metallb-dead-pods
 spec:
   policyName: metallb-dead-pods
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app: metallb
+  name: metallb-speaker-reports
+spec:
+  policyName: metallb-speaker-reports
   validationActions:
   - Deny
 ---
@@ -3955,7 +4045,7 @@ spec:
               apiVersion: v1
               fieldPath: status.podIP
         - name: METALLB_ML_LABELS
-          value: app=metallb,component=speaker
+          value: component=speaker
         - name: METALLB_ML_SECRET_KEY_PATH
           value: /etc/ml_secret_key
         image: ghcr.io/herald-lb/speaker:v0.1.0
@@ -4034,6 +4124,8 @@ spec:
         operator: Exists
       - effect: NoSchedule
         key: node-role.kubernetes.io/master
+        operator: Exists
+      - key: CriticalAddonsOnly
         operator: Exists
       volumes:
       - name: memberlist

@@ -4,4 +4,5 @@ resources:
   - controller.yaml
   - api-server-address.yaml
   - speaker.yaml
+  - speaker-policy.yaml
   - metrics-reader.yaml

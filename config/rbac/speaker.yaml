@@ -58,6 +58,10 @@ rules:
   - apiGroups: [metallb.io]
     resources: [servicel2statuses/status, servicebgpstatuses/status, bgpsessionstates/status, configurationstates/status]
     verbs: [get, patch, update]
+  # This verb permits nothing. The policy in speaker-policy.yaml applies to everybody who has it.
+  - apiGroups: [metallb.io]
+    resources: [configurationstates, configurationstates/status]
+    verbs: [own-node-only]
   # The Secret that the speaker mounts. It reads it again when another speaker uses a newer gossip key.
   - apiGroups: [""]
     resources: [secrets]

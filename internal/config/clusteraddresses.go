@@ -17,6 +17,8 @@ type Surroundings struct {
 	APIServerPorts []uint16
 	// APIAddresses are the addresses that Herald provides for the API server.
 	APIAddresses []netip.Addr
+	// APIAddressesUnknown means that there may be more of them. Only the controller sets it.
+	APIAddressesUnknown bool
 	// APIMemberPorts are the ports that the members for these addresses need, and APIMemberNodes the nodes of the members.
 	APIMemberPorts []lb.Port
 	APIMemberNodes []lb.NodeName

@@ -99,6 +99,7 @@ func parse(o Objects) (lb.Config, []lb.Problem, references) {
 	needed := o.ClusterAddresses(c.Peers)
 	for i := range c.Pools {
 		c.Pools[i].ClusterAddresses = within(c.Pools[i], needed)
+		c.Pools[i].Paused = o.APIAddressesUnknown
 	}
 	c.BGPAdvertisements = parseBGPAdvertisements(&r, o, refs, prefixesOf(o.Pools, c.Pools))
 	slices.SortStableFunc(r.problems, compareProblems)

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 // finder looks for addresses that a Service can have now. It records nothing.
@@ -14,7 +16,7 @@ type finder struct{ ledger }
 // find returns a pool that can satisfy n now, or nil. It also returns the addresses, unless the pool offers those of nodes.
 func (f *finder) find(n need) (*pool, []netip.Addr) {
 	if len(n.addresses) > 0 {
-		if slices.ContainsFunc(n.addresses, func(addr netip.Addr) bool { return !f.accepts(addr, n) }) {
+		if slices.ContainsFunc(n.addresses, func(addr netip.Addr) bool { return !f.accepts(addr, n) || f.isPaused(addr) }) {
 			return nil, nil
 		}
 		return f.poolOf(n.addresses[0]), n.addresses
@@ -47,6 +49,12 @@ func (f *finder) find(n need) (*pool, []netip.Addr) {
 	return nil, nil
 }
 
+// isPaused reports whether the pool of an address assigns nothing at present.
+func (f *finder) isPaused(addr netip.Addr) bool {
+	p := f.poolOf(addr)
+	return p != nil && p.Paused
+}
+
 // canSatisfy reports whether find finds a pool.
 func (f *finder) canSatisfy(n need) bool {
 	p, _ := f.find(n)
@@ -55,6 +63,10 @@ func (f *finder) canSatisfy(n need) bool {
 
 // whyNotFound returns why find returned nil.
 func (f *finder) whyNotFound(n need) string {
+	pausedRange := func(p *pool) bool { return p.Paused && p.Nodes == nil }
+	if slices.ContainsFunc(n.addresses, f.isPaused) || slices.ContainsFunc(slices.Concat(n.pools...), pausedRange) {
+		return "the controller " + lb.APIAddressUnknown
+	}
 	for _, addr := range n.addresses {
 		if f.isBlockedFor(addr, n) {
 			_, why := f.whyBlocked(addr)
@@ -113,6 +125,9 @@ func (f *finder) findInFirst(pools []*pool, wanted families, n need) (*pool, []n
 
 // findIn returns one address of each wanted family from the pool (IPv4 first), or nil. The argument "resting" allows recently released addresses.
 func (f *finder) findIn(p *pool, wanted families, n need, resting bool) []netip.Addr {
+	if p.Paused {
+		return nil
+	}
 	var addrs []netip.Addr
 	for _, v4 := range []bool{true, false} {
 		if v4 && !wanted.v4 || !v4 && !wanted.v6 {

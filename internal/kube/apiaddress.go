@@ -29,14 +29,16 @@ func APIAddressPods(ctx context.Context, api client.Reader) (map[netip.Addr][]co
 	return out, err
 }
 
-// WatchAPIAddressPods calls a function whenever such a pod appears or disappears, until ctx ends.
-func WatchAPIAddressPods(ctx context.Context, api client.WithWatch, changed func()) {
+// WatchAPIAddressPods calls a function whenever such a pod appears or disappears, until ctx ends. It calls setDenied with true if RBAC forbids the
+// watch, and with false when the watch is open.
+func WatchAPIAddressPods(ctx context.Context, api client.WithWatch, changed func(), setDenied func(bool)) {
 	var events watch.Interface
 	open := func(ctx context.Context) (err error) {
 		events, err = api.Watch(ctx, &corev1.PodList{}, apiAddressPods...)
 		return err
 	}
-	for access.Await(ctx, open, func() {}) {
+	for access.Await(ctx, open, func() { setDenied(true) }) {
+		setDenied(false)
 		for e := range events.ResultChan() { // the watch ends with ctx
 			if e.Type == watch.Added || e.Type == watch.Deleted {
 				changed()

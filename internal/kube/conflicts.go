@@ -100,7 +100,8 @@ func AddReports(s *config.Surroundings, states map[lb.NodeName]v1beta1.Configura
 
 // AddControlPlane sets the addresses of the API server and of some pods, and the ranges of cluster IPs. It keeps the former values of what it cannot read.
 // Clusters before Kubernetes 1.33 have no ServiceCIDRs: only the cluster IPs of the API server are known there.
-func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Reader) {
+// The result tells whether the pods that provide an address for the API server were read.
+func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Reader) (membersRead bool) {
 	const name = "kubernetes"
 	var endpoints discoveryv1.EndpointSliceList
 	if api.List(ctx, &endpoints, fromWatchCache(), client.InNamespace(metav1.NamespaceDefault), client.MatchingLabels{discoveryv1.LabelServiceName: name}) == nil {
@@ -118,6 +119,7 @@ func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Rea
 		slices.SortFunc(s.APIServers, netip.Addr.Compare)
 	}
 	if pods, err := APIAddressPods(ctx, api); err == nil {
+		membersRead = true
 		s.APIAddresses = slices.SortedFunc(maps.Keys(pods), netip.Addr.Compare)
 		s.APIMemberPorts, s.APIMemberNodes = apiMemberPorts(pods)
 	}
@@ -140,6 +142,7 @@ func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Rea
 		s.ServiceRanges = ranges
 	}
 	addPodAddresses(ctx, s, api)
+	return membersRead
 }
 
 // prefixes parses the texts that are CIDRs.

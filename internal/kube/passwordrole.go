@@ -22,11 +22,8 @@ import (
 	"github.com/herald-lb/herald/internal/wake"
 )
 
-const (
-	passwordRole = "metallb-bgp-passwords"
-	// passwordRoleInterval is how often the Role is read if it cannot be watched.
-	passwordRoleInterval = 30 * time.Second
-)
+// passwordRoleInterval is how often the Role is read if it cannot be watched.
+const passwordRoleInterval = 30 * time.Second
 
 // PasswordRole permits the speakers to read only the Secrets that BGPPeers refer to in passwordSecret. To do so, it writes the rules of a Role.
 // Herald's manifests contain this Role without rules. MetalLB's manifests lack the Role, and permit the speakers to read all Secrets.
@@ -39,9 +36,9 @@ type PasswordRole struct {
 	secrets atomic.Pointer[[]string] // nil until the BGPPeers are known
 }
 
-// NewPasswordRole returns a PasswordRole for Herald's namespace.
-func NewPasswordRole(l log.Logger, w *StatusWriter, c client.WithWatch, namespace string) *PasswordRole {
-	key := types.NamespacedName{Namespace: namespace, Name: passwordRole}
+// NewPasswordRole returns a PasswordRole for a Role in Herald's namespace.
+func NewPasswordRole(l log.Logger, w *StatusWriter, c client.WithWatch, namespace, name string) *PasswordRole {
+	key := types.NamespacedName{Namespace: namespace, Name: name}
 	return &PasswordRole{logger: l, writer: w, key: key, role: access.Named(c, &rbacv1.RoleList{}, key), changed: wake.New()}
 }
 
@@ -57,7 +54,7 @@ func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 // Start keeps the rules up to date until ctx ends, even if somebody else changes them. The leader elector calls Start again after an error.
 func (r *PasswordRole) Start(ctx context.Context) error {
 	if err := access.Follow(ctx, passwordRoleInterval, r.changed, r.writeOncePermitted, r.role); err != nil {
-		return fmt.Errorf("write Role %s: %w", passwordRole, err)
+		return fmt.Errorf("write Role %s: %w", r.key.Name, err)
 	}
 	return nil
 }
@@ -70,7 +67,7 @@ func (r *PasswordRole) writeOncePermitted(ctx context.Context) (err error) {
 		}
 		return nil
 	}, func() {
-		level.Info(r.logger).Log("msg", "cannot update the Role for BGP passwords; use another Role to let the speakers read the password Secrets", "role", passwordRole, "error", err)
+		level.Info(r.logger).Log("msg", "cannot update the Role for BGP passwords; use another Role to let the speakers read the password Secrets", "role", r.key.Name, "error", err)
 	})
 	return err
 }
@@ -93,7 +90,7 @@ func (r *PasswordRole) write(ctx context.Context) error {
 	if err := r.writer.client.Patch(ctx, &role, client.MergeFrom(before)); err != nil {
 		return err
 	}
-	level.Info(r.logger).Log("msg", "changed which Secrets the speakers may read", "role", passwordRole, "secrets", names)
+	level.Info(r.logger).Log("msg", "changed which Secrets the speakers may read", "role", r.key.Name, "secrets", names)
 	r.writer.Restored(ctx, &role, names)
 	return nil
 }

@@ -47,7 +47,7 @@ func TestTheSpeakerRoleListsThePasswordSecretsOfAllPeers(t *testing.T) {
 			},
 		}).Build()
 		var events recorder
-		r := kube.NewPasswordRole(log.NewNopLogger(), kube.NewStatusWriter(c, c, &events), c, "metallb-system")
+		r := kube.NewPasswordRole(log.NewNopLogger(), kube.NewStatusWriter(c, c, &events), c, "metallb-system", "metallb-bgp-passwords")
 		go func() { _ = r.Start(ctx) }()
 		check := func(when string, want []rbacv1.PolicyRule, wantWrites int) {
 			t.Helper()
@@ -114,7 +114,7 @@ func TestAMissingRoleIsLoggedOnceAndUpdatedWhenItAppears(t *testing.T) {
 		defer stop()
 		c := fake.NewClientBuilder().Build()
 		var logged strings.Builder
-		r := kube.NewPasswordRole(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), kube.NewStatusWriter(c, c, nil), c, "metallb-system")
+		r := kube.NewPasswordRole(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), kube.NewStatusWriter(c, c, nil), c, "metallb-system", "metallb-bgp-passwords")
 		r.SetPeers(peersWithSecrets("tor"))
 		go func() {
 			if err := r.Start(ctx); err != nil {

@@ -20,6 +20,9 @@ const APIAddressCommand = "api-server-address"
 // APIAddressUse describes such an address in Pool.ClusterAddresses. No pool may assign it: two nodes would answer for it.
 const APIAddressUse = "the address that Herald provides for the API server"
 
+// APIAddressUnknown says why the controller assigns no new addresses: any of them could be that of the API server.
+const APIAddressUnknown = "cannot read from the pods in kube-system which address the API server has"
+
 // ParseAPIAddress parses an address for the API server.
 func ParseAPIAddress(text string) (netip.Addr, error) {
 	a, err := netip.ParseAddr(text)

@@ -50,6 +50,8 @@ type Pool struct {
 	// AllowClusterAddresses is set.
 	ClusterAddresses      map[netip.Addr]string
 	AllowClusterAddresses bool
+	// Paused stops the assignment of new addresses from the ranges: see [APIAddressUnknown]. Services keep their addresses.
+	Paused bool
 	// IgnoreConflicts turns off the search for other machines that use the addresses.
 	IgnoreConflicts bool
 }

@@ -179,6 +179,7 @@ var configurationReasons = ReasonGroup{
 				"a usable interface without an IPv4 or IPv6 network is listed with the placeholder 0.0.0.0/0 or ::/0.",
 			nothingToDo,
 		},
+		{GuardMissing, "The controller marks no pods or assigns no new addresses, because a policy or a permission that makes this safe is missing.", "Apply what the message names."},
 		{NetworksLost, "The interfaces in the message have no carrier, or reach no other node.", "Check the cables and the switch ports of that node."},
 		{ForwardingOff, "The kernel of the node forwards no packets to pods, because the sysctls in the message are 0.", "Set these sysctls to 1."},
 		{PauseTolerance, "The message tells how long the other nodes wait for this node while it is silent, and where that time comes from.", nothingToDo},
@@ -219,6 +220,7 @@ func AllocationCauses() []Cause {
 		{"is used by another machine", "Request another address, or remove this address from the other machine."},
 		{"does not have allowClusterAddresses", "Request another address, or set allowClusterAddresses in the pool if this is on purpose."},
 		{APIAddressUse, "Request another address."},
+		{APIAddressUnknown, "Apply the ClusterRole api-server-address and its binding, or start the controller with --protect-api-server-address=false."},
 		{"other machines use", "Give the pool addresses that no other machine uses. If one machine answers for addresses that it does not use, set conflictDetection to Disabled in the pool."},
 		{"no available IPs", "Add addresses of the missing IP family to the pool."},
 	}

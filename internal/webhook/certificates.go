@@ -24,14 +24,10 @@ import (
 	"github.com/herald-lb/herald/internal/access"
 )
 
-// Names of the two objects that tell the API server to call the webhook. The ValidatingWebhookConfiguration has the same name as in MetalLB.
-// The CRD of BGPPeer needs the webhook to convert between its two versions.
-const (
-	configurationName = "metallb-webhook-configuration"
-	convertedCRD      = "bgppeers.metallb.io"
-)
+// convertedCRD needs the webhook to convert between the two versions of BGPPeer.
+const convertedCRD = "bgppeers.metallb.io"
 
-// fieldManager owns only the caBundles in the two objects above. This avoids conflicts with the tool that manages their other fields.
+// fieldManager owns only the caBundles in that CRD and in the ValidatingWebhookConfiguration. This avoids conflicts with the tool that manages their other fields.
 const fieldManager = "herald-certificates"
 
 // checkPeriod is how often a replica reads the Secret and the caBundles if it may not watch them. Another replica may have renewed the
@@ -43,10 +39,12 @@ const checkPeriod = 5 * time.Second
 type Certificates struct {
 	logger log.Logger
 	// client reads from the API server and not from a cache.
-	client   client.WithWatch
-	secret   types.NamespacedName
-	service  types.NamespacedName
-	restorer Restorer
+	client  client.WithWatch
+	secret  types.NamespacedName
+	service types.NamespacedName
+	// configuration is the name of the ValidatingWebhookConfiguration.
+	configuration string
+	restorer      Restorer
 
 	served atomic.Pointer[tls.Certificate]
 	denied atomic.Bool // RBAC does not allow the controller to manage certificates
@@ -61,8 +59,8 @@ type Restorer interface {
 }
 
 // NewCertificates returns the Certificates for the server behind a Service. The client must not read from a cache.
-func NewCertificates(l log.Logger, c client.WithWatch, secret, service types.NamespacedName, r Restorer) *Certificates {
-	return &Certificates{logger: l, client: c, secret: secret, service: service, restorer: r}
+func NewCertificates(l log.Logger, c client.WithWatch, secret, service types.NamespacedName, configuration string, r Restorer) *Certificates {
+	return &Certificates{logger: l, client: c, secret: secret, service: service, configuration: configuration, restorer: r}
 }
 
 var (
@@ -114,7 +112,7 @@ func (c *Certificates) Start(ctx context.Context) error {
 		return nil
 	},
 		access.Named(c.client, &corev1.SecretList{}, c.secret),
-		access.Named(c.client, &admissionregistrationv1.ValidatingWebhookConfigurationList{}, types.NamespacedName{Name: configurationName}),
+		access.Named(c.client, &admissionregistrationv1.ValidatingWebhookConfigurationList{}, types.NamespacedName{Name: c.configuration}),
 		access.Named(c.client, &apiextensionsv1.CustomResourceDefinitionList{}, types.NamespacedName{Name: convertedCRD}))
 }
 
@@ -192,7 +190,7 @@ func (c *Certificates) writeCABundle(ctx context.Context, ca []byte) error {
 // trustReviews writes the CA certificates into the webhooks that review changes.
 func (c *Certificates) trustReviews(ctx context.Context, ca []byte) error {
 	stored := &admissionregistrationv1.ValidatingWebhookConfiguration{}
-	if found, err := c.read(ctx, configurationName, stored); !found {
+	if found, err := c.read(ctx, c.configuration, stored); !found {
 		return err
 	}
 	before, changed := stored.DeepCopy(), false

@@ -30,6 +30,8 @@ import (
 	"github.com/herald-lb/herald/internal/access"
 )
 
+const configurationName = "metallb-webhook-configuration"
+
 var (
 	secretName  = types.NamespacedName{Namespace: "metallb-system", Name: "metallb-webhook-cert"}
 	serviceName = types.NamespacedName{Namespace: "metallb-system", Name: "metallb-webhook-service"}
@@ -139,7 +141,7 @@ func (a *apiServer) conversion() *apiextensionsv1.WebhookClientConfig {
 }
 
 func (a *apiServer) newCertificates() *Certificates {
-	return NewCertificates(log.NewNopLogger(), a, secretName, serviceName, a)
+	return NewCertificates(log.NewNopLogger(), a, secretName, serviceName, configurationName, a)
 }
 
 // MayRestore implements [Restorer].

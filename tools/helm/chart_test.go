@@ -128,7 +128,7 @@ func TestValues(t *testing.T) {
 		"exclude label ignored":              {"speaker: {ignoreExcludeLB: true}", speaker, container + ".args", `"--ignore-exclude-lb"`},
 		"interval of announcements":          {"speaker: {gratuitousARPInterval: 30}", speaker, container + ".args", `"--gratuitous-arp-interval=30"`},
 		"dead pods stay":                     {"controller: {removeDeadPods: false}", controller, container + ".args", `"--remove-dead-pods=false"`},
-		"policy for dead pods":               {"controller: {serviceAccount: {name: mine}}", "ValidatingAdmissionPolicy herald-dead-pods", ".spec.matchConditions[0].expression", ":mine'"},
+		"policy for dead pods":               {"controller: {serviceAccount: {name: mine}}", "ValidatingAdmissionPolicy herald-dead-pods", ".spec.matchConditions[1].expression", ":mine'"},
 		"frame limit":                        {"speaker: {frameLimit: 8}", speaker, container + ".args", `"--l2-frame-limit=8"`},
 		"pause tolerance":                    {"speaker: {pauseTolerance: 2.5s}", speaker, container + ".args", `"--l2-pause-tolerance=2.5s"`},
 		"no pause tolerance":                 {"speaker: {pauseTolerance: 0}", speaker, container + ".args", `"--l2-pause-tolerance=0"`},
@@ -312,7 +312,6 @@ func TestDisabledFeaturesHaveNoObjects(t *testing.T) {
 	for values, disabled := range map[string][]string{
 		"rbac: {create: false}":                               {"ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding"},
 		"controller: {webhookMode: disabled}":                 {"ValidatingWebhookConfiguration", "Service"},
-		"controller: {removeDeadPods: false}":                 {"ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"},
 		"controller: {replicas: 1}":                           {"PodDisruptionBudget"},
 		"controller: {podDisruptionBudget: {enabled: false}}": {"PodDisruptionBudget"},
 		"controller: {enabled: false}":                        {"Deployment", "PodDisruptionBudget", "ValidatingWebhookConfiguration"},

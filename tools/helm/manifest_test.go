@@ -15,10 +15,11 @@ var toManifest = strings.NewReplacer(
 	"herald-prometheus", "prometheus",
 	"herald-default-deny", "default-deny",
 	"herald-controller", "controller",
+	"herald-speaker-reports", "metallb-speaker-reports",
 	"herald-speaker", "speaker",
 	"herald-dead-pods", "metallb-dead-pods",
 	"herald-pod-lister", "pod-lister",
-	"app.kubernetes.io/name=metallb,app.kubernetes.io/instance=herald,app.kubernetes.io/component=", "app=metallb,component=",
+	"app.kubernetes.io/component=", "component=",
 )
 
 // everythingPlain enables the features of all three manifests.
@@ -110,6 +111,9 @@ func mayDiffer(key string, value any, parent string) bool {
 		return parent == "spec"
 	case "helm.sh/resource-policy":
 		return true
+	case "annotations": // only kustomize changes the names in these annotations
+		annotations, _ := value.(map[string]any)
+		return annotations["herald-lb.io/password-role"] != nil
 	case "initialDelaySeconds":
 		return value == float64(0)
 	case "successThreshold":
@@ -118,10 +122,11 @@ func mayDiffer(key string, value any, parent string) bool {
 	return parent == "labels" && strings.HasPrefix(key, "app.kubernetes.io/")
 }
 
-// isDefaultSetting reports whether an item is a flag or an environment variable that the chart sets to its default.
+// isDefaultSetting reports whether an item is a flag or an environment variable that the chart or the manifest sets to its default.
 func isDefaultSetting(item any) bool {
 	if variable, ok := item.(map[string]any); ok {
-		return variable["name"] == "METALLB_ML_BIND_PORT" && variable["value"] == "7946"
+		isName := slices.Contains([]any{"METALLB_WEBHOOK_CONFIGURATION", "METALLB_WEBHOOK_SERVICE", "METALLB_PASSWORD_ROLE"}, variable["name"])
+		return isName || variable["name"] == "METALLB_ML_BIND_PORT" && variable["value"] == "7946"
 	}
 	return slices.Contains([]any{"--webhook-mode=enabled", "--lease-duration=3s", "--lease-renew-deadline=2500ms", "--lease-retry-period=450ms"}, item)
 }

@@ -49,6 +49,7 @@ var variables = table{
 	{"`METALLB_ML_LABELS`", "labels of the speakers' pods"},
 	{"`METALLB_ML_SECRET_KEY_PATH`", "directory with the key that encrypts gossip"},
 	{"`METALLB_ML_SECRET_NAME`", "Secret with this key; the controller creates the Secret if it is missing"},
+	{"`METALLB_WEBHOOK_CONFIGURATION`, `METALLB_WEBHOOK_SERVICE`, `METALLB_PASSWORD_ROLE`", "names of the ValidatingWebhookConfiguration, of its Service, and of the Role for BGP passwords, if a kustomization changes them"},
 	{"`METALLB_DEPLOYMENT`", "name of the controller's Deployment"},
 	{"`GOGC`", "how much the heap may grow between two garbage collections, in percent; default: 25 for the speaker, 50 for the controller, and up to 100 during a burst of changes"},
 	{"`KUBECONFIG`", "kubeconfig file, to run outside of a cluster"},

@@ -1,6 +1,5 @@
 # RBAC cannot restrict a patch of pods/status, which may also change the labels and the IP addresses of a pod. This policy lets the controller change
-# only the condition Ready: from True to False with Herald's reason, and back. If you rename the namespace or the service account, change
-# the name in matchConditions, too.
+# only the condition Ready: from True to False with Herald's reason, and back. The controller marks a pod only after the policy has refused a dry run.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -19,8 +18,15 @@ spec:
         resources: [pods/status]
         scope: "*"
   matchConditions:
+    # Kubelets send most of these requests, and need not wait for the authorizer.
+    - name: no-kubelet
+      expression: "!request.userInfo.username.startsWith('system:node:')"
+    # The verb mark-only identifies the holders of the role in rbac.yaml, whatever their names are. No role lists the second verb, so only
+    # those with a wildcard have it, such as administrators. The name is for clusters without RBAC, and for roles that lack the first verb.
     - name: controller
-      expression: request.userInfo.username == 'system:serviceaccount:metallb-system:controller'
+      expression: >-
+        request.userInfo.username == 'system:serviceaccount:metallb-system:controller' ||
+        authorizer.requestResource.check('mark-only').allowed() && !authorizer.requestResource.check('unlisted-verb').allowed()
   variables:
     - name: before
       expression: dyn(oldObject)

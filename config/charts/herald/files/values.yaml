@@ -18,6 +18,7 @@ loadBalancerClass: ""
 
 rbac:
   # Create roles and role bindings. For service accounts, see controller.serviceAccount and speaker.serviceAccount.
+  # The ValidatingAdmissionPolicies do not depend on this value.
   create: true
 
 # TLS settings of the HTTPS servers for metrics.
@@ -164,6 +165,9 @@ controller:
   # Mark the pods behind LoadBalancer Services as not ready as soon as the speakers lose their node. Kubernetes needs about 50 s for that.
   # The controller gets a ClusterRole for the status of pods, and a ValidatingAdmissionPolicy confines it to the condition Ready.
   removeDeadPods: true
+  # Keep the address of "kubectl herald api-server-manifest" from Services. The controller gets a ClusterRole to watch pods for that.
+  # While it may not watch the pods in kube-system, it assigns no new addresses.
+  protectAPIServerAddress: true
   image:
     repository: ghcr.io/herald-lb/controller
     # The default is the appVersion of the chart. A tag that is a MetalLB version is ignored.
@@ -234,7 +238,7 @@ speaker:
   command: ""
   extraArgs: []
   extraEnv: []
-  # Run on control-plane nodes as well.
+  # Run on control-plane nodes as well, and on nodes with the taint CriticalAddonsOnly.
   tolerateMaster: true
   # Gossip between the speakers. With gossip, they notice a dead node within 2 seconds, and usually much sooner.
   memberlist:

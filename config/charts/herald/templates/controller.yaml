@@ -90,6 +90,9 @@ spec:
             {{- if not .removeDeadPods }}
             - --remove-dead-pods=false
             {{- end }}
+            {{- if not .protectAPIServerAddress }}
+            - --protect-api-server-address=false
+            {{- end }}
             {{- if .statusPage }}
             - --status-page
             {{- end }}

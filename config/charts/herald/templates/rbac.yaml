@@ -3,7 +3,14 @@
 {{- if .Values.rbac.create }}
 {{- $fullname := include "herald.fullname" . }}
 {{- $named := dict "memberlist" (include "herald.memberlistSecret" .) }}
-{{- range $file := compact (list "controller" "api-server-address" "speaker" "metrics-reader" (ternary "dead-pods" "" (not (not .Values.controller.removeDeadPods)))) }}
+{{- $files := list "controller" "speaker" "metrics-reader" }}
+{{- if .Values.controller.removeDeadPods }}
+{{- $files = append $files "dead-pods" }}
+{{- end }}
+{{- if .Values.controller.protectAPIServerAddress }}
+{{- $files = append $files "api-server-address" }}
+{{- end }}
+{{- range $file := $files }}
 {{- range $document := splitList "\n---\n" ($.Files.Get (printf "files/rbac/%s.yaml" $file)) }}
 {{- $object := fromYaml $document }}
 {{- $prefix := ternary "" (printf "%s-" $fullname) (hasPrefix "metallb-" $object.metadata.name) }}
@@ -13,9 +20,6 @@ kind: {{ $object.kind }}
 metadata:
   {{- if hasPrefix "Cluster" $object.kind }}
   name: {{ $object.metadata.name | replace "metallb-system:" (printf "%s:" $fullname) }}
-  {{- else if eq $object.metadata.namespace "kube-system" }}
-  name: {{ $object.metadata.name | replace "metallb-system:" (printf "%s:" $fullname) }}
-  namespace: kube-system
   {{- else }}
   name: {{ $prefix }}{{ $object.metadata.name }}
   namespace: {{ $.Release.Namespace }}

@@ -59,6 +59,8 @@ spec:
         - key: node-role.kubernetes.io/master
           operator: Exists
           effect: NoSchedule
+        - key: CriticalAddonsOnly
+          operator: Exists
         {{- end }}
         {{- with .tolerations }}
         {{- toYaml . | nindent 8 }}
@@ -129,9 +131,9 @@ spec:
               {{- end }}
             - name: METALLB_ML_BIND_PORT
               value: {{ .memberlist.mlBindPort | quote }}
-            # The speakers find each other by these pod labels.
+            # The speakers find each other by this pod label. The others are left out, because kustomizations often replace them.
             - name: METALLB_ML_LABELS
-              value: {{ include "herald.selectorLabels" $labels | replace ": " "=" | replace "\n" "," }}
+              value: app.kubernetes.io/component=speaker
             - name: METALLB_ML_SECRET_KEY_PATH
               value: {{ .memberlist.mlSecretKeyPath }}
             {{- end }}

@@ -8,9 +8,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list]
+  # The verb mark-only permits nothing. The policy applies to everybody who has it.
   - apiGroups: [""]
     resources: [pods/status]
-    verbs: [patch]
+    verbs: [patch, mark-only]
   # These show whether Kubernetes would delete a marked pod.
   - apiGroups: [apps]
     resources: [daemonsets]

@@ -1,0 +1,67 @@
+package main
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/go-kit/log/level"
+
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/wake"
+)
+
+const (
+	noPodPolicy = "the controller marks no pods of dead nodes, because no admission policy confines it: " +
+		"apply the ValidatingAdmissionPolicy dead-pods and its binding"
+	noAPIAddress = "the controller assigns no new addresses, because it " + lb.APIAddressUnknown +
+		": apply the ClusterRole api-server-address and its binding, or set --protect-api-server-address=false"
+)
+
+// guardReports says in the log and in the ConfigurationState what the leader does not do because a guard is missing.
+type guardReports struct {
+	logger    logger
+	state     interface{ SetMissingGuards([]string) }
+	snapshots *snapshots
+	policy    *podPolicy
+	// changed signals a new snapshot.
+	changed wake.Signal
+}
+
+// Start reports until ctx ends.
+func (g *guardReports) Start(ctx context.Context) error {
+	var reported []string
+	nextTest := time.After(0)
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-nextTest:
+			nextTest = time.After(g.policy.refresh(ctx))
+		case <-g.policy.changed:
+			nextTest = time.After(policyRetry)
+		case <-g.changed:
+		}
+		missing := g.missing()
+		for _, message := range missing {
+			if !slices.Contains(reported, message) {
+				level.Error(g.logger).Log("msg", message, "reason", lb.GuardMissing)
+			}
+		}
+		if len(missing) == 0 && len(reported) > 0 {
+			level.Info(g.logger).Log("msg", "no guard is missing any more")
+		}
+		g.state.SetMissingGuards(missing)
+		reported = missing
+	}
+}
+
+func (g *guardReports) missing() (messages []string) {
+	if g.policy.missing.Load() {
+		messages = append(messages, noPodPolicy)
+	}
+	if latest := g.snapshots.latest.Load(); latest != nil && latest.objects.APIAddressesUnknown {
+		messages = append(messages, noAPIAddress)
+	}
+	return messages
+}

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// memberRetry is the pause before the pods for the address of the API server are read again, while no address is assigned without them.
+const memberRetry = 3 * time.Second
+
+// memberSight holds whether the controller knows all pods that provide an address for the API server.
+type memberSight struct {
+	// required is the flag --protect-api-server-address.
+	required bool
+	// current is true if the pods were read after their last known change.
+	current bool
+	// unwatched is true while RBAC forbids the watch, so that changes go unnoticed.
+	unwatched atomic.Bool
+	// retrying is true while a timer waits for the next attempt.
+	retrying atomic.Bool
+}
+
+// noteMembers takes the result of an attempt to read the pods. A failure matters only if they have changed, or were never read.
+func (s *snapshots) noteMembers(read, changed bool) {
+	s.members.current = read || s.members.current && !changed
+}
+
+// missesMembers reports whether the assignment of addresses has to wait. MetalLB's roles never permit to read the pods, and must keep working.
+func (s *snapshots) missesMembers() bool {
+	required := s.members.required && s.complete
+	return required && (!s.members.current || s.members.unwatched.Load())
+}
+
+// retryMembers causes another attempt soon, if the assignment of addresses waits for one.
+func (s *snapshots) retryMembers() {
+	if !s.missesMembers() || s.members.current || s.members.retrying.Load() {
+		return
+	}
+	s.members.retrying.Store(true)
+	time.AfterFunc(memberRetry, func() {
+		s.members.retrying.Store(false)
+		s.lookAgain()
+	})
+}
+
+// setUnwatched may be called from any goroutine.
+func (s *snapshots) setUnwatched(unwatched bool) {
+	if before := s.members.unwatched.Swap(unwatched); before != unwatched {
+		s.lookAgain()
+	}
+}
