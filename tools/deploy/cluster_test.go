@@ -56,7 +56,7 @@ func TestOnlyTheManifestIsReplacedOrRemoved(t *testing.T) {
 		"Helm":              {helm, chart, upgrade, upgrade, "helm uninstall lb --namespace net"},
 		"rendered chart":    {"name: lb-speaker, namespace: metallb-system", chart, "gitops.md", "gitops.md", "from a Helm chart"},
 		"another namespace": {"name: controller, namespace: net", herald, "in namespace net", "in namespace net", "in namespace net"},
-		"Operator":          {usual + ", ownerReferences: [{kind: MetalLB}]", metalLB, "Remove the Operator", "Remove the Operator", "Operator"},
+		"Operator":          {usual + ", ownerReferences: [{kind: MetalLB}]", metalLB, "Remove the Operator", "-n metallb-system delete metallb metallb --cascade=orphan\nThen run the command again with MIGRATE=yes", "Operator"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := parse[appsv1.Deployment](t, "{metadata: {"+c.metadata+"}, spec: {template: {metadata: {"+c.pod+"}}}")

@@ -158,6 +158,9 @@ func (c *cluster) install(ctx context.Context, m manifest) error {
 	if err := c.awaitRollout(ctx); err != nil {
 		return err
 	}
+	if err := c.delete(ctx, retired()); err != nil {
+		return err
+	}
 	say("\nHerald is ready in context %q. To give it addresses, see %sstart/_index.md.", c.context, docs)
 	return nil
 }

@@ -10,7 +10,9 @@ import (
 )
 
 const (
-	sourceManifest  = "config/manifests/herald.yaml"
+	sourceManifest = "config/manifests/herald.yaml"
+	// nameReferences lets a kustomization rename the objects of the manifest.
+	nameReferences  = "config/default/name-references.yaml"
 	outputDir       = "build/install"
 	writtenManifest = outputDir + "/herald.yaml"
 )
@@ -25,6 +27,8 @@ const kustomization = `apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - herald.yaml
+configurations:
+  - name-references.yaml
 `
 
 // writeFiles writes the manifest, the kustomization and the Helm values. It also writes the images, if they are in no registry.
@@ -33,10 +37,15 @@ func writeFiles(images imageSet) error {
 	if err != nil {
 		return err
 	}
+	references, err := os.ReadFile(nameReferences)
+	if err != nil {
+		return err
+	}
 	files := map[string][]byte{
-		"herald.yaml":        withImages(source, images),
-		"values.yaml":        helmValues(images),
-		"kustomization.yaml": []byte(kustomization),
+		"name-references.yaml": references,
+		"herald.yaml":          withImages(source, images),
+		"values.yaml":          helmValues(images),
+		"kustomization.yaml":   []byte(kustomization),
 	}
 	for _, component := range components {
 		archive := component + ".tar"

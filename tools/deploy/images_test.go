@@ -21,9 +21,10 @@ import (
 // enterClone enters a folder with Herald's manifest and two tiny programs. The user has no cluster and no credentials.
 func enterClone(t *testing.T) {
 	t.Helper()
-	manifest := read(t, "../../"+sourceManifest)
+	manifest, references := read(t, "../../"+sourceManifest), read(t, "../../"+nameReferences)
 	t.Chdir(t.TempDir())
 	write(t, sourceManifest, manifest)
+	write(t, nameReferences, references)
 	write(t, "go.mod", "module example.org/tiny\n\ngo 1.26\n")
 	for _, component := range components {
 		write(t, component+"/main.go", "package main\n\nfunc main() {}\n")

@@ -108,7 +108,9 @@ func (i installation) checkReplace(migrate bool) error {
 	}
 	switch {
 	case i.operator:
-		p.remedy += "Remove the Operator, which would restore its workloads: see " + docs + "start/openshift.md."
+		p.remedy += fmt.Sprintf("Remove the Operator, which would restore its workloads: see %sstart/openshift.md.\n"+
+			"Then delete its MetalLB object, but keep the speakers:\n  kubectl -n %s delete metallb metallb --cascade=orphan\n"+
+			"Then run the command again with MIGRATE=yes.", docs, i.namespace)
 	case i.release != "":
 		p.remedy += fmt.Sprintf("Run \"make push IMAGES=...\" or \"make archives\", and then:\n"+
 			"  helm upgrade %s config/charts/herald --namespace %s --reset-then-reuse-values --values %s/values.yaml", i.release, i.namespace, outputDir)

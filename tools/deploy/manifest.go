@@ -42,6 +42,17 @@ func readManifest(file string) (m manifest, err error) {
 	return m, nil
 }
 
+// retired returns the objects that only earlier manifests have.
+func retired() (m manifest) {
+	for _, kind := range []string{"RoleBinding", "Role"} {
+		m = append(m, &unstructured.Unstructured{Object: map[string]any{
+			"apiVersion": "rbac.authorization.k8s.io/v1", "kind": kind,
+			"metadata": map[string]any{"namespace": "kube-system", "name": "metallb-system:api-server-address"},
+		}})
+	}
+	return m
+}
+
 func (m manifest) ofKind(kinds ...string) manifest {
 	return slices.DeleteFunc(slices.Clone(m), func(o *unstructured.Unstructured) bool { return !slices.Contains(kinds, o.GetKind()) })
 }

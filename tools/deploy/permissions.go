@@ -20,7 +20,7 @@ var permissionsToLook = []permission{
 }
 
 func permissionsToInstall(m manifest) []permission {
-	return slices.Concat(permissionsOn(m, "create", "patch", "get"), permissionsToLook, []permission{
+	return slices.Concat(permissionsOn(m, "create", "patch", "get"), permissionsOn(retired(), "delete", "get"), permissionsToLook, []permission{
 		{Verb: "list", Resource: "nodes"},
 		{Verb: "create", Resource: "pods", Namespace: namespace},
 		{Verb: "deletecollection", Resource: "pods", Namespace: namespace},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +18,7 @@ func undeploy(ctx context.Context, s settings) error {
 	if err != nil {
 		return err
 	}
+	m = append(m, retired()...)
 	if !s.purge {
 		m = m.without("CustomResourceDefinition", "Namespace")
 	}
@@ -98,7 +100,11 @@ func (c *cluster) removeConditions(ctx context.Context) error {
 	if err != nil {
 		return c.explain("list the Services", err)
 	}
-	patch := fmt.Appendf(nil, `{"status": {"conditions": [{"$patch": "delete", "type": %q}, {"$patch": "delete", "type": %q}]}}`, conditions[0], conditions[1])
+	var deletions []string
+	for _, condition := range conditions {
+		deletions = append(deletions, fmt.Sprintf(`{"$patch": "delete", "type": %q}`, condition))
+	}
+	patch := fmt.Appendf(nil, `{"status": {"conditions": [%s]}}`, strings.Join(deletions, ", "))
 	for _, s := range services.Items {
 		if !slices.ContainsFunc(s.Status.Conditions, func(c metav1.Condition) bool { return slices.Contains(conditions, c.Type) }) {
 			continue

@@ -56,7 +56,11 @@ func TestUndeploy(t *testing.T) {
 	u.run("kubectl wait service/web --for=condition=metallb.io/Announced --timeout=10m")
 	u.run("kubectl -n metallb-system create secret generic bgp-password --from-literal=password=x")
 
+	u.addRetiredRole()
+	u.run(`kubectl patch service/web --subresource=status --patch '{"status": {"conditions": [{"type": "metallb.io/AddressConflict", "status": "False", ` +
+		`"reason": "Test", "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"}]}}'`)
 	t.Log(u.run("PURGE=yes make undeploy")) // only the command line counts
+	u.wantNoRetiredRole()
 	kinds := "pods,deployments,daemonsets,services,roles,rolebindings,clusterroles,clusterrolebindings,validatingwebhookconfigurations"
 	if left := u.run("kubectl -n metallb-system get " + kinds + " -l app=metallb -o name"); left != "" {
 		t.Errorf("these objects are left:\n%s", left)
@@ -66,7 +70,9 @@ func TestUndeploy(t *testing.T) {
 	}
 	u.run("kubectl -n metallb-system get ipaddresspool/lan l2advertisement/lan secret/bgp-password")
 
+	u.addRetiredRole()
 	u.run(makeDeploy)
+	u.wantNoRetiredRole()
 	if again := u.awaitAnswer(); !slices.Equal(again, addresses) {
 		t.Errorf("the Service had %v and now has %v", addresses, again)
 	}
@@ -76,6 +82,22 @@ func TestUndeploy(t *testing.T) {
 		t.Errorf("these objects are left after PURGE=yes:\n%s", left)
 	}
 	u.run("make undeploy PURGE=yes") // nothing to remove is no error
+}
+
+// retiredRole is the name of a Role and a RoleBinding in kube-system that the manifest of commit 3a6cdd68 has.
+const retiredRole = "metallb-system:api-server-address"
+
+func (u user) addRetiredRole() {
+	u.t.Helper()
+	u.run("kubectl -n kube-system create role " + retiredRole + " --verb=list,watch --resource=pods")
+	u.run("kubectl -n kube-system create rolebinding " + retiredRole + " --role=" + retiredRole + " --serviceaccount=metallb-system:controller")
+}
+
+func (u user) wantNoRetiredRole() {
+	u.t.Helper()
+	if left := u.run("kubectl -n kube-system get role,rolebinding " + retiredRole + " --ignore-not-found -o name"); left != "" {
+		u.t.Errorf("these objects are left:\n%s", left)
+	}
 }
 
 // importArchives runs the commands for kubeadm on some nodes.
