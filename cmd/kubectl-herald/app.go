@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/netip"
 	"slices"
 	"time"
@@ -62,6 +63,7 @@ func newClient(flags *genericclioptions.ConfigFlags) (client.WithWatch, error) {
 		return nil, err
 	}
 	cfg.QPS, cfg.UserAgent = -1, "kubectl-herald/"+version.Version
+	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return impersonator{next} })
 	return client.NewWithWatch(cfg, client.Options{Scheme: scheme})
 }
 

@@ -47,7 +47,8 @@ var update = flag.Bool("update", false, "write the output of the commands to tes
 //	# readonly:
 //	# unreachable: dial tcp 192.0.2.1:6443: connect: connection refused
 //
-// A comment such as "# denied: nodes secrets" lists resources that Herald's service accounts may not use.
+// A comment such as "# denied: nodes secrets" lists resources that Herald's service accounts may not use. "# unconfined: speaker" removes
+// the admission policy of a component.
 //
 // By default, the webhook refuses invalid objects.
 // With "# webhook: failed calling webhook", the API server returns that error instead. With an empty "# webhook:", it accepts invalid objects.
@@ -219,7 +220,13 @@ func newWorld(t *testing.T, healthy, changes string) client.WithWatch {
 			}
 			return c.Get(ctx, key, into, options...)
 		},
-		Create: func(_ context.Context, _ client.WithWatch, o client.Object, options ...client.CreateOption) error {
+		SubResourcePatch: func(ctx context.Context, _ client.Client, _ string, _ client.Object, _ client.Patch, _ ...client.SubResourcePatchOption) error {
+			return answerForbiddenRequest(ctx, changes, "controller", "Herald may not")
+		},
+		Create: func(ctx context.Context, _ client.WithWatch, o client.Object, options ...client.CreateOption) error {
+			if ctx.Value(identityKey{}) != nil {
+				return answerForbiddenRequest(ctx, changes, "speaker", "A speaker may not")
+			}
 			if new(client.CreateOptions).ApplyOptions(options).FieldValidation != "" {
 				return answerDryRun(changes, "create")
 			}
@@ -232,6 +239,17 @@ func newWorld(t *testing.T, healthy, changes string) client.WithWatch {
 			return c.Patch(ctx, o, patch, options...)
 		},
 	}).Build()
+}
+
+// answerForbiddenRequest simulates the admission policy for a component.
+func answerForbiddenRequest(ctx context.Context, changes, component, refusal string) error {
+	if _, readOnly := commented(changes)["readonly"]; readOnly {
+		return apierrors.NewForbidden(schema.GroupResource{}, "", errors.New(`User "viewer" cannot impersonate resource "serviceaccounts"`))
+	}
+	if ctx.Value(identityKey{}) == nil || slices.Contains(commented(changes)["unconfined"], component) {
+		return nil
+	}
+	return errors.New("ValidatingAdmissionPolicy denied request: " + refusal)
 }
 
 // answerDryRun accepts each object of "plan", unless the user may only read. e2e/tests/plugin has the cases that need a real API server.
@@ -258,7 +276,7 @@ func answerReview(changes string, o client.Object) error {
 	}
 }
 
-var limit = regexp.MustCompile(`(?m)^# (forbidden|missing|unreachable|denied|webhook|readonly):(.*)$`)
+var limit = regexp.MustCompile(`(?m)^# (forbidden|missing|unreachable|denied|webhook|readonly|unconfined):(.*)$`)
 
 // commented parses comments such as "# forbidden: Pod Node". It maps the keyword of each comment to the words after the colon.
 func commented(changes string) map[string][]string {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,13 +22,17 @@ import (
 	"github.com/herald-lb/herald/internal/access"
 	"github.com/herald-lb/herald/internal/clusterreader"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/lb"
 )
 
-// These names are the same in the manifests and in the chart.
-const (
-	webhookConfiguration = "metallb-webhook-configuration"
-	webhookService       = "metallb-webhook-service"
-)
+// webhookNames returns the names of the ValidatingWebhookConfiguration and of its Service. Only a kustomization changes them.
+func webhookNames(c diagnosis.Cluster) (configuration, service string) {
+	var names map[string]string
+	if pod := c.PodOf("controller"); pod != nil {
+		names = pod.Annotations
+	}
+	return cmp.Or(names["herald-lb.io/webhook-configuration"], "metallb-webhook-configuration"), cmp.Or(names["herald-lb.io/webhook-service"], "metallb-webhook-service")
+}
 
 // withSurroundings stores the result of readSurroundings in s.
 func withSurroundings(s *diagnosis.Surroundings) readStep {
@@ -49,6 +54,7 @@ func readSurroundings(ctx context.Context, r *clusterreader.Reader) (diagnosis.S
 		endpoints discoveryv1.EndpointSliceList
 		leases    coordinationv1.LeaseList
 	)
+	webhookConfiguration, webhookService := webhookNames(r.Cluster)
 	for _, query := range []struct {
 		namespace, name string
 		object          client.Object
@@ -85,6 +91,7 @@ func readSurroundings(ctx context.Context, r *clusterreader.Reader) (diagnosis.S
 	if out.Webhook != nil {
 		out.Refusal = tryInvalidPool(ctx, r)
 	}
+	out.Policies = tryPolicies(ctx, r)
 	var err error
 	out.Denied, err = deniedPermissions(ctx, r)
 	return out, err
@@ -106,23 +113,38 @@ func tryInvalidPool(ctx context.Context, r *clusterreader.Reader) *string {
 }
 
 // permission is an RBAC permission that a component of Herald needs. The roles of MetalLB and of older Herald versions lack some permissions.
-type permission struct{ component, verb, group, resource, subresource, name string }
+// An empty namespace stands for that of Herald.
+type permission struct{ component, verb, group, resource, subresource, name, namespace string }
+
+func (p permission) String() string {
+	path := slices.DeleteFunc([]string{p.resource, p.subresource, p.name}, func(s string) bool { return s == "" })
+	text := fmt.Sprintf("%s to %s %s", p.component, p.verb, strings.Join(path, "/"))
+	if p.namespace != "" {
+		text += " in " + p.namespace
+	}
+	return text
+}
 
 var permissions = []permission{
-	{"controller", "patch", "", "services", "status", ""},
-	{"controller", "list", "discovery.k8s.io", "endpointslices", "", ""},
-	{"controller", "patch", v1beta1.GroupVersion.Group, "ipaddresspools", "status", ""},
-	{"controller", "list", v1beta1.GroupVersion.Group, "bgpsessionstates", "", ""},
-	{"controller", "create", "coordination.k8s.io", "leases", "", ""},
-	{"speaker", "list", "", "nodes", "", ""},
-	{"speaker", "list", "discovery.k8s.io", "endpointslices", "", ""},
-	{"speaker", "patch", v1beta1.GroupVersion.Group, "servicel2statuses", "status", ""},
-	{"speaker", "create", v1beta1.GroupVersion.Group, "bgpsessionstates", "", ""},
+	{"controller", "patch", "", "services", "status", "", ""},
+	{"controller", "list", "discovery.k8s.io", "endpointslices", "", "", ""},
+	{"controller", "patch", v1beta1.GroupVersion.Group, "ipaddresspools", "status", "", ""},
+	{"controller", "list", v1beta1.GroupVersion.Group, "bgpsessionstates", "", "", ""},
+	{"controller", "create", "coordination.k8s.io", "leases", "", "", ""},
+	{"speaker", "list", "", "nodes", "", "", ""},
+	{"speaker", "list", "discovery.k8s.io", "endpointslices", "", "", ""},
+	{"speaker", "patch", v1beta1.GroupVersion.Group, "servicel2statuses", "status", "", ""},
+	{"speaker", "create", v1beta1.GroupVersion.Group, "bgpsessionstates", "", "", ""},
 }
 
 // permissionsFor returns the permissions that Herald needs in a cluster. It adds a permission for each password Secret of a BGPPeer.
 func permissionsFor(c diagnosis.Cluster) []permission {
 	out := slices.Clone(permissions)
+	if c.ProtectsAPIAddress() {
+		for _, verb := range []string{"list", "watch"} {
+			out = append(out, permission{component: "controller", verb: verb, resource: "pods", namespace: lb.APIAddressNamespace})
+		}
+	}
 	for _, p := range c.Objects.Peers {
 		if name := p.Spec.PasswordSecret.Name; name != "" {
 			out = append(out, permission{component: "speaker", verb: "get", resource: "secrets", name: name})
@@ -142,7 +164,7 @@ func deniedPermissions(ctx context.Context, r *clusterreader.Reader) ([]string, 
 		}
 		review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
 			User: fmt.Sprintf("system:serviceaccount:%s:%s", r.Cluster.Namespace, account), Groups: []string{"system:serviceaccounts", "system:serviceaccounts:" + r.Cluster.Namespace, "system:authenticated"},
-			ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: r.Cluster.Namespace, Verb: p.verb, Group: p.group, Resource: p.resource, Subresource: p.subresource, Name: p.name},
+			ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: cmp.Or(p.namespace, r.Cluster.Namespace), Verb: p.verb, Group: p.group, Resource: p.resource, Subresource: p.subresource, Name: p.name},
 		}}
 		switch err := r.Create(ctx, review); {
 		case apierrors.IsForbidden(err):
@@ -150,7 +172,7 @@ func deniedPermissions(ctx context.Context, r *clusterreader.Reader) ([]string, 
 		case err != nil:
 			return nil, fmt.Errorf("check the permissions of service account %s: %w", account, err)
 		case !review.Status.Allowed:
-			denied = append(denied, fmt.Sprintf("%s to %s %s", p.component, p.verb, strings.Join(slices.DeleteFunc([]string{p.resource, p.subresource, p.name}, func(s string) bool { return s == "" }), "/")))
+			denied = append(denied, p.String())
 		}
 	}
 	return denied, nil

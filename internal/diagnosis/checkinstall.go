@@ -96,7 +96,7 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 		}
 		out.Problems = []Problem{{
 			Message: "Herald's webhook configuration is missing, so invalid objects are not refused",
-			Remedy:  applyManifests,
+			Remedy:  applyManifests + " A kustomization with namePrefix must include the folder build/install, not only its manifest.",
 			Command: "kubectl get validatingwebhookconfigurations",
 		}}
 		return out

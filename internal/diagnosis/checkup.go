@@ -26,7 +26,8 @@ type Surroundings struct {
 	// PoolCRD is the CRD of IPAddressPools.
 	PoolCRD *apiextensionsv1.CustomResourceDefinition
 	// Denied lists the permissions that Herald's service accounts need but lack, such as "controller to patch services/status".
-	Denied []string
+	Denied   []string
+	Policies Policies
 	// Webhook is Herald's webhook configuration; it is empty if the cluster has none. WebhookEndpoints lists the pods that serve the webhook.
 	Webhook          *admissionv1.ValidatingWebhookConfiguration
 	WebhookEndpoints *discoveryv1.EndpointSliceList
@@ -70,6 +71,7 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 	out := Checkup{Unreadable: d.Unreadable, Checks: []Check{
 		checkCRDs(d.Cluster, s.PoolCRD),
 		d.needs(checkPermissions(d.Cluster, s.Denied), "Pod"),
+		checkPolicies(d.Cluster, s.Policies),
 		d.needs(pods, "Pod"),
 		d.checkReports("Speakers reach each other on the gossip port", lb.SpeakersUnreachable, lb.StatusContested),
 		d.checkReports("Nodes are connected to their networks", lb.NoUsableLink, lb.NetworksLost, lb.TooManyNetworks),

@@ -48,7 +48,7 @@ func countPods(pods []*corev1.Pod, component string) Pods {
 func (c Cluster) podsOf(component string) []*corev1.Pod {
 	var out []*corev1.Pod
 	for i := range c.Pods {
-		if labels := c.Pods[i].Labels; cmp.Or(labels["app.kubernetes.io/component"], labels["component"]) == component {
+		if labels := c.Pods[i].Labels; labels["app.kubernetes.io/component"] == component || labels["component"] == component {
 			out = append(out, &c.Pods[i])
 		}
 	}
@@ -61,6 +61,22 @@ func (c Cluster) ServiceAccount(component string) string {
 		return pods[0].Spec.ServiceAccountName
 	}
 	return ""
+}
+
+// PodOf returns a pod of a component that has a node, or nil.
+func (c Cluster) PodOf(component string) *corev1.Pod {
+	for _, pod := range c.podsOf(component) {
+		if pod.Spec.NodeName != "" && pod.DeletionTimestamp == nil {
+			return pod
+		}
+	}
+	return nil
+}
+
+// ProtectsAPIAddress reports whether the controller needs to watch the pods that provide the address of the API server.
+func (c Cluster) ProtectsAPIAddress() bool {
+	protects, err := strconv.ParseBool(flagOf(c.podsOf(controller), "protect-api-server-address"))
+	return protects || err != nil
 }
 
 // LoadBalancerClass returns the class of the Services that the controller handles, or "" if it handles Services without a class. The result "known"

@@ -1,0 +1,41 @@
+package diagnosis
+
+// Confinement is the result of a forbidden request in the name of a service account.
+type Confinement int
+
+// A service account is Confined if RBAC or an admission policy refuses the request.
+const (
+	Untested Confinement = iota
+	Confined
+	Unconfined
+)
+
+// Policies holds the results for Herald's two admission policies.
+type Policies struct{ Controller, Speaker Confinement }
+
+func checkPolicies(c Cluster, p Policies) Check {
+	out := Check{Name: "Admission policies confine Herald's service accounts"}
+	if runsMetalLB(c) {
+		out.Skipped = metalLBRuns
+		return out
+	}
+	const command = "kubectl get validatingadmissionpolicies,validatingadmissionpolicybindings"
+	if p.Controller == Unconfined {
+		out.Problems = append(out.Problems, Problem{
+			Message: "no admission policy confines the controller: its token can change the labels and addresses of all pods, and it marks no pods of dead nodes",
+			Remedy:  "Apply the policy dead-pods and its binding. If you write the roles yourself, give the controller the verb mark-only for pods/status, and no wildcard.",
+			Command: command,
+		})
+	}
+	if p.Speaker == Unconfined {
+		out.Problems = append(out.Problems, Problem{
+			Message: "no admission policy confines the speakers: the token of one can forge the reports of all nodes",
+			Remedy:  "Apply the policy speaker-reports and its binding. If you write the roles yourself, give the speakers the verb own-node-only, and no wildcard.",
+			Command: command,
+		})
+	}
+	if len(out.Problems) == 0 && (p.Controller == Untested || p.Speaker == Untested) {
+		out.Skipped = "could not send a dry run as the service accounts of Herald's pods"
+	}
+	return out
+}
