@@ -23,8 +23,6 @@ const (
 	// The controller waits firstProbeWait for the first speaker, and twice as long for each further one, up to probeAttempts speakers.
 	firstProbeWait = time.Second
 	probeAttempts  = 3
-	// probeHoliday is how long no Service waits for speakers that have not answered.
-	probeHoliday = 30 * time.Second
 	// progressWait is how long the controller waits after a speaker has reported that its frames wait for the budget of a link.
 	progressWait = 5 * time.Second
 	// newPoolWait is how long the Services of a new pool wait for its first advertisement, which is usually next in the same file.
@@ -47,13 +45,13 @@ type prober struct {
 	// answered signals a new result, and "progressed" a sign that a speaker works on the current request.
 	answered, progressed wake.Signal
 
-	mu sync.Mutex // guards the fields up to "failed"
+	mu sync.Mutex // guards the fields up to "silent"
 	// The current request has the IDs from firstID to lastID. "result" is the newest answer to it.
 	firstID, lastID uint64
 	result          lb.ProbeResult
 	progress        lb.ProbeProgress
-	// silent holds the last time at which each speaker has not answered, and "failed" the last time at which no other speaker did, either.
-	silent, failed map[lb.NodeName]time.Time
+	// silent holds the last time at which each speaker has not answered.
+	silent map[lb.NodeName]time.Time
 
 	// proxies are those that an event has named.
 	proxies map[string]bool
@@ -63,7 +61,7 @@ func newProber(l logger, c client.Client, events kube.Recorder, s *snapshots, a 
 	p := &prober{
 		logger: l, client: c, events: events, snapshots: s, allocator: a, answered: wake.New(), progressed: wake.New(),
 		lastID: uint64(time.Now().UnixMilli()),
-		silent: map[lb.NodeName]time.Time{}, failed: map[lb.NodeName]time.Time{}, proxies: map[string]bool{},
+		silent: map[lb.NodeName]time.Time{}, proxies: map[string]bool{},
 	}
 	p.firstID = p.lastID + 1
 	a.ipam.SetProbing(p.possible)
@@ -96,10 +94,8 @@ func (p *prober) speakersFor(latest *snapshot, a netip.Addr, limit int) (nodes [
 	if len(latest.probers) == 0 {
 		return nil
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	for node := range latest.planner.Probers(a) {
-		if latest.probers[node] && time.Since(p.failed[node]) >= probeHoliday {
+		if latest.probers[node] {
 			if nodes = append(nodes, node); len(nodes) == limit {
 				break
 			}
@@ -180,7 +176,7 @@ func (p *prober) probeNext(ctx context.Context) (next time.Time) {
 	switch {
 	case ctx.Err() != nil, errors.Is(err, errPostponed):
 	case err != nil:
-		p.giveUp(latest, request, speakers)
+		p.reportSilence(latest, request, speakers)
 	default:
 		p.record(request.Addresses, result)
 	}
@@ -282,18 +278,17 @@ func (p *prober) servicesWait() (waits bool) {
 	return waits
 }
 
-// giveUp handles a request that no speaker has answered.
-func (p *prober) giveUp(latest *snapshot, request lb.ProbeRequest, speakers []lb.NodeName) {
-	speakers = speakers[:min(len(speakers), probeAttempts)]
-	p.mu.Lock()
-	for _, node := range speakers {
-		p.failed[node] = time.Now()
+// reportSilence handles a request that no speaker has answered. The next round repeats it.
+func (p *prober) reportSilence(latest *snapshot, request lb.ProbeRequest, speakers []lb.NodeName) {
+	var isNew bool
+	p.allocator.use(func(a *ipam.Allocator) { isNew = a.Unanswered(request.Addresses) })
+	if !isNew {
+		return
 	}
-	p.mu.Unlock()
-	message := fmt.Sprintf("the speakers on %s do not answer, so addresses are assigned without a probe", lb.JoinNames(speakers))
+	asked := speakers[:min(len(speakers), probeAttempts)]
+	message := fmt.Sprintf("the speakers on %s do not answer, so new Services wait for their addresses", lb.JoinNames(asked))
 	level.Error(p.logger).Log("msg", "cannot probe addresses", "error", message)
 	p.warn(latest, request.Addresses[0], lb.ProbeFailed, message)
-	p.allocator.use(func(a *ipam.Allocator) { a.Unprobed(request.Addresses) })
 }
 
 // record passes a result to the allocator, and reports what is new in it.

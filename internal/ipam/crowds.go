@@ -96,6 +96,9 @@ func (a *Allocator) Request(awaited []netip.Addr) lb.ProbeRequest {
 // whileProbing returns the decision for a Service that waits for the probes of these addresses.
 func (a *Allocator) whileProbing(svc lb.Service, addrs []netip.Addr) lb.Decision {
 	for _, addr := range addrs {
+		if a.probes.unanswered[addr] && !svc.Holds() {
+			return lb.Decision{Reason: lb.AllocationFailed, Message: fmt.Sprintf("Failed to allocate IP for %q: %s whether another machine uses %s", svc.Key, lb.NoProbeAnswer, addr)}
+		}
 		c := a.crowdAt(addr)
 		if c.conflicts >= longSearch && !svc.Holds() && len(svc.Request.Addresses) == 0 {
 			return lb.Decision{Reason: lb.AllocationFailed, Message: fmt.Sprintf(

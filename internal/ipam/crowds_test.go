@@ -96,3 +96,22 @@ func TestTheQuarantineOutlastsMissingProbes(t *testing.T) {
 	again, _ := n.allocator.Recheck()
 	want(t, "due before, due after, addresses", fmt.Sprint(len(due), len(again), len(n.services[key("a")].Addresses)), "1 0 0")
 }
+
+func TestSilentSpeakersConfirmNoAddress(t *testing.T) {
+	n := newNetwork(pool("p", "192.0.2.1-192.0.2.9"), "192.0.2.1")
+	n.apply(service("a"))
+	n.reconcile()
+	want(t, "the first silence is new", n.allocator.Unanswered(n.allocator.Awaited()), true)
+	n.reconcile()
+	want(t, "the second silence is new", n.allocator.Unanswered(n.allocator.Awaited()), false)
+	want(t, "addresses without a probe", len(n.services[key("a")].Addresses), 0)
+	want(t, "the Service says why", strings.Contains(n.why[key("a")], lb.NoProbeAnswer), true)
+
+	n.apply(service("b"))
+	n.reconcile()
+	want(t, "order of the next probes", lb.JoinAddresses(n.allocator.Awaited()), "192.0.2.2,192.0.2.1")
+	for len(n.allocator.Awaited()) > 0 {
+		n.request()
+	}
+	want(t, "address after an answer", lb.JoinAddresses(n.services[key("a")].Addresses), "192.0.2.3")
+}

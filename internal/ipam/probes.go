@@ -34,12 +34,15 @@ type probes struct {
 	requested map[netip.Addr]bool
 	onNode    map[netip.Addr]lb.NodeName
 	crowds    map[lb.PoolName]crowd
+	// unanswered holds the awaited addresses that speakers were asked for in vain.
+	unanswered map[netip.Addr]bool
 }
 
 func newProbes() probes {
 	return probes{
 		confirmed: map[netip.Addr]bool{}, awaited: map[netip.Addr][]lb.ServiceKey{},
 		requested: map[netip.Addr]bool{}, onNode: map[netip.Addr]lb.NodeName{}, crowds: map[lb.PoolName]crowd{},
+		unanswered: map[netip.Addr]bool{},
 	}
 }
 
@@ -103,6 +106,7 @@ func (a *Allocator) confirmShown(svc lb.Service) {
 func (a *Allocator) endWait(addr netip.Addr) {
 	a.newlyAssigned = append(a.newlyAssigned, a.probes.awaited[addr]...)
 	delete(a.probes.awaited, addr)
+	delete(a.probes.unanswered, addr)
 }
 
 // forgetUnused makes the freed addresses need a probe again, unless another Service has taken them at once.
@@ -113,14 +117,23 @@ func (a *Allocator) forgetUnused() {
 			delete(a.probes.awaited, addr)
 			delete(a.probes.requested, addr)
 			delete(a.probes.onNode, addr)
+			delete(a.probes.unanswered, addr)
 		}
 	}
 	a.freed = a.freed[:0]
 }
 
-// Awaited returns the addresses for whose probe Services wait, sorted.
+// Awaited returns the addresses for whose probe Services wait, sorted. Unanswered ones come last, so that they hold up no other network.
 func (a *Allocator) Awaited() []netip.Addr {
-	return slices.SortedFunc(maps.Keys(a.probes.awaited), netip.Addr.Compare)
+	var first, last []netip.Addr
+	for _, addr := range slices.SortedFunc(maps.Keys(a.probes.awaited), netip.Addr.Compare) {
+		if a.probes.unanswered[addr] {
+			last = append(last, addr)
+		} else {
+			first = append(first, addr)
+		}
+	}
+	return append(first, last...)
 }
 
 // following returns up to n free addresses that follow an address in its range. The next Services will probably get them.
@@ -187,16 +200,34 @@ func (a *Allocator) Recheck() (due []netip.Addr, next time.Time) {
 // NodeWith returns the node that answered for an address when a Service got it, or "".
 func (a *Allocator) NodeWith(addr netip.Addr) lb.NodeName { return a.probes.onNode[addr] }
 
-// Unprobed records that no speaker could probe these addresses. Services get theirs, as they would without probes. But a machine that is known to
-// use an address has not been silent, so the quarantine goes on.
+// Unprobed records that the network of these addresses has no speaker that probes. Services get theirs, as they would without probes. But a
+// machine that is known to use an address has not been silent, so the quarantine goes on.
 func (a *Allocator) Unprobed(addrs []netip.Addr) {
+	a.postponeRechecks(addrs)
+	a.confirm(addrs...)
+	a.serveWaiting()
+}
+
+// Unanswered records that speakers were asked to probe these addresses, and have not answered. Services go on waiting, and say why: these speakers
+// would not announce them either. Unanswered reports whether that is new for a Service.
+func (a *Allocator) Unanswered(addrs []netip.Addr) (isNew bool) {
+	a.postponeRechecks(addrs)
+	for _, addr := range addrs {
+		if waiting := a.probes.awaited[addr]; len(waiting) > 0 && !a.probes.unanswered[addr] {
+			isNew = true
+			a.probes.unanswered[addr] = true
+			a.newlyAssigned = append(a.newlyAssigned, waiting...)
+		}
+	}
+	return isNew
+}
+
+func (a *Allocator) postponeRechecks(addrs []netip.Addr) {
 	for _, addr := range addrs {
 		if q := a.quarantine.entries[addr]; q != nil {
 			q.retry = a.reuse.now.Add(retryPause)
 		}
 	}
-	a.confirm(addrs...)
-	a.serveWaiting()
 }
 
 // Probed records the result of a probe. A Service gets a requested address that only a node answers for: its user moves the address from that node

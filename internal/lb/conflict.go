@@ -193,3 +193,6 @@ type Listening struct {
 	// probes for these, so that no other machine takes them. Both are sorted.
 	Addresses, Reserved []netip.Addr
 }
+
+// NoProbeAnswer is in the message of a Service that waits for speakers that do not answer.
+const NoProbeAnswer = "no speaker answers the question"

@@ -66,7 +66,7 @@ var conflictReasons = ReasonGroup{
 		{ClusterAddress, "The Service has or requests an address that the cluster needs, such as that of a node or a router.", "Give the Service another address, or set allowClusterAddresses in the pool if this is on purpose."},
 		{Quarantine, "Other machines use free addresses of the pool, so Herald does not assign these.", "Remove these addresses from the pool; look for a DHCP range or another cluster that overlaps with it."},
 		{ProxyARP, "A machine answers probes for every address, so Herald ignores its answers.", "If clients reach that machine instead of a Service, turn off its proxy ARP."},
-		{ProbeFailed, "No speaker has probed new addresses in time, so the controller has assigned them without a probe.", "Check the speaker pods."},
+		{ProbeFailed, "No speaker has probed new addresses in time, so the Services wait until one does.", "Check the speaker pods."},
 		{Probed, "The speaker can probe addresses, and the message has its answer to the controller's last request.", nothingToDo},
 		{AddressConflicts, "Other machines use the addresses in the message, which Services have.", "Look at the condition metallb.io/AddressConflict of these Services."},
 		{Gateways, "The message lists the default gateways of the node.", nothingToDo},
@@ -221,6 +221,7 @@ func AllocationCauses() []Cause {
 		{"does not have allowClusterAddresses", "Request another address, or set allowClusterAddresses in the pool if this is on purpose."},
 		{APIAddressUse, "Request another address."},
 		{APIAddressUnknown, "Apply the ClusterRole api-server-address and its binding, or start the controller with --protect-api-server-address=false."},
+		{NoProbeAnswer, "Check the speaker pods, and that the controller may patch ConfigurationStates. To assign without a probe, set conflictDetection to Disabled in the pool."},
 		{"other machines use", "Give the pool addresses that no other machine uses. If one machine answers for addresses that it does not use, set conflictDetection to Disabled in the pool."},
 		{"no available IPs", "Add addresses of the missing IP family to the pool."},
 	}

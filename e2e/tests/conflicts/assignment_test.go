@@ -227,6 +227,25 @@ func TestAFrozenSpeakerDoesNotStopProbes(t *testing.T) {
 	cluster.wantAddresses(ctx, t, "frozen", "192.168.10.121 fd00:10::121")
 }
 
+// An address without a probe could belong to another machine, and frozen speakers would not announce it anyway.
+func TestNewServicesWaitWhileAllSpeakersAreFrozen(t *testing.T) {
+	ctx := herald.Begin(t, cluster.Lab)
+	cluster.pool(ctx, t, "silent", `addresses: [192.168.10.155-192.168.10.159, "fd00:10::155-fd00:10::159"]`)
+	occupy(ctx, t, "192.168.10.155", "fd00:10::155")
+	signalAll := func(signal string) {
+		for _, speaker := range must.Get(herald.Pods(ctx, cluster.Lab, "speaker"))(t) {
+			must.Succeed(t, herald.Signal(ctx, cluster.Lab, &speaker, signal))
+		}
+	}
+	signalAll("STOP")
+	defer signalAll("CONT")
+	cluster.service(ctx, t, "silent", "silent")
+	await(ctx, t, cluster.get("service silent"), "no speaker answers", `!"ingress"`)
+	await(ctx, t, cluster.events("silent"), "probeFailed")
+	signalAll("CONT")
+	cluster.wantAddresses(ctx, t, "silent", "192.168.10.156 fd00:10::156")
+}
+
 // The node of the second cluster is connected to the second network of the first.
 func TestTwoClustersWithTheSamePool(t *testing.T) {
 	ctx := herald.Begin(t, cluster.Lab)
