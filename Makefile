@@ -17,7 +17,7 @@ COMMIT  := $(shell git describe --always --dirty --exclude '*' --abbrev=40 2>/de
 EPOCH   := $(shell git log -1 --format=%ct 2>/dev/null || echo 0)
 
 IMAGES  := ghcr.io/herald-lb
-PACKAGE := github.com/herald-lb/herald/internal/version
+PACKAGE := github.com/herald-lb/herald/internal/process/version
 LINK    := -s -w -X $(PACKAGE).Version=$(VERSION) -X $(PACKAGE).Commit=$(COMMIT)
 STATIC  := CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "$(LINK)"
 
@@ -32,7 +32,7 @@ BIN := build/bin
 FUZZTIME ?= 30s
 # Packages without goroutines. The race detector would find nothing in them, and would slow down their many random tests.
 # tools/repocheck restricts their imports, but does not check that they start no goroutines.
-PURE := ./internal/apiaddress ./internal/config ./internal/deadpods ./internal/diagnosis ./internal/ipam ./internal/lb ./internal/ownership ./internal/ownership/simulator ./internal/plan
+PURE := ./internal/apiaddress ./internal/config ./internal/controller/deadpods ./internal/diagnosis ./internal/ipam ./internal/lb ./internal/l2/ownership ./internal/l2/simulator ./internal/plan
 # Kubernetes versions of the lab (e2e/lab/binaries), besides the one that it usually runs.
 OLDEST_KUBERNETES := 1.31
 NEWEST_KUBERNETES := 1.36
@@ -227,11 +227,11 @@ bench-go: ## Run the Go benchmarks of single packages
 
 .PHONY: simulate
 simulate: ## Simulate layer 2 under random faults for 10 minutes; SEED=N prints the story of one scenario; options: SIMULATE="-for 1h -first N"
-	cd internal/ownership/simulator && go test -count=1 -timeout 0 -v -run '^TestRandomScenarios$$' $(if $(SEED),-seed $(SEED),-for 10m) $(SIMULATE)
+	cd internal/l2/simulator && go test -count=1 -timeout 0 -v -run '^TestRandomScenarios$$' $(if $(SEED),-seed $(SEED),-for 10m) $(SIMULATE)
 
 .PHONY: simulate-rules
 simulate-rules: ## Remove each rule of layer 2 in turn, and show the invariant that breaks
-	cd internal/ownership/simulator && go test -count=1 -timeout 30m -v -run '^TestEachRuleIsNeeded$$' -rules
+	cd internal/l2/simulator && go test -count=1 -timeout 30m -v -run '^TestEachRuleIsNeeded$$' -rules
 
 .PHONY: chaos
 chaos: build ## Inject 1,000 faults while Services change, and check all guarantees; options: CHAOS="-seed N -faults N" (root)

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/yaml"
 
-	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
 func TestAlerts(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/metrics"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // firstPoolsGrace is the minimum grace period after the first pool appears, because the same "kubectl apply" may create more pools.

@@ -20,8 +20,8 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
+	"github.com/herald-lb/herald/internal/controller/leader"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/leader"
 )
 
 func ours(name string) metav1.ObjectMeta {

@@ -23,7 +23,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
 // threeNodes has a Service with one pod on each of the nodes a, b and c. Each pod has the name of its node.

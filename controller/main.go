@@ -33,14 +33,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
+	"github.com/herald-lb/herald/internal/controller/leader"
+	"github.com/herald-lb/herald/internal/diagnosis/statuspage"
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/leader"
-	"github.com/herald-lb/herald/internal/logging"
-	herald "github.com/herald-lb/herald/internal/metrics"
 	"github.com/herald-lb/herald/internal/process"
-	"github.com/herald-lb/herald/internal/statuspage"
-	"github.com/herald-lb/herald/internal/version"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/logging"
+	herald "github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/process/version"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 func main() {

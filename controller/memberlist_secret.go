@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	"github.com/herald-lb/herald/internal/access"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/access"
 )
 
 // memberlistSecret creates the Secret that holds the gossip encryption key. The speakers mount the Secret, and cannot start without it. The

@@ -11,10 +11,10 @@ import (
 
 	"github.com/go-kit/log"
 
+	"github.com/herald-lb/herald/internal/controller/leader"
+	"github.com/herald-lb/herald/internal/controller/webhook"
 	"github.com/herald-lb/herald/internal/ipam"
-	"github.com/herald-lb/herald/internal/leader"
 	"github.com/herald-lb/herald/internal/process"
-	"github.com/herald-lb/herald/internal/webhook"
 )
 
 type logger = log.Logger

@@ -8,9 +8,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/herald-lb/herald/internal/leader"
+	"github.com/herald-lb/herald/internal/controller/leader"
+	"github.com/herald-lb/herald/internal/controller/webhook"
 	"github.com/herald-lb/herald/internal/process"
-	"github.com/herald-lb/herald/internal/webhook"
 )
 
 var comparison = cmp.Options{cmp.AllowUnexported(options{}, webhookOptions{}), cmpopts.IgnoreFields(process.Flags{}, "TLS")}

@@ -7,9 +7,9 @@ import (
 	"github.com/go-kit/log/level"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/herald-lb/herald/internal/controller/leader"
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/leader"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
 // announcedAddresses are the addresses that this node announces, for metrics.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // changes collects what changed since the last round. Several changes of one Service are merged into one entry.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // contestMonitor reports which programs keep changing the status objects of this node.

@@ -14,9 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/ownership"
-	"github.com/herald-lb/herald/internal/ownership/driver"
 )
 
 var (

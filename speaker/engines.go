@@ -14,17 +14,17 @@ import (
 
 	"github.com/herald-lb/herald/internal/bfd"
 	"github.com/herald-lb/herald/internal/bgp"
-	"github.com/herald-lb/herald/internal/layer2"
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/metrics"
-	"github.com/herald-lb/herald/internal/ownership/driver"
 	"github.com/herald-lb/herald/internal/process"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // engines are the parts that send and receive on the network. They outlive the manager: see runAndHandOver.
 type engines struct {
-	layer2 *layer2.Announcer
+	layer2 *responder.Announcer
 	// driver decides what layer2 announces. It stops with the manager. addSpeaker sets it before any engine starts.
 	driver *driver.Driver
 	bgp    *bgp.Speaker
@@ -54,7 +54,7 @@ func newEngines(l logger, o options, d *durations) *engines {
 		leaving:  wake.New(),
 	}
 	claimed := func(a netip.Addr, mac net.HardwareAddr) { e.driver.Claimed(a, mac) }
-	e.layer2 = layer2.New(l, layer2.Config{Refresh: o.refresh, Limit: o.frameLimit, Gained: d.frameSent, Claimed: claimed})
+	e.layer2 = responder.New(l, responder.Config{Refresh: o.refresh, Limit: o.frameLimit, Gained: d.frameSent, Claimed: claimed})
 	return e
 }
 

@@ -12,12 +12,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/layer2"
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/members"
-	"github.com/herald-lb/herald/internal/metrics"
-	"github.com/herald-lb/herald/internal/ownership"
-	"github.com/herald-lb/herald/internal/ownership/driver"
+	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
 // gossipHooks connect gossip with the rest of the speaker.
@@ -31,7 +31,7 @@ type gossipHooks struct {
 }
 
 // newMembers returns nil if gossip is off. Every Node then counts as having a speaker.
-func newMembers(l logger, api, cache client.Reader, o options, hooks gossipHooks) (*members.Members, error) {
+func newMembers(l logger, api, cache client.Reader, o options, hooks gossipHooks) (*gossip.Members, error) {
 	if o.gossip.labels == "" || o.gossip.bindAddr == "" {
 		level.Info(l).Log("msg", "gossip is off: addresses of a failed node move only when its Node object is deleted")
 		return nil, nil
@@ -49,7 +49,7 @@ func newMembers(l logger, api, cache client.Reader, o options, hooks gossipHooks
 		return nil, err
 	}
 	pods := &speakerPods{api: api, cache: cache, options: o, selector: selector, uptime: readUptime, found: hooks.foundPods}
-	m, err := members.New(l, members.Config{
+	m, err := gossip.New(l, gossip.Config{
 		NodeName: string(o.node), BindAddr: o.gossip.bindAddr, BindPort: o.gossip.bindPort,
 		SecretKey: key, WAN: o.gossip.wan, Watched: o.watchInterval > 0, Overrides: overrides,
 		Leaving: func() []byte {
@@ -63,7 +63,7 @@ func newMembers(l logger, api, cache client.Reader, o options, hooks gossipHooks
 	return m, nil
 }
 
-func newDriver(l logger, o options, m *members.Members, a *layer2.Announcer, r *reporter) *driver.Driver {
+func newDriver(l logger, o options, m *gossip.Members, a *responder.Announcer, r *reporter) *driver.Driver {
 	machine := ownership.Config{Self: ownership.Peer{Name: o.node}, Interval: o.watchInterval, Pings: o.pings, RestartTime: o.restartTime}
 	return driver.New(l, driver.Config{Machine: machine, Members: m, Announcer: a, Observe: r.addLayer2})
 }
@@ -87,9 +87,9 @@ const replacedTimeout = 300 * time.Millisecond
 
 // hasSpeaker returns a function that reports whether a speaker runs on a node. Its argument is a node name or its kube.NodeLabel. If gossip is
 // off, the result is always true.
-func hasSpeaker(m *members.Members) func(lb.NodeName) bool {
+func hasSpeaker(m *gossip.Members) func(lb.NodeName) bool {
 	return func(node lb.NodeName) bool {
-		return m == nil || slices.ContainsFunc(m.Alive(), func(o members.Member) bool { return kube.NodeLabel(lb.NodeName(o.Name)) == kube.NodeLabel(node) })
+		return m == nil || slices.ContainsFunc(m.Alive(), func(o gossip.Member) bool { return kube.NodeLabel(lb.NodeName(o.Name)) == kube.NodeLabel(node) })
 	}
 }
 

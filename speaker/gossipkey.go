@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/internal/members"
+	"github.com/herald-lb/herald/internal/l2/gossip"
 )
 
 // gossipKey keeps the gossip key up to date. The key is in a Secret that is mounted as a file. After the Secret changes, the kubelet takes up to
@@ -21,7 +21,7 @@ import (
 type gossipKey struct {
 	logger  logger
 	options options
-	members *members.Members // nil if gossip is off
+	members *gossip.Members // nil if gossip is off
 	api     client.Reader
 	// file is the last content of the key file. It may be older than the field "key", which is the key in use.
 	file, key []byte

@@ -10,7 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
+	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/plan"
 )
 

@@ -21,13 +21,13 @@ import (
 	"github.com/herald-lb/herald/internal/apiaddress/member"
 	"github.com/herald-lb/herald/internal/bfd"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
-	"github.com/herald-lb/herald/internal/logging"
-	herald "github.com/herald-lb/herald/internal/metrics"
-	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process"
-	"github.com/herald-lb/herald/internal/version"
+	"github.com/herald-lb/herald/internal/process/logging"
+	herald "github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/process/version"
 )
 
 func main() {

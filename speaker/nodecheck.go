@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
-	"github.com/herald-lb/herald/internal/ownership"
-	"github.com/herald-lb/herald/internal/ownership/driver"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/net/link"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // nodeCheckInterval is the time between two checks of the node's kernel settings. The kernel does not report changes of settings.

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
+	"github.com/herald-lb/herald/internal/net/link"
 )
 
 // nodeSettings are the kernel settings of this node that decide whether announced addresses work. A setting

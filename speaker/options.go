@@ -12,9 +12,9 @@ import (
 
 	"github.com/go-kit/log"
 
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
-	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/process"
 )

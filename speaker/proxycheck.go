@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-kit/log/level"
 
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // proxyHealth lists where the health server of kube-proxy (its flag --healthz-bind-address) or of a replacement listens. On a node with an IPv6

@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/ownership"
 	"github.com/herald-lb/herald/internal/plan"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // rulesInterval is the pause between two requests to kube-proxy.

@@ -15,11 +15,11 @@ import (
 
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/metrics"
-	"github.com/herald-lb/herald/internal/ownership"
-	"github.com/herald-lb/herald/internal/ownership/driver"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // The names of the protocols in metrics, events and logs.

@@ -13,10 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/l2/gossip"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/members"
-	"github.com/herald-lb/herald/internal/metrics"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // ringMonitor reports the speakers that this speaker cannot reach. Without this report, users would not notice a
@@ -24,16 +24,16 @@ import (
 type ringMonitor struct {
 	*reporter
 	options options
-	members *members.Members // nil if gossip is off
+	members *gossip.Members // nil if gossip is off
 	nodes   client.Reader
 	// unreachable holds the unreachable nodes of the last report, for the metrics.
-	unreachable atomic.Pointer[map[members.Obstacle][]string]
+	unreachable atomic.Pointer[map[gossip.Obstacle][]string]
 }
 
 // obstacles lists all reasons why a speaker can be unreachable, in the order in which they are reported.
-var obstacles = []members.Obstacle{members.TCP, members.UDP, members.OtherKey}
+var obstacles = []gossip.Obstacle{gossip.TCP, gossip.UDP, gossip.OtherKey}
 
-func newRingMonitor(o options, m *members.Members, nodes client.Reader, r *reporter) *ringMonitor {
+func newRingMonitor(o options, m *gossip.Members, nodes client.Reader, r *reporter) *ringMonitor {
 	return &ringMonitor{reporter: r, options: o, members: m, nodes: nodes}
 }
 
@@ -53,7 +53,7 @@ func (r *ringMonitor) Start(ctx context.Context) error {
 }
 
 // report reports the nodes of unreachable speakers.
-func (r *ringMonitor) report(ctx context.Context, unreachable []members.Unreachable) {
+func (r *ringMonitor) report(ctx context.Context, unreachable []gossip.Unreachable) {
 	var nodes corev1.NodeList
 	if len(unreachable) > 0 {
 		if err := r.nodes.List(ctx, &nodes, client.UnsafeDisableDeepCopy); err != nil {
@@ -68,8 +68,8 @@ func (r *ringMonitor) report(ctx context.Context, unreachable []members.Unreacha
 
 // unreachableNodes returns the sorted names of the nodes with unreachable speakers, grouped by reason. It leaves out nodes that are not Ready:
 // Kubernetes already reports these nodes.
-func unreachableNodes(unreachable []members.Unreachable, nodes []corev1.Node) map[members.Obstacle][]string {
-	names := map[members.Obstacle][]string{}
+func unreachableNodes(unreachable []gossip.Unreachable, nodes []corev1.Node) map[gossip.Obstacle][]string {
+	names := map[gossip.Obstacle][]string{}
 	for _, u := range unreachable {
 		name, ready := nodeOf(u.Addr.Addr(), nodes)
 		if !ready {
@@ -86,12 +86,12 @@ func unreachableNodes(unreachable []members.Unreachable, nodes []corev1.Node) ma
 }
 
 // reachProblems returns one message for each reason.
-func reachProblems(unreachable map[members.Obstacle][]string, port int) []string {
+func reachProblems(unreachable map[gossip.Obstacle][]string, port int) []string {
 	var out []string
 	for _, o := range obstacles {
 		switch names := lb.JoinNames(unreachable[o]); {
 		case names == "":
-		case o == members.OtherKey:
+		case o == gossip.OtherKey:
 			out = append(out, fmt.Sprintf("the speakers on %s encrypt gossip (port %d, TCP and UDP) with another key: restart them", names, port))
 		default:
 			out = append(out, fmt.Sprintf("no answer on port %d/%s from the speakers on %s: check their pods, and allow this port between all nodes", port, o, names))

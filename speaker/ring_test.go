@@ -17,9 +17,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/members"
-	"github.com/herald-lb/herald/internal/ownership"
 )
 
 func nodeAt(name, ip string, ready corev1.ConditionStatus) *corev1.Node {
@@ -29,36 +29,36 @@ func nodeAt(name, ip string, ready corev1.ConditionStatus) *corev1.Node {
 	}}
 }
 
-func unreachable(ip string, obstacles ...members.Obstacle) members.Unreachable {
-	return members.Unreachable{Addr: netip.AddrPortFrom(netip.MustParseAddr(ip), 7946), Obstacles: obstacles}
+func unreachable(ip string, obstacles ...gossip.Obstacle) gossip.Unreachable {
+	return gossip.Unreachable{Addr: netip.AddrPortFrom(netip.MustParseAddr(ip), 7946), Obstacles: obstacles}
 }
 
 func TestAMessageNamesTheNodesTheProtocolAndThePort(t *testing.T) {
 	nodes := []corev1.Node{*nodeAt("b", "10.0.0.2", corev1.ConditionTrue), *nodeAt("c", "fd00::3", corev1.ConditionTrue), *nodeAt("down", "10.0.0.4", corev1.ConditionUnknown)}
-	var many []members.Unreachable
+	var many []gossip.Unreachable
 	for i := range 300 {
 		a := netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)}).String()
-		many, nodes = append(many, unreachable(a, members.UDP)), append(nodes, *nodeAt(a, a, corev1.ConditionTrue))
+		many, nodes = append(many, unreachable(a, gossip.UDP)), append(nodes, *nodeAt(a, a, corev1.ConditionTrue))
 	}
 	tests := map[string]struct {
-		unreachable []members.Unreachable
+		unreachable []gossip.Unreachable
 		want        []string
 	}{
 		"all reachable": {nil, nil},
 		"TCP and UDP are blocked to one node, only UDP to another node": {
-			[]members.Unreachable{unreachable("fd00::3", members.UDP), unreachable("10.0.0.2", members.TCP, members.UDP)},
+			[]gossip.Unreachable{unreachable("fd00::3", gossip.UDP), unreachable("10.0.0.2", gossip.TCP, gossip.UDP)},
 			[]string{
 				"no answer on port 7946/TCP from the speakers on b: check their pods, and allow this port between all nodes",
 				"no answer on port 7946/UDP from the speakers on b, c: check their pods, and allow this port between all nodes",
 			},
 		},
 		"another key": {
-			[]members.Unreachable{unreachable("10.0.0.2", members.OtherKey)},
+			[]gossip.Unreachable{unreachable("10.0.0.2", gossip.OtherKey)},
 			[]string{"the speakers on b encrypt gossip (port 7946, TCP and UDP) with another key: restart them"},
 		},
-		"two speakers on one node":           {[]members.Unreachable{unreachable("10.0.0.2", members.TCP), unreachable("10.0.0.2", members.TCP)}, []string{"no answer on port 7946/TCP from the speakers on b: check their pods, and allow this port between all nodes"}},
-		"a node that is down":                {[]members.Unreachable{unreachable("10.0.0.4", members.TCP, members.UDP)}, nil},
-		"an address that belongs to no Node": {[]members.Unreachable{unreachable("10.9.9.9", members.TCP)}, nil},
+		"two speakers on one node":           {[]gossip.Unreachable{unreachable("10.0.0.2", gossip.TCP), unreachable("10.0.0.2", gossip.TCP)}, []string{"no answer on port 7946/TCP from the speakers on b: check their pods, and allow this port between all nodes"}},
+		"a node that is down":                {[]gossip.Unreachable{unreachable("10.0.0.4", gossip.TCP, gossip.UDP)}, nil},
+		"an address that belongs to no Node": {[]gossip.Unreachable{unreachable("10.9.9.9", gossip.TCP)}, nil},
 		"too many nodes for one event": {many, []string{
 			"no answer on port 7946/UDP from the speakers on 10.1.0.0, 10.1.0.1, 10.1.0.10, 10.1.0.100, 10.1.0.101 and " +
 				"295 more: check their pods, and allow this port between all nodes",
@@ -93,8 +93,8 @@ func TestAnUnreachableSpeakerIsOneEventOnTheNode(t *testing.T) {
 	s.recordIn(&events)
 	r := newRingMonitor(s.inputs.options, idleMembers(t, ""), s.api, s.reporter)
 	r.options.gossip.bindPort = 7946
-	closed := []members.Unreachable{unreachable("10.0.0.2", members.UDP)}
-	for _, now := range [][]members.Unreachable{closed, closed, nil, closed} {
+	closed := []gossip.Unreachable{unreachable("10.0.0.2", gossip.UDP)}
+	for _, now := range [][]gossip.Unreachable{closed, closed, nil, closed} {
 		r.report(t.Context(), now)
 	}
 	event := "node-a speakersUnreachable no answer on port 7946/UDP from the speakers on node-b: check their pods, and allow this port between all nodes"
@@ -127,10 +127,10 @@ func TestNetworksOmittedFromGossipCauseOneEventOnTheNode(t *testing.T) {
 }
 
 // idleMembers returns a member that is not started.
-func idleMembers(t *testing.T, key string) *members.Members {
+func idleMembers(t *testing.T, key string) *gossip.Members {
 	t.Helper()
 	noOthers := func(context.Context) ([]string, error) { return nil, nil }
-	m, err := members.New(log.NewNopLogger(), members.Config{NodeName: "node-a", BindAddr: "127.0.0.1", SecretKey: []byte(key)}, noOthers)
+	m, err := gossip.New(log.NewNopLogger(), gossip.Config{NodeName: "node-a", BindAddr: "127.0.0.1", SecretKey: []byte(key)}, noOthers)
 	if err != nil {
 		t.Fatal(err)
 	}

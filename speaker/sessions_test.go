@@ -23,7 +23,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
 // fakeBGP only remembers the sessions and the calls from BFD.

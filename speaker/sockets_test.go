@@ -11,22 +11,22 @@ import (
 	"github.com/go-kit/log"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"github.com/herald-lb/herald/internal/layer2"
+	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
 // notPermitted simulates a kernel that does not let the speaker open sockets.
 type notPermitted struct{}
 
-func (notPermitted) OpenARP(lb.Link) (layer2.Conn, error) { return nil, errors.New("not permitted") }
+func (notPermitted) OpenARP(lb.Link) (responder.Conn, error) { return nil, errors.New("not permitted") }
 
-func (notPermitted) OpenNDP(lb.Link) (layer2.Conn, error) { return nil, errors.New("not permitted") }
+func (notPermitted) OpenNDP(lb.Link) (responder.Conn, error) { return nil, errors.New("not permitted") }
 
 func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
 	var events nodeEvents
 	s.recordIn(&events)
-	s.layer2.Announcer = layer2.New(log.NewNopLogger(), layer2.Config{Segment: notPermitted{}})
+	s.layer2.Announcer = responder.New(log.NewNopLogger(), responder.Config{Segment: notPermitted{}})
 	var running sync.WaitGroup
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 	running.Go(func() { _ = s.layer2.Announcer.Start(ctx) })

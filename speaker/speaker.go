@@ -12,8 +12,8 @@ import (
 	"github.com/go-kit/log/level"
 	"golang.org/x/time/rate"
 
-	"github.com/herald-lb/herald/internal/ownership"
-	"github.com/herald-lb/herald/internal/ownership/driver"
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 )
 
 // speaker reads what has changed in Kubernetes, and decides about BGP. In each round, [inputs] and [services] read, [decisions] decides, and

@@ -30,11 +30,11 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/layer2"
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
-	"github.com/herald-lb/herald/internal/metrics"
-	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/net/link"
+	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
 // clients is a fake manager. It provides only a client and a cache whose informers report nothing.
@@ -58,7 +58,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	l, mgr := log.NewNopLogger(), clients{client: c}
 	o := options{node: "node-a"}
 	o.Namespace = "metallb-system"
-	bgp, events, changes, announcer := &fakeBGP{}, recorder{}, newChanges(), layer2.New(l, layer2.Config{})
+	bgp, events, changes, announcer := &fakeBGP{}, recorder{}, newChanges(), responder.New(l, responder.Config{})
 	durations := newDurations(prometheus.NewRegistry(), func(t takeover) { t.report(events, o.node) })
 	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes)
 	store := newServiceStore(c, "", durations, changes.addService)

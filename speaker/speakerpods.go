@@ -16,9 +16,9 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/ownership"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // speakerPods finds the speakers by their pods. It asks the API server each time: older RBAC roles let speakers list pods, but not

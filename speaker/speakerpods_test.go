@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 )
 
 func (s *testSpeaker) pods(selector labels.Selector) *speakerPods {

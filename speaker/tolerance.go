@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
-	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/net/link"
 )
 
 // unsteadyTolerance is the pause tolerance of a node on Wi-Fi or in a VPN. A scan for networks alone silences Wi-Fi for more than 100 ms.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/apiaddress"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/version"
+	"github.com/herald-lb/herald/internal/process/version"
 )
 
 //go:embed apiservermanifest.tmpl

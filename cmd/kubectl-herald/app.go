@@ -18,10 +18,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/herald-lb/herald/internal/clusterreader"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/version"
+	"github.com/herald-lb/herald/internal/process/version"
 )
 
 // app holds the state that all commands share.

@@ -10,8 +10,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/transport"
 
-	"github.com/herald-lb/herald/internal/clusterreader"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
 	"github.com/herald-lb/herald/internal/kube"
 )
 

@@ -19,9 +19,9 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
-	"github.com/herald-lb/herald/internal/clusterreader"
 	"github.com/herald-lb/herald/internal/diagnosis"
-	"github.com/herald-lb/herald/internal/version"
+	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
+	"github.com/herald-lb/herald/internal/process/version"
 )
 
 func reportCommand(a *app) *cobra.Command {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/herald-lb/herald/internal/diagnosis"
-	"github.com/herald-lb/herald/internal/version"
+	"github.com/herald-lb/herald/internal/process/version"
 )
 
 func statusCommand(a *app) *cobra.Command {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/herald-lb/herald/internal/statuspage"
+	"github.com/herald-lb/herald/internal/diagnosis/statuspage"
 )
 
 func uiCommand(a *app) *cobra.Command {

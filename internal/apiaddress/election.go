@@ -13,8 +13,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/ownership"
 	"github.com/herald-lb/herald/internal/plan"
 )
 

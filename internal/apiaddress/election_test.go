@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/ownership"
 )
 
 func participants(states ...State) (all []ownership.Participant) {

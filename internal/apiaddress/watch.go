@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 )
 
 // An outsider is a machine that answers ARP or NDP for the address, and that this member does not hear as a member. Mostly, it is the rightful owner,

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/ownership"
 )
 
 // machine is a member, or another machine that answers for the address.

@@ -15,7 +15,7 @@ import (
 	"github.com/go-kit/log"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // network connects the transports of several speakers, for tests in a synctest bubble.

@@ -10,7 +10,7 @@ import (
 	"github.com/osrg/gobgp/v4/pkg/packet/bgp"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // adjRIBOut holds the routes that this speaker has advertised to the router (Adj-RIB-Out of RFC 4271, section 3.2). Its methods return the

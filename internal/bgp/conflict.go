@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // conflictInterval is how often the speaker checks whether a conflicting session has ended. It is short, because the router has no

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/herald-lb/herald/internal/nstest"
+	"github.com/herald-lb/herald/internal/net/nstest"
 )
 
 // The tests with the build tag e2e need root, iproute2, frr and bird2. Each test starts a new router in a separate network namespace:

@@ -14,7 +14,7 @@ import (
 	"github.com/go-kit/log"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // Config configures a Speaker.

@@ -9,7 +9,7 @@ import (
 	"github.com/go-kit/log"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // Operators still see why the router ended the session, even after the router has refused further connections.

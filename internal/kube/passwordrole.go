@@ -17,9 +17,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta2"
-	"github.com/herald-lb/herald/internal/access"
 	"github.com/herald-lb/herald/internal/config"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/kube/access"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // passwordRoleInterval is how often the Role is read if it cannot be watched.

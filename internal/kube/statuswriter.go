@@ -20,8 +20,8 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/internal/access"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/kube/access"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // WriteStatus writes the status and the annotations of "want" in one request, and returns the stored object. It fails with a conflict if the

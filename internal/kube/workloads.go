@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/internal/deadpods"
+	"github.com/herald-lb/herald/internal/controller/deadpods"
 )
 
 // labelTemplateGeneration is the label of a DaemonSet's pod that names the version of its template.

@@ -11,7 +11,7 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 
-	"github.com/herald-lb/herald/internal/logging"
+	"github.com/herald-lb/herald/internal/process/logging"
 )
 
 // Flags are the common flags.

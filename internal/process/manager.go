@@ -19,8 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
-	"github.com/herald-lb/herald/internal/logging"
-	"github.com/herald-lb/herald/internal/version"
+	"github.com/herald-lb/herald/internal/process/logging"
+	"github.com/herald-lb/herald/internal/process/version"
 )
 
 // shutdownTimeout is how long the manager waits for its runnables to stop.

@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/rest"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
-	"github.com/herald-lb/herald/internal/access"
+	"github.com/herald-lb/herald/internal/kube/access"
 )
 
 const (

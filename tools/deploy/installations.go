@@ -54,7 +54,7 @@ func installationsOf(workloads []workload) (found []installation) {
 			n, found = len(found), append(found, installation{namespace: w.Namespace})
 		}
 		i := &found[n]
-		// Only Herald's controller has this label: see internal/leader.
+		// Only Herald's controller has this label: see internal/controller/leader.
 		i.herald = i.herald || w.pod.Labels["herald-lb.io/leader-election"] != ""
 		i.chart = i.chart || !slices.Contains(components, w.Name)
 		i.operator = i.operator || slices.ContainsFunc(w.OwnerReferences, func(o metav1.OwnerReference) bool { return o.Kind == "MetalLB" })

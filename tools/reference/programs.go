@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
 // flagLine matches the two lines that Go's "flag" package prints for each flag.

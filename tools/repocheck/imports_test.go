@@ -13,8 +13,8 @@ import (
 
 const module = "github.com/herald-lb/herald"
 
-// rule limits which other packages of Herald a package may import. Every package may import internal/version, and every package that is not
-// pure may import internal/wake.
+// rule limits which other packages of Herald a package may import. Every package may import internal/process/version, and every package that is not
+// pure may import internal/process/wake.
 type rule struct {
 	mayImport []string
 	// reason explains why the package may not import more.
@@ -35,7 +35,7 @@ const (
 
 var (
 	apis   = []string{"api/v1beta1", "api/v1beta2"}
-	common = []string{"internal/access", "internal/kube", "internal/logging", "internal/metrics", "internal/process", "internal/link"}
+	common = []string{"internal/kube/access", "internal/kube", "internal/process/logging", "internal/process/metrics", "internal/process", "internal/net/link"}
 	core   = []string{"internal/lb", "internal/config"}
 )
 
@@ -46,25 +46,25 @@ var rules = map[string]rule{
 	"api/v1beta1": {reason: independent},
 	"api/v1beta2": {reason: independent, mayImport: []string{"api/v1beta1"}},
 
-	"internal/lb":       {reason: valueTypes, pure: true},
-	"internal/config":   {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, []string{"internal/lb"})},
-	"internal/deadpods": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
-	"internal/ipam":     {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
-	"internal/plan":     {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb"}},
+	"internal/lb":                  {reason: valueTypes, pure: true},
+	"internal/config":              {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, []string{"internal/lb"})},
+	"internal/controller/deadpods": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/ipam":                {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/plan":                {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb"}},
 
-	"internal/ownership":           {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan"}},
-	"internal/ownership/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/ownership", "internal/deadpods"}},
-	"internal/ownership/driver": {
-		reason:    "it only passes events to internal/ownership and carries out the actions",
-		mayImport: []string{"internal/lb", "internal/ownership", "internal/layer2", "internal/link", "internal/members", "internal/neighbors"},
+	"internal/l2/ownership": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan"}},
+	"internal/l2/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/l2/ownership", "internal/controller/deadpods"}},
+	"internal/l2/driver": {
+		reason:    "it only passes events to internal/l2/ownership and carries out the actions",
+		mayImport: []string{"internal/lb", "internal/l2/ownership", "internal/l2/responder", "internal/net/link", "internal/l2/gossip", "internal/l2/ping"},
 	},
 
-	"internal/apiaddress": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/ownership"}},
+	"internal/apiaddress": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/l2/ownership"}},
 	"internal/apiaddress/member": {
 		reason: "it provides the address of the API server, so it must work without one",
 		mayImport: []string{
-			"internal/lb", "internal/apiaddress", "internal/ownership", "internal/ownership/driver", "internal/layer2", "internal/link", "internal/members",
-			"internal/redirect", "internal/logging", "internal/metrics", "internal/process",
+			"internal/lb", "internal/apiaddress", "internal/l2/ownership", "internal/l2/driver", "internal/l2/responder", "internal/net/link", "internal/l2/gossip",
+			"internal/apiaddress/redirect", "internal/process/logging", "internal/process/metrics", "internal/process",
 		},
 	},
 
@@ -72,36 +72,36 @@ var rules = map[string]rule{
 
 	"internal/diagnosis": {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/ipam", "internal/plan", "internal/apiaddress"})},
 
-	"internal/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/diagnosis", "internal/kube", "internal/access"}},
-	"internal/statuspage":    {reason: "it only shows the results of internal/diagnosis", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/clusterreader"}},
+	"internal/diagnosis/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/diagnosis", "internal/kube", "internal/kube/access"}},
+	"internal/diagnosis/statuspage":    {reason: "it only shows the results of internal/diagnosis", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/diagnosis/clusterreader"}},
 
-	"internal/kube":    {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/deadpods", "internal/access"})},
-	"internal/webhook": {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/access"})},
-	"internal/leader":  {reason: ioPackage, mayImport: []string{"internal/access"}},
-	"internal/layer2":  {reason: ioPackage, mayImport: []string{"internal/lb"}},
-	"internal/link":    {reason: ioPackage, mayImport: []string{"internal/lb"}},
-	"internal/bgp":     {reason: ioPackage, mayImport: []string{"internal/lb"}},
-	"internal/bfd":     {reason: ioPackage, mayImport: []string{"internal/lb"}},
-	"internal/members": {reason: ioPackage, mayImport: []string{"internal/datagram"}},
+	"internal/kube":               {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/controller/deadpods", "internal/kube/access"})},
+	"internal/controller/webhook": {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/kube/access"})},
+	"internal/controller/leader":  {reason: ioPackage, mayImport: []string{"internal/kube/access"}},
+	"internal/l2/responder":       {reason: ioPackage, mayImport: []string{"internal/lb"}},
+	"internal/net/link":           {reason: ioPackage, mayImport: []string{"internal/lb"}},
+	"internal/bgp":                {reason: ioPackage, mayImport: []string{"internal/lb"}},
+	"internal/bfd":                {reason: ioPackage, mayImport: []string{"internal/lb"}},
+	"internal/l2/gossip":          {reason: ioPackage, mayImport: []string{"internal/net/datagram"}},
 
-	"internal/neighbors": {reason: ioPackage, mayImport: []string{"internal/datagram"}},
-	"internal/redirect":  {reason: ioPackage},
-	"internal/arpquery":  {reason: ioPackage},
+	"internal/l2/ping":             {reason: ioPackage, mayImport: []string{"internal/net/datagram"}},
+	"internal/apiaddress/redirect": {reason: ioPackage},
+	"internal/diagnosis/arpquery":  {reason: ioPackage},
 
-	"internal/access":   {reason: independent},
-	"internal/logging":  {reason: independent},
-	"internal/metrics":  {reason: independent},
-	"internal/version":  {reason: independent},
-	"internal/wake":     {reason: independent},
-	"internal/datagram": {reason: independent},
-	"internal/nstest":   {reason: independent},
-	"internal/process":  {reason: processSetup, mayImport: []string{"internal/access", "internal/logging", "internal/metrics"}},
+	"internal/kube/access":     {reason: independent},
+	"internal/process/logging": {reason: independent},
+	"internal/process/metrics": {reason: independent},
+	"internal/process/version": {reason: independent},
+	"internal/process/wake":    {reason: independent},
+	"internal/net/datagram":    {reason: independent},
+	"internal/net/nstest":      {reason: independent},
+	"internal/process":         {reason: processSetup, mayImport: []string{"internal/kube/access", "internal/process/logging", "internal/process/metrics"}},
 
 	"controller": {reason: program, mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/deadpods", "internal/ipam", "internal/leader", "internal/plan", "internal/statuspage", "internal/webhook"})},
+		[]string{"internal/controller/deadpods", "internal/ipam", "internal/controller/leader", "internal/plan", "internal/diagnosis/statuspage", "internal/controller/webhook"})},
 	"speaker": {reason: program, mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/plan", "internal/layer2", "internal/bgp", "internal/bfd", "internal/members", "internal/ownership", "internal/ownership/driver", "internal/apiaddress/member"})},
-	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/clusterreader", "internal/statuspage", "internal/kube", "internal/webhook", "internal/access", "internal/arpquery", "internal/apiaddress"})},
+		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/ownership", "internal/l2/driver", "internal/apiaddress/member"})},
+	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/apiaddress"})},
 }
 
 // impure lists packages whose results depend on more than their arguments. A pure package must not import them.
@@ -110,8 +110,8 @@ var impure = []string{"net/http", "os", "github.com/go-kit/log", "k8s.io/client-
 // wrapped maps a module to the only package that may import it, so that the module is easy to replace.
 var wrapped = map[string]string{
 	"github.com/osrg/gobgp":           "internal/bgp",
-	"github.com/hashicorp/memberlist": "internal/members",
-	"github.com/google/nftables":      "internal/redirect",
+	"github.com/hashicorp/memberlist": "internal/l2/gossip",
+	"github.com/google/nftables":      "internal/apiaddress/redirect",
 }
 
 func TestImports(t *testing.T) {
@@ -132,7 +132,7 @@ func TestImports(t *testing.T) {
 // violation returns what is wrong with an import, or "".
 func (r rule) violation(importer, imported string) string {
 	if local, ok := strings.CutPrefix(imported, module+"/"); ok {
-		if local == "internal/version" || local == "internal/wake" && !r.pure || slices.Contains(r.mayImport, local) {
+		if local == "internal/process/version" || local == "internal/process/wake" && !r.pure || slices.Contains(r.mayImport, local) {
 			return ""
 		}
 		return fmt.Sprintf("%s imports %s: %s", importer, local, r.reason)
@@ -161,17 +161,17 @@ func TestForbiddenImports(t *testing.T) {
 		forbidden          bool
 	}{
 		"internal/lb imports another package":             {"internal/lb", module + "/internal/plan", true},
-		"an I/O package imports another I/O package":      {"internal/layer2", module + "/internal/link", true},
-		"the controller imports a package of the speaker": {"controller", module + "/internal/layer2", true},
+		"an I/O package imports another I/O package":      {"internal/l2/responder", module + "/internal/net/link", true},
+		"the controller imports a package of the speaker": {"controller", module + "/internal/l2/responder", true},
 		"a pure package uses the API server":              {"internal/ipam", "k8s.io/client-go/kubernetes", true},
 		"a pure package uses files":                       {"internal/plan", "os", true},
 		"the speaker imports memberlist":                  {"speaker", "github.com/hashicorp/memberlist", true},
 		"the speaker imports gobgp":                       {"speaker", "github.com/osrg/gobgp/v4/pkg/server", true},
 		"a pure package imports internal/lb":              {"internal/plan", module + "/internal/lb", false},
-		"any package imports the version":                 {"internal/metrics", module + "/internal/version", false},
-		"an I/O package imports internal/wake":            {"internal/layer2", module + "/internal/wake", false},
-		"a pure package imports internal/wake":            {"internal/plan", module + "/internal/wake", true},
-		"an I/O package uses the operating system":        {"internal/layer2", "os", false},
+		"any package imports the version":                 {"internal/process/metrics", module + "/internal/process/version", false},
+		"an I/O package imports internal/process/wake":    {"internal/l2/responder", module + "/internal/process/wake", false},
+		"a pure package imports internal/process/wake":    {"internal/plan", module + "/internal/process/wake", true},
+		"an I/O package uses the operating system":        {"internal/l2/responder", "os", false},
 		"internal/bgp imports gobgp":                      {"internal/bgp", "github.com/osrg/gobgp/v4/pkg/server", false},
 		"a pure package imports osmosis, which is not os": {"internal/plan", "osmosis", false},
 	}

@@ -11,11 +11,11 @@ import (
 	"github.com/go-kit/log"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/herald-lb/herald/internal/layer2"
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/members"
-	"github.com/herald-lb/herald/internal/ownership"
-	"github.com/herald-lb/herald/internal/ownership/driver"
 )
 
 // simulationVariable makes this program run the simulated speakers. It names a file with a simulation.
@@ -48,10 +48,10 @@ func simulate(ctx context.Context, file string) error {
 	}
 	running, ctx := errgroup.WithContext(ctx)
 	speakers := func(context.Context) ([]string, error) { return s.Speakers, nil }
-	var all []*members.Members
+	var all []*gossip.Members
 	for i := range simulatedSpeakers {
 		name, address := simulatedNode(i)
-		m, err := members.New(log.NewNopLogger(), members.Config{NodeName: name, BindAddr: address.String(), SecretKey: s.Key, Overrides: []byte(patient)}, speakers)
+		m, err := gossip.New(log.NewNopLogger(), gossip.Config{NodeName: name, BindAddr: address.String(), SecretKey: s.Key, Overrides: []byte(patient)}, speakers)
 		if err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func simulate(ctx context.Context, file string) error {
 		if i >= simulatedSpeakers-2 {
 			machine.Pings = ownership.OnlyNodes
 		}
-		d := driver.New(log.NewNopLogger(), driver.Config{Machine: machine, Members: m, Announcer: layer2.New(log.NewNopLogger(), layer2.Config{})})
+		d := driver.New(log.NewNopLogger(), driver.Config{Machine: machine, Members: m, Announcer: responder.New(log.NewNopLogger(), responder.Config{})})
 		d.SetLinks([]lb.Link{{Name: "eth0", ARP: true, Addrs: []netip.Prefix{netip.PrefixFrom(address, 24)}}})
 		d.Post(ownership.Cluster{Tolerance: 5 * time.Second})
 		all = append(all, m)

@@ -46,7 +46,7 @@ func loadOther(ctx context.Context, l *lab.Lab) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	flags := "-s -w -X github.com/herald-lb/herald/internal/version.Version=" + other
+	flags := "-s -w -X github.com/herald-lb/herald/internal/process/version.Version=" + other
 	if err := command(ctx, root, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", dir, "./controller", "./speaker"); err != nil {
 		return err
 	}

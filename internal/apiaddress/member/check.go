@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/apiaddress"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // A killed API server is noticed at once, because its kernel closes the connection of the check. One that hangs is noticed within

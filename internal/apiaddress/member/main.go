@@ -1,7 +1,7 @@
 // Package member is the program that provides the address of the Kubernetes API server on a control-plane node. It needs no API server.
 //
 //	check ─► State ─► gossip ─► apiaddress.Inputs ─► ownership.Machine ─┬─► redirect           delivers the packets to this node
-//	                                                                    └─► layer2.Announcer   answers ARP and NDP
+//	                                                                    └─► responder.Announcer   answers ARP and NDP
 package member
 
 import (
@@ -18,9 +18,9 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
-	"github.com/herald-lb/herald/internal/logging"
-	"github.com/herald-lb/herald/internal/version"
+	"github.com/herald-lb/herald/internal/net/link"
+	"github.com/herald-lb/herald/internal/process/logging"
+	"github.com/herald-lb/herald/internal/process/version"
 )
 
 // Main runs the program with these arguments until ctx ends.

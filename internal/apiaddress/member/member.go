@@ -14,14 +14,14 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/herald-lb/herald/internal/apiaddress"
-	"github.com/herald-lb/herald/internal/layer2"
+	"github.com/herald-lb/herald/internal/apiaddress/redirect"
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
-	"github.com/herald-lb/herald/internal/members"
-	"github.com/herald-lb/herald/internal/ownership"
-	"github.com/herald-lb/herald/internal/ownership/driver"
-	"github.com/herald-lb/herald/internal/redirect"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/net/link"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 const (
@@ -71,17 +71,17 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, m.redirect.Close()) }()
-	beacon, err := members.OpenBeacon(m.index, netip.AddrPortFrom(m.addr, uint16(m.gossipPort)), key)
+	beacon, err := gossip.OpenBeacon(m.index, netip.AddrPortFrom(m.addr, uint16(m.gossipPort)), key)
 	if err != nil {
 		return err
 	}
-	gossip, err := members.New(m.logger, members.Config{
+	members, err := gossip.New(m.logger, gossip.Config{
 		NodeName: m.node, BindAddr: m.addr.String(), BindPort: m.gossipPort, SecretKey: key, Watched: true, Suspicion: silenceTime,
 	}, beacon.Addresses)
 	if err != nil {
 		return err
 	}
-	announcer := layer2.New(m.logger, layer2.Config{
+	announcer := responder.New(m.logger, responder.Config{
 		Limit:   m.frameLimit,
 		Refresh: refreshInterval, Claimed: func(a netip.Addr, mac net.HardwareAddr) { m.driver.Claimed(a, mac) }, Outdated: func() bool { return m.driver.Outdated() },
 	})
@@ -91,7 +91,7 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 		Machine: ownership.Config{
 			Self: ownership.Peer{Name: lb.NodeName(m.node)}, Interval: pingInterval, HangTime: silenceTime, Inputs: apiaddress.Inputs(m.address, m.tolerance),
 		},
-		Members: gossip, Announcer: announcer, Observe: func(driver.Result) { m.changed.Notify() }, Answering: m.answering,
+		Members: members, Announcer: announcer, Observe: func(driver.Result) { m.changed.Notify() }, Answering: m.answering,
 	})
 
 	// The parts outlive ctx, for the handover.
@@ -103,7 +103,7 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 	running.Go(func() { stop(announcer.Start(parts)) })
 	running.Go(func() { stop(m.driver.Start(parts)) })
 	running.Go(func() { m.watcher.run(parts) })
-	running.Go(func() { beacon.Start(parts, gossip) })
+	running.Go(func() { beacon.Start(parts, members) })
 	running.Go(func() {
 		(&check{server: netip.AddrPortFrom(m.addr, uint16(m.apiPort)), extraPorts: m.extraPorts, tokenFile: m.tokenFile}).run(parts, m.found)
 	})

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/apiaddress"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/link"
-	"github.com/herald-lb/herald/internal/logging"
-	"github.com/herald-lb/herald/internal/ownership"
+	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process"
+	"github.com/herald-lb/herald/internal/process/logging"
 )
 
 type options struct {

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/apiaddress"
-	"github.com/herald-lb/herald/internal/layer2"
+	"github.com/herald-lb/herald/internal/apiaddress/redirect"
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/ownership"
-	"github.com/herald-lb/herald/internal/redirect"
-	"github.com/herald-lb/herald/internal/wake"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // frameDelay is how long a frame may wait for the next update, so that a flood causes few of them.
@@ -25,8 +25,8 @@ const frameDelay = 10 * time.Millisecond
 // watcher connects an [apiaddress.Watch] with the network.
 type watcher struct {
 	member    *member
-	announcer *layer2.Announcer
-	lookout   *layer2.Lookout
+	announcer *responder.Announcer
+	lookout   *responder.Lookout
 	checkNow  wake.Signal
 	zero      time.Time
 
@@ -38,7 +38,7 @@ type watcher struct {
 	round  uint64
 }
 
-func newWatcher(m *member, announcer *layer2.Announcer) *watcher {
+func newWatcher(m *member, announcer *responder.Announcer) *watcher {
 	w := &watcher{member: m, announcer: announcer, checkNow: wake.New(), zero: time.Now().Add(-time.Hour)}
 	w.timer = time.AfterFunc(time.Hour, m.changed.Notify)
 	// The driver's goroutine may send a query, while step waits for the driver.
@@ -95,7 +95,7 @@ func (w *watcher) record(event func(now ownership.Time)) {
 	w.member.changed.Notify()
 }
 
-func (w *watcher) seen(u layer2.Use) {
+func (w *watcher) seen(u responder.Use) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch u.Address {

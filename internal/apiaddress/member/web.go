@@ -14,7 +14,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/apiaddress"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/metrics"
+	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
 // The limits of the HTTP server. It needs no credentials, because nobody could check them while the API server is down.

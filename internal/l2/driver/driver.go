@@ -1,0 +1,357 @@
+// Package driver connects an [ownership.Machine] with the world. It delivers the events of gossip, pings, links and the neighbor table, and
+// carries out the actions. It decides nothing.
+package driver
+
+import (
+	"context"
+	"encoding/json"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-kit/log"
+	"github.com/go-kit/log/level"
+
+	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/ping"
+	"github.com/herald-lb/herald/internal/l2/responder"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/process/wake"
+)
+
+// Config configures a Driver.
+type Config struct {
+	// Machine needs no Run, and no address in Self.
+	Machine ownership.Config
+	// Members is nil if gossip is off. The Driver starts it.
+	Members *gossip.Members
+	// Announcer is started by the caller, because it outlives the Driver.
+	Announcer *responder.Announcer
+	// Observe gets the results of each step that concern users, before the announcer gets them. It must not block, and may be nil.
+	Observe func(Result)
+	// Answering gets all announcements after each change, before the announcer gets them. It must not block, and may be nil.
+	Answering func([]lb.Announcement)
+}
+
+// Result is the result of a step.
+type Result struct {
+	Verdicts  []ownership.Verdict
+	Takeovers []ownership.Takeover
+	// Status is nil unless it has changed.
+	Status *ownership.Status
+	// Zero is the time that an [ownership.Time] counts from.
+	Zero time.Time
+}
+
+// maxQueued limits the events from the network that wait for the next step.
+const maxQueued = 4096
+
+// maxFrames limits the events from frames that wait for the next step. They wait for frameDelay at most, so that a flood causes few steps.
+const maxFrames, frameDelay = 1024, 20 * time.Millisecond
+
+// Driver runs a Machine in one goroutine, which sleeps on a kernel timer.
+type Driver struct {
+	Config
+	logger  log.Logger
+	zero    time.Time
+	gossip  gossipHandler
+	table   neighborTable
+	lookout *responder.Lookout
+
+	// due is the time of the next step, and "resumed" the time of the last step that came after a pause. Both are ownership.Time values.
+	due, resumed atomic.Int64
+
+	// mu guards the queue and the timer. The timer is nil unless Start runs.
+	mu    sync.Mutex
+	queue []ownership.Event
+	// frames holds the events in the queue that come from frames. Anybody can send these, so they have their own limit, and repetitions are dropped.
+	frames map[ownership.Event]bool
+	timer  *timer
+
+	// stepping guards the remaining fields.
+	stepping sync.Mutex
+	machine  *ownership.Machine
+	pinger   *ping.Pinger // nil until the first ping
+	replies  ownership.Replies
+	unsent   []ownership.Event
+	// links are the links of the kernel, and "usable" those with sockets. "answers" is sorted by address.
+	links, usable []lb.Link
+	answers       []lb.Announcement
+}
+
+// New returns a Driver.
+func New(l log.Logger, c Config) *Driver {
+	c.Machine.Run = 1 + rand.Uint32N(1<<31)
+	d := &Driver{Config: c, logger: l, zero: time.Now().Add(-time.Hour), frames: map[ownership.Event]bool{}}
+	d.lookout = c.Announcer.NewLookout(d.seen, func(round uint64) { d.Post(ownership.Asked(round)) })
+	d.gossip = gossipHandler{Driver: d, busy: make(chan struct{}, maxBusy), searched: make(chan struct{})}
+	d.table = neighborTable{Driver: d, requested: wake.New()}
+	d.table.request(nil)
+	if c.Members != nil {
+		c.Machine.Self.Addr = c.Members.Addr()
+		d.publish(ownership.Report{Unusable: true, Run: c.Machine.Run})
+	}
+	d.machine = ownership.New(c.Machine)
+	return d
+}
+
+// Post queues events for one step, and starts that step. It does not block.
+func (d *Driver) Post(events ...ownership.Event) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.queue = append(d.queue, events...); d.timer != nil {
+		d.timer.set(0)
+	}
+}
+
+// offer queues an event from the network, unless too many are waiting. If it is not urgent, it waits for the next step.
+func (d *Driver) offer(e ownership.Event, urgent bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.queue) < maxQueued || urgent && len(d.queue) < 16*maxQueued {
+		d.queue = append(d.queue, e)
+	}
+	if urgent && d.timer != nil {
+		d.timer.set(0)
+	}
+}
+
+// Claimed is the callback of the same name in [responder.Config].
+func (d *Driver) Claimed(a netip.Addr, mac net.HardwareAddr) {
+	d.offerFrame(ownership.Claim{Address: a, MAC: ownership.MACOf(mac)})
+}
+
+func (d *Driver) seen(u responder.Use) {
+	d.offerFrame(ownership.Sighting{Address: u.Address, Link: u.Link, MAC: u.MAC, Source: u.Source, Broadcast: u.Broadcast})
+}
+
+func (d *Driver) offerFrame(e ownership.Event) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.frames) == 0 {
+		time.AfterFunc(frameDelay, func() { d.Post() })
+	}
+	if len(d.frames) < maxFrames && !d.frames[e] {
+		d.frames[e], d.queue = true, append(d.queue, e)
+	}
+}
+
+// SetLinks sets the links of this node.
+func (d *Driver) SetLinks(links []lb.Link) {
+	d.stepping.Lock()
+	defer d.stepping.Unlock()
+	d.links, d.usable = links, d.Announcer.WithoutSilent(links)
+	d.Announcer.Set(links, d.answers)
+	d.lookout.SetLinks(links)
+	d.Post(ownership.Links(d.usable))
+}
+
+// After a pause of pauseTime, the others may have taken the addresses of this node. Their messages have arrived within catchUpTime.
+const pauseTime, catchUpTime = 400 * time.Millisecond, 300 * time.Millisecond
+
+// Outdated is the callback of the same name in [responder.Config]. It reports whether this process has just been frozen. Its announcer would
+// otherwise go on with an old burst, and answer old requests.
+func (d *Driver) Outdated() bool {
+	now := time.Since(d.zero)
+	return d.overdue(now) || now < ownership.Time(d.resumed.Load())+catchUpTime
+}
+
+func (d *Driver) overdue(now ownership.Time) bool {
+	due := ownership.Time(d.due.Load())
+	return due != 0 && now-due > pauseTime
+}
+
+// Inspect calls a function between two steps. That function may only read.
+func (d *Driver) Inspect(read func(*ownership.Machine)) {
+	d.stepping.Lock()
+	defer d.stepping.Unlock()
+	read(d.machine)
+}
+
+// Status returns the status of the Machine.
+func (d *Driver) Status() (s ownership.Status) {
+	d.Inspect(func(m *ownership.Machine) { s = m.Status() })
+	return s
+}
+
+// Searched is closed when the first search for the other speakers has ended.
+func (d *Driver) Searched() <-chan struct{} { return d.gossip.searched }
+
+// Start runs until ctx ends and this speaker has left the ring. It withdraws nothing: the announcer answers until other nodes have taken over.
+func (d *Driver) Start(ctx context.Context) error {
+	t, err := newTimer()
+	if err != nil {
+		return err
+	}
+	ctx, stop := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	d.setTimer(&t)
+	running.Go(func() { t.run(d.Step) })
+	running.Go(func() { d.table.run(ctx) })
+	running.Go(func() { d.lookout.Start(ctx) })
+	running.Go(func() { d.watchSockets(ctx) })
+	context.AfterFunc(ctx, func() {
+		d.setTimer(nil)
+		t.close()
+	})
+	err = d.gossip.run(ctx)
+	stop()
+	running.Wait()
+	if d.pinger != nil {
+		d.pinger.Close()
+	}
+	return err
+}
+
+func (d *Driver) setTimer(t *timer) {
+	d.mu.Lock()
+	d.timer = t
+	d.mu.Unlock()
+	d.Post()
+}
+
+// watchSockets tells the Machine if the announcer cannot open a socket, or can again. Other nodes then have to announce on that link.
+func (d *Driver) watchSockets(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-d.Announcer.Changed():
+		}
+		d.stepping.Lock()
+		if usable := d.Announcer.WithoutSilent(d.links); !slices.EqualFunc(usable, d.usable, lb.Link.Equal) {
+			d.usable = usable
+			d.Post(ownership.Links(usable))
+		}
+		d.stepping.Unlock()
+	}
+}
+
+// Step runs the Machine once. Start calls it whenever it is needed.
+func (d *Driver) Step() {
+	d.stepping.Lock()
+	defer d.stepping.Unlock()
+	d.mu.Lock()
+	events := d.queue
+	d.queue = nil
+	clear(d.frames)
+	d.mu.Unlock()
+	// The time is read first: a reply that arrives before that time must not count as missing.
+	now := time.Since(d.zero)
+	if d.replies = d.replies[:0]; d.pinger != nil {
+		d.pinger.Receive(func(from netip.Addr, link int, mac net.HardwareAddr) {
+			d.replies = append(d.replies, ownership.Target{Link: link, Addr: from, MAC: ownership.MACOf(mac)})
+		})
+	}
+	if d.overdue(now) {
+		d.resumed.Store(int64(now))
+	}
+	events, d.unsent = append(d.unsent, events...), nil
+	a := d.machine.Step(now, append(events, &d.replies)...)
+	d.due.Store(int64(max(a.Next, now)))
+	d.carryOut(a)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case d.timer == nil:
+	case len(d.queue) > 0:
+		d.timer.set(0)
+	default:
+		d.timer.set(min(a.Next-time.Since(d.zero), time.Hour))
+	}
+}
+
+func (d *Driver) carryOut(a *ownership.Actions) {
+	if a.MACs != nil {
+		d.Announcer.SetNodes(a.MACs)
+	}
+	if d.Observe != nil && (len(a.Verdicts)+len(a.Takeovers) > 0 || a.StatusChanged) {
+		r := Result{Verdicts: a.Verdicts, Takeovers: a.Takeovers, Zero: d.zero}
+		if a.StatusChanged {
+			r.Status = new(d.machine.Status())
+		}
+		d.Observe(r)
+	}
+	if len(a.Answer)+len(a.Withdraw) > 0 {
+		d.answers = merged(d.answers, a.Answer, a.Withdraw)
+		if d.Answering != nil {
+			d.Answering(d.answers)
+		}
+		d.Announcer.Set(d.links, d.answers)
+	}
+	if a.Refresh {
+		d.Announcer.Refresh(ownership.RefreshTimes[:]...)
+	}
+	if a.Listen != nil {
+		d.lookout.Listen(a.Listen)
+	}
+	if a.Round != nil {
+		d.lookout.Ask(a.Round)
+	}
+	if len(a.Queries) > 0 {
+		d.lookout.Sweep(a.Queries)
+	}
+	for _, addr := range a.Defend {
+		d.Announcer.Defend(addr)
+	}
+	for _, to := range a.Pings {
+		d.ping(to)
+	}
+	if d.Members != nil {
+		d.gossip.carryOut(a)
+	}
+	if a.Nodes != nil {
+		d.table.request(a.Nodes)
+	}
+	for _, n := range a.Notes {
+		level.Info(d.logger).Log("msg", n.Text, "member", n.Node, "link", n.Link)
+	}
+}
+
+// merged returns a sorted list with the changes applied. It sorts the changes in place.
+func merged(list, changed []lb.Announcement, withdrawn []netip.Addr) []lb.Announcement {
+	slices.SortFunc(changed, func(a, b lb.Announcement) int { return a.Address.Compare(b.Address) })
+	slices.SortFunc(withdrawn, netip.Addr.Compare)
+	out := make([]lb.Announcement, 0, len(list)+len(changed))
+	for _, old := range list {
+		for len(changed) > 0 && changed[0].Address.Less(old.Address) {
+			out, changed = append(out, changed[0]), changed[1:]
+		}
+		if _, gone := slices.BinarySearchFunc(withdrawn, old.Address, netip.Addr.Compare); !gone && (len(changed) == 0 || changed[0].Address != old.Address) {
+			out = append(out, old)
+		}
+	}
+	return append(out, changed...)
+}
+
+func (d *Driver) ping(to ownership.Target) {
+	var err error
+	if d.pinger == nil {
+		d.pinger, err = ping.Open()
+	}
+	if to.MAC == (ownership.MAC{}) {
+		d.pinger.Echo(to.Addr, to.Link)
+	} else if i := slices.IndexFunc(d.links, func(l lb.Link) bool { return l.Index == to.Link }); i >= 0 {
+		// Without the permission to open a socket, the announcer reports this link.
+		probe := func() { _ = d.pinger.Probe(to.Addr, to.Link, d.links[i].MAC, to.MAC[:]) }
+		if !d.Announcer.Ping(to.Link, probe) {
+			d.unsent = append(d.unsent, ownership.Unsent(to))
+		}
+	}
+	if err != nil {
+		level.Info(d.logger).Log("msg", "cannot ping other nodes", "error", err)
+	}
+}
+
+func (d *Driver) publish(r ownership.Report) { d.Members.Publish(encode(r)) }
+
+// encode returns the JSON of a report or a message. Their types cannot fail.
+func encode(value any) []byte {
+	text, _ := json.Marshal(value)
+	return text
+}

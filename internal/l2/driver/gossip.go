@@ -1,0 +1,112 @@
+package driver
+
+import (
+	"context"
+	"time"
+
+	"github.com/go-kit/log/level"
+
+	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// maxBusy limits the States and probes that are under way. The Machine repeats what is dropped.
+const maxBusy = 256
+
+// gossipHandler translates between the Machine and package gossip.
+type gossipHandler struct {
+	*Driver
+	busy     chan struct{}
+	searched chan struct{}
+}
+
+// run takes part in gossip until ctx ends.
+func (g gossipHandler) run(ctx context.Context) error {
+	if g.Members != nil {
+		return g.Members.Start(ctx, g)
+	}
+	g.Searched()
+	<-ctx.Done()
+	return nil
+}
+
+// LeaveMessage returns the message with which the speaker of a node says that it stops. "returns" means that it expects a successor.
+func LeaveMessage(node lb.NodeName, returns bool) []byte {
+	return encode(ownership.Message{Leaving: node, Returns: returns})
+}
+
+// Found implements [gossip.Handler], like the methods below.
+func (g gossipHandler) Found(m gossip.Member) {
+	g.Post(ownership.Member{Peer: ownership.Peer{Name: lb.NodeName(m.Name), Addr: m.Addr}, Report: ownership.ParseReport(m.Metadata)})
+}
+
+func (g gossipHandler) Lost(name string, silent time.Duration) {
+	g.Post(ownership.Gone{Name: lb.NodeName(name), Silent: silent})
+}
+
+func (g gossipHandler) Closed(name string) { g.Post(ownership.Closed(name)) }
+
+func (g gossipHandler) Received(text []byte) {
+	message, err := ownership.ParseMessage(text)
+	if err != nil {
+		level.Debug(g.logger).Log("msg", "gossip message refused", "error", err)
+		return
+	}
+	g.offer(message, true)
+}
+
+func (g gossipHandler) Searched() {
+	g.Post(ownership.Searched{})
+	close(g.searched)
+}
+
+func memberOf(p ownership.Peer) gossip.Member {
+	return gossip.Member{Name: string(p.Name), Addr: p.Addr}
+}
+
+func (g gossipHandler) carryOut(a *ownership.Actions) {
+	for _, p := range a.Probes {
+		g.inBackground(func() {
+			if g.Members.Probe(memberOf(p)) {
+				g.offer(ownership.Pong(p.Name), false)
+			}
+		})
+	}
+	if a.Publish != nil {
+		g.publish(*a.Publish)
+	}
+	for _, s := range a.Send {
+		if s.Message.State != nil {
+			g.inBackground(func() { g.sendState(s) })
+			continue
+		}
+		text := encode(s.Message)
+		for _, to := range s.To {
+			g.Members.Send(memberOf(to), text)
+		}
+	}
+	if a.Rejoin {
+		g.Members.Rejoin()
+	}
+}
+
+func (g gossipHandler) sendState(s ownership.Send) {
+	for _, to := range s.To {
+		if err := g.Members.SendLong(memberOf(to), encode(s.Message)); err != nil {
+			level.Debug(g.logger).Log("msg", "cannot send the state", "member", to.Name, "error", err)
+		}
+	}
+}
+
+// inBackground runs a function that ends within the timeouts of gossip.
+func (g gossipHandler) inBackground(do func()) {
+	select {
+	case g.busy <- struct{}{}:
+		go func() {
+			do()
+			<-g.busy
+		}()
+	default:
+	}
+}

@@ -1,0 +1,53 @@
+package driver
+
+import (
+	"context"
+	"net/netip"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-kit/log/level"
+
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/link"
+	"github.com/herald-lb/herald/internal/process/wake"
+)
+
+// neighborTableInterval is the longest time between two reads of the neighbor table.
+const neighborTableInterval = 15 * time.Second
+
+// neighborTable reads the neighbor table of the kernel. It has its own goroutine, because a node can have very many neighbors and routes.
+type neighborTable struct {
+	*Driver
+	requested wake.Signal
+	nodes     atomic.Pointer[[]ownership.NodeAddress]
+}
+
+// request starts a read.
+func (t *neighborTable) request(nodes []ownership.NodeAddress) {
+	t.nodes.Store(&nodes)
+	t.requested.Notify()
+}
+
+// run reads the table until ctx ends.
+func (t *neighborTable) run(ctx context.Context) {
+	for again := (<-chan time.Time)(nil); ; again = time.After(neighborTableInterval) {
+		select {
+		case <-ctx.Done():
+			return
+		case <-t.requested:
+		case <-again:
+		}
+		addresses := map[lb.NodeName][]netip.Addr{}
+		for _, n := range *t.nodes.Load() {
+			addresses[n.Node] = append(addresses[n.Node], n.Addr)
+		}
+		nodes, hosts, gateways, err := link.Neighbors(addresses)
+		if err != nil {
+			level.Info(t.logger).Log("msg", "cannot read the MAC addresses of the other nodes", "error", err)
+			continue
+		}
+		t.Post(ownership.Neighbors{Nodes: nodes, Hosts: hosts, Gateways: gateways})
+	}
+}

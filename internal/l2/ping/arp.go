@@ -1,0 +1,65 @@
+package ping
+
+import (
+	"encoding/binary"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+
+	"golang.org/x/net/bpf"
+	"golang.org/x/sys/unix"
+)
+
+// An ARP packet for IPv4 over Ethernet (RFC 826):
+//
+//	 0  hardware type, protocol type, their lengths, operation
+//	 8  sender hardware address, sender protocol address
+//	18  target hardware address, target protocol address
+const arpLength, arpRequest, arpReply = 28, 1, 2
+
+// arpSocket sends ARP probes on any link, and receives the replies.
+type arpSocket struct {
+	file *os.File
+	fd   int
+}
+
+// protocolARP is the EtherType in network byte order.
+var protocolARP = binary.NativeEndian.Uint16([]byte{8, 6})
+
+// Probe asks one machine on a link whether it has an IPv4 address. The probe has no sender address, so it changes no cache. It returns an error
+// only if it cannot open its socket.
+func (p *Pinger) Probe(to netip.Addr, link int, from, mac net.HardwareAddr) error {
+	if !to.Is4() {
+		return nil
+	}
+	if p.arp == nil {
+		file, err := openFiltered(unix.AF_PACKET, unix.SOCK_DGRAM, int(protocolARP),
+			bpf.LoadAbsolute{Off: 6, Size: 2}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: arpReply, SkipFalse: 3},
+			bpf.LoadAbsolute{Off: 24, Size: 4}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: 0, SkipFalse: 1})
+		if err != nil {
+			return fmt.Errorf("open ARP socket: %w", err)
+		}
+		p.arp = &arpSocket{file, int(file.Fd())}
+	}
+	packet := [arpLength]byte{0, 1, 8, 0, 6, 4, 0, arpRequest}
+	copy(packet[8:14], from)
+	copy(packet[24:28], to.AsSlice())
+	receiver := &unix.SockaddrLinklayer{Protocol: protocolARP, Ifindex: link, Halen: 6}
+	copy(receiver.Addr[:6], mac)
+	_ = unix.Sendto(p.arp.fd, packet[:], unix.MSG_DONTWAIT, receiver)
+	return nil
+}
+
+func (s *arpSocket) receive(reply func(netip.Addr, int, net.HardwareAddr)) {
+	var packet [arpLength]byte
+	for range maxReplies {
+		n, from, err := unix.Recvfrom(s.fd, packet[:], unix.MSG_DONTWAIT)
+		if err != nil {
+			return
+		}
+		if link, ok := from.(*unix.SockaddrLinklayer); ok && n == arpLength && link.Pkttype == unix.PACKET_HOST {
+			reply(netip.AddrFrom4([4]byte(packet[14:18])), link.Ifindex, packet[8:14])
+		}
+	}
+}

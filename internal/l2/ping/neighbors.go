@@ -1,0 +1,144 @@
+// Package ping pings other machines. Their kernels answer, even if their processes are busy. The package decides nothing.
+//
+// A ping is an ICMP echo request (RFC 792, RFC 4443), or an ARP probe (RFC 5227 section 2.1.1) on a link without any IP address. Replies wait
+// in the sockets until the caller asks for them, so they wake no thread.
+package ping
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"os"
+	"strconv"
+
+	"golang.org/x/net/bpf"
+	"golang.org/x/net/icmp"
+	"golang.org/x/net/ipv4"
+	"golang.org/x/net/ipv6"
+	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/internal/net/datagram"
+)
+
+// maxReplies limits the replies that one call of Receive reads from a socket.
+const maxReplies = 1024
+
+// Pinger sends pings and receives their replies. It is not safe for concurrent use. No method blocks. The methods ignore errors of single
+// packets: a ping that was not sent gets no reply.
+type Pinger struct {
+	echo []echoSocket
+	// arp is nil until the first ARP probe.
+	arp *arpSocket
+}
+
+// echoSocket sends and receives the ICMP messages of one family.
+type echoSocket struct {
+	datagram.Socket
+	file    *os.File
+	ipv4    bool
+	request []byte
+}
+
+// Open opens a socket for each IP family. If it returns an error, the Pinger still works for the other family.
+func Open() (*Pinger, error) {
+	p, id := &Pinger{}, rand.IntN(1<<16) // other processes on the node, such as ping, have other ids
+	var errs []error
+	for _, ipv4 := range []bool{true, false} {
+		if s, err := openEcho(ipv4, id); err != nil {
+			errs = append(errs, fmt.Errorf("open ICMP socket: %w", err))
+		} else {
+			p.echo = append(p.echo, s)
+		}
+	}
+	return p, errors.Join(errs...)
+}
+
+func openEcho(isIPv4 bool, id int) (s echoSocket, err error) {
+	family, protocol, request, reply := unix.AF_INET6, unix.IPPROTO_ICMPV6, icmp.Type(ipv6.ICMPTypeEchoRequest), uint32(ipv6.ICMPTypeEchoReply)
+	var findMessage bpf.Instruction = bpf.LoadConstant{Dst: bpf.RegX}
+	if isIPv4 { // an IPv4 socket also receives the IP header
+		family, protocol, request, reply = unix.AF_INET, unix.IPPROTO_ICMP, ipv4.ICMPTypeEcho, uint32(ipv4.ICMPTypeEchoReply)
+		findMessage = bpf.LoadMemShift{}
+	}
+	s.ipv4 = isIPv4
+	if s.request, err = (&icmp.Message{Type: request, Body: &icmp.Echo{ID: id}}).Marshal(nil); err != nil {
+		return s, err
+	}
+	s.file, err = openFiltered(family, unix.SOCK_RAW, protocol, findMessage,
+		bpf.LoadIndirect{Off: 0, Size: 1}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: reply, SkipFalse: 3},
+		bpf.LoadIndirect{Off: 4, Size: 2}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(id), SkipFalse: 1})
+	if err != nil {
+		return s, err
+	}
+	if s.Socket, err = datagram.New(s.file); err != nil {
+		return s, errors.Join(err, s.file.Close())
+	}
+	return s, nil
+}
+
+// openFiltered opens a socket with a filter. A packet passes if the checks run to their end, and is dropped if they jump one instruction further.
+// The socket is in blocking mode, because the Go runtime would otherwise poll it.
+func openFiltered(family, kind, protocol int, checks ...bpf.Instruction) (*os.File, error) {
+	program, err := bpf.Assemble(append(checks, bpf.RetConstant{Val: 128}, bpf.RetConstant{}))
+	if err != nil {
+		return nil, err
+	}
+	filter := make([]unix.SockFilter, len(program))
+	for i, in := range program {
+		filter[i] = unix.SockFilter{Code: in.Op, Jt: in.Jt, Jf: in.Jf, K: in.K}
+	}
+	fd, err := unix.Socket(family, kind|unix.SOCK_CLOEXEC, protocol)
+	if err != nil {
+		return nil, os.NewSyscallError("socket", err)
+	}
+	file := os.NewFile(uintptr(fd), "ping")
+	if err := unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}); err != nil {
+		return nil, errors.Join(os.NewSyscallError("setsockopt", err), file.Close())
+	}
+	return file, nil
+}
+
+// Close closes the sockets.
+func (p *Pinger) Close() {
+	for _, s := range p.echo {
+		_ = s.file.Close()
+	}
+	if p.arp != nil {
+		_ = p.arp.file.Close()
+	}
+}
+
+// Echo sends an echo request. The link is the index of a link for a link-local address, and otherwise 0.
+func (p *Pinger) Echo(to netip.Addr, link int) {
+	if link != 0 {
+		to = to.WithZone(strconv.Itoa(link))
+	}
+	for _, s := range p.echo {
+		if s.ipv4 == to.Is4() {
+			_ = s.Send(s.request, netip.AddrPortFrom(to, 0))
+		}
+	}
+}
+
+// Receive passes on the replies that have arrived. The MAC address is nil for echo replies, and valid only during the call.
+func (p *Pinger) Receive(reply func(from netip.Addr, link int, mac net.HardwareAddr)) {
+	var packet [128]byte
+	for _, s := range p.echo {
+		for range maxReplies {
+			_, from, err := s.ReceiveQueued(packet[:])
+			if err != nil {
+				break
+			}
+			link := 0
+			if zone := from.Addr().Zone(); zone != "" {
+				link, _ = strconv.Atoi(zone)
+			}
+			reply(from.Addr().WithZone(""), link, nil)
+		}
+	}
+	if p.arp != nil {
+		p.arp.receive(reply)
+	}
+}

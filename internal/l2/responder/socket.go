@@ -1,0 +1,182 @@
+package responder
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"sync"
+	"time"
+
+	"golang.org/x/net/bpf"
+	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not work for NDP, because they receive packets only for addresses
+// that are assigned to an interface. They would miss the unicast probes of neighbor unreachability detection (RFC 4861 section 7.3).
+type kernel struct{}
+
+// OpenARP opens a socket for ARP requests.
+func (kernel) OpenARP(link lb.Link) (Conn, error) { return openConn(link, protocolARP) }
+
+// OpenNDP opens a socket for neighbor solicitations.
+func (kernel) OpenNDP(link lb.Link) (Conn, error) { return openConn(link, protocolNDP) }
+
+func openConn(link lb.Link, p protocol) (Conn, error) {
+	etherType, filter := uint16(etherTypeARP), arpFilter
+	if p == protocolNDP {
+		etherType, filter = etherTypeIPv6, solicitationFilter
+	}
+	c, err := openPacket(link, etherType, filter)
+	if err != nil {
+		return nil, fmt.Errorf("open %s socket on %s: %w", p, link.Name, err)
+	}
+	return c, nil
+}
+
+// openLookout opens a socket for the frames in which other machines use or probe an address.
+func openLookout(link lb.Link, p protocol) (Conn, error) {
+	etherType, filter := uint16(etherTypeARP), arpUseFilter
+	if p == protocolNDP {
+		etherType, filter = etherTypeIPv6, ndpUseFilter
+	}
+	c, err := openPacket(link, etherType, filter)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// packetConn is a packet socket that is bound to a link.
+type packetConn struct {
+	*os.File
+	*memberships
+	filter func(index int, targets []span) []bpf.Instruction
+}
+
+func openPacket(link lb.Link, etherType uint16, filter func(int, []span) []bpf.Instruction) (*packetConn, error) {
+	// Without a protocol, the socket receives nothing until it is bound. The filter is set before the bind.
+	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	if err != nil {
+		return nil, os.NewSyscallError("socket", err)
+	}
+	groups := &memberships{index: link.Index, joined: map[netip.Addr]int{}}
+	c := &packetConn{File: os.NewFile(uintptr(fd), "packet:"+link.Name), memberships: groups, filter: filter}
+	var protocol [2]byte
+	binary.BigEndian.PutUint16(protocol[:], etherType)
+	to := &unix.SockaddrLinklayer{Protocol: binary.NativeEndian.Uint16(protocol[:]), Ifindex: link.Index}
+	if err := c.SetFilter(allTargets); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	if err := unix.Bind(fd, to); err != nil {
+		return nil, errors.Join(os.NewSyscallError("bind", err), c.Close())
+	}
+	return c, nil
+}
+
+// SetFilter makes the kernel drop requests for other targets.
+func (c *packetConn) SetFilter(targets []span) error {
+	program, err := bpf.Assemble(c.filter(c.index, targets))
+	if err != nil {
+		return fmt.Errorf("assemble socket filter: %w", err)
+	}
+	raw := make([]unix.SockFilter, len(program))
+	for i, in := range program {
+		raw[i] = unix.SockFilter{Code: in.Op, Jt: in.Jt, Jf: in.Jf, K: in.K}
+	}
+	socket, err := c.SyscallConn()
+	if err != nil {
+		return err
+	}
+	var optionErr error
+	err = socket.Control(func(fd uintptr) {
+		optionErr = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(raw)), Filter: &raw[0]})
+	})
+	return errors.Join(err, os.NewSyscallError("setsockopt", optionErr))
+}
+
+// writeTimeout is how long a frame may wait while the queue of the link is full.
+const writeTimeout = time.Second
+
+// Write sends a frame.
+func (c *packetConn) Write(frame []byte) (int, error) {
+	if err := c.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
+		return 0, err
+	}
+	return c.File.Write(frame)
+}
+
+// Close closes the socket and leaves all groups.
+func (c *packetConn) Close() error { return errors.Join(c.File.Close(), c.leaveAll()) }
+
+// memberships holds the joined multicast groups of one link. It joins them on IPv6 sockets, because the kernel then also sends MLD reports
+// (RFC 3810). Switches with MLD snooping need these reports. One socket holds a limited number of groups (net.core.optmem_max), so there may be several
+// sockets.
+type memberships struct {
+	index   int        // of the link
+	mu      sync.Mutex // leaveAll may be called while Join or Leave runs
+	closed  bool
+	sockets []int
+	joined  map[netip.Addr]int // for each group, the socket that holds the membership
+}
+
+// Join joins a multicast group on this link.
+func (m *memberships) Join(group netip.Addr) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed {
+		return os.ErrClosed
+	}
+	err := error(unix.ENOBUFS)
+	if n := len(m.sockets); n > 0 {
+		err = m.joinOn(m.sockets[n-1], group)
+	}
+	if errors.Is(err, unix.ENOBUFS) || errors.Is(err, unix.ENOMEM) {
+		fd, socketErr := unix.Socket(unix.AF_INET6, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+		if socketErr != nil {
+			return os.NewSyscallError("socket", socketErr)
+		}
+		if err = m.joinOn(fd, group); err == nil {
+			m.sockets = append(m.sockets, fd)
+		} else {
+			_ = unix.Close(fd)
+		}
+	}
+	return os.NewSyscallError("setsockopt", err)
+}
+
+func (m *memberships) joinOn(fd int, group netip.Addr) error {
+	err := unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_JOIN_GROUP, &unix.IPv6Mreq{Multiaddr: group.As16(), Interface: uint32(m.index)})
+	if err != nil {
+		return err
+	}
+	m.joined[group] = fd
+	return nil
+}
+
+// Leave leaves a multicast group.
+func (m *memberships) Leave(group netip.Addr) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	fd, ok := m.joined[group]
+	if !ok || m.closed {
+		return nil
+	}
+	delete(m.joined, group)
+	err := unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_LEAVE_GROUP, &unix.IPv6Mreq{Multiaddr: group.As16(), Interface: uint32(m.index)})
+	return os.NewSyscallError("setsockopt", err)
+}
+
+func (m *memberships) leaveAll() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.closed = true
+	var errs []error
+	for _, fd := range m.sockets {
+		errs = append(errs, os.NewSyscallError("close", unix.Close(fd)))
+	}
+	return errors.Join(errs...)
+}

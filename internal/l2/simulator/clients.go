@@ -1,0 +1,79 @@
+package simulator
+
+import (
+	"time"
+
+	"github.com/herald-lb/herald/internal/l2/ownership"
+)
+
+// client is a machine with an ARP cache. It keeps a connection open to each Service.
+type client struct {
+	name string
+	// checks means that the client checks its cache entries, as Linux does: three unicast requests, then three broadcasts.
+	checks bool
+	cache  [2]entry
+}
+
+type entry struct {
+	mac ownership.MAC // zero if there is no entry
+	// untold means that some speaker may not know that the client uses this node.
+	untold bool
+	// missedBurst means that a node has tried to move the client, and could not know that its frames did not arrive.
+	missedBurst bool
+	// failures counts the unanswered requests.
+	failures int
+	// missedFrame means that the last gratuitous frame was lost. The next one is not: no protocol could help if all were.
+	missedFrame bool
+}
+
+func (w *world) addClients() {
+	w.clients = []*client{{name: "the Linux host", checks: true}, {name: "the router"}}
+	for _, c := range w.clients {
+		for _, s := range w.services {
+			w.resolve(c, s)
+		}
+	}
+}
+
+// resolve sends the next request of a client, and schedules the one after it.
+func (w *world) resolve(c *client, s *service) {
+	e := &c.cache[s.index]
+	answered := false
+	if e.mac != (ownership.MAC{}) && e.failures < 3 {
+		answered = w.askOne(s, e.mac)
+	} else if answers := w.askAll(s); len(answers) > 0 {
+		answered = true
+		w.learn(c, s, answers[w.random.IntN(len(answers))], "a reply")
+	}
+	pause := time.Second
+	if e.failures++; answered {
+		e.failures, pause = 0, w.between(3*time.Second, 12*time.Second)
+	} else if e.failures == 6 {
+		e.mac = ownership.MAC{}
+	}
+	if c.checks || !answered {
+		w.after(pause, func() { w.resolve(c, s) })
+	}
+}
+
+func (w *world) hearGratuitous(c *client, s *service, mac ownership.MAC, from *node) {
+	e := &c.cache[s.index]
+	if e.missedFrame = !e.missedFrame && w.lost(); !e.missedFrame && e.mac != (ownership.MAC{}) && e.mac != mac {
+		w.learn(c, s, mac, "a gratuitous ARP of "+string(from.name))
+	}
+}
+
+func (w *world) learn(c *client, s *service, mac ownership.MAC, how string) {
+	e := &c.cache[s.index]
+	if e.mac == mac {
+		return
+	}
+	w.tell("%s uses %s for %s, after %s", c.name, w.nodes[mac[5]].name, s.address, how)
+	if w.alone && w.Old == 0 && s.local && s.pods[mac[5]].pending {
+		w.violate(1, "%s is moved to %s, whose kube-proxy does not forward to the new pod yet", c.name, w.nodes[mac[5]].name)
+	}
+	if e.mac != (ownership.MAC{}) {
+		w.checkBreak(c, s, w.nodeWith(e.mac))
+	}
+	e.mac, e.failures, e.missedBurst, e.untold = mac, 0, false, w.now < w.nodes[mac[5]].separatedUntil
+}

@@ -1,0 +1,93 @@
+package simulator
+
+import (
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// controller judges the reports of the speakers about dead nodes. Kubernetes counts all nodes as Ready.
+type controller struct {
+	reports map[lb.NodeName][]lb.Silence
+	// reportedAt holds the time at which each report last changed. deadNodes have been found dead, and are still suspected.
+	reportedAt map[lb.NodeName]time.Duration
+	deadNodes  []lb.NodeName
+}
+
+// reportLife is how long the controller believes an unchanged report.
+const reportLife = 70 * time.Second
+
+// syncReport lets a speaker write its report, if it reaches the API server. After an outage, it first has to connect again.
+func (w *world) syncReport(s *speaker) {
+	if s.reporting || s.old || !s.runs() || slices.Equal(s.machine.Status().Silences, w.reports[s.node.name]) {
+		return
+	}
+	delay := w.between(5*ms, 40*ms)
+	if s.reporting = true; !w.reachesHosts(s.node, 0) {
+		delay = 500 * ms
+	}
+	w.after(delay, func() {
+		if s.reporting = false; !s.runs() || !w.reachesHosts(s.node, 0) || w.now < s.node.silentUntil+200*ms {
+			w.syncReport(s)
+			return
+		}
+		w.reports[s.node.name], w.reportedAt[s.node.name] = s.machine.Status().Silences, w.now
+		w.judge()
+	})
+}
+
+// judge checks invariant 7 for each node that the controller newly finds dead.
+func (w *world) judge() {
+	var ready []lb.NodeName
+	reports := map[lb.NodeName][]lb.Silence{}
+	for _, n := range w.nodes {
+		if ready = append(ready, n.name); w.now < w.reportedAt[n.name]+reportLife {
+			reports[n.name] = w.reports[n.name]
+		}
+	}
+	verdict := deadpods.Judge(ready, lb.Roster{}, reports)
+	w.deadNodes = slices.DeleteFunc(w.deadNodes, func(n lb.NodeName) bool { return !slices.Contains(verdict.Suspected, n) })
+	for _, loss := range verdict.Lost {
+		if slices.Contains(w.deadNodes, loss.Node) {
+			continue
+		}
+		w.deadNodes = append(w.deadNodes, loss.Node)
+		w.tell("the controller takes out the pods on %s, on the word of %v", loss.Node, loss.Witnesses)
+		n, reported := w.named(loss.Node), w.now
+		for _, witness := range loss.Witnesses { // a witness that is cut off afterwards cannot withdraw its report
+			reported = min(reported, w.reportedAt[witness])
+		}
+		// Dropped pings look like a failure to a single witness, if the speaker of the node cannot refute that.
+		works := reported-time.Second > n.silentUntil && (len(w.nodes) > 2 || w.now >= w.hitUntil[n.index][hitAll] && (!w.Lossy || w.filtered == nil))
+		if tolerated := w.alone && w.Old == 0 && n.paused && w.now < w.changedAt+w.Tolerance; works || tolerated {
+			w.violate(7, "the pods on %s are taken out, although that node works", n.name)
+		}
+	}
+}
+
+// recordSilence has to be called after each change of the world.
+func (w *world) recordSilence() {
+	for _, n := range w.nodes {
+		if n.silentUntil = min(n.silentUntil, w.now); n.paused || !w.reachesHosts(n, 0) {
+			n.silentUntil = forever
+		}
+	}
+}
+
+// forever is later than the end of any scenario.
+const forever = 1000 * time.Hour
+
+// checkRemoval checks that the pods of a node that loses power in a healthy cluster are taken out in time.
+func (w *world) checkRemoval(n *node) {
+	if w.Lossy || w.Old > 0 || w.failed || len(w.nodes) == 2 && !w.Gateway {
+		return
+	}
+	changedAt := w.changedAt
+	w.after(500*ms+w.Tolerance*3/2, func() {
+		if w.changedAt == changedAt && !slices.Contains(w.deadNodes, n.name) {
+			w.violate(7, "the pods on %s are still in their Services", n.name)
+		}
+	})
+}

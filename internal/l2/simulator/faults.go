@@ -1,0 +1,362 @@
+package simulator
+
+import (
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/l2/ownership"
+)
+
+// Kind is a kind of fault.
+type Kind int
+
+// The kinds. If Fault.Other names a link, 0 is eth0, and odd numbers are the link of the clients.
+const (
+	PowerCut Kind = iota
+	Shutdown
+	// CablePulled: if Other/2 is odd, spanning tree blocks the port for a while after the cable is back.
+	CablePulled
+	PortBlocked
+	// SwitchFails: if Other/2 is odd, the ports keep their carrier.
+	SwitchFails
+	// UplinkFails separates Node, and the node Other, from the rest.
+	UplinkFails
+	// PingsDropped drops the pings between Node and the node Other.
+	PingsDropped
+	// Pause: if Other is odd, the node's clock stops, too.
+	Pause
+	NewMAC
+	ProxyFails
+	SpeakerCrashes
+	SpeakerHangs
+	SpeakerRestarts
+	RollingRestart
+	AllRestart
+	Drain
+	Cordon
+	Prefer
+	Unselect
+	// PodReplaced starts a pod of the local Service on the node Other, and terminates the pod on Node.
+	PodReplaced
+	kinds
+)
+
+// description says how long a kind of fault can last, and how to inject it. A fault returns its repair, or nil if it is not possible right now.
+type description struct {
+	shortest, longest time.Duration
+	inject            func(*world, *node, Fault) (repair func())
+}
+
+func (k Kind) describe() description {
+	return [kinds]description{
+		PowerCut:        {3 * time.Second, 25 * time.Second, (*world).powerCut},
+		Shutdown:        {3 * time.Second, 25 * time.Second, (*world).shutdown},
+		CablePulled:     {10 * ms, 20 * time.Second, (*world).pullCable},
+		PortBlocked:     {10 * ms, 20 * time.Second, (*world).blockPort},
+		SwitchFails:     {10 * ms, 12 * time.Second, (*world).failSwitch},
+		UplinkFails:     {10 * ms, 12 * time.Second, (*world).failUplink},
+		PingsDropped:    {time.Second, 12 * time.Second, (*world).dropPings},
+		Pause:           {50 * ms, 3 * time.Second, (*world).pause},
+		NewMAC:          {0, 0, (*world).newMAC},
+		ProxyFails:      {time.Second, 20 * time.Second, (*world).failProxy},
+		SpeakerCrashes:  {300 * ms, 12 * time.Second, (*world).crash},
+		SpeakerHangs:    {100 * ms, 12 * time.Second, (*world).hang},
+		SpeakerRestarts: {300 * ms, 5 * time.Second, (*world).restart},
+		RollingRestart:  {3 * time.Second, 12 * time.Second, (*world).rollingRestart},
+		AllRestart:      {500 * ms, 4 * time.Second, (*world).restartAll},
+		Drain:           {100 * ms, 40 * time.Second, (*world).drain},
+		Cordon:          {100 * ms, 40 * time.Second, (*world).cordon},
+		Prefer:          {100 * ms, 40 * time.Second, (*world).prefer},
+		Unselect:        {100 * ms, 40 * time.Second, (*world).unselect},
+		PodReplaced:     {500 * ms, 8 * time.Second, (*world).replacePod},
+	}[k]
+}
+
+func (w *world) inject(f Fault) {
+	w.recordUntold()
+	simple := w.active == 0 && w.now >= w.changedAt+settleTime
+	repair := f.Kind.describe().inject(w, w.nodes[f.Node%len(w.nodes)], f)
+	if repair == nil {
+		return
+	}
+	w.active, w.alone = w.active+1, simple
+	w.changed()
+	if simple && (f.Kind == PowerCut || f.Kind == CablePulled || f.Kind == PortBlocked) {
+		w.checkFailover(f)
+	}
+	if simple && f.Kind == PowerCut {
+		w.checkRemoval(w.nodes[f.Node%len(w.nodes)])
+	}
+	w.failed = w.failed || f.Kind <= Pause || f.Kind == SpeakerHangs
+	if f.Kind == SwitchFails || f.Kind <= Pause && w.active > 1 { // speakers that cannot talk count holders that never were
+		w.uncertainUntil = max(w.uncertainUntil, w.now+f.Lasts+drainTime+afterTime)
+	}
+	w.after(f.Lasts, func() {
+		repair()
+		w.active, w.alone = w.active-1, false
+		w.changed()
+	})
+}
+
+// then returns a repair that tells what it does.
+func (w *world) then(n *node, what string, repair func()) func() {
+	return func() {
+		w.tell("** %s: %s", n.name, what)
+		repair()
+	}
+}
+
+func (w *world) linkOf(f Fault) int { return f.Other % w.links() }
+
+func (w *world) powerCut(n *node, f Fault) func() {
+	if n.off || n.paused {
+		return nil
+	}
+	w.tell("** %s loses power", n.name)
+	w.hit(n, hitAll, f.Lasts+3*time.Second)
+	w.stopSpeaker(n, 0)
+	n.off, n.proxyRuns, n.hadSpeaker = true, false, false
+	return w.then(n, "boots", func() {
+		n.off, n.bootedAt = false, w.now
+		w.startSpeaker(n, w.between(time.Second, 3*time.Second))
+	})
+}
+
+func (w *world) shutdown(n *node, f Fault) func() {
+	if !n.speaker.runs() {
+		return nil
+	}
+	w.tell("** %s shuts down", n.name)
+	w.hit(n, hitAll, f.Lasts)
+	w.leave(n, false, time.Hour)
+	boot := func() { w.stopSpeaker(n, 0) }
+	w.after(600*ms, func() {
+		if repair := w.powerCut(n, f); repair != nil {
+			boot = repair
+			w.changed()
+		}
+	})
+	return func() { boot() }
+}
+
+func (w *world) pullCable(n *node, f Fault) func() {
+	link := w.linkOf(f)
+	w.tell("** %s: the cable of %s is pulled", n.name, linkNames[link])
+	w.hit(n, hitAll, f.Lasts)
+	n.ports[link].unplugged++
+	return w.then(n, "the cable of "+linkNames[link]+" is back", func() {
+		if n.ports[link].unplugged--; f.Other/2%2 == 1 {
+			if w.alone && link == w.clientLink() {
+				w.checkBlockedPort(n)
+			}
+			w.inject(Fault{Kind: PortBlocked, Node: n.index, Other: link, Lasts: w.between(0, 4*time.Second)})
+		}
+	})
+}
+
+func (w *world) blockPort(n *node, f Fault) func() {
+	link := w.linkOf(f)
+	w.tell("** %s: the switch port of %s stops forwarding", n.name, linkNames[link])
+	w.hit(n, hitAll, f.Lasts)
+	n.ports[link].blocked++
+	return w.then(n, "the switch port of "+linkNames[link]+" forwards again", func() { n.ports[link].blocked-- })
+}
+
+func (w *world) failSwitch(_ *node, f Fault) func() {
+	link := w.linkOf(f)
+	count := &w.switchOff[link]
+	if f.Other/2%2 == 1 {
+		count = &w.switchStuck[link]
+	}
+	w.tell("** the switch of %s fails; its ports keep their carrier: %t", linkNames[link], f.Other/2%2 == 1)
+	for _, n := range w.nodes {
+		w.hit(n, hitAll, f.Lasts)
+	}
+	*count++
+	return func() {
+		w.tell("** the switch of %s works again", linkNames[link])
+		*count--
+	}
+}
+
+func (w *world) failUplink(n *node, f Fault) func() {
+	if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.behindUplink }) {
+		return nil
+	}
+	other := w.nodes[f.Other%len(w.nodes)]
+	w.tell("** the switch of %s and %s loses its uplink", n.name, other.name)
+	w.hit(n, hitAll, f.Lasts)
+	w.hit(other, hitAll, f.Lasts)
+	n.behindUplink, other.behindUplink = true, true
+	return w.then(n, "the uplink is back", func() { n.behindUplink, other.behindUplink = false, false })
+}
+
+func (w *world) dropPings(n *node, f Fault) func() {
+	other := w.nodes[f.Other%len(w.nodes)]
+	if other == n || len(w.filtered) > 0 {
+		return nil
+	}
+	w.tell("** pings between %s and %s are dropped", n.name, other.name)
+	w.filtered = [][2]*node{{n, other}}
+	return func() {
+		w.tell("** pings pass again")
+		w.filtered = nil
+	}
+}
+
+func (w *world) pause(n *node, f Fault) func() {
+	if n.off || n.paused {
+		return nil
+	}
+	w.tell("** %s pauses; its clock stops: %t", n.name, f.Other%2 == 1)
+	if w.hit(n, hitPause, f.Lasts); f.Lasts > w.Tolerance-100*ms || w.Old > 0 || w.now < w.pausedUntil+time.Second {
+		w.hit(n, hitAll, f.Lasts)
+	}
+	n.paused, w.pausedUntil = true, w.now+f.Lasts
+	return w.then(n, "continues", func() {
+		if n.paused = false; f.Other%2 == 1 {
+			n.clockBehind += f.Lasts
+		}
+	})
+}
+
+func (w *world) newMAC(n *node, f Fault) func() {
+	if !n.speaker.runs() || !n.speaker.machine.Status().Started || slices.ContainsFunc(w.nodes, func(n *node) bool { return n.speaker != nil && n.speaker.old }) {
+		return nil
+	}
+	w.tell("** %s: %s gets a new MAC address", n.name, linkNames[w.linkOf(f)])
+	w.hit(n, hitAll, 0)
+	n.ports[w.linkOf(f)].mac[3]++
+	n.newMACAt, n.newMACUnheard = w.now, !w.reachesHosts(n, w.clientLink())
+	return func() {}
+}
+
+// failProxy lets the health check of kube-proxy fail. Its rules stay in the kernel.
+func (w *world) failProxy(n *node, f Fault) func() {
+	if n.proxyFailed {
+		return nil
+	}
+	set := func(failed bool) {
+		if n.proxyFailed = failed; n.speaker != nil {
+			w.deliver(n.speaker, ownership.ProxyDown(failed))
+		}
+	}
+	w.tell("** %s: kube-proxy fails", n.name)
+	w.hit(n, hitAll, f.Lasts)
+	set(true)
+	return w.then(n, "kube-proxy works again", func() { set(false) })
+}
+
+func (w *world) crash(n *node, f Fault) func() {
+	if !n.speaker.runs() {
+		return nil
+	}
+	w.tell("** %s: the speaker crashes", n.name)
+	w.closeConnections(n)
+	w.stopSpeaker(n, f.Lasts)
+	return func() {}
+}
+
+func (w *world) hang(n *node, f Fault) func() {
+	s := n.speaker
+	if !s.runs() {
+		return nil
+	}
+	w.tell("** %s: the speaker hangs", n.name)
+	w.hit(n, hitLocal, f.Lasts)
+	w.speakerEnds(s)
+	s.hangs, s.hungUntil = true, w.now+f.Lasts
+	return w.then(n, "the speaker continues", func() { s.hangs = false })
+}
+
+func (w *world) restart(n *node, f Fault) func() {
+	if !n.speaker.runs() {
+		return nil
+	}
+	w.tell("** %s: the speaker's pod is deleted", n.name)
+	w.speakerEnds(n.speaker)
+	w.leave(n, true, f.Lasts)
+	return func() {}
+}
+
+func (w *world) rollingRestart(first *node, f Fault) func() {
+	each := f.Lasts / time.Duration(len(w.nodes))
+	for i := range w.nodes {
+		w.after(time.Duration(i)*(each+700*ms), func() { w.inject(Fault{Kind: SpeakerRestarts, Node: first.index + i, Lasts: each}) })
+	}
+	return func() {}
+}
+
+func (w *world) restartAll(_ *node, f Fault) func() {
+	for _, n := range w.nodes {
+		w.after(w.between(0, 30*ms), func() { w.inject(Fault{Kind: SpeakerRestarts, Node: n.index, Lasts: w.between(100*ms, f.Lasts)}) })
+	}
+	return func() {}
+}
+
+// set changes a flag of a Node, and returns the function that changes it back.
+func (w *world) set(n *node, flag *bool, what string) func() {
+	if *flag {
+		return nil
+	}
+	w.tell("** %s is %s", n.name, what)
+	*flag = true
+	w.configChanged()
+	return w.then(n, "is no longer "+what, func() {
+		*flag = false
+		w.configChanged()
+	})
+}
+
+func (w *world) drain(n *node, _ Fault) func() {
+	return w.set(n, &w.objects[n.index].Excluded, "drained")
+}
+
+func (w *world) cordon(n *node, _ Fault) func() {
+	return w.set(n, &w.objects[n.index].Cordoned, "cordoned")
+}
+
+// choose names a node in the L2Advertisement, and returns the function that removes it.
+func (w *world) choose(n *node, field **node, what string) func() {
+	if *field != nil {
+		return nil
+	}
+	w.tell("** the L2Advertisement %s %s", what, n.name)
+	*field = n
+	w.configChanged()
+	return w.then(n, "the L2Advertisement is as before", func() {
+		*field = nil
+		w.configChanged()
+	})
+}
+
+func (w *world) prefer(n *node, _ Fault) func() { return w.choose(n, &w.preferred, "prefers") }
+
+func (w *world) unselect(n *node, _ Fault) func() {
+	return w.choose(n, &w.unselected, "no longer selects")
+}
+
+func (w *world) replacePod(n *node, f Fault) func() {
+	s, to := w.services[1], w.nodes[f.Other%len(w.nodes)]
+	old, next := &s.pods[n.index], &s.pods[to.index]
+	if to == n || !old.serving || old.terminating || next.terminating {
+		return nil
+	}
+	w.tell("** the pod on %s terminates, and a pod on %s is ready", n.name, to.name)
+	w.hit(n, hitLocal, f.Lasts)
+	old.terminating = true
+	if s.version++; !next.serving {
+		*next = pod{serving: true, pending: true}
+		w.after(w.between(0, 400*ms), func() {
+			w.tell("** %s: kube-proxy forwards to the new pod", to.name)
+			next.pending = false
+			s.version++
+			w.changed()
+		})
+	}
+	w.checkTermination(s, n, to)
+	return w.then(n, "the pod is gone", func() {
+		*old = pod{}
+		s.version++
+	})
+}

@@ -1,0 +1,166 @@
+package simulator
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// responder does what package layer2 does on the link of the clients. It lacks the periodic refresh, which would hide a missing burst.
+type responder struct {
+	// table has an entry for each Service. The address is invalid if the speaker does not answer.
+	table [2]lb.Announcement
+	// bursts numbers the bursts of each Service. A new burst ends the previous one.
+	bursts [2]int
+	macs   []lb.Neighbor
+}
+
+// burstPauses are the pauses before the frames of a burst.
+var burstPauses = [...]time.Duration{0, 100 * ms, 1000 * ms, 1100 * ms, 1300 * ms, 1500 * ms}
+
+func (w *world) serviceAt(a netip.Addr) *service {
+	return w.services[slices.IndexFunc(w.services, func(s *service) bool { return s.address == a })]
+}
+
+func draws(an lb.Announcement) bool { return an.Address.IsValid() && an.Role == lb.Owner }
+
+func (w *world) setAnswers(s *speaker, a *ownership.Actions) {
+	if a.MACs != nil {
+		s.macs = a.MACs
+	}
+	for _, an := range a.Answer {
+		svc := w.serviceAt(an.Address)
+		before := s.table[svc.index]
+		w.tell("%s: answers for %s", s.node.name, an)
+		w.setAnswer(s, svc, an)
+		if draws(an) && (!draws(before) || before.Absent != an.Absent || before.Bursts != an.Bursts) {
+			w.burst(s, svc)
+		}
+	}
+	for _, address := range a.Withdraw {
+		w.tell("%s: withdraws %s", s.node.name, address)
+		w.setAnswer(s, w.serviceAt(address), lb.Announcement{})
+	}
+	if a.Refresh && slices.ContainsFunc(s.table[:], func(an lb.Announcement) bool { return an.Address.IsValid() }) {
+		for _, delay := range ownership.RefreshTimes {
+			w.whenAwake(s, delay, func() {
+				for _, svc := range w.services {
+					w.sendGratuitous(s, svc)
+				}
+			})
+		}
+	}
+}
+
+func (w *world) setAnswer(s *speaker, svc *service, an lb.Announcement) {
+	w.recordHolders(svc)
+	s.table[svc.index] = an
+	w.recordHolders(svc)
+}
+
+// reopenSockets starts the bursts that a new socket sends.
+func (w *world) reopenSockets(s *speaker) {
+	link := w.clientLink()
+	if s.links != nil && w.hasCarrier(s.node, link) && (!s.links[link].ARP || ownership.MACOf(s.links[link].MAC) != s.node.ports[link].mac) {
+		w.whenAwake(s, ms/10, func() {
+			for _, svc := range w.services {
+				w.burst(s, svc)
+			}
+		})
+	}
+}
+
+// whenAwake runs a function after a delay, or when the process continues after that.
+func (w *world) whenAwake(s *speaker, delay time.Duration, do func()) {
+	w.after(delay, func() {
+		if s.answers() {
+			do()
+		} else if s.node.speaker == s {
+			w.whenAwake(s, 100*ms, do)
+		}
+	})
+}
+
+func (w *world) burst(s *speaker, svc *service) {
+	s.bursts[svc.index]++
+	number, frame := s.bursts[svc.index], 0
+	var next func()
+	next = func() {
+		if s.bursts[svc.index] != number || !draws(s.table[svc.index]) {
+			return
+		}
+		w.sendGratuitous(s, svc)
+		if frame++; frame < len(burstPauses) {
+			w.whenAwake(s, burstPauses[frame], next)
+		}
+	}
+	w.whenAwake(s, 0, next)
+}
+
+// macFor returns the MAC address that a speaker gives out for a Service. The result "known" is false if that is the unknown address of another node.
+func (w *world) macFor(s *speaker, svc *service) (mac ownership.MAC, known bool) {
+	link, absent := w.clientLink(), s.table[svc.index].Absent
+	if absent == "" {
+		return s.node.ports[link].mac, true
+	}
+	for _, n := range s.macs {
+		if n.Node == absent && n.Link == link+1 {
+			return ownership.MACOf(n.MAC), true
+		}
+	}
+	return mac, false
+}
+
+func (w *world) sendGratuitous(s *speaker, svc *service) {
+	link := w.clientLink()
+	mac, known := w.macFor(s, svc)
+	if !known || !draws(s.table[svc.index]) || s.leaving {
+		return
+	}
+	for _, n := range w.nodes {
+		if other := n.speaker; other != nil && other != s && mac != n.ports[link].mac && w.connected(s.node, n, link) {
+			if an := other.table[svc.index]; an.Address.IsValid() && an.Role != lb.PreviousOwner && !w.lost() {
+				w.deliver(other, ownership.Claim{Address: svc.address, MAC: mac})
+			}
+			w.show(other, ownership.Sighting{Address: svc.address, MAC: mac, Source: s.node.ports[link].mac, Broadcast: true})
+		}
+	}
+	for _, c := range w.clients {
+		if e := &c.cache[svc.index]; w.reachesHosts(s.node, link) {
+			w.hearGratuitous(c, svc, mac, s.node)
+		} else if e.mac != mac && (w.hasCompany(s.node) || w.isAlone(s.node)) {
+			e.missedBurst = true
+		}
+	}
+}
+
+// askAll returns the answers to a broadcast request.
+func (w *world) askAll(svc *service) (answers []ownership.MAC) {
+	for _, n := range w.nodes {
+		if s := n.speaker; s.answers() && w.reachesHosts(n, w.clientLink()) {
+			if an := s.table[svc.index]; an.Address.IsValid() && an.Role != lb.PreviousOwner {
+				if mac, known := w.macFor(s, svc); known {
+					answers = append(answers, mac)
+				}
+			}
+		}
+	}
+	return answers
+}
+
+// askOne reports whether a unicast request gets an answer.
+func (w *world) askOne(svc *service, mac ownership.MAC) bool {
+	n := w.nodeWith(mac)
+	return n != nil && n.speaker.answers() && w.reachesHosts(n, w.clientLink()) && n.speaker.table[svc.index].Address.IsValid()
+}
+
+// nodeWith returns the node that has a MAC address now, or nil.
+func (w *world) nodeWith(mac ownership.MAC) *node {
+	if n := w.nodes[mac[5]]; n.ports[w.clientLink()].mac == mac {
+		return n
+	}
+	return nil
+}

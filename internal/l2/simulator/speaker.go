@@ -1,0 +1,193 @@
+package simulator
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// speaker is the process of a speaker.
+type speaker struct {
+	node      *node
+	machine   *ownership.Machine
+	old       bool
+	began     time.Duration
+	hangs     bool
+	hungUntil time.Duration
+	// leaving means that the Machine has stopped, while the sockets still answer.
+	leaving bool
+
+	inbox   []ownership.Event
+	replies ownership.Replies
+	// next is the time for which the Machine has asked, and "wake" the time at which it gets its next step.
+	next, wake time.Duration
+	// repeats counts the steps in a row that asked for another step at once.
+	repeats int
+	// busyUntil is the time until which timers are punctual, because this speaker has received something.
+	busyUntil time.Duration
+
+	links               ownership.Links
+	version             int
+	serviceVersions     [2]int
+	watching, reporting bool
+	// announces holds the status of each Service.
+	announces [2]bool
+
+	gossip
+	responder
+	lookout
+}
+
+// runs reports whether the Machine gets CPU time.
+func (s *speaker) runs() bool { return s.answers() && !s.leaving }
+
+// answers reports whether the sockets are served.
+func (s *speaker) answers() bool {
+	return s != nil && s.node.speaker == s && !s.hangs && !s.node.paused
+}
+
+func peerOf(n *node) ownership.Peer {
+	return ownership.Peer{Name: n.name, Addr: netip.AddrPortFrom(addressOf(n, 0), 7946)}
+}
+
+func (w *world) named(name lb.NodeName) *node { return w.nodes[name[0]-'A'] }
+
+// startSpeaker starts a speaker after a delay, as soon as its node reaches the API server.
+func (w *world) startSpeaker(n *node, delay time.Duration) {
+	starts := n.starts
+	w.after(delay, func() {
+		switch {
+		case n.starts != starts || n.off || n.speaker != nil:
+			return
+		case n.paused || !w.reachesHosts(n, 0):
+			w.startSpeaker(n, time.Second)
+			return
+		}
+		config := ownership.Config{Self: peerOf(n), Run: 1 + w.random.Uint32()/2, Interval: interval, RestartTime: restartTime}
+		s := &speaker{node: n, machine: ownership.New(config), old: n.runsOld, began: w.now, wake: w.now, next: w.now}
+		s.gossip = gossip{members: make([]member, len(w.nodes)), report: ownership.Report{Unusable: true, Run: config.Run}}
+		pods := ownership.Pods{Restarted: n.hadSpeaker}
+		for _, other := range w.nodes {
+			pods.Peers = append(pods.Peers, peerOf(other))
+		}
+		n.speaker, n.hadSpeaker, n.runsOld, n.proxyRuns = s, true, false, true
+		w.tell("%s: a speaker starts", n.name)
+		w.speakerStarts(s)
+		w.deliver(s, pods)
+		w.deliver(s, ownership.ProxyDown(n.proxyFailed))
+		w.search(s)
+		w.changed()
+	})
+}
+
+// stopSpeaker ends the process of a speaker. Its successor starts after the given time, unless the node is off.
+func (w *world) stopSpeaker(n *node, successor time.Duration) {
+	if s := n.speaker; s != nil {
+		w.speakerEnds(s)
+		n.stoppedAt = w.now
+	}
+	n.speaker = nil
+	n.starts++
+	w.startSpeaker(n, successor)
+}
+
+// leave stops a speaker in the normal way.
+func (w *world) leave(n *node, returns bool, successor time.Duration) {
+	s := n.speaker
+	w.broadcast(s, ownership.Message{Leaving: n.name, Returns: returns})
+	s.leaving = true
+	w.after(500*ms, func() {
+		if n.speaker == s {
+			w.stopSpeaker(n, successor)
+			w.changed()
+		}
+	})
+}
+
+func (w *world) deliver(s *speaker, e ownership.Event) {
+	s.inbox, s.wake, s.busyUntil = append(s.inbox, e), w.now, w.now+20*ms
+}
+
+func (w *world) syncLinks(s *speaker) {
+	for link := range w.links() {
+		if s.links == nil || s.links[link].ARP != w.hasCarrier(s.node, link) || ownership.MACOf(s.links[link].MAC) != s.node.ports[link].mac {
+			w.reopenSockets(s)
+			s.links = w.linksOf(s.node)
+			w.deliver(s, s.links)
+			return
+		}
+	}
+}
+
+// step runs the Machine of a speaker, and carries out its actions.
+func (w *world) step(s *speaker) {
+	n := s.node
+	s.inbox = append(s.inbox, &s.replies)
+	a := s.machine.Step(w.now-n.clockBehind, s.inbox...)
+	s.inbox, s.replies = s.inbox[:0], s.replies[:0]
+	for _, note := range a.Notes {
+		w.tell("%s: %s %s %s", n.name, note.Text, note.Node, note.Link)
+	}
+	for _, v := range a.Verdicts {
+		s.announces[v.Key.Name[0]-'a'] = v.Now.Announces()
+		w.recordElection(v)
+	}
+	if w.setAnswers(s, a); a.StatusChanged {
+		w.syncReport(s)
+		w.checkAlarms(s)
+	}
+	w.lookOut(s, a)
+	for _, to := range a.Pings {
+		if w.answersPing(n, to) {
+			s.replies = append(s.replies, to)
+		}
+	}
+	w.gossipFor(s, a)
+	if a.Nodes != nil {
+		w.after(2*ms, func() { w.deliver(s, w.neighborsOf(n)) })
+	}
+	if s.repeats++; a.Next > w.now-n.clockBehind {
+		s.repeats = 0
+	} else if s.repeats > 100 {
+		w.violate(0, "the speaker on %s never sleeps", n.name)
+	}
+	s.next = min(a.Next, w.now+time.Hour) + n.clockBehind
+	if s.wake = s.next; s.next > w.now && len(a.Pings) == 0 && w.now >= s.busyUntil {
+		s.wake = max(s.next, w.now+lateness(w.now-w.changedAt))
+	}
+}
+
+// lateness returns the shortest pause of a speaker, depending on the time since the last change of the world.
+func lateness(calm time.Duration) time.Duration {
+	switch {
+	case calm < 150*ms:
+		return 0
+	case calm < 400*ms:
+		return 20 * ms
+	case calm < 2600*ms:
+		return 150 * ms
+	case calm < 6*time.Second:
+		return 400 * ms
+	}
+	return 1500 * ms
+}
+
+func (w *world) neighborsOf(n *node) (table ownership.Neighbors) {
+	for link := range w.links() {
+		if !w.hasAddress(link) {
+			continue
+		}
+		for _, other := range w.nodes {
+			if other != n && w.connected(n, other, link) {
+				table.Nodes = append(table.Nodes, lb.Neighbor{Node: other.name, Link: link + 1, MAC: slices.Clone(other.ports[link].mac[:])})
+			}
+		}
+		if w.Gateway {
+			table.Hosts = append(table.Hosts, routerOf(link))
+		}
+	}
+	return table
+}

@@ -1,0 +1,170 @@
+package simulator
+
+import (
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// strangers are the machines outside the cluster that answer ARP. The clients ignore them: no load balancer can serve an address that two machines use.
+type strangers struct {
+	// chance is separate, so that these machines change no other delay or loss.
+	chance *rand.Rand
+	// intruded means that the stranger has the address of the first Service. missed means that its last answer was lost.
+	intruded, missed bool
+	requests         uint64
+}
+
+// lookout does what responder.Lookout does.
+type lookout struct {
+	listening  []netip.Addr
+	defendedAt time.Duration
+	// askedAt is the time of the last request of the controller, and "checked" the ID of the last result.
+	askedAt time.Duration
+	checked uint64
+}
+
+var strangerMAC, proxyMAC = ownership.MAC{6, 0, 0, 0, 0, 1}, ownership.MAC{6, 0, 0, 0, 0, 2}
+
+// taken is the address of the stranger, and nobody has the address "unused".
+func (w *world) taken() netip.Addr  { return netip.AddrFrom4([4]byte{10, byte(w.clientLink()), 0, 200}) }
+func (w *world) unused() netip.Addr { return w.taken().Next() }
+
+func (w *world) addStrangers() {
+	w.chance = rand.New(rand.NewPCG(w.Seed, 2))
+	if !w.Stranger && !w.Proxy {
+		return
+	}
+	w.after(ready-boot, w.requestProbe)
+	w.after(ready-boot+between(w.chance, 0, 30*time.Second), func() {
+		if w.intruded = w.Stranger; w.intruded && w.chance.IntN(2) == 0 {
+			w.claim()
+		}
+	})
+}
+
+// claim sends the gratuitous frames of the stranger.
+func (w *world) claim() {
+	w.tell("** another machine announces %s", w.services[0].address)
+	for i := range 3 {
+		w.after(time.Duration(i)*2*time.Second, func() {
+			for _, n := range w.nodes {
+				if w.reachesHosts(n, w.clientLink()) {
+					w.show(n.speaker, ownership.Sighting{Address: w.services[0].address, MAC: strangerMAC, Source: strangerMAC, Broadcast: true})
+				}
+			}
+		})
+	}
+}
+
+// requestProbe asks some speaker for a probe, again and again.
+func (w *world) requestProbe() {
+	if s := w.nodes[w.chance.IntN(len(w.nodes))].speaker; s.runs() && !s.old {
+		w.requests++
+		s.askedAt = w.now
+		w.deliver(s, ownership.Probe{ID: w.requests, Addresses: []netip.Addr{w.taken(), w.unused()}})
+	}
+	w.after(between(w.chance, 7*time.Second, 20*time.Second), w.requestProbe)
+}
+
+// show passes a frame on the link of the clients to a speaker.
+func (w *world) show(s *speaker, frame ownership.Sighting) {
+	if frame.Link = linkNames[w.clientLink()]; s.answers() && slices.Contains(s.listening, frame.Address) && frame.MAC != s.node.ports[w.clientLink()].mac {
+		w.deliver(s, frame)
+	}
+}
+
+func (w *world) lookOut(s *speaker, a *ownership.Actions) {
+	if a.Listen != nil {
+		s.listening = a.Listen.Addresses
+	}
+	for range a.Defend {
+		if w.now < s.defendedAt+10*time.Second {
+			w.violate(8, "%s defends an address twice within %s", s.node.name, w.now-s.defendedAt)
+		}
+		s.defendedAt = w.now
+	}
+	queries := a.Queries
+	if a.Round != nil {
+		queries = slices.Concat(a.Round.Queries, queries)
+		w.deliver(s, ownership.Asked(a.Round.ID))
+	}
+	for _, q := range queries {
+		if q.Link == linkNames[w.clientLink()] {
+			w.query(s, q.Address)
+		}
+	}
+}
+
+// query lets every machine answer that has an address.
+func (w *world) query(s *speaker, a netip.Addr) {
+	link := w.clientLink()
+	answer := func(mac, source ownership.MAC) { w.show(s, ownership.Sighting{Address: a, MAC: mac, Source: source}) }
+	if w.reachesHosts(s.node, link) && w.Proxy {
+		answer(proxyMAC, proxyMAC)
+	}
+	if w.reachesHosts(s.node, link) && (w.Stranger && a == w.taken() || w.intruded && a == w.services[0].address) {
+		if w.missed = w.Lossy && !w.missed && w.chance.IntN(10) == 0; !w.missed {
+			answer(strangerMAC, strangerMAC)
+		}
+	}
+	for _, n := range w.nodes {
+		if n == s.node || n.paused || !w.connected(s.node, n, link) {
+			continue
+		}
+		if own := n.ports[link].mac; a == addressOf(n, 0) {
+			answer(own, own)
+		}
+		for _, svc := range w.services {
+			if svc.address != a || !n.speaker.answers() {
+				continue
+			}
+			if mac, known := w.macFor(n.speaker, svc); known && n.speaker.table[svc.index].Address.IsValid() && n.speaker.table[svc.index].Role != lb.PreviousOwner {
+				answer(mac, n.ports[link].mac)
+			}
+		}
+	}
+}
+
+// checkAlarms checks invariant 8, and the first half of invariant 9. A node that is cut off while it asks cannot find out who has answered.
+func (w *world) checkAlarms(s *speaker) {
+	status := s.machine.Status()
+	for _, c := range status.Conflicts {
+		if c.Node == "" && c.MAC != strangerMAC.String() && !s.old {
+			w.violate(8, "%s reports that %s", s.node.name, c)
+		}
+	}
+	if status.Probed.ID == s.checked {
+		return
+	}
+	s.checked = status.Probed.ID
+	var want []lb.Conflict
+	if w.Stranger {
+		want = []lb.Conflict{{Address: w.taken(), MAC: strangerMAC.String()}}
+	}
+	switch got := status.Probed.Used; {
+	case slices.Equal(got, want):
+	case len(got) > 0:
+		w.violate(8, "the probe of %s finds that %s", s.node.name, got)
+	case w.changedAt < s.askedAt && w.reachesHosts(s.node, w.clientLink()):
+		w.violate(9, "the probe of %s does not find %s", s.node.name, w.taken())
+	}
+}
+
+// checkConflictIsReported checks the second half of invariant 9. The owner may need two of its periodic queries.
+func (w *world) checkConflictIsReported() {
+	if !w.Stranger || w.violation != nil {
+		return
+	}
+	owner, limit := w.firstRanked(w.services[0]).speaker, w.now+5*time.Minute
+	missing := func() bool {
+		return !slices.Contains(owner.machine.Status().Conflicts, lb.Conflict{Address: w.services[0].address, MAC: strangerMAC.String()})
+	}
+	if w.runWhile(func() bool { return w.now < limit && missing() }); missing() {
+		w.violate(9, "%s does not report the machine that uses %s", owner.node.name, w.services[0].address)
+	}
+}

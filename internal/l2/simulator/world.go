@@ -1,0 +1,258 @@
+package simulator
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// The speakers run with shorter times than their defaults, so that scenarios stay short.
+const (
+	drainTime   = 20 * time.Second
+	restartTime = 8 * time.Second
+	interval    = 50 * time.Millisecond
+)
+
+// The clock starts at "boot". The first fault can come at "ready".
+const (
+	boot  = time.Hour
+	ready = boot + 4*time.Second
+)
+
+const ms = time.Millisecond
+
+// world is the state of a running scenario.
+type world struct {
+	Scenario
+	random *rand.Rand
+	story  io.Writer // nil unless a story is wanted
+	now    time.Duration
+	timers []timer // sorted, the next one last
+
+	nodes []*node
+	// switchOff counts the faults of each network's switch that take the carrier, and switchStuck those that leave it.
+	switchOff, switchStuck [2]int
+	// filtered holds pairs of nodes between which pings are dropped.
+	filtered [][2]*node
+	cluster
+	clients []*client
+	controller
+	strangers
+	checker
+}
+
+// node is a machine of the cluster.
+type node struct {
+	index int
+	name  lb.NodeName
+	off   bool
+	// bootedAt is the time of the last boot. A node forwards packets once kube-proxy has started.
+	bootedAt     time.Duration
+	proxyRuns    bool
+	proxyFailed  bool
+	paused       bool
+	clockBehind  time.Duration
+	ports        [2]port
+	behindUplink bool // the node is on a second switch, whose uplink has failed
+	// speaker is nil while no speaker runs.
+	speaker *speaker
+	// runsOld means that the next speaker is of the previous release. hadSpeaker means that one has run since the boot.
+	runsOld, hadSpeaker bool
+	// unsure means that the node cannot know whether its link to the clients works again.
+	unsure bool
+	// missedChange means that the node has been without gossip since a change that no two speakers could talk about.
+	missedChange bool
+	// cutSince is the time since which that link has dropped all frames, or 0.
+	cutSince time.Duration
+	// separatedUntil is the time from which all other speakers know what this one does.
+	separatedUntil time.Duration
+	// newMACUnheard means that the node was cut off from the clients at the time newMACAt.
+	newMACAt      time.Duration
+	newMACUnheard bool
+	// silentUntil is the last time at which the node was paused or cut off from the API server.
+	silentUntil time.Duration
+	// stoppedAt is the time at which the last speaker ended.
+	stoppedAt time.Duration
+	// starts counts the stops of speakers. It cancels a pending start.
+	starts int
+}
+
+// port is a link of a node with its switch port.
+type port struct {
+	mac                ownership.MAC
+	unplugged, blocked int
+}
+
+type timer struct {
+	at time.Duration
+	do func()
+}
+
+func newWorld(s Scenario, story io.Writer) *world {
+	w := &world{Scenario: s, random: rand.New(rand.NewPCG(s.Seed, 1)), story: story, now: boot}
+	for i := range s.Nodes {
+		n := &node{index: i, name: lb.NodeName([]byte{'A' + byte(i)}), proxyRuns: true, runsOld: i < s.Old}
+		for link := range n.ports {
+			n.ports[link].mac = ownership.MAC{2, 0, 0, 0, byte(link), byte(i)}
+		}
+		w.nodes = append(w.nodes, n)
+	}
+	w.hitUntil = make([][hitKinds]time.Duration, s.Nodes)
+	w.reports, w.reportedAt = map[lb.NodeName][]lb.Silence{}, map[lb.NodeName]time.Duration{}
+	w.addCluster()
+	for _, n := range w.nodes {
+		w.startSpeaker(n, 0)
+	}
+	w.after(ready-boot-2*time.Second, w.addServices)
+	w.after(ready-boot-200*ms, w.addClients)
+	w.addStrangers()
+	for _, f := range s.Faults {
+		w.after(ready-boot+f.At, func() { w.inject(f) })
+	}
+	return w
+}
+
+// run runs until the cluster has been calm for the drain time, or an invariant is violated.
+func (w *world) run() *Violation {
+	last := ready
+	for _, f := range w.Faults {
+		last = max(last, ready+f.At)
+	}
+	w.runWhile(func() bool { return w.now < max(last, w.changedAt)+calmTime || w.active > 0 })
+	if w.violation == nil {
+		w.checkEnd()
+	}
+	w.checkConflictIsReported()
+	return w.violation
+}
+
+func (w *world) runWhile(goesOn func() bool) {
+	for w.violation == nil && goesOn() {
+		next, due := ownership.Never, (*speaker)(nil)
+		for _, n := range w.nodes {
+			if s := n.speaker; s != nil && s.wake < next && s.runs() {
+				next, due = s.wake, s
+			}
+		}
+		if first := w.timers[len(w.timers)-1]; first.at <= next {
+			w.now, w.timers = first.at, w.timers[:len(w.timers)-1]
+			first.do()
+			continue
+		}
+		w.now = max(w.now, next)
+		w.step(due)
+	}
+}
+
+// after runs a function after a delay. Functions for the same time run in the order in which they were added.
+func (w *world) after(delay time.Duration, do func()) {
+	i := len(w.timers)
+	for i > 0 && w.timers[i-1].at <= w.now+delay {
+		i--
+	}
+	w.timers = slices.Insert(w.timers, i, timer{w.now + delay, do})
+}
+
+func (w *world) between(low, high time.Duration) time.Duration { return between(w.random, low, high) }
+
+func (w *world) lost() bool { return w.Lossy && w.random.IntN(10) == 0 }
+
+func (w *world) tell(format string, args ...any) {
+	if w.story != nil {
+		fmt.Fprintf(w.story, "%9.3f  %s\n", (w.now - ready).Seconds(), fmt.Sprintf(format, args...))
+	}
+}
+
+// links returns the number of links of each node.
+func (w *world) links() int { return min(2, 1+int(w.Topology)) }
+
+// clientLink returns the link that leads to the clients.
+func (w *world) clientLink() int { return w.links() - 1 }
+
+func (w *world) hasAddress(link int) bool { return link == 0 || w.Topology == TwoNetworks }
+
+var linkNames = [...]string{"eth0", "eth1"}
+
+func addressOf(n *node, link int) netip.Addr {
+	return netip.AddrFrom4([4]byte{10, byte(link), 0, byte(10 + n.index)})
+}
+
+func routerOf(link int) netip.Addr { return netip.AddrFrom4([4]byte{10, byte(link), 0, 1}) }
+
+func (w *world) hasCarrier(n *node, link int) bool {
+	return !n.off && n.ports[link].unplugged == 0 && w.switchOff[link] == 0
+}
+
+// onSwitch reports whether the switch forwards the frames of a node.
+func (w *world) onSwitch(n *node, link int) bool {
+	return w.hasCarrier(n, link) && n.ports[link].blocked == 0 && w.switchStuck[link] == 0
+}
+
+// connected reports whether frames pass between two nodes.
+func (w *world) connected(a, b *node, link int) bool {
+	return w.onSwitch(a, link) && w.onSwitch(b, link) && a.behindUplink == b.behindUplink
+}
+
+// reachesHosts reports whether frames pass between a node and the clients or the API server.
+func (w *world) reachesHosts(n *node, link int) bool { return w.onSwitch(n, link) && !n.behindUplink }
+
+// answersPing reports whether a ping gets an answer.
+func (w *world) answersPing(from *node, to ownership.Target) bool {
+	a := to.Addr.As4()
+	link := int(a[1])
+	if to.Link != 0 {
+		link = to.Link - 1
+	}
+	if a[3] == 1 {
+		return w.reachesHosts(from, link) && !w.lost()
+	}
+	n := w.nodes[a[3]-10]
+	if to.Link != 0 && to.MAC != n.ports[link].mac || w.dropsPings(from, n) {
+		return false
+	}
+	return w.connected(from, n, link) && !n.paused && !w.lost()
+}
+
+func (w *world) dropsPings(a, b *node) bool {
+	return slices.Contains(w.filtered, [2]*node{a, b}) || slices.Contains(w.filtered, [2]*node{b, a})
+}
+
+func (w *world) linksOf(n *node) ownership.Links {
+	var out ownership.Links
+	for link := range w.links() {
+		mac := n.ports[link].mac
+		l := lb.Link{Name: linkNames[link], Index: link + 1, MAC: mac[:], ARP: w.hasCarrier(n, link)}
+		if w.hasAddress(link) {
+			l.Addrs = []netip.Prefix{netip.PrefixFrom(addressOf(n, link), 24)}
+		}
+		if !l.ARP {
+			l.UnusableReason = lb.NoCarrier
+		}
+		out = append(out, l)
+	}
+	return out
+}
+
+// changed has to be called after each change of the world.
+func (w *world) changed() {
+	w.changedAt = w.now
+	w.recordSilence()
+	for _, n := range w.nodes {
+		if s := n.speaker; s != nil {
+			w.syncLinks(s)
+			w.syncGossip(s)
+			w.syncAPI(s)
+			w.syncReport(s)
+			if soon := max(s.next, w.now+w.between(0, interval)); soon < s.wake {
+				s.wake = soon
+			}
+		}
+	}
+	w.checkLater()
+}
