@@ -17,6 +17,8 @@ const module = "github.com/herald-lb/herald"
 // pure may import internal/process/wake.
 type rule struct {
 	mayImport []string
+	// parts is the folder with the parts of a program. They may import each other.
+	parts string
 	// reason explains why the package may not import more.
 	reason string
 	// pure means that the result of the package depends only on its arguments: no goroutine, clock, logger or client.
@@ -39,7 +41,7 @@ var (
 	core   = []string{"internal/lb", "internal/config"}
 )
 
-// rules is the table of packages in ARCHITECTURE.md.
+// rules says what each package may import. The control loops of the controller and of the speaker have the rule of their program: see ruleOf.
 var rules = map[string]rule{
 	"api":         {reason: independent},
 	"config":      {reason: independent},
@@ -97,9 +99,9 @@ var rules = map[string]rule{
 	"internal/net/nstest":      {reason: independent},
 	"internal/process":         {reason: processSetup, mayImport: []string{"internal/kube/access", "internal/process/logging", "internal/process/metrics"}},
 
-	"controller": {reason: program, mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/controller/deadpods", "internal/ipam", "internal/controller/leader", "internal/plan", "internal/diagnosis/statuspage", "internal/controller/webhook"})},
-	"speaker": {reason: program, mayImport: slices.Concat(apis, core, common,
+	"controller": {reason: program, parts: "internal/controller/", mayImport: slices.Concat(apis, core, common,
+		[]string{"internal/ipam", "internal/plan", "internal/diagnosis/statuspage"})},
+	"speaker": {reason: program, parts: "internal/speaker/", mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/ownership", "internal/l2/driver", "internal/apiaddress/member"})},
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/apiaddress"})},
 }
@@ -116,9 +118,9 @@ var wrapped = map[string]string{
 
 func TestImports(t *testing.T) {
 	for _, pkg := range packages(t) {
-		rule, ok := rules[pkg.name()]
+		rule, ok := ruleOf(pkg.name())
 		if !ok {
-			t.Errorf("package %s has no rule: add one here and in the table of ARCHITECTURE.md", pkg.name())
+			t.Errorf("package %s has no rule: add one to the table in this file", pkg.name())
 			continue
 		}
 		for _, imported := range pkg.Imports {
@@ -129,10 +131,25 @@ func TestImports(t *testing.T) {
 	}
 }
 
+// ruleOf returns the rule of a package. A package below internal/controller or internal/speaker is a part of that program, unless it has its own rule.
+func ruleOf(name string) (rule, bool) {
+	if r, ok := rules[name]; ok {
+		return r, true
+	}
+	for _, program := range []string{"controller", "speaker"} {
+		if r := rules[program]; strings.HasPrefix(name, r.parts) {
+			return r, true
+		}
+	}
+	return rule{}, false
+}
+
 // violation returns what is wrong with an import, or "".
 func (r rule) violation(importer, imported string) string {
 	if local, ok := strings.CutPrefix(imported, module+"/"); ok {
-		if local == "internal/process/version" || local == "internal/process/wake" && !r.pure || slices.Contains(r.mayImport, local) {
+		isForAll := local == "internal/process/version" || local == "internal/process/wake" && !r.pure
+		isPart := r.parts != "" && strings.HasPrefix(local, r.parts)
+		if isForAll || isPart || slices.Contains(r.mayImport, local) {
 			return ""
 		}
 		return fmt.Sprintf("%s imports %s: %s", importer, local, r.reason)
@@ -163,6 +180,8 @@ func TestForbiddenImports(t *testing.T) {
 		"internal/lb imports another package":             {"internal/lb", module + "/internal/plan", true},
 		"an I/O package imports another I/O package":      {"internal/l2/responder", module + "/internal/net/link", true},
 		"the controller imports a package of the speaker": {"controller", module + "/internal/l2/responder", true},
+		"a part of the speaker imports the controller's":  {"internal/speaker/new", module + "/internal/controller/leader", true},
+		"a part of the controller imports another":        {"internal/controller/new", module + "/internal/controller/leader", false},
 		"a pure package uses the API server":              {"internal/ipam", "k8s.io/client-go/kubernetes", true},
 		"a pure package uses files":                       {"internal/plan", "os", true},
 		"the speaker imports memberlist":                  {"speaker", "github.com/hashicorp/memberlist", true},
@@ -177,7 +196,8 @@ func TestForbiddenImports(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			violation := rules[test.importer].violation(test.importer, test.imported)
+			rule, _ := ruleOf(test.importer)
+			violation := rule.violation(test.importer, test.imported)
 			if got := violation != ""; got != test.forbidden {
 				t.Errorf("violation for %s importing %s: %q, want a violation: %t", test.importer, test.imported, violation, test.forbidden)
 			}
