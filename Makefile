@@ -139,12 +139,20 @@ chart: ## Copy CRDs, roles, webhook and dashboard from config/ into the chart
 	cp $(CHART)/values.yaml $(CHART)/files/values.yaml
 	sed -i -e 's/^version: .*/version: $(VERSION:v%=%)/' -e 's/^appVersion: .*/appVersion: $(VERSION)/' $(CHART)/Chart.yaml
 
+# Where `make reference` writes the pages.
+REFERENCE := website/content/docs
+
+.PHONY: reference
+reference: binaries ## Generate the reference pages of the manual from the code, the manifests and the chart
+	go build -C tools -o ../build/bin/ ./reference
+	build/bin/reference $(BIN)/controller $(BIN)/speaker $(REFERENCE)
+
 .PHONY: clean
 clean: ## Remove build/ and dist/
 	rm -rf build dist
 
 .PHONY: website
-website: binaries ## Build the documentation site into build/website; BASE_URL is where it will be served
+website: ## Build the documentation site into build/website; BASE_URL is where it will be served
 	tools/website.sh
 
 .PHONY: screenshots

@@ -18,8 +18,12 @@ stale=0
 for folder in api config; do
 	diff -rq "$folder" "$copy/$folder" | sed "s#$copy/#freshly generated #" || stale=1
 done
+make reference REFERENCE="$copy/reference" >"$copy/log" 2>&1 || { cat "$copy/log" >&2; exit 1; }
+for page in $(cd "$copy/reference" && find . -type f -printf '%P\n'); do
+	cmp -s "website/content/docs/$page" "$copy/reference/$page" || { echo "website/content/docs/$page differs from the freshly generated page" && stale=1; }
+done
 if [ $stale = 1 ]; then
-	echo "Generated files are not up to date. Run: make generate manifests chart" >&2
+	echo "Generated files are not up to date. Run: make generate manifests chart reference" >&2
 	exit 1
 fi
 echo "Generated files are up to date."

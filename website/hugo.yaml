@@ -9,10 +9,6 @@ disableKinds: [taxonomy, term, RSS]
 module:
   imports:
     - path: github.com/imfing/hextra
-  mounts:
-    - {source: content, target: content}
-    # The reference, which tools/website.sh generates.
-    - {source: ../build/reference, target: content/docs}
 
 outputs:
   home: [html, llms]

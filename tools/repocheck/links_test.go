@@ -34,9 +34,8 @@ func markdownFiles(t *testing.T) []string {
 	return files
 }
 
-// Readers of a clone have no website, so links name files. Only pages of the website may link to the generated pages, which "make website" checks.
+// Readers of a clone have no website, so links name files.
 func TestLinksOpenInAClone(t *testing.T) {
-	generated := inSources(t, `\{"(\S+\.md)"`, "tools/reference/main.go")
 	for _, file := range markdownFiles(t) {
 		for _, match := range link.FindAllStringSubmatch(code.ReplaceAllString(readText(t, file), ""), -1) {
 			name, anchor, _ := strings.Cut(match[1], "#")
@@ -48,7 +47,6 @@ func TestLinksOpenInAClone(t *testing.T) {
 			case publishedCopy.MatchString(name):
 				t.Errorf("%s links to %s: use the relative path of the file", file, match[1])
 			case strings.Contains(name, ":"): // another site
-			case strings.HasPrefix(file, "website/") && slices.Contains(generated, strings.TrimPrefix(target, "website/content/docs/")):
 			case !isFile(target):
 				t.Errorf("%s links to %s, which is not a file in a clone", file, match[1])
 			case anchor != "" && !slices.Contains(anchors(readText(t, target)), anchor):
