@@ -8,14 +8,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
-
-func key(name string) lb.ServiceKey { return lb.ServiceKey{Namespace: "default", Name: name} }
 
 func keys(names ...string) map[lb.ServiceKey]struct{} {
 	out := map[lb.ServiceKey]struct{}{}
 	for _, name := range names {
-		out[key(name)] = struct{}{}
+		out[speakertest.Key(name)] = struct{}{}
 	}
 	return out
 }
@@ -24,8 +23,8 @@ func TestSeveralChangesOfAServiceAreOneEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newChanges()
 		for range 3 {
-			c.addService(key("web"))
-			c.addService(key("api"))
+			c.addService(speakertest.Key("web"))
+			c.addService(speakertest.Key("api"))
 		}
 		<-c.pending
 		select {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
 // decisions keeps this node's BGP verdicts about all Services, and the routes to advertise. It stores the results
@@ -23,14 +24,6 @@ type decisions struct {
 	rulesMissing func(lb.ServiceKey) bool
 }
 
-// bgpChange is a Service with a new BGP verdict.
-type bgpChange struct {
-	key lb.ServiceKey
-	// service is nil if the Service was deleted.
-	service     *lb.Service
-	before, now lb.BGPVerdict
-}
-
 func newDecisions(decideLater func(lb.ServiceKey, time.Duration), rulesMissing func(lb.ServiceKey) bool) *decisions {
 	return &decisions{
 		verdicts: map[lb.ServiceKey]lb.BGPVerdict{}, routes: plan.NewRoutes(), weights: plan.NewWeights(),
@@ -42,27 +35,27 @@ func newDecisions(decideLater func(lb.ServiceKey, time.Duration), rulesMissing f
 func (d *decisions) setView(v plan.View) { d.node, d.planner = v.Node, plan.New(v) }
 
 // decide updates the verdicts about these Services and returns what changed.
-func (d *decisions) decide(services observed) []bgpChange {
-	var changes []bgpChange
+func (d *decisions) decide(services observed) []reporter.BGPChange {
+	var changes []reporter.BGPChange
 	for key, svc := range services {
 		before, known := d.verdicts[key]
 		if !known && svc == nil {
 			continue
 		}
-		c := bgpChange{key: key, before: before, now: lb.BGPVerdict{Reason: lb.NotLoadBalancer, Message: plan.WhyDeleted}}
+		c := reporter.BGPChange{Key: key, Before: before, Now: lb.BGPVerdict{Reason: lb.NotLoadBalancer, Message: plan.WhyDeleted}}
 		if svc != nil {
-			c.service, c.now = &svc.Service, d.planner.BGP(svc.Service, d.forwarded(svc))
+			c.Service, c.Now = &svc.Service, d.planner.BGP(svc.Service, d.forwarded(svc))
 		}
-		if postponed := d.weights.Damp(key, c.now.Routes, time.Now()); postponed > 0 {
+		if postponed := d.weights.Damp(key, c.Now.Routes, time.Now()); postponed > 0 {
 			d.decideLater(key, postponed)
 		}
-		if c.now.Equal(c.before) {
+		if c.Now.Equal(c.Before) {
 			continue
 		}
-		if d.verdicts[key] = c.now; svc == nil {
+		if d.verdicts[key] = c.Now; svc == nil {
 			delete(d.verdicts, key)
 		}
-		d.routes.Set(key, c.now.Routes)
+		d.routes.Set(key, c.Now.Routes)
 		changes = append(changes, c)
 	}
 	return changes

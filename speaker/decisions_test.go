@@ -9,6 +9,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 func TestARapidWeightChangeIsAppliedAfterADelay(t *testing.T) {
@@ -23,13 +24,13 @@ func TestARapidWeightChangeIsAppliedAfterADelay(t *testing.T) {
 			}},
 		}})
 		web := &plan.ServiceEndpoints{}
-		web.Service = lb.Service{Key: key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, LocalTraffic: true}
+		web.Service = lb.Service{Key: speakertest.Key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, LocalTraffic: true}
 		weight := func(endpoints int) int {
 			web.Endpoints = make([]lb.Endpoint, endpoints)
 			for i := range web.Endpoints {
 				web.Endpoints[i] = lb.Endpoint{Node: "node-a", Serving: true}
 			}
-			services := observed{key("web"): web}
+			services := observed{speakertest.Key("web"): web}
 			d.decide(services)
 			return d.routes.Sessions(d.planner.Peers())[0].Routes[0].Weight
 		}
@@ -38,7 +39,7 @@ func TestARapidWeightChangeIsAppliedAfterADelay(t *testing.T) {
 			t.Errorf("weights %d and %d, want 1 twice", first, second)
 		}
 		<-c.pending
-		if _, again := c.take().services[key("web")]; !again || time.Since(start) != plan.WeightInterval {
+		if _, again := c.take().services[speakertest.Key("web")]; !again || time.Since(start) != plan.WeightInterval {
 			t.Errorf("after %s, the Service is decided again: %t", time.Since(start), again)
 		}
 		if last := weight(3); last != 3 {
@@ -50,7 +51,7 @@ func TestARapidWeightChangeIsAppliedAfterADelay(t *testing.T) {
 func TestARouteStaysTheLastChoiceUntilKubeProxyForwardsToTheNewPod(t *testing.T) {
 	nodes := []lb.NodeName{"node-a", "node-b"}
 	web := &plan.ServiceEndpoints{
-		Service:   lb.Service{Key: key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, Pool: "blue", LocalTraffic: true},
+		Service:   lb.Service{Key: speakertest.Key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, Pool: "blue", LocalTraffic: true},
 		Endpoints: []lb.Endpoint{{Node: "node-a", Serving: true, Terminating: true}, {Node: "node-a", Serving: true}, {Node: "node-b", Serving: true}},
 	}
 	for _, missing := range []bool{true, false} {
@@ -59,7 +60,7 @@ func TestARouteStaysTheLastChoiceUntilKubeProxyForwardsToTheNewPod(t *testing.T)
 			Peers:             []lb.Peer{{Name: "tor", Nodes: nodes, Remote: lb.Remote{Address: netip.MustParseAddr("198.51.100.1")}}},
 			BGPAdvertisements: []lb.BGPAdvertisement{{Pools: []lb.PoolName{"blue"}, Nodes: nodes, AggregationLength: 32}},
 		}})
-		d.decide(observed{key("web"): web})
+		d.decide(observed{speakertest.Key("web"): web})
 		routes := d.routes.Sessions(d.planner.Peers())[0].Routes
 		if len(routes) != 1 || routes[0].Terminating != missing {
 			t.Errorf("the rules are missing: %t; the routes are %+v", missing, routes)
@@ -72,7 +73,7 @@ func BenchmarkDecideAllOf10000Services(b *testing.B) {
 	services := observed{}
 	for i := range 10_000 {
 		web := &plan.ServiceEndpoints{}
-		web.Service = lb.Service{Key: key(fmt.Sprint("web-", i)), Addresses: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)})}}
+		web.Service = lb.Service{Key: speakertest.Key(fmt.Sprint("web-", i)), Addresses: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)})}}
 		web.Endpoints = []lb.Endpoint{{Node: "node-a", Serving: true}}
 		services[web.Service.Key] = web
 	}

@@ -40,7 +40,7 @@ type engines struct {
 // its packets must not wait for other work of the speaker.
 const bfdCommand = "bfd"
 
-func newEngines(l logger, o options, d *durations) *engines {
+func newEngines(l logger, o options, frameSent func(netip.Addr)) *engines {
 	nodeStop := &nodeStop{node: o.node, host: o.host}
 	host, _ := netip.ParseAddr(o.host) // without an address, the node's name identifies the speaker
 	bgp := bgp.New(l, bgp.Config{Node: o.node, Address: host, NodeStops: nodeStop.hasBegun})
@@ -54,7 +54,7 @@ func newEngines(l logger, o options, d *durations) *engines {
 		leaving:  wake.New(),
 	}
 	claimed := func(a netip.Addr, mac net.HardwareAddr) { e.driver.Claimed(a, mac) }
-	e.layer2 = responder.New(l, responder.Config{Refresh: o.refresh, Limit: o.frameLimit, Gained: d.frameSent, Claimed: claimed})
+	e.layer2 = responder.New(l, responder.Config{Refresh: o.refresh, Limit: o.frameLimit, Gained: frameSent, Claimed: claimed})
 	return e
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
 // gossipHooks connect gossip with the rest of the speaker.
@@ -63,9 +64,9 @@ func newMembers(l logger, api, cache client.Reader, o options, hooks gossipHooks
 	return m, nil
 }
 
-func newDriver(l logger, o options, m *gossip.Members, a *responder.Announcer, r *reporter) *driver.Driver {
+func newDriver(l logger, o options, m *gossip.Members, a *responder.Announcer, r *reporter.Reporter) *driver.Driver {
 	machine := ownership.Config{Self: ownership.Peer{Name: o.node}, Interval: o.watchInterval, Pings: o.pings, RestartTime: o.restartTime}
-	return driver.New(l, driver.Config{Machine: machine, Members: m, Announcer: a, Observe: r.addLayer2})
+	return driver.New(l, driver.Config{Machine: machine, Members: m, Announcer: a, Observe: r.AddLayer2})
 }
 
 // mayReturn reports whether the other nodes should wait for a new speaker on this node. Waiting keeps client connections open. The DaemonSet

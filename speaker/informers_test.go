@@ -15,13 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
-
-func node(change func(*corev1.Node)) *corev1.Node {
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node-a", Labels: map[string]string{"zone": "z1"}}}
-	change(n)
-	return n
-}
 
 func pool(change func(*v1beta1.IPAddressPool)) *v1beta1.IPAddressPool {
 	p := &v1beta1.IPAddressPool{ObjectMeta: metav1.ObjectMeta{Name: "blue", Generation: 1}}
@@ -31,7 +26,7 @@ func pool(change func(*v1beta1.IPAddressPool)) *v1beta1.IPAddressPool {
 
 func TestChangesInKubernetesStartDecisions(t *testing.T) {
 	in := &inputs{changes: newChanges()}
-	same := node(func(*corev1.Node) {})
+	same := speakertest.Node(func(*corev1.Node) {})
 	blue := pool(func(*v1beta1.IPAddressPool) {})
 	for name, tc := range map[string]struct {
 		change func()
@@ -40,14 +35,14 @@ func TestChangesInKubernetesStartDecisions(t *testing.T) {
 		"a new node":     {func() { in.nodeChanged(nil, same) }, true},
 		"a deleted node": {func() { in.nodeChanged(same, nil) }, true},
 		"a node's heartbeat": {func() {
-			in.nodeChanged(same, node(func(n *corev1.Node) {
+			in.nodeChanged(same, speakertest.Node(func(n *corev1.Node) {
 				n.ResourceVersion = "2"
 				n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 			}))
 		}, false},
-		"a node's labels": {func() { in.nodeChanged(same, node(func(n *corev1.Node) { n.Labels = nil })) }, true},
+		"a node's labels": {func() { in.nodeChanged(same, speakertest.Node(func(n *corev1.Node) { n.Labels = nil })) }, true},
 		"a node's network condition": {func() {
-			in.nodeChanged(same, node(func(n *corev1.Node) {
+			in.nodeChanged(same, speakertest.Node(func(n *corev1.Node) {
 				n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeNetworkUnavailable, Status: corev1.ConditionTrue}}
 			}))
 		}, true},

@@ -14,6 +14,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 // peerWithSecret is a BGPPeer for the nodes of a zone, or for all nodes if the zone is empty.
@@ -28,7 +29,7 @@ func peerWithSecret(name, secret, zone string) *v1beta2.BGPPeer {
 
 func TestTheSpeakerReadsOnlyThePasswordsOfItsOwnPeers(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{},
-		node(func(*corev1.Node) {}), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node-b", Labels: map[string]string{"zone": "z2"}}},
+		speakertest.Node(func(*corev1.Node) {}), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node-b", Labels: map[string]string{"zone": "z2"}}},
 		peerWithSecret("here", "one", "z1"), peerWithSecret("everywhere", "two", ""), peerWithSecret("elsewhere", "three", "z2"),
 		peerWithSecret("again", "one", "z1"), peerWithSecret("open", "", ""))
 	objects, err := kube.Configuration(t.Context(), s.api, "metallb-system", "node-a")
@@ -61,7 +62,7 @@ func TestRoundsGoOnWhileAPasswordIsRead(t *testing.T) {
 	if err := s.api.Create(t.Context(), added); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.api.Delete(t.Context(), service("web")); err != nil {
+	if err := s.api.Delete(t.Context(), speakertest.Service("web")); err != nil {
 		t.Fatal(err)
 	}
 	s.mustRound(t)

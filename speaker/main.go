@@ -28,6 +28,7 @@ import (
 	"github.com/herald-lb/herald/internal/process/logging"
 	herald "github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/version"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
 func main() {
@@ -78,71 +79,69 @@ func run(args []string) error {
 	if err != nil {
 		return fmt.Errorf("set up events: %w", err)
 	}
-	durations := newDurations(metrics.Registry, func(t takeover) { t.report(events, o.node) })
-	e := newEngines(logger, o, durations)
-	if err := addSpeaker(ctx, mgr, logger, o, e, events, durations); err != nil {
+	e, err := addSpeaker(ctx, mgr, logger, o, events)
+	if err != nil {
 		return err
 	}
 	return runAndHandOver(ctx, mgr, e, logger)
 }
 
-// addSpeaker adds the parts of the speaker to the manager, except for the *engines.
-func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, e *engines, events *kube.Events, d *durations) error {
+// addSpeaker adds the parts of the speaker to the manager, and returns the engines, which outlive the manager.
+func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, events *kube.Events) (*engines, error) {
 	excludes, err := readExcludes(excludesFile)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	links := link.New(l, excludes)
+	var e *engines // gossip calls its hooks only after it has started
 	gossip, err := newMembers(l, mgr.GetAPIReader(), mgr.GetClient(), o, gossipHooks{
-		foundPods: func(pods ownership.Pods) { e.driver.Post(pods) }, pinged: func() bool { return e.driver.Status().Pinged }, leaving: e.leaving.Notify,
+		foundPods: func(pods ownership.Pods) { e.driver.Post(pods) }, pinged: func() bool { return e.driver.Status().Pinged }, leaving: func() { e.leaving.Notify() },
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
+	r := reporter.New(l, o.reporter(), mgr, events, metrics.Registry, hasSpeaker(gossip))
+	e = newEngines(l, o, r.FrameSent)
 	direct, err := client.NewWithWatch(mgr.GetConfig(), client.Options{HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper()})
 	if err != nil {
-		return fmt.Errorf("set up the API client: %w", err)
+		return nil, fmt.Errorf("set up the API client: %w", err)
 	}
 	changes := newChanges()
 	secrets := kube.NewSecrets(l, direct, o.Namespace, changes.addAll)
 	inputs := newInputs(l, o, mgr.GetClient(), secrets, links, changes)
 	if err := inputs.watch(ctx, mgr.GetCache()); err != nil {
-		return fmt.Errorf("watch Kubernetes: %w", err)
+		return nil, fmt.Errorf("watch Kubernetes: %w", err)
 	}
 	if err := kube.OnChange(ctx, mgr.GetCache(), &corev1.Node{}, e.nodeStop.nodeChanged); err != nil {
-		return fmt.Errorf("watch Nodes: %w", err)
+		return nil, fmt.Errorf("watch Nodes: %w", err)
 	}
 	states := kube.NewBGPSessionStates(l, mgr, o.Namespace, o.PodName, o.node)
 	sessions := newSessions(e.bgp, e.bfd, e.paths, newSessionReporter(l, o, mgr.GetClient(), events, states))
-	reporter := newReporter(l, mgr, o, events, herald.NewClient(metrics.Registry), d, hasSpeaker(gossip))
-	e.driver = newDriver(l, o, gossip, e.layer2, reporter)
-	reporter.state.OnProbeRequest(func(r lb.ProbeRequest) { e.driver.Post(ownership.Probe(r)) })
+	e.driver = newDriver(l, o, gossip, e.layer2, r)
+	r.State().OnProbeRequest(func(r lb.ProbeRequest) { e.driver.Post(ownership.Probe(r)) })
 	herald.RegisterConflicts(metrics.Registry, func() []herald.Conflict { return conflictMetrics(e.driver.Status().Conflicts) })
-	ring := newRingMonitor(o, gossip, mgr.GetClient(), reporter)
+	ring := newRingMonitor(l, o, gossip, mgr.GetClient(), r)
 	herald.RegisterRing(metrics.Registry, ring.metrics)
 	herald.RegisterNeighbors(metrics.Registry, func() herald.Neighbors { return neighborMetrics(e.driver.Status().Stats) })
-	store := newServiceStore(direct, o.LoadBalancerClass, d, changes.addService)
-	speaker := newSpeaker(l, inputs, store, sessions, e.driver, reporter)
+	store := newServiceStore(direct, o.LoadBalancerClass, r.ServiceAdded, changes.addService)
+	speaker := newSpeaker(l, inputs, store, sessions, e.driver, r)
 	if err := mgr.AddReadyzCheck("announcing", speaker.ready); err != nil {
-		return err
+		return nil, err
 	}
-	herald.RegisterSpeaker(metrics.Registry, reporter.announced.metrics, e.layer2Metrics)
-	contests := &contestMonitor{reporter: reporter, options: o, contestedBy: []func() map[string][]string{
-		reporter.layer2Statuses.ContestedBy, reporter.bgpStatuses.ContestedBy, reporter.state.ContestedBy, states.ContestedBy,
-	}}
-	herald.RegisterContested(metrics.Registry, reporter.layer2Statuses.Contested, reporter.bgpStatuses.Contested, reporter.state.Contested, states.Contested)
+	herald.RegisterSpeaker(metrics.Registry, r.Announced, e.layer2Metrics)
+	contests := reporter.NewContestMonitor(r, states, metrics.Registry, o.gossip.bindPort)
 	herald.RegisterBGP(metrics.Registry, sessions.metrics)
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
 	key := &gossipKey{logger: l, options: o, members: gossip, api: mgr.GetAPIReader()}
 	proxy := &proxyCheck{logger: l, changed: func(down bool) { e.driver.Post(ownership.ProxyDown(down)) }}
-	node := &nodeCheck{services: store, links: links, layer2: e.driver, reporter: reporter, host: speaker.host}
-	for _, part := range []manager.Runnable{
+	node := &nodeCheck{services: store, links: links, layer2: e.driver, node: o.node, reporter: r, host: speaker.host}
+	for _, part := range append(r.Writers(),
 		events, secrets, store, links, manager.RunnableFunc(speaker.followLinks), e.driver, key, proxy, sessions, states, contests,
-		ring, reporter, reporter.state, reporter.layer2Statuses, reporter.bgpStatuses, speaker.services.rules, node, speaker,
-	} {
+		ring, r, speaker.services.rules, node, speaker,
+	) {
 		if err := mgr.Add(part); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return e, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
 // nodeCheckInterval is the time between two checks of the node's kernel settings. The kernel does not report changes of settings.
@@ -212,10 +213,11 @@ func notAnswering(errors []string) []nodeProblem {
 
 // nodeCheck finds and reports problems with the settings of this node.
 type nodeCheck struct {
+	node     lb.NodeName
 	services *serviceStore
 	links    *link.Watcher
 	layer2   *driver.Driver
-	reporter *reporter
+	reporter *reporter.Reporter
 	host     *hostReport
 	root     string // the parent directory of /proc and /sys; "/" if empty
 	// notForwarding is the last list of sysctls that turn forwarding off.
@@ -234,7 +236,7 @@ func (c *nodeCheck) Start(ctx context.Context) error {
 
 // serviceAddresses returns the addresses of all Services, with the links on which this node answers for them.
 func (c *nodeCheck) serviceAddresses(links []lb.Link) (out []serviceAddress) {
-	node := c.reporter.node
+	node := c.node
 	c.layer2.Inspect(func(m *ownership.Machine) {
 		for svc, v := range m.Verdicts() {
 			drops := svc.Service.LocalTraffic && !slices.ContainsFunc(svc.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node == node })
@@ -275,10 +277,10 @@ func (c *nodeCheck) report(links []lb.Link, addresses []serviceAddress) {
 	for i, p := range found {
 		problems[i] = kube.NodeProblem{ID: p.setting, Message: p.message}
 		if svc := c.services.get(p.service); svc != nil {
-			problems[i].Service = serviceReference(&svc.Service)
+			problems[i].Service = reporter.ServiceReference(&svc.Service)
 		}
 	}
-	c.reporter.problems.ReportNode(lb.NodeMisconfigured, problems)
+	c.reporter.ReportNode(lb.NodeMisconfigured, problems)
 }
 
 // usable returns the names of the links on which an announcement takes effect.

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 // healthy returns the settings and links of a node with the default route on eth0, another network on eth1, and kube-proxy's dummy link.
@@ -34,7 +35,7 @@ func prefixes(texts ...string) []netip.Prefix {
 
 // holds returns a Service address that this node announces on the given links.
 func holds(name, addr string, links ...string) serviceAddress {
-	return serviceAddress{service: key(name), addr: netip.MustParseAddr(addr), links: links}
+	return serviceAddress{service: speakertest.Key(name), addr: netip.MustParseAddr(addr), links: links}
 }
 
 // dropped returns an address that another node announces. This node drops packets for the address.
@@ -189,7 +190,7 @@ func TestProblemsOfANode(t *testing.T) {
 			for i, p := range got {
 				setting, message, _ := strings.Cut(c.want[i], ": default/")
 				service, message, _ := strings.Cut(message, ": ")
-				if p.setting != setting || p.service != key(service) || !strings.Contains(p.message, message) {
+				if p.setting != setting || p.service != speakertest.Key(service) || !strings.Contains(p.message, message) {
 					t.Errorf("problem %+v, want %q", p, c.want[i])
 				}
 			}
@@ -211,7 +212,7 @@ func TestANodeProblemIsReportedOnceWhileItLasts(t *testing.T) {
 	_, links := healthy()
 	s := newTestSpeaker(t, interceptor.Funcs{})
 	s.nodeCheck.root = root
-	var events nodeEvents
+	var events speakertest.NodeEvents
 	s.recordIn(&events)
 	for _, step := range []struct {
 		forwarding string

@@ -19,6 +19,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 // "kubectl herald plan" predicts which nodes own the addresses after a change, and which routes this node advertises.
@@ -126,7 +127,7 @@ func (w *randomNetwork) bgp() *v1beta1.BGPAdvertisement {
 }
 
 func (w *randomNetwork) service(i int) *corev1.Service {
-	svc := service(fmt.Sprint("svc-", i), fmt.Sprint("192.0.2.", i+1))
+	svc := speakertest.Service(fmt.Sprint("svc-", i), fmt.Sprint("192.0.2.", i+1))
 	svc.Annotations = map[string]string{"metallb.io/ip-allocated-from-pool": "blue"}
 	svc.Spec.ClusterIPs, svc.Spec.Ports = []string{"10.96.0.1"}, []corev1.ServicePort{{Port: 80}}
 	if w.IntN(2) == 0 {
@@ -137,7 +138,7 @@ func (w *randomNetwork) service(i int) *corev1.Service {
 
 // endpoints returns an EndpointSlice with pods on some nodes.
 func (w *randomNetwork) endpoints(of string) *discoveryv1.EndpointSlice {
-	slice := endpoints(of)
+	slice := speakertest.Endpoints(of)
 	slice.AddressType, slice.Endpoints = discoveryv1.AddressTypeIPv4, nil
 	for _, node := range randomNodes {
 		if w.IntN(2) == 0 {

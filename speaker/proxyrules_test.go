@@ -9,11 +9,12 @@ import (
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 // localService returns a Service with externalTrafficPolicy Local and serving endpoints on the given nodes.
 func localService(nodes ...lb.NodeName) plan.ServiceEndpoints {
-	s := plan.ServiceEndpoints{Service: lb.Service{Key: key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, LocalTraffic: true}}
+	s := plan.ServiceEndpoints{Service: lb.Service{Key: speakertest.Key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, LocalTraffic: true}}
 	for _, n := range nodes {
 		s.Endpoints = append(s.Endpoints, lb.Endpoint{Node: n, Serving: true})
 	}

@@ -17,15 +17,17 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
 // ringMonitor reports the speakers that this speaker cannot reach. Without this report, users would not notice a
 // blocked gossip port: all pods stay Ready, although several nodes answer for the same address.
 type ringMonitor struct {
-	*reporter
-	options options
-	members *gossip.Members // nil if gossip is off
-	nodes   client.Reader
+	reporter *reporter.Reporter
+	logger   logger
+	options  options
+	members  *gossip.Members // nil if gossip is off
+	nodes    client.Reader
 	// unreachable holds the unreachable nodes of the last report, for the metrics.
 	unreachable atomic.Pointer[map[gossip.Obstacle][]string]
 }
@@ -33,8 +35,8 @@ type ringMonitor struct {
 // obstacles lists all reasons why a speaker can be unreachable, in the order in which they are reported.
 var obstacles = []gossip.Obstacle{gossip.TCP, gossip.UDP, gossip.OtherKey}
 
-func newRingMonitor(o options, m *gossip.Members, nodes client.Reader, r *reporter) *ringMonitor {
-	return &ringMonitor{reporter: r, options: o, members: m, nodes: nodes}
+func newRingMonitor(l logger, o options, m *gossip.Members, nodes client.Reader, r *reporter.Reporter) *ringMonitor {
+	return &ringMonitor{logger: l, reporter: r, options: o, members: m, nodes: nodes}
 }
 
 // ringCheckInterval is the time between two reports of problems.
@@ -63,7 +65,7 @@ func (r *ringMonitor) report(ctx context.Context, unreachable []gossip.Unreachab
 	}
 	found := unreachableNodes(unreachable, nodes.Items)
 	r.unreachable.Store(&found)
-	r.reportNodeProblems(lb.SpeakersUnreachable, reachProblems(found, r.options.gossip.bindPort))
+	r.reporter.ReportNodeProblems(lb.SpeakersUnreachable, reachProblems(found, r.options.gossip.bindPort))
 }
 
 // unreachableNodes returns the sorted names of the nodes with unreachable speakers, grouped by reason. It leaves out nodes that are not Ready:

@@ -2,24 +2,21 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/go-kit/log"
 	gocmp "github.com/google/go-cmp/cmp"
+	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/l2/gossip"
-	"github.com/herald-lb/herald/internal/l2/ownership"
-	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 func nodeAt(name, ip string, ready corev1.ConditionStatus) *corev1.Node {
@@ -73,56 +70,28 @@ func TestAMessageNamesTheNodesTheProtocolAndThePort(t *testing.T) {
 	}
 }
 
-// nodeEvents keeps the warnings about Nodes.
-type nodeEvents []string
-
-func (e *nodeEvents) Normal(runtime.Object, lb.Reason, string) {}
-
-func (e *nodeEvents) Warning(obj runtime.Object, reason lb.Reason, message string) {
-	*e = append(*e, obj.(*corev1.ObjectReference).Name+" "+string(reason)+" "+message)
-}
-
-// recordIn makes the speaker append its events about node problems to the given list.
-func (s *testSpeaker) recordIn(events *nodeEvents) {
-	s.reporter.problems = kube.NewProblemReporter(s.reporter.logger, events, s.reporter.state)
+// recordIn gives the speaker a reporter that appends its events about node problems to the given list.
+func (s *testSpeaker) recordIn(events *speakertest.NodeEvents) {
+	s.reporter = reporter.New(s.logger, s.inputs.options.reporter(), speakertest.NewCluster(interceptor.Funcs{}), events, prometheus.NewRegistry(), hasSpeaker(nil))
+	s.nodeCheck.reporter = s.reporter
 }
 
 func TestAnUnreachableSpeakerIsOneEventOnTheNode(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, nodeAt("node-b", "10.0.0.2", corev1.ConditionTrue))
-	var events nodeEvents
+	var events speakertest.NodeEvents
 	s.recordIn(&events)
-	r := newRingMonitor(s.inputs.options, idleMembers(t, ""), s.api, s.reporter)
+	r := newRingMonitor(s.logger, s.inputs.options, idleMembers(t, ""), s.api, s.reporter)
 	r.options.gossip.bindPort = 7946
 	closed := []gossip.Unreachable{unreachable("10.0.0.2", gossip.UDP)}
 	for _, now := range [][]gossip.Unreachable{closed, closed, nil, closed} {
 		r.report(t.Context(), now)
 	}
 	event := "node-a speakersUnreachable no answer on port 7946/UDP from the speakers on node-b: check their pods, and allow this port between all nodes"
-	if diff := gocmp.Diff(nodeEvents{event, event}, events); diff != "" {
+	if diff := gocmp.Diff(speakertest.NodeEvents{event, event}, events); diff != "" {
 		t.Errorf("want one event each time the port becomes unreachable (-want +got):\n%s", diff)
 	}
 	if got := r.metrics(); !maps.EqualFunc(got.Unreachable, map[string][]string{"UDP": {"node-b"}}, slices.Equal) || got.Port != 7946 {
 		t.Errorf("metrics are %+v", got)
-	}
-}
-
-func TestNetworksOmittedFromGossipCauseOneEventOnTheNode(t *testing.T) {
-	s := newTestSpeaker(t, interceptor.Funcs{})
-	var events nodeEvents
-	s.recordIn(&events)
-	s.layer2.Post(ownership.Cluster{})
-	var links []lb.Link
-	for i := range 25 {
-		address := netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 0, byte(i), 7}), 24)
-		links = append(links, lb.Link{Name: fmt.Sprintf("bond0.%d", 100+i), ARP: true, Addrs: []netip.Prefix{address}})
-	}
-	for _, count := range []int{5, 25, 25, 5} {
-		s.layer2.SetLinks(links[:count])
-		s.layer2.Step()
-		s.reporter.reportPending(t.Context())
-	}
-	if len(events) != 1 || !strings.Contains(events[0], "node-a tooManyNetworks") || !strings.Contains(events[0], "10.0.20.0/24 (bond0.120)") {
-		t.Errorf("events are %q, want one event that names a late network", events)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"reflect"
 	"sync"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -18,9 +17,10 @@ import (
 
 // serviceStore watches Services and EndpointSlices, and keeps only what decisions need.
 type serviceStore struct {
-	api       client.WithWatch
-	class     string
-	durations *durations
+	api   client.WithWatch
+	class string
+	// added is called for a Service that the store sees for the first time. It must not block.
+	added func(*corev1.Service)
 	// changed is called for a Service that Herald handles or has handled, if anything has changed that the store keeps. It must not block.
 	changed func(lb.ServiceKey)
 	// servicesRead is closed when all Services are known.
@@ -31,8 +31,8 @@ type serviceStore struct {
 	handled observed
 }
 
-func newServiceStore(api client.WithWatch, class string, d *durations, changed func(lb.ServiceKey)) *serviceStore {
-	s := &serviceStore{api: api, class: class, durations: d, changed: changed, servicesRead: make(chan struct{}), handled: observed{}}
+func newServiceStore(api client.WithWatch, class string, added func(*corev1.Service), changed func(lb.ServiceKey)) *serviceStore {
+	s := &serviceStore{api: api, class: class, added: added, changed: changed, servicesRead: make(chan struct{}), handled: observed{}}
 	s.endpoints = kube.NewEndpointStore(s.endpointsChanged)
 	return s
 }
@@ -75,7 +75,7 @@ func (s *serviceStore) setService(svc *corev1.Service) {
 	defer s.mu.Unlock()
 	known := s.handled[now.Key]
 	if known == nil || known.Service.UID != now.UID {
-		s.durations.serviceAdded(svc, time.Now())
+		s.added(svc)
 		s.update(now)
 		return
 	}

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 // A program that replaces the whole status also removes the condition that records the addresses. The controller may need 30 seconds to restore the status.
@@ -42,21 +42,21 @@ func TestAddressesStayWhileAnotherProgramReplacesTheWholeStatus(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			api := fake.NewClientBuilder().WithScheme(scheme).WithReturnManagedFields().Build()
-			web := service("web", "192.0.2.1")
+			web := speakertest.Service("web", "192.0.2.1")
 			web.UID, web.Annotations = "old", map[string]string{"metallb.io/ip-allocated-from-pool": "blue"}
 			kube.SetConditions(web, kube.Condition{Type: kube.AddressAssigned, Status: metav1.ConditionTrue, Reason: lb.IPAllocated, Message: kube.AssignmentMessage(nil, "blue", "")})
 			if err := api.Create(t.Context(), web, client.FieldOwner("herald")); err != nil {
 				t.Fatal(err)
 			}
-			s := newServiceStore(api, "", newDurations(prometheus.NewRegistry(), nil), func(lb.ServiceKey) {})
+			s := newServiceStore(api, "", func(*corev1.Service) {}, func(lb.ServiceKey) {})
 			read := func() string {
 				t.Helper()
 				readInto(t, s)
 				found := s.all()
-				if found[key("web")] == nil {
+				if found[speakertest.Key("web")] == nil {
 					return ""
 				}
-				return lb.JoinAddresses(found[key("web")].Service.Addresses)
+				return lb.JoinAddresses(found[speakertest.Key("web")].Service.Addresses)
 			}
 			if got := read(); got != "192.0.2.1" {
 				t.Fatalf("at first, the Service has %q", got)
@@ -81,10 +81,10 @@ func TestTheStoreFollowsServicesAndTheirEndpoints(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		web, api, slice, internal := service("web", "192.0.2.1"), service("api"), endpoints("web"), service("internal")
+		web, api, slice, internal := speakertest.Service("web", "192.0.2.1"), speakertest.Service("api"), speakertest.Endpoints("web"), speakertest.Service("internal")
 		internal.Spec.Type = corev1.ServiceTypeClusterIP
 		c, changes := withoutWatchList{fake.NewClientBuilder().WithObjects(web, api, slice).Build()}, newChanges()
-		s := newServiceStore(c, "", newDurations(prometheus.NewRegistry(), nil), changes.addService)
+		s := newServiceStore(c, "", func(*corev1.Service) {}, changes.addService)
 		go func() { _ = s.Start(ctx) }()
 		<-s.servicesRead
 		<-s.endpoints.Read
@@ -100,13 +100,15 @@ func TestTheStoreFollowsServicesAndTheirEndpoints(t *testing.T) {
 				kube.SetConditions(web, kube.Condition{Type: kube.Announced, Status: metav1.ConditionTrue, Reason: lb.Announced})
 				return c.Status().Update(ctx, web)
 			}, nil, map[string]int{"web": 1, "api": 0}},
-			{"a Service of another type", func() error { return errors.Join(c.Create(ctx, internal), c.Create(ctx, endpoints("internal"))) }, nil, map[string]int{"web": 1, "api": 0}},
+			{"a Service of another type", func() error {
+				return errors.Join(c.Create(ctx, internal), c.Create(ctx, speakertest.Endpoints("internal")))
+			}, nil, map[string]int{"web": 1, "api": 0}},
 			{"a new type", func() error {
 				internal.Spec.Type = corev1.ServiceTypeLoadBalancer
 				return c.Update(ctx, internal)
 			}, keys("internal"), map[string]int{"web": 1, "api": 0, "internal": 1}},
 			{"a second EndpointSlice", func() error {
-				second := endpoints("web")
+				second := speakertest.Endpoints("web")
 				second.Name = "second"
 				return c.Create(ctx, second)
 			}, keys("web"), map[string]int{"web": 2, "api": 0, "internal": 1}},

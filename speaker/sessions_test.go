@@ -24,6 +24,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 // fakeBGP only remembers the sessions and the calls from BFD.
@@ -196,7 +197,7 @@ func TestEventsAboutSessions(t *testing.T) {
 		s.bgp.states = []lb.SessionState{step.state, {Peer: "deleted", Status: lb.Established}}
 		s.sessions.update(t.Context())
 		s.sessions.update(t.Context())
-		if diff := gocmp.Diff([]string{step.want}, s.events.take("tor")); diff != "" {
+		if diff := gocmp.Diff([]string{step.want}, s.events.Take("tor")); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}
 	}
@@ -234,7 +235,7 @@ func TestRoundsOfferRoutes(t *testing.T) {
 	s.inputs.drain.time = time.Hour
 	update := func(change func(*corev1.Node)) {
 		t.Helper()
-		if err := s.api.Update(t.Context(), node(change)); err != nil {
+		if err := s.api.Update(t.Context(), speakertest.Node(change)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -249,12 +250,12 @@ func TestRoundsOfferRoutes(t *testing.T) {
 		{"at the start", func() {}, nil, []string{"192.0.2.1/32"}, []string{nodeAssigned}},
 		{"without a change", func() {}, nil, []string{"192.0.2.1/32"}, nil},
 		{"after an endpoint was added", func() {
-			if err := s.api.Create(t.Context(), endpoints("dark")); err != nil {
+			if err := s.api.Create(t.Context(), speakertest.Endpoints("dark")); err != nil {
 				t.Fatal(err)
 			}
 		}, []string{"dark"}, []string{"192.0.2.1/32", "192.0.2.2/32"}, nil},
 		{"after a Service was deleted", func() {
-			if err := s.api.Delete(t.Context(), service("dark")); err != nil {
+			if err := s.api.Delete(t.Context(), speakertest.Service("dark")); err != nil {
 				t.Fatal(err)
 			}
 		}, []string{"dark"}, []string{"192.0.2.1/32"}, nil},
@@ -269,7 +270,7 @@ func TestRoundsOfferRoutes(t *testing.T) {
 		}, nil, []string{"192.0.2.1/32"}, []string{nodeAssigned}},
 		{"after the address has changed", func() {
 			var web corev1.Service
-			if err := s.api.Get(t.Context(), client.ObjectKeyFromObject(service("web")), &web); err != nil {
+			if err := s.api.Get(t.Context(), client.ObjectKeyFromObject(speakertest.Service("web")), &web); err != nil {
 				t.Fatal(err)
 			}
 			web.Status.LoadBalancer.Ingress[0].IP = "192.0.2.3"
@@ -283,13 +284,13 @@ func TestRoundsOfferRoutes(t *testing.T) {
 		if diff := gocmp.Diff(map[lb.PeerName][]string{"tor": step.want}, s.bgp.offered()); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", step.name, diff)
 		}
-		events := slices.DeleteFunc(s.events.take("web"), func(text string) bool { return !strings.Contains(text, "bgp") })
+		events := slices.DeleteFunc(s.events.Take("web"), func(text string) bool { return !strings.Contains(text, "bgp") })
 		if diff := gocmp.Diff(step.events, events, cmpopts.EquateEmpty()); diff != "" {
 			t.Errorf("%s, events (-want +got):\n%s", step.name, diff)
 		}
 	}
 	want := []metrics.Announced{{Service: "default/web", Protocol: "bgp", Node: "node-a", IP: "192.0.2.3"}}
-	if diff := gocmp.Diff(want, s.reporter.announced.metrics()); diff != "" {
+	if diff := gocmp.Diff(want, s.reporter.Announced()); diff != "" {
 		t.Errorf("metrics (-want +got):\n%s", diff)
 	}
 }
@@ -336,7 +337,7 @@ func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 			}()
 		}
 		// The test does not use layer2Statuses and bgpStatuses. It starts them because their queues shut down only when Start returns.
-		for _, part := range []manager.Runnable{s.sessions, s.sessions.reporter.objects, s.reporter.layer2Statuses, s.reporter.bgpStatuses} {
+		for _, part := range append(s.reporter.Writers(), s.sessions, s.sessions.reporter.objects) {
 			start(part)
 		}
 		s.sessions.set(sessionsWith(peer("tor", func(p *lb.Peer) { p.BFD = nil })), nil)

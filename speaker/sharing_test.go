@@ -8,23 +8,24 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 // A change of one Service also changes the verdicts of the Services that share its address.
 func TestServicesThatShareAnAddressAreDecidedTogether(t *testing.T) {
 	sharing := func(name string, addresses ...string) *corev1.Service {
-		svc := service(name, addresses...)
+		svc := speakertest.Service(name, addresses...)
 		svc.Annotations = map[string]string{"metallb.io/allow-shared-ip": "key"}
 		svc.Spec.ExternalTrafficPolicy = corev1.ServiceExternalTrafficPolicyLocal
 		return svc
 	}
 	thisNode, otherNode := "node-a", "node-b"
 	tcp, udp := sharing("tcp", "192.0.2.9"), sharing("udp", "192.0.2.9")
-	elsewhere := endpoints("udp")
+	elsewhere := speakertest.Endpoints("udp")
 	elsewhere.Endpoints[0].NodeName = &otherNode
 	others := &corev1.Node{}
 	others.Name = otherNode
-	s := newTestSpeaker(t, interceptor.Funcs{}, append(ordinary()[:3], others, tcp, endpoints("tcp"), udp, elsewhere)...)
+	s := newTestSpeaker(t, interceptor.Funcs{}, append(ordinary()[:3], others, tcp, speakertest.Endpoints("tcp"), udp, elsewhere)...)
 	round := func(when string, changed string, want map[string]lb.Reason) {
 		t.Helper()
 		s.mustRound(t, changed)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 // notPermitted simulates a kernel that does not let the speaker open sockets.
@@ -24,7 +25,7 @@ func (notPermitted) OpenNDP(lb.Link) (responder.Conn, error) { return nil, error
 
 func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
-	var events nodeEvents
+	var events speakertest.NodeEvents
 	s.recordIn(&events)
 	s.layer2.Announcer = responder.New(log.NewNopLogger(), responder.Config{Segment: notPermitted{}})
 	var running sync.WaitGroup

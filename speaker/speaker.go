@@ -14,6 +14,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
 // speaker reads what has changed in Kubernetes, and decides about BGP. In each round, [inputs] and [services] read, [decisions] decides, and
@@ -27,27 +28,27 @@ type speaker struct {
 	sessions  *sessions
 	layer2    *driver.Driver
 	tolerance *pauseTolerance
-	reporter  *reporter
+	reporter  *reporter.Reporter
 	host      *hostReport
 	started   time.Time
 	// opening is the time when the speaker became able to open its BGP sessions. For that, it needs a plan and permission to read the passwords.
 	opening atomic.Pointer[time.Time]
 }
 
-func newSpeaker(l logger, in *inputs, store *serviceStore, s *sessions, layer2 *driver.Driver, r *reporter) *speaker {
+func newSpeaker(l logger, in *inputs, store *serviceStore, s *sessions, layer2 *driver.Driver, r *reporter.Reporter) *speaker {
 	rules := newProxyRules(in.ownAddress, in.changes.addService)
 	return &speaker{
 		logger: l, inputs: in, decisions: newDecisions(in.changes.addServiceLater, rules.isMissing),
 		services: services{store: store, node: in.options.node, rules: rules},
 		sessions: s, layer2: layer2, tolerance: newPauseTolerance(in.options, "/sys", r),
-		reporter: r, host: &hostReport{inputs: in, state: r.state, proxy: proxyMode{url: proxyModeURL}}, started: time.Now(),
+		reporter: r, host: &hostReport{inputs: in, state: r.State(), proxy: proxyMode{url: proxyModeURL}}, started: time.Now(),
 	}
 }
 
 // ready reports whether the first plan is in place. A rolling update continues with the next node only when this speaker is ready. The speaker
 // therefore also waits for its BGP sessions, so that routers never lose the routes of several nodes at the same time.
 func (s *speaker) ready(*http.Request) error {
-	if !s.reporter.layer2Started.Load() || !s.layer2.Announcer.Ready() {
+	if !s.reporter.Layer2Started() || !s.layer2.Announcer.Ready() {
 		return errors.New("the speaker does not announce yet")
 	}
 	return s.sessionsReady()
@@ -128,7 +129,7 @@ func (s *speaker) round(ctx context.Context) (err error) {
 	if changed.all {
 		events, err = s.readView(ctx, events)
 	}
-	s.reporter.metrics.Processed(max(1, len(services)), err)
+	s.reporter.Processed(max(1, len(services)), err)
 	s.layer2.Post(events...)
 	if err != nil || s.decisions.planner == nil { // the Secrets of the first configuration may still be being read; the next round follows
 		return err
@@ -137,7 +138,7 @@ func (s *speaker) round(ctx context.Context) (err error) {
 	if len(verdicts) > 0 || changed.all {
 		s.sessions.set(s.decisions.routes.Sessions(s.decisions.planner.Peers()), s.inputs.links.Links())
 	}
-	s.reporter.addBGP(verdicts, changed.all)
+	s.reporter.AddBGP(verdicts, changed.all)
 	return nil
 }
 
@@ -149,7 +150,7 @@ func (s *speaker) readView(ctx context.Context, events []ownership.Event) ([]own
 		return events, err
 	}
 	s.host.update(ctx)
-	s.reporter.reportProblems(c.objects, c.problems)
+	s.reporter.ReportProblems(c.objects, c.problems)
 	s.sessions.setProblems(c.objects, c.problems)
 	s.decisions.setView(view)
 	return append(events, ownership.Cluster{View: view, Tolerance: s.tolerance.of(view.Nodes, view.Links)}), nil

@@ -19,10 +19,6 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/cache"
-	"sigs.k8s.io/controller-runtime/pkg/cache/informertest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -35,36 +31,24 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
-
-// clients is a fake manager. It provides only a client and a cache whose informers report nothing.
-type clients struct {
-	ctrl.Manager
-	client client.Client
-}
-
-func (m clients) GetClient() client.Client    { return m.client }
-func (m clients) GetAPIReader() client.Reader { return m.client }
-func (m clients) GetCache() cache.Cache {
-	return &informertest.FakeInformers{Scheme: m.client.Scheme()}
-}
 
 // newTestSpeaker returns the speaker of node-a with an in-memory API server. The test runs the rounds
 // itself: Start is not called.
 func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Object) *testSpeaker {
 	t.Helper()
-	scheme := kube.Scheme()
-	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1beta1.BGPSessionState{}).WithInterceptorFuncs(funcs).Build()
-	l, mgr := log.NewNopLogger(), clients{client: c}
+	mgr := speakertest.NewCluster(funcs, objects...)
+	l, c := log.NewNopLogger(), mgr.API
 	o := options{node: "node-a"}
 	o.Namespace = "metallb-system"
-	bgp, events, changes, announcer := &fakeBGP{}, recorder{}, newChanges(), responder.New(l, responder.Config{})
-	durations := newDurations(prometheus.NewRegistry(), func(t takeover) { t.report(events, o.node) })
-	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes)
-	store := newServiceStore(c, "", durations, changes.addService)
-	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, kube.NewBGPSessionStates(l, mgr, o.Namespace, "", o.node)))
+	bgp, events, changes, announcer := &fakeBGP{}, speakertest.Events{}, newChanges(), responder.New(l, responder.Config{})
 	registry := prometheus.NewRegistry()
-	r := newReporter(l, mgr, o, events, metrics.NewClient(registry), durations, hasSpeaker(nil))
+	r := reporter.New(l, o.reporter(), mgr, events, registry, hasSpeaker(nil))
+	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes)
+	store := newServiceStore(c, "", r.ServiceAdded, changes.addService)
+	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, kube.NewBGPSessionStates(l, mgr, o.Namespace, "", o.node)))
 	d := newDriver(l, o, nil, announcer, r)
 	d.SetLinks([]lb.Link{})
 	d.Post(ownership.Searched{})
@@ -76,38 +60,10 @@ type testSpeaker struct {
 	*speaker
 	api    client.Client
 	bgp    *fakeBGP
-	events recorder
+	events speakertest.Events
 	// registry has the metrics that count the processed updates.
 	registry  prometheus.Gatherer
 	nodeCheck *nodeCheck
-}
-
-// recorder keeps events by the name of their object.
-type recorder map[string][]string
-
-func (r recorder) Normal(obj runtime.Object, reason lb.Reason, message string) {
-	r.record(obj, "Normal "+string(reason)+" "+message)
-}
-
-func (r recorder) Warning(obj runtime.Object, reason lb.Reason, message string) {
-	r.record(obj, "Warning "+string(reason)+" "+message)
-}
-
-func (r recorder) record(obj runtime.Object, text string) {
-	name := ""
-	if ref, ok := obj.(*corev1.ObjectReference); ok {
-		name = ref.Name
-	} else {
-		name = obj.(client.Object).GetName()
-	}
-	r[name] = append(r[name], text)
-}
-
-// take returns the events on an object since the last call.
-func (r recorder) take(name string) []string {
-	out := r[name]
-	delete(r, name)
-	return out
 }
 
 // readInto does what the watches of a store do.
@@ -137,7 +93,7 @@ func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 	t.Helper()
 	readInto(t, s.services.store)
 	for _, name := range services {
-		s.inputs.changes.addService(key(name))
+		s.inputs.changes.addService(speakertest.Key(name))
 	}
 	if len(services) == 0 {
 		s.inputs.changes.addAll()
@@ -147,7 +103,7 @@ func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 		t.Fatal(err)
 	}
 	s.layer2.Step()
-	s.reporter.reportPending(t.Context())
+	s.reporter.ReportPending(t.Context())
 }
 
 // reasons returns the reasons of the layer 2 verdicts, by Service name.
@@ -174,25 +130,9 @@ func ordinary() []client.Object {
 		&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node-a"}},
 		&v1beta1.IPAddressPool{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "blue"}, Spec: v1beta1.IPAddressPoolSpec{Addresses: []string{"192.0.2.0/24"}}},
 		&v1beta1.L2Advertisement{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "lan"}},
-		service("web", "192.0.2.1"), endpoints("web"),
-		service("dark", "192.0.2.2"),
-		service("pending"),
-	}
-}
-
-func service(name string, addresses ...string) *corev1.Service {
-	svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}, Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeLoadBalancer}}
-	for _, a := range addresses {
-		svc.Status.LoadBalancer.Ingress = append(svc.Status.LoadBalancer.Ingress, corev1.LoadBalancerIngress{IP: a})
-	}
-	return svc
-}
-
-func endpoints(of string) *discoveryv1.EndpointSlice {
-	node := "node-a"
-	return &discoveryv1.EndpointSlice{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: of + "-1", Labels: map[string]string{discoveryv1.LabelServiceName: of}},
-		Endpoints:  []discoveryv1.Endpoint{{NodeName: &node, Addresses: []string{"10.244.0.5"}}},
+		speakertest.Service("web", "192.0.2.1"), speakertest.Endpoints("web"),
+		speakertest.Service("dark", "192.0.2.2"),
+		speakertest.Service("pending"),
 	}
 }
 
@@ -219,18 +159,18 @@ func TestARoundDecidesAboutTheChangedServices(t *testing.T) {
 	s.mustRound(t)
 	want("of all Services", map[string]lb.Reason{"web": lb.AnnounceFailed, "dark": lb.NotOwner, "pending": lb.NoAddress})
 
-	if err := s.api.Create(t.Context(), endpoints("dark")); err != nil {
+	if err := s.api.Create(t.Context(), speakertest.Endpoints("dark")); err != nil {
 		t.Fatal(err)
 	}
 	s.mustRound(t, "dark")
 	want("after endpoints were added", map[string]lb.Reason{"web": lb.AnnounceFailed, "dark": lb.AnnounceFailed, "pending": lb.NoAddress})
-	if err := s.api.Delete(t.Context(), service("pending")); err != nil {
+	if err := s.api.Delete(t.Context(), speakertest.Service("pending")); err != nil {
 		t.Fatal(err)
 	}
 	s.mustRound(t, "pending")
 	want("after a Service was deleted", map[string]lb.Reason{"web": lb.AnnounceFailed, "dark": lb.AnnounceFailed})
 
-	if err := s.api.Delete(t.Context(), service("dark")); err != nil {
+	if err := s.api.Delete(t.Context(), speakertest.Service("dark")); err != nil {
 		t.Fatal(err)
 	}
 	s.mustRound(t)
@@ -241,12 +181,12 @@ func TestARoundDecidesAboutTheChangedServices(t *testing.T) {
 func TestAFullRoundIncludesEarlierServiceChanges(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
 	s.mustRound(t)
-	for _, o := range []client.Object{service("late", "192.0.2.3"), endpoints("late"), endpoints("dark")} {
+	for _, o := range []client.Object{speakertest.Service("late", "192.0.2.3"), speakertest.Endpoints("late"), speakertest.Endpoints("dark")} {
 		if err := s.api.Create(t.Context(), o); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := s.api.Delete(t.Context(), service("pending")); err != nil {
+	if err := s.api.Delete(t.Context(), speakertest.Service("pending")); err != nil {
 		t.Fatal(err)
 	}
 	s.mustRound(t, "late", "pending")
@@ -255,7 +195,7 @@ func TestAFullRoundIncludesEarlierServiceChanges(t *testing.T) {
 	if diff := gocmp.Diff(map[string]lb.Reason{"web": lb.AnnounceFailed, "dark": lb.AnnounceFailed, "late": lb.AnnounceFailed}, s.reasons()); diff != "" {
 		t.Errorf("verdicts (-want +got):\n%s", diff)
 	}
-	if err := s.api.Delete(t.Context(), service("late")); err != nil {
+	if err := s.api.Delete(t.Context(), speakertest.Service("late")); err != nil {
 		t.Fatal(err)
 	}
 	s.inputs.changes.addAll()
@@ -266,9 +206,9 @@ func TestAFullRoundIncludesEarlierServiceChanges(t *testing.T) {
 }
 
 func TestServicesOfOtherClassesAreIgnored(t *testing.T) {
-	classed := service("classed", "192.0.2.3")
+	classed := speakertest.Service("classed", "192.0.2.3")
 	classed.Spec.LoadBalancerClass = new("metallb.io/metallb")
-	s := newTestSpeaker(t, interceptor.Funcs{}, append(ordinary(), classed, endpoints("classed"))...)
+	s := newTestSpeaker(t, interceptor.Funcs{}, append(ordinary(), classed, speakertest.Endpoints("classed"))...)
 	s.services.store.class = "metallb.io/metallb"
 	s.mustRound(t)
 	s.mustRound(t, "web")
@@ -304,14 +244,14 @@ func TestConfigurationProblemsAreRecordedOnTheirObjects(t *testing.T) {
 		&v1beta2.BGPPeer{ObjectMeta: in("tor"), Spec: v1beta2.BGPPeerSpec{PeerASN: 64513, PeerAddress: "10.0.0.1", NodeSelectors: on("node-a")}},
 		&v1beta1.BGPAdvertisement{ObjectMeta: in("wan"), Spec: v1beta1.BGPAdvertisementSpec{ASPathPrepend: 99, NodeSelectors: on("node-a")}},
 	)...)
-	if err := s.api.Update(t.Context(), node(func(n *corev1.Node) { n.Labels = map[string]string{corev1.LabelHostname: "node-a"} })); err != nil {
+	if err := s.api.Update(t.Context(), speakertest.Node(func(n *corev1.Node) { n.Labels = map[string]string{corev1.LabelHostname: "node-a"} })); err != nil {
 		t.Fatal(err)
 	}
 	check := func(when string, want map[string][]string) {
 		t.Helper()
 		s.mustRound(t)
 		for _, name := range []string{"of-both", "tor", "wan", "fast", "names"} {
-			if diff := gocmp.Diff(want[name], s.events.take(name), cmpopts.EquateEmpty()); diff != "" {
+			if diff := gocmp.Diff(want[name], s.events.Take(name), cmpopts.EquateEmpty()); diff != "" {
 				t.Errorf("events on %s %s (-want +got):\n%s", name, when, diff)
 			}
 		}
@@ -430,7 +370,7 @@ func TestARoundReturnsTheReadError(t *testing.T) {
 }
 
 func TestSharedAddressesAreAnnouncedOnceAndCountedForEachService(t *testing.T) {
-	s := newTestSpeaker(t, interceptor.Funcs{}, append(ordinary()[:3], service("tcp", "192.0.2.1"), endpoints("tcp"), service("udp", "192.0.2.1"), endpoints("udp"))...)
+	s := newTestSpeaker(t, interceptor.Funcs{}, append(ordinary()[:3], speakertest.Service("tcp", "192.0.2.1"), speakertest.Endpoints("tcp"), speakertest.Service("udp", "192.0.2.1"), speakertest.Endpoints("udp"))...)
 	s.layer2.SetLinks([]lb.Link{{Name: "eth0", ARP: true}})
 	s.mustRound(t)
 	want := []metrics.Announced{
@@ -438,7 +378,7 @@ func TestSharedAddressesAreAnnouncedOnceAndCountedForEachService(t *testing.T) {
 		{Service: "default/udp", Protocol: "layer2", Node: "node-a", IP: "192.0.2.1"},
 	}
 	sorted := cmpopts.SortSlices(func(a, b metrics.Announced) int { return cmp.Compare(a.Service, b.Service) })
-	if diff := gocmp.Diff(want, s.reporter.announced.metrics(), sorted); diff != "" {
+	if diff := gocmp.Diff(want, s.reporter.Announced(), sorted); diff != "" {
 		t.Errorf("announced (-want +got):\n%s", diff)
 	}
 	if stats := s.layer2.Announcer.Stats(); len(stats.Addresses) != 1 {

@@ -10,6 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
 // unsteadyTolerance is the pause tolerance of a node on Wi-Fi or in a VPN. A scan for networks alone silences Wi-Fi for more than 100 ms.
@@ -17,7 +18,8 @@ const unsteadyTolerance = time.Second
 
 // pauseTolerance finds out how long the other nodes should wait for this node while it is silent, and reports the result.
 type pauseTolerance struct {
-	*reporter
+	reporter *reporter.Reporter
+	node     lb.NodeName
 	// sys is the directory of sysfs.
 	sys string
 	// fallback applies unless the Node has an annotation. "origin" says where it comes from. "fixed" means that the node's link does not matter.
@@ -27,8 +29,8 @@ type pauseTolerance struct {
 }
 
 // newPauseTolerance reads the network cards from sysfs, which is in the directory "sys".
-func newPauseTolerance(o options, sys string, r *reporter) *pauseTolerance {
-	p := &pauseTolerance{reporter: r, sys: sys, origin: steadyOrigin}
+func newPauseTolerance(o options, sys string, r *reporter.Reporter) *pauseTolerance {
+	p := &pauseTolerance{reporter: r, node: o.node, sys: sys, origin: steadyOrigin}
 	card, driver := link.Paravirtual(sys)
 	switch {
 	case o.pauseTolerance != nil:
@@ -71,7 +73,7 @@ func (p *pauseTolerance) of(nodes []lb.Node, links []lb.Link) time.Duration {
 			tolerance, origin = annotated, "set by the annotation "+kube.PauseTolerance
 		}
 	}
-	p.reportNodeProblems(lb.InvalidPauseTolerance, problems)
-	p.state.SetPauseTolerance(tolerance, origin)
+	p.reporter.ReportNodeProblems(lb.InvalidPauseTolerance, problems)
+	p.reporter.State().SetPauseTolerance(tolerance, origin)
 	return tolerance
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 func TestPauseTolerance(t *testing.T) {
@@ -34,7 +35,7 @@ func TestPauseTolerance(t *testing.T) {
 		"too long":                    {"e1000e", "", "1h", 0, `"1h" is not a duration from 0s to 30s; the tolerance stays 0s`},
 	} {
 		sys, s := t.TempDir(), newTestSpeaker(t, interceptor.Funcs{})
-		var events nodeEvents
+		var events speakertest.NodeEvents
 		s.recordIn(&events)
 		device := filepath.Join(sys, "class/net/eth0/device")
 		err := errors.Join(os.MkdirAll(device, 0o755), os.Symlink("../../../bus/any/drivers/"+tc.driver, filepath.Join(device, "driver")))
@@ -44,7 +45,7 @@ func TestPauseTolerance(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n := kube.Node(node(func(n *corev1.Node) {
+		n := kube.Node(speakertest.Node(func(n *corev1.Node) {
 			if tc.annotation != "" {
 				n.Annotations = map[string]string{"metallb.io/pause-tolerance": tc.annotation}
 			}

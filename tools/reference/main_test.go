@@ -26,7 +26,7 @@ func TestEveryEventIsListed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range findInPrograms(t, regexp.MustCompile(`\.(?:(?:Normal|Warning)\([^,]+, |reportNodeProblems\(|ReportNode\()lb\.(\w+),`)) {
+	for name := range findInPrograms(t, regexp.MustCompile(`\.(?:(?:Normal|Warning)\([^,]+, |ReportNodeProblems\(|ReportNode\()lb\.(\w+),`)) {
 		if !strings.Contains(string(text), "lb."+name) {
 			t.Errorf("the page about events does not list lb.%s", name)
 		}
@@ -38,7 +38,7 @@ func TestEveryConditionOfASpeakerIsListed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range findInPrograms(t, regexp.MustCompile(`(?:SetNodeProblems\(|reportNodeProblems\(|ReportNode\(|Type: string\()lb\.(\w+)`)) {
+	for name := range findInPrograms(t, regexp.MustCompile(`(?:SetNodeProblems\(|ReportNodeProblems\(|ReportNode\(|Type: string\()lb\.(\w+)`)) {
 		if !strings.Contains(string(text), "code(string(lb."+name+"))") {
 			t.Errorf("the page about events does not list the condition lb.%s", name)
 		}
@@ -49,7 +49,7 @@ func TestEveryConditionOfASpeakerIsListed(t *testing.T) {
 func findInPrograms(t *testing.T, pattern *regexp.Regexp) map[string]bool {
 	t.Helper()
 	found := map[string]bool{}
-	for _, folder := range []string{"../../controller", "../../speaker", "../../internal/kube", "../../internal/process"} {
+	for _, folder := range []string{"../../controller", "../../speaker", "../../internal/speaker", "../../internal/kube", "../../internal/process"} {
 		err := filepath.WalkDir(folder, func(name string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 				return err

@@ -1,12 +1,12 @@
-package main
+package reporter
 
 import (
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
-	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 func TestTheMessageOfAContestNamesTheRival(t *testing.T) {
@@ -37,13 +37,12 @@ func TestTheMessageOfAContestNamesTheRival(t *testing.T) {
 }
 
 func TestAContestIsOneEventOnTheNode(t *testing.T) {
-	s := newTestSpeaker(t, interceptor.Funcs{})
-	var events nodeEvents
-	s.recordIn(&events)
+	var events speakertest.NodeEvents
+	r := newTestReporter(&events)
 	for _, now := range [][]string{{"x"}, {"x"}, {"x", "y"}, nil, {"x"}} {
-		s.reporter.reportNodeProblems(lb.StatusContested, now)
+		r.ReportNodeProblems(lb.StatusContested, now)
 	}
-	if diff := gocmp.Diff(nodeEvents{"node-a statusContested x", "node-a statusContested y", "node-a statusContested x"}, events); diff != "" {
+	if diff := gocmp.Diff(speakertest.NodeEvents{"node-a statusContested x", "node-a statusContested y", "node-a statusContested x"}, events); diff != "" {
 		t.Errorf("want one event each time a contest begins (-want +got):\n%s", diff)
 	}
 }

@@ -1,32 +1,48 @@
-package main
+package reporter
 
 import (
 	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// contestMonitor reports which programs keep changing the status objects of this node.
-type contestMonitor struct {
-	*reporter
-	options options
+// ContestMonitor reports which programs keep changing the status objects of this node.
+type ContestMonitor struct {
+	reporter   *Reporter
+	gossipPort int
 	// contestedBy holds functions that return, for each kind of status object, the programs that keep changing objects of that kind. No two functions
 	// return the same kind.
 	contestedBy []func() map[string][]string
 }
 
+// contestInterval is the time between two reports.
+const contestInterval = 10 * time.Second
+
+// NewContestMonitor returns a ContestMonitor, and registers the metric of contested objects.
+func NewContestMonitor(r *Reporter, states *kube.BGPSessionStates, registry prometheus.Registerer, gossipPort int) *ContestMonitor {
+	metrics.RegisterContested(registry, r.layer2Statuses.Contested, r.bgpStatuses.Contested, r.state.Contested, states.Contested)
+	return &ContestMonitor{reporter: r, gossipPort: gossipPort, contestedBy: []func() map[string][]string{
+		r.layer2Statuses.ContestedBy, r.bgpStatuses.ContestedBy, r.state.ContestedBy, states.ContestedBy,
+	}}
+}
+
 // Start runs until ctx ends.
-func (m *contestMonitor) Start(ctx context.Context) error {
-	for wake.Pause(ctx, ringCheckInterval) {
+func (m *ContestMonitor) Start(ctx context.Context) error {
+	for wake.Pause(ctx, contestInterval) {
 		contested := map[string][]string{}
 		for _, by := range m.contestedBy {
 			maps.Copy(contested, by())
 		}
-		m.reportNodeProblems(lb.StatusContested, contestProblems(contested, m.layer2Statuses.Rivals(), m.options.gossip.bindPort))
+		m.reporter.ReportNodeProblems(lb.StatusContested, contestProblems(contested, m.reporter.layer2Statuses.Rivals(), m.gossipPort))
 	}
 	return nil
 }

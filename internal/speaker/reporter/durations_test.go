@@ -1,4 +1,4 @@
-package main
+package reporter
 
 import (
 	"net/netip"
@@ -11,12 +11,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 var (
@@ -59,9 +59,9 @@ func TestMeasuredDurations(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := prometheus.NewRegistry()
 				d := newDurations(r, func(takeover) {})
-				svc := service("web")
+				svc := speakertest.Service("web")
 				if tc.existed {
-					svc = service("web", "192.0.2.1")
+					svc = speakertest.Service("web", "192.0.2.1")
 				}
 				svc.CreationTimestamp = metav1.Now()
 				d.serviceAdded(svc, time.Now())
@@ -74,14 +74,14 @@ func TestMeasuredDurations(t *testing.T) {
 					case died:
 						result = driver.Result{Takeovers: []ownership.Takeover{failedOver}, Zero: time.Now()}
 					case lb.Layer2Verdict:
-						result.Verdicts = []ownership.Verdict{{Key: key("web"), Service: failedOver.Service, Before: layer2, Now: step}}
+						result.Verdicts = []ownership.Verdict{{Key: speakertest.Key("web"), Service: failedOver.Service, Before: layer2, Now: step}}
 						d.layer2Changed(result)
 						layer2, result = step, driver.Result{}
 					case lb.BGPVerdict:
-						d.bgpChanged([]bgpChange{{key: key("web"), before: bgp, now: step}})
+						d.bgpChanged([]BGPChange{{Key: speakertest.Key("web"), Before: bgp, Now: step}})
 						bgp = step
 					case nil:
-						d.layer2Changed(driver.Result{Verdicts: []ownership.Verdict{{Key: key("web")}}})
+						d.layer2Changed(driver.Result{Verdicts: []ownership.Verdict{{Key: speakertest.Key("web")}}})
 					default:
 						d.frameSent(announced.Address)
 					}
@@ -94,7 +94,7 @@ func TestMeasuredDurations(t *testing.T) {
 	}
 }
 
-var failedOver = ownership.Takeover{Service: &lb.Service{Key: key("web")}, Address: announced.Address, From: "node-b", Reason: lb.MemberDead, Gained: true, Burst: true}
+var failedOver = ownership.Takeover{Service: &lb.Service{Key: speakertest.Key("web")}, Address: announced.Address, From: "node-b", Reason: lb.MemberDead, Gained: true, Burst: true}
 
 // sums returns the sum of each histogram that has samples. The key is the histogram's name and label value.
 func sums(t *testing.T, r *prometheus.Registry) map[string]float64 {
@@ -120,7 +120,7 @@ func sums(t *testing.T, r *prometheus.Registry) map[string]float64 {
 // "kubectl herald failovers" shows what a speaker records after a failover.
 func TestAFailoverIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		events := recorder{}
+		events := speakertest.Events{}
 		d := newDurations(prometheus.NewRegistry(), func(t takeover) { t.report(events, "node-a") })
 		died := time.Now()
 		time.Sleep(70 * time.Millisecond)
@@ -136,23 +136,24 @@ func TestAFailoverIsReported(t *testing.T) {
 }
 
 func TestAMoveOfBothAddressesIsOneEvent(t *testing.T) {
-	s := newTestSpeaker(t, interceptor.Funcs{})
+	events := speakertest.Events{}
+	r := newTestReporter(events)
 	drained := failedOver
 	drained.Reason, drained.Burst = lb.NodeLabeledExcludeBalancers, false
 	second := drained
 	second.Address = netip.MustParseAddr("2001:db8::1")
-	s.reporter.addLayer2(driver.Result{Takeovers: []ownership.Takeover{drained, second}})
-	s.reporter.reportPending(t.Context())
+	r.AddLayer2(driver.Result{Takeovers: []ownership.Takeover{drained, second}})
+	r.ReportPending(t.Context())
 	want := []diagnosis.Move{{Service: "default/web", From: "node-b", To: "node-a", Reason: "nodeLabeledExcludeBalancers"}}
-	if diff := gocmp.Diff(want, movesIn(s.events)); diff != "" {
+	if diff := gocmp.Diff(want, movesIn(events)); diff != "" {
 		t.Errorf("moves (-want +got):\n%s", diff)
 	}
 }
 
 // movesIn returns the moves that "kubectl herald failovers" finds in the events about Service web.
-func movesIn(events recorder) []diagnosis.Move {
+func movesIn(events speakertest.Events) []diagnosis.Move {
 	var cluster diagnosis.Cluster
-	for _, text := range events.take("web") {
+	for _, text := range events.Take("web") {
 		message := strings.TrimPrefix(text, "Normal tookOver ")
 		cluster.Events = append(cluster.Events, corev1.Event{Reason: "tookOver", Message: message, InvolvedObject: corev1.ObjectReference{Namespace: "default", Name: "web"}})
 	}

@@ -1,4 +1,4 @@
-package main
+package reporter
 
 import (
 	"net/netip"
@@ -93,14 +93,14 @@ func (d *durations) isFirst(key lb.ServiceKey, now time.Time) (created time.Time
 }
 
 // bgpChanged measures the first advertisements of new Services.
-func (d *durations) bgpChanged(changes []bgpChange) {
+func (d *durations) bgpChanged(changes []BGPChange) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, c := range changes {
-		if !c.now.Advertises() || c.before.Advertises() {
+		if !c.Now.Advertises() || c.Before.Advertises() {
 			continue
 		}
-		if created, first := d.isFirst(c.key, time.Now()); first {
+		if created, first := d.isFirst(c.Key, time.Now()); first {
 			d.metrics.FirstAnnouncement(bgpProtocol).Observe(time.Since(created).Seconds())
 		}
 	}
@@ -114,7 +114,7 @@ func (d *durations) layer2Changed(r driver.Result) (quiet []takeover) {
 		d.verdictChanged(v)
 	}
 	for _, t := range r.Takeovers {
-		reported := takeover{serviceReference(t.Service), []netip.Addr{t.Address}, t.From, t.Reason, 0}
+		reported := takeover{ServiceReference(t.Service), []netip.Addr{t.Address}, t.From, t.Reason, 0}
 		switch last := len(quiet) - 1; {
 		case t.Burst && t.Reason != "" && t.Gained:
 			d.unsent[t.Address] = measurement{d.metrics.Failover(string(t.Reason)), r.Zero.Add(t.Since), reported}

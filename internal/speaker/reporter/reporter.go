@@ -1,4 +1,4 @@
-package main
+package reporter
 
 import (
 	"context"
@@ -10,8 +10,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
+	"github.com/prometheus/client_golang/prometheus"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube"
@@ -28,9 +33,9 @@ const (
 	bgpProtocol    = "bgp"
 )
 
-// reporter tells users what this node announces: in the log, events, status objects and metrics.
-type reporter struct {
-	logger         logger
+// Reporter tells users what this node announces: in the log, events, status objects and metrics.
+type Reporter struct {
+	logger         log.Logger
 	node           lb.NodeName
 	events         kube.Recorder
 	state          *kube.ConfigurationState
@@ -51,30 +56,80 @@ type reporter struct {
 	pending []results
 }
 
+// BGPChange is a Service with a new BGP verdict.
+type BGPChange struct {
+	Key lb.ServiceKey
+	// Service is nil if the Service was deleted.
+	Service     *lb.Service
+	Before, Now lb.BGPVerdict
+}
+
 // results are the changes of one round, or of one step of layer 2.
 type results struct {
 	layer2 []ownership.Verdict
 	moves  []takeover
 	status *ownership.Status
-	bgp    []bgpChange
+	bgp    []BGPChange
 	// bgpComplete means that the round has decided about all Services.
 	bgpComplete bool
 }
 
-func newReporter(l logger, c cluster.Cluster, o options, events kube.Recorder, m *metrics.Client, d *durations, hasSpeaker func(lb.NodeName) bool) *reporter {
-	state := kube.NewConfigurationState(l, c, o.Namespace, kube.SpeakerReporter(o.PodName, o.node))
-	return &reporter{
-		logger: l, node: o.node, events: events, metrics: m, added: wake.New(), durations: d, hasSpeaker: hasSpeaker,
-		state: state, problems: kube.NewProblemReporter(l, events, state),
-		layer2Statuses: kube.NewServiceL2Statuses(l, c, o.Namespace, o.PodName, o.node, hasSpeaker),
-		bgpStatuses:    kube.NewServiceBGPStatuses(l, c, o.Namespace, o.PodName, o.node),
-		announced:      &announcedAddresses{node: o.node, addresses: map[announcedService][]netip.Addr{}},
+// Settings identify the speaker.
+type Settings struct {
+	Namespace, PodName string
+	Node               lb.NodeName
+}
+
+// New returns a Reporter, and registers the metrics that it updates. hasSpeaker reports whether a speaker runs on a node.
+func New(l log.Logger, s Settings, c cluster.Cluster, events kube.Recorder, registry prometheus.Registerer, hasSpeaker func(lb.NodeName) bool) *Reporter {
+	state := kube.NewConfigurationState(l, c, s.Namespace, kube.SpeakerReporter(s.PodName, s.Node))
+	return &Reporter{
+		logger:         l,
+		node:           s.Node,
+		events:         events,
+		state:          state,
+		layer2Statuses: kube.NewServiceL2Statuses(l, c, s.Namespace, s.PodName, s.Node, hasSpeaker),
+		bgpStatuses:    kube.NewServiceBGPStatuses(l, c, s.Namespace, s.PodName, s.Node),
+		problems:       kube.NewProblemReporter(l, events, state),
+		metrics:        metrics.NewClient(registry),
+		announced:      &announcedAddresses{node: s.Node, addresses: map[announcedService][]netip.Addr{}},
+		durations:      newDurations(registry, func(t takeover) { t.report(events, s.Node) }),
+		hasSpeaker:     hasSpeaker,
+		added:          wake.New(),
 	}
 }
 
-// reportProblems reports the problems of the configuration. All speakers see the problems of a BGP object, but only one speaker records the events:
+// Writers returns the loops that write the status objects. Start them together with the Reporter.
+func (r *Reporter) Writers() []manager.Runnable {
+	return []manager.Runnable{r.state, r.layer2Statuses, r.bgpStatuses}
+}
+
+// State returns the ConfigurationState of this speaker.
+func (r *Reporter) State() *kube.ConfigurationState { return r.state }
+
+// Announced returns the addresses that this node announces, for the metrics.
+func (r *Reporter) Announced() []metrics.Announced { return r.announced.metrics() }
+
+// Layer2Started reports whether layer 2 has decided about all Services.
+func (r *Reporter) Layer2Started() bool { return r.layer2Started.Load() }
+
+// Processed counts the Services of a round, and whether the round has failed.
+func (r *Reporter) Processed(services int, err error) { r.metrics.Processed(services, err) }
+
+// ServiceAdded records a Service that this node sees for the first time.
+func (r *Reporter) ServiceAdded(svc *corev1.Service) { r.durations.serviceAdded(svc, time.Now()) }
+
+// FrameSent records that the first frame for an address was sent.
+func (r *Reporter) FrameSent(addr netip.Addr) { r.durations.frameSent(addr) }
+
+// ReportNode is like [Reporter.ReportNodeProblems], for problems that have an ID or affect a Service.
+func (r *Reporter) ReportNode(reason lb.Reason, problems []kube.NodeProblem) {
+	r.problems.ReportNode(reason, problems)
+}
+
+// ReportProblems reports the problems of the configuration. All speakers see the problems of a BGP object, but only one speaker records the events:
 // the first live speaker on the nodes that the object selects. The controller records the events for pools and L2Advertisements.
-func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem) {
+func (r *Reporter) ReportProblems(o config.Objects, problems []lb.Problem) {
 	r.metrics.Loaded(len(problems) > 0)
 	r.problems.Report(o, problems, func(ref lb.ObjectRef) bool {
 		if ref.Kind == "IPAddressPool" || ref.Kind == "L2Advertisement" {
@@ -86,8 +141,8 @@ func (r *reporter) reportProblems(o config.Objects, problems []lb.Problem) {
 	})
 }
 
-// reportNodeProblems reports all problems of this node that have the given reason. The events are recorded on the Node object.
-func (r *reporter) reportNodeProblems(reason lb.Reason, messages []string) {
+// ReportNodeProblems reports all problems of this node that have the given reason. The events are recorded on the Node object.
+func (r *Reporter) ReportNodeProblems(reason lb.Reason, messages []string) {
 	problems := make([]kube.NodeProblem, len(messages))
 	for i, m := range messages {
 		problems[i].Message = m
@@ -95,14 +150,14 @@ func (r *reporter) reportNodeProblems(reason lb.Reason, messages []string) {
 	r.problems.ReportNode(reason, problems)
 }
 
-// addBGP queues the result of a round.
-func (r *reporter) addBGP(changes []bgpChange, complete bool) {
+// AddBGP queues the result of a round.
+func (r *Reporter) AddBGP(changes []BGPChange, complete bool) {
 	r.durations.bgpChanged(changes)
 	r.add(results{bgp: changes, bgpComplete: complete})
 }
 
-// addLayer2 queues the result of a step. Call it before the announcer gets the result: the announcer may send the first frame immediately.
-func (r *reporter) addLayer2(result driver.Result) {
+// AddLayer2 queues the result of a step. Call it before the announcer gets the result: the announcer may send the first frame immediately.
+func (r *Reporter) AddLayer2(result driver.Result) {
 	if result.Status != nil { // clients wait for this report, so it must not wait for the others
 		r.state.SetSilences(result.Status.Silences)
 	}
@@ -121,7 +176,7 @@ func (r *reporter) addLayer2(result driver.Result) {
 }
 
 // add queues results. Reporting 10,000 Services takes a second or more, and the next decision must not wait for that.
-func (r *reporter) add(result results) {
+func (r *Reporter) add(result results) {
 	r.mu.Lock()
 	r.pending = append(r.pending, result)
 	r.mu.Unlock()
@@ -133,7 +188,7 @@ func (r *reporter) add(result results) {
 const failoverPause, pausePerMove, longestFailoverPause = 300 * time.Millisecond, time.Millisecond, 2 * time.Second
 
 // Start reports the results in their order, until ctx ends.
-func (r *reporter) Start(ctx context.Context) error {
+func (r *Reporter) Start(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -143,12 +198,12 @@ func (r *reporter) Start(ctx context.Context) error {
 		if moved := r.failedOver.Swap(0); moved > 0 {
 			wake.Pause(ctx, min(failoverPause+time.Duration(moved)*pausePerMove, longestFailoverPause))
 		}
-		r.reportPending(ctx)
+		r.ReportPending(ctx)
 	}
 }
 
-// reportPending stops early if ctx ends, so that it does not delay the shutdown.
-func (r *reporter) reportPending(ctx context.Context) {
+// ReportPending reports the queued results now. It stops early if ctx ends, so that it does not delay the shutdown.
+func (r *Reporter) ReportPending(ctx context.Context) {
 	r.mu.Lock()
 	pending := r.pending
 	r.pending = nil
@@ -179,7 +234,7 @@ func (r *reporter) reportPending(ctx context.Context) {
 }
 
 // reportNode copies what this node tells the other speakers to the ConfigurationState.
-func (r *reporter) reportNode(s ownership.Status) {
+func (r *Reporter) reportNode(s ownership.Status) {
 	masked := func(networks []lb.Network) (out []lb.Network) {
 		for _, n := range networks {
 			out = append(out, n.Masked())
@@ -195,16 +250,16 @@ func (r *reporter) reportNode(s ownership.Status) {
 	r.state.SetNetworks(masked(s.Networks))
 	r.state.SetNodeProblems(lb.ProxyFailed, only(s.ProxyDown, "the health check of kube-proxy fails: port 10256 on the loopback address"))
 	r.state.SetNodeProblems(lb.ForwardingOff, only(len(s.NotForwarding) > 0, lb.ForwardingOffPrefix+strings.Join(s.NotForwarding, ", ")))
-	r.reportNodeProblems(lb.NetworksLost, only(len(s.Lost) > 0, lb.NetworksLostPrefix+lb.JoinNetworks(masked(s.Lost))))
+	r.ReportNodeProblems(lb.NetworksLost, only(len(s.Lost) > 0, lb.NetworksLostPrefix+lb.JoinNetworks(masked(s.Lost))))
 	var omitted []string
 	for _, n := range s.Omitted {
 		omitted = append(omitted, fmt.Sprintf("%s (%s)", n.Addr.Masked(), n.Link))
 	}
-	r.reportNodeProblems(lb.TooManyNetworks, only(len(omitted) > 0, "too many networks for gossip metadata: other speakers do not know that this node is connected to "+
+	r.ReportNodeProblems(lb.TooManyNetworks, only(len(omitted) > 0, "too many networks for gossip metadata: other speakers do not know that this node is connected to "+
 		lb.JoinNames(omitted)+". Use the ConfigMap metallb-excludel2 to exclude interfaces that clients do not use"))
 }
 
-func (r *reporter) reportLayer2(v ownership.Verdict) {
+func (r *Reporter) reportLayer2(v ownership.Verdict) {
 	before, now := v.Before, v.Now
 	switch {
 	case now.Announces() && now.Announcements[0].Address != v.Service.Addresses[0]:
@@ -218,31 +273,31 @@ func (r *reporter) reportLayer2(v ownership.Verdict) {
 	reportAnnouncement(r, v.Key, v.Service, layer2Protocol, addressesOf(before), addressesOf(now), now.Reason, now.Message)
 	if now.Reason == lb.AnnounceFailed && before.Reason != lb.AnnounceFailed {
 		r.logFailure(v.Key, layer2Protocol, now.Reason, now.Message)
-		r.events.Warning(serviceReference(v.Service), lb.AnnounceFailed, now.Message)
+		r.events.Warning(ServiceReference(v.Service), lb.AnnounceFailed, now.Message)
 	}
 }
 
-func (r *reporter) reportBGP(c bgpChange) {
-	before, now := c.before, c.now
+func (r *Reporter) reportBGP(c BGPChange) {
+	before, now := c.Before, c.Now
 	if now.Advertises() {
-		r.bgpStatuses.Advertised(c.key, now.Peers(), now.Skipped...)
+		r.bgpStatuses.Advertised(c.Key, now.Peers(), now.Skipped...)
 	} else if before.Advertises() {
-		r.bgpStatuses.Withdrawn(c.key)
+		r.bgpStatuses.Withdrawn(c.Key)
 	}
-	r.announced.set(c.key, bgpProtocol, advertisedOf(c.service, now))
-	reportAnnouncement(r, c.key, c.service, bgpProtocol, prefixesOf(before), prefixesOf(now), now.Reason, now.Message)
+	r.announced.set(c.Key, bgpProtocol, advertisedOf(c.Service, now))
+	reportAnnouncement(r, c.Key, c.Service, bgpProtocol, prefixesOf(before), prefixesOf(now), now.Reason, now.Message)
 	if now.Reason == lb.ConflictingAdvertisements && before.Reason != lb.ConflictingAdvertisements {
-		r.logFailure(c.key, bgpProtocol, now.Reason, now.Message)
+		r.logFailure(c.Key, bgpProtocol, now.Reason, now.Message)
 	}
 }
 
 // reportAnnouncement logs which addresses or prefixes a protocol announces. It also records an event when the node
 // begins to announce one of them.
-func reportAnnouncement[T comparable](r *reporter, key lb.ServiceKey, svc *lb.Service, protocol string, before, now []T, reason lb.Reason, why string) {
+func reportAnnouncement[T comparable](r *Reporter, key lb.ServiceKey, svc *lb.Service, protocol string, before, now []T, reason lb.Reason, why string) {
 	switch {
 	case slices.ContainsFunc(now, func(added T) bool { return !slices.Contains(before, added) }):
 		level.Info(r.logger).Log("msg", "service announced", "service", key, "addresses", fmt.Sprint(now), "protocol", protocol)
-		r.events.Normal(serviceReference(svc), lb.NodeAssigned, fmt.Sprintf("announcing from node %q with protocol %q", r.node, protocol))
+		r.events.Normal(ServiceReference(svc), lb.NodeAssigned, fmt.Sprintf("announcing from node %q with protocol %q", r.node, protocol))
 	case len(now) == 0 && len(before) > 0:
 		level.Info(r.logger).Log("msg", "service withdrawn", "service", key, "addresses", fmt.Sprint(before), "protocol", protocol, "reason", reason, "detail", why)
 	default:
@@ -263,7 +318,7 @@ func (t takeover) report(events kube.Recorder, node lb.NodeName) {
 	events.Normal(t.service, lb.TookOver, message)
 }
 
-func (r *reporter) logFailure(key lb.ServiceKey, protocol string, reason lb.Reason, why string) {
+func (r *Reporter) logFailure(key lb.ServiceKey, protocol string, reason lb.Reason, why string) {
 	level.Error(r.logger).Log("msg", "service cannot be announced", "service", key, "protocol", protocol, "reason", reason, "detail", why)
 }
 
@@ -296,4 +351,9 @@ func advertisedOf(svc *lb.Service, v lb.BGPVerdict) []netip.Addr {
 		}
 	}
 	return out
+}
+
+// ServiceReference names a Service in an event.
+func ServiceReference(s *lb.Service) *corev1.ObjectReference {
+	return &corev1.ObjectReference{APIVersion: "v1", Kind: "Service", Namespace: s.Key.Namespace, Name: s.Key.Name, UID: types.UID(s.UID)}
 }
