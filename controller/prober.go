@@ -37,8 +37,9 @@ var (
 // prober has the speakers probe the addresses that the allocator is about to hand out, and those in quarantine. It runs on the leader, and
 // has one request under way at a time.
 type prober struct {
-	logger    logger
-	client    client.Client
+	logger logger
+	// send passes a request to the speaker of a node.
+	send      func(context.Context, lb.NodeName, lb.ProbeRequest) error
 	events    kube.Recorder
 	snapshots *snapshots
 	allocator *allocator
@@ -59,11 +60,14 @@ type prober struct {
 
 func newProber(l logger, c client.Client, events kube.Recorder, s *snapshots, a *allocator) *prober {
 	p := &prober{
-		logger: l, client: c, events: events, snapshots: s, allocator: a, answered: wake.New(), progressed: wake.New(),
+		logger: l, events: events, snapshots: s, allocator: a, answered: wake.New(), progressed: wake.New(),
 		lastID: uint64(time.Now().UnixMilli()),
 		silent: map[lb.NodeName]time.Time{}, proxies: map[string]bool{},
 	}
 	p.firstID = p.lastID + 1
+	p.send = func(ctx context.Context, node lb.NodeName, request lb.ProbeRequest) error {
+		return kube.RequestProbe(ctx, c, s.namespace, node, request)
+	}
 	a.ipam.SetProbing(p.possible)
 	s.subscribers, s.reported = append(s.subscribers, a.needsProbes.Notify), p.stateChanged
 	return p
@@ -248,7 +252,7 @@ func (p *prober) askOne(ctx context.Context, node lb.NodeName, request lb.ProbeR
 	p.mu.Unlock()
 	writing, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	err := kube.RequestProbe(writing, p.client, p.snapshots.namespace, node, request)
+	err := p.send(writing, node, request)
 	for {
 		select {
 		case <-ctx.Done():
