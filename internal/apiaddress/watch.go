@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 // An outsider is a machine that answers ARP or NDP for the address, and that this member does not hear as a member. Mostly, it is the rightful owner,
@@ -51,8 +52,8 @@ type Watch struct {
 	queries int
 	due     ownership.Time
 
-	outsiders map[ownership.MAC]*outsider
-	proxies   []ownership.MAC
+	outsiders map[lb.MAC]*outsider
+	proxies   []lb.MAC
 	// theirs is the health of the API server behind the outsiders since the time theirsSince. That time is 0 before the first check.
 	theirs      Health
 	theirsSince ownership.Time
@@ -69,7 +70,7 @@ type Situation struct {
 	Self   Member
 	Others []Member
 	// MAC belongs to the link of this node.
-	MAC ownership.MAC
+	MAC lb.MAC
 	// Elected means that the last election of this member had a winner.
 	Elected bool
 }
@@ -88,7 +89,7 @@ type Orders struct {
 }
 
 // Heard records that a machine answers for the address, and reports whether that is news.
-func (w *Watch) Heard(now ownership.Time, mac ownership.MAC) bool {
+func (w *Watch) Heard(now ownership.Time, mac lb.MAC) bool {
 	if o := w.outsiders[mac]; o != nil {
 		o.seen, o.missed = now, 0
 		return false
@@ -97,14 +98,14 @@ func (w *Watch) Heard(now ownership.Time, mac ownership.MAC) bool {
 		return false
 	}
 	if len(w.outsiders) == 0 {
-		w.outsiders, w.theirsSince = map[ownership.MAC]*outsider{}, 0
+		w.outsiders, w.theirsSince = map[lb.MAC]*outsider{}, 0
 	}
 	w.outsiders[mac] = &outsider{since: now, seen: now}
 	return true
 }
 
 // HeardDecoy records that a machine answers for the node's own address.
-func (w *Watch) HeardDecoy(mac ownership.MAC) {
+func (w *Watch) HeardDecoy(mac lb.MAC) {
 	if w.outsiders[mac] != nil && len(w.proxies) < maxMachines {
 		w.proxies = append(w.proxies, mac)
 		delete(w.outsiders, mac)
@@ -112,8 +113,8 @@ func (w *Watch) HeardDecoy(mac ownership.MAC) {
 }
 
 // Forget forgets the machines that are members. It has to precede each step.
-func (w *Watch) Forget(isMember func(ownership.MAC) bool) {
-	maps.DeleteFunc(w.outsiders, func(mac ownership.MAC, _ *outsider) bool { return isMember(mac) })
+func (w *Watch) Forget(isMember func(lb.MAC) bool) {
+	maps.DeleteFunc(w.outsiders, func(mac lb.MAC, _ *outsider) bool { return isMember(mac) })
 }
 
 // Checked records the health of the API server that a connection to the address reaches on another machine.
@@ -141,11 +142,11 @@ func (w *Watch) Asked(now ownership.Time) {
 }
 
 // Outsiders returns the MAC addresses of the outsiders, sorted.
-func (w *Watch) Outsiders() []ownership.MAC {
+func (w *Watch) Outsiders() []lb.MAC {
 	return slices.SortedFunc(maps.Keys(w.outsiders), compareMACs)
 }
 
-func compareMACs(a, b ownership.MAC) int { return bytes.Compare(a[:], b[:]) }
+func compareMACs(a, b lb.MAC) int { return bytes.Compare(a[:], b[:]) }
 
 // Step has to be called after each change, and at the time Orders.Next.
 func (w *Watch) Step(now ownership.Time, s Situation) Orders {

@@ -36,13 +36,13 @@ func (n *network) run(length time.Duration) {
 		n.now += firstPause
 		for i, m := range n.machines {
 			if !m.fixed {
-				n.step(m, ownership.MAC{byte(i)})
+				n.step(m, lb.MAC{byte(i)})
 			}
 		}
 	}
 }
 
-func (n *network) step(m *machine, mac ownership.MAC) {
+func (n *network) step(m *machine, mac lb.MAC) {
 	self := Member{ownership.Participant{Name: "a", Label: m.Label(), Answers: true}, m.State}
 	all := []ownership.Participant{self.Participant}
 	for _, o := range m.company {
@@ -64,10 +64,10 @@ func (n *network) step(m *machine, mac ownership.MAC) {
 	for i, other := range n.machines {
 		answers := other != m && (other.Owns || other.fixed) && !other.isolated && !m.isolated
 		if answers && orders.Query {
-			m.watch.Heard(n.now, ownership.MAC{byte(i)})
+			m.watch.Heard(n.now, lb.MAC{byte(i)})
 		}
 		if answers && orders.Decoy && other.proxy {
-			m.watch.HeardDecoy(ownership.MAC{byte(i)})
+			m.watch.HeardDecoy(lb.MAC{byte(i)})
 		}
 		if answers && orders.Check {
 			m.watch.Checked(n.now, other.Health)

@@ -59,7 +59,7 @@ type member struct {
 	// Only the goroutine of run uses the remaining fields.
 	state    apiaddress.State
 	assigned bool
-	mac      ownership.MAC
+	mac      lb.MAC
 	status   apiaddress.Status
 }
 
@@ -140,7 +140,7 @@ func (m *member) setLinks() (moved bool) {
 	m.driver.SetLinks(own)
 	m.watcher.lookout.SetLinks(own)
 	if len(own) > 0 {
-		m.mac = ownership.MACOf(own[0].MAC)
+		m.mac = lb.MACOf(own[0].MAC)
 	}
 	now := places(all, m.address)
 	return len(now) > 0 && !slices.Contains(now, m.place)
@@ -232,7 +232,7 @@ func (m *member) update(leaving bool) error {
 	return m.renew()
 }
 
-func (m *member) isMember(mac ownership.MAC) (is bool) {
+func (m *member) isMember(mac lb.MAC) (is bool) {
 	m.driver.Inspect(func(machine *ownership.Machine) { is = machine.Participates(mac) })
 	return is
 }

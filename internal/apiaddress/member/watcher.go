@@ -111,7 +111,7 @@ func (w *watcher) seen(u responder.Use) {
 }
 
 // step carries out the orders of the Watch. It returns the permit, and the MAC addresses of the outsiders.
-func (w *watcher) step(s apiaddress.Situation, isMember func(ownership.MAC) bool) (permit apiaddress.Permit, outsiders []string) {
+func (w *watcher) step(s apiaddress.Situation, isMember func(lb.MAC) bool) (permit apiaddress.Permit, outsiders []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.urgent = false

@@ -123,7 +123,7 @@ func (d *Driver) offer(e ownership.Event, urgent bool) {
 
 // Claimed is the callback of the same name in [responder.Config].
 func (d *Driver) Claimed(a netip.Addr, mac net.HardwareAddr) {
-	d.offerFrame(ownership.Claim{Address: a, MAC: ownership.MACOf(mac)})
+	d.offerFrame(ownership.Claim{Address: a, MAC: lb.MACOf(mac)})
 }
 
 func (d *Driver) seen(u responder.Use) {
@@ -245,7 +245,7 @@ func (d *Driver) Step() {
 	now := time.Since(d.zero)
 	if d.replies = d.replies[:0]; d.pinger != nil {
 		d.pinger.Receive(func(from netip.Addr, link int, mac net.HardwareAddr) {
-			d.replies = append(d.replies, ownership.Target{Link: link, Addr: from, MAC: ownership.MACOf(mac)})
+			d.replies = append(d.replies, ownership.Target{Link: link, Addr: from, MAC: lb.MACOf(mac)})
 		})
 	}
 	if d.overdue(now) {
@@ -334,7 +334,7 @@ func (d *Driver) ping(to ownership.Target) {
 	if d.pinger == nil {
 		d.pinger, err = ping.Open()
 	}
-	if to.MAC == (ownership.MAC{}) {
+	if to.MAC == (lb.MAC{}) {
 		d.pinger.Echo(to.Addr, to.Link)
 	} else if i := slices.IndexFunc(d.links, func(l lb.Link) bool { return l.Index == to.Link }); i >= 0 {
 		// Without the permission to open a socket, the announcer reports this link.

@@ -23,7 +23,7 @@ func (e Unsent) apply(m *Machine) {
 }
 
 // usesARP reports whether the pings of a path are ARP frames.
-func (p *path) usesARP() bool { return p.MAC != MAC{} }
+func (p *path) usesARP() bool { return p.MAC != lb.MAC{} }
 
 // stirTime is how long pings by ARP are frequent after a change. In that time, a link can count as cut off and a path as failed.
 const stirTime = cutOffTime + shakyTime

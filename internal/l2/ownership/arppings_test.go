@@ -20,7 +20,7 @@ func plainLink(t *testing.T) (*fixture, *link) {
 	f := threeNodes(events...)
 	f.view.Config.L2Advertisements = []lb.L2Advertisement{{Pools: []lb.PoolName{"pool"}, Nodes: []lb.NodeName{"a", "b", "c"}, Links: []string{"eth1"}}}
 	for i, n := range f.peers {
-		n.details.Links = []Link{{Name: "eth1", MAC: MAC{2, 1, byte(i)}}}
+		n.details.Links = []Link{{Name: "eth1", MAC: lb.MAC{2, 1, byte(i)}}}
 	}
 	f.step(Cluster{View: f.view})
 	f.step(Links{eth(0, "10.0.0.1/16"), eth(1)})
@@ -37,7 +37,7 @@ func (f *fixture) pingsByARP(d time.Duration, fate func(Target) Event) (count in
 	for end := f.now + d; f.now < end; {
 		var events []Event
 		f.replies = slices.DeleteFunc(f.replies, func(to Target) bool {
-			if to.MAC == (MAC{}) {
+			if to.MAC == (lb.MAC{}) {
 				return false
 			}
 			count++

@@ -35,7 +35,7 @@ type Sighting struct {
 	Address netip.Addr
 	Link    string
 	// MAC is the address that the frame gives out, and Source the address from which it comes.
-	MAC, Source MAC
+	MAC, Source lb.MAC
 	// Broadcast means that clients have received the frame, too.
 	Broadcast bool
 }
@@ -64,7 +64,7 @@ type conflicts struct {
 	newcomers  []netip.Addr
 	inquiry    *inquiry
 	result     lb.ProbeResult
-	identities map[MAC]identity
+	identities map[lb.MAC]identity
 	// released holds the addresses of deleted Services, each with the time at which it is forgotten.
 	released map[netip.Addr]Time
 	// defendAt holds the earliest time of the next defense of each defended address. It outlasts a suspect and a change of the owner.
@@ -146,7 +146,7 @@ func (m *Machine) watchConflicts() {
 		m.askLater(c.watched)
 		c.sweepAt = m.now + sweepInterval
 		c.due = min(c.due, c.sweepAt)
-		maps.DeleteFunc(c.identities, func(_ MAC, i identity) bool { return m.now >= i.until })
+		maps.DeleteFunc(c.identities, func(_ lb.MAC, i identity) bool { return m.now >= i.until })
 		maps.DeleteFunc(c.released, func(_ netip.Addr, until Time) bool { return m.now >= until })
 	}
 	m.runInquiries()

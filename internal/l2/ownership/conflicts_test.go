@@ -17,10 +17,10 @@ func watching() (*fixture, netip.Addr) {
 }
 
 func TestTheMACAddressesOfABondAreNoStrangers(t *testing.T) {
-	port := MAC{2, 5: 77}
-	for mac, want := range map[MAC]int{port: 0, {2, 5: 78}: 1} {
+	port := lb.MAC{2, 5: 77}
+	for mac, want := range map[lb.MAC]int{port: 0, {2, 5: 78}: 1} {
 		f, a := watching()
-		f.peers[0].details.Ports = []MAC{port}
+		f.peers[0].details.Ports = []lb.MAC{port}
 		f.step(Sighting{Address: a, Link: "eth0", MAC: mac, Source: mac, Broadcast: true})
 		if f.pass(time.Second); len(f.Status().Conflicts) != want {
 			t.Errorf("%s: got the conflicts %v, want %d", mac, f.Status().Conflicts, want)
@@ -32,7 +32,7 @@ func TestAFloodOfMACAddressesIsOneConflict(t *testing.T) {
 	f, a := watching()
 	reported := map[lb.Conflict]bool{}
 	for i := range 1000 {
-		mac := MAC{6, 4: byte(i >> 8), 5: byte(i)}
+		mac := lb.MAC{6, 4: byte(i >> 8), 5: byte(i)}
 		f.step(Sighting{Address: a, Link: "eth0", MAC: mac, Source: mac, Broadcast: true})
 		f.pass(10 * time.Millisecond)
 		for _, c := range f.Status().Conflicts {
@@ -46,7 +46,7 @@ func TestAFloodOfMACAddressesIsOneConflict(t *testing.T) {
 
 func TestALateAnswerIsAddedToTheResult(t *testing.T) {
 	f, _ := watching()
-	free, mac := ip("10.0.2.1"), MAC{6}
+	free, mac := ip("10.0.2.1"), lb.MAC{6}
 	f.step(Probe{ID: 7, Addresses: []netip.Addr{free}})
 	if f.pass(time.Second); f.Status().Probed.String() != "request 7" {
 		t.Errorf("before the answer: %s", f.Status().Probed)
@@ -77,7 +77,7 @@ func TestAFreeAddressNeedsThreeFrames(t *testing.T) {
 
 func TestAfterAnAnswerTheQueriesAreMeasured(t *testing.T) {
 	f, _ := watching()
-	used, mac := ip("10.0.2.1"), MAC{6}
+	used, mac := ip("10.0.2.1"), lb.MAC{6}
 	f.step(Probe{ID: 7, Addresses: []netip.Addr{used}})
 	f.step(Sighting{Address: used, Link: "eth0", MAC: mac, Source: mac})
 	f.pass(time.Second)
@@ -118,10 +118,10 @@ func TestAProbeOnALinkThatFailsIsNoSilence(t *testing.T) {
 
 func TestAStrangerCountsEvenIfNodesAnswerFirst(t *testing.T) {
 	f, _ := watching()
-	used, stranger := ip("10.0.2.1"), MAC{6}
-	f.peers[0].details.Ports, f.peers[1].details.Ports = []MAC{{2, 1}}, []MAC{{2, 2}}
+	used, stranger := ip("10.0.2.1"), lb.MAC{6}
+	f.peers[0].details.Ports, f.peers[1].details.Ports = []lb.MAC{{2, 1}}, []lb.MAC{{2, 2}}
 	f.step(Probe{ID: 7, Addresses: []netip.Addr{used}})
-	for _, mac := range []MAC{{2, 1}, {2, 2}, stranger} {
+	for _, mac := range []lb.MAC{{2, 1}, {2, 2}, stranger} {
 		f.step(Sighting{Address: used, Link: "eth0", MAC: mac, Source: mac})
 	}
 	if f.pass(time.Second); !slices.Equal(f.Status().Probed.Used, []lb.Conflict{{Address: used, MAC: stranger.String()}}) {
@@ -131,7 +131,7 @@ func TestAStrangerCountsEvenIfNodesAnswerFirst(t *testing.T) {
 
 func TestAConflictLastsWhileItsQueriesWait(t *testing.T) {
 	f, a := watching()
-	f.step(Sighting{Address: a, Link: "eth0", MAC: MAC{6}, Source: MAC{6}, Broadcast: true})
+	f.step(Sighting{Address: a, Link: "eth0", MAC: lb.MAC{6}, Source: lb.MAC{6}, Broadcast: true})
 	f.pass(time.Second)
 	f.stuck = true
 	if f.pass(10 * conflictTime); len(f.Status().Conflicts) != 1 {
@@ -141,7 +141,7 @@ func TestAConflictLastsWhileItsQueriesWait(t *testing.T) {
 
 func TestAProxyThatMissesTheFirstInquiryIsNoConflict(t *testing.T) {
 	f, a := watching()
-	answer := Sighting{Address: a, Link: "eth0", MAC: MAC{6}, Source: MAC{6}}
+	answer := Sighting{Address: a, Link: "eth0", MAC: lb.MAC{6}, Source: lb.MAC{6}}
 	f.step(answer)
 	for f.pass(time.Second); f.conflicts.inquiry == nil || f.conflicts.inquiry.ended; {
 		f.pass(10 * time.Millisecond)

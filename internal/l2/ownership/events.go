@@ -1,7 +1,6 @@
 package ownership
 
 import (
-	"net"
 	"net/netip"
 	"time"
 
@@ -80,18 +79,7 @@ type Target struct {
 	Link int
 	Addr netip.Addr
 	// MAC is zero for an ICMP echo request. Otherwise, the ping is an ARP probe for Addr to this MAC address.
-	MAC MAC
-}
-
-// MAC is a hardware address.
-type MAC [6]byte
-
-// MACOf converts a hardware address. The result is zero if that is not an Ethernet address.
-func MACOf(a net.HardwareAddr) (m MAC) {
-	if len(a) == len(m) {
-		m = MAC(a)
-	}
-	return m
+	MAC lb.MAC
 }
 
 // Replies are the targets that have answered since the last step. The caller must pass all replies that have arrived, in every step.
@@ -111,7 +99,7 @@ type Neighbors struct {
 // Claim is a gratuitous ARP or unsolicited NA of another machine for an address that this node answers for.
 type Claim struct {
 	Address netip.Addr
-	MAC     MAC
+	MAC     lb.MAC
 }
 
 func (c Cluster) apply(m *Machine) {

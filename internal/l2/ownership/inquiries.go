@@ -342,7 +342,7 @@ func (m *Machine) isUnknown(s Sighting) bool {
 	return node == "" && !proxy
 }
 
-func (m *Machine) identify(mac MAC, node lb.NodeName) {
+func (m *Machine) identify(mac lb.MAC, node lb.NodeName) {
 	all := m.conflicts.identities
 	if known, exists := all[mac]; exists && known.node == "" && node != "" || !exists && len(all) == maxIdentities {
 		return
@@ -363,9 +363,9 @@ func (m *Machine) machineOf(s Sighting) (name lb.NodeName, proxy bool) {
 	return name, false
 }
 
-func (n *node) hasMAC(mac MAC) bool {
+func (n *node) hasMAC(mac lb.MAC) bool {
 	return slices.ContainsFunc(n.details.Links, func(l Link) bool { return l.MAC == mac }) || slices.Contains(n.details.Ports, mac) ||
-		slices.ContainsFunc(n.neighbors, func(o lb.Neighbor) bool { return MACOf(o.MAC) == mac })
+		slices.ContainsFunc(n.neighbors, func(o lb.Neighbor) bool { return lb.MACOf(o.MAC) == mac })
 }
 
 // answerRequest sets the result for the controller. A node can have more addresses than Kubernetes knows. But its answer does not count if a Service
@@ -382,7 +382,7 @@ func (m *Machine) answerRequest(q *inquiry) {
 	for _, l := range m.own.links { // the kernel does not answer its own node
 		for _, p := range l.Addrs {
 			if slices.Contains(q.addresses, p.Addr()) {
-				answers = append(answers, Sighting{Address: p.Addr(), MAC: MACOf(l.MAC)})
+				answers = append(answers, Sighting{Address: p.Addr(), MAC: lb.MACOf(l.MAC)})
 			}
 		}
 	}

@@ -50,7 +50,7 @@ func (m *Machine) fallenSilent(n *node) bool {
 }
 
 // Participates reports whether a MAC address belongs to this node, or to a participant that answers.
-func (m *Machine) Participates(mac MAC) bool {
+func (m *Machine) Participates(mac lb.MAC) bool {
 	return m.me.hasMAC(mac) || slices.ContainsFunc(m.peers, func(n *node) bool { return n.standing.speaks && n.hasMAC(mac) })
 }
 

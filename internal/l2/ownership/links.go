@@ -137,7 +137,7 @@ func (e Links) apply(m *Machine) {
 		if i >= 0 {
 			l = before[i]
 		}
-		if i >= 0 && MACOf(l.MAC) != MACOf(now.MAC) {
+		if i >= 0 && lb.MACOf(l.MAC) != lb.MACOf(now.MAC) {
 			m.me.newMACs = append(m.me.newMACs, now.Name)
 		}
 		l.Link = now

@@ -79,7 +79,7 @@ func New(c Config) *Machine {
 	m := &Machine{config: c, changed: true, services: newServices(), addresses: addresses{all: map[netip.Addr]*address{}, due: Never}}
 	m.me = &node{Peer: c.Self, report: Report{Unusable: true, Run: c.Run}}
 	m.own.routed, m.exchanges.due = &link{state: up}, Never
-	m.conflicts = conflicts{identities: map[MAC]identity{}, released: map[netip.Addr]Time{}, defendAt: map[netip.Addr]Time{}}
+	m.conflicts = conflicts{identities: map[lb.MAC]identity{}, released: map[netip.Addr]Time{}, defendAt: map[netip.Addr]Time{}}
 	m.updateInputs()
 	return m
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"strings"
 	"time"
@@ -70,13 +69,13 @@ type Details struct {
 	Links      []Link        `json:"links,omitempty"`
 	Tolerance  time.Duration `json:"tolerance,omitempty"`
 	// Ports are the MAC addresses of the ports of bonds. Some modes of bonding give them out.
-	Ports []MAC `json:"ports,omitempty"`
+	Ports []lb.MAC `json:"ports,omitempty"`
 }
 
 // Link is a link of a node.
 type Link struct {
 	Name string `json:"name"`
-	MAC  MAC    `json:"mac"`
+	MAC  lb.MAC `json:"mac"`
 	// LinkLocal is set only for a link without another address.
 	LinkLocal netip.Addr `json:"linkLocal,omitzero"`
 }
@@ -96,19 +95,6 @@ type Holds struct {
 	// Age is the time since the last move.
 	Age       time.Duration `json:"age,omitempty"`
 	Addresses []netip.Addr  `json:"addresses"`
-}
-
-// String returns the usual form with colons.
-func (m MAC) String() string { return net.HardwareAddr(m[:]).String() }
-
-// MarshalText returns the same as String.
-func (m MAC) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
-
-// UnmarshalText parses the result of MarshalText.
-func (m *MAC) UnmarshalText(text []byte) error {
-	a, err := net.ParseMAC(string(text))
-	*m = MACOf(a)
-	return err
 }
 
 const (

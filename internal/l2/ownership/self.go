@@ -45,7 +45,7 @@ func (m *Machine) describeSelf() (r Report, d Details) {
 			d.Lost = append(d.Lost, l.networks...)
 		}
 		if l.worked {
-			d.Links = append(d.Links, Link{Name: l.Name, MAC: MACOf(l.MAC)})
+			d.Links = append(d.Links, Link{Name: l.Name, MAC: lb.MACOf(l.MAC)})
 			if l.plain() {
 				d.Links[len(d.Links)-1].LinkLocal = l.LinkLocal()
 			}
@@ -53,7 +53,7 @@ func (m *Machine) describeSelf() (r Report, d Details) {
 	}
 	for _, l := range m.own.all {
 		if l.BondPort && len(d.Ports) < maxLinks {
-			d.Ports = append(d.Ports, MACOf(l.MAC))
+			d.Ports = append(d.Ports, lb.MACOf(l.MAC))
 		}
 	}
 	for _, n := range m.fitting(working) {

@@ -3,7 +3,7 @@ package simulator
 import (
 	"time"
 
-	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 // client is a machine with an ARP cache. It keeps a connection open to each Service.
@@ -15,7 +15,7 @@ type client struct {
 }
 
 type entry struct {
-	mac ownership.MAC // zero if there is no entry
+	mac lb.MAC // zero if there is no entry
 	// untold means that some speaker may not know that the client uses this node.
 	untold bool
 	// missedBurst means that a node has tried to move the client, and could not know that its frames did not arrive.
@@ -39,7 +39,7 @@ func (w *world) addClients() {
 func (w *world) resolve(c *client, s *service) {
 	e := &c.cache[s.index]
 	answered := false
-	if e.mac != (ownership.MAC{}) && e.failures < 3 {
+	if e.mac != (lb.MAC{}) && e.failures < 3 {
 		answered = w.askOne(s, e.mac)
 	} else if answers := w.askAll(s); len(answers) > 0 {
 		answered = true
@@ -49,21 +49,21 @@ func (w *world) resolve(c *client, s *service) {
 	if e.failures++; answered {
 		e.failures, pause = 0, w.between(3*time.Second, 12*time.Second)
 	} else if e.failures == 6 {
-		e.mac = ownership.MAC{}
+		e.mac = lb.MAC{}
 	}
 	if c.checks || !answered {
 		w.after(pause, func() { w.resolve(c, s) })
 	}
 }
 
-func (w *world) hearGratuitous(c *client, s *service, mac ownership.MAC, from *node) {
+func (w *world) hearGratuitous(c *client, s *service, mac lb.MAC, from *node) {
 	e := &c.cache[s.index]
-	if e.missedFrame = !e.missedFrame && w.lost(); !e.missedFrame && e.mac != (ownership.MAC{}) && e.mac != mac {
+	if e.missedFrame = !e.missedFrame && w.lost(); !e.missedFrame && e.mac != (lb.MAC{}) && e.mac != mac {
 		w.learn(c, s, mac, "a gratuitous ARP of "+string(from.name))
 	}
 }
 
-func (w *world) learn(c *client, s *service, mac ownership.MAC, how string) {
+func (w *world) learn(c *client, s *service, mac lb.MAC, how string) {
 	e := &c.cache[s.index]
 	if e.mac == mac {
 		return
@@ -72,7 +72,7 @@ func (w *world) learn(c *client, s *service, mac ownership.MAC, how string) {
 	if w.alone && w.Old == 0 && s.local && s.pods[mac[5]].pending {
 		w.violate(1, "%s is moved to %s, whose kube-proxy does not forward to the new pod yet", c.name, w.nodes[mac[5]].name)
 	}
-	if e.mac != (ownership.MAC{}) {
+	if e.mac != (lb.MAC{}) {
 		w.checkBreak(c, s, w.nodeWith(e.mac))
 	}
 	e.mac, e.failures, e.missedBurst, e.untold = mac, 0, false, w.now < w.nodes[mac[5]].separatedUntil

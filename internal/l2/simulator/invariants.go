@@ -295,14 +295,14 @@ func (w *world) checkService(s *service) {
 			w.violate(6, "%s says that it announces %s", n.name, s.address)
 		}
 	}
-	works := func(mac ownership.MAC) bool { n := w.nodeWith(mac); return n != nil && w.forwards(n, s) }
+	works := func(mac lb.MAC) bool { n := w.nodeWith(mac); return n != nil && w.forwards(n, s) }
 	for _, c := range w.clients {
-		if mac := c.cache[s.index].mac; mac != (ownership.MAC{}) && !works(mac) && !w.mayWaitForRefresh(&c.cache[s.index]) && !w.macMayBeUnknown() {
+		if mac := c.cache[s.index].mac; mac != (lb.MAC{}) && !works(mac) && !w.mayWaitForRefresh(&c.cache[s.index]) && !w.macMayBeUnknown() {
 			w.violate(1, "%s sends its packets for %s to %s in vain", c.name, s.address, w.nodes[mac[5]].name)
 		}
 	}
 	answers := w.askAll(s)
-	if len(answers) == 0 && !w.macMayBeUnknown() || slices.ContainsFunc(answers, func(mac ownership.MAC) bool { return !works(mac) }) {
+	if len(answers) == 0 && !w.macMayBeUnknown() || slices.ContainsFunc(answers, func(mac lb.MAC) bool { return !works(mac) }) {
 		w.violate(2, "a request for %s gets the answers %v", s.address, answers)
 	}
 }

@@ -64,7 +64,7 @@ func (w *world) setAnswer(s *speaker, svc *service, an lb.Announcement) {
 // reopenSockets starts the bursts that a new socket sends.
 func (w *world) reopenSockets(s *speaker) {
 	link := w.clientLink()
-	if s.links != nil && w.hasCarrier(s.node, link) && (!s.links[link].ARP || ownership.MACOf(s.links[link].MAC) != s.node.ports[link].mac) {
+	if s.links != nil && w.hasCarrier(s.node, link) && (!s.links[link].ARP || lb.MACOf(s.links[link].MAC) != s.node.ports[link].mac) {
 		w.whenAwake(s, ms/10, func() {
 			for _, svc := range w.services {
 				w.burst(s, svc)
@@ -101,14 +101,14 @@ func (w *world) burst(s *speaker, svc *service) {
 }
 
 // macFor returns the MAC address that a speaker gives out for a Service. The result "known" is false if that is the unknown address of another node.
-func (w *world) macFor(s *speaker, svc *service) (mac ownership.MAC, known bool) {
+func (w *world) macFor(s *speaker, svc *service) (mac lb.MAC, known bool) {
 	link, absent := w.clientLink(), s.table[svc.index].Absent
 	if absent == "" {
 		return s.node.ports[link].mac, true
 	}
 	for _, n := range s.macs {
 		if n.Node == absent && n.Link == link+1 {
-			return ownership.MACOf(n.MAC), true
+			return lb.MACOf(n.MAC), true
 		}
 	}
 	return mac, false
@@ -138,7 +138,7 @@ func (w *world) sendGratuitous(s *speaker, svc *service) {
 }
 
 // askAll returns the answers to a broadcast request.
-func (w *world) askAll(svc *service) (answers []ownership.MAC) {
+func (w *world) askAll(svc *service) (answers []lb.MAC) {
 	for _, n := range w.nodes {
 		if s := n.speaker; s.answers() && w.reachesHosts(n, w.clientLink()) {
 			if an := s.table[svc.index]; an.Address.IsValid() && an.Role != lb.PreviousOwner {
@@ -152,13 +152,13 @@ func (w *world) askAll(svc *service) (answers []ownership.MAC) {
 }
 
 // askOne reports whether a unicast request gets an answer.
-func (w *world) askOne(svc *service, mac ownership.MAC) bool {
+func (w *world) askOne(svc *service, mac lb.MAC) bool {
 	n := w.nodeWith(mac)
 	return n != nil && n.speaker.answers() && w.reachesHosts(n, w.clientLink()) && n.speaker.table[svc.index].Address.IsValid()
 }
 
 // nodeWith returns the node that has a MAC address now, or nil.
-func (w *world) nodeWith(mac ownership.MAC) *node {
+func (w *world) nodeWith(mac lb.MAC) *node {
 	if n := w.nodes[mac[5]]; n.ports[w.clientLink()].mac == mac {
 		return n
 	}

@@ -47,7 +47,7 @@ var violated = regexp.MustCompile(`invariant \d is violated: .*`)
 func TestEachRuleIsNeeded(t *testing.T) {
 	for _, rule := range rules {
 		t.Run(rule.name, func(t *testing.T) {
-			file, err := filepath.Abs(filepath.Join("..", rule.file))
+			file, err := filepath.Abs(filepath.Join("..", "ownership", rule.file))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -113,7 +113,7 @@ func (w *world) deliver(s *speaker, e ownership.Event) {
 
 func (w *world) syncLinks(s *speaker) {
 	for link := range w.links() {
-		if s.links == nil || s.links[link].ARP != w.hasCarrier(s.node, link) || ownership.MACOf(s.links[link].MAC) != s.node.ports[link].mac {
+		if s.links == nil || s.links[link].ARP != w.hasCarrier(s.node, link) || lb.MACOf(s.links[link].MAC) != s.node.ports[link].mac {
 			w.reopenSockets(s)
 			s.links = w.linksOf(s.node)
 			w.deliver(s, s.links)

@@ -28,7 +28,7 @@ type lookout struct {
 	checked uint64
 }
 
-var strangerMAC, proxyMAC = ownership.MAC{6, 0, 0, 0, 0, 1}, ownership.MAC{6, 0, 0, 0, 0, 2}
+var strangerMAC, proxyMAC = lb.MAC{6, 0, 0, 0, 0, 1}, lb.MAC{6, 0, 0, 0, 0, 2}
 
 // taken is the address of the stranger, and nobody has the address "unused".
 func (w *world) taken() netip.Addr  { return netip.AddrFrom4([4]byte{10, byte(w.clientLink()), 0, 200}) }
@@ -103,7 +103,7 @@ func (w *world) lookOut(s *speaker, a *ownership.Actions) {
 // query lets every machine answer that has an address.
 func (w *world) query(s *speaker, a netip.Addr) {
 	link := w.clientLink()
-	answer := func(mac, source ownership.MAC) { w.show(s, ownership.Sighting{Address: a, MAC: mac, Source: source}) }
+	answer := func(mac, source lb.MAC) { w.show(s, ownership.Sighting{Address: a, MAC: mac, Source: source}) }
 	if w.reachesHosts(s.node, link) && w.Proxy {
 		answer(proxyMAC, proxyMAC)
 	}

@@ -85,7 +85,7 @@ type node struct {
 
 // port is a link of a node with its switch port.
 type port struct {
-	mac                ownership.MAC
+	mac                lb.MAC
 	unplugged, blocked int
 }
 
@@ -99,7 +99,7 @@ func newWorld(s Scenario, story io.Writer) *world {
 	for i := range s.Nodes {
 		n := &node{index: i, name: lb.NodeName([]byte{'A' + byte(i)}), proxyRuns: true, runsOld: i < s.Old}
 		for link := range n.ports {
-			n.ports[link].mac = ownership.MAC{2, 0, 0, 0, byte(link), byte(i)}
+			n.ports[link].mac = lb.MAC{2, 0, 0, 0, byte(link), byte(i)}
 		}
 		w.nodes = append(w.nodes, n)
 	}
