@@ -54,7 +54,8 @@ var rules = map[string]rule{
 	"internal/ipam":                {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
 	"internal/plan":                {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb"}},
 
-	"internal/l2/ownership": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan"}},
+	"internal/l2/conflict":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/l2/ownership": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/l2/conflict"}},
 	"internal/l2/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/l2/ownership", "internal/controller/deadpods"}},
 	"internal/l2/driver": {
 		reason:    "it only passes events to internal/l2/ownership and carries out the actions",

@@ -3,6 +3,7 @@ package ownership
 import (
 	"net/netip"
 
+	"github.com/herald-lb/herald/internal/l2/conflict"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -20,14 +21,8 @@ type Actions struct {
 	// Refresh asks for a gratuitous frame for each address with the role [lb.Owner], at each of the times in [RefreshTimes].
 	Refresh bool
 
-	// Listen replaces the addresses for which this node needs the event [Sighting], unless it is nil.
-	Listen *lb.Listening
-	// Round replaces the previous round, unless it is nil. It asks for the event [Asked].
-	Round *lb.Round
-	// Queries are not urgent.
-	Queries []lb.Query
-	// Defend asks for one gratuitous frame for each address.
-	Defend []netip.Addr
+	// Frames are for the detection of conflicts.
+	conflict.Frames
 
 	// Pings need the event [Unsent] if they cannot be sent.
 	Pings []Target
@@ -48,6 +43,7 @@ type Actions struct {
 	Next Time
 }
 
+// reset empties the actions, and keeps the memory of small slices.
 func (a *Actions) reset() {
 	if cap(a.Verdicts)+cap(a.Answer) > maxKept {
 		*a = Actions{}
@@ -55,7 +51,7 @@ func (a *Actions) reset() {
 	clear(a.Send) // messages can be large
 	*a = Actions{
 		Verdicts: a.Verdicts[:0], Takeovers: a.Takeovers[:0], Answer: a.Answer[:0], Withdraw: a.Withdraw[:0],
-		Queries: a.Queries[:0], Defend: a.Defend[:0], Pings: a.Pings[:0], Probes: a.Probes[:0], Send: a.Send[:0], Notes: a.Notes[:0],
+		Pings: a.Pings[:0], Probes: a.Probes[:0], Send: a.Send[:0], Notes: a.Notes[:0],
 	}
 }
 

@@ -16,7 +16,6 @@
 //	holds.go     Whose MAC address do clients have, and whose should they get?
 //	exchange.go  What do the other speakers know about that?
 //	start.go     What does a new speaker assume if nobody knows?
-//	conflicts.go Which other machines use the addresses of Services?
-//	inquiries.go Who answers for an address, and is that a node, a proxy or a stranger?
+//	conflicts.go What does package conflict need to know?
 //	witness.go   Which dead nodes does this speaker report to the controller?
 package ownership

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/conflict"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -111,7 +112,7 @@ func (m *Machine) settleAddresses() {
 		}
 	}
 	if len(all.queue) > 0 {
-		m.watchLater()
+		m.detector.Handle(m.now, conflict.OwnersChanged{})
 	}
 	settled := false
 	for _, a := range all.queue {
@@ -134,7 +135,7 @@ func (m *Machine) settle(a *address) {
 		m.setAnswer(a, lb.Announcement{})
 		a.unsettled = false
 		delete(m.addresses.all, a.addr)
-		m.conflicts.released[a.addr] = m.now + releaseTime
+		m.detector.Handle(m.now, conflict.Released(a.addr))
 		return
 	}
 	if a.yieldTo != nil && e.owner == m.me && m.mayYield() && m.mayHaveTaken(a.yieldTo, a, e) {

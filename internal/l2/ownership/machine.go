@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/conflict"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -67,7 +68,7 @@ type Machine struct {
 	services  services
 	addresses addresses
 	exchanges exchanges
-	conflicts conflicts
+	detector  *conflict.Detector
 
 	// changed means that the standing of a node may have changed. recheck is the time at which it may change by itself.
 	changed bool
@@ -79,7 +80,7 @@ func New(c Config) *Machine {
 	m := &Machine{config: c, changed: true, services: newServices(), addresses: addresses{all: map[netip.Addr]*address{}, due: Never}}
 	m.me = &node{Peer: c.Self, report: Report{Unusable: true, Run: c.Run}}
 	m.own.routed, m.exchanges.due = &link{state: up}, Never
-	m.conflicts = conflicts{identities: map[lb.MAC]identity{}, released: map[netip.Addr]Time{}, defendAt: map[netip.Addr]Time{}}
+	m.detector = conflict.New(conflictView{m})
 	m.updateInputs()
 	return m
 }
@@ -96,21 +97,19 @@ func (m *Machine) Step(now Time, events ...Event) *Actions {
 	if updates {
 		m.update()
 	}
+	detectorDue := Never
 	if m.start.done {
 		m.elect()
 		m.mergeHolds()
 		m.settleAddresses()
-		m.watchConflicts()
+		detectorDue = m.detectConflicts()
 	}
 	if updates {
 		m.eachNode(func(n *node) { n.newMACs = nil })
 	}
 	m.exchange()
 	m.beginRound()
-	m.out.Next = min(m.recheck, m.round.next, m.addresses.due, m.exchanges.due)
-	if m.start.done {
-		m.out.Next = min(m.out.Next, m.conflicts.due)
-	}
+	m.out.Next = min(m.recheck, m.round.next, m.addresses.due, m.exchanges.due, detectorDue)
 	return &m.out
 }
 
@@ -185,6 +184,16 @@ func (d *Detections) add(after time.Duration) { d.Count, d.Time = d.Count+1, d.T
 
 // Status returns the current status. The caller must not change it.
 func (m *Machine) Status() Status {
-	pinged := slices.ContainsFunc(m.peers, func(n *node) bool { return n.gossipPath.answers() })
-	return Status{m.start.done, m.me.standing.serves, m.own.omitted, m.own.silences, m.own.gateways, m.conflicts.reported, m.conflicts.result, pinged, m.stats}
+	found := m.detector.Status()
+	return Status{
+		Started:   m.start.done,
+		Report:    m.me.standing.serves,
+		Omitted:   m.own.omitted,
+		Silences:  m.own.silences,
+		Gateways:  m.own.gateways,
+		Conflicts: found.Conflicts,
+		Probed:    found.Probed,
+		Pinged:    slices.ContainsFunc(m.peers, func(n *node) bool { return n.gossipPath.answers() }),
+		Stats:     m.stats,
+	}
 }

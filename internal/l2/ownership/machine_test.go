@@ -22,10 +22,8 @@ type fixture struct {
 	silent []netip.Addr
 	// The remaining fields collect the actions.
 	replies Replies
-	// asked confirms the last round in the next step, unless the link is stuck. "rounds" holds all rounds.
+	// asked confirms the last round in the next step.
 	asked     []Event
-	stuck     bool
-	rounds    []*lb.Round
 	pinged    map[Target]bool
 	answers   map[netip.Addr]lb.Announcement
 	takeovers []Takeover
@@ -76,9 +74,6 @@ func (f *fixture) step(events ...Event) {
 	a := f.Step(f.now, slices.Concat(f.asked, events, []Event{&f.replies})...)
 	f.replies, f.asked, f.next = nil, nil, a.Next
 	if a.Round != nil {
-		f.rounds = append(f.rounds, a.Round)
-	}
-	if a.Round != nil && !f.stuck {
 		f.asked, f.next = []Event{Asked(a.Round.ID)}, f.now
 	}
 	for _, to := range a.Pings {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/herald-lb/herald/internal/l2/conflict"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -81,7 +82,7 @@ func (all *services) enqueue(s *service) {
 func (m *Machine) replan(changed []*node, gained bool) {
 	all, before := &m.services, m.planner
 	m.planner = plan.New(m.view())
-	m.watchLater()
+	m.detector.Handle(m.now, conflict.OwnersChanged{})
 	if before == nil || all.all { // which links are in use, and which nodes exist, depends on the planner
 		m.recheck = m.now
 	}

@@ -35,9 +35,9 @@ var rules = []struct{ name, file, code, without string }{
 	{"a claim takes the address while gossip fails here", "exchange.go", "a.yieldTo = n", ""},
 	{"a link is blocked until somebody answers", "links.go", "case l.state == blocked && m.before(l.until):", "case false:"},
 	{"speakers report a dead node", "witness.go", "all = append(all, n.silence)", ""},
-	{"the answers of a proxy do not count", "inquiries.go", "m.askForDecoys(q, sample)", ""},
-	{"a machine that answers for a node is that node", "inquiries.go", "m.askForNodes(q, sample)", ""},
-	{"the owner asks for its addresses from time to time", "conflicts.go", "m.askLater(c.watched)", ""},
+	{"the answers of a proxy do not count", "../conflict/identities.go", "d.askForDecoys(q, sample)", ""},
+	{"a machine that answers for a node is that node", "../conflict/identities.go", "d.askForNodes(q, sample)", ""},
+	{"the owner asks for its addresses from time to time", "../conflict/watched.go", "d.askLater(w.addresses...)", ""},
 	{"a link can be cut off", "links.go", "case l.state >= cutOff && m.isCutOff(l):", "case false:"},
 }
 

@@ -1,0 +1,30 @@
+// Package conflict finds other machines that use the address of a Service, or an address that the controller is about to assign. It has no
+// goroutines, locks, clocks or sockets.
+//
+// # Contract
+//
+// A [Detector] has two kinds of input. [Event] values say what has happened, and [Cluster] answers its questions about nodes, links and Services.
+// [Detector.Step] returns [Actions]: the frames to send and to listen for. [Detector.Status] has the findings.
+//
+// Anybody can send the frames that this package looks at. So a conflict never changes who answers for an address: the Detector can only read the
+// Cluster, and no action starts or ends an announcement.
+//
+// Package ownership runs the Detector and implements Cluster, for speakers and for the members that provide the address of the API server.
+// responder.Lookout has the sockets.
+//
+// # How it works
+//
+// One node watches each address of a Service: its owner, or else its keeper. An unknown machine that uses a watched address becomes a suspect.
+// An inquiry then shows whether the suspect is a node, a proxy or a stranger. The Detector reports a stranger, and defends the address against it.
+// It also reports a node without a speaker. A probe of the controller is an inquiry about addresses that no Service shows yet.
+//
+// Each file answers one question:
+//
+//	detector.go    What goes in, and what comes out?
+//	cluster.go     What does the Detector need to know about the cluster?
+//	watched.go     Which addresses does this node watch?
+//	suspects.go    Which machines use them, and when is that a conflict?
+//	probes.go      How is a request of the controller answered?
+//	inquiries.go   Which queries are sent, and when?
+//	identities.go  Is a machine a node, a proxy or a stranger?
+package conflict
