@@ -100,7 +100,9 @@ func (u user) installCommit(commit string) string {
 func (u user) serveOverLayer2AndBGP() (onLAN, routed []netip.Addr) {
 	u.t.Helper()
 	nodes := router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{Interval: 100 * time.Millisecond, Multiplier: 30}}
-	must.Succeed(u.t, router.NewFRR(cluster, lab.Router).Start(u.ctx, router.Config{ASN: 64513, Neighbours: router.NodeNeighbours(cluster, nodes)}))
+	frr := router.NewFRR(cluster, lab.Router)
+	u.t.Cleanup(func() { must.Succeed(u.t, frr.Kill()) })
+	must.Succeed(u.t, frr.Start(u.ctx, router.Config{ASN: 64513, Neighbours: router.NodeNeighbours(cluster, nodes)}))
 	must.Succeed(u.t, cluster.Apply(u.ctx, strings.Join([]string{overBGP, manifests.ServiceBGP, community}, "---\n")))
 	onLAN = u.serve()
 	routed = must.Get(herald.AwaitAddresses(u.ctx, cluster, "default", "routed", 2))(u.t)
