@@ -11,14 +11,6 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
-func keys(names ...string) map[lb.ServiceKey]struct{} {
-	out := map[lb.ServiceKey]struct{}{}
-	for _, name := range names {
-		out[speakertest.Key(name)] = struct{}{}
-	}
-	return out
-}
-
 func TestSeveralChangesOfAServiceAreOneEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newChanges()
@@ -33,7 +25,7 @@ func TestSeveralChangesOfAServiceAreOneEntry(t *testing.T) {
 		default:
 		}
 		taken := c.take()
-		if diff := cmp.Diff(keys("web", "api"), taken.services); diff != "" || taken.all {
+		if diff := cmp.Diff(speakertest.Keys("web", "api"), taken.services); diff != "" || taken.all {
 			t.Errorf("all: %t, services (-want +got):\n%s", taken.all, diff)
 		}
 		if again := c.take(); len(again.services) > 0 || again.all {

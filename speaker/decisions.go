@@ -7,6 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
 
 // decisions keeps this node's BGP verdicts about all Services, and the routes to advertise. It stores the results
@@ -35,7 +36,7 @@ func newDecisions(decideLater func(lb.ServiceKey, time.Duration), rulesMissing f
 func (d *decisions) setView(v plan.View) { d.node, d.planner = v.Node, plan.New(v) }
 
 // decide updates the verdicts about these Services and returns what changed.
-func (d *decisions) decide(services observed) []reporter.BGPChange {
+func (d *decisions) decide(services servicestore.Services) []reporter.BGPChange {
 	var changes []reporter.BGPChange
 	for key, svc := range services {
 		before, known := d.verdicts[key]

@@ -9,6 +9,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/speaker/servicestore"
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
@@ -30,7 +31,7 @@ func TestARapidWeightChangeIsAppliedAfterADelay(t *testing.T) {
 			for i := range web.Endpoints {
 				web.Endpoints[i] = lb.Endpoint{Node: "node-a", Serving: true}
 			}
-			services := observed{speakertest.Key("web"): web}
+			services := servicestore.Services{speakertest.Key("web"): web}
 			d.decide(services)
 			return d.routes.Sessions(d.planner.Peers())[0].Routes[0].Weight
 		}
@@ -60,7 +61,7 @@ func TestARouteStaysTheLastChoiceUntilKubeProxyForwardsToTheNewPod(t *testing.T)
 			Peers:             []lb.Peer{{Name: "tor", Nodes: nodes, Remote: lb.Remote{Address: netip.MustParseAddr("198.51.100.1")}}},
 			BGPAdvertisements: []lb.BGPAdvertisement{{Pools: []lb.PoolName{"blue"}, Nodes: nodes, AggregationLength: 32}},
 		}})
-		d.decide(observed{speakertest.Key("web"): web})
+		d.decide(servicestore.Services{speakertest.Key("web"): web})
 		routes := d.routes.Sessions(d.planner.Peers())[0].Routes
 		if len(routes) != 1 || routes[0].Terminating != missing {
 			t.Errorf("the rules are missing: %t; the routes are %+v", missing, routes)
@@ -70,7 +71,7 @@ func TestARouteStaysTheLastChoiceUntilKubeProxyForwardsToTheNewPod(t *testing.T)
 
 // A change of a BGPAdvertisement changes the routes of all Services.
 func BenchmarkDecideAllOf10000Services(b *testing.B) {
-	services := observed{}
+	services := servicestore.Services{}
 	for i := range 10_000 {
 		web := &plan.ServiceEndpoints{}
 		web.Service = lb.Service{Key: speakertest.Key(fmt.Sprint("web-", i)), Addresses: []netip.Addr{netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)})}}

@@ -29,6 +29,7 @@ import (
 	herald "github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/version"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
 
 func main() {
@@ -123,7 +124,7 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	ring := newRingMonitor(l, o, gossip, mgr.GetClient(), r)
 	herald.RegisterRing(metrics.Registry, ring.metrics)
 	herald.RegisterNeighbors(metrics.Registry, func() herald.Neighbors { return neighborMetrics(e.driver.Status().Stats) })
-	store := newServiceStore(direct, o.LoadBalancerClass, r.ServiceAdded, changes.addService)
+	store := servicestore.New(direct, o.LoadBalancerClass, r.ServiceAdded, changes.addService)
 	speaker := newSpeaker(l, inputs, store, sessions, e.driver, r)
 	if err := mgr.AddReadyzCheck("announcing", speaker.ready); err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process/wake"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
 
 // nodeCheckInterval is the time between two checks of the node's kernel settings. The kernel does not report changes of settings.
@@ -214,7 +215,7 @@ func notAnswering(errors []string) []nodeProblem {
 // nodeCheck finds and reports problems with the settings of this node.
 type nodeCheck struct {
 	node     lb.NodeName
-	services *serviceStore
+	services *servicestore.Store
 	links    *link.Watcher
 	layer2   *driver.Driver
 	reporter *reporter.Reporter
@@ -276,7 +277,7 @@ func (c *nodeCheck) report(links []lb.Link, addresses []serviceAddress) {
 	problems := make([]kube.NodeProblem, len(found))
 	for i, p := range found {
 		problems[i] = kube.NodeProblem{ID: p.setting, Message: p.message}
-		if svc := c.services.get(p.service); svc != nil {
+		if svc := c.services.Get(p.service); svc != nil {
 			problems[i].Service = reporter.ServiceReference(&svc.Service)
 		}
 	}

@@ -5,34 +5,31 @@ import (
 	"slices"
 
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
-
-// observed holds Services with their endpoints. A value is nil if the Service was deleted or Herald does not handle it. The values are immutable.
-type observed map[lb.ServiceKey]*plan.ServiceEndpoints
 
 // services reads Services and their endpoints for the rounds, and notices new endpoints on this node.
 type services struct {
-	store *serviceStore
+	store *servicestore.Store
 	node  lb.NodeName
 	rules *proxyRules
 	// known holds all Services as they were last read. The map is nil before the first round.
-	known observed
+	known servicestore.Services
 }
 
 // read returns the Services of a batch: the changed Services, or all Services if b.all is set. "first" means that all of them are new.
-func (s *services) read(b batch) (out observed, first bool) {
+func (s *services) read(b batch) (out servicestore.Services, first bool) {
 	if first = s.known == nil; first {
-		s.known = s.store.all()
+		s.known = s.store.All()
 		for _, svc := range s.known { // kube-proxy may not have written its rules yet
 			if svc.Service.LocalTraffic {
 				s.rules.add(servedOn(s.node, *svc), false)
 			}
 		}
 	}
-	out = make(observed, len(b.services))
+	out = make(servicestore.Services, len(b.services))
 	for key := range b.services {
-		svc := s.store.get(key)
+		svc := s.store.Get(key)
 		if before := s.known[key]; before != nil && svc != nil && hasNewEndpoint(*before, *svc, s.node) {
 			s.rules.add(servedOn(s.node, *svc), true)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
 
 // speaker reads what has changed in Kubernetes, and decides about BGP. In each round, [inputs] and [services] read, [decisions] decides, and
@@ -35,7 +36,7 @@ type speaker struct {
 	opening atomic.Pointer[time.Time]
 }
 
-func newSpeaker(l logger, in *inputs, store *serviceStore, s *sessions, layer2 *driver.Driver, r *reporter.Reporter) *speaker {
+func newSpeaker(l logger, in *inputs, store *servicestore.Store, s *sessions, layer2 *driver.Driver, r *reporter.Reporter) *speaker {
 	rules := newProxyRules(in.ownAddress, in.changes.addService)
 	return &speaker{
 		logger: l, inputs: in, decisions: newDecisions(in.changes.addServiceLater, rules.isMissing),
@@ -85,12 +86,16 @@ func (s *speaker) Start(ctx context.Context) error {
 	if err := s.inputs.awaitCRDs(ctx); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("watch Kubernetes: %w", err)
 	}
-	for _, known := range []<-chan struct{}{s.inputs.linksRead, s.services.store.servicesRead, s.services.store.endpoints.Read, s.layer2.Searched()} {
+	s.services.store.AwaitLists(ctx)
+	for _, known := range []<-chan struct{}{s.inputs.linksRead, s.layer2.Searched()} {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-known:
 		}
+	}
+	if ctx.Err() != nil { // the store may be incomplete
+		return nil
 	}
 	s.inputs.changes.addAll()
 	for pace := rate.NewLimiter(rate.Inf, roundBurst); ; _ = pace.Wait(ctx) { // it fails only when ctx ends

@@ -16,7 +16,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	corev1 "k8s.io/api/core/v1"
-	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -32,6 +31,7 @@ import (
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/servicestore"
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
@@ -47,7 +47,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	registry := prometheus.NewRegistry()
 	r := reporter.New(l, o.reporter(), mgr, events, registry, hasSpeaker(nil))
 	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes)
-	store := newServiceStore(c, "", r.ServiceAdded, changes.addService)
+	store := servicestore.New(c, "", r.ServiceAdded, changes.addService)
 	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, kube.NewBGPSessionStates(l, mgr, o.Namespace, "", o.node)))
 	d := newDriver(l, o, nil, announcer, r)
 	d.SetLinks([]lb.Link{})
@@ -58,7 +58,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 // testSpeaker is a speaker with its fakes.
 type testSpeaker struct {
 	*speaker
-	api    client.Client
+	api    client.WithWatch
 	bgp    *fakeBGP
 	events speakertest.Events
 	// registry has the metrics that count the processed updates.
@@ -66,32 +66,12 @@ type testSpeaker struct {
 	nodeCheck *nodeCheck
 }
 
-// readInto does what the watches of a store do.
-func readInto(t *testing.T, store *serviceStore) {
-	t.Helper()
-	var services corev1.ServiceList
-	var endpoints discoveryv1.EndpointSliceList
-	if err := kube.List(t.Context(), store.api, "", &services, &endpoints); err != nil {
-		t.Fatal(err)
-	}
-	exists := map[client.ObjectKey]bool{}
-	for i := range services.Items {
-		store.setService(&services.Items[i])
-		exists[client.ObjectKeyFromObject(&services.Items[i])] = true
-	}
-	store.retainServices(exists)
-	clear(exists)
-	for i := range endpoints.Items {
-		store.endpoints.Set(&endpoints.Items[i])
-		exists[client.ObjectKeyFromObject(&endpoints.Items[i])] = true
-	}
-	store.endpoints.Retain(exists)
-}
-
 // mustRound marks the given Services as changed and runs a round. If no Service is given, it marks everything as changed.
 func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 	t.Helper()
-	readInto(t, s.services.store)
+	if err := s.services.store.ReadOnce(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	for _, name := range services {
 		s.inputs.changes.addService(speakertest.Key(name))
 	}
@@ -209,7 +189,7 @@ func TestServicesOfOtherClassesAreIgnored(t *testing.T) {
 	classed := speakertest.Service("classed", "192.0.2.3")
 	classed.Spec.LoadBalancerClass = new("metallb.io/metallb")
 	s := newTestSpeaker(t, interceptor.Funcs{}, append(ordinary(), classed, speakertest.Endpoints("classed"))...)
-	s.services.store.class = "metallb.io/metallb"
+	s.services.store = servicestore.New(s.api, "metallb.io/metallb", s.reporter.ServiceAdded, s.inputs.changes.addService)
 	s.mustRound(t)
 	s.mustRound(t, "web")
 	if diff := gocmp.Diff(map[string]lb.Reason{"classed": lb.AnnounceFailed}, s.reasons()); diff != "" {

@@ -35,3 +35,12 @@ func Node(change func(*corev1.Node)) *corev1.Node {
 	change(n)
 	return n
 }
+
+// Keys returns a set of keys of Services in the namespace "default".
+func Keys(names ...string) map[lb.ServiceKey]struct{} {
+	out := map[lb.ServiceKey]struct{}{}
+	for _, name := range names {
+		out[Key(name)] = struct{}{}
+	}
+	return out
+}

@@ -1,4 +1,4 @@
-package main
+package servicestore
 
 import (
 	"context"
@@ -48,11 +48,13 @@ func TestAddressesStayWhileAnotherProgramReplacesTheWholeStatus(t *testing.T) {
 			if err := api.Create(t.Context(), web, client.FieldOwner("herald")); err != nil {
 				t.Fatal(err)
 			}
-			s := newServiceStore(api, "", func(*corev1.Service) {}, func(lb.ServiceKey) {})
+			s := New(api, "", func(*corev1.Service) {}, func(lb.ServiceKey) {})
 			read := func() string {
 				t.Helper()
-				readInto(t, s)
-				found := s.all()
+				if err := s.ReadOnce(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				found := s.All()
 				if found[speakertest.Key("web")] == nil {
 					return ""
 				}
@@ -83,11 +85,11 @@ func TestTheStoreFollowsServicesAndTheirEndpoints(t *testing.T) {
 		defer stop()
 		web, api, slice, internal := speakertest.Service("web", "192.0.2.1"), speakertest.Service("api"), speakertest.Endpoints("web"), speakertest.Service("internal")
 		internal.Spec.Type = corev1.ServiceTypeClusterIP
-		c, changes := withoutWatchList{fake.NewClientBuilder().WithObjects(web, api, slice).Build()}, newChanges()
-		s := newServiceStore(c, "", func(*corev1.Service) {}, changes.addService)
+		c := withoutWatchList{fake.NewClientBuilder().WithObjects(web, api, slice).Build()}
+		changed := map[lb.ServiceKey]struct{}{} // the store holds its lock while it reports a change
+		s := New(c, "", func(*corev1.Service) {}, func(key lb.ServiceKey) { changed[key] = struct{}{} })
 		go func() { _ = s.Start(ctx) }()
-		<-s.servicesRead
-		<-s.endpoints.Read
+		s.AwaitLists(ctx)
 		for _, step := range []struct {
 			name    string
 			do      func() error
@@ -95,7 +97,7 @@ func TestTheStoreFollowsServicesAndTheirEndpoints(t *testing.T) {
 			// endpoints counts the endpoints of each Service that Herald handles.
 			endpoints map[string]int
 		}{
-			{"the start", func() error { return nil }, keys("web", "api"), map[string]int{"web": 1, "api": 0}},
+			{"the start", func() error { return nil }, speakertest.Keys("web", "api"), map[string]int{"web": 1, "api": 0}},
 			{"a new condition", func() error {
 				kube.SetConditions(web, kube.Condition{Type: kube.Announced, Status: metav1.ConditionTrue, Reason: lb.Announced})
 				return c.Status().Update(ctx, web)
@@ -106,29 +108,30 @@ func TestTheStoreFollowsServicesAndTheirEndpoints(t *testing.T) {
 			{"a new type", func() error {
 				internal.Spec.Type = corev1.ServiceTypeLoadBalancer
 				return c.Update(ctx, internal)
-			}, keys("internal"), map[string]int{"web": 1, "api": 0, "internal": 1}},
+			}, speakertest.Keys("internal"), map[string]int{"web": 1, "api": 0, "internal": 1}},
 			{"a second EndpointSlice", func() error {
 				second := speakertest.Endpoints("web")
 				second.Name = "second"
 				return c.Create(ctx, second)
-			}, keys("web"), map[string]int{"web": 2, "api": 0, "internal": 1}},
+			}, speakertest.Keys("web"), map[string]int{"web": 2, "api": 0, "internal": 1}},
 			{"an EndpointSlice that moves", func() error {
 				slice.Labels[discoveryv1.LabelServiceName] = "api"
 				return c.Update(ctx, slice)
-			}, keys("web", "api"), map[string]int{"web": 1, "api": 1, "internal": 1}},
-			{"deletions", func() error { return errors.Join(c.Delete(ctx, slice), c.Delete(ctx, web)) }, keys("web", "api"), map[string]int{"api": 0, "internal": 1}},
+			}, speakertest.Keys("web", "api"), map[string]int{"web": 1, "api": 1, "internal": 1}},
+			{"deletions", func() error { return errors.Join(c.Delete(ctx, slice), c.Delete(ctx, web)) }, speakertest.Keys("web", "api"), map[string]int{"api": 0, "internal": 1}},
 		} {
 			if err := step.do(); err != nil {
 				t.Fatal(err)
 			}
 			synctest.Wait()
 			got := map[string]int{}
-			for key, svc := range s.all() {
+			for key, svc := range s.All() {
 				got[key.Name] = len(svc.Endpoints)
 			}
-			if changed := changes.take().services; !maps.Equal(changed, step.changed) || !maps.Equal(got, step.endpoints) {
+			if !maps.Equal(changed, step.changed) || !maps.Equal(got, step.endpoints) {
 				t.Errorf("%s: changes %v and endpoints %v, want %v and %v", step.name, changed, got, step.changed, step.endpoints)
 			}
+			clear(changed)
 		}
 	})
 }
