@@ -24,6 +24,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // threeNodes has a Service with one pod on each of the nodes a, b and c. Each pod has the name of its node.
@@ -58,6 +59,14 @@ func newThreeNodes(t *testing.T, annotation, owner string) *threeNodes {
 		WithIndex(&corev1.Pod{}, "spec.nodeName", func(o client.Object) []string { return []string{o.(*corev1.Pod).Spec.NodeName} }).Build()}
 	c.restart()
 	return c
+}
+
+func (c *threeNodes) Record(obj runtime.Object, e event.Event) {
+	if e.Type == corev1.EventTypeWarning {
+		c.Warning(obj, e.Reason, e.Message)
+	} else {
+		c.Normal(obj, e.Reason, e.Message)
+	}
 }
 
 func (c *threeNodes) Normal(o runtime.Object, reason lb.Reason, _ string) {

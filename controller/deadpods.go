@@ -13,6 +13,7 @@ import (
 	"github.com/go-kit/log/level"
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // podRequests is the number of concurrent requests of deadPods.
@@ -69,10 +71,11 @@ func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.T
 			names[key] = append(names[key], p.Name)
 		}
 	}
-	// "kubectl herald failovers" reads these messages.
 	for _, key := range slices.SortedFunc(maps.Keys(names), lb.ServiceKey.Compare) {
 		if svc := new(corev1.Service); d.cache.Get(ctx, types.NamespacedName(key), svc) == nil {
-			d.events.Warning(svc, lb.PodsTakenOut, fmt.Sprintf("%s: took out %s after %s", why, lb.JoinNames(names[key]), after))
+			removal := event.PodRemoval{Node: loss.Node, Witnesses: event.NamesOf(loss.Witnesses), Pods: event.NamesOf(names[key]), After: metav1.Duration{Duration: after}}
+			message := fmt.Sprintf("%s: took out %s after %s", why, removal.Pods, after)
+			d.events.Record(svc, event.Warning(lb.PodsTakenOut, message, event.Facts{PodRemoval: &removal}))
 		}
 	}
 	for _, p := range written {

@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"github.com/go-kit/log/level"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // sessionReporter reports the BGP sessions of this node: in BGPSessionStates, and as events on
@@ -70,15 +72,17 @@ func (r *sessionReporter) recordEvents(ctx context.Context, state lb.SessionStat
 	if listenProblem != "" {
 		r.events.Warning(&peer, lb.ListenProblem, fmt.Sprintf("node %q cannot accept connections from %s: %s", r.node, routerOf(state), listenProblem))
 	}
-	// "kubectl herald failovers" reads these messages.
 	session := fmt.Sprintf("session of node %q with %s", r.node, routerOf(state))
 	switch {
-	case isNew && state.Status == lb.Established && reported.outage != "":
-		r.events.Normal(&peer, lb.SessionEstablished, session+" is established again after "+reported.outage)
+	case isNew && state.Status == lb.Established && reported.outageReason != "":
+		message := fmt.Sprintf("%s is established again after %s: %s", session, reported.outage, reported.outageReason)
+		recovery := event.SessionRecovery{Node: r.node, Reason: reported.outageReason, Outage: metav1.Duration{Duration: reported.outage}}
+		r.events.Record(&peer, event.Normal(lb.SessionEstablished, message, event.Facts{SessionRecovery: &recovery}))
 	case isNew && state.Status == lb.Established:
 		r.events.Normal(&peer, lb.SessionEstablished, session+" is established")
 	case isNew && wasEstablished:
-		r.events.Warning(&peer, state.DownReason, session+" went down: "+state.LastError)
+		facts := event.Facts{SessionLoss: &event.SessionLoss{Node: r.node}}
+		r.events.Record(&peer, event.Warning(state.DownReason, session+" went down: "+state.LastError, facts))
 	case isNew:
 		r.events.Warning(&peer, state.DownReason, session+" is down: "+state.LastError)
 	}
@@ -96,9 +100,10 @@ func routerOf(state lb.SessionState) string {
 type reportedSession struct {
 	state       lb.SessionState
 	established bool
-	// lost is the time when the session went down. outage has the duration and the reason of the last outage.
-	lost   time.Time
-	outage string
+	// lost is the time when the session went down. outage and outageReason describe the last outage, if outageReason is set.
+	lost         time.Time
+	outage       time.Duration
+	outageReason lb.Reason
 	// failures lists the distinct failures that occurred after the session was last established.
 	failures                  []failure
 	bfdProblem, listenProblem string
@@ -132,13 +137,15 @@ func (r *reportedSession) recordIfNew(state lb.SessionState) bool {
 	if state.Status == lb.Established {
 		isNew := !r.established
 		if isNew && !r.lost.IsZero() && len(r.failures) > 0 {
-			r.outage = fmt.Sprintf("%s: %s", state.Since.Sub(r.lost).Round(time.Millisecond), r.failures[0].reason)
+			r.outage = state.Since.Sub(r.lost).Round(time.Millisecond)
+			r.outageReason = r.failures[0].reason
 		}
 		r.established, r.failures = true, nil
 		return isNew
 	}
 	if r.established {
-		r.lost, r.outage = state.Since, ""
+		r.lost = state.Since
+		r.outageReason = ""
 	}
 	r.established = false
 	now := failure{state.DownReason, state.LastError}

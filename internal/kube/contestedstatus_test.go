@@ -23,12 +23,21 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // recorder is a kube.Recorder that stores events in memory.
 type recorder struct {
 	mu     sync.Mutex
 	events []string
+}
+
+func (r *recorder) Record(obj runtime.Object, e event.Event) {
+	if e.Type == corev1.EventTypeWarning {
+		r.Warning(obj, e.Reason, e.Message)
+	} else {
+		r.Normal(obj, e.Reason, e.Message)
+	}
 }
 
 func (r *recorder) Normal(o runtime.Object, reason lb.Reason, message string) {

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/tools/record"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // Events records Kubernetes events on objects. It is safe for concurrent use, and never blocks: client-go
@@ -31,10 +32,20 @@ func NewEvents(cfg *rest.Config, scheme *runtime.Scheme, component, node string)
 	if err != nil {
 		return nil, err
 	}
-	b := record.NewBroadcaster(record.WithCorrelatorOptions(record.CorrelatorOptions{LRUCacheSize: correlated}))
+	b := record.NewBroadcaster(record.WithCorrelatorOptions(record.CorrelatorOptions{LRUCacheSize: correlated, KeyFunc: similarity}))
 	// Recording starts here and not in Start: a broadcaster without a sink drops events.
 	b.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: clients.CoreV1().Events("")})
 	return &Events{broadcaster: b, recorder: b.NewRecorder(scheme, corev1.EventSource{Component: component, Host: node})}, nil
+}
+
+// similarity tells client-go which events are similar. From the tenth similar event on, client-go writes one combined event, which has no annotations.
+// An event with facts is therefore similar only to its own repeats. The limit on the rate of events for each object still applies.
+func similarity(e *corev1.Event) (group, message string) {
+	group, message = record.EventAggregatorByReasonFunc(e)
+	if e.Annotations[event.Annotation] != "" {
+		group += message
+	}
+	return group, message
 }
 
 // Start waits until ctx ends, and then stops the recording that NewEvents started.
@@ -52,4 +63,9 @@ func (e *Events) Normal(obj runtime.Object, reason lb.Reason, message string) {
 // Warning records a problem that a user should look at.
 func (e *Events) Warning(obj runtime.Object, reason lb.Reason, message string) {
 	e.recorder.Event(obj, corev1.EventTypeWarning, string(reason), message)
+}
+
+// Record records an event whose facts other programs read.
+func (e *Events) Record(obj runtime.Object, what event.Event) {
+	e.recorder.AnnotatedEventf(obj, event.Encode(what.Facts), what.Type, string(what.Reason), "%s", what.Message)
 }

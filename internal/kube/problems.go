@@ -13,6 +13,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // Recorder records events on Kubernetes objects. It does not block, and may be called from
@@ -20,6 +21,8 @@ import (
 type Recorder interface {
 	Normal(obj runtime.Object, reason lb.Reason, message string)
 	Warning(obj runtime.Object, reason lb.Reason, message string)
+	// Record records an event whose facts other programs read.
+	Record(obj runtime.Object, e event.Event)
 }
 
 // ProblemReporter reports what is wrong with the configuration, or with the node of a speaker. It logs each new problem and records an event.

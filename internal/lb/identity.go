@@ -41,10 +41,20 @@ const maxNames = 5
 
 // JoinNames lists names for a message: "node-a, node-b". For a long list, it returns the first five names and a count: "and 7 more".
 func JoinNames[N any](names []N) string {
-	if more := len(names) - maxNames; more > 1 { // "and 1 more" would not be shorter than the name itself
-		return fmt.Sprintf("%s and %d more", JoinAll(names[:maxNames]), more)
+	first, more := FirstNames(names)
+	if more == 0 {
+		return JoinAll(first)
 	}
-	return JoinAll(names)
+	return fmt.Sprintf("%s and %d more", JoinAll(first), more)
+}
+
+// FirstNames returns the names that JoinNames lists, and the number of the others.
+func FirstNames[N any](names []N) (first []N, more int) {
+	more = len(names) - maxNames
+	if more <= 1 { // "and 1 more" would not be shorter than the name itself
+		return names, 0
+	}
+	return names[:maxNames], more
 }
 
 // JoinAll is like JoinNames, but never shortens the list.

@@ -14,6 +14,7 @@ import (
 	"github.com/go-kit/log/level"
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -25,11 +26,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // The names of the protocols in metrics, events and logs.
 const (
-	layer2Protocol = "layer2"
+	layer2Protocol = event.Layer2
 	bgpProtocol    = "bgp"
 )
 
@@ -297,7 +299,9 @@ func reportAnnouncement[T comparable](r *Reporter, key lb.ServiceKey, svc *lb.Se
 	switch {
 	case slices.ContainsFunc(now, func(added T) bool { return !slices.Contains(before, added) }):
 		level.Info(r.logger).Log("msg", "service announced", "service", key, "addresses", fmt.Sprint(now), "protocol", protocol)
-		r.events.Normal(ServiceReference(svc), lb.NodeAssigned, fmt.Sprintf("announcing from node %q with protocol %q", r.node, protocol))
+		message := fmt.Sprintf("announcing from node %q with protocol %q", r.node, protocol)
+		facts := event.Facts{Announcement: &event.Announcement{Node: r.node, Protocol: protocol}}
+		r.events.Record(ServiceReference(svc), event.Normal(lb.NodeAssigned, message, facts))
 	case len(now) == 0 && len(before) > 0:
 		level.Info(r.logger).Log("msg", "service withdrawn", "service", key, "addresses", fmt.Sprint(before), "protocol", protocol, "reason", reason, "detail", why)
 	default:
@@ -306,16 +310,18 @@ func reportAnnouncement[T comparable](r *Reporter, key lb.ServiceKey, svc *lb.Se
 }
 
 // report records an event about a takeover by this node: the previous owner, the reason, and the time for which no node
-// answered. "kubectl herald failovers" reads this message.
+// answered.
 func (t takeover) report(events kube.Recorder, node lb.NodeName) {
 	message := fmt.Sprintf("node %q took over %s from node %q", node, lb.JoinAddresses(t.addresses), t.from)
+	facts := event.Takeover{From: t.from, To: node, Reason: t.reason}
 	if t.after > 0 {
-		message += fmt.Sprintf(" after %s", t.after.Round(time.Millisecond))
+		facts.Outage = &metav1.Duration{Duration: t.after.Round(time.Millisecond)}
+		message += fmt.Sprintf(" after %s", facts.Outage.Duration)
 	}
 	if t.reason != "" {
 		message += ": " + string(t.reason)
 	}
-	events.Normal(t.service, lb.TookOver, message)
+	events.Record(t.service, event.Normal(lb.TookOver, message, event.Facts{Takeover: &facts}))
 }
 
 func (r *Reporter) logFailure(key lb.ServiceKey, protocol string, reason lb.Reason, why string) {

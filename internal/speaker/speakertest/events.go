@@ -6,10 +6,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // Events keeps events by the name of their object.
 type Events map[string][]string
+
+// Record is like Normal or Warning, and drops the facts.
+func (r Events) Record(obj runtime.Object, e event.Event) {
+	if e.Type == corev1.EventTypeWarning {
+		r.Warning(obj, e.Reason, e.Message)
+	} else {
+		r.Normal(obj, e.Reason, e.Message)
+	}
+}
 
 // Normal records an event.
 func (r Events) Normal(obj runtime.Object, reason lb.Reason, message string) {
@@ -40,6 +50,15 @@ func (r Events) Take(name string) []string {
 
 // NodeEvents keeps the warnings about Nodes.
 type NodeEvents []string
+
+// Record is like Normal or Warning, and drops the facts.
+func (e *NodeEvents) Record(obj runtime.Object, what event.Event) {
+	if what.Type == corev1.EventTypeWarning {
+		e.Warning(obj, what.Reason, what.Message)
+	} else {
+		e.Normal(obj, what.Reason, what.Message)
+	}
+}
 
 // Normal ignores the event.
 func (e *NodeEvents) Normal(runtime.Object, lb.Reason, string) {}

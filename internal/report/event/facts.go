@@ -1,0 +1,88 @@
+package event
+
+import (
+	"fmt"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Facts says what happened. At most one field is set. The event itself names the object and the time.
+type Facts struct {
+	Announcement    *Announcement    `json:"announcement,omitempty"`
+	Takeover        *Takeover        `json:"takeover,omitempty"`
+	PodRemoval      *PodRemoval      `json:"podRemoval,omitempty"`
+	SessionLoss     *SessionLoss     `json:"sessionLoss,omitempty"`
+	SessionRecovery *SessionRecovery `json:"sessionRecovery,omitempty"`
+}
+
+// Announcement says that a node has begun to announce a Service.
+type Announcement struct {
+	Node lb.NodeName `json:"node"`
+	// Protocol is [Layer2] or "bgp".
+	Protocol string `json:"protocol"`
+}
+
+// Layer2 is the Protocol of an Announcement by ARP and NDP.
+const Layer2 = "layer2"
+
+// Takeover says that addresses of a Service have moved to another node.
+type Takeover struct {
+	From lb.NodeName `json:"from"`
+	To   lb.NodeName `json:"to"`
+	// Reason says why the previous owner lost the addresses. It is empty if that node is still a candidate.
+	Reason lb.Reason `json:"reason,omitempty"`
+	// Outage says how long no node answered. It is nil if the speaker did not measure that.
+	Outage *metav1.Duration `json:"outage,omitempty"`
+}
+
+// PodRemoval says that the controller has taken the pods of a dead node out of a Service.
+type PodRemoval struct {
+	Node lb.NodeName `json:"node"`
+	// Witnesses are the nodes that reported the dead node.
+	Witnesses Names `json:"witnesses"`
+	Pods      Names `json:"pods"`
+	// After is the time since the last answer of the node.
+	After metav1.Duration `json:"after"`
+}
+
+// SessionLoss says that the session of a node with a BGPPeer went down. The reason of the event says why.
+type SessionLoss struct {
+	Node lb.NodeName `json:"node"`
+}
+
+// SessionRecovery says that the session of a node with a BGPPeer is established again.
+type SessionRecovery struct {
+	Node lb.NodeName `json:"node"`
+	// Reason says why the session went down.
+	Reason lb.Reason       `json:"reason"`
+	Outage metav1.Duration `json:"outage"`
+}
+
+// Names is a list of names with a bounded length.
+type Names struct {
+	First []string `json:"first"`
+	// More counts the names that are left out.
+	More int `json:"more,omitempty"`
+}
+
+// NamesOf shortens a list as [lb.JoinNames] does.
+func NamesOf[N ~string](names []N) Names {
+	first, more := lb.FirstNames(names)
+	out := Names{More: more}
+	for _, name := range first {
+		out.First = append(out.First, string(name))
+	}
+	return out
+}
+
+// String returns the list as text for people.
+func (n Names) String() string {
+	text := strings.Join(n.First, ", ")
+	if n.More == 0 {
+		return text
+	}
+	return fmt.Sprintf("%s and %d more", text, n.More)
+}
