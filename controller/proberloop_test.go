@@ -24,6 +24,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 const stranger = "02:00:00:00:00:99"
@@ -126,6 +127,8 @@ func (n *network) answer(_ context.Context, node lb.NodeName, request lb.ProbeRe
 	n.prober.stateChanged(stateWith(string(node), strings.Join(lines, "\n")))
 	return nil
 }
+
+func (n *network) Record(obj runtime.Object, e event.Event) { n.Normal(obj, e.Reason, e.Message) }
 
 func (n *network) Normal(_ runtime.Object, reason lb.Reason, message string) {
 	n.locked(func() { n.events = append(n.events, string(reason)+": "+message) })
