@@ -112,7 +112,7 @@ func (m *Machine) sendTo(n *node, message Message) {
 func (m *Machine) broadcast(message Message) {
 	to := make([]Peer, 0, len(m.peers))
 	for _, n := range m.peers {
-		if n.member || m.now < n.assumed {
+		if m.inGossip(n) {
 			to = append(to, n.Peer)
 		}
 	}

@@ -16,7 +16,8 @@ func (e Unsent) apply(m *Machine) {
 	m.eachLink(func(l *link) {
 		for _, p := range l.paths {
 			if p.asked && p.Target == Target(e) {
-				p.asked, l.unsent = false, true
+				p.asked = false
+				l.unsent = true
 			}
 		}
 	})
@@ -46,7 +47,7 @@ func (m *Machine) rationsPings(l *link) bool {
 		return false
 	}
 	return !slices.ContainsFunc(l.paths, func(p *path) bool {
-		if !p.usesARP() || !p.known || p.failed || p.refuted || !l.works() {
+		if !p.usesARP() || !p.isTrusted() || !l.works() {
 			return false
 		}
 		undecided := p.missed < decisive || m.now < p.silentSince+m.tolerance(p.node)+stirTime
@@ -69,9 +70,6 @@ func (m *Machine) rationedPath(l *link) (chosen *path) {
 		case preferred(p) == preferred(chosen) && p.askedAt < chosen.askedAt:
 			chosen = p
 		}
-	}
-	if chosen != nil {
-		l.rationedAt, l.rations = m.now, l.rations+1
 	}
 	return chosen
 }

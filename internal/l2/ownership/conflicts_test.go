@@ -25,7 +25,8 @@ func TestTheMACAddressesOfABondAreNoStrangers(t *testing.T) {
 		f, a := watching()
 		f.peers[0].details.Ports = []lb.MAC{port}
 		f.step(Sighting{Address: a, Link: "eth0", MAC: mac, Source: mac, Broadcast: true})
-		if f.pass(time.Second); len(f.Status().Conflicts) != want {
+		f.pass(time.Second)
+		if len(f.Status().Conflicts) != want {
 			t.Errorf("%s: got the conflicts %v, want %d", mac, f.Status().Conflicts, want)
 		}
 	}
@@ -42,7 +43,8 @@ func TestAFloodOfMACAddressesIsOneConflict(t *testing.T) {
 			reported[c] = true
 		}
 	}
-	if f.pass(35 * time.Second); len(reported) != 1 || f.Status().Conflicts != nil || f.addresses.all[a].answer.Role != lb.Owner {
+	f.pass(35 * time.Second)
+	if len(reported) != 1 || f.Status().Conflicts != nil || f.addresses.all[a].answer.Role != lb.Owner {
 		t.Errorf("reported %v, and now %v", reported, f.Status().Conflicts)
 	}
 }
@@ -51,9 +53,11 @@ func TestAProbeOnALinkThatFailsIsNoSilence(t *testing.T) {
 	f, _ := watching()
 	f.step(Probe{ID: 7, Addresses: []netip.Addr{ip("10.0.2.1")}})
 	down := eth(0, "10.0.0.1/16")
-	down.ARP, down.UnusableReason = false, lb.NoCarrier
+	down.ARP = false
+	down.UnusableReason = lb.NoCarrier
 	f.step(Links{down})
-	if f.pass(time.Second); f.Status().Probed.ID != 0 {
+	f.pass(time.Second)
+	if f.Status().Probed.ID != 0 {
 		t.Errorf("got %+v", f.Status().Probed)
 	}
 }

@@ -103,9 +103,17 @@ type Claim struct {
 }
 
 func (c Cluster) apply(m *Machine) {
-	m.cluster, m.services.all, m.changed = &c, true, true
+	m.cluster = &c
+	m.services.all = true
+	m.changed = true
 }
 
-func (d ProxyDown) apply(m *Machine) { m.own.proxyDown, m.changed = bool(d), true }
+func (d ProxyDown) apply(m *Machine) {
+	m.own.proxyDown = bool(d)
+	m.changed = true
+}
 
-func (n NotForwarding) apply(m *Machine) { m.own.notForwarding, m.changed = n, true }
+func (n NotForwarding) apply(m *Machine) {
+	m.own.notForwarding = n
+	m.changed = true
+}

@@ -44,7 +44,10 @@ type exchangeState struct {
 // ask starts an exchange.
 func (m *Machine) ask(n *node) {
 	n.asked++
-	n.askAt, n.since, n.retry, m.exchanges.due = m.now, m.now, firstRetry, m.now
+	n.askAt = m.now
+	n.since = m.now
+	n.retry = firstRetry
+	m.exchanges.due = m.now
 }
 
 // exchange sends the States that are due.
@@ -54,30 +57,52 @@ func (m *Machine) exchange() {
 	}
 	m.exchanges.due = Never
 	for _, n := range m.peers {
-		if n.isOld() || !m.alive(n) && m.now >= n.since+returnTime || n.leaving {
-			n.askAt = 0
-		}
-		asks := n.askAt != 0 && m.now >= n.askAt
-		if asks {
-			n.askAt, n.retry = m.now+n.retry, min(2*n.retry, lastRetry)
-		}
-		if reachable := n.gossipPath == nil || !n.gossipPath.failed || n.gossipPath.returnedAt != 0; asks && reachable || n.owed != 0 {
-			s := &State{From: m.me.Name, Answer: n.owed, Report: m.me.report, Details: m.me.details, Broken: n.brokenPaths(), Gone: m.goneSpeakers(), Holds: m.holdsFor(n)}
-			if n.owed = 0; asks {
-				s.Ask = n.asked
-			}
-			m.sendTo(n, Message{State: s})
-		}
+		m.exchangeWith(n)
 		if n.askAt != 0 {
 			m.exchanges.due = min(m.exchanges.due, n.askAt)
 		}
 	}
 }
 
+// exchangeWith sends a State to a speaker if this one has a request that is due, or owes an answer.
+func (m *Machine) exchangeWith(n *node) {
+	staysAway := !m.alive(n) && m.now >= n.since+returnTime
+	if n.isOld() || n.leaving || staysAway {
+		n.askAt = 0
+	}
+	asks := n.askAt != 0 && m.now >= n.askAt
+	if asks {
+		n.askAt = m.now + n.retry
+		n.retry = min(2*n.retry, lastRetry)
+	}
+	reachable := n.gossipPath == nil || !n.gossipPath.broken()
+	sends := asks && reachable || n.owed != 0
+	if !sends {
+		return
+	}
+	s := &State{
+		From:    m.me.Name,
+		Answer:  n.owed,
+		Report:  m.me.report,
+		Details: m.me.details,
+		Broken:  n.brokenPaths(),
+		Gone:    m.goneSpeakers(),
+		Holds:   m.holdsFor(n),
+	}
+	if asks {
+		s.Ask = n.asked
+	}
+	n.owed = 0
+	m.sendTo(n, Message{State: s})
+}
+
 // goneSpeakers returns the speakers that have disappeared while gossip worked at this node.
 func (m *Machine) goneSpeakers() (out []lb.NodeName) {
+	if m.deaf() || !m.start.done {
+		return nil
+	}
 	for _, n := range m.peers {
-		if !n.member && m.now >= n.assumed && !m.deaf() && m.start.done && len(out) < maxLinks {
+		if !m.inGossip(n) && len(out) < maxLinks {
 			out = append(out, n.Name)
 		}
 	}
@@ -87,15 +112,14 @@ func (m *Machine) goneSpeakers() (out []lb.NodeName) {
 // brokenPaths lets a new speaker know that some of its paths have answered before.
 func (n *node) brokenPaths() (out []LinkPair) {
 	for _, p := range n.paths {
-		if p.failed && p.returnedAt == 0 && p != n.gossipPath && len(out) < maxLinks {
+		if p.broken() && p != n.gossipPath && len(out) < maxLinks {
 			out = append(out, LinkPair{p.link.Name, p.far})
 		}
 	}
 	return out
 }
 
-// holdsFor returns the holders of the addresses that another speaker has to learn from this one: those that one of the two holds, that the other
-// owns, or whose holder has no speaker to tell it.
+// holdsFor returns the holders of the addresses that another speaker has to learn from this one. It groups the addresses with the same holders.
 func (m *Machine) holdsFor(to *node) (out []Holds) {
 	if !m.start.done {
 		return nil
@@ -105,27 +129,23 @@ func (m *Machine) holdsFor(to *node) (out []Holds) {
 		uncertain bool
 		age       time.Duration
 	}
-	groups, names := map[kind]int{}, []string{}
+	groups := map[kind]int{}
+	var names []string
 	for _, s := range m.services.list {
 		for _, addr := range s.ServiceEndpoints.Service.Addresses {
-			a, k := m.addresses.all[addr], kind{}
-			needed := a.owner == to
-			names = names[:0]
-			for _, h := range a.holds {
-				if k.uncertain = k.uncertain || h.maybe && !h.ended; !h.maybe && !h.ended {
-					names, needed = append(names, string(h.node.Name)), needed || h.node == m.me || h.node == to || !h.node.standing.speaks
-				}
-			}
-			if !needed || len(names) == 0 {
+			a := m.addresses.all[addr]
+			if !m.mustTell(to, a) {
 				continue
 			}
-			if names = names[max(0, len(names)-maxHolders):]; len(names) > 1 || k.uncertain {
+			names = a.appendHolders(names[:0])
+			k := kind{holders: strings.Join(names, " "), uncertain: a.isUncertain()}
+			if len(names) > 1 || k.uncertain {
 				k.age = (m.now - a.moved + time.Second - 1).Truncate(time.Second) // rounded up, so that exchanges prolong no drain
 			}
-			k.holders = strings.Join(names, " ")
 			i, known := groups[k]
 			if !known {
-				i, groups[k] = len(out), len(out)
+				i = len(out)
+				groups[k] = i
 				out = append(out, Holds{Uncertain: k.uncertain, Age: k.age})
 				for _, name := range names {
 					out[i].Holders = append(out[i].Holders, lb.NodeName(name))
@@ -137,20 +157,48 @@ func (m *Machine) holdsFor(to *node) (out []Holds) {
 	return out
 }
 
+// mustTell reports whether another speaker has to learn the holders of an address from this one: the other owns the address, one of the two
+// holds it, or a holder has no speaker to tell it.
+func (m *Machine) mustTell(to *node, a *address) bool {
+	return slices.ContainsFunc(a.holds, func(h hold) bool {
+		concernsThem := a.owner == to || h.node == m.me || h.node == to
+		return h.isCertain() && (concernsThem || !h.node.standing.speaks)
+	})
+}
+
+// appendHolders appends the names of the certain holders to an empty buffer. If there are too many, it keeps the latest.
+func (a *address) appendHolders(names []string) []string {
+	for _, h := range a.holds {
+		if h.isCertain() {
+			names = append(names, string(h.node.Name))
+		}
+	}
+	return names[max(0, len(names)-maxHolders):]
+}
+
+func (h hold) isCertain() bool { return !h.maybe && !h.ended }
+
+// isUncertain reports whether some node only may be a holder.
+func (a *address) isUncertain() bool {
+	return slices.ContainsFunc(a.holds, func(h hold) bool { return h.maybe && !h.ended })
+}
+
 // receiveState handles a State. It proves that its speaker runs, even if gossip has not found the speaker again yet.
 func (m *Machine) receiveState(s *State) {
 	n := m.peer(s.From)
 	if n == nil || s.Report.Run == n.formerRun {
 		return
 	}
-	if m.setReport(n, s.Report); n.leaving {
+	m.setReport(n, s.Report)
+	if n.leaving {
 		return
 	}
 	if n.stoppedAt != 0 && n.hangs {
 		m.resumed(n)
 	}
 	if !n.member {
-		n.assumed, m.out.Rejoin = m.now+rejoinTime, true
+		n.assumed = m.now + rejoinTime
+		m.out.Rejoin = true
 	}
 	for _, name := range s.Gone {
 		if gone := m.peer(name); gone != nil && !gone.gossipPath.answers() {
@@ -161,27 +209,38 @@ func (m *Machine) receiveState(s *State) {
 		n.askAt = 0
 	}
 	if s.Ask != 0 {
-		n.owed, m.exchanges.due = s.Ask, m.now
+		n.owed = s.Ask
+		m.exchanges.due = m.now
 	}
 	if s.Report.Run != n.detailsOf.Run || s.Report.Seq >= n.detailsOf.Seq {
-		for _, l := range s.Links {
-			if slices.ContainsFunc(n.details.Links, func(o Link) bool { return o.Name == l.Name && o.MAC != l.MAC }) {
-				n.newMACs = append(n.newMACs, l.Name)
-			}
-		}
-		details := s.Details
-		if details.Starting { // the new speaker may not have read its links and its Node yet
-			details.Tolerance = max(details.Tolerance, n.details.Tolerance)
-			if details.Links == nil {
-				details.Links = n.details.Links
-			}
-		}
-		m.own.rewire = m.own.rewire || s.Broken != nil || !slices.Equal(details.Links, n.details.Links) || !slices.Equal(details.Lost, n.details.Lost)
-		n.details, n.detailsOf, n.broken = details, s.Report, s.Broken
-		m.updateNetworksOf(n)
+		m.setDetails(n, s)
 	}
 	n.toldAt = m.now
-	m.exchanges.received = append(slices.DeleteFunc(m.exchanges.received, func(o *State) bool { return o.From == s.From }), s)
+	m.exchanges.received = slices.DeleteFunc(m.exchanges.received, func(o *State) bool { return o.From == s.From })
+	m.exchanges.received = append(m.exchanges.received, s)
+}
+
+// setDetails records what a State says about the node that has sent it.
+func (m *Machine) setDetails(n *node, s *State) {
+	for _, l := range s.Links {
+		if slices.ContainsFunc(n.details.Links, func(o Link) bool { return o.Name == l.Name && o.MAC != l.MAC }) {
+			n.newMACs = append(n.newMACs, l.Name)
+		}
+	}
+	details := s.Details
+	if details.Starting { // the new speaker may not have read its links and its Node yet
+		details.Tolerance = max(details.Tolerance, n.details.Tolerance)
+		if details.Links == nil {
+			details.Links = n.details.Links
+		}
+	}
+	if s.Broken != nil || !slices.Equal(details.Links, n.details.Links) || !slices.Equal(details.Lost, n.details.Lost) {
+		m.own.rewire = true
+	}
+	n.details = details
+	n.detailsOf = s.Report
+	n.broken = s.Broken
+	m.updateNetworksOf(n)
 }
 
 // mergeHolds adds the holders in the received States.
@@ -199,7 +258,8 @@ func (m *Machine) mergeHolds() {
 			}
 		}
 	}
-	if m.exchanges.received = nil; starting {
+	m.exchanges.received = nil
+	if starting {
 		m.start.merged = true
 		m.assumeHolders()
 	}
@@ -213,23 +273,29 @@ func (m *Machine) bursting(a *address) bool {
 // merge adds holders to an address. It skips nodes that have failed, because their clients have usually been moved, and a refresh is enough. But a
 // new speaker cannot know that, and a node whose kube-proxy has failed may have taken clients while it heard no better node.
 func (m *Machine) merge(a *address, h Holds, from lb.NodeName, starting bool) {
-	e, added := m.electionOf(a), false
+	e := m.electionOf(a)
 	if len(e.services) == 0 {
 		return
 	}
+	before := slices.Clone(a.holds)
 	front := m.named(h.Holders[len(h.Holders)-1])
+	counts := func(n *node) bool {
+		senderLacksProxy := n.Name == from && n.standing.serves.ProxyDown
+		return starting || a.heldBy(n) || senderLacksProxy || m.canServe(n, a, e)
+	}
 	for _, name := range slices.Backward(h.Holders) {
-		if n := m.named(name); n != nil && (starting || a.heldBy(n) || name == from && n.standing.serves.ProxyDown || m.failure(n, a, e) == "") {
-			added = a.add(n, false) || added
+		if n := m.named(name); n != nil && counts(n) {
+			a.add(n, false)
 		} else {
 			m.out.Refresh = true
 		}
 	}
 	if h.Uncertain && starting {
-		m.eachNode(func(n *node) { added = a.add(n, true) || added })
+		m.eachNode(func(n *node) { a.add(n, true) })
 	} else if h.Uncertain {
-		added = m.addAll(a, e, func(*node) bool { return true }) || added
+		m.addAll(a, e, func(*node) bool { return true })
 	}
+	added := !slices.Equal(before, a.holds)
 	if a.front == nil && a.heldBy(front) {
 		a.front = front
 	}
@@ -244,26 +310,30 @@ func (m *Machine) merge(a *address, h Holds, from lb.NodeName, starting bool) {
 	m.queueAddress(a)
 }
 
-// addAll adds the selected nodes as possible holders, if they can serve an address. It reports whether any of them is new.
-func (m *Machine) addAll(a *address, e election, selected func(*node) bool) (added bool) {
+// addAll adds the selected nodes as possible holders, if they can serve an address.
+func (m *Machine) addAll(a *address, e election, selected func(*node) bool) {
 	m.eachNode(func(n *node) {
-		if selected(n) && !a.heldBy(n) && m.failure(n, a, e) == "" && !slices.ContainsFunc(e.services, func(s *service) bool {
-			return s.Terminates(n.Name, e.ownerName(), a.addr)
-		}) {
-			added = a.add(n, true) || added
+		if selected(n) && !a.heldBy(n) && m.canServe(n, a, e) && !e.podTerminates(n, a.addr) {
+			a.add(n, true)
 		}
 	})
-	return added
 }
 
 // addOldSpeakers makes the nodes of old speakers possible holders of all addresses that this node holds.
 func (m *Machine) addOldSpeakers() {
-	if m.exchanges.oldSpeakers = false; !slices.ContainsFunc(m.peers, (*node).isOld) {
+	m.exchanges.oldSpeakers = false
+	if !slices.ContainsFunc(m.peers, (*node).isOld) {
 		return
 	}
 	for _, s := range m.services.list {
 		for _, addr := range s.ServiceEndpoints.Service.Addresses {
-			if a := m.addresses.all[addr]; a.heldBy(m.me) && m.addAll(a, m.electionOf(a), (*node).isOld) {
+			a := m.addresses.all[addr]
+			if !a.heldBy(m.me) {
+				continue
+			}
+			before := a.holders()
+			m.addAll(a, m.electionOf(a), (*node).isOld)
+			if a.holders() > before {
 				a.moved = m.now
 				m.queueAddress(a)
 			}
@@ -279,7 +349,8 @@ func (c Claim) apply(m *Machine) {
 	if a == nil || i < 0 || !m.start.merged || a.queued {
 		return
 	}
-	n, e := m.peer(m.own.macs[i].Node), m.electionOf(a)
+	n := m.peer(m.own.macs[i].Node)
+	e := m.electionOf(a)
 	if n == nil || !m.mayHaveTaken(n, a, e) {
 		return
 	}
@@ -287,7 +358,7 @@ func (c Claim) apply(m *Machine) {
 	if e.owner == m.me && m.mayYield() && !crosses {
 		a.yieldTo = n
 	}
-	if !m.bursting(a) && m.failure(n, a, e) == "" {
+	if !m.bursting(a) && m.canServe(n, a, e) {
 		a.add(n, false)
 		a.moved = m.now
 	}

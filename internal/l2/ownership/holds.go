@@ -61,8 +61,10 @@ type address struct {
 	overlapEnds Time
 
 	// answer is how this node answers. Its Address is invalid if the node does not answer.
-	answer            lb.Announcement
-	due               Time
+	answer lb.Announcement
+	// due is the time at which the address has to be settled again.
+	due Time
+	// queued and unsettled say whether the address is in the lists of the same names.
 	queued, unsettled bool
 }
 
@@ -88,7 +90,8 @@ func (m *Machine) queueAddresses(s *service) {
 
 func (m *Machine) queueAddress(a *address) {
 	if !a.queued {
-		a.queued, m.addresses.queue = true, append(m.addresses.queue, a)
+		a.queued = true
+		m.addresses.queue = append(m.addresses.queue, a)
 	}
 }
 
@@ -98,61 +101,85 @@ func (m *Machine) queueUnsettled() {
 	}
 }
 
+// queueDue queues the addresses whose deadline has come.
+func (m *Machine) queueDue() {
+	all := &m.addresses
+	if m.now < all.due {
+		return
+	}
+	all.due = Never
+	for _, a := range all.unsettled {
+		if m.now >= a.due {
+			m.queueAddress(a)
+		} else {
+			all.due = min(all.due, a.due)
+		}
+	}
+}
+
 // settleAddresses applies the rules to the queued addresses, and to those whose deadline has come.
 func (m *Machine) settleAddresses() {
 	all := &m.addresses
-	if m.now >= all.due {
-		all.due = Never
-		for _, a := range all.unsettled {
-			if m.now >= a.due {
-				m.queueAddress(a)
-			} else {
-				all.due = min(all.due, a.due)
-			}
-		}
-	}
+	m.queueDue()
 	if len(all.queue) > 0 {
 		m.detector.Handle(m.now, conflict.OwnersChanged{})
 	}
-	settled := false
+	someSettled := false
 	for _, a := range all.queue {
-		was := a.unsettled
+		wasUnsettled := a.unsettled
 		a.queued = false
 		m.settle(a)
-		if all.due, settled = min(all.due, a.due), settled || was && !a.unsettled; a.unsettled && !was {
+		all.due = min(all.due, a.due)
+		switch {
+		case wasUnsettled && !a.unsettled:
+			someSettled = true
+		case !wasUnsettled && a.unsettled:
 			all.unsettled = append(all.unsettled, a)
 		}
 	}
-	if all.queue = nil; settled {
+	all.queue = nil
+	if someSettled {
 		all.unsettled = slices.DeleteFunc(all.unsettled, func(a *address) bool { return !a.unsettled })
 	}
 }
 
 // settle applies the rules to an address.
 func (m *Machine) settle(a *address) {
+	a.due = Never
 	e := m.electionOf(a)
-	if a.due = Never; len(e.services) == 0 {
-		m.setAnswer(a, lb.Announcement{})
-		a.unsettled = false
-		delete(m.addresses.all, a.addr)
-		m.detector.Handle(m.now, conflict.Released(a.addr))
+	if len(e.services) == 0 {
+		m.forgetAddress(a)
 		return
 	}
-	if a.yieldTo != nil && e.owner == m.me && m.mayYield() && m.mayHaveTaken(a.yieldTo, a, e) {
-		e.owner, e.announces, e.pending = a.yieldTo, false, false
+	if m.yields(a, e) {
+		e.owner = a.yieldTo
+		e.announces = false
+		e.pending = false
 	} else {
 		a.yieldTo = nil
 	}
+
+	// Have clients lost their service?
 	heardAgain := a.unheard && !m.cannotMove(a)
 	failed, why := m.endHolds(a, e, heardAgain)
-	needed, front := failed != nil || a.holders() == 0 || a.newMAC && heardAgain && e.announces, a.front
-	target := m.target(a, e)
+	missedNewMAC := a.newMAC && heardAgain && e.announces
+	needed := failed != nil || a.holders() == 0 || missedNewMAC
+
+	// Whose MAC address do new clients get?
+	formerFront := a.front
+	target, targetEnds := m.target(a, e)
+	m.settleAt(a, targetEnds)
 	if target != nil && (target == e.owner || !a.heldBy(target)) {
 		m.giveOut(a, target)
 	}
-	// The previous owner may have lost the address before it noticed the failure.
-	needed = needed || target == m.me && front != m.me && a.needed && !a.ownBurst && m.now < a.burst+burstWindow
-	drained := m.drained(a, e)
+	if target == m.me && formerFront != m.me && m.awaitsOthersBurst(a) {
+		needed = true // the previous owner may have lost the address before it noticed the failure
+	}
+
+	// Do the other clients have to move?
+	drainEnds := m.drainEnds(a, e)
+	m.settleAt(a, drainEnds)
+	drained := m.now >= drainEnds
 	if drained {
 		target = a.front
 	}
@@ -162,10 +189,45 @@ func (m *Machine) settle(a *address) {
 		a.needed = needed
 	}
 	m.forgetEnded(a, m.cannotMove(a))
-	m.reportTakeover(a, e, front, failed, why, burst && target != nil)
+
+	// What does this node do about it?
+	m.reportTakeover(a, e, formerFront, failed, why, burst && target != nil)
 	m.changeOwner(a, e)
-	m.setAnswer(a, m.answerFor(a, e, target))
-	a.unsettled = len(a.holds) > 1 || len(a.holds) == 1 && a.holds[0] != hold{node: e.owner} || a.due != Never || a.yieldTo != nil || a.newMAC
+	answer, answerEnds := m.answerFor(a, e, target)
+	m.settleAt(a, answerEnds)
+	m.setAnswer(a, answer)
+	a.unsettled = !a.isSettled()
+}
+
+// settleAt lets an address be settled again at a time, if that is still to come.
+func (m *Machine) settleAt(a *address, t Time) {
+	if m.now < t {
+		a.due = min(a.due, t)
+	}
+}
+
+// isSettled reports whether only the owner holds an address, and nothing is left to do or to wait for.
+func (a *address) isSettled() bool {
+	onlyOwner := len(a.holds) == 0 || len(a.holds) == 1 && a.holds[0] == hold{node: a.owner}
+	return onlyOwner && a.due == Never && a.yieldTo == nil && !a.newMAC
+}
+
+// forgetAddress forgets an address that no Service has any more.
+func (m *Machine) forgetAddress(a *address) {
+	m.setAnswer(a, lb.Announcement{})
+	a.unsettled = false
+	delete(m.addresses.all, a.addr)
+	m.detector.Handle(m.now, conflict.Released(a.addr))
+}
+
+// yields reports whether this node wins the election, but still leaves the address to a node that has claimed it.
+func (m *Machine) yields(a *address, e election) bool {
+	return a.yieldTo != nil && e.owner == m.me && m.mayYield() && m.mayHaveTaken(a.yieldTo, a, e)
+}
+
+// awaitsOthersBurst reports whether clients depend on a burst that another node should be sending right now.
+func (m *Machine) awaitsOthersBurst(a *address) bool {
+	return a.needed && !a.ownBurst && m.now < a.burst+burstWindow
 }
 
 // cannotMove reports whether a burst of this node may not move the clients of an address.
@@ -188,19 +250,23 @@ func (m *Machine) endHolds(a *address, e election, heardAgain bool) (failed *nod
 	for i := range a.holds {
 		h := &a.holds[i]
 		newMAC := h.node.newMACs != nil && h.node.hasNewMAC(a.addr)
-		if a.newMAC = a.newMAC || newMAC; h.ended && !heardAgain {
+		if newMAC {
+			a.newMAC = true
+		}
+		if h.ended && !heardAgain {
 			continue
 		}
 		reason := m.failure(h.node, a, e)
 		if newMAC {
 			reason = lb.NoUsableLink
 		}
-		terminates := func(s *service) bool { return s.Terminates(h.node.Name, e.ownerName(), a.addr) }
-		if reason == "" && !e.pending && slices.ContainsFunc(e.services, terminates) {
+		if reason == "" && !e.pending && e.podTerminates(h.node, a.addr) {
 			reason = lb.NoLocalEndpoints
 		}
-		if h.ended = reason != ""; h.ended && (failed == nil || h.node == a.owner) {
-			failed, why = h.node, reason
+		h.ended = reason != ""
+		if h.ended && (failed == nil || h.node == a.owner) {
+			failed = h.node
+			why = reason
 		}
 	}
 	return failed, why
@@ -219,9 +285,16 @@ func (n *node) hasNewMAC(a netip.Addr) bool {
 // forgetEnded forgets the holds that have ended, once it is clear that the link worked during the burst.
 func (m *Machine) forgetEnded(a *address, unheard bool) {
 	waits := len(a.holds) > a.holders() || a.newMAC
-	if a.unheard = waits && unheard; waits && !unheard && !m.until(a, a.burst+3*m.interval()) {
-		a.holds, a.newMAC = slices.DeleteFunc(a.holds, func(h hold) bool { return h.ended }), false
+	a.unheard = waits && unheard
+	if !waits || unheard {
+		return
 	}
+	if clearAt := a.burst + quietPings*m.interval(); m.now < clearAt {
+		m.settleAt(a, clearAt)
+		return
+	}
+	a.holds = slices.DeleteFunc(a.holds, func(h hold) bool { return h.ended })
+	a.newMAC = false
 }
 
 // failure returns why a node cannot serve the clients that have its MAC address, or "" if it can.
@@ -242,11 +315,12 @@ func (m *Machine) failure(n *node, a *address, e election) lb.Reason {
 	return ""
 }
 
+// whySilent returns the reason for users why a node does not forward or answer.
 func (m *Machine) whySilent(n *node) lb.Reason {
 	switch {
 	case n.wasLeaving:
 		return lb.MemberLeft
-	case n == m.me || m.alive(n) && n.report.Unusable && !n.allPathsFailed():
+	case n == m.me, m.alive(n) && n.report.Unusable && !n.allPathsFailed():
 		return lb.NoUsableLink
 	}
 	return lb.MemberDead
@@ -255,67 +329,77 @@ func (m *Machine) whySilent(n *node) lb.Reason {
 // absent reports whether a node that forwards the packets for an address has no speaker that answers for the address.
 func (m *Machine) absent(n *node, a *address, e election) bool {
 	s := &n.standing
-	return !s.speaks || len(s.carries) > len(s.serves.Networks) &&
-		m.planner.Failure(n.Name, s.serves, e.ownerName(), *e.services[0].ServiceEndpoints, a.addr) != ""
+	if !s.speaks {
+		return true
+	}
+	recovering := len(s.carries) > len(s.serves.Networks)
+	return recovering && m.planner.Failure(n.Name, s.serves, e.ownerName(), *e.services[0].ServiceEndpoints, a.addr) != ""
 }
 
 // target returns the node whose MAC address clients get, or nil. That is the owner, with two exceptions. The clients of an absent holder ask
 // all nodes when their check gets no answer, and must not be moved. And an owner that does not forward packets leaves the clients to a node that does.
-func (m *Machine) target(a *address, e election) *node {
+// The result changes by itself at the time "ends".
+func (m *Machine) target(a *address, e election) (target *node, ends Time) {
 	var last *node
 	for _, h := range slices.Backward(a.holds) {
 		if h.ended || h.maybe {
 			continue
 		}
-		if m.absent(h.node, a, e) || h.node != e.owner && m.until(a, h.node.backAt+checkTime) {
-			return h.node
+		if m.absent(h.node, a, e) {
+			return h.node, Never
+		}
+		if checksEnd := h.node.backAt + checkTime; h.node != e.owner && m.now < checksEnd {
+			return h.node, checksEnd
 		}
 		last = cmp.Or(last, h.node)
 	}
 	if e.pending && last != nil {
-		return last
+		return last, Never
 	}
-	if e.owner == nil || !e.services[0].ServiceEndpoints.Service.LocalTraffic || m.failure(e.owner, a, e) == "" {
-		return e.owner
+	if e.owner == nil || !e.localTraffic() || m.canServe(e.owner, a, e) {
+		return e.owner, Never
 	}
-	if i := slices.IndexFunc(m.peers, func(n *node) bool { return m.failure(n, a, e) == "" }); i >= 0 {
-		return m.peers[i]
+	for _, n := range m.peers {
+		if m.canServe(n, a, e) {
+			return n, Never
+		}
 	}
-	return nil
+	return nil, Never
 }
+
+// canServe reports whether a node can serve the clients that have its MAC address.
+func (m *Machine) canServe(n *node, a *address, e election) bool { return m.failure(n, a, e) == "" }
 
 // giveOut records that clients get the MAC address of a node.
 func (m *Machine) giveOut(a *address, n *node) {
-	if last := len(a.holds) - 1; a.front != n || last < 0 || a.holds[last] != (hold{node: n}) {
-		a.holds = append(slices.DeleteFunc(a.holds, func(h hold) bool { return h.node == n }), hold{node: n})
+	isLast := len(a.holds) > 0 && a.holds[len(a.holds)-1] == hold{node: n}
+	if a.front != n || !isLast {
+		a.holds = slices.DeleteFunc(a.holds, func(h hold) bool { return h.node == n })
+		a.holds = append(a.holds, hold{node: n})
 	}
 	if a.front != n {
-		a.front, a.moved = n, m.now
+		a.front = n
+		a.moved = m.now
 	}
 }
 
-// drained reports whether the other holders have had their drain time.
-func (m *Machine) drained(a *address, e election) bool {
-	if a.holders() < 2 || !a.heldBy(a.front) || (a.front != e.owner || e.pending) && !m.absent(a.front, a, e) {
-		return false
+// drainEnds returns the time at which the other holders have had their drain time, or Never if no drain is under way.
+func (m *Machine) drainEnds(a *address, e election) Time {
+	if a.holders() < 2 || !a.heldBy(a.front) {
+		return Never
 	}
-	var drain time.Duration
-	if m.gossips() { // otherwise, no speaker would notice if a holder failed
-		services := make([]plan.ServiceEndpoints, len(e.services))
-		for i, s := range e.services {
-			services[i] = *s.ServiceEndpoints
-		}
-		drain = m.planner.DrainTime(services...)
+	ownerIsFront := a.front == e.owner && !e.pending
+	if !ownerIsFront && !m.absent(a.front, a, e) {
+		return Never
 	}
-	return !m.until(a, a.moved+drain)
-}
-
-// until reports whether a time is still to come. If so, the address is settled again at that time.
-func (m *Machine) until(a *address, t Time) bool {
-	if m.now < t {
-		a.due = min(a.due, t)
+	if !m.gossips() { // no speaker would notice if a holder failed
+		return a.moved
 	}
-	return m.now < t
+	services := make([]plan.ServiceEndpoints, len(e.services))
+	for i, s := range e.services {
+		services[i] = *s.ServiceEndpoints
+	}
+	return a.moved + m.planner.DrainTime(services...)
 }
 
 // moveClients records that the owner moves all clients to the target with a burst. Without a target, the next owner will have to do that.
@@ -326,9 +410,12 @@ func (m *Machine) moveClients(a *address, e election, target *node) {
 	if target == nil {
 		return
 	}
-	a.front, a.burst, a.ownBurst = target, m.now, e.announces
+	a.front = target
+	a.burst = m.now
+	a.ownBurst = e.announces
 	if e.announces {
-		m.addresses.lastBurst, a.bursts = m.now, a.bursts+1
+		m.addresses.lastBurst = m.now
+		a.bursts = a.bursts + 1
 	}
 }
 
@@ -336,7 +423,7 @@ func (m *Machine) moveClients(a *address, e election, target *node) {
 func (m *Machine) changeOwner(a *address, e election) {
 	if a.owner == m.me && e.owner != m.me && e.owner != nil {
 		a.overlapEnds = m.now + overlapTime
-		if e.owner.isOld() && e.owner.networks != nil && e.services[0].ServiceEndpoints.Service.LocalTraffic {
+		if e.owner.isOld() && e.owner.networks != nil && e.localTraffic() {
 			a.overlapEnds = m.now + ProxyTime // a speaker of commit 197dc21 does not answer until its kube-proxy forwards
 		}
 		if slices.ContainsFunc(a.holds, func(h hold) bool { return !h.ended && h.node != m.me && h.node != e.owner }) {
@@ -346,25 +433,44 @@ func (m *Machine) changeOwner(a *address, e election) {
 	a.owner = e.owner
 }
 
-// answerFor returns how this node answers for an address. Gratuitous frames are harmless if they give the MAC address of the only holder.
-func (m *Machine) answerFor(a *address, e election, target *node) lb.Announcement {
-	answer, before := lb.Announcement{Address: a.addr, Role: lb.QuietOwner}, a.answer
+// answerFor returns how this node answers for an address, and the time at which that changes by itself.
+func (m *Machine) answerFor(a *address, e election, target *node) (answer lb.Announcement, ends Time) {
 	switch {
 	case e.announces && target != nil:
-		if answer.Links = e.links; target != m.me {
-			answer.Absent = target.Name
-		}
-		if a.holders() == 1 && (target == m.me || m.until(a, a.burst+burstTime)) {
-			answer.Role, answer.Bursts = lb.Owner, a.bursts
-		}
-	case before.Address.IsValid() && before.Role != lb.PreviousOwner && a.heldBy(cmp.Or(m.peer(before.Absent), m.me)) && m.until(a, a.overlapEnds):
-		answer.Links, answer.Absent = before.Links, before.Absent
+		return m.answerAsOwner(a, e, target)
+	case m.overlaps(a):
+		return lb.Announcement{Address: a.addr, Role: lb.QuietOwner, Links: a.answer.Links, Absent: a.answer.Absent}, a.overlapEnds
 	case a.heldBy(m.me) && e.owner != m.me:
-		answer.Role = lb.PreviousOwner
-	default:
-		return lb.Announcement{}
+		return lb.Announcement{Address: a.addr, Role: lb.PreviousOwner}, Never
 	}
-	return answer
+	return lb.Announcement{}, Never
+}
+
+// answerAsOwner is answerFor on the owner. Gratuitous frames are harmless if they give the MAC address of the only holder. A stand-in sends them
+// only during a burst.
+func (m *Machine) answerAsOwner(a *address, e election, target *node) (answer lb.Announcement, ends Time) {
+	answer = lb.Announcement{Address: a.addr, Role: lb.QuietOwner, Links: e.links}
+	ends = Never
+	if target != m.me {
+		answer.Absent = target.Name
+		ends = a.burst + burstTime
+	}
+	if a.holders() != 1 || m.now >= ends {
+		return answer, Never
+	}
+	answer.Role = lb.Owner
+	answer.Bursts = a.bursts
+	return answer, ends
+}
+
+// overlaps reports whether this node has just stopped being the owner, and goes on answering as before.
+func (m *Machine) overlaps(a *address) bool {
+	answeredAll := a.answer.Address.IsValid() && a.answer.Role != lb.PreviousOwner
+	if !answeredAll || m.now >= a.overlapEnds {
+		return false
+	}
+	givenOut := cmp.Or(m.peer(a.answer.Absent), m.me)
+	return a.heldBy(givenOut)
 }
 
 func (m *Machine) setAnswer(a *address, answer lb.Announcement) {
@@ -380,7 +486,8 @@ func (m *Machine) setAnswer(a *address, answer lb.Announcement) {
 
 // reportTakeover reports if this node has become the owner, or moves the clients of a failed holder.
 func (m *Machine) reportTakeover(a *address, e election, front, failed *node, why lb.Reason, burst bool) {
-	gained, from := a.owner != m.me, failed
+	gained := a.owner != m.me
+	from := failed
 	if gained {
 		from = cmp.Or(a.owner, front)
 	}
@@ -397,7 +504,9 @@ func (m *Machine) reportTakeover(a *address, e election, front, failed *node, wh
 	if t.Reason == "" && m.planner.Excludes(from.Name) {
 		t.Reason = lb.NodeLabeledExcludeBalancers
 	}
-	if gained && from.failedSince != 0 && (t.Reason == lb.MemberDead && !from.standing.speaks || t.Reason == lb.NoUsableLink && from.hasFailedPath()) {
+	speakerFailed := t.Reason == lb.MemberDead && !from.standing.speaks
+	pathFailed := t.Reason == lb.NoUsableLink && from.hasFailedPath()
+	if gained && from.failedSince != 0 && (speakerFailed || pathFailed) {
 		t.Since = from.failedSince
 	}
 	for _, s := range e.services {
@@ -424,16 +533,13 @@ func (a *address) heldBy(n *node) bool {
 	return slices.ContainsFunc(a.holds, func(h hold) bool { return h.node == n && !h.ended })
 }
 
-// add adds a holder that this speaker has learned of, and reports whether that is news.
-func (a *address) add(n *node, maybe bool) bool {
+// add adds a holder that this speaker has learned of.
+func (a *address) add(n *node, maybe bool) {
 	i := slices.IndexFunc(a.holds, func(h hold) bool { return h.node == n })
 	switch {
 	case i < 0:
 		a.holds = slices.Insert(a.holds, 0, hold{node: n, maybe: maybe})
-	case a.holds[i].ended || a.holds[i].maybe && !maybe:
+	case a.holds[i].ended, a.holds[i].maybe && !maybe:
 		a.holds[i] = hold{node: n, maybe: maybe}
-	default:
-		return false
 	}
-	return true
 }

@@ -24,7 +24,10 @@ type Participant struct {
 	Unheard bool
 }
 
-func (l Label) apply(m *Machine) { m.own.label, m.changed = l, true }
+func (l Label) apply(m *Machine) {
+	m.own.label = l
+	m.changed = true
+}
 
 // updateInputs applies the events of Config.Inputs if the participants have changed.
 func (m *Machine) updateInputs() {
@@ -38,15 +41,18 @@ func (m *Machine) updateInputs() {
 	if slices.Equal(all, m.participants) {
 		return
 	}
-	m.participants, m.out.StatusChanged = all, true
+	m.participants = all
+	m.out.StatusChanged = true
 	for _, e := range m.config.Inputs(all) {
 		e.apply(m)
 	}
 }
 
+// fallenSilent returns the value for Participant.Unheard.
 func (m *Machine) fallenSilent(n *node) bool {
 	crashed := n.stoppedAt != 0 && !n.hangs
-	return n != m.me && !m.alive(n) && !n.leaving && !crashed && n.gossipPath.answers()
+	stopped := n.leaving || crashed
+	return n != m.me && !m.alive(n) && !stopped && n.gossipPath.answers()
 }
 
 // Participates reports whether a MAC address belongs to this node, or to a participant that answers.

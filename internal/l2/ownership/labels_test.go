@@ -19,10 +19,12 @@ func TestLabelsReachTheInputsInTheSameStep(t *testing.T) {
 
 	// Somebody replays a State of an earlier run.
 	m.Step(2*time.Second, Message{State: &State{From: "b", Report: Report{Run: 1, Seq: 9, Label: "replayed"}}})
-	if m.Step(2*time.Second + rejoinTime); got[1].Label != "real" {
+	m.Step(2*time.Second + rejoinTime)
+	if got[1].Label != "real" {
 		t.Errorf("after a replay: got the label %q, want that from gossip", got[1].Label)
 	}
-	if m.Step(time.Minute, Message{State: &State{From: "b", Report: Report{Run: 3, Seq: 2, Label: "newer"}}}); got[1].Label != "newer" {
+	m.Step(time.Minute, Message{State: &State{From: "b", Report: Report{Run: 3, Seq: 2, Label: "newer"}}})
+	if got[1].Label != "newer" {
 		t.Errorf("after a replay: got the label %q, want that of the real speaker", got[1].Label)
 	}
 }

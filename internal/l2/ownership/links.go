@@ -84,7 +84,7 @@ type ownLinks struct {
 type link struct {
 	lb.Link
 	state linkState
-	// until is the end of the states blocked and recovering.
+	// until is the end of the states blocked and recovering. In the state up, it is the end of the recovery from a quiet time.
 	until Time
 	// networks are the networks that the link had when it last had carrier. If the link has just lost an address, "renews" is the time at
 	// which it loses the network, too.
@@ -112,11 +112,12 @@ type link struct {
 }
 
 // quiet reports whether nobody answers on the link, although somebody used to.
-func (l *link) quiet() bool { return l.quietRounds >= 3 }
+func (l *link) quiet() bool { return l.quietRounds >= quietPings }
 
 // works reports whether the silence of another node on this link says something about that node.
 func (l *link) works() bool { return l.state >= recovering }
 
+// plain reports whether a link has no address.
 func (l *link) plain() bool { return !lb.HasAddress(l.networks, l.Name) }
 
 func (l *link) contains(a netip.Addr) bool {
@@ -126,24 +127,29 @@ func (l *link) contains(a netip.Addr) bool {
 func (e Links) apply(m *Machine) {
 	before := m.own.links
 	m.own.known = cmp.Or(m.own.known, m.now)
-	m.own.all, m.own.links = e, nil
+	m.own.all = e
+	m.own.links = nil
 	for _, now := range e {
 		i := slices.IndexFunc(before, func(l *link) bool { return l.Name == now.Name })
+		known := i >= 0
 		usable := now.ARP || now.NDP
-		if !usable && now.UnusableReason != lb.NoCarrier && (i < 0 || !now.Disconnected()) {
+		lacksCarrier := now.UnusableReason == lb.NoCarrier || known && now.Disconnected()
+		if !usable && !lacksCarrier {
 			continue
 		}
 		l := &link{}
-		if i >= 0 {
+		if known {
 			l = before[i]
 		}
-		if i >= 0 && lb.MACOf(l.MAC) != lb.MACOf(now.MAC) {
+		if known && lb.MACOf(l.MAC) != lb.MACOf(now.MAC) {
 			m.me.newMACs = append(m.me.newMACs, now.Name)
 		}
 		l.Link = now
 		m.own.links = append(m.own.links, l)
 	}
-	m.own.rewire, m.services.all, m.changed = true, true, true
+	m.own.rewire = true
+	m.services.all = true
+	m.changed = true
 }
 
 // updateNetworks reads the networks of a link. It prefers the gossip address to other addresses of its network, which may move between nodes.
@@ -153,44 +159,77 @@ func (m *Machine) updateNetworks(l *link) {
 	}
 	hardware := l.Link
 	if l.Disconnected() {
-		hardware.ARP, hardware.NDP = true, true
+		hardware.ARP = true
+		hardware.NDP = true
 	}
 	if i := slices.IndexFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == m.me.Addr.Addr() }); i > 0 {
 		hardware.Addrs = slices.Concat(l.Addrs[i:i+1], l.Addrs)
 	}
-	now, loses := plan.Networks([]lb.Link{hardware}), false
+	now := plan.Networks([]lb.Link{hardware})
 	maps.DeleteFunc(m.own.removed, func(_ netip.Addr, until Time) bool { return m.now >= until })
+	loses := false
 	for _, n := range l.networks {
 		if n.Addr.Bits() > 0 && !slices.Contains(now, n) {
-			if loses = true; m.own.removed == nil {
-				m.own.removed = map[netip.Addr]Time{}
-			}
+			loses = true
 			m.own.removed[n.Addr.Addr()] = m.now + removedTime
 		}
 	}
 	if loses && l.renews == 0 {
 		l.renews = m.now + renewalTime
 	}
-	if !loses || !m.before(l.renews) {
-		l.networks, l.renews = now, 0
+	if loses && m.now < l.renews {
+		m.recheckAt(l.renews)
+		return
 	}
+	l.networks = now
+	l.renews = 0
 }
 
 // updateLinks moves each link to its next state.
 func (m *Machine) updateLinks() {
 	for _, l := range m.own.links {
+		m.recheckStateOf(l)
 		if next := m.nextState(l); next != l.state {
 			m.enter(l, next)
 		}
-		unheard := l.state != up || l.quiet() || m.before(l.until) || l.nodeAnswered == 0 && len(l.paths) > 0 && m.config.Pings != Nobody
-		if l.unheard != unheard {
-			m.out.Refresh = m.out.Refresh || !unheard
-			m.queueUnsettled()
+		m.updateUnheard(l)
+		used := l.plain() && m.planner != nil && m.planner.UsesPlainLink(l.Name)
+		if used != l.used {
+			l.used = used
+			m.own.rewire = true
 		}
-		l.unheard = unheard
-		if used := l.plain() && m.planner != nil && m.planner.UsesPlainLink(l.Name); used != l.used {
-			l.used, m.own.rewire = used, true
-		}
+	}
+}
+
+// updateUnheard records whether clients may miss what this node sends on a link. When they no longer do, they get a refresh.
+func (m *Machine) updateUnheard(l *link) {
+	healthy := l.state == up && !l.quiet()
+	if healthy {
+		m.recheckAt(l.until)
+	}
+	justRecovered := m.now < l.until
+	neverAnswered := l.nodeAnswered == 0 && len(l.paths) > 0 && m.config.Pings != Nobody
+	unheard := !healthy || justRecovered || neverAnswered
+	if unheard == l.unheard {
+		return
+	}
+	l.unheard = unheard
+	if !unheard {
+		m.out.Refresh = true
+	}
+	m.queueUnsettled()
+}
+
+// recheckStateOf asks for an update at the times at which the result of nextState changes by itself.
+func (m *Machine) recheckStateOf(l *link) {
+	if l.Disconnected() {
+		return
+	}
+	if l.state >= cutOff && l.quiet() {
+		m.recheckAt(l.quietSince + cutOffTime)
+	}
+	if l.state == blocked || l.state == recovering && !m.isCutOff(l) {
+		m.recheckAt(l.until)
 	}
 }
 
@@ -200,11 +239,11 @@ func (m *Machine) nextState(l *link) linkState {
 		return down
 	case l.state == down && l.nodeAnswered != 0 && len(l.paths) > 0:
 		return blocked
-	case l.state == blocked && m.before(l.until):
+	case l.state == blocked && m.now < l.until:
 		return blocked
 	case l.state >= cutOff && m.isCutOff(l):
 		return cutOff
-	case l.state == up, l.state == recovering && !m.before(l.until):
+	case l.state == up, l.state == recovering && m.now >= l.until:
 		return up
 	case !m.start.done || !slices.ContainsFunc(m.peers, m.alive):
 		return up // no other node announces, so a pause would only prolong the outage
@@ -212,6 +251,7 @@ func (m *Machine) nextState(l *link) linkState {
 	return recovering
 }
 
+// enter moves a link to another state.
 func (m *Machine) enter(l *link, next linkState) {
 	m.stir()
 	if !l.works() && next >= recovering {
@@ -221,14 +261,17 @@ func (m *Machine) enter(l *link, next linkState) {
 	if next == blocked || l.state == blocked {
 		m.own.rewire = true // hosts are pinged while a link is blocked
 	}
-	l.state, l.until, l.worked = next, 0, l.worked || next != down
+	l.state = next
+	l.until = 0
+	l.worked = l.worked || next != down
 	switch next {
 	case blocked:
 		l.until = m.now + blockedTime
 	case recovering:
 		l.until = m.now + recoveryTime
 	}
-	if m.before(l.until); m.start.done {
+	m.recheckAt(l.until)
+	if m.start.done {
 		m.note(linkNotes[next], "", l.Name)
 	}
 }
@@ -250,14 +293,16 @@ func (m *Machine) heard(l *link) {
 func (l *link) restart() {
 	l.quietRounds = 0
 	for _, p := range l.paths {
-		p.missed, p.silentSince, p.refuted = 0, 0, false
+		p.missed = 0
+		p.silentSince = 0
+		p.refuted = false
 	}
 }
 
 // isCutOff reports whether nobody answers on a link, while some of the silent nodes answer on another link. A single silent node or host is not
 // enough to begin with, because the fault may be there.
 func (m *Machine) isCutOff(l *link) bool {
-	if !l.quiet() || m.before(l.quietSince+cutOffTime) {
+	if !l.quiet() || m.now < l.quietSince+cutOffTime {
 		return false
 	}
 	nodes, hosts := 0, 0
@@ -282,7 +327,10 @@ func (m *Machine) unheard(a netip.Addr) bool {
 		if l.contains(a) {
 			return l.unheard
 		}
-		some = some || l.unheard && l.worked && (l.used || !l.plain())
+		mayHaveClients := l.worked && (l.used || !l.plain())
+		if l.unheard && mayHaveClients {
+			some = true
+		}
 	}
 	return some
 }

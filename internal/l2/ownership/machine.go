@@ -79,7 +79,9 @@ type Machine struct {
 func New(c Config) *Machine {
 	m := &Machine{config: c, changed: true, services: newServices(), addresses: addresses{all: map[netip.Addr]*address{}, due: Never}}
 	m.me = &node{Peer: c.Self, report: Report{Unusable: true, Run: c.Run}}
-	m.own.routed, m.exchanges.due = &link{state: up}, Never
+	m.own.routed = &link{state: up}
+	m.own.removed = map[netip.Addr]Time{}
+	m.exchanges.due = Never
 	m.detector = conflict.New(conflictView{m})
 	m.updateInputs()
 	return m
@@ -119,28 +121,27 @@ func (m *Machine) update() {
 	m.forgetDeletedNodes()
 	m.connect()
 	m.updateLinks()
-	lost, gained := m.updatePeers()
+	changedPeers, peerGained := m.updatePeers()
 	m.tryToStart()
-	gained = m.updateSelf() || gained
+	selfChanged := m.updateSelf()
 	m.updateInputs()
-	gained = gained || m.services.all
+	electAll := peerGained || selfChanged || m.services.all
 	m.updateSilences()
 	m.eachLink(func(l *link) { l.chooseWatched(m.now) })
 	m.changed = false
 	if m.own.rewire {
 		m.recheck = m.now
 	}
-	if m.start.done && (gained || len(lost) > 0) {
-		m.replan(lost, gained)
+	if m.start.done && (electAll || len(changedPeers) > 0) {
+		m.replan(changedPeers, electAll)
 	}
 }
 
-// before reports whether a time is still to come. If so, update runs again at that time.
-func (m *Machine) before(t Time) bool {
+// recheckAt lets update run again at a time, if that is still to come.
+func (m *Machine) recheckAt(t Time) {
 	if m.now < t {
 		m.recheck = min(m.recheck, t)
 	}
-	return m.now < t
 }
 
 // Status is what a speaker reports about its node.
@@ -180,7 +181,10 @@ type Detections struct {
 	Time  time.Duration
 }
 
-func (d *Detections) add(after time.Duration) { d.Count, d.Time = d.Count+1, d.Time+after }
+func (d *Detections) add(after time.Duration) {
+	d.Count++
+	d.Time += after
+}
 
 // Status returns the current status. The caller must not change it.
 func (m *Machine) Status() Status {

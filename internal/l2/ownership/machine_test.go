@@ -52,7 +52,9 @@ func member(name lb.NodeName, prefixes ...string) Member {
 }
 
 func newFixture(c Config, events ...Event) *fixture {
-	c.Self, c.Run, c.RestartTime = Peer{"a", netip.MustParseAddrPort("10.0.0.1:7946")}, 1, 30*time.Second
+	c.Self = Peer{"a", netip.MustParseAddrPort("10.0.0.1:7946")}
+	c.Run = 1
+	c.RestartTime = 30 * time.Second
 	f := &fixture{Machine: New(c), pinged: map[Target]bool{}, answers: map[netip.Addr]lb.Announcement{}}
 	f.view = plan.View{Nodes: []lb.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}}, DrainTime: time.Minute, Config: lb.Config{
 		Pools:            []lb.Pool{{Name: "pool", Ranges: []lb.Range{{First: ip("10.0.0.100"), Last: ip("10.0.255.255")}}}},
@@ -72,12 +74,16 @@ func threeNodes(more ...Event) *fixture {
 
 func (f *fixture) step(events ...Event) {
 	a := f.Step(f.now, slices.Concat(f.asked, events, []Event{&f.replies})...)
-	f.replies, f.asked, f.next = nil, nil, a.Next
+	f.replies = nil
+	f.asked = nil
+	f.next = a.Next
 	if a.Round != nil {
-		f.asked, f.next = []Event{Asked(a.Round.ID)}, f.now
+		f.asked = []Event{Asked(a.Round.ID)}
+		f.next = f.now
 	}
 	for _, to := range a.Pings {
-		if f.pinged[to] = true; !slices.Contains(f.silent, to.Addr) {
+		f.pinged[to] = true
+		if !slices.Contains(f.silent, to.Addr) {
 			f.replies = append(f.replies, to)
 		}
 	}
@@ -90,7 +96,8 @@ func (f *fixture) step(events ...Event) {
 	for _, s := range a.Send {
 		f.sent = append(f.sent, s.Message)
 	}
-	f.takeovers, f.verdicts = append(f.takeovers, a.Takeovers...), f.verdicts+len(a.Verdicts)
+	f.takeovers = append(f.takeovers, a.Takeovers...)
+	f.verdicts = f.verdicts + len(a.Verdicts)
 }
 
 func (f *fixture) pass(d time.Duration) {
@@ -174,7 +181,8 @@ func TestWhoIsPinged(t *testing.T) {
 		for to := range tc.pinged {
 			got = append(got, to.Addr.String())
 		}
-		if slices.Sort(got); strings.Join(got, " ") != tc.want {
+		slices.Sort(got)
+		if strings.Join(got, " ") != tc.want {
 			t.Errorf("%s: pings to %v, want %s", name, got, tc.want)
 		}
 	}
@@ -218,7 +226,8 @@ func TestReportedTakeovers(t *testing.T) {
 		var got []string
 		for _, o := range f.takeovers {
 			kind := map[[2]bool]string{{true, false}: "gained", {false, true}: "burst", {true, true}: "gained, burst"}[[2]bool{o.Gained, o.Burst}]
-			if got = append(got, kind+": "+string(o.Reason)); o.From != "b" || o.Gained && o.Burst && (o.Since-began).Abs() > 30*time.Millisecond {
+			got = append(got, kind+": "+string(o.Reason))
+			if o.From != "b" || o.Gained && o.Burst && (o.Since-began).Abs() > 30*time.Millisecond {
 				t.Errorf("%s: %+v, want a takeover from b at %s", name, o, began)
 			}
 		}
@@ -237,7 +246,8 @@ func TestWithoutGossipAMoveHasNoDrainTime(t *testing.T) {
 		t.Errorf("answers %v, although b ranks first", f.answers)
 	}
 	f.view.Nodes = []lb.Node{{Name: "a"}, {Name: "b", Excluded: true}}
-	if f.step(Cluster{View: f.view}); fmt.Sprint(f.answers[ofB]) != ofB.String()+" on all links" {
+	f.step(Cluster{View: f.view})
+	if fmt.Sprint(f.answers[ofB]) != ofB.String()+" on all links" {
 		t.Errorf("answers %v, want a burst", f.answers)
 	}
 }
@@ -248,13 +258,16 @@ func TestASharedAddressIsAnsweredOnTheLinksOfAllItsServices(t *testing.T) {
 		return lb.L2Advertisement{Pools: []lb.PoolName{pool}, Nodes: []lb.NodeName{"a"}, Links: []string{link}}
 	}
 	f.view.Config = lb.Config{L2Advertisements: []lb.L2Advertisement{ad("one", "eth0"), ad("two", "eth1")}}
-	tcp, udp := web("tcp", ofB), web("udp", ofB)
-	tcp.Service.Pool, udp.Service.Pool = "one", "two"
+	tcp := web("tcp", ofB)
+	udp := web("udp", ofB)
+	tcp.Service.Pool = "one"
+	udp.Service.Pool = "two"
 	for _, step := range []struct {
 		event Event
 		want  string
 	}{{tcp, "[eth0]"}, {udp, "[eth0 eth1]"}, {Service{Key: tcp.Key}, "[eth1]"}, {Service{Key: udp.Key}, "[]"}} {
-		if f.step(Cluster{View: f.view}, step.event); fmt.Sprint(f.answers[ofB].Links) != step.want {
+		f.step(Cluster{View: f.view}, step.event)
+		if fmt.Sprint(f.answers[ofB].Links) != step.want {
 			t.Errorf("answers %v, want the links %s", f.answers, step.want)
 		}
 	}
@@ -272,11 +285,13 @@ func TestALinkKeepsItsNetworkWhileItsAddressIsRenewed(t *testing.T) {
 		want  string
 	}{{eth(1), 40 * time.Millisecond, "10.1.0.1/16"}, {eth(1, "10.1.0.1/16"), time.Second, "10.1.0.1/16"}, {eth(1), 60 * time.Millisecond, "0.0.0.0/0"}} {
 		f.step(Links{management, step.link})
-		if f.pass(step.after); f.Status().Networks[1].Addr.String() != step.want {
+		f.pass(step.after)
+		if f.Status().Networks[1].Addr.String() != step.want {
 			t.Errorf("networks %v, want %s", f.Status().Networks, step.want)
 		}
 	}
-	if f.step(Message{Check: ip("10.1.0.1"), From: "b"}); !slices.Contains(f.sent, Message{Works: ip("10.1.0.1")}) {
+	f.step(Message{Check: ip("10.1.0.1"), From: "b"})
+	if !slices.Contains(f.sent, Message{Works: ip("10.1.0.1")}) {
 		t.Error("the node lets another speaker believe that its link has failed")
 	}
 }
@@ -305,7 +320,8 @@ func manyServices(count int) (f *fixture, ownedByB int) {
 	for i, a := 0, ip("10.0.1.0"); i < count; i, a = i+1, a.Next() {
 		s := web(fmt.Sprint(i), a)
 		if i >= 30 { // b is no candidate
-			s.Service.LocalTraffic, s.Endpoints = true, slices.Delete(s.Endpoints, 1, 2)
+			s.Service.LocalTraffic = true
+			s.Endpoints = slices.Delete(s.Endpoints, 1, 2)
 		}
 		events = append(events, s)
 	}
@@ -321,10 +337,12 @@ func TestAFailoverElectsOnlyTheAddressesThatMove(t *testing.T) {
 	for _, s := range f.services.list[30:] {
 		s.Endpoints = nil
 	}
-	f.verdicts, f.silent = 0, []netip.Addr{ip("10.0.0.2")}
+	f.verdicts = 0
+	f.silent = []netip.Addr{ip("10.0.0.2")}
 	f.pass(2 * time.Second)
 	f.step(Gone{Name: "b"})
-	if f.pass(time.Minute); f.verdicts != moving || moving == 0 {
+	f.pass(time.Minute)
+	if f.verdicts != moving || moving == 0 {
 		t.Errorf("%d verdicts have changed, want the %d of the failed node", f.verdicts, moving)
 	}
 }

@@ -30,8 +30,10 @@ func TestOldSpeakersAndNewOnesReadEachOther(t *testing.T) {
 func TestAnOldSpeakerLearnsThatItWasReplaced(t *testing.T) {
 	f := threeNodes()
 	f.failover()
-	f.silent, f.sent = nil, nil
-	if f.pass(100 * time.Millisecond); len(f.sent) != 1 || f.sent[0].Interrupted.String() != "10.0.0.0/16" {
+	f.silent = nil
+	f.sent = nil
+	f.pass(100 * time.Millisecond)
+	if len(f.sent) != 1 || f.sent[0].Interrupted.String() != "10.0.0.0/16" {
 		t.Errorf("sent %+v, want the interrupted network", f.sent)
 	}
 }
@@ -64,7 +66,8 @@ func FuzzMessages(f *testing.F) {
 		cluster.step(Member{member("b", "10.0.0.2/16").Peer, ParseReport([]byte(report))})
 		cluster.step(m)
 		for steps := 0; cluster.next <= cluster.now; steps++ {
-			if cluster.step(); steps > 10 {
+			cluster.step()
+			if steps > 10 {
 				t.Fatal("the Machine does not sleep")
 			}
 		}

@@ -38,7 +38,11 @@ func (m *Machine) connect() {
 	if !m.own.rewire && !slices.ContainsFunc(m.own.links, func(l *link) bool { return l.renews != 0 }) {
 		return
 	}
-	m.own.rewire, m.round.hurry = false, true
+	m.own.rewire = false
+	m.round.hurry = true
+	for _, l := range m.own.links {
+		m.updateNetworks(l)
+	}
 	m.own.gossip = m.findGossipLink()
 	m.eachLink(func(l *link) {
 		l.hosts = slices.DeleteFunc(l.paths, func(p *path) bool { return p.node != nil })
@@ -57,38 +61,42 @@ func (m *Machine) connect() {
 	m.listNodes()
 }
 
-// findGossipLink also updates the networks of all links. A link stays the gossip link while its address is gone.
+// findGossipLink returns the link of the gossip address. A link stays the gossip link while its address is gone.
 func (m *Machine) findGossipLink() *link {
-	found := m.own.routed
-	if slices.Contains(m.own.links, m.own.gossip) {
-		found = m.own.gossip
-	}
-	for _, l := range m.own.links {
-		m.updateNetworks(l)
+	for _, l := range slices.Backward(m.own.links) {
 		if slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == m.me.Addr.Addr() }) {
-			found = l
+			return l
 		}
 	}
-	return found
+	if slices.Contains(m.own.links, m.own.gossip) {
+		return m.own.gossip
+	}
+	return m.own.routed
 }
 
+// connectNode finds the paths to a node. One of them leads to its gossip address.
 func (m *Machine) connectNode(n *node) {
 	old := n.paths
-	n.paths, n.gossipPath = nil, nil
+	n.paths = nil
+	n.gossipPath = nil
 	add := func(want path) {
+		same := func(o *path) bool { return o.link == want.link && (o.far == want.far || o.Target == want.Target) }
 		var p *path
-		if i := slices.IndexFunc(old, func(o *path) bool { return o.link == want.link && (o.far == want.far || o.Target == want.Target) }); i >= 0 {
-			p, want.silence = old[i], old[i].silence
+		if i := slices.IndexFunc(old, same); i >= 0 {
+			p = old[i]
+			want.silence = p.silence
 			old = slices.Delete(old, i, i+1)
 		} else {
 			p = &path{}
 		}
-		*p, p.node = want, n
-		if p.missed < decisive && !p.failed && p.far != "" && !hasLink(n.networks, p.far) {
+		*p = want
+		p.node = n
+		if p.missed < decisive && !p.failed && p.farEndIsLost() {
 			p.silence = silence{} // the node has reported the loss of its link, so the silence says nothing about this end
 		}
 		p.known = p.known || slices.Contains(n.broken, LinkPair{p.far, p.link.Name})
-		n.paths, p.link.paths = append(n.paths, p), append(p.link.paths, p)
+		n.paths = append(n.paths, p)
+		p.link.paths = append(p.link.paths, p)
 		if p.id == n.Addr.Addr() {
 			n.gossipPath = p
 		}
@@ -114,6 +122,9 @@ func (m *Machine) connectNode(n *node) {
 	n.broken = nil
 }
 
+// farEndIsLost reports whether the node of a path no longer lists the link at the far end.
+func (p *path) farEndIsLost() bool { return p.far != "" && !hasLink(p.node.networks, p.far) }
+
 // directPath returns the path to a node that has an address in a network of the link. It prefers the gossip address, which is the only known
 // address of a MetalLB speaker.
 func (l *link) directPath(n *node, networks []lb.Network) (p path, found bool) {
@@ -121,16 +132,19 @@ func (l *link) directPath(n *node, networks []lb.Network) (p path, found bool) {
 		if own.Addr.Bits() == 0 {
 			continue
 		}
-		a, far := netip.Addr{}, ""
+		a := netip.Addr{}
+		far := ""
 		if i := slices.IndexFunc(networks, func(o lb.Network) bool { return o.Addr.Masked() == own.Addr.Masked() }); i >= 0 {
-			a, far = networks[i].Addr.Addr(), networks[i].Link
+			a = networks[i].Addr.Addr()
+			far = networks[i].Link
 		}
 		gossip := own.Contains(n.Addr.Addr())
 		if gossip {
 			a = n.Addr.Addr()
 		}
 		if a.IsValid() && a != own.Addr.Addr() && (!found || gossip) {
-			p, found = path{Target: Target{Addr: a}, link: l, far: far, id: a, network: own.Addr.Masked()}, true
+			p = path{Target: Target{Addr: a}, link: l, far: far, id: a, network: own.Addr.Masked()}
+			found = true
 		}
 	}
 	return p, found
@@ -153,11 +167,12 @@ func (l *link) plainPath(n *node, far Link) path {
 func (m *Machine) connectHosts(l *link) {
 	nodes := 0
 	for _, p := range l.paths {
-		if !p.node.dead && (p.far == "" || hasLink(p.node.networks, p.far)) {
+		if !p.node.dead && !p.farEndIsLost() {
 			nodes++
 		}
 	}
-	if m.config.Pings != NodesAndHosts || len(l.paths) == 0 || nodes > 1 && l.state != blocked {
+	needsHosts := len(l.paths) > 0 && (nodes <= 1 || l.state == blocked)
+	if m.config.Pings != NodesAndHosts || !needsHosts {
 		return
 	}
 	hosts := slices.DeleteFunc(l.hosts, func(p *path) bool { // the kernel forgets hosts while they cannot answer
@@ -181,15 +196,20 @@ func (l *link) chooseWatched(now Time) {
 		if p.routed {
 			left = &routed
 		}
-		switch n := p.node; {
-		case n != nil && p == n.gossipPath && now < n.reportEnds && !n.silence.Over: // a report must end as soon as the node answers
+		n := p.node
+		switch {
+		case n == nil:
+			p.watched = false
+		case p == n.gossipPath && now < n.reportEnds && !n.silence.Over: // a report must end as soon as the node answers
 			p.watched = true
-		case n == nil || n.dead || !p.known && p.Link != 0:
+		case n.dead, !p.known && p.Link != 0:
 			p.watched = false
 		case !n.standing.speaks:
-			p.watched = n.absentSince == 0 || n.standing.forwards || !p.known && n.absentSince == n.listed
+			neverSeen := !p.known && n.absentSince == n.listed
+			p.watched = n.absentSince == 0 || n.standing.forwards || neverSeen
 		default:
-			if p.watched = *left > 0; n.networks != nil {
+			p.watched = *left > 0
+			if n.networks != nil {
 				*left--
 			}
 		}
@@ -216,13 +236,17 @@ func (e Neighbors) apply(m *Machine) {
 		}
 	}
 	m.out.StatusChanged = m.out.StatusChanged || !slices.Equal(m.own.gateways, e.Gateways)
-	m.own.hosts, m.own.gateways, m.own.rewire, m.changed = e.Hosts, e.Gateways, true, true
+	m.own.hosts = e.Hosts
+	m.own.gateways = e.Gateways
+	m.own.rewire = true
+	m.changed = true
 }
 
 // listNodes passes on the addresses and MAC addresses of the other nodes, if they have changed. A speaker tells its MAC addresses itself. For other
 // nodes, they come from the neighbor table.
 func (m *Machine) listNodes() {
-	macs, nodes := make([]lb.Neighbor, 0, len(m.own.macs)), make([]NodeAddress, 0, len(m.own.nodes))
+	macs := make([]lb.Neighbor, 0, len(m.own.macs))
+	nodes := make([]NodeAddress, 0, len(m.own.nodes))
 	for _, n := range m.peers {
 		first := len(macs)
 		for _, p := range n.paths {
@@ -243,11 +267,15 @@ func (m *Machine) listNodes() {
 			}
 		}
 	}
-	if !slices.EqualFunc(macs, m.own.macs, func(a, b lb.Neighbor) bool { return a.Node == b.Node && a.Link == b.Link && bytes.Equal(a.MAC, b.MAC) }) {
-		m.own.macs, m.out.MACs = macs, macs
+	same := func(a, b lb.Neighbor) bool { return a.Node == b.Node && a.Link == b.Link && bytes.Equal(a.MAC, b.MAC) }
+	if !slices.EqualFunc(macs, m.own.macs, same) {
+		m.own.macs = macs
+		m.out.MACs = macs
 		m.queueUnsettled()
 	}
 	if !slices.Equal(nodes, m.own.nodes) || m.own.newNeighbor {
-		m.own.nodes, m.out.Nodes, m.own.newNeighbor = nodes, nodes, false
+		m.own.nodes = nodes
+		m.out.Nodes = nodes
+		m.own.newNeighbor = false
 	}
 }

@@ -18,6 +18,8 @@ const (
 	// decisive is the number of unanswered pings in a row that a failure needs. With 10% packet loss, a working node misses that many once in ten
 	// million checks.
 	decisive = 10
+	// quietPings is the number of unanswered pings in a row after which a path or a link no longer counts as answering.
+	quietPings = 3
 	// spotCheck is the number of rounds between two pings to nodes that this speaker does not watch. A node and its watchers may fail together.
 	spotCheck = 5
 	// slowInterval is used if Config has no interval. hostInterval is the time between two pings to a host while nodes answer.
@@ -77,8 +79,20 @@ type silence struct {
 
 // answers reports whether a path works right now.
 func (p *path) answers() bool {
-	return p != nil && p.known && p.missed < 3 && p.link.works() && (!p.failed || p.returnedAt != 0)
+	if p == nil || !p.known {
+		return false
+	}
+	return p.missed < quietPings && p.link.works() && !p.broken()
 }
+
+// broken reports whether a path has failed, and has not answered since.
+func (p *path) broken() bool { return p.failed && p.returnedAt == 0 }
+
+// canFail reports whether a path has answered at some time, and has not failed yet.
+func (p *path) canFail() bool { return p.known && !p.failed }
+
+// isTrusted reports whether missing answers on a path would make its node a suspect.
+func (p *path) isTrusted() bool { return p.canFail() && !p.refuted }
 
 func (m *Machine) interval() time.Duration { return cmp.Or(m.config.Interval, slowInterval) }
 
@@ -94,7 +108,8 @@ func (m *Machine) beginRound() {
 	r := &m.round
 	switch {
 	case len(m.peers) == 0 || m.config.Pings == Nobody:
-		r.open, r.next = false, Never
+		r.open = false
+		r.next = Never
 		return
 	case r.open || m.now < r.next && !r.hurry:
 		return
@@ -104,7 +119,11 @@ func (m *Machine) beginRound() {
 	}
 	*r = round{count: r.count + 1, began: m.now, open: true, next: m.now + m.interval()/decisive}
 	troubled := false
-	m.eachLink(func(l *link) { troubled = troubled || l.state != down && l.quietRounds > 0 })
+	m.eachLink(func(l *link) {
+		if l.state != down && l.quietRounds > 0 {
+			troubled = true
+		}
+	})
 	m.eachLink(func(l *link) { m.ping(l, troubled) })
 	m.probeSpeakers()
 }
@@ -117,10 +136,11 @@ func (l *link) restartClocks() {
 
 // ping pings the paths of a link that are due. While some link is quiet, all nodes get pings on all links, to show where the fault is.
 func (m *Machine) ping(l *link, troubled bool) {
-	if l.answered = false; l.state == down || len(l.paths) == 0 {
+	l.answered = false
+	if l.state == down || len(l.paths) == 0 {
 		return
 	}
-	suspects := slices.ContainsFunc(l.paths, func(p *path) bool { return p.node != nil && p.known && !p.failed && !p.refuted && p.missed > 0 })
+	suspects := slices.ContainsFunc(l.paths, func(p *path) bool { return p.node != nil && p.isTrusted() && p.missed > 0 })
 	var turn *path
 	if suspects || m.round.count%spotCheck == 0 { // while a node is suspected, the answer of another node shows that this link works
 		l.turn = (l.turn + 1) % len(l.paths)
@@ -131,22 +151,49 @@ func (m *Machine) ping(l *link, troubled bool) {
 	if rations {
 		rationed = m.rationedPath(l)
 	}
+	if rationed != nil {
+		l.rationedAt = m.now
+		l.rations++
+	}
 	for _, p := range l.paths {
-		due := !p.tried || l.state == blocked
-		if p.node == nil {
-			due = due || p.known && (suspects || l.quietRounds > 0 && !l.quiet()) || m.now >= p.askedAt+hostInterval ||
-				p.known && l.quiet() && m.now >= p.askedAt+hostInterval/5
-		} else {
-			due = due || p.watched || p == turn || p.checks > 0 || troubled || p.missed > 0 && !p.node.dead
-		}
-		if rations && p.usesARP() {
-			due = !p.tried || p == rationed
+		var due bool
+		switch {
+		case !p.tried:
+			due = true
+		case rations && p.usesARP():
+			due = p == rationed
+		case l.state == blocked:
+			due = true
+		case p.node == nil:
+			due = m.hostIsDue(p, suspects)
+		default:
+			due = troubled || p == turn || p.needsEveryRound()
 		}
 		if due {
-			p.tried, p.asked, p.askedAt = true, true, m.now
+			p.tried = true
+			p.asked = true
+			p.askedAt = m.now
 			m.out.Pings = append(m.out.Pings, p.Target)
 		}
 	}
+}
+
+// needsEveryRound reports whether the path to a node is watched, is being checked, or has missed its last ping.
+func (p *path) needsEveryRound() bool {
+	return p.watched || p.checks > 0 || p.missed > 0 && !p.node.dead
+}
+
+// hostIsDue reports whether a host gets a ping. Pings are rare, unless the answer of the host would show that the link works.
+func (m *Machine) hostIsDue(p *path, nodeIsSuspected bool) bool {
+	l := p.link
+	fallsQuiet := l.quietRounds > 0 && !l.quiet()
+	switch {
+	case p.known && (nodeIsSuspected || fallsQuiet):
+		return true
+	case p.known && l.quiet():
+		return m.now >= p.askedAt+hostInterval/5
+	}
+	return m.now >= p.askedAt+hostInterval
 }
 
 func (replies *Replies) apply(m *Machine) {
@@ -161,20 +208,26 @@ func (replies *Replies) apply(m *Machine) {
 	}
 }
 
+// answered handles an answer on a path.
 func (m *Machine) answered(p *path) {
 	l, n := p.link, p.node
 	if !p.known && n != nil && (p.Link != 0 || n.isOld()) { // its MAC address is known now
-		m.own.rewire, m.own.newNeighbor = true, m.own.newNeighbor || n.isOld()
+		m.own.rewire = true
+		m.own.newNeighbor = m.own.newNeighbor || n.isOld()
 	}
-	if !p.known || p.missed >= 3 {
+	if !p.known || p.missed >= quietPings {
 		m.changed = true
 		m.stirFor(p)
 	}
 	if l.quiet() || l.state == blocked {
 		m.heard(l)
 	}
-	l.answered, l.quietRounds = true, 0
-	p.known, p.asked, p.missed, p.silentSince = true, false, 0, 0
+	l.answered = true
+	l.quietRounds = 0
+	p.known = true
+	p.asked = false
+	p.missed = 0
+	p.silentSince = 0
 	if n == nil {
 		return
 	}
@@ -186,21 +239,26 @@ func (m *Machine) answered(p *path) {
 	if p.reported && !p.failed {
 		m.broadcast(Message{Works: p.id})
 	}
-	p.checks, p.askers, p.reported, p.refuted = 0, nil, false, false
-	if p.failed && p.returnedAt == 0 {
+	p.checks = 0
+	p.askers = nil
+	p.reported = false
+	p.refuted = false
+	if p.broken() {
 		m.returned(p)
 	}
 }
 
 // returned handles the first answer on a failed path. Both nodes may have taken each other's clients, and have to learn that.
 func (m *Machine) returned(p *path) {
-	p.returnedAt, m.changed = m.now, true
+	p.returnedAt = m.now
+	m.changed = true
 	m.note("node answers again", p.node.Name, p.link.Name)
 	if p.node.member && m.now < p.failedAt+doubtTolerance {
 		m.stats.FalseFailures++
 		m.doubt(p.node)
 	}
-	if m.ask(p.node); p.node.isOld() && p.network.IsValid() {
+	m.ask(p.node)
+	if p.node.isOld() && p.network.IsValid() {
 		m.sendTo(p.node, Message{Interrupted: p.network})
 	}
 }
@@ -227,7 +285,8 @@ func (m *Machine) endRound() {
 	if m.now > r.began+3*(r.next-r.began) {
 		m.stats.Late++
 	}
-	r.open, r.next = false, r.began+m.interval()
+	r.open = false
+	r.next = r.began + m.interval()
 	m.eachLink(m.judge)
 }
 
@@ -247,23 +306,39 @@ func (m *Machine) judge(l *link) {
 			p.silentSince = 0
 			continue
 		case p.node == nil && l.answered: // the host was switched off
-			p.known, p.silentSince = false, 0
+			p.known = false
+			p.silentSince = 0
 			continue
 		}
-		expected = expected || !p.failed && (!p.refuted || l != m.own.gossip)
-		if p.missed++; p.node != nil && l.works() {
+		refutedHere := p.refuted && l == m.own.gossip // the refutation has come over this link
+		if !p.failed && !refutedHere {
+			expected = true
+		}
+		p.missed++
+		if p.node != nil && l.works() {
 			m.judgeNode(p)
 		}
 	}
 	staysQuiet := l.quietRounds > 0 && !l.unsent
 	l.unsent = false
 	if !l.answered && (expected || staysQuiet) {
-		if l.quietRounds++; l.quietRounds == 1 {
-			l.quietSince = m.round.began
-		}
-		m.changed = m.changed || l.quietRounds == 3
-		// This node may be cut off, and may have taken all addresses. It must notice its return before it sends the next frames of its bursts.
-		m.round.hurry = m.round.hurry || l.state == up && (l.quietRounds < 3 || m.now < m.addresses.lastBurst+burstTime)
+		m.countQuietRound(l)
+	}
+}
+
+// countQuietRound records that nobody has answered on a link in this round.
+func (m *Machine) countQuietRound(l *link) {
+	l.quietRounds++
+	switch l.quietRounds {
+	case 1:
+		l.quietSince = m.round.began
+	case quietPings:
+		m.changed = true
+	}
+	// This node may be cut off, and may have taken all addresses. It must notice its return before it sends the next frames of its bursts.
+	bursting := m.now < m.addresses.lastBurst+burstTime
+	if l.state == up && (!l.quiet() || bursting) {
+		m.round.hurry = true
 	}
 }
 
@@ -271,37 +346,57 @@ func (m *Machine) judge(l *link) {
 func (m *Machine) judgeNode(p *path) {
 	n := p.node
 	p.checks = max(0, p.checks-1)
-	if p.missed == 3 {
+	if p.missed == quietPings {
 		m.changed = true
 		m.stirFor(p)
 	}
 	if p.refuted {
 		p.missedWrongly(m.now)
 	}
-	if p == n.gossipPath && m.alive(n) && n.member && m.now >= p.silentSince+filteredTime+n.details.Tolerance {
+	gossipHears := m.alive(n) && n.member
+	if p == n.gossipPath && gossipHears && m.now >= p.silentSince+filteredTime+n.details.Tolerance {
 		m.forgetPaths(n)
 		return
 	}
+	gossipDecides := p.refuted || n.gossipPath.refuted || m.config.Interval == 0
 	switch {
 	case p.failed && p.missed >= decisive:
 		p.returnedAt = 0
-	case p.failed, m.alive(n) && n.member && (p.refuted || n.gossipPath.refuted || m.config.Interval == 0):
+	case p.failed, gossipHears && gossipDecides:
 	case p.missed < decisive:
-		m.round.hurry = true
-		// The second request leaves the others enough time to refute the suspicion.
-		if m.now >= p.alerted+doubtTolerance || p.missed == decisive/2 && p.askers == nil {
-			p.alerted, p.reported = m.now, true
-			m.stats.Suspicions++
-			m.broadcast(Message{Check: p.id, From: m.me.Name})
-		}
+		m.suspect(p)
 	case m.now-p.silentSince >= m.patience(p):
-		p.failed, p.failedAt, p.returnedAt, p.checks, p.askers = true, m.now, 0, 0, nil
-		n.failedSince = p.silentSince - m.interval()/2
-		m.stats.Failed.add(m.now - n.failedSince)
-		m.note("node does not answer", n.Name, p.link.Name)
-		if m.changed = true; p != n.gossipPath && n.gossipPath.answers() {
-			m.ask(n) // a new speaker there cannot know that the path used to work
-		}
+		m.fail(p)
+	}
+}
+
+// suspect speeds up the rounds, and asks the other speakers to check a path. A second request leaves them enough time to refute the suspicion.
+func (m *Machine) suspect(p *path) {
+	m.round.hurry = true
+	first := m.now >= p.alerted+doubtTolerance
+	second := p.missed == decisive/2 && p.askers == nil
+	if first || second {
+		p.alerted = m.now
+		p.reported = true
+		m.stats.Suspicions++
+		m.broadcast(Message{Check: p.id, From: m.me.Name})
+	}
+}
+
+// fail records the failure of a path.
+func (m *Machine) fail(p *path) {
+	n := p.node
+	p.failed = true
+	p.failedAt = m.now
+	p.returnedAt = 0
+	p.checks = 0
+	p.askers = nil
+	n.failedSince = p.silentSince - m.interval()/2
+	m.stats.Failed.add(m.now - n.failedSince)
+	m.note("node does not answer", n.Name, p.link.Name)
+	m.changed = true
+	if p != n.gossipPath && n.gossipPath.answers() {
+		m.ask(n) // a new speaker there cannot know that the path used to work
 	}
 }
 
@@ -315,7 +410,7 @@ func (m *Machine) patience(p *path) time.Duration {
 	switch {
 	case !m.alive(n), l.nodeAnswered >= m.now-m.interval()/2:
 		return wait
-	case !slices.ContainsFunc(l.paths, func(o *path) bool { return o.node != nil && o.node != n && o.known && !o.failed }):
+	case !slices.ContainsFunc(l.paths, func(o *path) bool { return o.node != nil && o.node != n && o.canFail() }):
 		return max(wait, shakyTime)
 	case n.member:
 		return Never
@@ -335,7 +430,8 @@ func (m *Machine) forgetPaths(n *node) {
 	}
 	m.note("node drops pings", n.Name, "")
 	m.ask(n)
-	m.own.rewire, m.changed = true, true
+	m.own.rewire = true
+	m.changed = true
 }
 
 // check checks a path that another speaker suspects. If that path leads to the gossip address of this node, the request itself shows that only
@@ -348,9 +444,14 @@ func (m *Machine) check(id netip.Addr, asker *node) {
 		m.sendTo(asker, Message{Works: id})
 	}
 	m.eachPath(id, func(p *path) {
-		p.checks, p.alerted, m.round.hurry = decisive, m.now, true
+		p.checks = decisive
+		p.alerted = m.now
+		m.round.hurry = true
 		if p.refuted { // the node may have failed after the refutation, so this speaker asks the others again
-			p.refuted, p.askers, p.missed, p.silentSince = false, nil, 0, 0
+			p.refuted = false
+			p.askers = nil
+			p.missed = 0
+			p.silentSince = 0
 		} else if !slices.Contains(p.askers, asker) {
 			p.askers = append(p.askers, asker)
 		}
@@ -365,7 +466,10 @@ func (m *Machine) refute(id netip.Addr) {
 			if p.link == m.own.gossip { // the message has come over this link
 				p.link.quietRounds = 0
 			}
-			if p.refuted, p.checks, m.changed = true, 0, true; p.reported {
+			p.refuted = true
+			p.checks = 0
+			m.changed = true
+			if p.reported {
 				m.broadcast(Message{Works: id})
 			}
 		}
@@ -376,7 +480,7 @@ func (m *Machine) refute(id netip.Addr) {
 func (m *Machine) eachPath(id netip.Addr, do func(*path)) {
 	m.eachLink(func(l *link) {
 		for _, p := range l.paths {
-			if p.id == id && p.known && !p.failed && l.works() && m.config.Interval > 0 {
+			if p.id == id && p.canFail() && l.works() && m.config.Interval > 0 {
 				do(p)
 			}
 		}

@@ -13,30 +13,44 @@ import (
 
 // updateSelf updates what this node publishes, and its standing. It reports whether the standing has changed.
 func (m *Machine) updateSelf() bool {
-	report, details := m.describeSelf()
+	report, details, omitted := m.describeSelf()
+	if !slices.Equal(omitted, m.own.omitted) {
+		m.out.StatusChanged = true
+	}
+	m.own.omitted = omitted
 	me := m.me
-	report.Run, report.Seq = me.report.Run, me.report.Seq
+	report.Run = me.report.Run
+	report.Seq = me.report.Seq
 	if !report.equal(me.report) || !details.equal(me.details) {
 		report.Seq++
 		if !report.equal(me.report) {
 			m.out.Publish = &report
 		}
-		me.report, me.details = report, details
+		me.report = report
+		me.details = details
 		for _, n := range m.peers {
 			m.ask(n)
 		}
 	}
 	now := standing{
-		speaks: !report.Unusable, forwards: true,
-		serves:  plan.Report{Networks: append([]lb.Network{}, report.Networks...), ProxyDown: report.ProxyDown, Lost: details.Lost, NotForwarding: m.own.notForwarding},
+		speaks:   !report.Unusable,
+		forwards: true,
+		serves: plan.Report{
+			Networks:      append([]lb.Network{}, report.Networks...),
+			ProxyDown:     report.ProxyDown,
+			Lost:          details.Lost,
+			NotForwarding: m.own.notForwarding,
+		},
 		carries: append(append([]lb.Network{}, report.Networks...), details.Recovering...),
 	}
 	changed := !now.equal(me.standing)
-	me.standing, m.out.StatusChanged = now, m.out.StatusChanged || changed
+	me.standing = now
+	m.out.StatusChanged = m.out.StatusChanged || changed
 	return changed
 }
 
-func (m *Machine) describeSelf() (r Report, d Details) {
+// describeSelf returns what this node has to publish, and the networks for which gossip metadata has no room.
+func (m *Machine) describeSelf() (r Report, d Details, omitted []lb.Network) {
 	var working []lb.Network
 	for _, l := range m.own.links {
 		if l.works() {
@@ -56,7 +70,8 @@ func (m *Machine) describeSelf() (r Report, d Details) {
 			d.Ports = append(d.Ports, lb.MACOf(l.MAC))
 		}
 	}
-	for _, n := range m.fitting(working) {
+	published, omitted := m.fitting(working)
+	for _, n := range published {
 		i := slices.IndexFunc(m.own.links, func(l *link) bool { return l.Name == n.Link })
 		if m.own.links[i].state == up && m.start.done {
 			r.Networks = append(r.Networks, n)
@@ -64,15 +79,19 @@ func (m *Machine) describeSelf() (r Report, d Details) {
 			d.Recovering = append(d.Recovering, n)
 		}
 	}
-	r.Unusable, r.ProxyDown, r.Label = len(r.Networks) == 0, m.own.proxyDown, m.own.label
+	r.Unusable = len(r.Networks) == 0
+	r.ProxyDown = m.own.proxyDown
+	r.Label = m.own.label
 	if m.deaf() { // this node must not leave its addresses to nodes that cannot learn of it
 		r.ProxyDown = m.me.report.ProxyDown
 	}
-	d.Starting, d.Lost, d.Links = !m.start.done, d.Lost[:min(len(d.Lost), maxLinks)], d.Links[:min(len(d.Links), maxLinks)]
+	d.Starting = !m.start.done
+	d.Lost = d.Lost[:min(len(d.Lost), maxLinks)]
+	d.Links = d.Links[:min(len(d.Links), maxLinks)]
 	if m.cluster != nil {
 		d.Tolerance = m.cluster.Tolerance
 	}
-	return r, d
+	return r, d, omitted
 }
 
 // isLost reports whether clients may miss a link that does not work. A link without an address may be a spare port, unless it has worked, or another
@@ -96,34 +115,39 @@ func (m *Machine) hasPool(n lb.Network) bool {
 
 // fitting returns the networks that fit into gossip metadata, which has room for about 15. A node can have many, for example one for each Docker
 // network. Networks with pools come first, and links without an address last.
-func (m *Machine) fitting(networks []lb.Network) []lb.Network {
+func (m *Machine) fitting(networks []lb.Network) (fit, omitted []lb.Network) {
 	const alwaysFit = 3
-	before := m.own.omitted
-	if m.own.omitted = nil; len(networks) > alwaysFit {
-		rank := func(n lb.Network) int {
-			if m.hasPool(n) {
-				return 0
-			}
-			return 2 - min(1, n.Addr.Bits())
-		}
-		slices.SortStableFunc(networks, func(a, b lb.Network) int { return cmp.Compare(rank(a), rank(b)) })
-		fit := sort.Search(len(networks), func(n int) bool {
-			text, err := json.Marshal(Report{ProxyDown: true, Networks: networks[:n+1], Label: m.own.label, Run: math.MaxUint32, Seq: math.MaxUint32})
-			return err != nil || len(text) > maxReport
-		})
-		m.own.omitted = slices.DeleteFunc(slices.Clone(networks[fit:]), func(n lb.Network) bool { return n.Addr.Bits() == 0 })
-		networks = networks[:fit]
+	if len(networks) <= alwaysFit {
+		return networks, nil
 	}
-	m.out.StatusChanged = m.out.StatusChanged || !slices.Equal(before, m.own.omitted)
-	return networks
+	rank := func(n lb.Network) int {
+		switch {
+		case m.hasPool(n):
+			return 0
+		case n.Addr.Bits() > 0:
+			return 1
+		}
+		return 2
+	}
+	networks = slices.Clone(networks)
+	slices.SortStableFunc(networks, func(a, b lb.Network) int { return cmp.Compare(rank(a), rank(b)) })
+	count := sort.Search(len(networks), func(last int) bool {
+		largest := Report{ProxyDown: true, Networks: networks[:last+1], Label: m.own.label, Run: math.MaxUint32, Seq: math.MaxUint32}
+		text, err := json.Marshal(largest)
+		return err != nil || len(text) > maxReport
+	})
+	omitted = slices.DeleteFunc(networks[count:], func(n lb.Network) bool { return n.Addr.Bits() == 0 })
+	return networks[:count:count], omitted
 }
 
 // equal ignores Seq.
 func (r Report) equal(o Report) bool {
-	return r.Unusable == o.Unusable && r.ProxyDown == o.ProxyDown && r.Label == o.Label && r.Run == o.Run && slices.Equal(r.Networks, o.Networks)
+	sameHealth := r.Unusable == o.Unusable && r.ProxyDown == o.ProxyDown && r.Label == o.Label
+	return sameHealth && r.Run == o.Run && slices.Equal(r.Networks, o.Networks)
 }
 
 func (d Details) equal(o Details) bool {
-	return d.Starting == o.Starting && d.Tolerance == o.Tolerance && slices.Equal(d.Recovering, o.Recovering) && slices.Equal(d.Lost, o.Lost) &&
-		slices.Equal(d.Links, o.Links) && slices.Equal(d.Ports, o.Ports)
+	sameNetworks := slices.Equal(d.Recovering, o.Recovering) && slices.Equal(d.Lost, o.Lost)
+	sameLinks := slices.Equal(d.Links, o.Links) && slices.Equal(d.Ports, o.Ports)
+	return d.Starting == o.Starting && d.Tolerance == o.Tolerance && sameNetworks && sameLinks
 }

@@ -3,6 +3,7 @@ package ownership
 import (
 	"iter"
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/herald-lb/herald/internal/l2/conflict"
@@ -46,47 +47,64 @@ var deleted = lb.Layer2Verdict{Reason: lb.NotLoadBalancer, Message: plan.WhyDele
 func (e Service) apply(m *Machine) {
 	all := &m.services
 	s := all.byKey[e.Key]
-	switch {
-	case s != nil:
+	if s == nil && e.ServiceEndpoints == nil {
+		return
+	}
+	if s == nil {
+		s = all.add(e.Key)
+	} else { // the change also concerns the former addresses, and the Services that share them
 		for _, key := range all.index.Group(e.Key) {
 			all.enqueue(all.byKey[key])
 		}
 		m.queueAddresses(s)
-	case e.ServiceEndpoints == nil:
-		return
-	default:
-		s = &service{position: len(all.list)}
-		all.byKey[e.Key], all.list = s, append(all.list, s)
 	}
-	if s.Service = e; e.ServiceEndpoints != nil {
-		all.index.Set(e.Key, e.Service.Addresses)
-		all.enqueue(s)
+	s.Service = e
+	if e.ServiceEndpoints == nil {
+		all.remove(s)
+		m.setVerdict(s, deleted, false)
 		return
 	}
-	all.index.Set(e.Key, nil)
-	m.setVerdict(s, deleted, false)
+	all.index.Set(e.Key, e.Service.Addresses)
+	all.enqueue(s)
+}
+
+func (all *services) add(key lb.ServiceKey) *service {
+	s := &service{position: len(all.list)}
+	all.byKey[key] = s
+	all.list = append(all.list, s)
+	return s
+}
+
+// remove removes a Service. The last one in the list takes its position.
+func (all *services) remove(s *service) {
+	all.index.Set(s.Key, nil)
 	last := all.list[len(all.list)-1]
-	all.list[s.position], last.position = last, s.position
-	all.list, s.queued = all.list[:len(all.list)-1], false
-	delete(all.byKey, e.Key)
+	last.position = s.position
+	all.list[s.position] = last
+	all.list = all.list[:len(all.list)-1]
+	s.queued = false
+	delete(all.byKey, s.Key)
 }
 
 func (all *services) enqueue(s *service) {
 	if !s.queued {
-		s.queued, all.queue = true, append(all.queue, s)
+		s.queued = true
+		all.queue = append(all.queue, s)
 	}
 }
 
 // replan makes a new planner, and queues the Services that it may decide differently. If nodes have only lost something, these are the
 // Services whose addresses they own or hold.
-func (m *Machine) replan(changed []*node, gained bool) {
-	all, before := &m.services, m.planner
+func (m *Machine) replan(changed []*node, electAll bool) {
+	all := &m.services
+	before := m.planner
 	m.planner = plan.New(m.view())
 	m.detector.Handle(m.now, conflict.OwnersChanged{})
 	if before == nil || all.all { // which links are in use, and which nodes exist, depends on the planner
 		m.recheck = m.now
 	}
-	if all.all = false; gained || !m.planner.ElectsLike(before) {
+	all.all = false
+	if electAll || !m.planner.ElectsLike(before) {
 		for _, s := range all.list {
 			all.enqueue(s)
 		}
@@ -137,7 +155,8 @@ func (all *services) group(keys []lb.ServiceKey) []plan.ServiceEndpoints {
 
 func (m *Machine) setVerdict(s *service, v lb.Layer2Verdict, shares bool) {
 	all := &m.services
-	if delete(all.byOwner[""], s); shares {
+	delete(all.byOwner[""], s)
+	if shares {
 		all.addOwner("", s)
 	}
 	if v.Equal(s.verdict) {
@@ -153,7 +172,8 @@ func (m *Machine) setVerdict(s *service, v lb.Layer2Verdict, shares bool) {
 	if s.ServiceEndpoints != nil {
 		changed.Service = &s.ServiceEndpoints.Service
 	}
-	s.verdict, m.out.Verdicts = v, append(m.out.Verdicts, changed)
+	s.verdict = v
+	m.out.Verdicts = append(m.out.Verdicts, changed)
 }
 
 func (all *services) addOwner(owner lb.NodeName, s *service) {
@@ -187,6 +207,7 @@ type election struct {
 	pending bool
 }
 
+// electionOf sums up the verdicts of the Services at an address. The result is valid until the next call.
 func (m *Machine) electionOf(a *address) (e election) {
 	keys := m.services.index.At(a.addr)
 	e.services = m.addresses.scratch[:0]
@@ -196,17 +217,14 @@ func (m *Machine) electionOf(a *address) (e election) {
 		if owner == "" {
 			continue
 		}
-		e.owner, e.services = m.named(owner), append(e.services, s)
-		e.pending = e.pending || s.Pending && e.owner == m.me
+		e.owner = m.named(owner)
+		e.services = append(e.services, s)
+		if s.Pending && e.owner == m.me {
+			e.pending = true
+		}
 		for _, an := range slices.Concat(s.verdict.Announcements, s.verdict.Unreachable) {
-			switch {
-			case an.Address != a.addr:
-			case !e.announces:
-				e.announces, e.links = true, an.Links
-			case an.Links == nil || e.links == nil:
-				e.links = nil
-			default:
-				e.links = lb.SortedSet(slices.Concat(e.links, an.Links))
+			if an.Address == a.addr {
+				e.announceOn(an.Links)
 			}
 		}
 	}
@@ -224,4 +242,25 @@ func (e election) ownerName() lb.NodeName {
 		return ""
 	}
 	return e.owner.Name
+}
+
+// announceOn adds links on which this node answers. Nil stands for all links.
+func (e *election) announceOn(links []string) {
+	switch {
+	case !e.announces:
+		e.announces = true
+		e.links = links
+	case links == nil || e.links == nil:
+		e.links = nil
+	default:
+		e.links = lb.SortedSet(slices.Concat(e.links, links))
+	}
+}
+
+// localTraffic reports whether the address has externalTrafficPolicy Local.
+func (e election) localTraffic() bool { return e.services[0].ServiceEndpoints.Service.LocalTraffic }
+
+// podTerminates reports whether the clients have to leave a node, because its last pod of some Service terminates.
+func (e election) podTerminates(n *node, a netip.Addr) bool {
+	return slices.ContainsFunc(e.services, func(s *service) bool { return s.Terminates(n.Name, e.ownerName(), a) })
 }

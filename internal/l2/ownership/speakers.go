@@ -78,8 +78,11 @@ type speaker struct {
 
 // alive reports whether the speaker of a node runs.
 func (m *Machine) alive(n *node) bool {
-	return (n.member || m.now < n.assumed) && !n.leaving && n.stoppedAt == 0
+	return m.inGossip(n) && !n.leaving && n.stoppedAt == 0
 }
+
+// inGossip reports whether gossip lists the speaker of a node, or may only have failed to find it so far.
+func (m *Machine) inGossip(n *node) bool { return n.member || m.now < n.assumed }
 
 // isOld reports whether the speaker is one that sends no State: a speaker of MetalLB or of commit 197dc21.
 func (n *node) isOld() bool { return n.report.Run == 0 }
@@ -101,17 +104,24 @@ func (m *Machine) peer(name lb.NodeName) *node {
 func (m *Machine) addPeer(p Peer) *node {
 	n := &node{Peer: p}
 	m.peers = slices.Insert(m.peers, m.position(p.Name), n)
-	m.own.rewire, m.changed = true, true
+	m.own.rewire = true
+	m.changed = true
 	return n
 }
 
 // forgetDeletedNodes removes the nodes that have neither a speaker nor a Node object.
 func (m *Machine) forgetDeletedNodes() {
+	if m.planner == nil {
+		return
+	}
+	before := len(m.peers)
 	m.peers = slices.DeleteFunc(m.peers, func(n *node) bool {
-		deleted := m.planner != nil && !n.member && !n.standing.speaks && !n.standing.forwards && !m.planner.HasNode(n.Name)
-		m.own.rewire = m.own.rewire || deleted
-		return deleted
+		inUse := n.member || n.standing.speaks || n.standing.forwards
+		return !inUse && !m.planner.HasNode(n.Name)
 	})
+	if len(m.peers) < before {
+		m.own.rewire = true
+	}
 }
 
 func (e Member) apply(m *Machine) {
@@ -125,12 +135,19 @@ func (e Member) apply(m *Machine) {
 	if !n.member {
 		m.ask(n)
 		if n.report.Run == e.Report.Run && !n.leaving { // the speaker has only been silent
-			n.stoppedAt, n.hangs = 0, false
+			n.stoppedAt = 0
+			n.hangs = false
 		}
 	}
-	n.Peer, n.member, n.assumed, m.own.rewire = e.Peer, true, 0, m.own.rewire || n.Peer != e.Peer
+	if n.Peer != e.Peer {
+		m.own.rewire = true
+	}
+	n.Peer = e.Peer
+	n.member = true
+	n.assumed = 0
 	n.gossiped = e.Report
-	if m.setReport(n, e.Report); n.report.Seq != n.detailsOf.Seq && n.askAt == 0 {
+	m.setReport(n, e.Report)
+	if n.report.Seq != n.detailsOf.Seq && n.askAt == 0 {
 		m.ask(n)
 	}
 }
@@ -139,11 +156,19 @@ func (e Member) apply(m *Machine) {
 // from a new speaker.
 func (m *Machine) setReport(n *node, r Report) {
 	m.changed = true
-	switch {
-	case r.Run != 0 && r.Run == n.formerRun, r.Run != 0 && r.Run == n.report.Run && r.Seq < n.report.Seq:
+	hasRun := r.Run != 0
+	ofFormerSpeaker := hasRun && r.Run == n.formerRun
+	ofSameSpeaker := hasRun && r.Run == n.report.Run
+	if ofFormerSpeaker || ofSameSpeaker && r.Seq < n.report.Seq {
 		return
-	case r.Run == 0 || r.Run != n.report.Run:
-		n.formerRun, n.leaving, n.returns, n.stoppedAt, n.hangs, n.unanswered = n.report.Run, false, false, 0, false, 0
+	}
+	if !ofSameSpeaker {
+		n.formerRun = n.report.Run
+		n.leaving = false
+		n.returns = false
+		n.stoppedAt = 0
+		n.hangs = false
+		n.unanswered = 0
 		n.runAt = m.now
 		m.ask(n)
 	}
@@ -153,17 +178,25 @@ func (m *Machine) setReport(n *node, r Report) {
 
 // confirmRun drops a run that gossip does not confirm. Its State was a replay, which would otherwise hide the real speaker for good.
 func (m *Machine) confirmRun(n *node) {
-	if n.member && n.gossiped.Run != 0 && n.gossiped.Run != n.report.Run && !m.before(n.runAt+rejoinTime) {
-		n.formerRun = 0
-		m.setReport(n, n.gossiped)
-		n.formerRun = 0 // gossip may only be late
+	unconfirmed := n.member && n.gossiped.Run != 0 && n.gossiped.Run != n.report.Run
+	if !unconfirmed {
+		return
 	}
+	if deadline := n.runAt + rejoinTime; m.now < deadline {
+		m.recheckAt(deadline)
+		return
+	}
+	n.formerRun = 0
+	m.setReport(n, n.gossiped)
+	n.formerRun = 0 // gossip may only be late
 }
 
 // updateNetworksOf keeps the last networks of a node while its new speaker has not told any.
 func (m *Machine) updateNetworksOf(n *node) {
 	before := n.networks
-	if n.detailsOf.Run == n.report.Run && n.detailsOf.Seq >= n.report.Seq && !n.isOld() && (!n.details.Starting || n.details.Recovering != nil) {
+	detailsAreCurrent := !n.isOld() && n.detailsOf.Run == n.report.Run && n.detailsOf.Seq >= n.report.Seq
+	knowsItsLinks := !n.details.Starting || n.details.Recovering != nil
+	if detailsAreCurrent && knowsItsLinks {
 		n.networks = append(append([]lb.Network{}, n.report.Networks...), n.details.Recovering...)
 	} else if !n.report.Unusable {
 		n.networks = n.report.Networks
@@ -179,15 +212,25 @@ func (e Gone) apply(m *Machine) {
 	if m.alive(n) && !n.hasFailedPath() {
 		n.failedSince = m.now - e.Silent
 	}
-	if n.member, n.assumed, m.changed = false, 0, true; m.gossipFails(n) {
+	n.member = false
+	n.assumed = 0
+	m.changed = true
+	if m.gossipFails(n) {
 		n.assumed = Never
 	}
 }
 
 // gossipFails reports whether the fault is in the network of gossip, and may be at this node. Perhaps the switch has failed for all nodes.
 func (m *Machine) gossipFails(n *node) bool {
+	if m.deaf() {
+		return true
+	}
 	l := m.own.gossip
-	return m.deaf() || l != nil && l.quiet() && n.answersBeside(l) && slices.ContainsFunc(l.paths, func(p *path) bool { return p.known && p.node != n && !p.failed })
+	if l == nil || !l.quiet() {
+		return false
+	}
+	othersAreSilentToo := slices.ContainsFunc(l.paths, func(p *path) bool { return p.node != n && p.canFail() })
+	return othersAreSilentToo && n.answersBeside(l)
 }
 
 // answersBeside reports whether a node answers on another link than this one.
@@ -209,12 +252,18 @@ func (m *Machine) limitAssumption(n *node) {
 	default:
 		n.assumed = min(n.assumed, m.now+switchTime)
 	}
-	m.before(n.assumed)
+	m.recheckAt(n.assumed)
 }
 
+// left records that a speaker has said that it stops.
 func (m *Machine) left(name lb.NodeName, returns bool) {
 	if n := m.peer(name); n != nil {
-		n.leaving, n.wasLeaving, n.returns, n.dead, n.failedSince, m.changed = true, true, returns, n.dead || !returns, m.now, true
+		n.leaving = true
+		n.wasLeaving = true
+		n.returns = returns
+		n.dead = n.dead || !returns
+		n.failedSince = m.now
+		m.changed = true
 	}
 }
 
@@ -230,7 +279,10 @@ func (m *Machine) stopped(n *node, silent time.Duration) {
 	if n == nil || !m.alive(n) {
 		return
 	}
-	n.stoppedAt, n.hangs, n.failedSince, m.changed = m.now, silent > 0, m.now-silent, true
+	n.stoppedAt = m.now
+	n.hangs = silent > 0
+	n.failedSince = m.now - silent
+	m.changed = true
 	if n.hangs {
 		m.stats.Hung.add(silent)
 	} else {
@@ -241,14 +293,17 @@ func (m *Machine) stopped(n *node, silent time.Duration) {
 
 // probeSpeakers probes the next speaker by name to notice if it hangs, and silent speakers to notice if they continue.
 func (m *Machine) probeSpeakers() {
-	after, found := m.position(m.me.Name), false
+	after := m.position(m.me.Name)
+	found := false
 	for i := range m.peers {
 		n := m.peers[(after+i)%len(m.peers)]
-		switch next := !found && n.standing.speaks && n.networks != nil; {
-		case next:
+		isNext := !found && n.standing.speaks && n.networks != nil
+		mayContinue := !m.alive(n) && !n.leaving && (n.member || n.standing.forwards)
+		switch {
+		case isNext:
 			found = true
 			m.probe(n)
-		case !m.alive(n) && !n.leaving && (n.member || n.standing.forwards) && m.now >= n.probedAt+probeInterval:
+		case mayContinue && m.now >= n.probedAt+probeInterval:
 			n.probedAt = m.now
 			m.out.Probes = append(m.out.Probes, n.Peer)
 		default:
@@ -257,6 +312,7 @@ func (m *Machine) probeSpeakers() {
 	}
 }
 
+// probe sends the next probe to a speaker if that is due, or decides that the speaker hangs.
 func (m *Machine) probe(n *node) {
 	if !n.gossipPath.answers() || !n.ponged { // the node is silent, too, or a firewall drops the probes
 		n.unanswered = 0
@@ -272,7 +328,8 @@ func (m *Machine) probe(n *node) {
 		m.stopped(n, silent)
 		m.recheck = m.now
 	default:
-		if n.unanswered++; n.unanswered == 1 {
+		n.unanswered++
+		if n.unanswered == 1 {
 			n.probedSince = m.now
 		}
 		n.probedAt = m.now
@@ -286,7 +343,9 @@ func (e Pong) apply(m *Machine) {
 		return
 	}
 	// After a crash, the answer may come from a new speaker, which has not published its report yet.
-	if n.ponged, n.unanswered = true, 0; n.stoppedAt != 0 && (n.hangs || m.now >= n.stoppedAt+returnTime) {
+	n.ponged = true
+	n.unanswered = 0
+	if n.stoppedAt != 0 && (n.hangs || m.now >= n.stoppedAt+returnTime) {
 		m.resumed(n)
 	} else if !n.member && n.askAt == 0 {
 		m.ask(n)
@@ -298,6 +357,8 @@ func (m *Machine) resumed(n *node) {
 	if !n.hangs || m.now < n.stoppedAt+doubtTolerance {
 		m.doubt(n)
 	}
-	n.stoppedAt, n.hangs, m.changed = 0, false, true
+	n.stoppedAt = 0
+	n.hangs = false
+	m.changed = true
 	m.ask(n)
 }

@@ -22,69 +22,114 @@ type standing struct {
 }
 
 func (s standing) equal(o standing) bool {
-	return s.speaks == o.speaks && s.forwards == o.forwards && s.hangs == o.hangs && s.old == o.old && slices.Equal(s.carries, o.carries) &&
-		s.serves.ProxyDown == o.serves.ProxyDown && slices.Equal(s.serves.Networks, o.serves.Networks) && slices.Equal(s.serves.Lost, o.serves.Lost) &&
-		slices.Equal(s.serves.NotForwarding, o.serves.NotForwarding)
+	sameSpeaker := s.speaks == o.speaks && s.hangs == o.hangs && s.old == o.old
+	sameKernel := s.forwards == o.forwards && slices.Equal(s.carries, o.carries)
+	sameNetworks := slices.Equal(s.serves.Networks, o.serves.Networks) && slices.Equal(s.serves.Lost, o.serves.Lost)
+	sameProblems := s.serves.ProxyDown == o.serves.ProxyDown && slices.Equal(s.serves.NotForwarding, o.serves.NotForwarding)
+	return sameSpeaker && sameKernel && sameNetworks && sameProblems
 }
 
 // gains reports whether a node may win an election that it lost with its earlier standing.
 func (s standing) gains(earlier standing) bool {
-	return s.forwards && !earlier.forwards || s.speaks && (!earlier.speaks || earlier.serves.ProxyDown && !s.serves.ProxyDown ||
-		s.serves.Networks == nil || !subset(s.serves.Networks, earlier.serves.Networks) || !subset(earlier.serves.Lost, s.serves.Lost))
+	if s.forwards && !earlier.forwards {
+		return true
+	}
+	if !s.speaks {
+		return false
+	}
+	proxyIsBack := earlier.serves.ProxyDown && !s.serves.ProxyDown
+	mayServeMore := s.serves.Networks == nil || !subset(s.serves.Networks, earlier.serves.Networks)
+	missesLess := !subset(earlier.serves.Lost, s.serves.Lost)
+	return !earlier.speaks || proxyIsBack || mayServeMore || missesLess
+}
+
+// carriesLess reports whether a node has stopped forwarding packets, in some network or in all.
+func (s standing) carriesLess(earlier standing) bool {
+	return earlier.forwards && (!s.forwards || !subset(earlier.carries, s.carries))
 }
 
 func subset(some, all []lb.Network) bool {
 	return !slices.ContainsFunc(some, func(n lb.Network) bool { return !slices.Contains(all, n) })
 }
 
-// updatePeers updates the standing of all other nodes. It returns the nodes that have only lost something, and whether any node has gained something.
-func (m *Machine) updatePeers() (lost []*node, gained bool) {
+// updatePeers updates the standing of all other nodes. It returns the nodes that have changed, and whether any of them has gained something.
+func (m *Machine) updatePeers() (changed []*node, gained bool) {
 	for _, n := range m.peers {
 		m.confirmRun(n)
 		m.restorePaths(n)
 		m.limitAssumption(n)
-		before, dead := n.standing, n.dead
+		before, wasDead := n.standing, n.dead
+		m.updateAbsence(n)
 		n.standing = m.standingOf(n)
-		if n.standing.equal(before) && n.newMACs == nil && dead == n.dead {
+		if n.standing.equal(before) && n.newMACs == nil && n.dead == wasDead {
 			continue
 		}
-		m.own.rewire = m.own.rewire || dead != n.dead // hosts replace a dead node
-		// A message about holders may have been lost, or clients may have missed a burst.
-		m.out.Refresh = m.out.Refresh || before.forwards && (!n.standing.forwards || !subset(before.carries, n.standing.carries))
+		if n.dead != wasDead {
+			m.own.rewire = true // hosts replace a dead node
+		}
+		if n.standing.carriesLess(before) {
+			m.out.Refresh = true // a message about holders may have been lost, or clients may have missed a burst
+		}
 		if m.start.done && n.standing.speaks && before.forwards && !before.speaks {
 			n.backAt = m.now
 		}
 		if n.standing.gains(before) {
 			gained = true
 		}
-		lost = append(lost, n)
+		changed = append(changed, n)
 	}
-	return lost, gained
+	return changed, gained
 }
 
 // restorePaths lets failed paths count again if they answer, and the speaker at their end has had a chance to tell its state.
 func (m *Machine) restorePaths(n *node) {
 	for _, p := range n.paths {
-		if p.failed && p.returnedAt != 0 && (n.toldAt >= p.returnedAt || !m.before(p.returnedAt+returnTime)) {
-			p.failed, p.returnedAt, m.out.Refresh = false, 0, true
-			m.exchanges.oldSpeakers = m.exchanges.oldSpeakers || n.isOld()
+		if !p.failed || p.returnedAt == 0 {
+			continue
+		}
+		if waitEnds := p.returnedAt + returnTime; n.toldAt < p.returnedAt && m.now < waitEnds {
+			m.recheckAt(waitEnds)
+			continue
+		}
+		p.failed = false
+		p.returnedAt = 0
+		m.out.Refresh = true
+		if n.isOld() {
+			m.exchanges.oldSpeakers = true
 		}
 	}
 }
 
-func (m *Machine) standingOf(n *node) standing {
-	alive, cut := m.alive(n), n.gossipPath != nil && n.gossipPath.failed
+// updateAbsence records whether a node has a usable speaker, and whether it is dead.
+func (m *Machine) updateAbsence(n *node) {
+	alive := m.alive(n)
 	if alive && !n.report.Unusable {
-		n.absentSince, n.dead, n.wasLeaving = 0, false, false
+		n.absentSince = 0
+		n.wasLeaving = false
 	} else if n.absentSince == 0 {
 		n.absentSince = m.now
 	}
-	n.dead = !alive && (n.dead || cut)
-	s := standing{hangs: n.hangs, old: alive && n.isOld(), serves: plan.Report{ProxyDown: n.report.ProxyDown}}
-	if n.dead || n.allPathsFailed() || n.absentSince != 0 && !m.waitsFor(n) {
+	unreachable := n.gossipPath != nil && n.gossipPath.failed
+	n.dead = !alive && (n.dead || unreachable)
+	switch {
+	case n.absentSince == 0 || n.hasFailed():
+	case m.mayBePaused(n):
+		m.recheckAt(n.absentSince + n.details.Tolerance)
+	default:
+		m.recheckAt(n.absentSince + m.config.RestartTime)
+	}
+}
+
+func (n *node) hasFailed() bool { return n.dead || n.allPathsFailed() }
+
+// standingOf derives the standing of another node.
+func (m *Machine) standingOf(n *node) standing {
+	s := standing{hangs: n.hangs, old: m.alive(n) && n.isOld(), serves: plan.Report{ProxyDown: n.report.ProxyDown}}
+	if n.hasFailed() || n.absentSince != 0 && !m.waitsFor(n) {
 		return s
 	}
-	s.forwards, s.carries = true, n.withoutFailed(n.networks)
+	s.forwards = true
+	s.carries = n.withoutFailed(n.networks)
 	s.serves.Networks = n.withoutFailed(n.report.Networks)
 	s.speaks = n.absentSince == 0 && (n.report.Networks == nil || len(s.serves.Networks) > 0)
 	for _, network := range n.details.Lost {
@@ -103,17 +148,24 @@ func (m *Machine) standingOf(n *node) standing {
 // waitsFor reports whether a node without a usable speaker keeps its clients. If the node answers no pings at all, only its own word counts: a
 // firewall may drop the pings.
 func (m *Machine) waitsFor(n *node) bool {
-	if !n.leaving && m.before(n.absentSince+n.details.Tolerance) {
+	if m.mayBePaused(n) {
 		return true
 	}
-	return m.before(n.absentSince+m.config.RestartTime) && (n.gossipPath != nil && n.gossipPath.known || n.returns || m.alive(n))
+	answersPings := n.gossipPath != nil && n.gossipPath.known
+	mayWork := answersPings || n.returns || m.alive(n)
+	return mayWork && m.now < n.absentSince+m.config.RestartTime
+}
+
+// mayBePaused reports whether the absence of a speaker is still within the pause tolerance of its node.
+func (m *Machine) mayBePaused(n *node) bool {
+	return !n.leaving && m.now < n.absentSince+n.details.Tolerance
 }
 
 // allPathsFailed reports whether a node has failed on all paths that can tell. It then also counts as failed on links that this node cannot check.
 func (n *node) allPathsFailed() bool {
 	failed := false
 	for _, p := range n.paths {
-		if p.known && p.link.works() && !p.failed {
+		if p.canFail() && p.link.works() {
 			return false
 		}
 		failed = failed || p.failed
@@ -125,7 +177,7 @@ func (n *node) allPathsFailed() bool {
 func (n *node) linkFailed(link string) bool {
 	failed := false
 	for _, p := range n.paths {
-		if p.far == link && p.known && !p.failed {
+		if p.far == link && p.canFail() {
 			return false
 		}
 		failed = failed || p.far == link && p.failed
@@ -144,15 +196,18 @@ func (n *node) withoutFailed(networks []lb.Network) []lb.Network {
 // view returns the input of the election.
 func (m *Machine) view() plan.View {
 	v := m.cluster.View
-	v.Node, v.Links = m.me.Name, m.own.all
+	v.Node = m.me.Name
+	v.Links = m.own.all
 	if !m.gossips() {
 		return v
 	}
-	v.Speakers, v.Reports = make([]lb.NodeName, 0, len(m.peers)+1), make(map[lb.NodeName]plan.Report, len(m.peers)+1)
+	v.Speakers = make([]lb.NodeName, 0, len(m.peers)+1)
+	v.Reports = make(map[lb.NodeName]plan.Report, len(m.peers)+1)
 	m.eachNode(func(n *node) {
 		v.OldRanking = v.OldRanking || n.standing.old && n.standing.forwards
 		if n.standing.speaks {
-			v.Speakers, v.Reports[n.Name] = append(v.Speakers, n.Name), n.standing.serves
+			v.Speakers = append(v.Speakers, n.Name)
+			v.Reports[n.Name] = n.standing.serves
 		} else if n.standing.forwards && !n.standing.hangs && n != m.me {
 			v.Restarting = append(v.Restarting, n.Name)
 		}
@@ -169,7 +224,7 @@ func (m *Machine) eachNode(do func(*node)) {
 	}
 }
 
-// named returns this node or another node, or nil if it is unknown. Without gossip, all nodes count as working.
+// named returns this node or another node, or nil if it is unknown. Without gossip, all nodes count as working, and get an entry on first use.
 func (m *Machine) named(name lb.NodeName) *node {
 	switch {
 	case name == m.me.Name:

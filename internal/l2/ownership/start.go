@@ -29,25 +29,43 @@ func (e Pods) apply(m *Machine) {
 	for _, p := range e.Peers {
 		if p.Name != m.me.Name && m.peer(p.Name) == nil {
 			n := m.addPeer(p)
-			n.report.Unusable, n.absentSince, n.listed = true, m.now, m.now
+			n.report.Unusable = true
+			n.absentSince = m.now
+			n.listed = m.now
 		}
 	}
 }
 
-func (Searched) apply(m *Machine) { m.start.searched, m.changed = m.now, true }
+func (Searched) apply(m *Machine) {
+	m.start.searched = m.now
+	m.changed = true
+}
 
+// tryToStart ends the start, as soon as this speaker knows its inputs and has heard enough of the other nodes.
 func (m *Machine) tryToStart() {
-	if m.start.done || m.cluster == nil || m.own.known == 0 || m.start.searched == 0 {
+	hasInputs := m.cluster != nil && m.own.known != 0 && m.start.searched != 0
+	if m.start.done || !hasInputs {
 		return
 	}
 	for _, n := range m.peers {
-		awaitsState := m.alive(n) && !n.isOld() && n.toldAt == 0 && m.before(m.start.searched+stateWait)
-		awaitsPing := !m.alive(n) && !n.gossipPath.known && m.before(max(n.listed, m.own.known)+pingWait)
-		if awaitsState || awaitsPing {
+		if until := m.awaitedUntil(n); m.now < until {
+			m.recheckAt(until)
 			return
 		}
 	}
-	m.start.done, m.out.StatusChanged = true, true
+	m.start.done = true
+	m.out.StatusChanged = true
+}
+
+// awaitedUntil returns the time until which a new speaker waits for the State or the first answer of a node, or 0.
+func (m *Machine) awaitedUntil(n *node) Time {
+	switch {
+	case m.alive(n) && !n.isOld() && n.toldAt == 0:
+		return m.start.searched + stateWait
+	case !m.alive(n) && !n.gossipPath.known:
+		return max(n.listed, m.own.known) + pingWait
+	}
+	return 0
 }
 
 // assumeHolders fills in the addresses about which no speaker has told anything. Clients may use any node if speakers have run before, but none of
@@ -55,7 +73,9 @@ func (m *Machine) tryToStart() {
 func (m *Machine) assumeHolders() {
 	told := slices.ContainsFunc(m.peers, func(n *node) bool { return n.toldAt != 0 && !n.details.Starting })
 	untold := slices.ContainsFunc(m.peers, func(n *node) bool { return n.standing.speaks && n.toldAt == 0 })
-	if !m.gossips() || !untold && (told || !m.start.restarted) {
+	allRestarted := m.start.restarted && !told
+	unknown := untold || allRestarted
+	if !m.gossips() || !unknown {
 		return
 	}
 	before := plan.New(m.viewBeforeStart())
@@ -66,7 +86,8 @@ func (m *Machine) assumeHolders() {
 			if len(a.holds) > 0 {
 				continue
 			}
-			if m.giveOut(a, m.named(first.Node)); untold {
+			m.giveOut(a, m.named(first.Node))
+			if untold {
 				m.addAll(a, m.electionOf(a), func(n *node) bool { return n != m.me || m.start.restarted })
 			} else { // no speaker has noticed failures, so nodes that cannot serve count, too: their holds end with a burst
 				m.eachNode(func(n *node) { a.add(n, true) })
@@ -86,7 +107,8 @@ func (m *Machine) viewBeforeStart() plan.View {
 		if s := m.peer(name).standing; s.carries != nil {
 			report = plan.Report{Networks: s.carries, ProxyDown: s.serves.ProxyDown, Lost: s.serves.Lost}
 		}
-		v.Speakers, v.Reports[name] = append(v.Speakers, name), report
+		v.Speakers = append(v.Speakers, name)
+		v.Reports[name] = report
 	}
 	v.Restarting = nil
 	return v

@@ -49,7 +49,8 @@ type reliability struct {
 func (r *reliability) missedWrongly(now Time) {
 	r.wrong++
 	if r.wrong >= refutedPings {
-		r.unreliable, r.wrongAt = true, now
+		r.unreliable = true
+		r.wrongAt = now
 	}
 }
 
@@ -63,24 +64,49 @@ func (r *reliability) gotAnswer(now Time, speakerRuns bool) {
 
 // updateSilences updates Status.Silences.
 func (m *Machine) updateSilences() {
-	if l := m.own.gossip; l == nil || l.unheard || l.quiet() || m.lostHalf() {
-		m.own.trusted = Never
-	} else {
-		m.own.trusted = min(m.own.trusted, max(m.now, l.until))
-	}
+	m.updateTrust()
 	var all []lb.Silence
-	after, between := m.position(m.me.Name), 0
+	after := m.position(m.me.Name)
+	closerWitnesses := 0
 	for i := range m.peers {
 		n := m.peers[(after+i)%len(m.peers)]
-		if m.updateTestimony(n, between < witnesses) {
+		m.updateTestimony(n, closerWitnesses < witnesses)
+		if m.testifiesAbout(n) {
 			all = append(all, n.silence)
+			m.recheckAt(n.reportEnds)
 		}
 		if n.standing.speaks && !n.isOld() {
-			between++
+			closerWitnesses++
 		}
 	}
-	m.out.StatusChanged = m.out.StatusChanged || !slices.Equal(all, m.own.silences)
+	if !slices.Equal(all, m.own.silences) {
+		m.out.StatusChanged = true
+	}
 	m.own.silences = all
+}
+
+// updateTrust records since when the silence of another node says something about that node, and not about this one.
+func (m *Machine) updateTrust() {
+	l := m.own.gossip
+	if l == nil || l.unheard || l.quiet() {
+		m.own.trusted = Never
+		return
+	}
+	for _, n := range m.peers {
+		if m.justLost(n) {
+			m.recheckAt(n.gossipPath.failedAt + reportTime)
+		}
+	}
+	if m.lostHalf() {
+		m.own.trusted = Never
+		return
+	}
+	m.own.trusted = min(m.own.trusted, max(m.now, l.until))
+}
+
+// justLost reports whether a node has failed within the reportTime, and is still silent.
+func (m *Machine) justLost(n *node) bool {
+	return n.gossipPath.broken() && m.now < n.gossipPath.failedAt+reportTime
 }
 
 // lostHalf reports whether so many nodes have just failed that this node may be in the smaller part of a split network. In a pair, a host
@@ -88,39 +114,67 @@ func (m *Machine) updateSilences() {
 func (m *Machine) lostHalf() bool {
 	nodes, lost := 1, 0
 	for _, n := range m.peers {
-		switch p := n.gossipPath; {
-		case p.failed && p.returnedAt == 0 && m.before(p.failedAt+reportTime):
-			nodes, lost = nodes+1, lost+1
-		case p.known && !p.failed:
+		switch {
+		case m.justLost(n):
+			nodes++
+			lost++
+		case n.gossipPath.canFail():
 			nodes++
 		}
 	}
 	return lost > 1 && 2*lost >= nodes
 }
 
-// updateTestimony reports whether there is something to say about a node.
-func (m *Machine) updateTestimony(n *node, mayReport bool) bool {
+// updateTestimony updates what this speaker has to say about a node. Only a witness begins a report.
+func (m *Machine) updateTestimony(n *node, isWitness bool) {
 	p := n.gossipPath
-	silent := p.failed && p.returnedAt == 0
-	if silent && n.lostAt != p.failedAt {
+	if p.broken() && n.lostAt != p.failedAt { // a new failure
 		if m.now >= n.lostAt+calmTime {
 			n.delay = 0
 		}
-		n.lostAt, n.silence, n.reportEnds = p.failedAt, lb.Silence{}, 0
+		n.lostAt = p.failedAt
+		n.silence = lb.Silence{}
+		n.reportEnds = 0
 	}
-	switch reported := n.silence.Node != ""; {
-	case silent && !reported:
-		credible := p.failedAt >= m.own.trusted && !p.unreliable
-		if mayReport && credible && m.cutsPods(n) && m.before(p.failedAt+reportTime) && !m.before(p.failedAt+n.delay) {
-			n.silence, n.reportEnds, n.run = lb.Silence{Node: n.Name, For: m.now - n.failedSince}, p.failedAt+reportTime, n.report.Run
-		}
-	case silent:
-		return p.failedAt >= m.own.trusted && m.before(n.reportEnds)
-	case reported && !n.silence.Over && !p.failed && n.toldAt > n.lostAt && n.report.Run == n.run:
-		n.silence, n.reportEnds = lb.Silence{Node: n.Name, Over: true}, m.now+reportTime
+	reported := n.silence.Node != ""
+	sameSpeakerIsBack := !p.failed && n.toldAt > n.lostAt && n.report.Run == n.run
+	switch {
+	case !reported && isWitness && m.justLost(n):
+		m.reportSilence(n)
+	case reported && !n.silence.Over && sameSpeakerIsBack:
+		n.silence = lb.Silence{Node: n.Name, Over: true}
+		n.reportEnds = m.now + reportTime
 		n.delay = min(max(2*n.delay, firstFlap), lastFlap)
 	}
-	return silent != n.silence.Over && m.before(n.reportEnds)
+}
+
+// reportSilence begins the report about a silent node, if its silence is credible and has lasted long enough.
+func (m *Machine) reportSilence(n *node) {
+	p := n.gossipPath
+	credible := p.failedAt >= m.own.trusted && !p.unreliable
+	if !credible || !m.cutsPods(n) {
+		return
+	}
+	begins := p.failedAt + n.delay
+	ends := p.failedAt + reportTime
+	m.recheckAt(begins)
+	m.recheckAt(ends)
+	if m.now >= begins {
+		n.silence = lb.Silence{Node: n.Name, For: m.now - n.failedSince}
+		n.reportEnds = ends
+		n.run = n.report.Run
+	}
+}
+
+// testifiesAbout reports whether Status.Silences has an entry for a node: it is silent, or its silence is over.
+func (m *Machine) testifiesAbout(n *node) bool {
+	switch {
+	case m.now >= n.reportEnds:
+		return false
+	case n.gossipPath.broken():
+		return n.gossipPath.failedAt >= m.own.trusted
+	}
+	return n.silence.Over
 }
 
 // cutsPods reports whether the failure of a node's gossip address cuts off its pods. Gossip may have a network of its own.

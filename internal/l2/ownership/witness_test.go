@@ -12,7 +12,9 @@ import (
 
 // In the simulator, a node that is cut off cannot reach the API server. A real node may run the API server itself.
 func TestASpeakerThatMayBeCutOffReportsNobody(t *testing.T) {
-	b, c, d := ip("10.0.0.2"), ip("10.0.0.3"), ip("10.0.0.4")
+	b := ip("10.0.0.2")
+	c := ip("10.0.0.3")
+	d := ip("10.0.0.4")
 	for name, tc := range map[string]struct {
 		silent []netip.Addr
 		want   string

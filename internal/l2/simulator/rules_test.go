@@ -13,32 +13,32 @@ import (
 
 var removeRules = flag.Bool("rules", false, "compile the simulator without each rule, and check that an invariant breaks")
 
-// rules lists the rules in ARCHITECTURE.md. Replacing "code" with "without" in a file of package ownership removes the rule.
+// rules lists the rules of the packages ownership and conflict. Replacing "code" with "without" in a file removes the rule.
 var rules = []struct{ name, file, code, without string }{
-	{"the owner answers", "holds.go", "case e.announces && target != nil:", "case false:"},
-	{"a holder answers unicast requests", "holds.go", "case a.heldBy(m.me) && e.owner != m.me:", "case false:"},
-	{"the owner is quiet while there is another holder", "holds.go", "if a.holders() == 1 && (", "if ("},
-	{"a failed holder causes a burst", "holds.go", "reason := m.failure(h.node, a, e)", `reason := lb.Reason("")`},
-	{"a new MAC address ends a hold", "holds.go", "newMAC := h.node.newMACs != nil &&", "newMAC := false &&"},
-	{"a terminating pod ends a hold", "holds.go", `if reason == "" && !e.pending &&`, "if false &&"},
-	{"the drain time ends all other holds", "holds.go", "drained := m.drained(a, e)", "drained := false"},
-	{"the owner stands in for an absent holder", "holds.go", "if m.absent(h.node, a, e) || h.node", "if h.node"},
-	{"the owner waits for its kube-proxy", "services.go", "s.Pending && e.owner == m.me", "false"},
-	{"speakers exchange their holders", "exchange.go", "m.merge(a, h, s.From, starting)", ""},
-	{"unknown holders may be any node", "exchange.go", "m.assumeHolders()", ""},
-	{"an unheard burst does not count", "holds.go", "m.forgetEnded(a, m.cannotMove(a))", "m.forgetEnded(a, false)"},
-	{"owners refresh after a failure or a return", "machine.go", "return &m.out", "m.out.Refresh = false; return &m.out"},
-	{"missed pings are a failure", "rounds.go", "case m.now-p.silentSince >= m.patience(p):", "case false:"},
-	{"another speaker can refute a failure", "messages.go", "m.refute(message.Works)", ""},
-	{"the pause tolerance counts", "self.go", "d.Tolerance = m.cluster.Tolerance", ""},
-	{"missing speakers count while gossip fails here", "speakers.go", "return m.deaf() || l != nil &&", "return false &&"},
-	{"a claim takes the address while gossip fails here", "exchange.go", "a.yieldTo = n", ""},
-	{"a link is blocked until somebody answers", "links.go", "case l.state == blocked && m.before(l.until):", "case false:"},
-	{"speakers report a dead node", "witness.go", "all = append(all, n.silence)", ""},
-	{"the answers of a proxy do not count", "../conflict/identities.go", "d.askForDecoys(q, sample)", ""},
-	{"a machine that answers for a node is that node", "../conflict/identities.go", "d.askForNodes(q, sample)", ""},
-	{"the owner asks for its addresses from time to time", "../conflict/watched.go", "d.askLater(w.addresses...)", ""},
-	{"a link can be cut off", "links.go", "case l.state >= cutOff && m.isCutOff(l):", "case false:"},
+	{"the owner answers", "ownership/holds.go", "case e.announces && target != nil:", "case false:"},
+	{"a holder answers unicast requests", "ownership/holds.go", "case a.heldBy(m.me) && e.owner != m.me:", "case false:"},
+	{"the owner is quiet while there is another holder", "ownership/holds.go", "if a.holders() != 1 || m.now", "if m.now"},
+	{"a failed holder causes a burst", "ownership/holds.go", "reason := m.failure(h.node, a, e)", `reason := lb.Reason("")`},
+	{"a new MAC address ends a hold", "ownership/holds.go", "newMAC := h.node.newMACs != nil &&", "newMAC := false &&"},
+	{"a terminating pod ends a hold", "ownership/holds.go", `if reason == "" && !e.pending &&`, "if false &&"},
+	{"the drain time ends all other holds", "ownership/holds.go", "drained := m.now >= drainEnds", "drained := false"},
+	{"the owner stands in for an absent holder", "ownership/holds.go", "if m.absent(h.node, a, e) {", "if false {"},
+	{"the owner waits for its kube-proxy", "ownership/services.go", "s.Pending && e.owner == m.me", "false"},
+	{"speakers exchange their holders", "ownership/exchange.go", "m.merge(a, h, s.From, starting)", ""},
+	{"unknown holders may be any node", "ownership/exchange.go", "m.assumeHolders()", ""},
+	{"an unheard burst does not count", "ownership/holds.go", "m.forgetEnded(a, m.cannotMove(a))", "m.forgetEnded(a, false)"},
+	{"owners refresh after a failure or a return", "ownership/machine.go", "return &m.out", "m.out.Refresh = false; return &m.out"},
+	{"missed pings are a failure", "ownership/rounds.go", "case m.now-p.silentSince >= m.patience(p):", "case false:"},
+	{"another speaker can refute a failure", "ownership/messages.go", "m.refute(message.Works)", ""},
+	{"the pause tolerance counts", "ownership/self.go", "d.Tolerance = m.cluster.Tolerance", ""},
+	{"missing speakers count while gossip fails here", "ownership/speakers.go", "gossipFails(n *node) bool {", "gossipFails(n *node) bool { return false"},
+	{"a claim takes the address while gossip fails here", "ownership/exchange.go", "a.yieldTo = n", ""},
+	{"a link is blocked until somebody answers", "ownership/links.go", "case l.state == blocked && m.now < l.until:", "case false:"},
+	{"speakers report a dead node", "ownership/witness.go", "all = append(all, n.silence)", ""},
+	{"the answers of a proxy do not count", "conflict/identities.go", "d.askForDecoys(q, sample)", ""},
+	{"a machine that answers for a node is that node", "conflict/identities.go", "d.askForNodes(q, sample)", ""},
+	{"the owner asks for its addresses from time to time", "conflict/watched.go", "d.askLater(w.addresses...)", ""},
+	{"a link can be cut off", "ownership/links.go", "case l.state >= cutOff && m.isCutOff(l):", "case false:"},
 }
 
 var violated = regexp.MustCompile(`invariant \d is violated: .*`)
@@ -47,7 +47,7 @@ var violated = regexp.MustCompile(`invariant \d is violated: .*`)
 func TestEachRuleIsNeeded(t *testing.T) {
 	for _, rule := range rules {
 		t.Run(rule.name, func(t *testing.T) {
-			file, err := filepath.Abs(filepath.Join("..", "ownership", rule.file))
+			file, err := filepath.Abs(filepath.Join("..", rule.file))
 			if err != nil {
 				t.Fatal(err)
 			}
