@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"net/netip"
 	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -71,22 +70,6 @@ func (in *inputs) configurationChanged(ctx context.Context, recordedPools []stri
 		return true
 	}
 	return !before.Equal(in.configuration.Config) || !slices.Equal(before.problems, in.configuration.problems)
-}
-
-// ownAddress returns an address of this node in the IP family of the argument. The result is invalid if the node has no such address.
-func (in *inputs) ownAddress(like netip.Addr) netip.Addr {
-	host, _ := netip.ParseAddr(in.options.host)
-	if host.IsValid() && host.Is4() == like.Is4() {
-		return host
-	}
-	for _, l := range in.links.Links() {
-		for _, a := range l.Addrs {
-			if a.Addr().Is4() == like.Is4() && a.Addr().IsGlobalUnicast() {
-				return a.Addr()
-			}
-		}
-	}
-	return netip.Addr{}
 }
 
 // readConfiguration replaces the configuration, and returns the current nodes. The previous configuration stays in use until all Secrets of the new

@@ -28,6 +28,7 @@ import (
 	"github.com/herald-lb/herald/internal/process/logging"
 	herald "github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/version"
+	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
@@ -134,8 +135,8 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	herald.RegisterBGP(metrics.Registry, sessions.metrics)
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
 	key := &gossipKey{logger: l, options: o, members: gossip, api: mgr.GetAPIReader()}
-	proxy := &proxyCheck{logger: l, changed: func(down bool) { e.driver.Post(ownership.ProxyDown(down)) }}
-	node := &nodeCheck{services: store, links: links, layer2: e.driver, node: o.node, reporter: r, host: speaker.host}
+	proxy := nodecheck.NewProxyCheck(l, func(down bool) { e.driver.Post(ownership.ProxyDown(down)) })
+	node := nodecheck.New(o.node, nodecheck.Dependencies{Services: store, Links: links, Layer2: e.driver, Reporter: r, Host: speaker.host})
 	for _, part := range append(r.Writers(),
 		events, secrets, store, links, manager.RunnableFunc(speaker.followLinks), e.driver, key, proxy, sessions, states, contests,
 		ring, r, speaker.services.rules, node, speaker,

@@ -73,7 +73,6 @@ func TestAMessageNamesTheNodesTheProtocolAndThePort(t *testing.T) {
 // recordIn gives the speaker a reporter that appends its events about node problems to the given list.
 func (s *testSpeaker) recordIn(events *speakertest.NodeEvents) {
 	s.reporter = reporter.New(s.logger, s.inputs.options.reporter(), speakertest.NewCluster(interceptor.Funcs{}), events, prometheus.NewRegistry(), hasSpeaker(nil))
-	s.nodeCheck.reporter = s.reporter
 }
 
 func TestAnUnreachableSpeakerIsOneEventOnTheNode(t *testing.T) {

@@ -4,15 +4,14 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
 
 // services reads Services and their endpoints for the rounds, and notices new endpoints on this node.
 type services struct {
 	store *servicestore.Store
-	node  lb.NodeName
-	rules *proxyRules
+	rules *nodecheck.ProxyRules
 	// known holds all Services as they were last read. The map is nil before the first round.
 	known servicestore.Services
 }
@@ -21,17 +20,15 @@ type services struct {
 func (s *services) read(b batch) (out servicestore.Services, first bool) {
 	if first = s.known == nil; first {
 		s.known = s.store.All()
-		for _, svc := range s.known { // kube-proxy may not have written its rules yet
-			if svc.Service.LocalTraffic {
-				s.rules.add(servedOn(s.node, *svc), false)
-			}
+		for _, svc := range s.known {
+			s.rules.ServiceFound(*svc)
 		}
 	}
 	out = make(servicestore.Services, len(b.services))
 	for key := range b.services {
 		svc := s.store.Get(key)
-		if before := s.known[key]; before != nil && svc != nil && hasNewEndpoint(*before, *svc, s.node) {
-			s.rules.add(servedOn(s.node, *svc), true)
+		if before := s.known[key]; before != nil && svc != nil {
+			s.rules.ServiceChanged(*before, *svc)
 		}
 		if out[key], s.known[key] = svc, svc; svc == nil {
 			delete(s.known, key)

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"net/netip"
+
+	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
@@ -8,4 +11,14 @@ import (
 
 func (o *options) reporter() reporter.Settings {
 	return reporter.Settings{Namespace: o.Namespace, PodName: o.PodName, Node: o.node}
+}
+
+func (o *options) hostReport() nodecheck.HostSettings {
+	return nodecheck.HostSettings{Node: o.node, GossipPort: o.gossip.bindPort, MetricsPort: o.MetricsPort, IgnoreExcludeLabel: o.ignoreExcludeLabel}
+}
+
+// hostAddress returns the address of the node. It is invalid if --host is no address.
+func (o *options) hostAddress() netip.Addr {
+	address, _ := netip.ParseAddr(o.host)
+	return address
 }

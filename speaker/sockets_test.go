@@ -13,6 +13,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
@@ -41,7 +42,7 @@ func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 	}
 	stop()
 	running.Wait()
-	s.nodeCheck.report(nil, nil)
+	nodecheck.New("node-a", nodecheck.Dependencies{Services: s.services.store, Links: s.inputs.links, Layer2: s.layer2, Reporter: s.reporter, Host: s.host}).Once(t.Context())
 	want := `node-a nodeMisconfigured not permitted: this node announces no address on that link. If a permission is missing, give the speaker the capability NET_RAW`
 	if len(events) != 1 || events[0] != want {
 		t.Errorf("events %q, want %q", events, want)

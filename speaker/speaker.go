@@ -14,6 +14,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
@@ -28,21 +29,21 @@ type speaker struct {
 	decisions *decisions
 	sessions  *sessions
 	layer2    *driver.Driver
-	tolerance *pauseTolerance
+	tolerance *nodecheck.PauseTolerance
 	reporter  *reporter.Reporter
-	host      *hostReport
+	host      *nodecheck.HostReport
 	started   time.Time
 	// opening is the time when the speaker became able to open its BGP sessions. For that, it needs a plan and permission to read the passwords.
 	opening atomic.Pointer[time.Time]
 }
 
 func newSpeaker(l logger, in *inputs, store *servicestore.Store, s *sessions, layer2 *driver.Driver, r *reporter.Reporter) *speaker {
-	rules := newProxyRules(in.ownAddress, in.changes.addService)
+	rules := nodecheck.NewProxyRules(in.options.node, in.options.hostAddress(), in.links, in.changes.addService)
 	return &speaker{
-		logger: l, inputs: in, decisions: newDecisions(in.changes.addServiceLater, rules.isMissing),
-		services: services{store: store, node: in.options.node, rules: rules},
-		sessions: s, layer2: layer2, tolerance: newPauseTolerance(in.options, "/sys", r),
-		reporter: r, host: &hostReport{inputs: in, state: r.State(), proxy: proxyMode{url: proxyModeURL}}, started: time.Now(),
+		logger: l, inputs: in, decisions: newDecisions(in.changes.addServiceLater, rules.IsMissing),
+		services: services{store: store, rules: rules},
+		sessions: s, layer2: layer2, tolerance: nodecheck.NewPauseTolerance(in.options.node, in.options.pauseTolerance, "/sys", r),
+		reporter: r, host: nodecheck.NewHostReport(in.options.hostReport(), in.cache, in.links, r.State()), started: time.Now(),
 	}
 }
 
@@ -128,7 +129,7 @@ func (s *speaker) round(ctx context.Context) (err error) {
 	var events []ownership.Event
 	for key, svc := range services {
 		if _, named := changed.services[key]; named || first {
-			events = append(events, ownership.Service{Key: key, ServiceEndpoints: svc, Pending: s.services.rules.isMissing(key)})
+			events = append(events, ownership.Service{Key: key, ServiceEndpoints: svc, Pending: s.services.rules.IsMissing(key)})
 		}
 	}
 	if changed.all {
@@ -154,11 +155,11 @@ func (s *speaker) readView(ctx context.Context, events []ownership.Event) ([]own
 	if err != nil || c == nil {
 		return events, err
 	}
-	s.host.update(ctx)
+	s.host.Update(ctx)
 	s.reporter.ReportProblems(c.objects, c.problems)
 	s.sessions.setProblems(c.objects, c.problems)
 	s.decisions.setView(view)
-	return append(events, ownership.Cluster{View: view, Tolerance: s.tolerance.of(view.Nodes, view.Links)}), nil
+	return append(events, ownership.Cluster{View: view, Tolerance: s.tolerance.Update(view.Nodes, view.Links)}), nil
 }
 
 // followLinks passes on each change of the links until ctx ends. Layer 2 must not wait for a round.

@@ -52,7 +52,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	d := newDriver(l, o, nil, announcer, r)
 	d.SetLinks([]lb.Link{})
 	d.Post(ownership.Searched{})
-	return &testSpeaker{newSpeaker(l, in, store, sessions, d, r), c, bgp, events, registry, &nodeCheck{services: store, links: in.links, layer2: d, reporter: r}}
+	return &testSpeaker{newSpeaker(l, in, store, sessions, d, r), c, bgp, events, registry}
 }
 
 // testSpeaker is a speaker with its fakes.
@@ -62,8 +62,7 @@ type testSpeaker struct {
 	bgp    *fakeBGP
 	events speakertest.Events
 	// registry has the metrics that count the processed updates.
-	registry  prometheus.Gatherer
-	nodeCheck *nodeCheck
+	registry prometheus.Gatherer
 }
 
 // mustRound marks the given Services as changed and runs a round. If no Service is given, it marks everything as changed.

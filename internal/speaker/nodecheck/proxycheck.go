@@ -1,4 +1,4 @@
-package main
+package nodecheck
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -27,9 +28,9 @@ const (
 	refused = -1
 )
 
-// proxyCheck notices that kube-proxy has failed on this node. The node then leaves its addresses to other candidates, if there are any.
-type proxyCheck struct {
-	logger logger
+// ProxyCheck notices that kube-proxy has failed on this node. The node then leaves its addresses to other candidates, if there are any.
+type ProxyCheck struct {
+	logger log.Logger
 	// changed is called when kube-proxy has failed or works again.
 	changed func(down bool)
 
@@ -38,8 +39,13 @@ type proxyCheck struct {
 	failures, refusals int
 }
 
+// NewProxyCheck returns a ProxyCheck that calls "changed" when kube-proxy has failed or works again.
+func NewProxyCheck(l log.Logger, changed func(down bool)) *ProxyCheck {
+	return &ProxyCheck{logger: l, changed: changed}
+}
+
 // Start checks until ctx ends.
-func (p *proxyCheck) Start(ctx context.Context) error {
+func (p *ProxyCheck) Start(ctx context.Context) error {
 	for wake.Pause(ctx, proxyCheckInterval) {
 		before := p.down()
 		p.record(askFirstListener(ctx, proxyHealth))
@@ -52,7 +58,7 @@ func (p *proxyCheck) Start(ctx context.Context) error {
 }
 
 // record records the result of a check: an HTTP status, [refused], or 0 for no answer.
-func (p *proxyCheck) record(status int) {
+func (p *ProxyCheck) record(status int) {
 	if p.refusals++; status != refused {
 		p.refusals = 0
 	}
@@ -65,7 +71,7 @@ func (p *proxyCheck) record(status int) {
 // down reports whether kube-proxy has failed. A kube-proxy that never answered does not count as failed, because it may use another port. A removed
 // kube-proxy does not count as failed either, because its replacement may use another port. If removal counted as a failure, every speaker that had
 // seen kube-proxy would report one. Speakers that started after the removal would then get all addresses.
-func (p *proxyCheck) down() bool { return p.answered && p.failures >= proxyFailures }
+func (p *ProxyCheck) down() bool { return p.answered && p.failures >= proxyFailures }
 
 // askFirstListener returns the status of the first server that accepts the connection, or [refused].
 func askFirstListener(ctx context.Context, servers []string) (status int) {

@@ -1,4 +1,4 @@
-package main
+package nodecheck
 
 import (
 	"fmt"
@@ -16,8 +16,8 @@ import (
 // unsteadyTolerance is the pause tolerance of a node on Wi-Fi or in a VPN. A scan for networks alone silences Wi-Fi for more than 100 ms.
 const unsteadyTolerance = time.Second
 
-// pauseTolerance finds out how long the other nodes should wait for this node while it is silent, and reports the result.
-type pauseTolerance struct {
+// PauseTolerance finds out how long the other nodes should wait for this node while it is silent, and reports the result.
+type PauseTolerance struct {
 	reporter *reporter.Reporter
 	node     lb.NodeName
 	// sys is the directory of sysfs.
@@ -28,13 +28,13 @@ type pauseTolerance struct {
 	fixed    bool
 }
 
-// newPauseTolerance reads the network cards from sysfs, which is in the directory "sys".
-func newPauseTolerance(o options, sys string, r *reporter.Reporter) *pauseTolerance {
-	p := &pauseTolerance{reporter: r, node: o.node, sys: sys, origin: steadyOrigin}
+// NewPauseTolerance reads the network cards from sysfs, which is in the directory "sys". "flag" is nil if the cards decide.
+func NewPauseTolerance(node lb.NodeName, flag *time.Duration, sys string, r *reporter.Reporter) *PauseTolerance {
+	p := &PauseTolerance{reporter: r, node: node, sys: sys, origin: steadyOrigin}
 	card, driver := link.Paravirtual(sys)
 	switch {
-	case o.pauseTolerance != nil:
-		p.fallback, p.origin, p.fixed = *o.pauseTolerance, "set by --l2-pause-tolerance", true
+	case flag != nil:
+		p.fallback, p.origin, p.fixed = *flag, "set by --l2-pause-tolerance", true
 	case card != "":
 		p.fallback, p.origin, p.fixed = ownership.VirtualTolerance, fmt.Sprintf("%s is a paravirtual interface (%s)", card, driver), true
 	}
@@ -44,7 +44,7 @@ func newPauseTolerance(o options, sys string, r *reporter.Reporter) *pauseTolera
 const steadyOrigin = "the node has no paravirtual interface"
 
 // followLink sets the fallback by the links with the node's addresses. It stays while no link has one, as during a gap of Wi-Fi.
-func (p *pauseTolerance) followLink(node lb.Node, links []lb.Link) {
+func (p *PauseTolerance) followLink(node lb.Node, links []lb.Link) {
 	ofNode := func(a netip.Prefix) bool { return slices.Contains(node.Addresses, a.Addr()) }
 	for _, l := range links {
 		if !slices.ContainsFunc(l.Addrs, ofNode) {
@@ -58,8 +58,8 @@ func (p *pauseTolerance) followLink(node lb.Node, links []lb.Link) {
 	}
 }
 
-// of returns the tolerance of this node.
-func (p *pauseTolerance) of(nodes []lb.Node, links []lb.Link) time.Duration {
+// Update reports the present tolerance of this node, and returns it.
+func (p *PauseTolerance) Update(nodes []lb.Node, links []lb.Link) time.Duration {
 	i := slices.IndexFunc(nodes, func(n lb.Node) bool { return n.Name == p.node })
 	if i >= 0 && !p.fixed {
 		p.followLink(nodes[i], links)

@@ -1,4 +1,4 @@
-package main
+package nodecheck
 
 import (
 	"errors"
@@ -10,7 +10,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
@@ -19,29 +18,27 @@ import (
 
 func TestPauseTolerance(t *testing.T) {
 	for name, tc := range map[string]struct {
-		driver, flag, annotation string
-		want                     time.Duration
-		problem                  string
+		driver     string
+		flag       *time.Duration
+		annotation string
+		want       time.Duration
+		problem    string
 	}{
 		"a real network card":         {driver: "e1000e"},
 		"KVM":                         {driver: "virtio_net", want: time.Second},
-		"VMware":                      {driver: "vmxnet3", flag: "auto", want: time.Second},
+		"VMware":                      {driver: "vmxnet3", want: time.Second},
 		"Hyper-V":                     {driver: "hv_netvsc", want: time.Second},
 		"Xen":                         {driver: "vif", want: time.Second},
-		"the flag":                    {driver: "virtio_net", flag: "0s"},
-		"the annotation":              {driver: "e1000e", flag: "2s", annotation: " 3s\n", want: 3 * time.Second},
+		"the flag":                    {driver: "virtio_net", flag: new(time.Duration)},
+		"the annotation":              {driver: "e1000e", flag: new(2 * time.Second), annotation: " 3s\n", want: 3 * time.Second},
 		"the annotation turns it off": {driver: "virtio_net", annotation: "0"},
-		"a number":                    {"virtio_net", "", "2", time.Second, `Node node-a: annotation metallb.io/pause-tolerance: "2" is not a duration from 0s to 30s`},
-		"too long":                    {"e1000e", "", "1h", 0, `"1h" is not a duration from 0s to 30s; the tolerance stays 0s`},
+		"a number":                    {"virtio_net", nil, "2", time.Second, `Node node-a: annotation metallb.io/pause-tolerance: "2" is not a duration from 0s to 30s`},
+		"too long":                    {"e1000e", nil, "1h", 0, `"1h" is not a duration from 0s to 30s; the tolerance stays 0s`},
 	} {
-		sys, s := t.TempDir(), newTestSpeaker(t, interceptor.Funcs{})
+		sys := t.TempDir()
 		var events speakertest.NodeEvents
-		s.recordIn(&events)
 		device := filepath.Join(sys, "class/net/eth0/device")
 		err := errors.Join(os.MkdirAll(device, 0o755), os.Symlink("../../../bus/any/drivers/"+tc.driver, filepath.Join(device, "driver")))
-		if tc.flag != "" {
-			err = errors.Join(err, s.inputs.options.setPauseTolerance(tc.flag))
-		}
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -50,7 +47,7 @@ func TestPauseTolerance(t *testing.T) {
 				n.Annotations = map[string]string{"metallb.io/pause-tolerance": tc.annotation}
 			}
 		}))
-		got := newPauseTolerance(s.inputs.options, sys, s.reporter).of([]lb.Node{n}, nil)
+		got := NewPauseTolerance("node-a", tc.flag, sys, newReporter(&events)).Update([]lb.Node{n}, nil)
 		if problems := strings.Join(events, "\n"); got != tc.want || !strings.Contains(problems, tc.problem) || tc.problem == "" && problems != "" {
 			t.Errorf("%s: tolerance %s with the problems %q, want %s and %q", name, got, problems, tc.want, tc.problem)
 		}
@@ -71,16 +68,16 @@ func TestWiFiAndTunnelsHaveATolerance(t *testing.T) {
 	own, other := netip.MustParsePrefix("192.0.2.1/24"), netip.MustParsePrefix("100.64.0.1/32")
 	nodes := []lb.Node{{Name: "node-a", Addresses: []netip.Addr{own.Addr()}}}
 	for name, want := range map[string]time.Duration{"eth0": 0, "br0": 0, "wlan0": time.Second, "tailscale0": time.Second, "zt0": time.Second, "wlan0.7": time.Second} {
-		s := newTestSpeaker(t, interceptor.Funcs{})
+		r := newReporter(speakertest.Events{})
 		links := []lb.Link{{Name: "tailscale0", Addrs: []netip.Prefix{other}}, {Name: name, Addrs: []netip.Prefix{own}}}
-		automatic := newPauseTolerance(s.inputs.options, sys, s.reporter)
-		if got := automatic.of(nodes, links); got != want {
+		automatic := NewPauseTolerance("node-a", nil, sys, r)
+		if got := automatic.Update(nodes, links); got != want {
 			t.Errorf("with the node's address on %s, the tolerance is %s, want %s", name, got, want)
 		}
-		if got := automatic.of(nodes, links[:1]); got != want {
+		if got := automatic.Update(nodes, links[:1]); got != want {
 			t.Errorf("after %s has lost the address, the tolerance is %s, want %s", name, got, want)
 		}
-		if got := newPauseTolerance(options{pauseTolerance: new(time.Duration)}, sys, s.reporter).of(nodes, links); got != 0 {
+		if got := NewPauseTolerance("node-a", new(time.Duration), sys, r).Update(nodes, links); got != 0 {
 			t.Errorf("on %s, the tolerance is %s in spite of the flag", name, got)
 		}
 	}

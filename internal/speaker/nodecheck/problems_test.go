@@ -1,4 +1,4 @@
-package main
+package nodecheck
 
 import (
 	"net/netip"
@@ -7,12 +7,25 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-kit/log"
 	gocmp "github.com/google/go-cmp/cmp"
+	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/servicestore"
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
+
+// newReporter returns the reporter of node-a. It is not started.
+func newReporter(events kube.Recorder) *reporter.Reporter {
+	settings := reporter.Settings{Namespace: "metallb-system", Node: "node-a"}
+	return reporter.New(log.NewNopLogger(), settings, speakertest.NewCluster(interceptor.Funcs{}), events, prometheus.NewRegistry(), nil)
+}
 
 // healthy returns the settings and links of a node with the default route on eth0, another network on eth1, and kube-proxy's dummy link.
 func healthy() (nodeSettings, []lb.Link) {
@@ -210,17 +223,21 @@ func TestANodeProblemIsReportedOnceWhileItLasts(t *testing.T) {
 		}
 	}
 	_, links := healthy()
-	s := newTestSpeaker(t, interceptor.Funcs{})
-	s.nodeCheck.root = root
 	var events speakertest.NodeEvents
-	s.recordIn(&events)
+	l := log.NewNopLogger()
+	c := New("node-a", Dependencies{
+		Services: servicestore.New(nil, "", nil, nil),
+		Layer2:   driver.New(l, driver.Config{Announcer: responder.New(l, responder.Config{})}),
+		Reporter: newReporter(&events),
+	})
+	c.root = root
 	for _, step := range []struct {
 		forwarding string
 		events     int
 	}{{"1\n", 0}, {"0\n", 1}, {"0\n", 0}, {"1\n", 0}, {"0\n", 1}} {
 		write("proc/sys/net/ipv4/conf/eth0/forwarding", step.forwarding)
 		events = nil
-		s.nodeCheck.report(links, []serviceAddress{holds("web", "192.0.2.200", "eth0")})
+		c.report(links, []serviceAddress{holds("web", "192.0.2.200", "eth0")})
 		if len(events) != step.events {
 			t.Errorf("forwarding is %q: events %q, want %d", step.forwarding, events, step.events)
 		}

@@ -1,4 +1,4 @@
-package main
+package nodecheck
 
 import (
 	"net/http"
@@ -13,6 +13,13 @@ import (
 )
 
 // localService returns a Service with externalTrafficPolicy Local and serving endpoints on the given nodes.
+// rulesAt returns ProxyRules that ask kube-proxy at the addresses that a function returns.
+func rulesAt(address func(netip.Addr) netip.Addr, changed func(lb.ServiceKey)) *ProxyRules {
+	r := NewProxyRules("node1", netip.Addr{}, nil, changed)
+	r.address = address
+	return r
+}
+
 func localService(nodes ...lb.NodeName) plan.ServiceEndpoints {
 	s := plan.ServiceEndpoints{Service: lb.Service{Key: speakertest.Key("web"), Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, LocalTraffic: true}}
 	for _, n := range nodes {
@@ -32,28 +39,28 @@ func TestRulesAreMissingUntilKubeProxyForwards(t *testing.T) {
 	defer proxy.Close()
 	address := netip.MustParseAddrPort(proxy.Listener.Addr().String())
 	changed := make(chan lb.ServiceKey, 1)
-	r := newProxyRules(func(netip.Addr) netip.Addr { return address.Addr() }, func(k lb.ServiceKey) { changed <- k })
+	r := rulesAt(func(netip.Addr) netip.Addr { return address.Addr() }, func(k lb.ServiceKey) { changed <- k })
 	go func() { _ = r.Start(t.Context()) }()
 
 	web := localService("node1").Service
 	web.HealthCheckPort = address.Port()
 	r.add(web, false) // the speaker has just started
-	if got := <-changed; got != web.Key || !r.isMissing(web.Key) {
+	if got := <-changed; got != web.Key || !r.IsMissing(web.Key) {
 		t.Errorf("the rules of %s count as written although kube-proxy answers 503", got)
 	}
 	r.add(web, true)
 	for range 3 {
-		if <-asked; !r.isMissing(web.Key) {
+		if <-asked; !r.IsMissing(web.Key) {
 			t.Fatal("the rules count as written although kube-proxy answers 503")
 		}
 	}
 	status.Store(http.StatusOK)
-	if got := <-changed; got != web.Key || r.isMissing(web.Key) {
+	if got := <-changed; got != web.Key || r.IsMissing(web.Key) {
 		t.Errorf("the rules of %s are missing although kube-proxy forwards", got)
 	}
 	proxy.Close() // simulates a kube-proxy replacement that has no health check port
 	r.add(web, true)
-	if <-changed; r.isMissing(web.Key) {
+	if <-changed; r.IsMissing(web.Key) {
 		t.Error("the rules count as missing although no process listens on the health check port")
 	}
 }
@@ -63,7 +70,7 @@ func TestRulesAreMissingUntilKubeProxyForwardsBothFamilies(t *testing.T) {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
 	defer proxy.Close()
 	address := netip.MustParseAddrPort(proxy.Listener.Addr().String())
-	r := newProxyRules(func(like netip.Addr) netip.Addr {
+	r := rulesAt(func(like netip.Addr) netip.Addr {
 		if like.Is4() {
 			return netip.Addr{} // no answer, so the rules do not count as missing
 		}

@@ -1,4 +1,4 @@
-package main
+package nodecheck
 
 import (
 	"net/netip"
@@ -25,7 +25,7 @@ func TestDescribeHost(t *testing.T) {
 		{Name: ipvsLink, Addrs: list("203.0.113.2/32"), UnusableReason: "excluded by ^kube-ipvs.*"},
 	}
 	node := lb.Node{ExternalAddresses: []netip.Addr{netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("203.0.113.2")}}
-	host := describeHost(options{gossip: gossipOptions{bindPort: 7000}}, links, node, true)
+	host := describeHost(HostSettings{GossipPort: 7000}, links, node, true)
 	const want = "kube-proxy uses IPVS\nport TCP/7000\nport UDP/7000\ntranslated address 203.0.113.2\nnetwork eth0 2001:db8:2::/64\nnetwork eth1 192.0.2.0/24"
 	if host.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", host, want)

@@ -1,4 +1,4 @@
-package main
+package nodecheck
 
 import (
 	"net"
@@ -25,7 +25,7 @@ func TestKubeProxyHasFailedAfterSomeChecks(t *testing.T) {
 		"kube-proxy was removed":             {append([]int{ok}, slices.Repeat([]int{refused}, proxyRefusals)...), false},
 		"kube-proxy hangs for a long time":   {append([]int{ok}, slices.Repeat([]int{none}, 2*proxyRefusals)...), true},
 	} {
-		p := &proxyCheck{}
+		p := &ProxyCheck{}
 		for _, status := range tc.answers {
 			p.record(status)
 		}

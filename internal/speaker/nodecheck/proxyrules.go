@@ -1,4 +1,4 @@
-package main
+package nodecheck
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
@@ -19,15 +20,16 @@ import (
 // rulesInterval is the pause between two requests to kube-proxy.
 const rulesInterval = 50 * time.Millisecond
 
-// proxyRules tracks each Service with externalTrafficPolicy Local that has a new endpoint on this node, until kube-proxy forwards to that endpoint.
+// ProxyRules tracks each Service with externalTrafficPolicy Local that has a new endpoint on this node, until kube-proxy forwards to that endpoint.
 // kube-proxy may need a second to write its rules. Meanwhile, other nodes serve the clients, because this node would drop the packets.
 //
 // kube-proxy answers at the healthCheckNodePort of such a Service. The status is 503 until kube-proxy forwards to a local endpoint.
 // https://kubernetes.io/docs/tutorials/services/source-ip/#source-ip-for-services-with-type-loadbalancer
-type proxyRules struct {
+type ProxyRules struct {
+	node lb.NodeName
 	// address returns an address of this node in the same IP family as its argument.
 	address func(netip.Addr) netip.Addr
-	// changed is called when the result of isMissing has changed for a Service.
+	// changed is called when the result of IsMissing has changed for a Service.
 	changed func(lb.ServiceKey)
 	added   wake.Signal
 
@@ -43,13 +45,45 @@ type rulesCheck struct {
 	missing bool
 }
 
-func newProxyRules(address func(netip.Addr) netip.Addr, changed func(lb.ServiceKey)) *proxyRules {
-	return &proxyRules{address: address, changed: changed, added: wake.New(), checks: map[lb.ServiceKey]rulesCheck{}}
+// NewProxyRules returns the ProxyRules of a node. "host" is the node's address, and may be invalid. "changed" is called when the result of
+// IsMissing has changed for a Service.
+func NewProxyRules(node lb.NodeName, host netip.Addr, links *link.Watcher, changed func(lb.ServiceKey)) *ProxyRules {
+	address := func(like netip.Addr) netip.Addr { return ownAddress(host, links.Links(), like) }
+	return &ProxyRules{node: node, address: address, changed: changed, added: wake.New(), checks: map[lb.ServiceKey]rulesCheck{}}
+}
+
+// ownAddress returns an address of this node in the IP family of "like", preferably "host". The result is invalid if the node has no such address.
+func ownAddress(host netip.Addr, links []lb.Link, like netip.Addr) netip.Addr {
+	if host.IsValid() && host.Is4() == like.Is4() {
+		return host
+	}
+	for _, l := range links {
+		for _, a := range l.Addrs {
+			if a.Addr().Is4() == like.Is4() && a.Addr().IsGlobalUnicast() {
+				return a.Addr()
+			}
+		}
+	}
+	return netip.Addr{}
+}
+
+// ServiceFound takes a Service that exists when the speaker starts. kube-proxy may not have written its rules yet.
+func (r *ProxyRules) ServiceFound(s plan.ServiceEndpoints) {
+	if s.Service.LocalTraffic {
+		r.add(servedOn(r.node, s), false)
+	}
+}
+
+// ServiceChanged takes a change of a Service or its endpoints.
+func (r *ProxyRules) ServiceChanged(before, now plan.ServiceEndpoints) {
+	if hasNewEndpoint(before, now, r.node) {
+		r.add(servedOn(r.node, now), true)
+	}
 }
 
 // add adds a Service that has an endpoint on this node. If the endpoint is new, the rules count as missing until a request to kube-proxy
 // gives a result other than status 503, or the check expires.
-func (r *proxyRules) add(s lb.Service, isNew bool) {
+func (r *ProxyRules) add(s lb.Service, isNew bool) {
 	if s.HealthCheckPort == 0 || len(s.Addresses) == 0 {
 		return
 	}
@@ -70,15 +104,15 @@ func servedOn(node lb.NodeName, s plan.ServiceEndpoints) lb.Service {
 	return s.Service
 }
 
-// isMissing reports whether kube-proxy still lacks the rules for the new endpoint of a Service.
-func (r *proxyRules) isMissing(key lb.ServiceKey) bool {
+// IsMissing reports whether kube-proxy still lacks the rules for the new endpoint of a Service.
+func (r *ProxyRules) IsMissing(key lb.ServiceKey) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.checks[key].missing
 }
 
 // Start asks kube-proxy until ctx ends.
-func (r *proxyRules) Start(ctx context.Context) error {
+func (r *ProxyRules) Start(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -91,7 +125,7 @@ func (r *proxyRules) Start(ctx context.Context) error {
 }
 
 // askAll asks kube-proxy about all tracked Services, and reports whether rules are still missing.
-func (r *proxyRules) askAll(ctx context.Context) bool {
+func (r *ProxyRules) askAll(ctx context.Context) bool {
 	r.mu.Lock()
 	checks := maps.Clone(r.checks)
 	r.mu.Unlock()

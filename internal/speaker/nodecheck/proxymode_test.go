@@ -1,4 +1,4 @@
-package main
+package nodecheck
 
 import (
 	"io"
@@ -51,12 +51,12 @@ func TestALeftoverLinkIsNoIPVS(t *testing.T) {
 func TestOtherProxiesAreReported(t *testing.T) {
 	// Released controllers know only the first line, and skip the others.
 	for name, want := range map[string]string{kubeRouterLink: "kube-proxy uses IPVS\nlink kube-dummy-if\n", ciliumLink: "link cilium_host\n"} {
-		host := describeHost(options{}, linkWithAddress(name, "10.96.0.1/32"), lb.Node{}, false)
+		host := describeHost(HostSettings{}, linkWithAddress(name, "10.96.0.1/32"), lb.Node{}, false)
 		if text := host.String(); !strings.HasPrefix(text, want) || lb.ParseHost(text).String() != text {
 			t.Errorf("with %s, the report is %q", name, text)
 		}
 	}
-	if describeHost(options{}, linkWithAddress(kubeRouterLink, "fe80::1/64"), lb.Node{}, false).IPVS {
+	if describeHost(HostSettings{}, linkWithAddress(kubeRouterLink, "fe80::1/64"), lb.Node{}, false).IPVS {
 		t.Error("a link without the addresses of Services counts")
 	}
 }

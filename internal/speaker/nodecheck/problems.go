@@ -1,26 +1,14 @@
-package main
+package nodecheck
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/l2/driver"
-	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/net/link"
-	"github.com/herald-lb/herald/internal/process/wake"
-	"github.com/herald-lb/herald/internal/speaker/reporter"
-	"github.com/herald-lb/herald/internal/speaker/servicestore"
 )
-
-// nodeCheckInterval is the time between two checks of the node's kernel settings. The kernel does not report changes of settings.
-const nodeCheckInterval = 15 * time.Second
 
 // ipvsLink is the link to which kube-proxy in IPVS mode adds the addresses of Services.
 const ipvsLink = "kube-ipvs0"
@@ -212,48 +200,6 @@ func notAnswering(errors []string) []nodeProblem {
 	return out
 }
 
-// nodeCheck finds and reports problems with the settings of this node.
-type nodeCheck struct {
-	node     lb.NodeName
-	services *servicestore.Store
-	links    *link.Watcher
-	layer2   *driver.Driver
-	reporter *reporter.Reporter
-	host     *hostReport
-	root     string // the parent directory of /proc and /sys; "/" if empty
-	// notForwarding is the last list of sysctls that turn forwarding off.
-	notForwarding []string
-}
-
-// Start checks the node regularly until ctx ends.
-func (c *nodeCheck) Start(ctx context.Context) error {
-	for wake.Pause(ctx, nodeCheckInterval) {
-		links := c.links.Links()
-		c.report(links, c.serviceAddresses(links))
-		c.host.refresh(ctx) // the link of IPVS is not usable, so it starts no round
-	}
-	return nil
-}
-
-// serviceAddresses returns the addresses of all Services, with the links on which this node answers for them.
-func (c *nodeCheck) serviceAddresses(links []lb.Link) (out []serviceAddress) {
-	node := c.node
-	c.layer2.Inspect(func(m *ownership.Machine) {
-		for svc, v := range m.Verdicts() {
-			drops := svc.Service.LocalTraffic && !slices.ContainsFunc(svc.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node == node })
-			answered := slices.Concat(v.Announcements, v.Unreachable)
-			for _, a := range svc.Service.Addresses {
-				h := serviceAddress{service: svc.Service.Key, addr: a, dropped: drops && v.Owner(a) != "" && v.Owner(a) != node}
-				if i := slices.IndexFunc(answered, func(an lb.Announcement) bool { return an.Address == a }); i >= 0 {
-					h.links = usable(answered[i], links)
-				}
-				out = append(out, h)
-			}
-		}
-	})
-	return out
-}
-
 // notForwarding returns the sysctls that keep packets for an announced address from being forwarded, sorted.
 func (s nodeSettings) notForwarding(addresses []serviceAddress) (settings []string) {
 	for _, h := range addresses {
@@ -264,33 +210,4 @@ func (s nodeSettings) notForwarding(addresses []serviceAddress) (settings []stri
 		}
 	}
 	return lb.SortedSet(settings)
-}
-
-// report reports the current problems of this node. The event about a problem goes to the first affected Service, if there is one.
-func (c *nodeCheck) report(links []lb.Link, addresses []serviceAddress) {
-	settings := readNodeSettings(cmp.Or(c.root, "/"), links)
-	if off := settings.notForwarding(addresses); !slices.Equal(off, c.notForwarding) {
-		c.notForwarding = off
-		c.layer2.Post(ownership.NotForwarding(off))
-	}
-	found := append(notAnswering(c.layer2.Announcer.Silent()), nodeProblems(settings, links, addresses)...)
-	problems := make([]kube.NodeProblem, len(found))
-	for i, p := range found {
-		problems[i] = kube.NodeProblem{ID: p.setting, Message: p.message}
-		if svc := c.services.Get(p.service); svc != nil {
-			problems[i].Service = reporter.ServiceReference(&svc.Service)
-		}
-	}
-	c.reporter.ReportNode(lb.NodeMisconfigured, problems)
-}
-
-// usable returns the names of the links on which an announcement takes effect.
-func usable(an lb.Announcement, links []lb.Link) []string {
-	var out []string
-	for _, l := range links {
-		if an.AllowsLink(l.Name) && l.Usable(an.Address) {
-			out = append(out, l.Name)
-		}
-	}
-	return out
 }

@@ -1,0 +1,83 @@
+package nodecheck
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/link"
+)
+
+// HostSettings are the speaker's settings that the controller has to know.
+type HostSettings struct {
+	Node lb.NodeName
+	// GossipPort and MetricsPort are the ports on which the speaker listens. MetricsPort is 0 if there are no metrics.
+	GossipPort, MetricsPort int
+	IgnoreExcludeLabel      bool
+}
+
+// HostReport tells the controller what it needs for pools with nodeAddresses or followNetwork.
+type HostReport struct {
+	settings HostSettings
+	nodes    client.Reader
+	links    *link.Watcher
+	state    *kube.ConfigurationState
+	// mu guards proxy, and keeps an older report from replacing a newer one.
+	mu    sync.Mutex
+	proxy proxyMode
+}
+
+// NewHostReport returns a HostReport that reads the Node from a cache, and reports in "state".
+func NewHostReport(s HostSettings, nodes client.Reader, links *link.Watcher, state *kube.ConfigurationState) *HostReport {
+	return &HostReport{settings: s, nodes: nodes, links: links, state: state, proxy: proxyMode{url: proxyModeURL}}
+}
+
+// Update reports the present state. On a node with the link of IPVS, it can wait for kube-proxy for a second.
+func (h *HostReport) Update(ctx context.Context) { h.report(ctx, false) }
+
+// refresh is like Update, but also notices a new mode of kube-proxy.
+func (h *HostReport) refresh(ctx context.Context) { h.report(ctx, true) }
+
+func (h *HostReport) report(ctx context.Context, askAgain bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	var node corev1.Node
+	if h.links.Ready() && h.nodes.Get(ctx, client.ObjectKey{Name: string(h.settings.Node)}, &node) == nil {
+		links := h.links.Links()
+		h.proxy.learn(ctx, links, askAgain)
+		h.state.SetHost(describeHost(h.settings, links, kube.Node(&node), h.proxy.inUse(links)))
+	}
+}
+
+// describeHost counts a link without a carrier, too: the restart of a switch is no change of the network.
+func describeHost(s HostSettings, links []lb.Link, node lb.Node, usesIPVS bool) lb.Host {
+	gossip := uint16(s.GossipPort)
+	h := lb.Host{Ports: []lb.Port{{Protocol: "TCP", Number: gossip}, {Protocol: "UDP", Number: gossip}}, Translated: slices.Clone(node.ExternalAddresses)}
+	if h.IgnoresExcludeLabel = s.IgnoreExcludeLabel; s.MetricsPort != 0 {
+		h.Ports = append(h.Ports, lb.Port{Protocol: "TCP", Number: uint16(s.MetricsPort)})
+	}
+	h.KubeRouter = holdsServices(links, kubeRouterLink)
+	h.IPVS = usesIPVS || h.KubeRouter
+	h.Cilium = slices.ContainsFunc(links, func(l lb.Link) bool { return l.Name == ciliumLink })
+	for _, l := range links {
+		if l.Name == ipvsLink || l.Name == kubeRouterLink {
+			continue
+		}
+		for _, p := range l.Addrs {
+			h.Translated = slices.DeleteFunc(h.Translated, func(a netip.Addr) bool { return a == p.Addr() })
+		}
+		for _, p := range l.Preferred {
+			n := lb.Network{Link: l.Name, Addr: p.Masked()}
+			if !p.IsSingleIP() && (l.Usable(p.Addr()) || l.UnusableReason == lb.NoCarrier) && !slices.Contains(h.Networks, n) {
+				h.Networks = append(h.Networks, n)
+			}
+		}
+	}
+	return h
+}
