@@ -62,8 +62,18 @@ func turn(svc lb.Service) int {
 }
 
 // Losers returns a sorted list of the Services that would lose an address with these pools. If there is no pool at all, Services keep their
-// addresses until a pool is created, but still count as losers. Addresses of another load balancer are ignored. Losers reorders the slice "holders".
+// addresses until a pool is created, but still count as losers. Addresses of another load balancer are ignored. So are requests for other
+// addresses or pools: such a Service keeps what it has until it can move, and then moves because its user wants that. Losers changes the slice "holders".
 func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb.ServiceKey) {
+	for i := range holders {
+		svc := &holders[i]
+		if len(without(svc.Request.Addresses, svc.Addresses)) > 0 {
+			svc.Request.Addresses = nil
+		}
+		if svc.Request.Pool != svc.Pool {
+			svc.Request.Pool = ""
+		}
+	}
 	for i, d := range NewAllocator().Load(pools, incomplete, holders) {
 		svc := holders[i]
 		lost := len(without(svc.Addresses, d.Addresses)) > 0 || svc.OnNodes

@@ -222,3 +222,14 @@ func TestNoServiceEverShowsATakenAddress(t *testing.T) {
 		}
 	}
 }
+
+// The webhook warns of the losers of each change of the pools.
+func TestAServiceThatWaitsToMoveIsNoLoser(t *testing.T) {
+	for name, request := range map[string]lb.Request{"an address": {Addresses: addrs("198.51.100.1")}, "a pool": {Pool: "other"}} {
+		svc := service("a")
+		svc.Addresses, svc.Pool, svc.Request = addrs("192.0.2.1"), "p", request
+		other := pool("other", "198.51.100.1-198.51.100.9")
+		want(t, name+": losers of a new pool", len(ipam.Losers([]lb.Pool{pool("p", "192.0.2.1"), other}, false, []lb.Service{svc})), 0)
+		want(t, name+": losers without its pool", len(ipam.Losers([]lb.Pool{other}, false, []lb.Service{svc})), 1)
+	}
+}
