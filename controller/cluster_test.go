@@ -24,6 +24,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -37,6 +38,7 @@ type cluster struct {
 	reporter *configStatuses
 	problems *kube.ProblemReporter
 	recorder *kube.Events
+	guard    *status.Guard
 	events   *eventSink
 	marks    int
 	writes   atomic.Int32
@@ -93,7 +95,8 @@ func (c *cluster) restart() {
 	snapshots := newSnapshots(l, apiCache{api: cached}, c.api, metrics.NewClient(c.updates), "metallb-system")
 	snapshots.complete = true
 	reports := newServiceReports(l, events, metrics.NewAssignments(prometheus.NewRegistry()))
-	c.services = newServices(l, cached, c.api, c.api, kube.NewStatusWriter(cached, c.api, events), snapshots, c, reports, func() {}, "")
+	c.guard = status.NewGuard(c.api, events)
+	c.services = newServices(l, cached, c.api, c.api, kube.NewStatusWriter(cached, c.guard), snapshots, c, reports, func() {}, "")
 	c.reporter = &configStatuses{
 		logger: l, writer: c.writer, events: events, state: &kube.ConfigurationState{}, snapshots: snapshots, allocator: c.allocator, changed: wake.New(), urgent: wake.New(),
 	}

@@ -36,6 +36,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/leader"
 	"github.com/herald-lb/herald/internal/diagnosis/statuspage"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/process"
 	"github.com/herald-lb/herald/internal/process/logging"
 	herald "github.com/herald-lb/herald/internal/process/metrics"
@@ -85,17 +86,17 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return fmt.Errorf("set up events: %w", err)
 	}
-	writer := kube.NewStatusWriter(mgr.GetClient(), mgr.GetAPIReader(), events)
+	guard := status.NewGuard(mgr.GetAPIReader(), events)
 	snapshots := newSnapshots(logger, mgr.GetCache(), mgr.GetAPIReader(), herald.NewClient(metrics.Registry), o.Namespace)
 	snapshots.members.required = o.protectAPIAddress
 	policy := newPodPolicy(direct, o)
 	if o.webhookMode != webhookDisabled {
-		if err := addWebhook(ctx, mgr, direct, writer, snapshots, logger, o); err != nil {
+		if err := addWebhook(ctx, mgr, direct, guard, snapshots, logger, o); err != nil {
 			return err
 		}
 	}
 	if o.webhookMode != webhookOnly {
-		if err := addParts(ctx, mgr, direct, events, writer, snapshots, policy, elector, logger, o); err != nil {
+		if err := addParts(ctx, mgr, direct, events, guard, snapshots, policy, elector, logger, o); err != nil {
 			return err
 		}
 	}
@@ -124,8 +125,9 @@ func run(ctx context.Context, args []string) error {
 }
 
 // addParts gives the manager the parts that assign addresses and write statuses. The elector runs the writers only while this replica leads.
-func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, events *kube.Events, writer *kube.StatusWriter, snapshots *snapshots, policy *podPolicy, elector *leader.Elector, logger logger, o options) error {
-	state := kube.NewConfigurationState(logger, mgr, o.Namespace, kube.ControllerReporter(o.PodName, events))
+func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, events *kube.Events, guard *status.Guard, snapshots *snapshots, policy *podPolicy, elector *leader.Elector, logger logger, o options) error {
+	writer := kube.NewStatusWriter(mgr.GetClient(), guard)
+	state := kube.NewConfigurationState(logger, mgr, guard, o.Namespace, kube.ControllerReporter(o.PodName))
 	changed := wake.New()
 	services := newServices(logger, mgr.GetClient(), mgr.GetAPIReader(), direct, writer, snapshots, kube.NewAnnouncers(logger, direct, o.Namespace),
 		newServiceReports(logger, events, herald.NewAssignments(metrics.Registry)), changed.Notify, o.LoadBalancerClass)
@@ -140,7 +142,7 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 		logger: logger, api: direct, cache: mgr.GetCache(), snapshots: snapshots, class: o.LoadBalancerClass, changed: wake.New(),
 		leads: func() bool { return services.loaded.Load() != nil },
 	}
-	passwords := kube.NewPasswordRole(logger, writer, direct, o.Namespace, o.passwordRole)
+	passwords := kube.NewPasswordRole(logger, mgr.GetClient(), direct, guard, o.Namespace, o.passwordRole)
 	reports := &guardReports{logger: logger, state: state, snapshots: snapshots, policy: policy, changed: wake.New()}
 	snapshots.subscribers = append(snapshots.subscribers, reports.changed.Notify, statuses.snapshotTaken, unlister.changed.Notify, func() {
 		if latest := snapshots.latest.Load(); latest.complete { // an incomplete snapshot has no BGPPeers
@@ -153,7 +155,7 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 	herald.RegisterPools(metrics.Registry, services.allocator.poolMetrics)
 	herald.RegisterWaiting(metrics.Registry, services.reports.waitingMetrics)
 	herald.RegisterProblems(metrics.Registry, snapshots.problemMetrics)
-	herald.RegisterContested(metrics.Registry, writer.Contested, state.Contested)
+	herald.RegisterContested(metrics.Registry, guard.Contested)
 	ready := func(r *http.Request) error {
 		if services.loaded.Load() != nil { // do not ask the elector: with MetalLB's RBAC roles, there is no Lease
 			return nil
@@ -161,5 +163,5 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 		return elector.Ready(r)
 	}
 	return errors.Join(mgr.AddReadyzCheck("leader", ready), mgr.Add(events), mgr.Add(unlister),
-		elector.Register(mgr, direct, services, prober, statuses, state, reports, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), watcher: direct, writer: writer, options: o}))
+		elector.Register(mgr, direct, services, prober, statuses, state, reports, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), watcher: direct, guard: guard, options: o}))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -14,10 +13,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/access"
+	"github.com/herald-lb/herald/internal/kube/status"
 )
 
 // memberlistSecret creates the Secret that holds the gossip encryption key. The speakers mount the Secret, and cannot start without it. The
@@ -29,7 +27,7 @@ type memberlistSecret struct {
 	logger  logger
 	client  client.Client // reads Secrets from the API server
 	watcher client.WithWatch
-	writer  *kube.StatusWriter
+	guard   *status.Guard
 	options options
 	key     []byte // the last known key
 }
@@ -59,37 +57,51 @@ func (s *memberlistSecret) Start(ctx context.Context) error {
 // The function removes this owner reference, unless older RBAC roles forbid the change.
 func (s *memberlistSecret) ensure(ctx context.Context) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.options.Namespace, Name: s.options.memberlistSecret}}
-	hasKey, waiting := false, false
-	result, err := controllerutil.CreateOrPatch(ctx, s.client, secret, func() error {
-		owners := len(secret.OwnerReferences)
-		secret.OwnerReferences = slices.DeleteFunc(secret.OwnerReferences, func(o metav1.OwnerReference) bool {
-			return o.Kind == "Deployment" && (o.Name == s.options.deployment || o.Name == manifestDeployment)
-		})
-		if hasKey = len(secret.Data[secretKey]) > 0; hasKey {
-			s.key = secret.Data[secretKey]
-		} else if s.key == nil {
-			s.key = newGossipKey()
-		}
-		if hasKey && len(secret.OwnerReferences) == owners {
-			return nil
-		}
-		if waiting = !s.writer.MayRestore(secret, string(s.key)); waiting {
-			return errors.New("another program keeps changing the Secret")
-		}
-		if secret.Data == nil {
-			secret.Data = map[string][]byte{}
-		}
-		secret.Data[secretKey] = s.key
-		return nil
-	})
-	if waiting || hasKey && apierrors.IsForbidden(err) {
+	err := s.client.Get(ctx, client.ObjectKeyFromObject(secret), secret)
+	missing := apierrors.IsNotFound(err)
+	if err != nil && !missing {
+		return err
+	}
+	hasKey := len(secret.Data[secretKey]) > 0
+	if hasKey {
+		s.key = secret.Data[secretKey]
+	} else if s.key == nil {
+		s.key = newGossipKey()
+	}
+	if hasKey && !slices.ContainsFunc(secret.OwnerReferences, s.isOwnDeployment) {
 		return nil
 	}
-	if err == nil && result != controllerutil.OperationResultNone {
-		level.Info(s.logger).Log("msg", "memberlist Secret written", "secret", secret.Name, "operation", result)
-		s.writer.Restored(ctx, secret, string(s.key))
+	change := status.Change{Object: secret, Part: status.Settings, Content: string(s.key)}
+	_, err = s.guard.Write(ctx, change, func() (status.Outcome, error) { return status.Written, s.write(ctx, secret, missing) })
+	if hasKey && apierrors.IsForbidden(err) {
+		return nil
 	}
 	return client.IgnoreAlreadyExists(err)
+}
+
+// write stores the Secret with the key, and without the Deployment as its owner.
+func (s *memberlistSecret) write(ctx context.Context, stored *corev1.Secret, missing bool) (err error) {
+	want := stored.DeepCopy()
+	want.OwnerReferences = slices.DeleteFunc(want.OwnerReferences, s.isOwnDeployment)
+	if want.Data == nil {
+		want.Data = map[string][]byte{}
+	}
+	want.Data[secretKey] = s.key
+	operation := "updated"
+	if missing {
+		operation = "created"
+		err = s.client.Create(ctx, want)
+	} else {
+		err = s.client.Patch(ctx, want, client.MergeFrom(stored))
+	}
+	if err == nil {
+		level.Info(s.logger).Log("msg", "memberlist Secret written", "secret", want.Name, "operation", operation)
+	}
+	return err
+}
+
+func (s *memberlistSecret) isOwnDeployment(o metav1.OwnerReference) bool {
+	return o.Kind == "Deployment" && (o.Name == s.options.deployment || o.Name == manifestDeployment)
 }
 
 // newGossipKey returns 16 random bytes in base64, the format that MetalLB uses.

@@ -18,7 +18,7 @@ func ensured(t *testing.T, objects ...client.Object) (client.Client, func() *cor
 	t.Helper()
 	c := fake.NewClientBuilder().WithObjects(objects...).Build()
 	name := types.NamespacedName{Namespace: "metallb-system", Name: "memberlist"}
-	s := &memberlistSecret{logger: log.NewNopLogger(), client: c, writer: newCluster(t).writer, options: options{memberlistSecret: name.Name, deployment: "herald-controller"}}
+	s := &memberlistSecret{logger: log.NewNopLogger(), client: c, guard: newCluster(t).guard, options: options{memberlistSecret: name.Name, deployment: "herald-controller"}}
 	s.options.Namespace = name.Namespace
 	return c, func() *corev1.Secret {
 		t.Helper()
@@ -59,7 +59,7 @@ func TestADeletedSecretIsCreatedAgainWithTheSameKey(t *testing.T) {
 
 func TestASecretThatAnotherProgramKeepsDeletingIsReported(t *testing.T) {
 	c, created := newCluster(t), 0
-	s := &memberlistSecret{logger: log.NewNopLogger(), client: c.api, writer: c.writer, options: options{memberlistSecret: "memberlist"}}
+	s := &memberlistSecret{logger: log.NewNopLogger(), client: c.api, guard: c.guard, options: options{memberlistSecret: "memberlist"}}
 	s.options.Namespace = "metallb-system"
 	for range 10 {
 		if err := s.ensure(t.Context()); err != nil {

@@ -121,7 +121,7 @@ func TestAProgramThatReplacesTheWholeStatusCausesFewWrites(t *testing.T) {
 		if n := c.writes.Load(); n < 4 || n > 2*(4+5) {
 			t.Errorf("%d writes in two minutes", n)
 		}
-		if diff := cmp.Diff(map[string]int{"Service": 1}, c.writer.Contested()); diff != "" {
+		if diff := cmp.Diff(map[string]int{"Service": 1}, c.guard.Contested()); diff != "" {
 			t.Errorf("contested objects (-want +got):\n%s", diff)
 		}
 	})

@@ -18,11 +18,12 @@ import (
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/access"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
 // addWebhook adds the admission webhook to the manager. The webhook runs on every replica.
-func addWebhook(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, writer *kube.StatusWriter, snapshots *snapshots, logger logger, o options) error {
+func addWebhook(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, guard *status.Guard, snapshots *snapshots, logger logger, o options) error {
 	if _, err := mgr.GetCache().GetInformer(ctx, &corev1.Service{}); err != nil {
 		return fmt.Errorf("watch services: %w", err)
 	}
@@ -30,7 +31,7 @@ func addWebhook(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, 
 	settings.Restrict = o.TLS.Apply
 	if !o.webhook.disableCertRotation {
 		settings.Certificates = webhook.NewCertificates(logger, direct, types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.secret},
-			types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.service}, o.webhook.configuration, writer)
+			types.NamespacedName{Namespace: o.Namespace, Name: o.webhook.service}, o.webhook.configuration, guard)
 		if err := errors.Join(mgr.AddReadyzCheck("webhook", settings.Certificates.Ready), mgr.Add(settings.Certificates)); err != nil {
 			return err
 		}

@@ -117,7 +117,7 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	if err := kube.OnChange(ctx, mgr.GetCache(), &corev1.Node{}, e.nodeStop.nodeChanged); err != nil {
 		return nil, fmt.Errorf("watch Nodes: %w", err)
 	}
-	states := kube.NewBGPSessionStates(l, mgr, o.Namespace, o.PodName, o.node)
+	states := kube.NewBGPSessionStates(l, mgr, r.Guard(), o.Namespace, o.PodName, o.node)
 	sessions := newSessions(e.bgp, e.bfd, e.paths, newSessionReporter(l, o, mgr.GetClient(), events, states))
 	e.driver = newDriver(l, o, gossip, e.layer2, r)
 	r.State().OnProbeRequest(func(r lb.ProbeRequest) { e.driver.Post(ownership.Probe(r)) })
@@ -131,7 +131,7 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 		return nil, err
 	}
 	herald.RegisterSpeaker(metrics.Registry, r.Announced, e.layer2Metrics)
-	contests := reporter.NewContestMonitor(r, states, metrics.Registry, o.gossip.bindPort)
+	contests := reporter.NewContestMonitor(r, metrics.Registry, o.gossip.bindPort)
 	herald.RegisterBGP(metrics.Registry, sessions.metrics)
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
 	key := &gossipKey{logger: l, options: o, members: gossip, api: mgr.GetAPIReader()}

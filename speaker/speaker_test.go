@@ -48,7 +48,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	r := reporter.New(l, o.reporter(), mgr, events, registry, hasSpeaker(nil))
 	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes)
 	store := servicestore.New(c, "", r.ServiceAdded, changes.addService)
-	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, kube.NewBGPSessionStates(l, mgr, o.Namespace, "", o.node)))
+	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, kube.NewBGPSessionStates(l, mgr, r.Guard(), o.Namespace, "", o.node)))
 	d := newDriver(l, o, nil, announcer, r)
 	d.SetLinks([]lb.Link{})
 	d.Post(ownership.Searched{})

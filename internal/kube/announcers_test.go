@@ -19,6 +19,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -50,19 +51,19 @@ func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
 		peers  []lb.PeerName
 	}{
 		"layer 2": {func(m manager) func(context.Context) error {
-			s := kube.NewServiceL2Statuses(log.NewNopLogger(), m, "metallb-system", "speaker-x", "node-a", splitRing)
+			s := kube.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
 			s.Announced(web, nil, skipped)
 			s.Decided()
 			return s.Start
 		}, nil},
 		"only the second address over layer 2": {func(m manager) func(context.Context) error {
-			s := kube.NewServiceL2Statuses(log.NewNopLogger(), m, "metallb-system", "speaker-x", "node-a", splitRing)
+			s := kube.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
 			s.AnnouncedSecond(web, nil, skipped)
 			s.Decided()
 			return s.Start
 		}, nil},
 		"BGP": {func(m manager) func(context.Context) error {
-			s := kube.NewServiceBGPStatuses(log.NewNopLogger(), m, "metallb-system", "speaker-x", "node-a")
+			s := kube.NewServiceBGPStatuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a")
 			s.Advertised(web, []lb.PeerName{"tor"}, skipped)
 			s.Decided()
 			return s.Start

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -70,7 +71,7 @@ func foreignIngress(fields []metav1.ManagedFieldsEntry) (foreign []metav1.Manage
 		if e.FieldsV1 == nil || !strings.Contains(e.FieldsV1.GetRawString(), ingressField) {
 			continue
 		}
-		if e.Manager == fieldManager || e.Manager == metalLBManager {
+		if e.Manager == status.Manager || e.Manager == metalLBManager {
 			return nil
 		}
 		foreign = []metav1.ManagedFieldsEntry{{Manager: intern(e.Manager), FieldsV1: onlyIngress}}

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -24,8 +25,8 @@ type BGPSessionStates struct {
 }
 
 // NewBGPSessionStates returns the BGPSessionStates of one node.
-func NewBGPSessionStates(l log.Logger, c cluster.Cluster, namespace, pod string, node lb.NodeName) *BGPSessionStates {
-	return &BGPSessionStates{statusObjects: newStatusObjects(l, c, namespace, pod, node, statusKind[v1beta1.BGPSessionStateStatus]{
+func NewBGPSessionStates(l log.Logger, c cluster.Cluster, guard *status.Guard, namespace, pod string, node lb.NodeName) *BGPSessionStates {
+	return &BGPSessionStates{statusObjects: newStatusObjects(l, c, guard, namespace, pod, node, statusKind[v1beta1.BGPSessionStateStatus]{
 		name:   "BGPSessionState",
 		object: func() client.Object { return &v1beta1.BGPSessionState{} },
 		status: func(o client.Object) *v1beta1.BGPSessionStateStatus { return &o.(*v1beta1.BGPSessionState).Status },
@@ -38,10 +39,10 @@ func (s *BGPSessionStates) Report(states []lb.SessionState) {
 	for _, state := range states {
 		name := nameOf("session-", string(s.node)+" "+string(state.Peer))
 		now[name] = true
-		status := s.status(state)
+		want := s.status(state)
 		s.set(name, func() map[string]string {
-			return map[string]string{labelPeer: labelValue(status.Peer), labelVRF: labelValue(status.VRF)}
-		}, status)
+			return map[string]string{labelPeer: labelValue(want.Peer), labelVRF: labelValue(want.VRF)}
+		}, want)
 	}
 	for name := range s.reported {
 		if !now[name] {

@@ -19,14 +19,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
-)
-
-// Herald writes ConfigurationStates by server-side apply, and uses the same field manager names as MetalLB.
-const (
-	controllerManager = "poolReconciler"
-	speakerManager    = "configReconciler"
 )
 
 // LabelNodeName is the label of a speaker's ConfigurationState that names its node.
@@ -45,15 +40,13 @@ type Reporter struct {
 	FieldManager string
 	// Pod is the name of the pod that owns the object. If it is empty, the object has no owner.
 	Pod string
-	// Events records an event if another program keeps changing the object. The field is nil for speakers: they record that event on their Node.
-	Events Recorder
 }
 
 // ControllerReporter returns the Reporter of the controller.
-func ControllerReporter(pod string, events Recorder) Reporter {
+func ControllerReporter(pod string) Reporter {
 	return Reporter{
-		Name: "controller", Component: "controller", Pod: pod, Events: events,
-		Condition: "poolReconcilerValid", FieldManager: controllerManager,
+		Name: "controller", Component: "controller", Pod: pod,
+		Condition: "poolReconcilerValid", FieldManager: status.ControllerManager,
 	}
 }
 
@@ -61,7 +54,7 @@ func ControllerReporter(pod string, events Recorder) Reporter {
 func SpeakerReporter(pod string, node lb.NodeName) Reporter {
 	return Reporter{
 		Name: shortened("speaker-"+string(node), longestName), Component: "speaker", Node: string(node), Pod: pod,
-		Condition: "configReconcilerValid", FieldManager: speakerManager,
+		Condition: "configReconcilerValid", FieldManager: status.SpeakerManager,
 	}
 }
 
@@ -74,7 +67,7 @@ type ConfigurationState struct {
 	namespace string
 	changed   wake.Signal
 	watch     statusWatch
-	contests  *Contests
+	guard     *status.Guard
 	// look gets each version of the object.
 	look func(client.Object)
 
@@ -87,11 +80,11 @@ type ConfigurationState struct {
 }
 
 // NewConfigurationState returns a ConfigurationState that writes nothing before the first Report.
-func NewConfigurationState(l log.Logger, c cluster.Cluster, namespace string, r Reporter) *ConfigurationState {
+func NewConfigurationState(l log.Logger, c cluster.Cluster, guard *status.Guard, namespace string, r Reporter) *ConfigurationState {
 	return &ConfigurationState{
 		Reporter: r, logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, changed: wake.New(),
-		watch:    statusWatch{logger: l, cluster: c, namespace: namespace, kind: &v1beta1.ConfigurationState{}},
-		contests: NewContests(), nodeProblems: nodeProblems{}, facts: map[string]metav1.Condition{}, look: func(client.Object) {},
+		watch: statusWatch{logger: l, cluster: c, namespace: namespace, kind: &v1beta1.ConfigurationState{}},
+		guard: guard, nodeProblems: nodeProblems{}, facts: map[string]metav1.Condition{}, look: func(client.Object) {},
 	}
 }
 
@@ -112,42 +105,46 @@ func (s *ConfigurationState) Start(ctx context.Context) error {
 
 // write creates or updates the object. If another program keeps changing the object, it returns the pause before the next attempt.
 func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
-	ref := lb.ObjectRef{Kind: "ConfigurationState", Namespace: s.namespace, Name: s.Name}
+	d, err := s.compare(ctx, s.client)
+	if err != nil || d.isEmpty() {
+		return 0, err
+	}
 	// The cache may not show the last write yet, and server-side apply would not fail with a conflict. A repeated write would then
-	// count as a sign of another program. So the API server has to confirm each difference that the cache shows.
-	var d stateDifference
-	for i, source := range []client.Reader{s.client, s.reader} {
-		confirmed := i > 0
-		var err error
-		if d, err = s.compare(ctx, source); err != nil || !d.metadata && !d.status {
+	// count as a sign of another program. So the API server has to confirm each difference that the cache shows. Once the other
+	// program is known, its changes cause no reads during a pause.
+	if !s.guard.WaitsForKnownRival(s.change(d)) {
+		d, err = s.compare(ctx, s.reader)
+		if err != nil || d.isEmpty() {
 			return 0, err
 		}
-		wait := s.contests.Wait(ref, d.content())
-		if d.deleted {
-			wait = s.contests.WaitToCreate(ref)
-		}
-		// Once the other program is known, its changes cause no reads during a pause.
-		if rival, _ := s.contests.Rival(ref); wait > 0 && (confirmed || rival != "") {
-			s.reportRival(ctx, ref)
-			return wait, nil
-		}
 	}
+	return s.guard.Write(ctx, s.change(d), func() (status.Outcome, error) { return s.writeDifference(ctx, d) })
+}
+
+// change describes a difference for the guard.
+func (s *ConfigurationState) change(d stateDifference) status.Change {
+	o := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: s.Name}}
+	return status.Change{Object: o, Part: status.Report, Content: d.content(), Missing: d.deleted}
+}
+
+// writeDifference sends one request for each part that differs.
+func (s *ConfigurationState) writeDifference(ctx context.Context, d stateDifference) (status.Outcome, error) {
+	outcome := status.Written
 	if d.metadata {
 		created, err := s.create(ctx)
 		if err != nil {
-			return 0, err
+			return status.Unchanged, err
 		}
-		if created { // record the creation now: somebody may delete the object before it has a status
-			s.contests.Created(ref, d.content())
+		if created {
+			outcome = status.Created
 		}
 	}
 	if d.status {
 		if _, err := s.apply(ctx, "status", d.want); err != nil {
-			return 0, err
+			return outcome, err
 		}
 	}
-	s.contests.Wrote(ref, d.content())
-	return 0, nil
+	return outcome, nil
 }
 
 // stateDifference says which parts of a ConfigurationState need a write.
@@ -155,6 +152,8 @@ type stateDifference struct {
 	deleted, metadata, status bool
 	want                      v1beta1.ConfigurationStateStatus
 }
+
+func (d stateDifference) isEmpty() bool { return !d.metadata && !d.status }
 
 // content returns a text that changes whenever the desired status changes, apart from its timestamps.
 func (d stateDifference) content() string {
@@ -188,19 +187,6 @@ func (s *ConfigurationState) compare(ctx context.Context, source client.Reader) 
 		deleted: deleted, metadata: deleted || !s.owns(&stored), status: !equality.Semantic.DeepEqual(want, stored.Status), want: want,
 	}, nil
 }
-
-func (s *ConfigurationState) reportRival(ctx context.Context, ref lb.ObjectRef) {
-	o := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: s.Name}}
-	if rival := s.contests.nameRival(ctx, s.reader, ref, o); rival != "" && s.Events != nil {
-		warnOfRival(s.Events, o, rival, "this object")
-	}
-}
-
-// Contested returns {"ConfigurationState": 1} while another program keeps changing the object.
-func (s *ConfigurationState) Contested() map[string]int { return s.contests.Count() }
-
-// ContestedBy returns the program that keeps changing the object, under the key ConfigurationState.
-func (s *ConfigurationState) ContestedBy() map[string][]string { return s.contests.Rivals() }
 
 // owns reports whether this pod is the owner. Kubernetes deletes the object together with its owner.
 func (s *ConfigurationState) owns(stored *v1beta1.ConfigurationState) bool {

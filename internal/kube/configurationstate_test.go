@@ -37,7 +37,7 @@ var oneProblem = []lb.Problem{{Object: lb.ObjectRef{Kind: "IPAddressPool", Names
 
 func TestAConfigurationStateShowsTheProblems(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
 		start(s.Start)
 
 		s.Report(nil)
@@ -69,7 +69,7 @@ func TestAConfigurationStateShowsTheProblems(t *testing.T) {
 
 func TestAConfigurationStateShowsProblemsOfTheNode(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
 		start(s.Start)
 		s.Report(nil)
 		valid := metav1.Condition{Type: "configReconcilerValid", Status: metav1.ConditionTrue, Reason: "Reconciled"}
@@ -93,7 +93,7 @@ func TestAConfigurationStateShowsProblemsOfTheNode(t *testing.T) {
 
 func TestChangingProblemsOfTheNodeAreNoContest(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
 		start(s.Start)
 		s.Report(nil)
 		synctest.Wait()
@@ -103,7 +103,7 @@ func TestChangingProblemsOfTheNodeAreNoContest(t *testing.T) {
 
 func TestAConfigurationStateShowsTheNetworksOfTheNode(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
 		start(s.Start)
 		s.Report(nil)
 		for _, test := range []struct {
@@ -132,7 +132,7 @@ func TestTheNextPodTakesOverTheConfigurationState(t *testing.T) {
 		}
 		var uid types.UID
 		for _, pod := range []string{"speaker-x", "speaker-y"} {
-			s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), "metallb-system", kube.SpeakerReporter(pod, "node-a"))
+			s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter(pod, "node-a"))
 			start(s.Start)
 			s.Report(nil)
 			got := c.state(t, "speaker-node-a")
@@ -178,7 +178,7 @@ func wantStatus(t *testing.T, got, want v1beta1.ConfigurationStateStatus) {
 
 // controllerState starts the ConfigurationState of a controller.
 func (c *statusCluster) controllerState(start func(func(context.Context) error)) *kube.ConfigurationState {
-	s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), "metallb-system", kube.ControllerReporter("", &c.events))
+	s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.ControllerReporter(""))
 	start(s.Start)
 	return s
 }
@@ -245,7 +245,7 @@ func TestAProgramThatKeepsChangingAConfigurationStateCausesFewWrites(t *testing.
 		if n := c.writes.Load(); n < 4 || n > 4+5 {
 			t.Errorf("%d writes in two minutes", n)
 		}
-		if got := s.Contested()["ConfigurationState"]; got != 1 {
+		if got := c.guards["node-a"].Contested()["ConfigurationState"]; got != 1 {
 			t.Errorf("%d contested objects, want 1", got)
 		}
 		event := `controller: statusContested: another program keeps changing this object; Herald restores it at most once every 30s`
@@ -286,8 +286,8 @@ func TestTheRetryOfAFailedWriteIsNoContest(t *testing.T) {
 			c.refuses.Store(false)
 			time.Sleep(5 * time.Second)
 		}
-		if got := c.state(t, "controller").Status; got.Result != v1beta1.ConfigurationValid || len(s.Contested()) > 0 {
-			t.Errorf("the status is %+v, and %v are contested", got, s.Contested())
+		if got := c.state(t, "controller").Status; got.Result != v1beta1.ConfigurationValid || len(c.guards["node-a"].Contested()) > 0 {
+			t.Errorf("the status is %+v, and %v are contested", got, c.guards["node-a"].Contested())
 		}
 	})
 }
@@ -305,7 +305,7 @@ func TestALaggingCacheIsNotReportedAsAnotherProgram(t *testing.T) {
 				synctest.Wait()
 			}
 		}
-		if rivals := s.ContestedBy(); len(rivals) > 0 || len(c.events.events) > 0 {
+		if rivals := c.guards["node-a"].Rivals(); len(rivals) > 0 || len(c.events.events) > 0 {
 			t.Errorf("rivals %v, events %q", rivals, c.events.events)
 		}
 	})

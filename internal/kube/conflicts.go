@@ -19,6 +19,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -34,7 +35,7 @@ func RequestProbe(ctx context.Context, c client.Client, namespace string, node l
 		return err
 	}
 	state := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: SpeakerReporter("", node).Name}}
-	if err := c.Patch(ctx, state, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(fieldManager)); err != nil {
+	if err := c.Patch(ctx, state, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(status.Manager)); err != nil {
 		return fmt.Errorf("ask the speaker on %s for a probe: %w", node, err)
 	}
 	return nil

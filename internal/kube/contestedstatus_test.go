@@ -22,6 +22,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/report/event"
 )
@@ -54,6 +55,7 @@ func (r *recorder) Warning(o runtime.Object, reason lb.Reason, message string) {
 type rivalry struct {
 	t      *testing.T
 	api    client.Client
+	guard  *status.Guard
 	writer *kube.StatusWriter
 	recorder
 	// revert changes an object as the other program would.
@@ -75,7 +77,8 @@ func newRivalry(t *testing.T, revert func(client.Object), o client.Object) *riva
 			return err
 		},
 	})
-	r.writer = kube.NewStatusWriter(r.api, stored, &r.recorder)
+	r.guard = status.NewGuard(stored, &r.recorder)
+	r.writer = kube.NewStatusWriter(r.api, r.guard)
 	return r
 }
 
@@ -190,10 +193,14 @@ func TestAnObjectThatAnotherProgramKeepsChangingIsRestoredWithPauses(t *testing.
 	synctest.Test(t, func(t *testing.T) {
 		webhooks := &admissionregistrationv1.ValidatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: "webhooks"}}
 		r := newRivalry(t, nil, webhooks)
+		written := func(ca string) bool {
+			change := status.Change{Object: webhooks, Part: status.Settings, Content: ca}
+			wait, err := r.guard.Write(t.Context(), change, func() (status.Outcome, error) { return status.Written, nil })
+			return wait == 0 && err == nil
+		}
 		restore := func(checks int) (writes int) {
 			for range checks {
-				if r.writer.MayRestore(webhooks, "the CA") {
-					r.writer.Restored(t.Context(), webhooks, "the CA")
+				if written("the CA") {
 					writes++
 				}
 				time.Sleep(5 * time.Second)
@@ -201,16 +208,16 @@ func TestAnObjectThatAnotherProgramKeepsChangingIsRestoredWithPauses(t *testing.
 			return writes
 		}
 		restore(1)
-		if got := r.writer.Contested(); len(got) > 0 {
+		if got := r.guard.Contested(); len(got) > 0 {
 			t.Errorf("after one write, these are contested: %v", got)
 		}
 		if writes := restore(120); writes < 600/45 || writes > 600/30+3 {
 			t.Errorf("%d writes in 10 minutes", writes)
 		}
-		if !r.writer.MayRestore(webhooks, "a new CA") {
+		if !written("a new CA") {
 			t.Error("the write of a new CA is delayed, want no delay")
 		}
-		if diff := cmp.Diff(map[string]int{"ValidatingWebhookConfiguration": 1}, r.writer.Contested()); diff != "" {
+		if diff := cmp.Diff(map[string]int{"ValidatingWebhookConfiguration": 1}, r.guard.Contested()); diff != "" {
 			t.Errorf("contested objects (-want +got):\n%s", diff)
 		}
 		event := `webhooks: statusContested: the field manager "k3s" keeps changing this object; Herald restores it at most once every 30s`

@@ -94,7 +94,7 @@ func (w *statusWatch) run(ctx context.Context, look func(client.Object), write f
 
 func (w *statusWatch) await(ctx context.Context, look func(client.Object)) error {
 	if !w.started { // the controller calls run() each time it becomes the leader
-		name := refOf(w.kind).Kind
+		name := kindOf(w.kind)
 		missing := func() {
 			level.Info(w.logger).Log("msg", "status objects are not written yet: the CRD is missing, or RBAC forbids listing the objects", "kind", name)
 		}

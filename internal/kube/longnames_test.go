@@ -50,9 +50,10 @@ func TestStatusObjectsAreValidWithLongNames(t *testing.T) {
 			running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 				c.api = validated(t, c.api)
 				l, m, node := log.NewNopLogger(), c.manager(kube.NodeLabel(lb.NodeName(node))), lb.NodeName(node)
-				state := kube.NewConfigurationState(l, m, "metallb-system", kube.SpeakerReporter("speaker-x", node))
-				layer2, bgp := kube.NewServiceL2Statuses(l, m, "metallb-system", "speaker-x", node, splitRing), kube.NewServiceBGPStatuses(l, m, "metallb-system", "speaker-x", node)
-				sessions := kube.NewBGPSessionStates(l, m, "metallb-system", "speaker-x", node)
+				guard := c.newGuard(string(node))
+				state := kube.NewConfigurationState(l, m, guard, "metallb-system", kube.SpeakerReporter("speaker-x", node))
+				layer2, bgp := kube.NewServiceL2Statuses(l, m, guard, "metallb-system", "speaker-x", node, splitRing), kube.NewServiceBGPStatuses(l, m, guard, "metallb-system", "speaker-x", node)
+				sessions := kube.NewBGPSessionStates(l, m, guard, "metallb-system", "speaker-x", node)
 				peer, key := lb.PeerName(strings.Repeat("p", 253)), lb.ServiceKey{Namespace: strings.Repeat("s", 63), Name: strings.Repeat("w", 63)}
 				state.Report(nil)
 				layer2.Announced(key, nil)

@@ -24,6 +24,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -78,8 +79,9 @@ func TestStatusesAreWrittenOnceTheirCRDsAppear(t *testing.T) {
 			}
 			return api.List(ctx, list, opts...)
 		}})
-		statuses := kube.NewServiceL2Statuses(log.NewNopLogger(), m, "metallb-system", "speaker-x", "node-a", splitRing)
-		state := kube.NewConfigurationState(log.NewNopLogger(), m, "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		guard := status.NewGuard(m.reader, nil)
+		statuses := kube.NewServiceL2Statuses(log.NewNopLogger(), m, guard, "metallb-system", "speaker-x", "node-a", splitRing)
+		state := kube.NewConfigurationState(log.NewNopLogger(), m, guard, "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
 		start(statuses.Start)
 		start(state.Start)
 		state.Report(nil)

@@ -19,6 +19,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube/access"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -29,17 +30,20 @@ const passwordRoleInterval = 30 * time.Second
 // Herald's manifests contain this Role without rules. MetalLB's manifests lack the Role, and permit the speakers to read all Secrets.
 type PasswordRole struct {
 	logger  log.Logger
-	writer  *StatusWriter
+	client  client.Client
+	api     client.Reader
+	guard   *status.Guard
 	key     types.NamespacedName
 	role    access.Source
 	changed wake.Signal
 	secrets atomic.Pointer[[]string] // nil until the BGPPeers are known
 }
 
-// NewPasswordRole returns a PasswordRole for a Role in Herald's namespace.
-func NewPasswordRole(l log.Logger, w *StatusWriter, c client.WithWatch, namespace, name string) *PasswordRole {
+// NewPasswordRole returns a PasswordRole for a Role in Herald's namespace. It writes with the client c. It reads and watches with
+// the client api, which must not use a cache.
+func NewPasswordRole(l log.Logger, c client.Client, api client.WithWatch, guard *status.Guard, namespace, name string) *PasswordRole {
 	key := types.NamespacedName{Namespace: namespace, Name: name}
-	return &PasswordRole{logger: l, writer: w, key: key, role: access.Named(c, &rbacv1.RoleList{}, key), changed: wake.New()}
+	return &PasswordRole{logger: l, client: c, api: api, guard: guard, key: key, role: access.Named(api, &rbacv1.RoleList{}, key), changed: wake.New()}
 }
 
 // SetPeers takes all BGPPeers of the namespace, and permits the speakers to read the Secrets that [config.PasswordSecrets] returns for these peers.
@@ -62,7 +66,8 @@ func (r *PasswordRole) Start(ctx context.Context) error {
 // writeOncePermitted writes the rules. It waits while the Role or the permission to write it is missing.
 func (r *PasswordRole) writeOncePermitted(ctx context.Context) (err error) {
 	access.Await(ctx, func(ctx context.Context) error {
-		if err = r.write(ctx); access.Denied(err) || apierrors.IsNotFound(err) {
+		err = r.write(ctx)
+		if access.Denied(err) || apierrors.IsNotFound(err) {
 			return err
 		}
 		return nil
@@ -78,21 +83,25 @@ func (r *PasswordRole) write(ctx context.Context) error {
 		return nil
 	}
 	var role rbacv1.Role
-	if err := r.writer.stored.Get(ctx, r.key, &role); err != nil {
+	if err := r.api.Get(ctx, r.key, &role); err != nil {
 		return err
 	}
-	rules, names := passwordRules(*secrets), fmt.Sprint(*secrets)
-	if equality.Semantic.DeepEqual(role.Rules, rules) || !r.writer.MayRestore(&role, names) {
+	rules := passwordRules(*secrets)
+	if equality.Semantic.DeepEqual(role.Rules, rules) {
 		return nil
 	}
-	before := role.DeepCopy()
-	role.Rules = rules
-	if err := r.writer.client.Patch(ctx, &role, client.MergeFrom(before)); err != nil {
-		return err
-	}
-	level.Info(r.logger).Log("msg", "changed which Secrets the speakers may read", "role", r.key.Name, "secrets", names)
-	r.writer.Restored(ctx, &role, names)
-	return nil
+	names := fmt.Sprint(*secrets)
+	// After a pause, access.Follow calls this method again.
+	_, err := r.guard.Write(ctx, status.Change{Object: &role, Part: status.Settings, Content: names}, func() (status.Outcome, error) {
+		before := role.DeepCopy()
+		role.Rules = rules
+		err := r.client.Patch(ctx, &role, client.MergeFrom(before))
+		if err == nil {
+			level.Info(r.logger).Log("msg", "changed which Secrets the speakers may read", "role", r.key.Name, "secrets", names)
+		}
+		return status.Written, err
+	})
+	return err
 }
 
 // passwordRules returns no rule if there are no Secrets, because a rule without resourceNames would permit access to all Secrets.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
 )
 
 func peersWithSecrets(names ...string) []v1beta2.BGPPeer {
@@ -47,7 +48,7 @@ func TestTheSpeakerRoleListsThePasswordSecretsOfAllPeers(t *testing.T) {
 			},
 		}).Build()
 		var events recorder
-		r := kube.NewPasswordRole(log.NewNopLogger(), kube.NewStatusWriter(c, c, &events), c, "metallb-system", "metallb-bgp-passwords")
+		r := kube.NewPasswordRole(log.NewNopLogger(), c, c, status.NewGuard(c, &events), "metallb-system", "metallb-bgp-passwords")
 		go func() { _ = r.Start(ctx) }()
 		check := func(when string, want []rbacv1.PolicyRule, wantWrites int) {
 			t.Helper()
@@ -114,7 +115,7 @@ func TestAMissingRoleIsLoggedOnceAndUpdatedWhenItAppears(t *testing.T) {
 		defer stop()
 		c := fake.NewClientBuilder().Build()
 		var logged strings.Builder
-		r := kube.NewPasswordRole(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), kube.NewStatusWriter(c, c, nil), c, "metallb-system", "metallb-bgp-passwords")
+		r := kube.NewPasswordRole(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), c, c, status.NewGuard(c, nil), "metallb-system", "metallb-bgp-passwords")
 		r.SetPeers(peersWithSecrets("tor"))
 		go func() {
 			if err := r.Start(ctx); err != nil {

@@ -18,7 +18,8 @@ func TestAnEventReportsAProblemOnce(t *testing.T) {
 	objects := config.Objects{Peers: []v1beta2.BGPPeer{peer}}
 	found := []lb.Problem{{Object: lb.ObjectRef{Kind: "BGPPeer", Name: "tor"}, Field: "spec.myASN", Message: "is missing"}}
 	events := &recorder{}
-	state := kube.NewConfigurationState(log.NewNopLogger(), newStatusCluster(t).manager("node1"), "metallb-system", kube.ControllerReporter("", nil))
+	c := newStatusCluster(t)
+	state := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node1"), c.newGuard("node1"), "metallb-system", kube.ControllerReporter(""))
 	problems := kube.NewProblemReporter(log.NewNopLogger(), events, state)
 	for range 2 {
 		problems.Report(objects, found, func(lb.ObjectRef) bool { return true })

@@ -132,10 +132,14 @@ func (s *statusObjects[S]) checkRivals(ctx context.Context, rivals map[string]ri
 		return err
 	}
 	for name, r := range rivals {
-		ref, now := lb.ObjectRef{Kind: s.kind.name, Name: name}, reporting[name]
-		if now == "" || now == NodeLabel(s.node) {
-			s.contests.Forget(ref)
-			s.update(name, func(d *desired[S]) { d.rival, d.created, d.restore, d.unseen = rival{}, false, time.Time{}, "" })
+		holder := reporting[name]
+		if holder == "" || holder == NodeLabel(s.node) {
+			s.guard.Forget(s.named(name))
+			s.update(name, func(d *desired[S]) {
+				d.rival = rival{}
+				d.created = false
+				d.endWaiting()
+			})
 			s.queue.Add(name)
 			continue
 		}
@@ -143,8 +147,9 @@ func (s *statusObjects[S]) checkRivals(ctx context.Context, rivals map[string]ri
 			if d.rival != r {
 				return // this node has withdrawn the object meanwhile
 			}
-			if d.rival.node = now; time.Since(r.since) >= contestedAfter {
-				s.contests.Lost(ref, "node "+now)
+			d.rival.node = holder
+			if time.Since(r.since) >= contestedAfter {
+				s.guard.Yield(s.named(name), "node "+holder)
 			}
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -17,8 +18,8 @@ type ServiceL2Statuses struct {
 }
 
 // NewServiceL2Statuses returns the ServiceL2Statuses of one node. isMember reports whether the speaker of another node is in the ring.
-func NewServiceL2Statuses(l log.Logger, c cluster.Cluster, namespace, pod string, node lb.NodeName, isMember func(lb.NodeName) bool) *ServiceL2Statuses {
-	return &ServiceL2Statuses{newStatusObjects(l, c, namespace, pod, node, statusKind[v1beta1.ServiceL2StatusStatus]{
+func NewServiceL2Statuses(l log.Logger, c cluster.Cluster, guard *status.Guard, namespace, pod string, node lb.NodeName, isMember func(lb.NodeName) bool) *ServiceL2Statuses {
+	return &ServiceL2Statuses{newStatusObjects(l, c, guard, namespace, pod, node, statusKind[v1beta1.ServiceL2StatusStatus]{
 		name:     "ServiceL2Status",
 		object:   func() client.Object { return &v1beta1.ServiceL2Status{} },
 		status:   func(o client.Object) *v1beta1.ServiceL2StatusStatus { return &o.(*v1beta1.ServiceL2Status).Status },
@@ -81,8 +82,8 @@ type ServiceBGPStatuses struct {
 }
 
 // NewServiceBGPStatuses returns the ServiceBGPStatuses of one node.
-func NewServiceBGPStatuses(l log.Logger, c cluster.Cluster, namespace, pod string, node lb.NodeName) *ServiceBGPStatuses {
-	return &ServiceBGPStatuses{newStatusObjects(l, c, namespace, pod, node, statusKind[v1beta1.ServiceBGPStatusStatus]{
+func NewServiceBGPStatuses(l log.Logger, c cluster.Cluster, guard *status.Guard, namespace, pod string, node lb.NodeName) *ServiceBGPStatuses {
+	return &ServiceBGPStatuses{newStatusObjects(l, c, guard, namespace, pod, node, statusKind[v1beta1.ServiceBGPStatusStatus]{
 		name:   "ServiceBGPStatus",
 		object: func() client.Object { return &v1beta1.ServiceBGPStatus{} },
 		status: func(o client.Object) *v1beta1.ServiceBGPStatusStatus { return &o.(*v1beta1.ServiceBGPStatus).Status },
@@ -92,13 +93,13 @@ func NewServiceBGPStatuses(l log.Logger, c cluster.Cluster, namespace, pod strin
 // Advertised reports that this node advertises all addresses of the Service, except the skipped ones, to the peers. The peers must be sorted.
 // Advertised does not block.
 func (s *ServiceBGPStatuses) Advertised(key lb.ServiceKey, peers []lb.PeerName, skipped ...lb.SkippedAddress) {
-	status := v1beta1.ServiceBGPStatusStatus{
+	want := v1beta1.ServiceBGPStatusStatus{
 		Node: string(s.node), ServiceName: key.Name, ServiceNamespace: key.Namespace, Unannounced: unannounced(skipped),
 	}
 	for _, p := range peers {
-		status.Peers = append(status.Peers, string(p))
+		want.Peers = append(want.Peers, string(p))
 	}
-	s.set(s.nameOf(key), serviceLabels(key), status)
+	s.set(s.nameOf(key), serviceLabels(key), want)
 }
 
 // Withdrawn reports that this node no longer advertises the Service. It does not block.

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
@@ -30,7 +31,7 @@ type statusObjects[S any] struct {
 	*statusStore[S]
 	watch    statusWatch
 	queue    Queue[string]
-	contests *Contests
+	guard    *status.Guard
 	newRival wake.Signal
 	// complete is closed when the node has finished its first full report: see the method Decided.
 	complete     chan struct{}
@@ -58,14 +59,20 @@ type desired[S any] struct {
 	rival  rival
 }
 
-func newStatusObjects[S any](l log.Logger, c cluster.Cluster, namespace, pod string, node lb.NodeName, kind statusKind[S]) *statusObjects[S] {
+// endWaiting drops what this node has noted while it waited to create the object.
+func (d *desired[S]) endWaiting() {
+	d.restore = time.Time{}
+	d.unseen = ""
+}
+
+func newStatusObjects[S any](l log.Logger, c cluster.Cluster, guard *status.Guard, namespace, pod string, node lb.NodeName, kind statusKind[S]) *statusObjects[S] {
 	return &statusObjects[S]{
 		statusStore: &statusStore[S]{
 			logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, node: node, pod: pod, kind: kind,
 		},
 		watch:    statusWatch{logger: l, cluster: c, namespace: namespace, kind: kind.object()},
 		queue:    NewQueue[string](),
-		contests: NewContests(),
+		guard:    guard,
 		newRival: wake.New(),
 		complete: make(chan struct{}),
 		desired:  map[string]desired[S]{},
@@ -73,11 +80,12 @@ func newStatusObjects[S any](l log.Logger, c cluster.Cluster, namespace, pod str
 }
 
 // set creates or updates an object in the background.
-func (s *statusObjects[S]) set(name string, labels func() map[string]string, status S) {
+func (s *statusObjects[S]) set(name string, labels func() map[string]string, want S) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d := s.desired[name]
-	d.labels, d.status = labels, status
+	d.labels = labels
+	d.status = want
 	s.desired[name] = d
 	if s.writing {
 		s.queue.Add(name)
@@ -107,12 +115,6 @@ func (s *statusObjects[S]) delete(name string) {
 
 // Decided records that the node has finished its first full report of what should exist. The node's other objects are then deleted.
 func (s *statusObjects[S]) Decided() { s.completeOnce.Do(func() { close(s.complete) }) }
-
-// Contested returns the number of objects that another program keeps changing, by kind.
-func (s *statusObjects[S]) Contested() map[string]int { return s.contests.Count() }
-
-// ContestedBy returns the programs that keep changing objects, by the kind of the objects.
-func (s *statusObjects[S]) ContestedBy() map[string][]string { return s.contests.Rivals() }
 
 // Start writes objects until ctx ends. It begins when the CRD exists and the method Decided has been called. It restores objects that others
 // change, and deletes the leftovers of an earlier process.
@@ -147,14 +149,14 @@ func (s *statusObjects[S]) write(ctx context.Context, name string) (time.Duratio
 	want, wanted := s.desired[name]
 	s.mu.Unlock()
 
-	ref, stored := lb.ObjectRef{Kind: s.kind.name, Name: name}, s.kind.object()
+	stored := s.kind.object()
 	err := s.client.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, stored)
 	missing := apierrors.IsNotFound(err)
 	switch {
 	case err != nil && !missing:
 		return 0, err
 	case !wanted:
-		s.contests.Forget(ref)
+		s.guard.Forget(s.named(name))
 		if missing {
 			return 0, nil
 		}
@@ -165,50 +167,55 @@ func (s *statusObjects[S]) write(ctx context.Context, name string) (time.Duratio
 		return MaxLag, nil
 	}
 	owner, err := s.ownerReference(ctx)
-	if err != nil || !missing && equality.Semantic.DeepEqual(owner, stored.GetOwnerReferences()) && s.shows(stored, want.status) {
+	if err != nil {
 		return 0, err
 	}
-	content := fmt.Sprintf("%+v", want.status)
-	wait := s.contests.Wait(ref, content)
-	if missing {
-		wait = s.contests.WaitToCreate(ref)
+	isCurrent := !missing && equality.Semantic.DeepEqual(owner, stored.GetOwnerReferences()) && s.shows(stored, want.status)
+	if isCurrent {
+		return 0, nil
 	}
-	if wait > 0 {
-		stored.SetNamespace(s.namespace)
-		stored.SetName(name)
-		s.contests.nameRival(ctx, s.reader, ref, stored)
-		return wait, nil
-	}
-	if missing {
-		return s.writeMissing(ctx, ref, want, owner, content)
-	}
-	if stored, err = s.adopt(ctx, stored, owner); err == nil && !s.shows(stored, want.status) {
-		err = s.writeStatus(ctx, stored, want.status)
-	}
-	if err == nil {
-		s.contests.Wrote(ref, content)
-	}
-	return 0, err
+	var recheck time.Duration
+	change := status.Change{Object: s.named(name), Part: status.Report, Content: fmt.Sprintf("%+v", want.status), Missing: missing}
+	wait, err := s.guard.Write(ctx, change, func() (outcome status.Outcome, err error) {
+		if !missing {
+			return status.Written, s.writeExisting(ctx, stored, want, owner)
+		}
+		outcome, recheck, err = s.writeMissing(ctx, name, want, owner)
+		return outcome, err
+	})
+	return max(wait, recheck), err
 }
 
-// writeMissing writes an object that the cache does not have. It returns the time after which to check the object again.
-func (s *statusObjects[S]) writeMissing(ctx context.Context, ref lb.ObjectRef, want desired[S], owner []metav1.OwnerReference, content string) (time.Duration, error) {
-	stored, after, err := s.yield(ctx, ref.Name, want)
-	if err != nil || after > 0 {
-		return after, err
+// writeExisting corrects the owner and the status of an object.
+func (s *statusObjects[S]) writeExisting(ctx context.Context, stored client.Object, want desired[S], owner []metav1.OwnerReference) error {
+	adopted, err := s.adopt(ctx, stored, owner)
+	if err != nil || s.shows(adopted, want.status) {
+		return err
 	}
-	if stored, err = s.create(ctx, ref.Name, want.labels(), owner, stored); err != nil {
-		return createRecheck, err
+	return s.writeStatus(ctx, adopted, want.status)
+}
+
+// writeMissing writes an object that the cache does not have. It also returns the time after which to check the object again.
+func (s *statusObjects[S]) writeMissing(ctx context.Context, name string, want desired[S], owner []metav1.OwnerReference) (status.Outcome, time.Duration, error) {
+	existing, pause, err := s.yield(ctx, name, want)
+	if err != nil || pause > 0 {
+		return status.Unchanged, pause, err
 	}
-	s.update(ref.Name, func(d *desired[S]) { d.created, d.restore, d.unseen = true, time.Time{}, "" })
-	if s.shows(stored, *new(S)) { // record the creation now: somebody may delete the object before it has a status
-		s.contests.Created(ref, content)
+	stored, err := s.create(ctx, name, want.labels(), owner, existing)
+	if err != nil {
+		return status.Unchanged, createRecheck, err
 	}
+	s.update(name, func(d *desired[S]) {
+		d.created = true
+		d.endWaiting()
+	})
 	if s.shows(stored, want.status) { // the cache does not show the last write yet
-		return createRecheck, nil
+		return status.Unchanged, createRecheck, nil
 	}
-	if err = s.writeStatus(ctx, stored, want.status); err == nil {
-		s.contests.Wrote(ref, content)
+	outcome := status.Written
+	var empty S
+	if s.shows(stored, empty) {
+		outcome = status.Created
 	}
-	return createRecheck, err
+	return outcome, createRecheck, s.writeStatus(ctx, stored, want.status)
 }

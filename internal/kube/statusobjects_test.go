@@ -25,6 +25,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -39,12 +40,14 @@ type statusCluster struct {
 	// lags hides all objects from the cache.
 	lags   atomic.Bool
 	events recorder
+	// guards holds the guard of the latest process on each node.
+	guards map[string]*status.Guard
 }
 
 func newStatusCluster(t *testing.T) *statusCluster {
 	t.Helper()
 	scheme := kube.Scheme()
-	c := &statusCluster{}
+	c := &statusCluster{guards: map[string]*status.Guard{}}
 	var nodes []client.Object
 	for _, name := range []string{"node-a", "node-b", "node-0", "node-1", "node-2", "node-3", "node-4"} {
 		nodes = append(nodes, readyNode(name))
@@ -106,6 +109,12 @@ func (c *statusCluster) manager(node string) manager {
 		return err
 	}})
 	return manager{cached: cached, reader: c.api}
+}
+
+// newGuard returns the guard of a new process on a node.
+func (c *statusCluster) newGuard(node string) *status.Guard {
+	c.guards[node] = status.NewGuard(c.api, &c.events)
+	return c.guards[node]
 }
 
 // running calls f in a synctest bubble. f can call start() to run a component in the background until f returns.
@@ -172,7 +181,7 @@ func splitRing(lb.NodeName) bool { return false }
 
 // decided starts the ServiceL2Statuses of a node, and calls the method Decided so that writing begins.
 func (c *statusCluster) decided(start func(func(context.Context) error), node lb.NodeName) *kube.ServiceL2Statuses {
-	s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager(string(node)), "metallb-system", "speaker-x", node, splitRing)
+	s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager(string(node)), c.newGuard(string(node)), "metallb-system", "speaker-x", node, splitRing)
 	start(s.Start)
 	s.Decided()
 	return s
@@ -192,7 +201,7 @@ func TestAStatusIsWrittenAfterARestoreOfEtcd(t *testing.T) {
 				return err
 			},
 		})
-		s, web := kube.NewServiceL2Statuses(log.NewNopLogger(), m, "metallb-system", "speaker-x", "node-a", splitRing), lb.ServiceKey{Namespace: "shop", Name: "web"}
+		s, web := kube.NewServiceL2Statuses(log.NewNopLogger(), m, c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing), lb.ServiceKey{Namespace: "shop", Name: "web"}
 		start(s.Start)
 		s.Decided()
 		s.Announced(web, []string{"eth0"})
@@ -317,7 +326,7 @@ func TestAServiceL2StatusIsCreatedAgainWhenTheOtherNodeWithdraws(t *testing.T) {
 		a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
 		time.Sleep(3 * time.Second)
 		b.Withdrawn(web)
-		if n := a.Contested()["ServiceL2Status"] + b.Contested()["ServiceL2Status"]; n != 0 {
+		if n := c.guards["node-a"].Contested()["ServiceL2Status"] + c.guards["node-b"].Contested()["ServiceL2Status"]; n != 0 {
 			t.Errorf("%d contested objects after the speakers disagreed for 3 s, want none", n)
 		}
 		time.Sleep(time.Minute)
@@ -346,8 +355,8 @@ func TestTwoSpeakersThatContendForAStatusWriteItRarely(t *testing.T) {
 		if n := contend(time.Minute); n > 0 {
 			t.Errorf("%d writes in the next minute, want none, because one node keeps the object", n)
 		}
-		if a.Contested()["ServiceL2Status"]+b.Contested()["ServiceL2Status"] != 1 {
-			t.Errorf("contested objects: %v on node-a, %v on node-b, want one", a.Contested(), b.Contested())
+		if c.guards["node-a"].Contested()["ServiceL2Status"]+c.guards["node-b"].Contested()["ServiceL2Status"] != 1 {
+			t.Errorf("contested objects: %v on node-a, %v on node-b, want one", c.guards["node-a"].Contested(), c.guards["node-b"].Contested())
 		}
 		keeps, other, waits := a, lb.NodeName("node-b"), b
 		if c.l2Statuses(t)["shop/web"] == "node-b" {
@@ -362,7 +371,7 @@ func TestTwoSpeakersThatContendForAStatusWriteItRarely(t *testing.T) {
 		if diff := cmp.Diff(map[string]string{"shop/web": string(other)}, c.l2Statuses(t)); diff != "" {
 			t.Errorf("after the other node has withdrawn (-want +got):\n%s", diff)
 		}
-		if len(waits.Contested()) > 0 || len(waits.Rivals()) > 0 {
+		if len(c.guards[string(other)].Contested()) > 0 || len(waits.Rivals()) > 0 {
 			t.Errorf("after the other node has withdrawn, the contest goes on with %v", waits.Rivals())
 		}
 	})
@@ -458,7 +467,7 @@ func TestAWithdrawnServiceL2StatusIsNotContested(t *testing.T) {
 			}
 			return api.List(ctx, list, opts...)
 		}})
-		a = kube.NewServiceL2Statuses(log.NewNopLogger(), m, "metallb-system", "speaker-x", "node-a", splitRing)
+		a = kube.NewServiceL2Statuses(log.NewNopLogger(), m, c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(a.Start)
 		a.Decided()
 		a.Announced(web, nil)
@@ -467,8 +476,8 @@ func TestAWithdrawnServiceL2StatusIsNotContested(t *testing.T) {
 		synctest.Wait()
 		a.Announced(web, nil) // simulates the watch event after the other speaker has replaced the object
 		time.Sleep(time.Minute)
-		if len(a.Rivals()) > 0 || len(a.Contested()) > 0 {
-			t.Errorf("after this node has withdrawn the Service, rivals %v contend for %v", a.Rivals(), a.Contested())
+		if len(a.Rivals()) > 0 || len(c.guards["node-a"].Contested()) > 0 {
+			t.Errorf("after this node has withdrawn the Service, rivals %v contend for %v", a.Rivals(), c.guards["node-a"].Contested())
 		}
 	})
 }
@@ -493,7 +502,7 @@ func TestAMemberOfTheRingReplacesANewServiceL2StatusAtOnce(t *testing.T) {
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
 		c.decided(start, "node-a").Announced(web, nil)
 		synctest.Wait()
-		b := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-b"), "metallb-system", "speaker-x", "node-b", func(n lb.NodeName) bool { return n == "node-a" })
+		b := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-b"), c.newGuard("node-b"), "metallb-system", "speaker-x", "node-b", func(n lb.NodeName) bool { return n == "node-a" })
 		start(b.Start)
 		b.Decided()
 		b.Announced(web, nil)
@@ -531,7 +540,7 @@ func TestAProgramThatKeepsChangingAServiceL2StatusCausesFewWrites(t *testing.T) 
 		if n := contend(300); n < 5 || n > 10 {
 			t.Errorf("%d writes in 5 minutes, want at most one every 30 seconds", n)
 		}
-		if diff := cmp.Diff(map[string][]string{"ServiceL2Status": {"another program"}}, s.ContestedBy()); diff != "" {
+		if diff := cmp.Diff(map[string][]string{"ServiceL2Status": {"another program"}}, c.guards["node-a"].Rivals()); diff != "" {
 			t.Errorf("contested objects (-want +got):\n%s", diff)
 		}
 	})
@@ -539,7 +548,7 @@ func TestAProgramThatKeepsChangingAServiceL2StatusCausesFewWrites(t *testing.T) 
 
 func TestAServiceL2StatusIsWrittenOnlyOnChanges(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
+		s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(s.Start)
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
 		s.Announced(web, []string{"eth0"})
@@ -560,7 +569,7 @@ func TestAServiceL2StatusIsWrittenOnlyOnChanges(t *testing.T) {
 
 func TestStatusesAreWrittenSoonAfterALongOutageOfTheAPIServer(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
+		s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(s.Start)
 		c.refuses.Store(true)
 		s.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, nil)
@@ -576,7 +585,7 @@ func TestStatusesAreWrittenSoonAfterALongOutageOfTheAPIServer(t *testing.T) {
 
 func TestAFailedWriteOfAServiceL2StatusIsRetried(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
+		s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(s.Start)
 		c.refuses.Store(true)
 		s.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, nil)

@@ -44,6 +44,14 @@ type statusKind[S any] struct {
 	isMember func(lb.NodeName) bool
 }
 
+// named returns an object that has only its namespace and name.
+func (s *statusStore[S]) named(name string) client.Object {
+	o := s.kind.object()
+	o.SetNamespace(s.namespace)
+	o.SetName(name)
+	return o
+}
+
 // read reads an object from the API server, because the cache has only the objects of this node.
 func (s *statusStore[S]) read(ctx context.Context, name string) (client.Object, error) {
 	stored := s.kind.object()
@@ -53,9 +61,7 @@ func (s *statusStore[S]) read(ctx context.Context, name string) (client.Object, 
 // create creates an object, and replaces another node's object of the same name. Another node may replace the new object
 // before the cache shows it. The informer then reports nothing, so the caller checks the object again after the delay createRecheck.
 func (s *statusStore[S]) create(ctx context.Context, name string, labels map[string]string, owner []metav1.OwnerReference, existing client.Object) (client.Object, error) {
-	obj := s.kind.object()
-	obj.SetNamespace(s.namespace)
-	obj.SetName(name)
+	obj := s.named(name)
 	labels[labelNode] = NodeLabel(s.node)
 	obj.SetLabels(labels)
 	obj.SetOwnerReferences(owner)

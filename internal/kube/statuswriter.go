@@ -43,7 +43,7 @@ func WriteStatus[O client.Object](ctx context.Context, c client.Client, before, 
 		err = c.Status().Update(ctx, stored)
 	}
 	if err != nil {
-		err = fmt.Errorf("write status of %s %s: %w", reflect.TypeOf(before).Elem().Name(), client.ObjectKeyFromObject(before), err)
+		err = fmt.Errorf("write status of %s %s: %w", kindOf(before), client.ObjectKeyFromObject(before), err)
 	}
 	return stored, err
 }
@@ -91,6 +91,8 @@ func CopyStatus(svc *corev1.Service) *corev1.Service {
 	out.Annotations, out.Status = maps.Clone(svc.Annotations), *svc.Status.DeepCopy()
 	return &out
 }
+
+func kindOf(o client.Object) string { return reflect.TypeOf(o).Elem().Name() }
 
 func newLike[O client.Object](o O) O {
 	return reflect.New(reflect.TypeOf(o).Elem()).Interface().(O)

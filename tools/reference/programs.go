@@ -84,7 +84,7 @@ func metricsTable() (string, error) {
 	metrics.NewAssignments(r)
 	metrics.RegisterWaiting(r, nil)
 	metrics.RegisterProblems(r, nil)
-	metrics.RegisterContested(r)
+	metrics.RegisterContested(r, nil)
 	metrics.NewLeaseWrites(r)
 	metrics.NewDeadPods(r)
 	metrics.RegisterSpeaker(r, nil, nil)

@@ -37,7 +37,7 @@ const (
 
 var (
 	apis   = []string{"api/v1beta1", "api/v1beta2"}
-	common = []string{"internal/kube/access", "internal/kube", "internal/process/logging", "internal/process/metrics", "internal/process", "internal/net/link"}
+	common = []string{"internal/kube/access", "internal/kube/status", "internal/kube", "internal/process/logging", "internal/process/metrics", "internal/process", "internal/net/link"}
 	core   = []string{"internal/lb", "internal/config", "internal/report/event"}
 )
 
@@ -80,8 +80,9 @@ var rules = map[string]rule{
 	"internal/diagnosis/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/diagnosis", "internal/kube", "internal/kube/access"}},
 	"internal/diagnosis/statuspage":    {reason: "it only shows the results of internal/diagnosis", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/diagnosis/clusterreader"}},
 
-	"internal/kube":               {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/report/event", "internal/controller/deadpods", "internal/kube/access"})},
-	"internal/controller/webhook": {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/kube/access"})},
+	"internal/kube":               {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/report/event", "internal/controller/deadpods", "internal/kube/access", "internal/kube/status"})},
+	"internal/controller/webhook": {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/kube/access", "internal/kube/status"})},
+	"internal/kube/status":        {reason: ioPackage, mayImport: []string{"internal/lb"}},
 	"internal/controller/leader":  {reason: ioPackage, mayImport: []string{"internal/kube/access"}},
 	"internal/l2/responder":       {reason: ioPackage, mayImport: []string{"internal/lb"}},
 	"internal/net/link":           {reason: ioPackage, mayImport: []string{"internal/lb"}},

@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/kube/access"
+	"github.com/herald-lb/herald/internal/kube/status"
 )
 
 // convertedCRD needs the webhook to convert between the two versions of BGPPeer.
@@ -44,23 +45,20 @@ type Certificates struct {
 	service types.NamespacedName
 	// configuration is the name of the ValidatingWebhookConfiguration.
 	configuration string
-	restorer      Restorer
+	guard         Guard
 
 	served atomic.Pointer[tls.Certificate]
 	denied atomic.Bool // RBAC does not allow the controller to manage certificates
 }
 
-// Restorer limits how often Herald restores an object that another program keeps changing.
-type Restorer interface {
-	// MayRestore reports whether content may be written to an object now.
-	MayRestore(o client.Object, content string) bool
-	// Restored records that content was written to an object.
-	Restored(ctx context.Context, o client.Object, content string)
+// Guard limits how often Herald restores an object that another program keeps changing: see [status.Guard].
+type Guard interface {
+	Write(ctx context.Context, c status.Change, write func() (status.Outcome, error)) (wait time.Duration, err error)
 }
 
 // NewCertificates returns the Certificates for the server behind a Service. The client must not read from a cache.
-func NewCertificates(l log.Logger, c client.WithWatch, secret, service types.NamespacedName, configuration string, r Restorer) *Certificates {
-	return &Certificates{logger: l, client: c, secret: secret, service: service, configuration: configuration, restorer: r}
+func NewCertificates(l log.Logger, c client.WithWatch, secret, service types.NamespacedName, configuration string, guard Guard) *Certificates {
+	return &Certificates{logger: l, client: c, secret: secret, service: service, configuration: configuration, guard: guard}
 }
 
 var (
@@ -93,7 +91,8 @@ func (c *Certificates) NeedLeaderElection() bool { return false }
 func (c *Certificates) Start(ctx context.Context) error {
 	var err error
 	check := func(ctx context.Context) error {
-		switch err = c.update(ctx); {
+		err = c.update(ctx)
+		switch {
 		case access.Denied(err):
 			return err
 		case errors.Is(err, errContested): // an event already reports this
@@ -150,15 +149,14 @@ func (c *Certificates) credentials(ctx context.Context) (credentials, error) {
 			return wanted, err
 		}
 		secret.Name, secret.Namespace = c.secret.Name, c.secret.Namespace
-		if !c.restorer.MayRestore(secret, "") { // no content to compare: each write has a newly generated certificate
-			return credentials{}, errContested
-		}
-		wanted.putInto(secret)
-		if missing {
-			err = c.client.Create(ctx, secret)
-		} else {
-			err = c.client.Update(ctx, secret)
-		}
+		// There is no content to compare: each write has a newly generated certificate.
+		err = c.restore(ctx, secret, "", func() error {
+			wanted.putInto(secret)
+			if missing {
+				return c.client.Create(ctx, secret)
+			}
+			return c.client.Update(ctx, secret)
+		})
 		if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) {
 			continue // another replica was faster
 		}
@@ -166,7 +164,6 @@ func (c *Certificates) credentials(ctx context.Context) (credentials, error) {
 			return credentials{}, fmt.Errorf("write Secret %s: %w", c.secret, err)
 		}
 		level.Info(c.logger).Log("msg", "webhook certificate created", "secret", c.secret)
-		c.restorer.Restored(ctx, secret, "")
 		return wanted, nil
 	}
 }
@@ -205,12 +202,11 @@ func (c *Certificates) trustReviews(ctx context.Context, ca []byte) error {
 	if !changed {
 		return nil
 	}
-	if !c.restorer.MayRestore(stored, string(ca)) {
-		return errContested
-	}
 	// Do not use server-side apply: Herald would then own the caBundle of each webhook. After a Helm 4 rollback to a chart that names a
 	// webhook differently, the old entry would remain with only its caBundle, and the API server would reject that entry as incomplete.
-	return c.written(ctx, stored, ca, c.client.Patch(ctx, stored, client.StrategicMergeFrom(before), client.FieldOwner(fieldManager)))
+	return c.restoreCABundle(ctx, stored, ca, func() error {
+		return c.client.Patch(ctx, stored, client.StrategicMergeFrom(before), client.FieldOwner(fieldManager))
+	})
 }
 
 // trustConversions writes the CA certificates into the CRD whose objects the webhook converts.
@@ -227,14 +223,13 @@ func (c *Certificates) trustConversions(ctx context.Context, ca []byte) error {
 	if s := called.Service; s == nil || s.Namespace != c.service.Namespace || s.Name != c.service.Name || bytes.Equal(called.CABundle, ca) {
 		return nil
 	}
-	if !c.restorer.MayRestore(stored, string(ca)) {
-		return errContested
-	}
 	webhook := applycrdv1.WebhookConversion().WithClientConfig(applycrdv1.WebhookClientConfig().WithCABundle(ca...))
 	spec := applycrdv1.CustomResourceDefinitionSpec().WithConversion(applycrdv1.CustomResourceConversion().WithWebhook(webhook))
 	// The UID makes the request fail if the CRD was deleted in the meantime. Without the UID, the request would try to create the CRD.
 	wanted := applycrdv1.CustomResourceDefinition(stored.Name).WithUID(stored.UID).WithSpec(spec)
-	return c.written(ctx, stored, ca, c.client.Apply(ctx, wanted, client.FieldOwner(fieldManager), client.ForceOwnership))
+	return c.restoreCABundle(ctx, stored, ca, func() error {
+		return c.client.Apply(ctx, wanted, client.FieldOwner(fieldManager), client.ForceOwnership)
+	})
 }
 
 // read reads a cluster-scoped object. A missing object is not an error: it means that the cluster does not use the webhook.
@@ -249,12 +244,21 @@ func (c *Certificates) read(ctx context.Context, name string, object client.Obje
 	return true, nil
 }
 
-// written handles the result of writing the caBundle of an object. It logs and records a success, and wraps an error.
-func (c *Certificates) written(ctx context.Context, o client.Object, ca []byte, err error) error {
-	if err != nil {
+// restoreCABundle calls write() to store the caBundle of an object, and logs a success.
+func (c *Certificates) restoreCABundle(ctx context.Context, o client.Object, ca []byte, write func() error) error {
+	if err := c.restore(ctx, o, string(ca), write); err != nil {
 		return fmt.Errorf("write the caBundle of %s: %w", o.GetName(), err)
 	}
 	level.Info(c.logger).Log("msg", "webhook caBundle updated", "object", o.GetName())
-	c.restorer.Restored(ctx, o, string(ca))
 	return nil
+}
+
+// restore calls write() if the guard allows it now, and returns errContested otherwise.
+func (c *Certificates) restore(ctx context.Context, o client.Object, content string, write func() error) error {
+	change := status.Change{Object: o, Part: status.Settings, Content: content}
+	wait, err := c.guard.Write(ctx, change, func() (status.Outcome, error) { return status.Written, write() })
+	if wait > 0 {
+		return errContested
+	}
+	return err
 }

@@ -28,6 +28,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/kube/access"
+	"github.com/herald-lb/herald/internal/kube/status"
 )
 
 const configurationName = "metallb-webhook-configuration"
@@ -144,14 +145,16 @@ func (a *apiServer) newCertificates() *Certificates {
 	return NewCertificates(log.NewNopLogger(), a, secretName, serviceName, configurationName, a)
 }
 
-// MayRestore implements [Restorer].
-func (a *apiServer) MayRestore(o client.Object, _ string) bool {
-	return !slices.Contains(a.contested, o.GetName())
-}
-
-// Restored implements [Restorer].
-func (a *apiServer) Restored(_ context.Context, o client.Object, _ string) {
-	a.reported = append(a.reported, o.GetName())
+// Write implements [Guard].
+func (a *apiServer) Write(_ context.Context, c status.Change, write func() (status.Outcome, error)) (time.Duration, error) {
+	if slices.Contains(a.contested, c.Object.GetName()) {
+		return time.Minute, nil
+	}
+	_, err := write()
+	if err == nil {
+		a.reported = append(a.reported, c.Object.GetName())
+	}
+	return 0, err
 }
 
 // replica returns the Certificates of a replica that has started.

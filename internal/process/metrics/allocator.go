@@ -55,19 +55,16 @@ func RegisterProblems(r prometheus.Registerer, problems func() map[string]int) {
 	registerCounts(r, desc("k8s_client", "config_problems", "Number of configuration problems, by the kind of the invalid object.", "kind"), problems)
 }
 
-// RegisterContested registers the number of objects that another program keeps changing. It calls all functions for each scrape. No two
-// functions may count the same kind of object.
-func RegisterContested(r prometheus.Registerer, contested ...func() map[string]int) {
-	registerCounts(r, desc("k8s_client", "contested_objects", "Number of objects that another program keeps changing, by kind.", "kind"), contested...)
+// RegisterContested registers the number of objects that another program keeps changing. It calls contested() for each scrape.
+func RegisterContested(r prometheus.Registerer, contested func() map[string]int) {
+	registerCounts(r, desc("k8s_client", "contested_objects", "Number of objects that another program keeps changing, by kind.", "kind"), contested)
 }
 
-// registerCounts registers a gauge with one label. Each function in counts returns a map from label value to gauge value.
-func registerCounts(r prometheus.Registerer, d *prometheus.Desc, counts ...func() map[string]int) {
+// registerCounts registers a gauge with one label. counts() returns a map from label value to gauge value.
+func registerCounts(r prometheus.Registerer, d *prometheus.Desc, counts func() map[string]int) {
 	r.MustRegister(source{descs: []*prometheus.Desc{d}, collect: func(ch chan<- prometheus.Metric) {
-		for _, count := range counts {
-			for value, n := range count() {
-				ch <- gauge(d, float64(n), value)
-			}
+		for value, n := range counts() {
+			ch <- gauge(d, float64(n), value)
 		}
 	}})
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -19,30 +18,22 @@ import (
 type ContestMonitor struct {
 	reporter   *Reporter
 	gossipPort int
-	// contestedBy holds functions that return, for each kind of status object, the programs that keep changing objects of that kind. No two functions
-	// return the same kind.
-	contestedBy []func() map[string][]string
 }
 
 // contestInterval is the time between two reports.
 const contestInterval = 10 * time.Second
 
 // NewContestMonitor returns a ContestMonitor, and registers the metric of contested objects.
-func NewContestMonitor(r *Reporter, states *kube.BGPSessionStates, registry prometheus.Registerer, gossipPort int) *ContestMonitor {
-	metrics.RegisterContested(registry, r.layer2Statuses.Contested, r.bgpStatuses.Contested, r.state.Contested, states.Contested)
-	return &ContestMonitor{reporter: r, gossipPort: gossipPort, contestedBy: []func() map[string][]string{
-		r.layer2Statuses.ContestedBy, r.bgpStatuses.ContestedBy, r.state.ContestedBy, states.ContestedBy,
-	}}
+func NewContestMonitor(r *Reporter, registry prometheus.Registerer, gossipPort int) *ContestMonitor {
+	metrics.RegisterContested(registry, r.guard.Contested)
+	return &ContestMonitor{reporter: r, gossipPort: gossipPort}
 }
 
 // Start runs until ctx ends.
 func (m *ContestMonitor) Start(ctx context.Context) error {
 	for wake.Pause(ctx, contestInterval) {
-		contested := map[string][]string{}
-		for _, by := range m.contestedBy {
-			maps.Copy(contested, by())
-		}
-		m.reporter.ReportNodeProblems(lb.StatusContested, contestProblems(contested, m.reporter.layer2Statuses.Rivals(), m.gossipPort))
+		problems := contestProblems(m.reporter.guard.Rivals(), m.reporter.layer2Statuses.Rivals(), m.gossipPort)
+		m.reporter.ReportNodeProblems(lb.StatusContested, problems)
 	}
 	return nil
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
@@ -40,6 +41,7 @@ type Reporter struct {
 	logger         log.Logger
 	node           lb.NodeName
 	events         kube.Recorder
+	guard          *status.Guard
 	state          *kube.ConfigurationState
 	layer2Statuses *kube.ServiceL2Statuses
 	bgpStatuses    *kube.ServiceBGPStatuses
@@ -84,14 +86,16 @@ type Settings struct {
 
 // New returns a Reporter, and registers the metrics that it updates. hasSpeaker reports whether a speaker runs on a node.
 func New(l log.Logger, s Settings, c cluster.Cluster, events kube.Recorder, registry prometheus.Registerer, hasSpeaker func(lb.NodeName) bool) *Reporter {
-	state := kube.NewConfigurationState(l, c, s.Namespace, kube.SpeakerReporter(s.PodName, s.Node))
+	guard := status.NewGuard(c.GetAPIReader(), nil)
+	state := kube.NewConfigurationState(l, c, guard, s.Namespace, kube.SpeakerReporter(s.PodName, s.Node))
 	return &Reporter{
 		logger:         l,
 		node:           s.Node,
 		events:         events,
+		guard:          guard,
 		state:          state,
-		layer2Statuses: kube.NewServiceL2Statuses(l, c, s.Namespace, s.PodName, s.Node, hasSpeaker),
-		bgpStatuses:    kube.NewServiceBGPStatuses(l, c, s.Namespace, s.PodName, s.Node),
+		layer2Statuses: kube.NewServiceL2Statuses(l, c, guard, s.Namespace, s.PodName, s.Node, hasSpeaker),
+		bgpStatuses:    kube.NewServiceBGPStatuses(l, c, guard, s.Namespace, s.PodName, s.Node),
 		problems:       kube.NewProblemReporter(l, events, state),
 		metrics:        metrics.NewClient(registry),
 		announced:      &announcedAddresses{node: s.Node, addresses: map[announcedService][]netip.Addr{}},
@@ -100,6 +104,9 @@ func New(l log.Logger, s Settings, c cluster.Cluster, events kube.Recorder, regi
 		added:          wake.New(),
 	}
 }
+
+// Guard returns the guard that all writers of the speaker share.
+func (r *Reporter) Guard() *status.Guard { return r.guard }
 
 // Writers returns the loops that write the status objects. Start them together with the Reporter.
 func (r *Reporter) Writers() []manager.Runnable {
