@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 func TestTheConditionAddressAssigned(t *testing.T) {
@@ -171,8 +171,8 @@ func TestThePlannerStaysTheSameUntilSomethingChanges(t *testing.T) {
 func TestThePlannerKnowsTheNetworksOfTheSpeakers(t *testing.T) {
 	s, nodes := snapshotWith(nil), []lb.NodeName{"node-a", "node-b"}
 	s.config.L2Advertisements = []lb.L2Advertisement{{Name: "lan", Pools: []lb.PoolName{"blue"}, Nodes: nodes, Links: []string{"eth9"}}}
-	connected := v1beta1.ConfigurationStateStatus{Conditions: []metav1.Condition{{Type: "connected", Status: "True", Message: "eth0 192.0.2.0/24"}}}
-	s.states = map[lb.NodeName]v1beta1.ConfigurationStateStatus{"node-a": connected, "node-b": connected}
+	connected := report.Node{Links: &report.Links{Networks: []lb.Network{{Link: "eth0", Addr: netip.MustParsePrefix("192.0.2.0/24")}}}}
+	s.states = map[lb.NodeName]report.Node{"node-a": connected, "node-b": connected}
 	s.addPlanner(nil)
 	got := s.planner.ExplainUnannounceable(lb.Service{Pool: "blue", Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}})
 	if want := "no selected node has a usable interface: the L2Advertisement permits only eth9"; got.Message != want {

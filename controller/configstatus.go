@@ -141,9 +141,9 @@ func (s *snapshot) setConditions(ref lb.ObjectRef, o client.Object) {
 		}
 		s.describeSessions(peer, problems)
 	}
-	c := kube.Condition{Type: kube.ConditionValid, Status: metav1.ConditionTrue, Reason: lb.Reconciled, Message: kube.Lines("", notices)}
+	c := kube.Condition{Type: kube.ConditionValid, Status: metav1.ConditionTrue, Reason: lb.Reconciled, Message: lb.Lines("", notices)}
 	if len(problems) > 0 {
-		c.Status, c.Reason, c.Message = metav1.ConditionFalse, lb.ConfigurationError, kube.Lines("", problems)
+		c.Status, c.Reason, c.Message = metav1.ConditionFalse, lb.ConfigurationError, lb.Lines("", problems)
 	}
 	kube.SetConditions(o, c)
 }

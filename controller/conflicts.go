@@ -19,11 +19,11 @@ import (
 func (s *snapshot) addConflicts() {
 	s.probers, s.conflicts = map[lb.NodeName]bool{}, map[netip.Addr]lb.Conflict{}
 	for _, node := range slices.Sorted(maps.Keys(s.states)) {
-		if !s.ready[node] || kube.Message(s.states[node], lb.Probed) == "" {
+		if !s.ready[node] || s.states[node].Probe == nil {
 			continue
 		}
 		s.probers[node] = true
-		for _, c := range lb.ParseConflicts(kube.Message(s.states[node], lb.AddressConflicts)) {
+		for _, c := range s.states[node].Conflicts {
 			if !s.speakers[c.Node] {
 				s.conflicts[c.Address] = c
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/go-kit/log/level"
@@ -17,6 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 const (
@@ -69,7 +71,7 @@ func (d *deadNodes) watch(ctx context.Context, informers cache.Informers) error 
 		return nil
 	}
 	err := kube.OnChange(ctx, informers, &v1beta1.ConfigurationState{}, func(before, after client.Object) {
-		if silencesOf(before) != silencesOf(after) {
+		if !slices.Equal(silencesOf(before), silencesOf(after)) {
 			d.changed.Notify()
 		}
 	})
@@ -88,11 +90,11 @@ func (d *deadNodes) watch(ctx context.Context, informers cache.Informers) error 
 	}
 }
 
-func silencesOf(o client.Object) string {
+func silencesOf(o client.Object) []lb.Silence {
 	if state, ok := o.(*v1beta1.ConfigurationState); ok {
-		return kube.Message(state.Status, lb.SilentNodes)
+		return report.Decode(state).Silences
 	}
-	return ""
+	return nil
 }
 
 // act carries out the current verdict. It returns the pause before the next attempt, or 0 if nothing is left to do.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/herald-lb/herald/internal/controller/deadpods"
 	"github.com/herald-lb/herald/internal/ipam"
-	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -43,7 +42,7 @@ func (h *nodeHealth) troubles(nodes []corev1.Node, s *snapshot, now time.Time) (
 	verdict := h.reports.judge(nodes, roster, s.states, now)
 	out, absences := map[lb.NodeName]ipam.Trouble{}, map[lb.NodeName]deadpods.Absence{}
 	for _, n := range s.objects.Nodes {
-		absence, proxyDown := h.absences[n.Name], kube.Message(s.states[n.Name], lb.ProxyFailed) != ""
+		absence, proxyDown := h.absences[n.Name], s.states[n.Name].ProxyDown
 		absence.Observe(deadpods.Observation{Node: n.Name, Verdict: verdict, Ready: s.ready[n.Name], ProxyDown: proxyDown}, now)
 		absences[n.Name], deadlines = absence, append(deadlines, absence.Deadlines(now)...)
 		trouble := ipam.TroubleOf(n, roster, ipam.NodeState{

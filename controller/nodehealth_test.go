@@ -12,6 +12,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // readyNodes returns ready Nodes with these names.
@@ -44,18 +45,18 @@ func snapshotOfNodes(nodes []corev1.Node, states ...v1beta1.ConfigurationState) 
 func TestANodeWithoutASpeakerIsNoWitness(t *testing.T) {
 	var health nodeHealth
 	nodes, now := readyNodes("a", "b", "tainted"), time.Now()
-	report := func(message string) *snapshot {
+	saying := func(message string) *snapshot {
 		return snapshotOfNodes(nodes, speakerState("a", lb.SilentNodes, message), speakerState("b", lb.SilentNodes, ""))
 	}
-	troubles, _ := health.troubles(nodes, report("b is silent for 1s"), now)
+	troubles, _ := health.troubles(nodes, saying("b is silent for 1s"), now)
 	if troubles["b"] != silent || !troubles["tainted"].Unconfirmed {
 		t.Errorf("troubles %+v, want b silent, and tainted unconfirmed", troubles)
 	}
-	troubles, _ = health.troubles(nodes, report("b answers again"), now.Add(time.Second))
+	troubles, _ = health.troubles(nodes, saying("b answers again"), now.Add(time.Second))
 	if troubles["b"].Text != "" {
 		t.Errorf("b is back, but has the trouble %+v", troubles["b"])
 	}
-	troubles, _ = health.troubles(nodes, report(""), now.Add(hostLife))
+	troubles, _ = health.troubles(nodes, saying(""), now.Add(hostLife))
 	if got := troubles["tainted"]; !got.Slight || got.Unconfirmed {
 		t.Errorf("a node that has had no speaker for %s has the trouble %+v", hostLife, got)
 	}
@@ -70,7 +71,9 @@ func TestAllProgramsAgreeWhichNodesTakePart(t *testing.T) {
 		var states []v1beta1.ConfigurationState
 		var pods []corev1.Pod // their arguments do not show the flag, as with a wrapper script
 		for _, node := range running {
-			states = append(states, speakerState(node, lb.HostReport, lb.Host{IgnoresExcludeLabel: flag, Ports: []lb.Port{{Protocol: "TCP", Number: 7946}}}.String()))
+			state := speakerState(node, lb.Reconciled, "")
+			state.Status.Node = report.Encode(report.Node{Host: &lb.Host{IgnoresExcludeLabel: flag}}, "")
+			states = append(states, state)
 			pods = append(pods, corev1.Pod{
 				ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"component": "speaker"}}, Spec: corev1.PodSpec{NodeName: string(node)},
 				Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: "True"}}},

@@ -18,6 +18,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // endpointsAPI counts the lists of EndpointSlices, and delays them.
@@ -45,7 +46,7 @@ func newNodeCluster(t *testing.T, objects ...client.Object) (*cluster, *endpoint
 		speaker := speakerOn(name)
 		speaker[0].(*corev1.Node).Status.Addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: fmt.Sprint("192.0.2.", i+1)}}
 		host := lb.Host{Ports: []lb.Port{{Protocol: "TCP", Number: 7946}}}
-		speaker[1].(*v1beta1.ConfigurationState).Status.Conditions = []metav1.Condition{{Type: string(lb.HostReport), Message: host.String()}}
+		speaker[1].(*v1beta1.ConfigurationState).Status.Conditions = []metav1.Condition{{Type: string(lb.HostReport), Message: report.Conditions(report.Node{Host: &host})[0].Message}}
 		objects = append(objects, speaker...)
 	}
 	c := newCluster(t, append(objects, nodes)...)

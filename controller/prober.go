@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 const (
@@ -66,7 +68,7 @@ func newProber(l logger, c client.Client, events kube.Recorder, s *snapshots, a 
 	}
 	p.firstID = p.lastID + 1
 	p.send = func(ctx context.Context, node lb.NodeName, request lb.ProbeRequest) error {
-		return kube.RequestProbe(ctx, c, s.namespace, node, request)
+		return kube.RequestProbe(ctx, c, s.namespace, node, s.reportOf(node), request)
 	}
 	a.ipam.SetProbing(p.possible)
 	s.subscribers, s.reported = append(s.subscribers, a.needsProbes.Notify), p.stateChanged
@@ -110,7 +112,11 @@ func (p *prober) speakersFor(latest *snapshot, a netip.Addr, limit int) (nodes [
 
 // stateChanged takes the results of the speakers. It does not wait for a snapshot.
 func (p *prober) stateChanged(state *v1beta1.ConfigurationState) {
-	result := lb.ParseProbeResult(kube.Message(state.Status, lb.Probed))
+	answer := report.Decode(state).Probe
+	if answer == nil {
+		return
+	}
+	result := *answer
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if result.Progress.ID == p.lastID && result.Progress != p.progress {
@@ -118,7 +124,7 @@ func (p *prober) stateChanged(state *v1beta1.ConfigurationState) {
 		p.progressed.Notify()
 	}
 	result.Progress = lb.ProbeProgress{}
-	if p.firstID <= result.ID && result.ID <= p.lastID && result.String() != p.result.String() {
+	if p.firstID <= result.ID && result.ID <= p.lastID && !reflect.DeepEqual(result, p.result) {
 		p.result = result
 		p.answered.Notify()
 	}

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // A speaker whose frames wait for its budget must not count as silent: the controller would ask other nodes, and then report a failure.
@@ -32,18 +32,17 @@ func TestTheControllerWaitsForASpeakerThatReportsProgress(t *testing.T) {
 			api := fake.NewClientBuilder().WithScheme(kube.Scheme()).Build()
 			p := newProber(log.NewNopLogger(), api, nil, &snapshots{}, newAllocator(nil, nil))
 			id := p.lastID + 1
-			report := func(r lb.ProbeResult) {
-				conditions := []metav1.Condition{{Type: string(lb.Probed), Message: r.String()}}
-				p.stateChanged(&v1beta1.ConfigurationState{Status: v1beta1.ConfigurationStateStatus{Conditions: conditions}})
+			answer := func(r lb.ProbeResult) {
+				p.stateChanged(&v1beta1.ConfigurationState{Status: v1beta1.ConfigurationStateStatus{Node: report.Encode(report.Node{Probe: &r}, "")}})
 			}
 			go func() {
 				time.Sleep(500 * time.Millisecond)
 				for count := range tc.reports {
-					report(lb.ProbeResult{Progress: lb.ProbeProgress{ID: id, Count: count + 1}})
+					answer(lb.ProbeResult{Progress: lb.ProbeProgress{ID: id, Count: count + 1}})
 					time.Sleep(2 * time.Second)
 				}
 				if tc.answers {
-					report(lb.ProbeResult{ID: id})
+					answer(lb.ProbeResult{ID: id})
 				}
 			}()
 			request := lb.ProbeRequest{Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}}

@@ -26,6 +26,7 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // snapshot holds the state of the cluster as the controller last read it, without the Services. It is immutable.
@@ -47,7 +48,7 @@ type snapshot struct {
 	complete bool
 	// ready is true for each Node that is ready. speakers is true for each Node that runs a speaker.
 	ready, speakers map[lb.NodeName]bool
-	states          map[lb.NodeName]v1beta1.ConfigurationStateStatus
+	states          map[lb.NodeName]report.Node
 	sessions        map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus
 	// probers are the ready nodes whose speakers can probe addresses. "conflicts" holds what they report about addresses in use.
 	probers   map[lb.NodeName]bool
@@ -183,6 +184,23 @@ func (s *snapshots) roster() lb.Roster {
 	return lb.Roster{}
 }
 
+// reportOf returns the report of a speaker in the latest snapshot.
+func (s *snapshots) reportOf(node lb.NodeName) report.Node {
+	if latest := s.latest.Load(); latest != nil {
+		return latest.states[node]
+	}
+	return report.Node{}
+}
+
+// logUnread logs what is new among the parts of reports that this version cannot read.
+func (s *snapshots) logUnread(reports map[lb.NodeName]report.Node) {
+	for node, r := range reports {
+		if r.Unread != "" && r.Unread != s.reportOf(node).Unread {
+			level.Warn(s.logger).Log("msg", "cannot read the whole report of a speaker", "node", node, "detail", r.Unread)
+		}
+	}
+}
+
 func (s *snapshots) editedWithin(d time.Duration) bool {
 	edited := s.edited.Load()
 	return edited != nil && time.Since(*edited) < d
@@ -212,6 +230,7 @@ func (s *snapshots) read(ctx context.Context) error {
 	latest := s.latest.Load()
 	edited := latest == nil || latest.poolChanges != poolChanges || latest.otherChanges != otherChanges
 	next.addNodes(nodes.Items, states.Items, sessions.Items)
+	s.logUnread(next.states)
 	objects.Surroundings = s.look(ctx, edited, next)
 	next.objects.Surroundings = objects.Surroundings
 	if edited || objects.APIAddressesUnknown != latest.objects.APIAddressesUnknown || !maps.Equal(objects.ClusterAddresses(nil), latest.objects.ClusterAddresses(nil)) ||

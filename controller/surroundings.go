@@ -40,7 +40,7 @@ func (s *snapshots) forgetSpeakers(next *snapshot) {
 	hosts, unheard := maps.Clone(s.surroundings.Hosts), map[lb.NodeName]time.Time{} // earlier snapshots share the map
 	for node := range hosts {
 		switch since, known := s.unheard[node]; {
-		case kube.Message(next.states[node], lb.HostReport) != "":
+		case next.states[node].Host != nil:
 		case !known:
 			unheard[node] = time.Now()
 			time.AfterFunc(hostLife, s.changed.Notify)

@@ -7,18 +7,16 @@ import (
 	"testing/synctest"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 func TestAReportOutlastsOnlyARestartOfItsSpeaker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &snapshots{changed: wake.New()}
 		s.surroundings.Hosts = map[lb.NodeName]lb.Host{"restarts": {}, "gone": {}}
-		next := &snapshot{states: map[lb.NodeName]v1beta1.ConfigurationStateStatus{}}
+		next := &snapshot{states: map[lb.NodeName]report.Node{}}
 		check := func(want ...lb.NodeName) {
 			t.Helper()
 			s.forgetSpeakers(next)
@@ -30,7 +28,7 @@ func TestAReportOutlastsOnlyARestartOfItsSpeaker(t *testing.T) {
 
 		time.Sleep(hostLife - time.Second)
 		check("gone", "restarts")
-		next.states["restarts"] = v1beta1.ConfigurationStateStatus{Conditions: []metav1.Condition{{Type: string(lb.HostReport), Message: "a report"}}}
+		next.states["restarts"] = report.Node{Host: &lb.Host{}}
 
 		<-s.changed
 		check("restarts")

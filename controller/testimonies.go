@@ -6,10 +6,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/controller/deadpods"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // reportLife is how long an unchanged report counts. A speaker withdraws its report earlier, unless it has stopped.
@@ -20,21 +20,21 @@ type testimonies map[lb.NodeName]testimony
 
 // testimony is the word of one speaker, with the time at which this replica first saw it.
 type testimony struct {
-	text string
-	seen time.Time
+	silences []lb.Silence
+	seen     time.Time
 }
 
 // judge takes the current reports, and returns the verdict.
-func (t *testimonies) judge(nodes []corev1.Node, roster lb.Roster, states map[lb.NodeName]v1beta1.ConfigurationStateStatus, now time.Time) deadpods.Verdict {
+func (t *testimonies) judge(nodes []corev1.Node, roster lb.Roster, states map[lb.NodeName]report.Node, now time.Time) deadpods.Verdict {
 	reports, silences := testimonies{}, map[lb.NodeName][]lb.Silence{}
 	for witness, state := range states {
 		r := (*t)[witness]
-		if text := kube.Message(state, lb.SilentNodes); text != r.text {
-			r = testimony{text, now}
+		if !slices.Equal(state.Silences, r.silences) {
+			r = testimony{state.Silences, now}
 		}
 		reports[witness], silences[witness] = r, nil
 		if now.Sub(r.seen) < reportLife {
-			silences[witness] = lb.ParseSilences(r.text)
+			silences[witness] = r.silences
 		}
 	}
 	*t = reports

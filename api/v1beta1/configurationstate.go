@@ -17,7 +17,17 @@ type ConfigurationState struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
+	// +optional
+	Spec   ConfigurationStateSpec   `json:"spec,omitzero"`
 	Status ConfigurationStateStatus `json:"status,omitempty"`
+}
+
+// ConfigurationStateSpec holds what the controller asks of a speaker. Users do not set it.
+type ConfigurationStateSpec struct {
+	// Probe is the last request to probe addresses. The answer is in status.node.probe.
+	//
+	// +optional
+	Probe *ProbeRequest `json:"probe,omitempty"`
 }
 
 // ConfigurationResult is the result of the validation.
@@ -57,6 +67,11 @@ type ConfigurationStateStatus struct {
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
+
+	// Node is the report of a speaker about its node, for programs. The conditions repeat it for people.
+	//
+	// +optional
+	Node *NodeReport `json:"node,omitempty"`
 }
 
 // ConfigurationStateList is a list of ConfigurationStates.

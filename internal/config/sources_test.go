@@ -27,8 +27,15 @@ func reporting(networks ...string) config.Surroundings {
 	s := config.Surroundings{Hosts: map[lb.NodeName]lb.Host{}}
 	for i, text := range networks {
 		node := lb.NodeName(fmt.Sprint("node", i+1))
-		list, _ := lb.SplitNetworks(text)
-		s.Hosts[node], s.Voters = lb.ParseHost(lb.Host{Networks: list}.String()), append(s.Voters, node)
+		var host lb.Host
+		for item := range strings.SplitSeq(text, ", ") {
+			var n lb.Network
+			if err := n.UnmarshalText([]byte(item)); err == nil {
+				host.Networks = append(host.Networks, n.Masked())
+			}
+		}
+		s.Hosts[node] = host
+		s.Voters = append(s.Voters, node)
 	}
 	return s
 }
@@ -244,16 +251,16 @@ func TestAPoolPrefersTheMainLinkOfTheNodes(t *testing.T) {
 }
 
 func TestProxiesThatCannotUseTheAddressesOfNodes(t *testing.T) {
-	for report, want := range map[string]string{
-		"kube-proxy uses IPVS":                     "proxyUsesIPVS: kube-proxy is in IPVS mode on a",
-		"kube-proxy uses IPVS\nlink kube-dummy-if": "proxyUsesIPVS: the service proxy of kube-router runs on a",
-		"link cilium_host":                         "addressesFound: the addresses of a; warning: Cilium runs on a: in place of kube-proxy, its versions 1.19.0 to 1.19.4",
+	for host, want := range map[*lb.Host]string{
+		{IPVS: true}:                   "proxyUsesIPVS: kube-proxy is in IPVS mode on a",
+		{IPVS: true, KubeRouter: true}: "proxyUsesIPVS: the service proxy of kube-router runs on a",
+		{Cilium: true}:                 "addressesFound: the addresses of a; warning: Cilium runs on a: in place of kube-proxy, its versions 1.19.0 to 1.19.4",
 	} {
 		o := config.Objects{
 			Pools: []v1beta1.IPAddressPool{poolWith(t, "nodes", "nodeAddresses: {}")},
 			Nodes: []lb.Node{{Name: "a", Addresses: []netip.Addr{netip.MustParseAddr("10.0.0.1")}}},
 		}
-		o.Hosts = map[lb.NodeName]lb.Host{"a": lb.ParseHost(report)}
+		o.Hosts = map[lb.NodeName]lb.Host{"a": *host}
 		c, _ := config.Parse(o)
 		found := o.Find(c.Pools[0])
 		if got := fmt.Sprint(found.Reason, ": ", found.Message); !strings.HasPrefix(got, want) {

@@ -11,6 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // Cluster holds the objects of a cluster that the user may read.
@@ -23,8 +24,8 @@ type Cluster struct {
 	// NodeIPs maps each InternalIP to its node.
 	NodeIPs map[netip.Addr]lb.NodeName
 	Pods    []corev1.Pod
-	// States are the ConfigurationStates of the speakers.
-	States   map[lb.NodeName]v1beta1.ConfigurationStateStatus
+	// States are the reports in the ConfigurationStates of the speakers.
+	States   map[lb.NodeName]report.Node
 	Sessions []v1beta1.BGPSessionState
 	Services []Service
 	// If the user asks about one Service, the next four fields may lack the data of the other Services.

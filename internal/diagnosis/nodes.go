@@ -4,15 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // Health rates a state for display: good, bad or unknown.
@@ -55,15 +52,18 @@ func (d *Diagnosis) nodeSummaries() []NodeSummary {
 		if out[i].Health == Bad {
 			continue // the last report of the speaker is stale
 		}
-		report, reported := d.view.Reports[n.Name]
-		out[i].Networks = report.Networks
-		if c := findReport(d.States[n.Name], lb.PauseTolerance); c != nil {
-			out[i].PauseTolerance, out[i].PauseToleranceOrigin, _ = strings.Cut(c.Message, ": ")
+		r := d.States[n.Name]
+		if r.Links != nil {
+			out[i].Networks = r.Links.Networks
+		}
+		if t := r.PauseTolerance; t != nil {
+			out[i].PauseTolerance = t.Duration.String()
+			out[i].PauseToleranceOrigin = t.Origin
 		}
 		switch {
-		case findReport(d.States[n.Name], lb.SpeakersUnreachable) != nil:
+		case len(r.Problems[lb.SpeakersUnreachable]) > 0:
 			out[i].OtherSpeakers = "some not reached"
-		case reported:
+		case r.Links != nil:
 			out[i].OtherSpeakers = "all reached"
 		}
 	}
@@ -113,32 +113,14 @@ func (n NodeSummary) DescribeNetworks() string {
 	return strings.Join(out, ", ")
 }
 
-// findReport returns the speaker's condition that has the given reason, or nil.
-func findReport(state v1beta1.ConfigurationStateStatus, reason lb.Reason) *metav1.Condition {
-	i := slices.IndexFunc(state.Conditions, func(c metav1.Condition) bool { return lb.Explain(c.Reason).Reason == reason })
-	if i < 0 {
-		return nil
-	}
-	return &state.Conditions[i]
-}
-
-// notForwarded matches a speaker's report that its node does not forward packets of one IP family. The submatch is the first affected address.
-var notForwarded = regexp.MustCompile(`packets for (\S+) are not forwarded`)
-
 // forwardingFailure returns why a node might not forward packets for an address that it announces. The reason is empty if no failure is reported.
-func forwardingFailure(state v1beta1.ConfigurationStateStatus, a netip.Addr) (lb.Reason, string) {
-	if c := findReport(state, lb.ProxyFailed); c != nil {
-		return lb.ProxyFailed, c.Message
+func forwardingFailure(r report.Node, a netip.Addr) (lb.Reason, string) {
+	if r.ProxyDown {
+		return lb.ProxyFailed, strings.Join(r.Problems[lb.ProxyFailed], "\n")
 	}
-	if c := findReport(state, lb.NodeMisconfigured); c != nil {
-		for message := range strings.SplitSeq(c.Message, "\n") {
-			found := notForwarded.FindStringSubmatch(message)
-			if found == nil {
-				continue
-			}
-			if other, err := netip.ParseAddr(found[1]); err == nil && other.Is4() == a.Is4() {
-				return lb.NodeMisconfigured, message
-			}
+	for _, u := range r.Unforwarded {
+		if u.Address.Is4() == a.Is4() {
+			return lb.NodeMisconfigured, u.Message
 		}
 	}
 	return "", ""
@@ -152,8 +134,8 @@ func nodeProblems(c Cluster, reasons ...lb.Reason) []Problem {
 		var found []string
 		for _, node := range slices.Sorted(maps.Keys(c.States)) {
 			ready, known := c.Ready[node]
-			if condition := findReport(c.States[node], reason); condition != nil && (ready || !known) {
-				for message := range strings.SplitSeq(condition.Message, "\n") {
+			if ready || !known {
+				for _, message := range c.States[node].Problems[reason] {
 					found = append(found, fmt.Sprintf("%s: %s", node, message))
 				}
 			}

@@ -8,9 +8,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // Explanation says why clients can reach a Service, or why they cannot.
@@ -113,7 +113,7 @@ func describeAnnounced(s Service, addresses []Address) (text string, unknown boo
 }
 
 // whyNotForwarded returns why packets might not reach the pods of an announced Service. It returns nil if no node reports such a problem.
-func whyNotForwarded(states map[lb.NodeName]v1beta1.ConfigurationStateStatus, s Service, addresses []Address) *Problem {
+func whyNotForwarded(states map[lb.NodeName]report.Node, s Service, addresses []Address) *Problem {
 	for _, a := range addresses {
 		for _, node := range append([]lb.NodeName{a.Layer2, a.OwnedBy}, a.BGP...) {
 			if reason, message := forwardingFailure(states[node], a.Address); reason != "" {

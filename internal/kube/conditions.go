@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -35,7 +34,7 @@ func SetConditions(o client.Object, want ...Condition) {
 			continue
 		}
 		meta.SetStatusCondition(all, metav1.Condition{
-			Type: c.Type, Status: c.Status, Reason: inCamelCase(c.Reason), Message: c.Message, ObservedGeneration: o.GetGeneration(),
+			Type: c.Type, Status: c.Status, Reason: c.Reason.InCamelCase(), Message: c.Message, ObservedGeneration: o.GetGeneration(),
 		})
 	}
 }
@@ -81,13 +80,4 @@ func conditionsOf(o client.Object) *[]metav1.Condition {
 		return &o.Status.Conditions
 	}
 	panic(fmt.Sprintf("%T has no conditions", o))
-}
-
-// inCamelCase returns a reason in the spelling that conditions use: "NoMatchingPool" for noMatchingPool.
-func inCamelCase(r lb.Reason) string {
-	words := strings.Fields(string(r))
-	for i, w := range words {
-		words[i] = strings.ToUpper(w[:1]) + w[1:]
-	}
-	return strings.Join(words, "")
 }

@@ -4,14 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/go-kit/log"
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -22,6 +20,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // LabelNodeName is the label of a speaker's ConfigurationState that names its node.
@@ -70,13 +69,17 @@ type ConfigurationState struct {
 	guard     *status.Guard
 	// look gets each version of the object.
 	look func(client.Object)
+	// annotated signals a version with a request in the annotation.
+	annotated wake.Signal
 
-	mu           sync.Mutex
-	reported     bool
-	problems     []lb.Problem
-	nodeProblems nodeProblems
-	// facts are the conditions that describe the node, by type.
-	facts map[string]metav1.Condition
+	mu       sync.Mutex
+	reported bool
+	problems []lb.Problem
+	// node is the report of a speaker, and missingGuards that of the controller.
+	node          report.Node
+	missingGuards []string
+	// fieldsRefused means that the last write has found a CRD without status.node.
+	fieldsRefused bool
 }
 
 // NewConfigurationState returns a ConfigurationState that writes nothing before the first Report.
@@ -84,7 +87,7 @@ func NewConfigurationState(l log.Logger, c cluster.Cluster, guard *status.Guard,
 	return &ConfigurationState{
 		Reporter: r, logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, changed: wake.New(),
 		watch: statusWatch{logger: l, cluster: c, namespace: namespace, kind: &v1beta1.ConfigurationState{}},
-		guard: guard, nodeProblems: nodeProblems{}, facts: map[string]metav1.Condition{}, look: func(client.Object) {},
+		guard: guard, look: func(client.Object) {}, annotated: wake.New(),
 	}
 }
 
@@ -99,7 +102,11 @@ func (s *ConfigurationState) Report(problems []lb.Problem) {
 // Start keeps the object up to date with the last Report until ctx ends. It waits while the CRD is missing: MetalLB before 0.15.3 lacks this CRD.
 func (s *ConfigurationState) Start(ctx context.Context) error {
 	return s.watch.run(ctx, func(o client.Object) { s.look(o); s.changed.Notify() }, func() {
-		KeepWritten(ctx, s.Name, s.changed, s.write, log.With(s.logger, "kind", "ConfigurationState"))
+		logger := log.With(s.logger, "kind", "ConfigurationState")
+		var remover sync.WaitGroup
+		remover.Go(func() { KeepWritten(ctx, s.Name, s.annotated, s.removeLegacyRequest, logger) })
+		KeepWritten(ctx, s.Name, s.changed, s.write, logger)
+		remover.Wait()
 	})
 }
 
@@ -140,7 +147,7 @@ func (s *ConfigurationState) writeDifference(ctx context.Context, d stateDiffere
 		}
 	}
 	if d.status {
-		if _, err := s.apply(ctx, "status", d.want); err != nil {
+		if err := s.applyStatus(ctx, d.want); err != nil {
 			return outcome, err
 		}
 	}
@@ -161,13 +168,14 @@ func (d stateDifference) content() string {
 	for _, c := range d.want.Conditions {
 		fmt.Fprintf(&text, "%s %s %q\n", c.Type, c.Status, c.Message)
 	}
-	return text.String()
+	fields, _ := json.Marshal(d.want.Node) // strings and numbers always have a JSON form
+	return text.String() + string(fields)
 }
 
 // compare reads the object, and compares it with the last reports. There is no difference before the first Report.
 func (s *ConfigurationState) compare(ctx context.Context, source client.Reader) (stateDifference, error) {
 	s.mu.Lock()
-	reported, problems, nodeProblems, facts := s.reported, s.problems, maps.Clone(s.nodeProblems), maps.Clone(s.facts)
+	reported, problems := s.reported, s.problems
 	s.mu.Unlock()
 	if !reported {
 		return stateDifference{}, nil
@@ -178,13 +186,10 @@ func (s *ConfigurationState) compare(ctx context.Context, source client.Reader) 
 		return stateDifference{}, err
 	}
 	want := s.status(problems, stored.Status)
-	nodeProblems.addTo(&want, stored.Status.Conditions)
-	for _, name := range slices.Sorted(maps.Keys(facts)) {
-		addCondition(&want, stored.Status.Conditions, facts[name])
-	}
+	s.addReport(&want, stored.Status)
 	deleted := err != nil
 	return stateDifference{
-		deleted: deleted, metadata: deleted || !s.owns(&stored), status: !equality.Semantic.DeepEqual(want, stored.Status), want: want,
+		deleted: deleted, metadata: deleted || !s.owns(&stored), status: !s.isStored(want, stored.Status), want: want,
 	}, nil
 }
 
@@ -253,20 +258,5 @@ func Summary(problems []lb.Problem) string {
 	for i, p := range problems {
 		lines[i] = p.String()
 	}
-	return Lines("configuration error: ", lines)
-}
-
-// longestMessage is the maximum length of a metav1.Condition message, in characters. A text of at most this many bytes always fits.
-const longestMessage = 32768
-
-// Lines joins lines into a text that fits into the message of a condition. If the text is too long, it ends with the number of omitted lines.
-func Lines(beginning string, lines []string) string {
-	if text := beginning + strings.Join(lines, "\n"); len(text) <= longestMessage {
-		return text
-	}
-	kept, text := 0, []byte(beginning)
-	for room := longestMessage - len("… and 1000000 more"); len(text)+len(lines[kept]) < room; kept++ {
-		text = append(append(text, lines[kept]...), '\n')
-	}
-	return fmt.Sprintf("%s… and %d more", text, len(lines)-kept)
+	return lb.Lines("configuration error: ", lines)
 }

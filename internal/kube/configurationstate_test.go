@@ -21,6 +21,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 func (c *statusCluster) state(t *testing.T, name string) v1beta1.ConfigurationState {
@@ -73,8 +74,8 @@ func TestAConfigurationStateShowsProblemsOfTheNode(t *testing.T) {
 		start(s.Start)
 		s.Report(nil)
 		valid := metav1.Condition{Type: "configReconcilerValid", Status: metav1.ConditionTrue, Reason: "Reconciled"}
-		s.SetNodeProblems(lb.SpeakersUnreachable, []string{"no answer from b", "no answer from c"})
-		s.SetNodeProblems(lb.NodeMisconfigured, []string{"no forwarding"})
+		s.SetNodeProblems(lb.SpeakersUnreachable, []kube.NodeProblem{{Message: "no answer from b"}, {Message: "no answer from c"}})
+		s.SetNodeProblems(lb.NodeMisconfigured, []kube.NodeProblem{{Message: "no forwarding"}})
 		reach := "no answer from b\nno answer from c"
 		wantStatus(t, c.state(t, "speaker-node-a").Status, v1beta1.ConfigurationStateStatus{
 			Result: v1beta1.ConfigurationValid,
@@ -97,7 +98,7 @@ func TestChangingProblemsOfTheNodeAreNoContest(t *testing.T) {
 		start(s.Start)
 		s.Report(nil)
 		synctest.Wait()
-		wantImmediateWrites(t, c, func(n int) { s.SetNodeProblems(lb.NodeMisconfigured, []string{strconv.Itoa(n)}) })
+		wantImmediateWrites(t, c, func(n int) { s.SetNodeProblems(lb.NodeMisconfigured, []kube.NodeProblem{{Message: strconv.Itoa(n)}}) })
 	})
 }
 
@@ -116,7 +117,7 @@ func TestAConfigurationStateShowsTheNetworksOfTheNode(t *testing.T) {
 			},
 			{nil, metav1.Condition{Type: "connected", Status: metav1.ConditionFalse, Reason: "NoUsableLink", Message: "the node has no usable network interface"}},
 		} {
-			s.SetNetworks(test.networks)
+			s.UpdateNode(func(n *report.Node) { n.Links = &report.Links{Networks: test.networks} })
 			wantStatus(t, c.state(t, "speaker-node-a").Status, v1beta1.ConfigurationStateStatus{
 				Result: v1beta1.ConfigurationValid, Conditions: []metav1.Condition{{Type: "configReconcilerValid", Status: metav1.ConditionTrue, Reason: "Reconciled"}, test.want},
 			})
@@ -171,7 +172,7 @@ func TestTheSummaryEndsWithTheNumberOfProblemsLeftOut(t *testing.T) {
 
 func wantStatus(t *testing.T, got, want v1beta1.ConfigurationStateStatus) {
 	t.Helper()
-	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(metav1.Condition{}, "LastTransitionTime")); diff != "" {
+	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(metav1.Condition{}, "LastTransitionTime"), cmpopts.IgnoreFields(got, "Node")); diff != "" {
 		t.Errorf("status (-want +got):\n%s", diff)
 	}
 }

@@ -24,11 +24,6 @@ const annotationDeadPods = "remove-dead-pods"
 // markReason is the reason of the condition Ready of a pod that Herald has taken out. The admission policy in config/deadpods names it, too.
 const markReason = "HeraldNodeSilent"
 
-// SetSilences sets the nodes that this speaker has lost, or has found again. It does not block.
-func (s *ConfigurationState) SetSilences(all []lb.Silence) {
-	s.setMessage(lb.SilentNodes, lb.JoinSilences(all))
-}
-
 // deadPodsChoice reads the annotation of a Service. An unknown value opts out, and gives a warning.
 func deadPodsChoice(svc *corev1.Service) (in, out bool, warning string) {
 	value, _ := annotation(svc, annotationDeadPods, &lb.Request{})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // PauseTolerance is the annotation of a Node that says how long the other nodes wait for it while it is silent.
@@ -42,18 +43,18 @@ func isTrue(n *corev1.Node, condition corev1.NodeConditionType) bool {
 	})
 }
 
-// SpeakerStates returns the status of each speaker's ConfigurationState, keyed by node name. It needs the Nodes because the label of a
+// SpeakerStates returns the report of each speaker, keyed by node name. It needs the Nodes because the label of a
 // ConfigurationState may hold a shortened node name.
-func SpeakerStates(states []v1beta1.ConfigurationState, nodes []corev1.Node) map[lb.NodeName]v1beta1.ConfigurationStateStatus {
+func SpeakerStates(states []v1beta1.ConfigurationState, nodes []corev1.Node) map[lb.NodeName]report.Node {
 	names := map[string]lb.NodeName{}
 	for i := range nodes {
 		name := lb.NodeName(nodes[i].Name)
 		names[NodeLabel(name)] = name
 	}
-	out := map[lb.NodeName]v1beta1.ConfigurationStateStatus{}
+	out := map[lb.NodeName]report.Node{}
 	for i := range states {
 		if label := states[i].Labels[LabelNodeName]; label != "" {
-			out[cmp.Or(names[label], lb.NodeName(label))] = states[i].Status
+			out[cmp.Or(names[label], lb.NodeName(label))] = report.Decode(&states[i])
 		}
 	}
 	return out

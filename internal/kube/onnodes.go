@@ -34,6 +34,3 @@ func nodePool(svc *corev1.Service) lb.PoolName {
 	}
 	return ""
 }
-
-// SetHost sets the report about this node. It does not block.
-func (s *ConfigurationState) SetHost(h lb.Host) { s.setMessage(lb.HostReport, h.String()) }

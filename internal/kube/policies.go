@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/internal/lb"
 )
 
 // ErrUnconfined means that the API server accepts a request that one of Herald's admission policies must refuse.
@@ -42,9 +41,4 @@ func refusedByPolicy(answer error, message string) error {
 		return nil
 	}
 	return fmt.Errorf("test the admission policy: %w", answer)
-}
-
-// SetMissingGuards sets the guards of the controller that do not work. It does not block.
-func (s *ConfigurationState) SetMissingGuards(messages []string) {
-	s.setMessage(lb.GuardMissing, Lines("", messages))
 }

@@ -3,6 +3,7 @@ package kube
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"sync"
 
 	"github.com/go-kit/log"
@@ -64,6 +65,8 @@ type NodeProblem struct {
 	ID string
 	// Service is the Service that gets the event. If it is nil, the Node gets the event.
 	Service *corev1.ObjectReference
+	// Unforwarded is set if the problem is that the kernel does not forward the packets for this address. The reason is then NodeMisconfigured.
+	Unforwarded netip.Addr
 }
 
 // ReportNode takes the full list of this node's current problems for one reason.
@@ -79,11 +82,7 @@ func (r *ProblemReporter) ReportNode(reason lb.Reason, problems []NodeProblem) {
 		}
 		logger.Log("msg", "problem of this node")
 	}
-	messages := make([]string, len(problems))
-	for i, p := range problems {
-		messages[i] = p.Message
-	}
-	r.state.SetNodeProblems(reason, messages)
+	r.state.SetNodeProblems(reason, problems)
 }
 
 // newProblems returns the problems that were not in the last report with this reason. It remembers all problems for the next call.

@@ -57,16 +57,3 @@ func (n *Network) UnmarshalText(text []byte) error {
 
 // JoinNetworks returns "eth0 192.0.2.1/24, eth0 2001:db8::1/64".
 func JoinNetworks(networks []Network) string { return join(networks, ", ", Network.String) }
-
-// SplitNetworks parses the result of JoinNetworks.
-func SplitNetworks(text string) ([]Network, error) {
-	var out []Network
-	for part := range strings.SplitSeq(text, ", ") {
-		var n Network
-		if err := n.UnmarshalText([]byte(part)); err != nil {
-			return nil, err
-		}
-		out = append(out, n)
-	}
-	return out, nil
-}

@@ -19,8 +19,7 @@ const (
 	StatusContested        Reason = "statusContested"
 )
 
-// Reasons for conflicts with other machines. Probed, AddressConflicts and Gateways are conditions of speakers, whose messages come from
-// [ProbeResult.String], [JoinConflicts] and [JoinAddresses].
+// Reasons for conflicts with other machines. Probed, AddressConflicts and Gateways are conditions of speakers.
 const (
 	AddressInUse     Reason = "addressInUse"
 	ClusterAddress   Reason = "clusterAddress"
@@ -32,8 +31,7 @@ const (
 	Gateways         Reason = "gateways"
 )
 
-// Reasons for pools that get their addresses from the nodes or their networks. HostReport is a condition of speakers, whose message comes
-// from [Host.String].
+// Reasons for pools that get their addresses from the nodes or their networks. HostReport is a condition of speakers.
 const (
 	AddressesFound    Reason = "addressesFound"
 	NoMatchingNetwork Reason = "noMatchingNetwork"
@@ -73,10 +71,10 @@ const (
 // Connected means that a speaker can announce addresses in at least one network.
 const Connected Reason = "connected"
 
-// NetworksLost means that links of a speaker's node have no carrier, or reach no other node. The message is NetworksLostPrefix and the networks.
+// NetworksLost means that links of a speaker's node have no carrier, or reach no other node.
 const NetworksLost Reason = "networksLost"
 
-// ForwardingOff means that the kernel of a speaker's node does not forward packets. The message is ForwardingOffPrefix and the sysctls.
+// ForwardingOff means that the kernel of a speaker's node does not forward packets.
 const ForwardingOff Reason = "forwardingOff"
 
 // PauseTolerance tells how long the other nodes wait for a speaker's node while it is silent. The message is a duration, a colon and its origin.
@@ -87,12 +85,6 @@ const GuardMissing Reason = "guardMissing"
 
 // InvalidPauseTolerance means that the annotation metallb.io/pause-tolerance of a Node has an invalid value.
 const InvalidPauseTolerance Reason = "invalidPauseTolerance"
-
-// The beginnings of messages that the controller and the plugin parse.
-const (
-	NetworksLostPrefix  = "no connection on "
-	ForwardingOffPrefix = "these sysctls are 0: "
-)
 
 // NodeProblems means that a speaker reports at least one problem that is not an error in the configuration.
 const NodeProblems Reason = "nodeProblems"

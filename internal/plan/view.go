@@ -3,14 +3,10 @@ package plan
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // View holds all inputs for the decisions of one node, except the Services. [NewView] builds it.
@@ -41,35 +37,23 @@ type View struct {
 // DefaultDrainTime is the default of View.DrainTime.
 const DefaultDrainTime = 10 * time.Minute
 
-// NewView returns the View that follows from the objects of a cluster, if the speakers run with their default flags. The argument "states" holds the
-// ConfigurationStates of the speakers, and may be nil. The order of the arguments' elements does not matter.
+// NewView returns the View that follows from the objects of a cluster, if the speakers run with their default flags. The argument "reports" holds the
+// reports of the speakers, and may be nil. The order of the arguments' elements does not matter.
 //
 // The caller adds what only it knows: which speakers are alive, their flags, and the links of its own node.
-func NewView(c lb.Config, nodes []lb.Node, states map[lb.NodeName]v1beta1.ConfigurationStateStatus) View {
+func NewView(c lb.Config, nodes []lb.Node, reports map[lb.NodeName]report.Node) View {
 	nodes = slices.Clone(nodes)
 	slices.SortFunc(nodes, func(a, b lb.Node) int { return cmp.Compare(a.Name, b.Name) })
-	return View{Config: c, Nodes: nodes, Reports: reportsOf(states), DrainTime: DefaultDrainTime}
+	return View{Config: c, Nodes: nodes, Reports: reportsOf(reports), DrainTime: DefaultDrainTime}
 }
 
 // reportsOf returns the networks and kube-proxy state of each node. MetalLB's speakers report nothing.
-func reportsOf(states map[lb.NodeName]v1beta1.ConfigurationStateStatus) map[lb.NodeName]Report {
+func reportsOf(reports map[lb.NodeName]report.Node) map[lb.NodeName]Report {
 	out := map[lb.NodeName]Report{}
-	for node, state := range states {
-		connected := meta.FindStatusCondition(state.Conditions, string(lb.Connected))
-		if connected == nil {
-			continue
+	for node, r := range reports {
+		if l := r.Links; l != nil {
+			out[node] = Report{Networks: l.Networks, ProxyDown: r.ProxyDown, Lost: l.Lost, NotForwarding: l.NotForwarding}
 		}
-		report := Report{Networks: []lb.Network{}, ProxyDown: meta.IsStatusConditionTrue(state.Conditions, string(lb.ProxyFailed))}
-		if connected.Status == metav1.ConditionTrue {
-			report.Networks, _ = lb.SplitNetworks(connected.Message) // nil means that the networks are unknown
-		}
-		if lost := meta.FindStatusCondition(state.Conditions, string(lb.NetworksLost)); lost != nil {
-			report.Lost, _ = lb.SplitNetworks(strings.TrimPrefix(lost.Message, lb.NetworksLostPrefix))
-		}
-		if off := meta.FindStatusCondition(state.Conditions, string(lb.ForwardingOff)); off != nil {
-			report.NotForwarding = strings.Split(strings.TrimPrefix(off.Message, lb.ForwardingOffPrefix), ", ")
-		}
-		out[node] = report
 	}
 	return out
 }

@@ -38,7 +38,7 @@ const (
 var (
 	apis   = []string{"api/v1beta1", "api/v1beta2"}
 	common = []string{"internal/kube/access", "internal/kube/status", "internal/kube", "internal/process/logging", "internal/process/metrics", "internal/process", "internal/net/link"}
-	core   = []string{"internal/lb", "internal/config", "internal/report/event"}
+	core   = []string{"internal/lb", "internal/config", "internal/report", "internal/report/event"}
 )
 
 // rules says what each package may import. The control loops of the controller and of the speaker have the rule of their program: see ruleOf.
@@ -52,7 +52,8 @@ var rules = map[string]rule{
 	"internal/config":              {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, []string{"internal/lb"})},
 	"internal/controller/deadpods": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
 	"internal/ipam":                {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
-	"internal/plan":                {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb"}},
+	"internal/plan":                {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/report"}},
+	"internal/report":              {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb"}},
 
 	"internal/l2/conflict":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
 	"internal/l2/ownership": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/l2/conflict"}},
@@ -80,7 +81,7 @@ var rules = map[string]rule{
 	"internal/diagnosis/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/diagnosis", "internal/kube", "internal/kube/access"}},
 	"internal/diagnosis/statuspage":    {reason: "it only shows the results of internal/diagnosis", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/diagnosis/clusterreader"}},
 
-	"internal/kube":               {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/report/event", "internal/controller/deadpods", "internal/kube/access", "internal/kube/status"})},
+	"internal/kube":               {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/report", "internal/report/event", "internal/controller/deadpods", "internal/kube/access", "internal/kube/status"})},
 	"internal/controller/webhook": {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/kube/access", "internal/kube/status"})},
 	"internal/kube/status":        {reason: ioPackage, mayImport: []string{"internal/lb"}},
 	"internal/controller/leader":  {reason: ioPackage, mayImport: []string{"internal/kube/access"}},

@@ -48,8 +48,7 @@ func TestJudge(t *testing.T) {
 			reports := map[lb.NodeName][]lb.Silence{}
 			for r := range strings.FieldsSeq(tc.reports) {
 				witness, node := lb.NodeName(r[:1]), strings.ToLower(r[1:])
-				text := lb.JoinSilences(append(reports[witness], lb.Silence{Node: lb.NodeName(node), For: time.Second, Over: node != r[1:]}))
-				reports[witness] = lb.ParseSilences("a line of a later version\n" + text)
+				reports[witness] = append(reports[witness], lb.Silence{Node: lb.NodeName(node), For: time.Second, Over: node != r[1:]})
 			}
 			v, lost, back := Judge(ready, roster, reports), "", ""
 			for _, l := range v.Lost {

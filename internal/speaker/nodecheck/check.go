@@ -85,7 +85,7 @@ func (c *Check) report(links []lb.Link, addresses []serviceAddress) {
 	found := append(notAnswering(c.deps.Layer2.Announcer.Silent()), nodeProblems(settings, links, addresses)...)
 	problems := make([]kube.NodeProblem, len(found))
 	for i, p := range found {
-		problems[i] = kube.NodeProblem{ID: p.setting, Message: p.message}
+		problems[i] = kube.NodeProblem{ID: p.setting, Message: p.message, Unforwarded: p.unforwarded}
 		if svc := c.deps.Services.Get(p.service); svc != nil {
 			problems[i].Service = reporter.ServiceReference(&svc.Service)
 		}

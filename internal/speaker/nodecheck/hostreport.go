@@ -12,6 +12,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // HostSettings are the speaker's settings that the controller has to know.
@@ -51,7 +52,8 @@ func (h *HostReport) report(ctx context.Context, askAgain bool) {
 	if h.links.Ready() && h.nodes.Get(ctx, client.ObjectKey{Name: string(h.settings.Node)}, &node) == nil {
 		links := h.links.Links()
 		h.proxy.learn(ctx, links, askAgain)
-		h.state.SetHost(describeHost(h.settings, links, kube.Node(&node), h.proxy.inUse(links)))
+		host := describeHost(h.settings, links, kube.Node(&node), h.proxy.inUse(links))
+		h.state.UpdateNode(func(n *report.Node) { n.Host = &host })
 	}
 }
 

@@ -2,10 +2,10 @@ package nodecheck
 
 import (
 	"net/netip"
-	"reflect"
 	"testing"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 func TestDescribeHost(t *testing.T) {
@@ -27,10 +27,7 @@ func TestDescribeHost(t *testing.T) {
 	node := lb.Node{ExternalAddresses: []netip.Addr{netip.MustParseAddr("203.0.113.1"), netip.MustParseAddr("203.0.113.2")}}
 	host := describeHost(HostSettings{GossipPort: 7000}, links, node, true)
 	const want = "kube-proxy uses IPVS\nport TCP/7000\nport UDP/7000\ntranslated address 203.0.113.2\nnetwork eth0 2001:db8:2::/64\nnetwork eth1 192.0.2.0/24"
-	if host.String() != want {
-		t.Errorf("got\n%s\nwant\n%s", host, want)
-	}
-	if read := lb.ParseHost(want + "\nnetwork nonsense\nport TCP/99999"); !reflect.DeepEqual(read, host) {
-		t.Errorf("the controller reads %+v", read)
+	if got := report.Conditions(report.Node{Host: &host})[0].Message; got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

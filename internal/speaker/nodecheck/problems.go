@@ -21,6 +21,8 @@ type nodeProblem struct {
 	service lb.ServiceKey
 	// message describes the problem, its effect, and what to do.
 	message string
+	// unforwarded is the affected address, if the kernel does not forward its packets.
+	unforwarded netip.Addr
 }
 
 // serviceAddress is one address of a Service, as this node sees it.
@@ -122,9 +124,11 @@ func (s nodeSettings) notDelivered(h serviceAddress, links []lb.Link) []nodeProb
 		}
 		if h.addr.Is4() && !link.forwarding {
 			problem("forwarding "+l.Name, "net.ipv4.conf.%s.forwarding is 0: packets for %s are not forwarded to pods. Set net.ipv4.ip_forward to 1", l.Name, h.addr)
+			out[len(out)-1].unforwarded = h.addr
 		}
 		if h.addr.Is6() && !s.forwarding6 {
 			problem("forwarding IPv6", "net.ipv6.conf.all.forwarding is 0: packets for %s are not forwarded to pods. Set this sysctl to 1", h.addr)
+			out[len(out)-1].unforwarded = h.addr
 		}
 		if s.dropsRouted(h.addr, l) {
 			problem("rp_filter "+l.Name, "net.ipv4.conf.%s.rp_filter is 1 and the default route is on %s: packets for %s from clients outside the network of %s are dropped. "+

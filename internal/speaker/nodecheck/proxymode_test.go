@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 func linkWithAddress(name, address string) []lb.Link {
@@ -52,7 +53,7 @@ func TestOtherProxiesAreReported(t *testing.T) {
 	// Released controllers know only the first line, and skip the others.
 	for name, want := range map[string]string{kubeRouterLink: "kube-proxy uses IPVS\nlink kube-dummy-if\n", ciliumLink: "link cilium_host\n"} {
 		host := describeHost(HostSettings{}, linkWithAddress(name, "10.96.0.1/32"), lb.Node{}, false)
-		if text := host.String(); !strings.HasPrefix(text, want) || lb.ParseHost(text).String() != text {
+		if text := report.Conditions(report.Node{Host: &host})[0].Message; !strings.HasPrefix(text, want) {
 			t.Errorf("with %s, the report is %q", name, text)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
+	"github.com/herald-lb/herald/internal/report"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
@@ -74,6 +75,6 @@ func (p *PauseTolerance) Update(nodes []lb.Node, links []lb.Link) time.Duration 
 		}
 	}
 	p.reporter.ReportNodeProblems(lb.InvalidPauseTolerance, problems)
-	p.reporter.State().SetPauseTolerance(tolerance, origin)
+	p.reporter.State().UpdateNode(func(n *report.Node) { n.PauseTolerance = &report.PauseTolerance{Duration: tolerance, Origin: origin} })
 	return tolerance
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +26,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/report"
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
@@ -167,11 +167,15 @@ func (r *Reporter) AddBGP(changes []BGPChange, complete bool) {
 
 // AddLayer2 queues the result of a step. Call it before the announcer gets the result: the announcer may send the first frame immediately.
 func (r *Reporter) AddLayer2(result driver.Result) {
-	if result.Status != nil { // clients wait for this report, so it must not wait for the others
-		r.state.SetSilences(result.Status.Silences)
-	}
-	if s := result.Status; s != nil && s.Started { // new Services wait for this one
-		r.state.SetConflicts(s.Gateways, s.Probed, s.Conflicts)
+	if s := result.Status; s != nil { // clients wait for the silences, and new Services for the probe, so these must not wait for the other reports
+		r.state.UpdateNode(func(n *report.Node) {
+			n.Silences = s.Silences
+			if s.Started {
+				n.Gateways = s.Gateways
+				n.Conflicts = s.Conflicts
+				n.Probe = new(s.Probed)
+			}
+		})
 	}
 	for _, t := range result.Takeovers {
 		if t.Burst && t.Reason != "" {
@@ -256,10 +260,12 @@ func (r *Reporter) reportNode(s ownership.Status) {
 		}
 		return nil
 	}
-	r.state.SetNetworks(masked(s.Networks))
-	r.state.SetNodeProblems(lb.ProxyFailed, only(s.ProxyDown, "the health check of kube-proxy fails: port 10256 on the loopback address"))
-	r.state.SetNodeProblems(lb.ForwardingOff, only(len(s.NotForwarding) > 0, lb.ForwardingOffPrefix+strings.Join(s.NotForwarding, ", ")))
-	r.ReportNodeProblems(lb.NetworksLost, only(len(s.Lost) > 0, lb.NetworksLostPrefix+lb.JoinNetworks(masked(s.Lost))))
+	links := report.Links{Networks: masked(s.Networks), Lost: masked(s.Lost), NotForwarding: s.NotForwarding}
+	r.state.UpdateNode(func(n *report.Node) {
+		n.Links = &links
+		n.ProxyDown = s.ProxyDown
+	})
+	r.ReportNodeProblems(lb.NetworksLost, links.DescribeLost())
 	var omitted []string
 	for _, n := range s.Omitted {
 		omitted = append(omitted, fmt.Sprintf("%s (%s)", n.Addr.Masked(), n.Link))

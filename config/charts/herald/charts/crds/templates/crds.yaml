@@ -1795,6 +1795,39 @@ spec:
             type: string
           metadata:
             type: object
+          spec:
+            description: ConfigurationStateSpec holds what the controller asks of
+              a speaker. Users do not set it.
+            properties:
+              probe:
+                description: Probe is the last request to probe addresses. The answer
+                  is in status.node.probe.
+                properties:
+                  addresses:
+                    description: Addresses are the IP addresses to probe.
+                    items:
+                      maxLength: 45
+                      type: string
+                    maxItems: 128
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  id:
+                    description: ID identifies the request. The speaker answers each
+                      request whose ID differs from that of the one before.
+                    format: int64
+                    type: integer
+                  pace:
+                    description: 'Pace says how much of a link''s budget of frames
+                      the probes may use: Prompt, Measured or AtRest. Any other value
+                      means Prompt.'
+                    maxLength: 32
+                    type: string
+                required:
+                - addresses
+                - id
+                type: object
+                x-kubernetes-map-type: atomic
+            type: object
           status:
             description: ConfigurationStateStatus is the status of a ConfigurationState.
             properties:
@@ -1869,6 +1902,323 @@ spec:
                   ErrorSummary lists the errors in the configuration, one per line. It is empty if the result is Valid. Other problems of a speaker are
                   in the conditions.
                 type: string
+              node:
+                description: Node is the report of a speaker about its node, for programs.
+                  The conditions repeat it for people.
+                properties:
+                  conflicts:
+                    description: Conflicts lists the addresses of Services that other
+                      machines use.
+                    items:
+                      description: ConflictReport is an address that another machine
+                        uses.
+                      properties:
+                        address:
+                          description: Address is the IP address.
+                          maxLength: 45
+                          type: string
+                        mac:
+                          description: MAC is the MAC address of the machine.
+                          maxLength: 59
+                          type: string
+                        node:
+                          description: Node is the name of the machine, if it is a
+                            node.
+                          maxLength: 253
+                          type: string
+                      required:
+                      - address
+                      - mac
+                      type: object
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  gateways:
+                    description: Gateways are the IP addresses of the node's default
+                      gateways.
+                    items:
+                      maxLength: 45
+                      type: string
+                    maxItems: 128
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  host:
+                    description: Host is what pools with nodeAddresses or followNetwork
+                      need to know about the node.
+                    properties:
+                      cilium:
+                        description: Cilium is true if the node has the interface
+                          of Cilium's agent.
+                        type: boolean
+                      ignoresExcludeLabel:
+                        description: IgnoresExcludeLabel is true if the speaker runs
+                          with --ignore-exclude-lb.
+                        type: boolean
+                      ipvs:
+                        description: IPVS is true if the node's proxy adds the addresses
+                          of Services to an interface.
+                        type: boolean
+                      kubeRouter:
+                        description: KubeRouter is true if that proxy is the one of
+                          kube-router.
+                        type: boolean
+                      networks:
+                        description: Networks are the networks in which the node has
+                          an address that is not deprecated.
+                        items:
+                          description: NetworkReport is one network of a node.
+                          properties:
+                            interface:
+                              description: Interface is the name of the network interface.
+                              maxLength: 253
+                              type: string
+                            prefix:
+                              description: Prefix is the network in CIDR notation.
+                                0.0.0.0/0 and ::/0 stand for an interface without
+                                an address of that IP family.
+                              maxLength: 49
+                              type: string
+                          required:
+                          - interface
+                          - prefix
+                          type: object
+                        maxItems: 128
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      ports:
+                        description: Ports are the ports on which the speaker listens.
+                        items:
+                          description: PortReport is a port of a node.
+                          properties:
+                            port:
+                              description: Port is the number of the port.
+                              format: int32
+                              maximum: 65535
+                              minimum: 0
+                              type: integer
+                            protocol:
+                              description: Protocol is TCP or UDP.
+                              maxLength: 32
+                              type: string
+                          required:
+                          - port
+                          - protocol
+                          type: object
+                        maxItems: 128
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      translatedAddresses:
+                        description: TranslatedAddresses are the ExternalIPs of the
+                          node that none of its interfaces has.
+                        items:
+                          maxLength: 45
+                          type: string
+                        maxItems: 128
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
+                  links:
+                    description: Links says where the node can announce addresses.
+                      It is absent while the speaker starts.
+                    properties:
+                      forwardingOff:
+                        description: ForwardingOff lists the sysctls that turn the
+                          forwarding of packets off.
+                        items:
+                          maxLength: 253
+                          type: string
+                        maxItems: 512
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      lostNetworks:
+                        description: LostNetworks are the networks of interfaces that
+                          have no carrier, or reach no other node.
+                        items:
+                          description: NetworkReport is one network of a node.
+                          properties:
+                            interface:
+                              description: Interface is the name of the network interface.
+                              maxLength: 253
+                              type: string
+                            prefix:
+                              description: Prefix is the network in CIDR notation.
+                                0.0.0.0/0 and ::/0 stand for an interface without
+                                an address of that IP family.
+                              maxLength: 49
+                              type: string
+                          required:
+                          - interface
+                          - prefix
+                          type: object
+                        maxItems: 512
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      networks:
+                        description: Networks are the networks in which the node can
+                          announce addresses.
+                        items:
+                          description: NetworkReport is one network of a node.
+                          properties:
+                            interface:
+                              description: Interface is the name of the network interface.
+                              maxLength: 253
+                              type: string
+                            prefix:
+                              description: Prefix is the network in CIDR notation.
+                                0.0.0.0/0 and ::/0 stand for an interface without
+                                an address of that IP family.
+                              maxLength: 49
+                              type: string
+                          required:
+                          - interface
+                          - prefix
+                          type: object
+                        maxItems: 512
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
+                  pauseTolerance:
+                    description: PauseTolerance says how long the other nodes wait
+                      for this node while it is silent.
+                    properties:
+                      duration:
+                        description: Duration is the tolerance, such as "1s".
+                        maxLength: 32
+                        type: string
+                      origin:
+                        description: Origin says where the value comes from.
+                        maxLength: 1024
+                        type: string
+                    required:
+                    - duration
+                    - origin
+                    type: object
+                  pod:
+                    description: Pod is the name of the speaker's pod. If another
+                      pod owns the object, that is an older speaker, which does not
+                      read spec.probe.
+                    maxLength: 253
+                    type: string
+                  probe:
+                    description: Probe answers spec.probe. It is present as soon as
+                      the speaker can probe addresses.
+                    properties:
+                      id:
+                        description: ID is the ID of that request. It is absent before
+                          the first request.
+                        format: int64
+                        type: integer
+                      pendingID:
+                        description: PendingID is the ID of a newer request, whose
+                          frames wait for the budget of an interface.
+                        format: int64
+                        type: integer
+                      progress:
+                        description: Progress grows every few seconds while the speaker
+                          works on that newer request.
+                        format: int64
+                        type: integer
+                      proxies:
+                        description: Proxies are the MAC addresses of machines that
+                          answer for every address. Their answers do not count.
+                        items:
+                          maxLength: 59
+                          type: string
+                        maxItems: 128
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      used:
+                        description: Used lists the addresses of the request that
+                          other machines use.
+                        items:
+                          description: ConflictReport is an address that another machine
+                            uses.
+                          properties:
+                            address:
+                              description: Address is the IP address.
+                              maxLength: 45
+                              type: string
+                            mac:
+                              description: MAC is the MAC address of the machine.
+                              maxLength: 59
+                              type: string
+                            node:
+                              description: Node is the name of the machine, if it
+                                is a node.
+                              maxLength: 253
+                              type: string
+                          required:
+                          - address
+                          - mac
+                          type: object
+                        maxItems: 256
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
+                  proxyDown:
+                    description: ProxyDown is true while the health check of kube-proxy
+                      fails.
+                    type: boolean
+                  silences:
+                    description: Silences lists the other nodes that have stopped
+                      answering in the last minute, or answer again.
+                    items:
+                      description: SilenceReport says that another node has stopped
+                        answering, or answers again.
+                      properties:
+                        milliseconds:
+                          description: Milliseconds is how long the node had been
+                            silent when the speaker reported it.
+                          format: int64
+                          minimum: 0
+                          type: integer
+                        node:
+                          description: Node is the name of the other node.
+                          maxLength: 253
+                          type: string
+                        over:
+                          description: Over is true if the node answers again, and
+                            has not rebooted.
+                          type: boolean
+                      required:
+                      - node
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  unforwarded:
+                    description: Unforwarded names, for each IP family, one announced
+                      address whose packets the kernel does not forward.
+                    items:
+                      description: UnforwardedReport is an address whose packets do
+                        not reach the pods.
+                      properties:
+                        address:
+                          description: Address is the IP address.
+                          maxLength: 45
+                          type: string
+                        message:
+                          description: Message gives the cause and the remedy.
+                          maxLength: 1024
+                          type: string
+                      required:
+                      - address
+                      - message
+                      type: object
+                    maxItems: 2
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  version:
+                    description: Version is the version of this format, currently
+                      1. A later version adds fields, and keeps the meaning of the
+                      others.
+                    format: int32
+                    minimum: 1
+                    type: integer
+                required:
+                - version
+                type: object
+                x-kubernetes-map-type: atomic
               result:
                 description: |-
                   Result is Valid if the whole configuration is valid, Invalid if an object is invalid, and Unknown if the process has

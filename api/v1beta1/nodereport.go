@@ -1,0 +1,286 @@
+package v1beta1
+
+// ProbeRequest asks a speaker whether other machines use some addresses.
+//
+// +structType=atomic
+type ProbeRequest struct {
+	// ID identifies the request. The speaker answers each request whose ID differs from that of the one before.
+	ID int64 `json:"id"`
+
+	// Addresses are the IP addresses to probe.
+	//
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=45
+	// +listType=atomic
+	Addresses []string `json:"addresses"`
+
+	// Pace says how much of a link's budget of frames the probes may use: Prompt, Measured or AtRest. Any other value means Prompt.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	Pace string `json:"pace,omitempty"`
+}
+
+// NodeReport is what a speaker tells the controller and "kubectl herald" about its node.
+//
+// +structType=atomic
+type NodeReport struct {
+	// Version is the version of this format, currently 1. A later version adds fields, and keeps the meaning of the others.
+	//
+	// +kubebuilder:validation:Minimum=1
+	Version int32 `json:"version"`
+
+	// Pod is the name of the speaker's pod. If another pod owns the object, that is an older speaker, which does not read spec.probe.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Pod string `json:"pod,omitempty"`
+
+	// Links says where the node can announce addresses. It is absent while the speaker starts.
+	//
+	// +optional
+	Links *LinksReport `json:"links,omitempty"`
+
+	// ProxyDown is true while the health check of kube-proxy fails.
+	//
+	// +optional
+	ProxyDown bool `json:"proxyDown,omitempty"`
+
+	// Unforwarded names, for each IP family, one announced address whose packets the kernel does not forward.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=2
+	// +listType=atomic
+	Unforwarded []UnforwardedReport `json:"unforwarded,omitempty"`
+
+	// Host is what pools with nodeAddresses or followNetwork need to know about the node.
+	//
+	// +optional
+	Host *HostReport `json:"host,omitempty"`
+
+	// Gateways are the IP addresses of the node's default gateways.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=45
+	// +listType=atomic
+	Gateways []string `json:"gateways,omitempty"`
+
+	// PauseTolerance says how long the other nodes wait for this node while it is silent.
+	//
+	// +optional
+	PauseTolerance *PauseToleranceReport `json:"pauseTolerance,omitempty"`
+
+	// Silences lists the other nodes that have stopped answering in the last minute, or answer again.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=64
+	// +listType=atomic
+	Silences []SilenceReport `json:"silences,omitempty"`
+
+	// Conflicts lists the addresses of Services that other machines use.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=256
+	// +listType=atomic
+	Conflicts []ConflictReport `json:"conflicts,omitempty"`
+
+	// Probe answers spec.probe. It is present as soon as the speaker can probe addresses.
+	//
+	// +optional
+	Probe *ProbeReport `json:"probe,omitempty"`
+}
+
+// LinksReport describes the interfaces on which a node announces addresses.
+type LinksReport struct {
+	// Networks are the networks in which the node can announce addresses.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=512
+	// +listType=atomic
+	Networks []NetworkReport `json:"networks,omitempty"`
+
+	// LostNetworks are the networks of interfaces that have no carrier, or reach no other node.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=512
+	// +listType=atomic
+	LostNetworks []NetworkReport `json:"lostNetworks,omitempty"`
+
+	// ForwardingOff lists the sysctls that turn the forwarding of packets off.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=512
+	// +kubebuilder:validation:items:MaxLength=253
+	// +listType=atomic
+	ForwardingOff []string `json:"forwardingOff,omitempty"`
+}
+
+// NetworkReport is one network of a node.
+type NetworkReport struct {
+	// Interface is the name of the network interface.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	Interface string `json:"interface"`
+
+	// Prefix is the network in CIDR notation. 0.0.0.0/0 and ::/0 stand for an interface without an address of that IP family.
+	//
+	// +kubebuilder:validation:MaxLength=49
+	Prefix string `json:"prefix"`
+}
+
+// UnforwardedReport is an address whose packets do not reach the pods.
+type UnforwardedReport struct {
+	// Address is the IP address.
+	//
+	// +kubebuilder:validation:MaxLength=45
+	Address string `json:"address"`
+
+	// Message gives the cause and the remedy.
+	//
+	// +kubebuilder:validation:MaxLength=1024
+	Message string `json:"message"`
+}
+
+// HostReport describes the addresses, ports and proxy of a node, and the settings of its speaker.
+type HostReport struct {
+	// Networks are the networks in which the node has an address that is not deprecated.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +listType=atomic
+	Networks []NetworkReport `json:"networks,omitempty"`
+
+	// TranslatedAddresses are the ExternalIPs of the node that none of its interfaces has.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=45
+	// +listType=atomic
+	TranslatedAddresses []string `json:"translatedAddresses,omitempty"`
+
+	// Ports are the ports on which the speaker listens.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +listType=atomic
+	Ports []PortReport `json:"ports,omitempty"`
+
+	// IPVS is true if the node's proxy adds the addresses of Services to an interface.
+	//
+	// +optional
+	IPVS bool `json:"ipvs,omitempty"`
+
+	// KubeRouter is true if that proxy is the one of kube-router.
+	//
+	// +optional
+	KubeRouter bool `json:"kubeRouter,omitempty"`
+
+	// Cilium is true if the node has the interface of Cilium's agent.
+	//
+	// +optional
+	Cilium bool `json:"cilium,omitempty"`
+
+	// IgnoresExcludeLabel is true if the speaker runs with --ignore-exclude-lb.
+	//
+	// +optional
+	IgnoresExcludeLabel bool `json:"ignoresExcludeLabel,omitempty"`
+}
+
+// PortReport is a port of a node.
+type PortReport struct {
+	// Protocol is TCP or UDP.
+	//
+	// +kubebuilder:validation:MaxLength=32
+	Protocol string `json:"protocol"`
+
+	// Port is the number of the port.
+	//
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=65535
+	Port int32 `json:"port"`
+}
+
+// PauseToleranceReport is the pause tolerance of a node.
+type PauseToleranceReport struct {
+	// Duration is the tolerance, such as "1s".
+	//
+	// +kubebuilder:validation:MaxLength=32
+	Duration string `json:"duration"`
+
+	// Origin says where the value comes from.
+	//
+	// +kubebuilder:validation:MaxLength=1024
+	Origin string `json:"origin"`
+}
+
+// SilenceReport says that another node has stopped answering, or answers again.
+type SilenceReport struct {
+	// Node is the name of the other node.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	Node string `json:"node"`
+
+	// Milliseconds is how long the node had been silent when the speaker reported it.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	Milliseconds int64 `json:"milliseconds,omitempty"`
+
+	// Over is true if the node answers again, and has not rebooted.
+	//
+	// +optional
+	Over bool `json:"over,omitempty"`
+}
+
+// ConflictReport is an address that another machine uses.
+type ConflictReport struct {
+	// Address is the IP address.
+	//
+	// +kubebuilder:validation:MaxLength=45
+	Address string `json:"address"`
+
+	// MAC is the MAC address of the machine.
+	//
+	// +kubebuilder:validation:MaxLength=59
+	MAC string `json:"mac"`
+
+	// Node is the name of the machine, if it is a node.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Node string `json:"node,omitempty"`
+}
+
+// ProbeReport is a speaker's answer to the last request that it has completed.
+type ProbeReport struct {
+	// ID is the ID of that request. It is absent before the first request.
+	//
+	// +optional
+	ID int64 `json:"id,omitempty"`
+
+	// Used lists the addresses of the request that other machines use.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=256
+	// +listType=atomic
+	Used []ConflictReport `json:"used,omitempty"`
+
+	// Proxies are the MAC addresses of machines that answer for every address. Their answers do not count.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=59
+	// +listType=atomic
+	Proxies []string `json:"proxies,omitempty"`
+
+	// PendingID is the ID of a newer request, whose frames wait for the budget of an interface.
+	//
+	// +optional
+	PendingID int64 `json:"pendingID,omitempty"`
+
+	// Progress grows every few seconds while the speaker works on that newer request.
+	//
+	// +optional
+	Progress int64 `json:"progress,omitempty"`
+}

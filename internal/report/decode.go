@@ -1,0 +1,146 @@
+package report
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Decode returns the report in a speaker's ConfigurationState.
+func Decode(state *v1beta1.ConfigurationState) Node {
+	var n Node
+	if state.Status.Node != nil {
+		n = decodeFields(state.Status.Node)
+		n.Typed = !isTakenOver(state)
+	} else {
+		n = parseConditions(state.Status.Conditions)
+	}
+	n.Problems = problemsIn(state.Status.Conditions)
+	return n
+}
+
+// isTakenOver reports whether status.node comes from an earlier pod. After a rollback, the field stays until a condition changes.
+func isTakenOver(state *v1beta1.ConfigurationState) bool {
+	isAuthor := func(owner metav1.OwnerReference) bool { return owner.Name == state.Status.Node.Pod }
+	return len(state.OwnerReferences) > 0 && !slices.ContainsFunc(state.OwnerReferences, isAuthor)
+}
+
+func decodeFields(in *v1beta1.NodeReport) Node {
+	d := &decoder{}
+	if in.Version > Version {
+		d.note("status.node.version: %d is newer than %d, so only the fields of version %[2]d are used", in.Version, Version)
+	}
+	n := Node{
+		ProxyDown:   in.ProxyDown,
+		Unforwarded: decodeList(d, "unforwarded", in.Unforwarded, decodeUnforwarded),
+		Gateways:    decodeList(d, "gateways", in.Gateways, lb.ParseAddress),
+		Silences:    decodeList(d, "silences", in.Silences, decodeSilence),
+		Conflicts:   decodeList(d, "conflicts", in.Conflicts, decodeConflict),
+	}
+	if l := in.Links; l != nil {
+		n.Links = &Links{
+			Networks:      decodeList(d, "links.networks", l.Networks, decodeNetwork),
+			Lost:          decodeList(d, "links.lostNetworks", l.LostNetworks, decodeNetwork),
+			NotForwarding: l.ForwardingOff,
+		}
+		if len(l.Networks) == 0 {
+			n.Links.Networks = []lb.Network{}
+		}
+	}
+	if h := in.Host; h != nil {
+		n.Host = &lb.Host{
+			Networks:            decodeList(d, "host.networks", h.Networks, decodeMaskedNetwork),
+			Translated:          decodeList(d, "host.translatedAddresses", h.TranslatedAddresses, lb.ParseAddress),
+			Ports:               decodeList(d, "host.ports", h.Ports, decodePort),
+			IPVS:                h.IPVS,
+			KubeRouter:          h.KubeRouter,
+			Cilium:              h.Cilium,
+			IgnoresExcludeLabel: h.IgnoresExcludeLabel,
+		}
+	}
+	if t := in.PauseTolerance; t != nil {
+		duration, err := time.ParseDuration(t.Duration)
+		if err != nil {
+			d.note("status.node.pauseTolerance.duration is invalid")
+		} else {
+			n.PauseTolerance = &PauseTolerance{Duration: duration, Origin: t.Origin}
+		}
+	}
+	if p := in.Probe; p != nil {
+		n.Probe = &lb.ProbeResult{
+			ID:       uint64(p.ID),
+			Used:     decodeList(d, "probe.used", p.Used, decodeConflict),
+			Proxies:  decodeList(d, "probe.proxies", p.Proxies, decodeMAC),
+			Progress: lb.ProbeProgress{ID: uint64(p.PendingID), Count: uint64(p.Progress)},
+		}
+	}
+	n.Unread = strings.Join(d.unread, "; ")
+	return n
+}
+
+// decoder collects what could not be read.
+type decoder struct{ unread []string }
+
+func (d *decoder) note(format string, args ...any) {
+	d.unread = append(d.unread, fmt.Sprintf(format, args...))
+}
+
+// decodeList converts the valid entries of a list.
+func decodeList[From, To any](d *decoder, field string, entries []From, decode func(From) (To, bool)) (out []To) {
+	for _, entry := range entries {
+		value, valid := decode(entry)
+		if valid {
+			out = append(out, value)
+		}
+	}
+	if len(out) < len(entries) {
+		d.note("status.node.%s: %d of %d entries are invalid", field, len(entries)-len(out), len(entries))
+	}
+	return out
+}
+
+func decodeNetwork(n v1beta1.NetworkReport) (lb.Network, bool) {
+	prefix, err := netip.ParsePrefix(n.Prefix)
+	return lb.Network{Link: n.Interface, Addr: prefix}, err == nil
+}
+
+func decodeMaskedNetwork(n v1beta1.NetworkReport) (lb.Network, bool) {
+	network, valid := decodeNetwork(n)
+	return network.Masked(), valid
+}
+
+func decodePort(p v1beta1.PortReport) (lb.Port, bool) {
+	port := lb.Port{Protocol: p.Protocol, Number: uint16(p.Port)}
+	return port, int32(port.Number) == p.Port
+}
+
+func decodeUnforwarded(u v1beta1.UnforwardedReport) (Unforwarded, bool) {
+	a, valid := lb.ParseAddress(u.Address)
+	return Unforwarded{Address: a, Message: u.Message}, valid
+}
+
+func decodeSilence(s v1beta1.SilenceReport) (lb.Silence, bool) {
+	duration := time.Duration(s.Milliseconds) * time.Millisecond
+	overflows := duration.Milliseconds() != s.Milliseconds
+	return lb.Silence{Node: lb.NodeName(s.Node), For: duration, Over: s.Over}, duration >= 0 && !overflows
+}
+
+func decodeConflict(c v1beta1.ConflictReport) (lb.Conflict, bool) {
+	a, valid := lb.ParseAddress(c.Address)
+	return lb.Conflict{Address: a, MAC: c.MAC, Node: lb.NodeName(c.Node)}, valid && isMAC(c.MAC)
+}
+
+func decodeMAC(text string) (string, bool) { return text, isMAC(text) }
+
+func isMAC(text string) bool {
+	_, err := net.ParseMAC(text)
+	return err == nil
+}

@@ -1,0 +1,29 @@
+// Package report is the protocol between the speakers and the controller. It converts between ConfigurationStates and Go values, and no other
+// package looks at these fields or parses these conditions. It is pure: internal/kube reads and writes the objects.
+//
+// A speaker describes its node in status.node of its own ConfigurationState. The controller and the plugin read that as a [Node]. In the other
+// direction, the controller writes a request for a probe into spec.probe, and the speaker answers in its report.
+//
+// # Contract
+//
+//   - Encoding cuts each list to the limit in the CRD, so that the API server never refuses a report.
+//   - Decoding skips an invalid entry and names it in [Node.Unread], which the controller logs.
+//   - A new [Version] only adds fields. To change what a field means, add another one, and fill both for as long as the older release can run
+//     beside the newer. So a reader uses all fields that it knows of a newer report, and says in [Node.Unread] that there may be more.
+//   - Conditions repeat the report for people. Commit 3a6cdd68 has no fields and parses these conditions, so their wording is fixed for as long
+//     as that commit is in the upgrade path. New facts get new lines, which it skips.
+//   - A report without status.node is read from its conditions, and its speaker gets requests in an annotation. That is the case for a speaker of
+//     3a6cdd68, and for any speaker while the CRD is older than the programs. Such a report has only the facts that 3a6cdd68 knew, and its speaker
+//     probes at the pace Prompt.
+//
+// # Files
+//
+//	node.go        What does a speaker report?
+//	encode.go      How does a Node become status.node, and what are the limits?
+//	decode.go      How does a status become a Node?
+//	conditions.go  What do the conditions say?
+//	request.go     How does a request for a probe travel?
+//	legacy.go      How is the text of 3a6cdd68 read? testdata has objects that this commit wrote.
+//
+// To add a fact, add it to [Node] and to api/v1beta1/nodereport.go, convert it in encode.go and decode.go, and raise [Version].
+package report

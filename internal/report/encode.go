@@ -1,0 +1,116 @@
+package report
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// The limits of the CRD, besides lb.MaxProbes and lb.MaxConflicts.
+const (
+	maxNetworks = 512
+	maxSilences = 64
+	// maxItems limits all other lists.
+	maxItems = 128
+	// maxName and maxText limit the characters of names and of texts for people.
+	maxName = 253
+	maxText = 1024
+)
+
+// Encode returns status.node for the speaker in a pod. [Conditions] returns the rest of the report.
+func Encode(n Node, pod string) *v1beta1.NodeReport {
+	out := &v1beta1.NodeReport{
+		Version:     Version,
+		Pod:         encodeName(pod),
+		ProxyDown:   n.ProxyDown,
+		Unforwarded: encodeList(firstOfEachFamily(n.Unforwarded), 2, encodeUnforwarded),
+		Gateways:    encodeList(n.Gateways, maxItems, encodeAddress),
+		Silences:    encodeList(n.Silences, maxSilences, encodeSilence),
+		Conflicts:   encodeList(n.Conflicts, lb.MaxConflicts, encodeConflict),
+	}
+	if l := n.Links; l != nil {
+		out.Links = &v1beta1.LinksReport{
+			Networks:      encodeList(l.Networks, maxNetworks, encodeNetwork),
+			LostNetworks:  encodeList(l.Lost, maxNetworks, encodeNetwork),
+			ForwardingOff: encodeList(l.NotForwarding, maxNetworks, encodeName),
+		}
+	}
+	if h := n.Host; h != nil {
+		out.Host = &v1beta1.HostReport{
+			Networks:            encodeList(h.Networks, maxItems, encodeNetwork),
+			TranslatedAddresses: encodeList(h.Translated, maxItems, encodeAddress),
+			Ports:               encodeList(h.Ports, maxItems, encodePort),
+			IPVS:                h.IPVS,
+			KubeRouter:          h.KubeRouter,
+			Cilium:              h.Cilium,
+			IgnoresExcludeLabel: h.IgnoresExcludeLabel,
+		}
+	}
+	if t := n.PauseTolerance; t != nil {
+		out.PauseTolerance = &v1beta1.PauseToleranceReport{Duration: t.Duration.String(), Origin: shorten(t.Origin, maxText)}
+	}
+	if p := n.Probe; p != nil {
+		out.Probe = &v1beta1.ProbeReport{
+			ID:        int64(p.ID),
+			Used:      encodeList(p.Used, lb.MaxConflicts, encodeConflict),
+			Proxies:   slices.Clone(p.Proxies[:min(len(p.Proxies), maxItems)]),
+			PendingID: int64(p.Progress.ID),
+			Progress:  int64(p.Progress.Count),
+		}
+	}
+	return out
+}
+
+// encodeList converts the first values of a list.
+func encodeList[From, To any](values []From, limit int, encode func(From) To) (out []To) {
+	for _, v := range values[:min(len(values), limit)] {
+		out = append(out, encode(v))
+	}
+	return out
+}
+
+// shorten returns the first characters of a text. It replaces bytes that are not UTF-8, as the way through JSON would.
+func shorten(text string, limit int) string {
+	characters := []rune(text)
+	return string(characters[:min(len(characters), limit)])
+}
+
+func encodeName[Name ~string](name Name) string { return shorten(string(name), maxName) }
+
+func encodeAddress(a netip.Addr) string { return a.WithZone("").String() }
+
+func encodeNetwork(n lb.Network) v1beta1.NetworkReport {
+	return v1beta1.NetworkReport{Interface: encodeName(n.Link), Prefix: n.Addr.String()}
+}
+
+func encodePort(p lb.Port) v1beta1.PortReport {
+	return v1beta1.PortReport{Protocol: p.Protocol, Port: int32(p.Number)}
+}
+
+func encodeUnforwarded(u Unforwarded) v1beta1.UnforwardedReport {
+	return v1beta1.UnforwardedReport{Address: encodeAddress(u.Address), Message: shorten(u.Message, maxText)}
+}
+
+func encodeSilence(s lb.Silence) v1beta1.SilenceReport {
+	if s.Over {
+		return v1beta1.SilenceReport{Node: encodeName(s.Node), Over: true}
+	}
+	return v1beta1.SilenceReport{Node: encodeName(s.Node), Milliseconds: max(0, s.For.Round(time.Millisecond).Milliseconds())}
+}
+
+func encodeConflict(c lb.Conflict) v1beta1.ConflictReport {
+	return v1beta1.ConflictReport{Address: encodeAddress(c.Address), MAC: c.MAC, Node: encodeName(c.Node)}
+}
+
+func firstOfEachFamily(all []Unforwarded) (out []Unforwarded) {
+	for _, u := range all {
+		sameFamily := func(other Unforwarded) bool { return other.Address.Is4() == u.Address.Is4() }
+		if !slices.ContainsFunc(out, sameFamily) {
+			out = append(out, u)
+		}
+	}
+	return out
+}
