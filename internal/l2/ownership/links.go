@@ -256,14 +256,18 @@ func (m *Machine) enter(l *link, next linkState) {
 	m.stir()
 	if !l.works() && next >= recovering {
 		l.restart()
-		m.out.Rejoin = m.out.Rejoin || l == m.own.gossip && m.start.done
+		if l == m.own.gossip && m.start.done {
+			m.out.Rejoin = true
+		}
 	}
 	if next == blocked || l.state == blocked {
 		m.own.rewire = true // hosts are pinged while a link is blocked
 	}
 	l.state = next
 	l.until = 0
-	l.worked = l.worked || next != down
+	if next != down {
+		l.worked = true
+	}
 	switch next {
 	case blocked:
 		l.until = m.now + blockedTime
@@ -284,7 +288,9 @@ func (m *Machine) heard(l *link) {
 	}
 	if l.state == up {
 		l.until = m.now + recoveryTime
-		m.out.Rejoin = m.out.Rejoin || l == m.own.gossip
+		if l == m.own.gossip {
+			m.out.Rejoin = true
+		}
 	}
 	m.changed = true
 }

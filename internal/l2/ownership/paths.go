@@ -94,7 +94,9 @@ func (m *Machine) connectNode(n *node) {
 		if p.missed < decisive && !p.failed && p.farEndIsLost() {
 			p.silence = silence{} // the node has reported the loss of its link, so the silence says nothing about this end
 		}
-		p.known = p.known || slices.Contains(n.broken, LinkPair{p.far, p.link.Name})
+		if slices.Contains(n.broken, LinkPair{p.far, p.link.Name}) {
+			p.known = true
+		}
 		n.paths = append(n.paths, p)
 		p.link.paths = append(p.link.paths, p)
 		if p.id == n.Addr.Addr() {
@@ -112,7 +114,8 @@ func (m *Machine) connectNode(n *node) {
 			}
 		}
 	}
-	if a := n.Addr.Addr(); n.gossipPath == nil {
+	if n.gossipPath == nil {
+		a := n.Addr.Addr()
 		routed := path{Target: Target{Addr: a}, link: m.own.gossip, id: a, routed: true}
 		if i := slices.IndexFunc(networks, func(o lb.Network) bool { return o.Addr.Addr() == a }); i >= 0 {
 			routed.far = networks[i].Link
@@ -235,7 +238,9 @@ func (e Neighbors) apply(m *Machine) {
 			n.neighbors = append(slices.DeleteFunc(n.neighbors, func(o lb.Neighbor) bool { return o.Link == found.Link }), found)
 		}
 	}
-	m.out.StatusChanged = m.out.StatusChanged || !slices.Equal(m.own.gateways, e.Gateways)
+	if !slices.Equal(m.own.gateways, e.Gateways) {
+		m.out.StatusChanged = true
+	}
 	m.own.hosts = e.Hosts
 	m.own.gateways = e.Gateways
 	m.own.rewire = true

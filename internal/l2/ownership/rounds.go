@@ -104,6 +104,7 @@ func (m *Machine) eachLink(do func(*link)) {
 	do(m.own.routed)
 }
 
+// beginRound sends the pings and probes of the next round, if that is due.
 func (m *Machine) beginRound() {
 	r := &m.round
 	switch {
@@ -213,7 +214,9 @@ func (m *Machine) answered(p *path) {
 	l, n := p.link, p.node
 	if !p.known && n != nil && (p.Link != 0 || n.isOld()) { // its MAC address is known now
 		m.own.rewire = true
-		m.own.newNeighbor = m.own.newNeighbor || n.isOld()
+		if n.isOld() {
+			m.own.newNeighbor = true
+		}
 	}
 	if !p.known || p.missed >= quietPings {
 		m.changed = true
@@ -277,6 +280,7 @@ func (m *Machine) tolerance(n *node) time.Duration {
 	return n.details.Tolerance
 }
 
+// endRound counts the missing answers, if the round is over.
 func (m *Machine) endRound() {
 	r := &m.round
 	if !r.open || m.now < r.next {

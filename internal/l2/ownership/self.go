@@ -45,7 +45,9 @@ func (m *Machine) updateSelf() bool {
 	}
 	changed := !now.equal(me.standing)
 	me.standing = now
-	m.out.StatusChanged = m.out.StatusChanged || changed
+	if changed {
+		m.out.StatusChanged = true
+	}
 	return changed
 }
 

@@ -201,7 +201,9 @@ func (m *Machine) updateNetworksOf(n *node) {
 	} else if !n.report.Unusable {
 		n.networks = n.report.Networks
 	}
-	m.own.rewire = m.own.rewire || !slices.Equal(before, n.networks)
+	if !slices.Equal(before, n.networks) {
+		m.own.rewire = true
+	}
 }
 
 func (e Gone) apply(m *Machine) {
@@ -261,7 +263,9 @@ func (m *Machine) left(name lb.NodeName, returns bool) {
 		n.leaving = true
 		n.wasLeaving = true
 		n.returns = returns
-		n.dead = n.dead || !returns
+		if !returns {
+			n.dead = true
+		}
 		n.failedSince = m.now
 		m.changed = true
 	}
@@ -321,7 +325,8 @@ func (m *Machine) probe(n *node) {
 	if n.unanswered > 0 {
 		pause = probePause
 	}
-	switch silent := m.now - n.probedSince; {
+	silent := m.now - n.probedSince
+	switch {
 	case m.now < n.probedAt+pause:
 	case n.unanswered >= decisive && silent >= max(m.tolerance(n), m.config.HangTime):
 		m.broadcast(Message{Crashed: n.Name, Silent: silent})
@@ -342,10 +347,11 @@ func (e Pong) apply(m *Machine) {
 	if n == nil {
 		return
 	}
-	// After a crash, the answer may come from a new speaker, which has not published its report yet.
 	n.ponged = true
 	n.unanswered = 0
-	if n.stoppedAt != 0 && (n.hangs || m.now >= n.stoppedAt+returnTime) {
+	// After a crash, the answer may come from a new speaker, which has not published its report yet.
+	sameSpeaker := n.hangs || m.now >= n.stoppedAt+returnTime
+	if n.stoppedAt != 0 && sameSpeaker {
 		m.resumed(n)
 	} else if !n.member && n.askAt == 0 {
 		m.ask(n)

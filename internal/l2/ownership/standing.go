@@ -204,7 +204,9 @@ func (m *Machine) view() plan.View {
 	v.Speakers = make([]lb.NodeName, 0, len(m.peers)+1)
 	v.Reports = make(map[lb.NodeName]plan.Report, len(m.peers)+1)
 	m.eachNode(func(n *node) {
-		v.OldRanking = v.OldRanking || n.standing.old && n.standing.forwards
+		if n.standing.old && n.standing.forwards {
+			v.OldRanking = true
+		}
 		if n.standing.speaks {
 			v.Speakers = append(v.Speakers, n.Name)
 			v.Reports[n.Name] = n.standing.serves
