@@ -46,8 +46,10 @@ func (w *world) resolve(c *client, s *service) {
 		w.learn(c, s, answers[w.random.IntN(len(answers))], "a reply")
 	}
 	pause := time.Second
-	if e.failures++; answered {
-		e.failures, pause = 0, w.between(3*time.Second, 12*time.Second)
+	e.failures++
+	if answered {
+		e.failures = 0
+		pause = w.between(3*time.Second, 12*time.Second)
 	} else if e.failures == 6 {
 		e.mac = lb.MAC{}
 	}
@@ -58,7 +60,12 @@ func (w *world) resolve(c *client, s *service) {
 
 func (w *world) hearGratuitous(c *client, s *service, mac lb.MAC, from *node) {
 	e := &c.cache[s.index]
-	if e.missedFrame = !e.missedFrame && w.lost(); !e.missedFrame && e.mac != (lb.MAC{}) && e.mac != mac {
+	if e.missedFrame {
+		e.missedFrame = false
+	} else {
+		e.missedFrame = w.drawLoss()
+	}
+	if !e.missedFrame && e.mac != (lb.MAC{}) && e.mac != mac {
 		w.learn(c, s, mac, "a gratuitous ARP of "+string(from.name))
 	}
 }
@@ -75,5 +82,8 @@ func (w *world) learn(c *client, s *service, mac lb.MAC, how string) {
 	if e.mac != (lb.MAC{}) {
 		w.checkBreak(c, s, w.nodeWith(e.mac))
 	}
-	e.mac, e.failures, e.missedBurst, e.untold = mac, 0, false, w.now < w.nodes[mac[5]].separatedUntil
+	e.mac = mac
+	e.failures = 0
+	e.missedBurst = false
+	e.untold = w.now < w.nodes[mac[5]].separatedUntil
 }

@@ -72,7 +72,8 @@ func (w *world) podNodes(s *service) (names []lb.NodeName) {
 func (w *world) configChanged() {
 	network := netip.PrefixFrom(routerOf(w.clientLink()), 24).Masked().Addr().As4()
 	first, last := network, network
-	first[3], last[3] = 100, 209
+	first[3] = 100
+	last[3] = 209
 	ad := lb.L2Advertisement{Pools: []lb.PoolName{"pool"}}
 	for _, n := range w.nodes {
 		if n != w.unselected {
@@ -99,7 +100,8 @@ func (w *world) syncAPI(s *speaker) {
 	}
 	s.watching = true
 	w.after(delay, func() {
-		if s.watching = false; !w.reachesHosts(s.node, 0) {
+		s.watching = false
+		if !w.reachesHosts(s.node, 0) {
 			return
 		}
 		if s.version != w.version {
@@ -129,7 +131,8 @@ func (w *world) serviceEvent(s *service, to *node) ownership.Service {
 // forwards reports whether a client that sends its packets to a node reaches a pod.
 func (w *world) forwards(n *node, s *service) bool {
 	p := s.pods[n.index]
-	return w.reachesHosts(n, w.clientLink()) && !n.paused && n.proxyRuns && (!s.local || p.serving && !p.pending)
+	reachesPod := !s.local || p.serving && !p.pending
+	return w.reachesHosts(n, w.clientLink()) && !n.paused && n.proxyRuns && reachesPod
 }
 
 // permitted reports whether the configuration lets a node announce a Service.
@@ -141,8 +144,13 @@ func (w *world) permitted(n *node, s *service) bool {
 func (w *world) firstRanked(s *service) (first *node) {
 	var lowest [sha256.Size]byte
 	for _, n := range w.nodes {
-		if sum := sha256.Sum256([]byte(string(n.name) + "#" + s.address.String())); w.permitted(n, s) && (first == nil || bytes.Compare(sum[:], lowest[:]) < 0) {
-			first, lowest = n, sum
+		if !w.permitted(n, s) {
+			continue
+		}
+		sum := sha256.Sum256([]byte(string(n.name) + "#" + s.address.String()))
+		if first == nil || bytes.Compare(sum[:], lowest[:]) < 0 {
+			first = n
+			lowest = sum
 		}
 	}
 	return first

@@ -25,15 +25,18 @@ func (w *world) syncReport(s *speaker) {
 		return
 	}
 	delay := w.between(5*ms, 40*ms)
-	if s.reporting = true; !w.reachesHosts(s.node, 0) {
+	s.reporting = true
+	if !w.reachesHosts(s.node, 0) {
 		delay = 500 * ms
 	}
 	w.after(delay, func() {
-		if s.reporting = false; !s.runs() || !w.reachesHosts(s.node, 0) || w.now < s.node.silentUntil+200*ms {
+		s.reporting = false
+		if !s.runs() || !w.reachesHosts(s.node, 0) || w.now < s.node.silentUntil+200*ms {
 			w.syncReport(s)
 			return
 		}
-		w.reports[s.node.name], w.reportedAt[s.node.name] = s.machine.Status().Silences, w.now
+		w.reports[s.node.name] = s.machine.Status().Silences
+		w.reportedAt[s.node.name] = w.now
 		w.judge()
 	})
 }
@@ -43,7 +46,8 @@ func (w *world) judge() {
 	var ready []lb.NodeName
 	reports := map[lb.NodeName][]lb.Silence{}
 	for _, n := range w.nodes {
-		if ready = append(ready, n.name); w.now < w.reportedAt[n.name]+reportLife {
+		ready = append(ready, n.name)
+		if w.now < w.reportedAt[n.name]+reportLife {
 			reports[n.name] = w.reports[n.name]
 		}
 	}
@@ -55,13 +59,16 @@ func (w *world) judge() {
 		}
 		w.deadNodes = append(w.deadNodes, loss.Node)
 		w.tell("the controller takes out the pods on %s, on the word of %v", loss.Node, loss.Witnesses)
-		n, reported := w.named(loss.Node), w.now
+		n := w.named(loss.Node)
+		reported := w.now
 		for _, witness := range loss.Witnesses { // a witness that is cut off afterwards cannot withdraw its report
 			reported = min(reported, w.reportedAt[witness])
 		}
 		// Dropped pings look like a failure to a single witness, if the speaker of the node cannot refute that.
-		works := reported-time.Second > n.silentUntil && (len(w.nodes) > 2 || w.now >= w.hitUntil[n.index][hitAll] && (!w.Lossy || w.filtered == nil))
-		if tolerated := w.alone && w.Old == 0 && n.paused && w.now < w.changedAt+w.Tolerance; works || tolerated {
+		mayLookDead := len(w.nodes) <= 2 && (w.now < w.hitUntil[n.index][hitAll] || w.Lossy && w.filtered != nil)
+		works := reported-time.Second > n.silentUntil && !mayLookDead
+		tolerated := w.alone && w.Old == 0 && n.paused && w.now < w.changedAt+w.Tolerance
+		if works || tolerated {
 			w.violate(7, "the pods on %s are taken out, although that node works", n.name)
 		}
 	}
@@ -70,7 +77,8 @@ func (w *world) judge() {
 // recordSilence has to be called after each change of the world.
 func (w *world) recordSilence() {
 	for _, n := range w.nodes {
-		if n.silentUntil = min(n.silentUntil, w.now); n.paused || !w.reachesHosts(n, 0) {
+		n.silentUntil = min(n.silentUntil, w.now)
+		if n.paused || !w.reachesHosts(n, 0) {
 			n.silentUntil = forever
 		}
 	}
@@ -81,7 +89,8 @@ const forever = 1000 * time.Hour
 
 // checkRemoval checks that the pods of a node that loses power in a healthy cluster are taken out in time.
 func (w *world) checkRemoval(n *node) {
-	if w.Lossy || w.Old > 0 || w.failed || len(w.nodes) == 2 && !w.Gateway {
+	pairWithoutHost := len(w.nodes) == 2 && !w.Gateway
+	if w.Lossy || w.Old > 0 || w.failed || pairWithoutHost {
 		return
 	}
 	changedAt := w.changedAt

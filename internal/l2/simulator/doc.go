@@ -17,10 +17,25 @@
 //
 // # What is simulated
 //
-// Switches, packet loss, delays, memberlist, the API server, kube-proxy, other machines, the sockets of package layer2, and the clients: a Linux host that checks
+// Switches, packet loss, delays, memberlist, the API server, kube-proxy, other machines, the sockets of package responder, and the clients: a Linux host that checks
 // its cache with unicast requests, and a router that never does. A connection exists only in the connection tracking of one node, so it breaks
 // when its client gets the MAC address of another node. A speaker of the previous release is a Machine that neither sends nor receives a run or
 // a State. The lab tests the real one.
 //
 // While nothing has happened for a while, timers fire late, as on a busy machine. That saves most ping rounds.
+//
+// # Files
+//
+//	scenario.go    What does a seed stand for, and how is a scenario shrunk?
+//	faults.go      What can happen?
+//	world.go       How does time pass, and which frames get through?
+//	speaker.go     How does a speaker start, step and stop?
+//	gossip.go      What does memberlist notice, and when?
+//	responder.go   Which answers and gratuitous frames does a speaker send?
+//	cluster.go     What is in the API server?
+//	clients.go     What do clients have in their caches?
+//	invariants.go  Do invariants 1 to 6 hold?
+//	limits.go      In which states can they not hold?
+//	controller.go  Whose pods are taken out (invariant 7)?
+//	strangers.go   Which other machines answer, and are they found (invariants 8 and 9)?
 package simulator

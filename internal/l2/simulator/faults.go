@@ -79,7 +79,8 @@ func (w *world) inject(f Fault) {
 	if repair == nil {
 		return
 	}
-	w.active, w.alone = w.active+1, simple
+	w.active = w.active + 1
+	w.alone = simple
 	w.changed()
 	if simple && (f.Kind == PowerCut || f.Kind == CablePulled || f.Kind == PortBlocked) {
 		w.checkFailover(f)
@@ -87,13 +88,16 @@ func (w *world) inject(f Fault) {
 	if simple && f.Kind == PowerCut {
 		w.checkRemoval(w.nodes[f.Node%len(w.nodes)])
 	}
-	w.failed = w.failed || f.Kind <= Pause || f.Kind == SpeakerHangs
+	if f.Kind <= Pause || f.Kind == SpeakerHangs {
+		w.failed = true
+	}
 	if f.Kind == SwitchFails || f.Kind <= Pause && w.active > 1 { // speakers that cannot talk count holders that never were
 		w.uncertainUntil = max(w.uncertainUntil, w.now+f.Lasts+drainTime+afterTime)
 	}
 	w.after(f.Lasts, func() {
 		repair()
-		w.active, w.alone = w.active-1, false
+		w.active = w.active - 1
+		w.alone = false
 		w.changed()
 	})
 }
@@ -115,9 +119,12 @@ func (w *world) powerCut(n *node, f Fault) func() {
 	w.tell("** %s loses power", n.name)
 	w.hit(n, hitAll, f.Lasts+3*time.Second)
 	w.stopSpeaker(n, 0)
-	n.off, n.proxyRuns, n.hadSpeaker = true, false, false
+	n.off = true
+	n.proxyRuns = false
+	n.hadSpeaker = false
 	return w.then(n, "boots", func() {
-		n.off, n.bootedAt = false, w.now
+		n.off = false
+		n.bootedAt = w.now
 		w.startSpeaker(n, w.between(time.Second, 3*time.Second))
 	})
 }
@@ -145,7 +152,8 @@ func (w *world) pullCable(n *node, f Fault) func() {
 	w.hit(n, hitAll, f.Lasts)
 	n.ports[link].unplugged++
 	return w.then(n, "the cable of "+linkNames[link]+" is back", func() {
-		if n.ports[link].unplugged--; f.Other/2%2 == 1 {
+		n.ports[link].unplugged--
+		if f.Other/2%2 == 1 {
 			if w.alone && link == w.clientLink() {
 				w.checkBlockedPort(n)
 			}
@@ -187,8 +195,12 @@ func (w *world) failUplink(n *node, f Fault) func() {
 	w.tell("** the switch of %s and %s loses its uplink", n.name, other.name)
 	w.hit(n, hitAll, f.Lasts)
 	w.hit(other, hitAll, f.Lasts)
-	n.behindUplink, other.behindUplink = true, true
-	return w.then(n, "the uplink is back", func() { n.behindUplink, other.behindUplink = false, false })
+	n.behindUplink = true
+	other.behindUplink = true
+	return w.then(n, "the uplink is back", func() {
+		n.behindUplink = false
+		other.behindUplink = false
+	})
 }
 
 func (w *world) dropPings(n *node, f Fault) func() {
@@ -209,25 +221,31 @@ func (w *world) pause(n *node, f Fault) func() {
 		return nil
 	}
 	w.tell("** %s pauses; its clock stops: %t", n.name, f.Other%2 == 1)
-	if w.hit(n, hitPause, f.Lasts); f.Lasts > w.Tolerance-100*ms || w.Old > 0 || w.now < w.pausedUntil+time.Second {
+	w.hit(n, hitPause, f.Lasts)
+	tolerated := f.Lasts <= w.Tolerance-100*ms && w.Old == 0 && w.now >= w.pausedUntil+time.Second
+	if !tolerated {
 		w.hit(n, hitAll, f.Lasts)
 	}
-	n.paused, w.pausedUntil = true, w.now+f.Lasts
+	n.paused = true
+	w.pausedUntil = w.now + f.Lasts
 	return w.then(n, "continues", func() {
-		if n.paused = false; f.Other%2 == 1 {
+		n.paused = false
+		if f.Other%2 == 1 {
 			n.clockBehind += f.Lasts
 		}
 	})
 }
 
 func (w *world) newMAC(n *node, f Fault) func() {
-	if !n.speaker.runs() || !n.speaker.machine.Status().Started || slices.ContainsFunc(w.nodes, func(n *node) bool { return n.speaker != nil && n.speaker.old }) {
+	someOldSpeaker := slices.ContainsFunc(w.nodes, func(o *node) bool { return o.speaker != nil && o.speaker.old })
+	if !n.speaker.hasStarted() || someOldSpeaker {
 		return nil
 	}
 	w.tell("** %s: %s gets a new MAC address", n.name, linkNames[w.linkOf(f)])
 	w.hit(n, hitAll, 0)
 	n.ports[w.linkOf(f)].mac[3]++
-	n.newMACAt, n.newMACUnheard = w.now, !w.reachesHosts(n, w.clientLink())
+	n.newMACAt = w.now
+	n.newMACUnheard = !w.reachesHosts(n, w.clientLink())
 	return func() {}
 }
 
@@ -237,7 +255,8 @@ func (w *world) failProxy(n *node, f Fault) func() {
 		return nil
 	}
 	set := func(failed bool) {
-		if n.proxyFailed = failed; n.speaker != nil {
+		n.proxyFailed = failed
+		if n.speaker != nil {
 			w.deliver(n.speaker, ownership.ProxyDown(failed))
 		}
 	}
@@ -265,7 +284,8 @@ func (w *world) hang(n *node, f Fault) func() {
 	w.tell("** %s: the speaker hangs", n.name)
 	w.hit(n, hitLocal, f.Lasts)
 	w.speakerEnds(s)
-	s.hangs, s.hungUntil = true, w.now+f.Lasts
+	s.hangs = true
+	s.hungUntil = w.now + f.Lasts
 	return w.then(n, "the speaker continues", func() { s.hangs = false })
 }
 
@@ -337,15 +357,18 @@ func (w *world) unselect(n *node, _ Fault) func() {
 }
 
 func (w *world) replacePod(n *node, f Fault) func() {
-	s, to := w.services[1], w.nodes[f.Other%len(w.nodes)]
-	old, next := &s.pods[n.index], &s.pods[to.index]
+	s := w.services[1]
+	to := w.nodes[f.Other%len(w.nodes)]
+	old := &s.pods[n.index]
+	next := &s.pods[to.index]
 	if to == n || !old.serving || old.terminating || next.terminating {
 		return nil
 	}
 	w.tell("** the pod on %s terminates, and a pod on %s is ready", n.name, to.name)
 	w.hit(n, hitLocal, f.Lasts)
 	old.terminating = true
-	if s.version++; !next.serving {
+	s.version++
+	if !next.serving {
 		*next = pod{serving: true, pending: true}
 		w.after(w.between(0, 400*ms), func() {
 			w.tell("** %s: kube-proxy forwards to the new pod", to.name)

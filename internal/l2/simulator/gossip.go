@@ -41,30 +41,48 @@ func (w *world) talks(s *speaker, n *node) bool {
 func reportFor(reader, writer *speaker) ownership.Report {
 	r := writer.report
 	if reader.old || writer.old {
-		r.Run, r.Seq = 0, 0
+		r.Run = 0
+		r.Seq = 0
 	}
 	return r
+}
+
+// drawChange returns what a speaker is about to notice about another node's speaker, and draws the delay.
+func (w *world) drawChange(s *speaker, n *node) (change, time.Duration) {
+	if n == s.node || !s.runs() {
+		return nothing, 0
+	}
+	m := &s.members[n.index]
+	if w.talks(s, n) {
+		outdated := m.report.Seq != n.speaker.report.Seq || m.report.Run != n.speaker.report.Run
+		switch {
+		case m.listed && outdated, !m.listed && s.searching:
+			return learns, w.between(2*ms, 300*ms)
+		case !m.listed:
+			return finds, w.between(time.Second, 5*time.Second)
+		}
+		return nothing, 0
+	}
+	hearsLeave := n.speaker != nil && n.speaker.leaving && w.connected(s.node, n, 0)
+	switch {
+	case m.listed && hearsLeave:
+		return loses, w.between(2*ms, 200*ms)
+	case m.listed:
+		return loses, w.between(1500*ms, 2500*ms)
+	}
+	return nothing, 0
 }
 
 // syncGossip starts the timers after which a speaker notices what has changed.
 func (w *world) syncGossip(s *speaker) {
 	for _, n := range w.nodes {
-		m, due, delay := &s.members[n.index], nothing, time.Duration(0)
-		switch talks := w.talks(s, n); {
-		case n == s.node || !s.runs():
-		case talks && m.listed && (m.report.Seq != n.speaker.report.Seq || m.report.Run != n.speaker.report.Run), talks && !m.listed && s.searching:
-			due, delay = learns, w.between(2*ms, 300*ms)
-		case talks && !m.listed:
-			due, delay = finds, w.between(time.Second, 5*time.Second)
-		case !talks && m.listed && n.speaker != nil && n.speaker.leaving && w.connected(s.node, n, 0):
-			due, delay = loses, w.between(2*ms, 200*ms)
-		case !talks && m.listed:
-			due, delay = loses, w.between(1500*ms, 2500*ms)
-		}
+		m := &s.members[n.index]
+		due, delay := w.drawChange(s, n)
 		if due == m.pending {
 			continue
 		}
-		m.pending, m.turn = due, m.turn+1
+		m.pending = due
+		m.turn = m.turn + 1
 		if turn := m.turn; due != nothing {
 			w.after(delay, func() {
 				if m.turn == turn {
@@ -79,10 +97,12 @@ func (w *world) syncGossip(s *speaker) {
 // notice tells a speaker the present state of another node's speaker. If it finds that speaker, the other one finds it, too.
 func (w *world) notice(s *speaker, n *node) {
 	m := &s.members[n.index]
-	m.pending, m.turn = nothing, m.turn+1
+	m.pending = nothing
+	m.turn = m.turn + 1
 	switch {
 	case w.talks(s, n):
-		m.listed, m.report = true, n.speaker.report
+		m.listed = true
+		m.report = n.speaker.report
 		w.deliver(s, ownership.Member{Peer: peerOf(n), Report: reportFor(s, n.speaker)})
 		if !n.speaker.members[s.node.index].listed {
 			w.notice(n.speaker, s.node)
@@ -98,7 +118,8 @@ func (w *world) notice(s *speaker, n *node) {
 func (w *world) search(s *speaker) {
 	wait := w.between(5*ms, 50*ms)
 	for _, n := range w.nodes {
-		if n != s.node && (!w.connected(s.node, n, 0) || n.paused || n.speaker != nil && n.speaker.hangs) {
+		frozen := n.paused || n.speaker != nil && n.speaker.hangs
+		if n != s.node && (frozen || !w.connected(s.node, n, 0)) {
 			wait = time.Second
 		}
 	}
@@ -117,7 +138,11 @@ func (w *world) search(s *speaker) {
 // gossipFor carries out the actions that need gossip.
 func (w *world) gossipFor(s *speaker, a *ownership.Actions) {
 	for _, p := range a.Probes {
-		if w.talks(s, w.named(p.Name)) && !w.lost() {
+		if !w.talks(s, w.named(p.Name)) {
+			continue
+		}
+		lost := w.drawLoss()
+		if !lost {
 			s.inbox = append(s.inbox, ownership.Pong(p.Name))
 		}
 	}
@@ -150,14 +175,23 @@ func (w *world) broadcast(s *speaker, m ownership.Message) {
 
 // send sends a message. It waits in the receiver's socket while that process or node is frozen.
 func (w *world) send(from *speaker, n *node, m ownership.Message) {
-	to, delay := n.speaker, w.between(ms/5, ms)
-	if to == nil || !w.connected(from.node, n, 0) || m.State == nil && w.lost() || m.State != nil && (from.old || to.old) {
+	to := n.speaker
+	delay := w.between(ms/5, ms)
+	if to == nil || !w.connected(from.node, n, 0) {
 		return
 	}
-	if m.State != nil {
-		if delay *= 3; w.lost() {
-			delay += 200 * ms
-		}
+	usesTCP := m.State != nil
+	if usesTCP && (from.old || to.old) {
+		return
+	}
+	lost := w.drawLoss()
+	switch {
+	case usesTCP && lost:
+		delay = 3*delay + 200*ms
+	case usesTCP:
+		delay *= 3
+	case lost:
+		return
 	}
 	w.after(delay, func() { w.deliver(to, m) })
 }
@@ -167,7 +201,8 @@ func (w *world) closeConnections(n *node) {
 	guards := 0
 	for i := 1; i < len(w.nodes) && guards < 2; i++ {
 		if s := w.nodes[(n.index+len(w.nodes)-i)%len(w.nodes)].speaker; s != nil && s.members[n.index].listed {
-			if guards++; w.connected(s.node, n, 0) {
+			guards++
+			if w.connected(s.node, n, 0) {
 				w.deliver(s, ownership.Closed(n.name))
 			}
 		}

@@ -106,7 +106,8 @@ func (w *world) speakerEnds(s *speaker) {
 // speakerStarts records whether a new speaker can learn the holders from all other nodes.
 func (w *world) speakerStarts(s *speaker) {
 	knows := func(n *node) bool { return n != s.node && w.talks(s, n) && n.speaker.machine.Status().Started }
-	if w.startedAt = w.now; !slices.ContainsFunc(w.nodes, knows) {
+	w.startedAt = w.now
+	if !slices.ContainsFunc(w.nodes, knows) {
 		w.forgotAt = w.now
 	}
 	if w.now > ready && (!slices.ContainsFunc(w.nodes, knows) || w.active > 1) {
@@ -116,36 +117,48 @@ func (w *world) speakerStarts(s *speaker) {
 
 // recordHolders has to be called before and after a speaker changes its answers.
 func (w *world) recordHolders(s *service) {
-	h, givers, own := &w.holders[s.index], uint(0), uint(0)
-	for _, n := range w.nodes {
-		if !n.speaker.answers() {
-			continue
-		}
-		if an := n.speaker.table[s.index]; an.Address.IsValid() && an.Role != lb.PreviousOwner {
-			if an.Absent != "" {
-				n = w.named(an.Absent)
-			} else if w.now > n.speaker.hungUntil+time.Second { // a speaker that has hung still has its old answers
-				own |= 1 << n.index
-			}
-			givers |= 1 << n.index
-		}
-	}
+	h := &w.holders[s.index]
+	givers, own := w.giversOf(s)
 	for i := range h.givenUntil {
-		if h.own != 1<<i && w.now >= h.drainsSince[i]+drainTime-2*time.Second {
+		bit := uint(1) << i
+		if h.own != bit && w.now >= h.drainsSince[i]+drainTime-2*time.Second {
 			h.drainedAt[i] = w.now
 		}
-		if own == 1<<i || h.own == 1<<i || own&^h.own&(1<<i) != 0 || givers&(1<<i) != 0 && h.givenUntil[i] == 0 {
+		onlyGiver := own == bit || h.own == bit
+		beginsItself := own&bit != 0 && h.own&bit == 0
+		newHolder := givers&bit != 0 && h.givenUntil[i] == 0
+		if onlyGiver || beginsItself || newHolder {
 			h.drainsSince[i] = w.now
 		}
-		if (givers|h.givers)&(1<<i) != 0 {
+		if (givers|h.givers)&bit != 0 {
 			h.givenUntil[i] = w.now
 		} else if w.now > h.movedAt+drainTime+afterTime {
 			h.givenUntil[i] = 0
 		}
 	}
-	if h.own = own; givers != h.givers {
-		h.givers, h.movedAt = givers, w.now
+	h.own = own
+	if givers != h.givers {
+		h.givers = givers
+		h.movedAt = w.now
 	}
+}
+
+// giversOf returns the present values for the fields of the same names in holders.
+func (w *world) giversOf(s *service) (givers, own uint) {
+	for _, n := range w.nodes {
+		if !n.speaker.answers() || !answersAll(n.speaker.table[s.index]) {
+			continue
+		}
+		if absent := n.speaker.table[s.index].Absent; absent != "" {
+			givers |= 1 << w.named(absent).index
+			continue
+		}
+		givers |= 1 << n.index
+		if w.now > n.speaker.hungUntil+time.Second { // a speaker that has hung still has its old answers
+			own |= 1 << n.index
+		}
+	}
+	return givers, own
 }
 
 // recordElection counts an elected node as a holder. The speaker cannot know whether that node has begun to answer.
@@ -153,7 +166,8 @@ func (w *world) recordElection(v ownership.Verdict) {
 	for _, o := range slices.Concat(v.Before.Owners, v.Now.Owners) {
 		s := w.serviceAt(o.Address)
 		w.recordHolders(s)
-		w.holders[s.index].givenUntil[w.named(o.Node).index], w.holders[s.index].movedAt = w.now, w.now
+		w.holders[s.index].givenUntil[w.named(o.Node).index] = w.now
+		w.holders[s.index].movedAt = w.now
 	}
 }
 
@@ -168,20 +182,22 @@ func (w *world) recordFacts() {
 		if !absent {
 			continue
 		}
-		if w.hit(n, hitAbsent, 0); w.now >= since+restartTime-500*ms {
+		w.hit(n, hitAbsent, 0)
+		if w.now >= since+restartTime-500*ms {
 			w.hit(n, hitAll, 0)
 		}
-		if n.speaker.runs() && n.speaker.machine.Status().Started && w.now > since {
+		if n.speaker.hasStarted() && w.now > since {
 			delete(w.absentSince, n.name)
 		}
 	}
 	for _, s := range w.services {
-		if w.recordHolders(s); !slices.ContainsFunc(w.nodes, func(n *node) bool {
-			return w.isCandidate(n, s) || w.permitted(n, s) && w.holders[s.index].givers == 1<<n.index
-		}) {
-			w.holders[s.index].unownedAt = ownership.Never
+		w.recordHolders(s)
+		h := &w.holders[s.index]
+		mayOwn := func(n *node) bool { return w.isCandidate(n, s) || w.permitted(n, s) && h.givers == 1<<n.index }
+		if slices.ContainsFunc(w.nodes, mayOwn) {
+			h.unownedAt = min(h.unownedAt, w.now)
 		} else {
-			w.holders[s.index].unownedAt = min(w.holders[s.index].unownedAt, w.now)
+			h.unownedAt = ownership.Never
 		}
 	}
 }
@@ -195,14 +211,23 @@ func (w *world) checkBreak(c *client, s *service, from *node) {
 	w.recordFacts()
 	w.recordHolders(s)
 	h := &w.holders[s.index]
-	if from == nil || !w.forwards(from, s) || w.now < h.drainedAt[from.index]+200*ms || w.now-afterTime < h.unownedAt || w.Old > 0 {
+	if from == nil || !w.forwards(from, s) { // the connection was broken already
 		return
 	}
-	uncertain, count, absent, failure := w.now < w.uncertainUntil, 0, 0, false
+	drained := w.now < h.drainedAt[from.index]+200*ms
+	wasUnowned := w.now-afterTime < h.unownedAt
+	if drained || wasUnowned || w.Old > 0 {
+		return
+	}
+	uncertain := w.now < w.uncertainUntil
+	count := 0
+	absent := 0
+	failure := false
 	for i, until := range w.hitUntil {
 		holds := h.givenUntil[i] != 0
 		hit := w.now < until[hitAll] || s.local && w.now < until[hitLocal]
-		if failure = failure || hit; hit && (holds || uncertain) {
+		failure = failure || hit
+		if hit && (holds || uncertain) {
 			return
 		}
 		if holds {
@@ -275,13 +300,24 @@ func (w *world) checkTermination(s *service, from, to *node) {
 	}
 	w.after(time.Second, func() {
 		for _, c := range w.clients {
-			if w.active == 1 && s.pods[from.index].terminating && w.isCandidate(to, s) && w.now > w.changedAt+500*ms && w.nodeWith(c.cache[s.index].mac) == from {
+			undisturbed := w.active == 1 && w.now > w.changedAt+500*ms
+			mustMove := s.pods[from.index].terminating && w.isCandidate(to, s)
+			if undisturbed && mustMove && w.nodeWith(c.cache[s.index].mac) == from {
 				w.violate(1, "%s still uses the terminating pod on %s for %s", c.name, from.name, s.address)
 			}
 		}
 	})
 }
 
+// mustKnowItIsCutOff reports whether a node that has lost only the link to the clients has had the time and the witnesses to notice that.
+func (w *world) mustKnowItIsCutOff(n *node) bool {
+	lostOnlyClients := w.reachesHosts(n, 0) && !w.reachesHosts(n, w.clientLink())
+	hadTime := w.alone && w.now > w.changedAt+2*time.Second
+	hasWitnesses := w.Old == 0 && len(w.nodes) > 2
+	return lostOnlyClients && hadTime && hasWitnesses && !n.startedWhileCut()
+}
+
+// checkService checks invariants 1, 2 and 6 now.
 func (w *world) checkService(s *service) {
 	if w.beyondLimits(s) {
 		return
@@ -291,26 +327,49 @@ func (w *world) checkService(s *service) {
 		return
 	}
 	for _, n := range w.nodes {
-		if w.alone && w.now > w.changedAt+2*time.Second && w.Old == 0 && len(w.nodes) > 2 && w.reachesHosts(n, 0) && !w.reachesHosts(n, w.clientLink()) && !n.startedWhileCut() && n.speaker.announces[s.index] {
+		if w.mustKnowItIsCutOff(n) && n.speaker.announces[s.index] {
 			w.violate(6, "%s says that it announces %s", n.name, s.address)
 		}
 	}
-	works := func(mac lb.MAC) bool { n := w.nodeWith(mac); return n != nil && w.forwards(n, s) }
+	works := func(mac lb.MAC) bool {
+		n := w.nodeWith(mac)
+		return n != nil && w.forwards(n, s)
+	}
 	for _, c := range w.clients {
 		if mac := c.cache[s.index].mac; mac != (lb.MAC{}) && !works(mac) && !w.mayWaitForRefresh(&c.cache[s.index]) && !w.macMayBeUnknown() {
 			w.violate(1, "%s sends its packets for %s to %s in vain", c.name, s.address, w.nodes[mac[5]].name)
 		}
 	}
 	answers := w.askAll(s)
-	if len(answers) == 0 && !w.macMayBeUnknown() || slices.ContainsFunc(answers, func(mac lb.MAC) bool { return !works(mac) }) {
+	unanswered := len(answers) == 0 && !w.macMayBeUnknown()
+	misleads := slices.ContainsFunc(answers, func(mac lb.MAC) bool { return !works(mac) })
+	if unanswered || misleads {
 		w.violate(2, "a request for %s gets the answers %v", s.address, answers)
 	}
 }
 
-// checkStatus checks invariant 6, if only the switch of the clients has failed. Two nodes cannot tell which of them is cut off, unless a host answered.
-func (w *world) checkStatus(s *service) {
+// mustKnowSwitchFailed reports whether only the switch of the clients has failed, and all speakers can notice that.
+func (w *world) mustKnowSwitchFailed() bool {
 	link := w.clientLink()
-	if w.now < w.forgotAt+time.Minute && w.forgotAt > ready || slices.ContainsFunc(w.nodes, (*node).startedWhileCut) || link == 0 || !w.alone || w.Old > 0 || w.switchOff[link] == 0 && (w.switchStuck[link] == 0 || len(w.nodes) == 2 && (!w.Gateway || !w.hasAddress(link))) {
+	if link == 0 || !w.alone || w.Old > 0 {
+		return false
+	}
+	// A new speaker cannot know that its paths used to answer.
+	allRestarted := w.forgotAt > ready && w.now < w.forgotAt+time.Minute
+	if allRestarted || slices.ContainsFunc(w.nodes, (*node).startedWhileCut) {
+		return false
+	}
+	if w.switchOff[link] != 0 { // the links have lost their carrier
+		return true
+	}
+	// Two nodes cannot tell which of them is cut off, unless a host answered.
+	hostAnswered := w.Gateway && w.hasAddress(link)
+	return w.switchStuck[link] != 0 && (len(w.nodes) != 2 || hostAnswered)
+}
+
+// checkStatus checks invariant 6 for a Service without candidates.
+func (w *world) checkStatus(s *service) {
+	if !w.mustKnowSwitchFailed() {
 		return
 	}
 	for _, n := range w.nodes {
@@ -330,8 +389,14 @@ func (w *world) checkEnd() {
 			}
 		}
 		for _, n := range w.nodes {
-			if an := n.speaker.table[s.index]; n.speaker.announces[s.index] != (n == first) || an.Address.IsValid() != (n == first) || n == first && an.Role != lb.Owner {
-				w.violate(5, "%s ranks first for %s, but %s answers for %v, and says that it announces: %t", first.name, s.address, n.name, an, n.speaker.announces[s.index])
+			an := n.speaker.table[s.index]
+			announces := n.speaker.announces[s.index]
+			correct := !announces && !an.Address.IsValid()
+			if n == first {
+				correct = announces && draws(an)
+			}
+			if !correct {
+				w.violate(5, "%s ranks first for %s, but %s answers for %v, and says that it announces: %t", first.name, s.address, n.name, an, announces)
 			}
 		}
 	}

@@ -13,19 +13,25 @@ import (
 
 // recordLimits has to be called after each change of the world.
 func (w *world) recordLimits() {
-	link, gossiping := w.clientLink(), 0
+	link := w.clientLink()
+	gossiping := 0
 	for _, n := range w.nodes {
 		if w.reachesHosts(n, 0) {
 			gossiping++
 		}
 	}
 	for _, n := range w.nodes {
-		n.missedChange = !n.off && !w.reachesHosts(n, 0) && (n.missedChange || gossiping < 2 && w.active > 1)
-		witness := w.Gateway && w.hasAddress(link) || slices.ContainsFunc(w.nodes, func(o *node) bool {
+		withoutGossip := !n.off && !w.reachesHosts(n, 0)
+		unshareableChange := gossiping < 2 && w.active > 1
+		n.missedChange = withoutGossip && (n.missedChange || unshareableChange)
+		hostAnswers := w.Gateway && w.hasAddress(link)
+		nodeAnswers := slices.ContainsFunc(w.nodes, func(o *node) bool {
 			return o != n && !o.paused && w.connected(n, o, link) && !w.dropsPings(n, o)
 		})
+		witness := hostAnswers || nodeAnswers
 		n.unsure = !w.reachesHosts(n, link) || n.unsure && !witness
-		if n.cutSince = cmp.Or(n.cutSince, w.now); w.reachesHosts(n, link) {
+		n.cutSince = cmp.Or(n.cutSince, w.now)
+		if w.reachesHosts(n, link) {
 			n.cutSince = 0
 		}
 		if w.isSeparated(n) {
@@ -56,7 +62,9 @@ func (w *world) isAlone(n *node) bool {
 // speakers have restarted since, or the node was cut off at that time and some speaker has started since.
 func (w *world) mayWaitForRefresh(e *entry) bool {
 	n := w.nodes[e.mac[5]]
-	return !w.Strict && (e.untold || e.missedBurst || w.nodeWith(e.mac) == nil && (n.newMACAt < w.forgotAt || n.newMACUnheard && n.newMACAt < w.startedAt))
+	newMACForgotten := n.newMACAt < w.forgotAt || n.newMACUnheard && n.newMACAt < w.startedAt
+	missedNewMAC := w.nodeWith(e.mac) == nil && newMACForgotten
+	return !w.Strict && (e.untold || e.missedBurst || missedNewMAC)
 }
 
 // recordUntold updates whether all speakers can know of the node that a client uses.
@@ -64,7 +72,12 @@ func (w *world) recordUntold() {
 	for _, c := range w.clients {
 		for _, s := range w.services {
 			e := &c.cache[s.index]
-			if n := w.nodeWith(e.mac); n != nil && w.forwards(n, s) && n.speaker.runs() && w.now > n.separatedUntil && w.now > w.changedAt+500*ms {
+			n := w.nodeWith(e.mac)
+			if n == nil || !w.forwards(n, s) {
+				continue
+			}
+			hasTold := n.speaker.runs() && w.now > n.separatedUntil && w.now > w.changedAt+500*ms
+			if hasTold {
 				e.untold = false
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// responder does what package layer2 does on the link of the clients. It lacks the periodic refresh, which would hide a missing burst.
+// responder does what package responder does on the link of the clients. It lacks the periodic refresh, which would hide a missing burst.
 type responder struct {
 	// table has an entry for each Service. The address is invalid if the speaker does not answer.
 	table [2]lb.Announcement
@@ -25,7 +25,11 @@ func (w *world) serviceAt(a netip.Addr) *service {
 	return w.services[slices.IndexFunc(w.services, func(s *service) bool { return s.address == a })]
 }
 
+// draws reports whether a speaker sends gratuitous frames for an address.
 func draws(an lb.Announcement) bool { return an.Address.IsValid() && an.Role == lb.Owner }
+
+// answersAll reports whether a speaker answers broadcast requests for an address.
+func answersAll(an lb.Announcement) bool { return an.Address.IsValid() && an.Role != lb.PreviousOwner }
 
 func (w *world) setAnswers(s *speaker, a *ownership.Actions) {
 	if a.MACs != nil {
@@ -64,7 +68,7 @@ func (w *world) setAnswer(s *speaker, svc *service, an lb.Announcement) {
 // reopenSockets starts the bursts that a new socket sends.
 func (w *world) reopenSockets(s *speaker) {
 	link := w.clientLink()
-	if s.links != nil && w.hasCarrier(s.node, link) && (!s.links[link].ARP || lb.MACOf(s.links[link].MAC) != s.node.ports[link].mac) {
+	if s.links != nil && w.hasCarrier(s.node, link) && (!s.links[link].ARP || s.hasOldMAC(link)) {
 		w.whenAwake(s, ms/10, func() {
 			for _, svc := range w.services {
 				w.burst(s, svc)
@@ -86,14 +90,16 @@ func (w *world) whenAwake(s *speaker, delay time.Duration, do func()) {
 
 func (w *world) burst(s *speaker, svc *service) {
 	s.bursts[svc.index]++
-	number, frame := s.bursts[svc.index], 0
+	number := s.bursts[svc.index]
+	frame := 0
 	var next func()
 	next = func() {
 		if s.bursts[svc.index] != number || !draws(s.table[svc.index]) {
 			return
 		}
 		w.sendGratuitous(s, svc)
-		if frame++; frame < len(burstPauses) {
+		frame++
+		if frame < len(burstPauses) {
 			w.whenAwake(s, burstPauses[frame], next)
 		}
 	}
@@ -102,7 +108,8 @@ func (w *world) burst(s *speaker, svc *service) {
 
 // macFor returns the MAC address that a speaker gives out for a Service. The result "known" is false if that is the unknown address of another node.
 func (w *world) macFor(s *speaker, svc *service) (mac lb.MAC, known bool) {
-	link, absent := w.clientLink(), s.table[svc.index].Absent
+	link := w.clientLink()
+	absent := s.table[svc.index].Absent
 	if absent == "" {
 		return s.node.ports[link].mac, true
 	}
@@ -121,15 +128,21 @@ func (w *world) sendGratuitous(s *speaker, svc *service) {
 		return
 	}
 	for _, n := range w.nodes {
-		if other := n.speaker; other != nil && other != s && mac != n.ports[link].mac && w.connected(s.node, n, link) {
-			if an := other.table[svc.index]; an.Address.IsValid() && an.Role != lb.PreviousOwner && !w.lost() {
+		other := n.speaker
+		if other == nil || other == s || mac == n.ports[link].mac || !w.connected(s.node, n, link) {
+			continue
+		}
+		if answersAll(other.table[svc.index]) {
+			lost := w.drawLoss()
+			if !lost {
 				w.deliver(other, ownership.Claim{Address: svc.address, MAC: mac})
 			}
-			w.show(other, ownership.Sighting{Address: svc.address, MAC: mac, Source: s.node.ports[link].mac, Broadcast: true})
 		}
+		w.show(other, ownership.Sighting{Address: svc.address, MAC: mac, Source: s.node.ports[link].mac, Broadcast: true})
 	}
 	for _, c := range w.clients {
-		if e := &c.cache[svc.index]; w.reachesHosts(s.node, link) {
+		e := &c.cache[svc.index]
+		if w.reachesHosts(s.node, link) {
 			w.hearGratuitous(c, svc, mac, s.node)
 		} else if e.mac != mac && (w.hasCompany(s.node) || w.isAlone(s.node)) {
 			e.missedBurst = true
@@ -140,12 +153,12 @@ func (w *world) sendGratuitous(s *speaker, svc *service) {
 // askAll returns the answers to a broadcast request.
 func (w *world) askAll(svc *service) (answers []lb.MAC) {
 	for _, n := range w.nodes {
-		if s := n.speaker; s.answers() && w.reachesHosts(n, w.clientLink()) {
-			if an := s.table[svc.index]; an.Address.IsValid() && an.Role != lb.PreviousOwner {
-				if mac, known := w.macFor(s, svc); known {
-					answers = append(answers, mac)
-				}
-			}
+		s := n.speaker
+		if !s.answers() || !w.reachesHosts(n, w.clientLink()) || !answersAll(s.table[svc.index]) {
+			continue
+		}
+		if mac, known := w.macFor(s, svc); known {
+			answers = append(answers, mac)
 		}
 	}
 	return answers

@@ -70,7 +70,8 @@ func TestEachRuleIsNeeded(t *testing.T) {
 // runWith runs the scenarios of "make test" with another content of a file, and returns the output.
 func runWith(t *testing.T, file, content string) string {
 	t.Helper()
-	changed, overlay := filepath.Join(t.TempDir(), "changed.go"), filepath.Join(t.TempDir(), "overlay.json")
+	changed := filepath.Join(t.TempDir(), "changed.go")
+	overlay := filepath.Join(t.TempDir(), "overlay.json")
 	text, err := json.Marshal(map[string]map[string]string{"Replace": {file: changed}})
 	if err != nil {
 		t.Fatal(err)

@@ -63,7 +63,8 @@ func Generate(seed uint64) Scenario {
 	if r.IntN(8) == 0 {
 		s.Old = 1 + r.IntN(s.Nodes)
 	}
-	s.Stranger, s.Proxy = seed%4 == 0, seed%3 == 0
+	s.Stranger = seed%4 == 0
+	s.Proxy = seed%3 == 0
 	at := time.Duration(0)
 	for range 16 {
 		switch r.IntN(5) {
@@ -98,7 +99,8 @@ func Shrink(s Scenario, invariant int) Scenario {
 		again = false
 		for _, smaller := range s.smaller() {
 			if v := Run(smaller); v != nil && v.Invariant == invariant {
-				s, again = smaller, true
+				s = smaller
+				again = true
 				break
 			}
 		}

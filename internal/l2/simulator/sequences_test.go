@@ -40,12 +40,14 @@ func TestEverydaySequences(t *testing.T) {
 		"a node with only one network is cut off, and back": {Faults: []Fault{{0, 10 * second, PortBlocked, a, 0}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if s.Strict = true; s.Nodes == 0 {
+			s.Strict = true
+			if s.Nodes == 0 {
 				s.Nodes = 3
 			}
 			gateway := s.Gateway
 			for s.Seed = range 24 {
-				if s.Gateway = gateway || s.Seed%2 == 0; Run(s) != nil {
+				s.Gateway = gateway || s.Seed%2 == 0
+				if Run(s) != nil {
 					t.Fatal(Story(s))
 				}
 			}

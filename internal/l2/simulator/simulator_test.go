@@ -33,11 +33,14 @@ func TestRandomScenarios(t *testing.T) {
 		t.Log(shrunk(Generate(*seed)))
 		return
 	}
-	began, faults, violations := time.Now(), 0, 0
+	began := time.Now()
+	faults := 0
+	violations := 0
 	next := *first
 	for ; violations < *stories && (*duration == 0 && next < *first+*count || time.Since(began) < *duration); next++ {
 		s := Generate(next)
-		if faults += len(s.Faults); Run(s) != nil {
+		faults += len(s.Faults)
+		if Run(s) != nil {
 			violations++
 			t.Errorf("replay with: make simulate SEED=%d\n%s", next, shrunk(s))
 		}

@@ -44,6 +44,9 @@ type speaker struct {
 // runs reports whether the Machine gets CPU time.
 func (s *speaker) runs() bool { return s.answers() && !s.leaving }
 
+// hasStarted reports whether the Machine runs, and takes part in elections.
+func (s *speaker) hasStarted() bool { return s.runs() && s.machine.Status().Started }
+
 // answers reports whether the sockets are served.
 func (s *speaker) answers() bool {
 	return s != nil && s.node.speaker == s && !s.hangs && !s.node.paused
@@ -73,7 +76,10 @@ func (w *world) startSpeaker(n *node, delay time.Duration) {
 		for _, other := range w.nodes {
 			pods.Peers = append(pods.Peers, peerOf(other))
 		}
-		n.speaker, n.hadSpeaker, n.runsOld, n.proxyRuns = s, true, false, true
+		n.speaker = s
+		n.hadSpeaker = true
+		n.runsOld = false
+		n.proxyRuns = true
 		w.tell("%s: a speaker starts", n.name)
 		w.speakerStarts(s)
 		w.deliver(s, pods)
@@ -108,12 +114,14 @@ func (w *world) leave(n *node, returns bool, successor time.Duration) {
 }
 
 func (w *world) deliver(s *speaker, e ownership.Event) {
-	s.inbox, s.wake, s.busyUntil = append(s.inbox, e), w.now, w.now+20*ms
+	s.inbox = append(s.inbox, e)
+	s.wake = w.now
+	s.busyUntil = w.now + 20*ms
 }
 
 func (w *world) syncLinks(s *speaker) {
 	for link := range w.links() {
-		if s.links == nil || s.links[link].ARP != w.hasCarrier(s.node, link) || lb.MACOf(s.links[link].MAC) != s.node.ports[link].mac {
+		if s.links == nil || s.links[link].ARP != w.hasCarrier(s.node, link) || s.hasOldMAC(link) {
 			w.reopenSockets(s)
 			s.links = w.linksOf(s.node)
 			w.deliver(s, s.links)
@@ -122,12 +130,18 @@ func (w *world) syncLinks(s *speaker) {
 	}
 }
 
+// hasOldMAC reports whether a link has got a new MAC address since the last event Links.
+func (s *speaker) hasOldMAC(link int) bool {
+	return lb.MACOf(s.links[link].MAC) != s.node.ports[link].mac
+}
+
 // step runs the Machine of a speaker, and carries out its actions.
 func (w *world) step(s *speaker) {
 	n := s.node
 	s.inbox = append(s.inbox, &s.replies)
 	a := s.machine.Step(w.now-n.clockBehind, s.inbox...)
-	s.inbox, s.replies = s.inbox[:0], s.replies[:0]
+	s.inbox = s.inbox[:0]
+	s.replies = s.replies[:0]
 	for _, note := range a.Notes {
 		w.tell("%s: %s %s %s", n.name, note.Text, note.Node, note.Link)
 	}
@@ -135,13 +149,18 @@ func (w *world) step(s *speaker) {
 		s.announces[v.Key.Name[0]-'a'] = v.Now.Announces()
 		w.recordElection(v)
 	}
-	if w.setAnswers(s, a); a.StatusChanged {
+	w.setAnswers(s, a)
+	if a.StatusChanged {
 		w.syncReport(s)
 		w.checkAlarms(s)
 	}
 	w.lookOut(s, a)
 	for _, to := range a.Pings {
-		if w.answersPing(n, to) {
+		if !w.answersPing(n, to) {
+			continue
+		}
+		lost := w.drawLoss()
+		if !lost {
 			s.replies = append(s.replies, to)
 		}
 	}
@@ -149,13 +168,15 @@ func (w *world) step(s *speaker) {
 	if a.Nodes != nil {
 		w.after(2*ms, func() { w.deliver(s, w.neighborsOf(n)) })
 	}
-	if s.repeats++; a.Next > w.now-n.clockBehind {
+	s.repeats++
+	if a.Next > w.now-n.clockBehind {
 		s.repeats = 0
 	} else if s.repeats > 100 {
 		w.violate(0, "the speaker on %s never sleeps", n.name)
 	}
 	s.next = min(a.Next, w.now+time.Hour) + n.clockBehind
-	if s.wake = s.next; s.next > w.now && len(a.Pings) == 0 && w.now >= s.busyUntil {
+	s.wake = s.next
+	if s.next > w.now && len(a.Pings) == 0 && w.now >= s.busyUntil {
 		s.wake = max(s.next, w.now+lateness(w.now-w.changedAt))
 	}
 }

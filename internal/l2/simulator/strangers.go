@@ -41,7 +41,12 @@ func (w *world) addStrangers() {
 	}
 	w.after(ready-boot, w.requestProbe)
 	w.after(ready-boot+between(w.chance, 0, 30*time.Second), func() {
-		if w.intruded = w.Stranger; w.intruded && w.chance.IntN(2) == 0 {
+		w.intruded = w.Stranger
+		if !w.intruded {
+			return
+		}
+		announces := w.chance.IntN(2) == 0
+		if announces {
 			w.claim()
 		}
 	})
@@ -63,7 +68,8 @@ func (w *world) claim() {
 
 // requestProbe asks some speaker for a probe, again and again.
 func (w *world) requestProbe() {
-	if s := w.nodes[w.chance.IntN(len(w.nodes))].speaker; s.runs() && !s.old {
+	s := w.nodes[w.chance.IntN(len(w.nodes))].speaker
+	if s.runs() && !s.old {
 		w.requests++
 		s.askedAt = w.now
 		w.deliver(s, ownership.Probe{ID: w.requests, Addresses: []netip.Addr{w.taken(), w.unused()}})
@@ -73,7 +79,9 @@ func (w *world) requestProbe() {
 
 // show passes a frame on the link of the clients to a speaker.
 func (w *world) show(s *speaker, frame ownership.Sighting) {
-	if frame.Link = linkNames[w.clientLink()]; s.answers() && slices.Contains(s.listening, frame.Address) && frame.MAC != s.node.ports[w.clientLink()].mac {
+	link := w.clientLink()
+	frame.Link = linkNames[link]
+	if s.answers() && slices.Contains(s.listening, frame.Address) && frame.MAC != s.node.ports[link].mac {
 		w.deliver(s, frame)
 	}
 }
@@ -107,8 +115,10 @@ func (w *world) query(s *speaker, a netip.Addr) {
 	if w.reachesHosts(s.node, link) && w.Proxy {
 		answer(proxyMAC, proxyMAC)
 	}
-	if w.reachesHosts(s.node, link) && (w.Stranger && a == w.taken() || w.intruded && a == w.services[0].address) {
-		if w.missed = w.Lossy && !w.missed && w.chance.IntN(10) == 0; !w.missed {
+	strangerHasIt := w.Stranger && a == w.taken() || w.intruded && a == w.services[0].address
+	if w.reachesHosts(s.node, link) && strangerHasIt {
+		w.missed = w.Lossy && !w.missed && w.chance.IntN(10) == 0
+		if !w.missed {
 			answer(strangerMAC, strangerMAC)
 		}
 	}
@@ -123,7 +133,7 @@ func (w *world) query(s *speaker, a netip.Addr) {
 			if svc.address != a || !n.speaker.answers() {
 				continue
 			}
-			if mac, known := w.macFor(n.speaker, svc); known && n.speaker.table[svc.index].Address.IsValid() && n.speaker.table[svc.index].Role != lb.PreviousOwner {
+			if mac, known := w.macFor(n.speaker, svc); known && answersAll(n.speaker.table[svc.index]) {
 				answer(mac, n.ports[link].mac)
 			}
 		}
@@ -160,11 +170,13 @@ func (w *world) checkConflictIsReported() {
 	if !w.Stranger || w.violation != nil {
 		return
 	}
-	owner, limit := w.firstRanked(w.services[0]).speaker, w.now+5*time.Minute
+	owner := w.firstRanked(w.services[0]).speaker
+	limit := w.now + 5*time.Minute
 	missing := func() bool {
 		return !slices.Contains(owner.machine.Status().Conflicts, lb.Conflict{Address: w.services[0].address, MAC: strangerMAC.String()})
 	}
-	if w.runWhile(func() bool { return w.now < limit && missing() }); missing() {
+	w.runWhile(func() bool { return w.now < limit && missing() })
+	if missing() {
 		w.violate(9, "%s does not report the machine that uses %s", owner.node.name, w.services[0].address)
 	}
 }

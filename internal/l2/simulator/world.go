@@ -104,7 +104,8 @@ func newWorld(s Scenario, story io.Writer) *world {
 		w.nodes = append(w.nodes, n)
 	}
 	w.hitUntil = make([][hitKinds]time.Duration, s.Nodes)
-	w.reports, w.reportedAt = map[lb.NodeName][]lb.Silence{}, map[lb.NodeName]time.Duration{}
+	w.reports = map[lb.NodeName][]lb.Silence{}
+	w.reportedAt = map[lb.NodeName]time.Duration{}
 	w.addCluster()
 	for _, n := range w.nodes {
 		w.startSpeaker(n, 0)
@@ -134,14 +135,17 @@ func (w *world) run() *Violation {
 
 func (w *world) runWhile(goesOn func() bool) {
 	for w.violation == nil && goesOn() {
-		next, due := ownership.Never, (*speaker)(nil)
+		next := ownership.Never
+		due := (*speaker)(nil)
 		for _, n := range w.nodes {
 			if s := n.speaker; s != nil && s.wake < next && s.runs() {
-				next, due = s.wake, s
+				next = s.wake
+				due = s
 			}
 		}
 		if first := w.timers[len(w.timers)-1]; first.at <= next {
-			w.now, w.timers = first.at, w.timers[:len(w.timers)-1]
+			w.now = first.at
+			w.timers = w.timers[:len(w.timers)-1]
 			first.do()
 			continue
 		}
@@ -161,7 +165,8 @@ func (w *world) after(delay time.Duration, do func()) {
 
 func (w *world) between(low, high time.Duration) time.Duration { return between(w.random, low, high) }
 
-func (w *world) lost() bool { return w.Lossy && w.random.IntN(10) == 0 }
+// drawLoss decides whether the next datagram or frame is lost. It uses a random number, so each call changes the rest of the story.
+func (w *world) drawLoss() bool { return w.Lossy && w.random.IntN(10) == 0 }
 
 func (w *world) tell(format string, args ...any) {
 	if w.story != nil {
@@ -202,7 +207,7 @@ func (w *world) connected(a, b *node, link int) bool {
 // reachesHosts reports whether frames pass between a node and the clients or the API server.
 func (w *world) reachesHosts(n *node, link int) bool { return w.onSwitch(n, link) && !n.behindUplink }
 
-// answersPing reports whether a ping gets an answer.
+// answersPing reports whether a ping gets an answer, unless a frame is lost.
 func (w *world) answersPing(from *node, to ownership.Target) bool {
 	a := to.Addr.As4()
 	link := int(a[1])
@@ -210,13 +215,13 @@ func (w *world) answersPing(from *node, to ownership.Target) bool {
 		link = to.Link - 1
 	}
 	if a[3] == 1 {
-		return w.reachesHosts(from, link) && !w.lost()
+		return w.reachesHosts(from, link)
 	}
 	n := w.nodes[a[3]-10]
 	if to.Link != 0 && to.MAC != n.ports[link].mac || w.dropsPings(from, n) {
 		return false
 	}
-	return w.connected(from, n, link) && !n.paused && !w.lost()
+	return w.connected(from, n, link) && !n.paused
 }
 
 func (w *world) dropsPings(a, b *node) bool {
