@@ -1,5 +1,13 @@
 // Package driver connects an [ownership.Machine] with the world. It delivers the events of gossip, pings, links and the neighbor table, and
-// carries out the actions. It decides nothing.
+// carries out the actions. It decides nothing. Speakers use it, and so do the members that provide the address of the API server.
+//
+// One goroutine steps the Machine. It never waits for the API server, the network or the kernel, so nothing else delays a failover.
+// Events that arrive during a step are handled together in the next one.
+//
+//	driver.go         When does the Machine run, and who gets its actions?
+//	gossip.go         How do members and messages become events, and back?
+//	neighbortable.go  Where do the MAC addresses of other nodes come from?
+//	timer.go          What does the goroutine sleep on?
 package driver
 
 import (
@@ -104,7 +112,8 @@ func New(l log.Logger, c Config) *Driver {
 func (d *Driver) Post(events ...ownership.Event) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.queue = append(d.queue, events...); d.timer != nil {
+	d.queue = append(d.queue, events...)
+	if d.timer != nil {
 		d.timer.set(0)
 	}
 }
@@ -113,7 +122,11 @@ func (d *Driver) Post(events ...ownership.Event) {
 func (d *Driver) offer(e ownership.Event, urgent bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if len(d.queue) < maxQueued || urgent && len(d.queue) < 16*maxQueued {
+	limit := maxQueued
+	if urgent {
+		limit = 16 * maxQueued
+	}
+	if len(d.queue) < limit {
 		d.queue = append(d.queue, e)
 	}
 	if urgent && d.timer != nil {
@@ -137,7 +150,8 @@ func (d *Driver) offerFrame(e ownership.Event) {
 		time.AfterFunc(frameDelay, func() { d.Post() })
 	}
 	if len(d.frames) < maxFrames && !d.frames[e] {
-		d.frames[e], d.queue = true, append(d.queue, e)
+		d.frames[e] = true
+		d.queue = append(d.queue, e)
 	}
 }
 
@@ -145,7 +159,8 @@ func (d *Driver) offerFrame(e ownership.Event) {
 func (d *Driver) SetLinks(links []lb.Link) {
 	d.stepping.Lock()
 	defer d.stepping.Unlock()
-	d.links, d.usable = links, d.Announcer.WithoutSilent(links)
+	d.links = links
+	d.usable = d.Announcer.WithoutSilent(links)
 	d.Announcer.Set(links, d.answers)
 	d.lookout.SetLinks(links)
 	d.Post(ownership.Links(d.usable))
@@ -243,7 +258,8 @@ func (d *Driver) Step() {
 	d.mu.Unlock()
 	// The time is read first: a reply that arrives before that time must not count as missing.
 	now := time.Since(d.zero)
-	if d.replies = d.replies[:0]; d.pinger != nil {
+	d.replies = d.replies[:0]
+	if d.pinger != nil {
 		d.pinger.Receive(func(from netip.Addr, link int, mac net.HardwareAddr) {
 			d.replies = append(d.replies, ownership.Target{Link: link, Addr: from, MAC: lb.MACOf(mac)})
 		})
@@ -251,7 +267,8 @@ func (d *Driver) Step() {
 	if d.overdue(now) {
 		d.resumed.Store(int64(now))
 	}
-	events, d.unsent = append(d.unsent, events...), nil
+	events = append(d.unsent, events...)
+	d.unsent = nil
 	a := d.machine.Step(now, append(events, &d.replies)...)
 	d.due.Store(int64(max(a.Next, now)))
 	d.carryOut(a)
@@ -320,9 +337,12 @@ func merged(list, changed []lb.Announcement, withdrawn []netip.Addr) []lb.Announ
 	out := make([]lb.Announcement, 0, len(list)+len(changed))
 	for _, old := range list {
 		for len(changed) > 0 && changed[0].Address.Less(old.Address) {
-			out, changed = append(out, changed[0]), changed[1:]
+			out = append(out, changed[0])
+			changed = changed[1:]
 		}
-		if _, gone := slices.BinarySearchFunc(withdrawn, old.Address, netip.Addr.Compare); !gone && (len(changed) == 0 || changed[0].Address != old.Address) {
+		_, gone := slices.BinarySearchFunc(withdrawn, old.Address, netip.Addr.Compare)
+		replaced := len(changed) > 0 && changed[0].Address == old.Address
+		if !gone && !replaced {
 			out = append(out, old)
 		}
 	}
@@ -339,7 +359,8 @@ func (d *Driver) ping(to ownership.Target) {
 	} else if i := slices.IndexFunc(d.links, func(l lb.Link) bool { return l.Index == to.Link }); i >= 0 {
 		// Without the permission to open a socket, the announcer reports this link.
 		probe := func() { _ = d.pinger.Probe(to.Addr, to.Link, d.links[i].MAC, to.MAC[:]) }
-		if !d.Announcer.Ping(to.Link, probe) {
+		sent := d.Announcer.Ping(to.Link, probe)
+		if !sent {
 			d.unsent = append(d.unsent, ownership.Unsent(to))
 		}
 	}

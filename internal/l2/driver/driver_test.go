@@ -27,7 +27,8 @@ func TestMergedListsMatchAMap(t *testing.T) {
 		var withdrawn []netip.Addr
 		for _, i := range rand.Perm(20)[:rand.IntN(8)] {
 			an := lb.Announcement{Address: netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), Role: lb.Role(rand.IntN(3))}
-			if want[an.Address] = an; rand.IntN(2) == 0 {
+			want[an.Address] = an
+			if rand.IntN(2) == 0 {
 				changed = append(changed, an)
 			} else {
 				withdrawn = append(withdrawn, an.Address)
@@ -48,7 +49,8 @@ func TestANewSpeakerLearnsTheHoldersOverGossip(t *testing.T) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer stop()
-	address, nodes := netip.MustParseAddr("192.0.2.1"), []lb.NodeName{"node-1", "node-2"}
+	address := netip.MustParseAddr("192.0.2.1")
+	nodes := []lb.NodeName{"node-1", "node-2"}
 	start := func(node int) *Driver {
 		own := netip.AddrFrom4([4]byte{127, 46, 98, byte(node + 1)})
 		m, err := gossip.New(log.NewNopLogger(), gossip.Config{NodeName: string(nodes[node]), BindAddr: own.String(), BindPort: 27946, WAN: true},
@@ -73,7 +75,8 @@ func TestANewSpeakerLearnsTheHoldersOverGossip(t *testing.T) {
 	await := func(d *Driver, want string) {
 		t.Helper()
 		for got := ""; got != want; time.Sleep(time.Millisecond) {
-			if d.Inspect(func(*ownership.Machine) { got = fmt.Sprint(d.answers) }); ctx.Err() != nil {
+			d.Inspect(func(*ownership.Machine) { got = fmt.Sprint(d.answers) })
+			if ctx.Err() != nil {
 				t.Fatalf("answers %s, want %s", got, want)
 			}
 		}

@@ -68,7 +68,8 @@ func memberOf(p ownership.Peer) gossip.Member {
 func (g gossipHandler) carryOut(a *ownership.Actions) {
 	for _, p := range a.Probes {
 		g.inBackground(func() {
-			if g.Members.Probe(memberOf(p)) {
+			answered := g.Members.Probe(memberOf(p))
+			if answered {
 				g.offer(ownership.Pong(p.Name), false)
 			}
 		})

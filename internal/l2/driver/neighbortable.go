@@ -32,22 +32,28 @@ func (t *neighborTable) request(nodes []ownership.NodeAddress) {
 
 // run reads the table until ctx ends.
 func (t *neighborTable) run(ctx context.Context) {
-	for again := (<-chan time.Time)(nil); ; again = time.After(neighborTableInterval) {
+	var again <-chan time.Time
+	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-t.requested:
 		case <-again:
 		}
-		addresses := map[lb.NodeName][]netip.Addr{}
-		for _, n := range *t.nodes.Load() {
-			addresses[n.Node] = append(addresses[n.Node], n.Addr)
-		}
-		nodes, hosts, gateways, err := link.Neighbors(addresses)
-		if err != nil {
-			level.Info(t.logger).Log("msg", "cannot read the MAC addresses of the other nodes", "error", err)
-			continue
-		}
-		t.Post(ownership.Neighbors{Nodes: nodes, Hosts: hosts, Gateways: gateways})
+		t.read()
+		again = time.After(neighborTableInterval)
 	}
+}
+
+func (t *neighborTable) read() {
+	addresses := map[lb.NodeName][]netip.Addr{}
+	for _, n := range *t.nodes.Load() {
+		addresses[n.Node] = append(addresses[n.Node], n.Addr)
+	}
+	nodes, hosts, gateways, err := link.Neighbors(addresses)
+	if err != nil {
+		level.Info(t.logger).Log("msg", "cannot read the MAC addresses of the other nodes", "error", err)
+		return
+	}
+	t.Post(ownership.Neighbors{Nodes: nodes, Hosts: hosts, Gateways: gateways})
 }
