@@ -1,9 +1,3 @@
-// Package apiaddress decides which control-plane nodes may own the address of the Kubernetes API server. It is pure.
-//
-// For package ownership, the address is a Service with externalTrafficPolicy Local, and the API servers are its endpoints. There is no cluster
-// that could list them, so each member publishes its [State], and [Inputs] builds the Service from all states.
-//
-// Unlike the address of a Service, this address never moves back to a node that has recovered: each move breaks the watches of all kubelets.
 package apiaddress
 
 import (
@@ -70,7 +64,9 @@ type Member struct {
 func Members(all []ownership.Participant) []Member {
 	out := make([]Member, len(all))
 	for i, p := range all {
-		if out[i].Participant = p; json.Unmarshal([]byte(p.Label), &out[i].State) != nil || out[i].Health > Ready {
+		out[i].Participant = p
+		err := json.Unmarshal([]byte(p.Label), &out[i].State)
+		if err != nil || out[i].Health > Ready {
 			out[i].State = State{}
 		}
 	}
@@ -84,7 +80,8 @@ func Inputs(address netip.Addr, tolerance time.Duration) func([]ownership.Partic
 		var nodes []lb.Node
 		advertisement := lb.L2Advertisement{Name: name, Pools: []lb.PoolName{name}, DrainTime: new(time.Duration(0))}
 		for _, p := range all {
-			nodes, advertisement.Nodes = append(nodes, lb.Node{Name: p.Name}), append(advertisement.Nodes, p.Name)
+			nodes = append(nodes, lb.Node{Name: p.Name})
+			advertisement.Nodes = append(advertisement.Nodes, p.Name)
 		}
 		// A node that has met no member yet would take the owner for a stranger, and defend the address against it.
 		alone := len(all) < 2
@@ -139,7 +136,9 @@ func candidates(all []Member) []Member {
 	}
 	replacement := slices.ContainsFunc(all, func(m Member) bool { return m.Health == Ready && m.Steady })
 	all = only(all, func(m Member) bool {
-		return m.Health == best || m.Owns && m.Health == NotReady && (!m.Steady || !replacement)
+		unreadyOwner := m.Owns && m.Health == NotReady
+		outdone := m.Steady && replacement
+		return m.Health == best || unreadyOwner && !outdone
 	})
 	if assigned := only(all, func(m Member) bool { return m.Assigned }); len(assigned) > 0 {
 		all = assigned
@@ -167,11 +166,12 @@ func (s State) Elected(wins, connected bool, others []Member) State {
 	for _, m := range others {
 		next = max(next, m.Term)
 	}
+	takesOver := wins && !s.Owns
+	lacksTerm := wins && s.Owns && s.Term == 0
 	switch {
-	case !wins:
-	case !s.Owns && connected, s.Owns && s.Term == 0 && accepted && connected:
+	case connected && takesOver, connected && lacksTerm && accepted:
 		s.Term = next + 1
-	case !s.Owns:
+	case takesOver:
 		s.Term = 0
 	}
 	s.Owns = wins

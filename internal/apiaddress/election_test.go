@@ -26,7 +26,9 @@ func endpoints(all []ownership.Participant) (nodes string) {
 }
 
 func TestCandidates(t *testing.T) {
-	ready, steady, down := State{Health: Ready}, State{Health: Ready, Steady: true}, State{Health: Down}
+	ready := State{Health: Ready}
+	steady := State{Health: Ready, Steady: true}
+	down := State{Health: Down}
 	owner := func(h Health, steady bool, term uint32) State {
 		return State{Health: h, Steady: steady, Owns: true, Term: term}
 	}
@@ -68,7 +70,8 @@ func TestEveryCombinationHasTheSameCandidatesForAllMembers(t *testing.T) {
 			got := []byte(endpoints(all))
 			slices.Reverse(all)
 			reversed := []byte(endpoints(all))
-			if slices.Reverse(reversed); len(got) == 0 || !slices.Equal(got, reversed) || slices.Contains(got, 'c') {
+			slices.Reverse(reversed)
+			if len(got) == 0 || !slices.Equal(got, reversed) || slices.Contains(got, 'c') {
 				t.Fatalf("%+v and %+v: got %q and %q, want the same nodes that answer", a, b, got, reversed)
 			}
 		}
@@ -78,7 +81,8 @@ func TestEveryCombinationHasTheSameCandidatesForAllMembers(t *testing.T) {
 func TestTerms(t *testing.T) {
 	lost := Members(participants(State{Owns: true, Term: 4}))
 	lost[0].Answers = false
-	rival, follower := Members(participants(State{Owns: true, Term: 4})), Members(participants(State{Term: 4}))
+	rival := Members(participants(State{Owns: true, Term: 4}))
+	follower := Members(participants(State{Term: 4}))
 	for name, test := range map[string]struct {
 		before          State
 		wins, connected bool

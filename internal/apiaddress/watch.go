@@ -91,14 +91,16 @@ type Orders struct {
 // Heard records that a machine answers for the address, and reports whether that is news.
 func (w *Watch) Heard(now ownership.Time, mac lb.MAC) bool {
 	if o := w.outsiders[mac]; o != nil {
-		o.seen, o.missed = now, 0
+		o.seen = now
+		o.missed = 0
 		return false
 	}
 	if slices.Contains(w.proxies, mac) || len(w.outsiders) == maxMachines {
 		return false
 	}
 	if len(w.outsiders) == 0 {
-		w.outsiders, w.theirsSince = map[lb.MAC]*outsider{}, 0
+		w.outsiders = map[lb.MAC]*outsider{}
+		w.theirsSince = 0
 	}
 	w.outsiders[mac] = &outsider{since: now, seen: now}
 	return true
@@ -120,7 +122,8 @@ func (w *Watch) Forget(isMember func(lb.MAC) bool) {
 // Checked records the health of the API server that a connection to the address reaches on another machine.
 func (w *Watch) Checked(now ownership.Time, h Health) {
 	if h != w.theirs || w.theirsSince == 0 {
-		w.theirs, w.theirsSince = h, now
+		w.theirs = h
+		w.theirsSince = now
 	}
 }
 
@@ -161,7 +164,8 @@ func (w *Watch) Step(now ownership.Time, s Situation) Orders {
 		w.queries = max(w.queries, firstQueries+1)
 	}
 	out := Orders{Next: ownership.Never}
-	secure := follows || s.Self.Owns && s.Self.Health == Ready && !isAlone(s.Others)
+	healthyOwner := s.Self.Owns && s.Self.Health == Ready && !isAlone(s.Others)
+	secure := follows || healthyOwner
 	if len(w.outsiders) > 0 || !secure {
 		out = w.ask(now, s)
 	} else {
@@ -185,8 +189,12 @@ func (w *Watch) Step(now ownership.Time, s Situation) Orders {
 func (w *Watch) ask(now ownership.Time, s Situation) (out Orders) {
 	if now >= w.due {
 		for mac, o := range w.outsiders {
-			out.Decoy = out.Decoy || o.queries < decoyQueries
-			out.Announce = out.Announce || s.Self.Owns && o.missed == 2
+			if o.queries < decoyQueries {
+				out.Decoy = true
+			}
+			if s.Self.Owns && o.missed == 2 {
+				out.Announce = true
+			}
 			if o.missed >= missedQueries {
 				delete(w.outsiders, mac)
 			}

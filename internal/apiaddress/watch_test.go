@@ -50,7 +50,8 @@ func (n *network) step(m *machine, mac lb.MAC) {
 	}
 	elected := endpoints(all)
 	if wins := elected == "a"; wins != m.Owns {
-		m.Owns, self.Owns = wins, wins
+		m.Owns = wins
+		self.Owns = wins
 		m.moves++
 	}
 	orders := m.watch.Step(n.now, Situation{Self: self, Others: m.company, MAC: mac, Elected: elected != ""})

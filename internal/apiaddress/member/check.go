@@ -55,7 +55,8 @@ func (c *check) run(ctx context.Context, found func(finding)) {
 	defer c.close()
 	for ctx.Err() == nil {
 		began := time.Now()
-		if f := c.once(ctx); ctx.Err() == nil {
+		f := c.once(ctx)
+		if ctx.Err() == nil {
 			found(f)
 		}
 		if c.conn == nil {
@@ -165,7 +166,8 @@ func judge(status int, body string) finding {
 	for line := range strings.Lines(body) {
 		if rest, ok := strings.CutPrefix(line, "[-]"); ok {
 			name, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
-			if failed = append(failed, name); name == "shutdown" {
+			failed = append(failed, name)
+			if name == "shutdown" {
 				return finding{apiaddress.Down, "the API server shuts down"}
 			}
 		}
@@ -213,7 +215,8 @@ func (c *connection) send(path, token string) error {
 	if err != nil {
 		return err
 	}
-	if request.Header.Set("User-Agent", "herald-api-server-address"); token != "" {
+	request.Header.Set("User-Agent", "herald-api-server-address")
+	if token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
 	c.limit.N = maxAnswer

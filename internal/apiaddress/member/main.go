@@ -2,6 +2,21 @@
 //
 //	check ─► State ─► gossip ─► apiaddress.Inputs ─► ownership.Machine ─┬─► redirect           delivers the packets to this node
 //	                                                                    └─► responder.Announcer   answers ARP and NDP
+//
+// "speaker api-server-address" runs it in its own pod. It uses the parts of layer 2, conflict detection included, with other inputs. It finds the
+// other members by broadcast, and not by listing pods. Its Nodes, Service and endpoints come from the labels of the members. And an nftables table
+// delivers the packets, in place of kube-proxy.
+//
+// A static pod has no credentials, so a member writes no status. The controller reads the address from an annotation of the pod and the ports
+// from its arguments, and the plugin asks each member over HTTP.
+//
+//	main.go     On which link does the member run?
+//	options.go  Which flags does it have?
+//	key.go      Where does the key of gossip come from?
+//	member.go   How are the parts connected, and what does the member publish?
+//	check.go    Is the API server of this node ready?
+//	watcher.go  How does the apiaddress.Watch ask the network?
+//	web.go      What do the kubelet, Prometheus and the plugin get over HTTP?
 package member
 
 import (
@@ -112,7 +127,8 @@ func (p place) only(links []lb.Link, address netip.Addr) (out []lb.Link, assigne
 	shared := func(p netip.Prefix) bool { return p.Addr() == address }
 	out = []lb.Link{}
 	for _, l := range links {
-		if assigned = assigned || slices.ContainsFunc(l.Addrs, shared); l.Index == p.index {
+		assigned = assigned || slices.ContainsFunc(l.Addrs, shared)
+		if l.Index == p.index {
 			l.Addrs = slices.DeleteFunc(slices.Clone(l.Addrs), shared)
 			out = append(out, l)
 		}

@@ -82,16 +82,25 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 		return err
 	}
 	announcer := responder.New(m.logger, responder.Config{
-		Limit:   m.frameLimit,
-		Refresh: refreshInterval, Claimed: func(a netip.Addr, mac net.HardwareAddr) { m.driver.Claimed(a, mac) }, Outdated: func() bool { return m.driver.Outdated() },
+		Limit:    m.frameLimit,
+		Refresh:  refreshInterval,
+		Claimed:  func(a netip.Addr, mac net.HardwareAddr) { m.driver.Claimed(a, mac) },
+		Outdated: func() bool { return m.driver.Outdated() },
 	})
-	m.changed, m.finding = wake.New(), finding{apiaddress.Down, "not checked yet"}
+	m.changed = wake.New()
+	m.finding = finding{apiaddress.Down, "not checked yet"}
 	m.watcher = newWatcher(m, announcer)
 	m.driver = driver.New(m.logger, driver.Config{
 		Machine: ownership.Config{
-			Self: ownership.Peer{Name: lb.NodeName(m.node)}, Interval: pingInterval, HangTime: silenceTime, Inputs: apiaddress.Inputs(m.address, m.tolerance),
+			Self:     ownership.Peer{Name: lb.NodeName(m.node)},
+			Interval: pingInterval,
+			HangTime: silenceTime,
+			Inputs:   apiaddress.Inputs(m.address, m.tolerance),
 		},
-		Members: members, Announcer: announcer, Observe: func(driver.Result) { m.changed.Notify() }, Answering: m.answering,
+		Members:   members,
+		Announcer: announcer,
+		Observe:   func(driver.Result) { m.changed.Notify() },
+		Answering: m.answering,
 	})
 
 	// The parts outlive ctx, for the handover.
@@ -114,7 +123,8 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 func (m *member) follow(ctx, parts context.Context) error {
 	renew := time.NewTicker(renewPause)
 	defer renew.Stop()
-	for moved := m.setLinks(); !moved; {
+	moved := m.setLinks()
+	for !moved {
 		if err := m.update(false); err != nil {
 			return err
 		}
@@ -148,8 +158,10 @@ func (m *member) setLinks() (moved bool) {
 
 // handOver returns when another node has the address, or none takes it.
 func (m *member) handOver() error {
-	for limit := time.After(handoverTime); ; {
-		if err := m.update(true); err != nil || !m.state.Owns || len(m.status.Members) < 2 {
+	limit := time.After(handoverTime)
+	for {
+		err := m.update(true)
+		if err != nil || !m.state.Owns || len(m.status.Members) < 2 {
 			return err
 		}
 		select {
@@ -188,7 +200,8 @@ func (m *member) update(leaving bool) error {
 		status    = apiaddress.Status{Link: m.link, Assigned: m.assigned}
 	)
 	m.driver.Inspect(func(machine *ownership.Machine) {
-		all, connected = apiaddress.Members(machine.Participants()), machine.Connected(m.address)
+		all = apiaddress.Members(machine.Participants())
+		connected = machine.Connected(m.address)
 		for _, verdict := range machine.Verdicts() {
 			status.Owner = verdict.Owner(m.address)
 		}
@@ -204,7 +217,8 @@ func (m *member) update(leaving bool) error {
 	slices.Sort(status.Members)
 
 	m.mu.Lock()
-	f, steady := m.finding, time.Since(m.since) >= apiaddress.SteadyTime
+	f := m.finding
+	steady := time.Since(m.since) >= apiaddress.SteadyTime
 	m.rules.HideRefusals = slices.ContainsFunc(all[1:], func(o apiaddress.Member) bool { return o.Answers && o.Health > apiaddress.Down })
 	m.rules.Unassigned = !m.assigned
 	// Clients may stay with an API server that works, or has just begun to shut down.
@@ -215,19 +229,25 @@ func (m *member) update(leaving bool) error {
 		f = finding{health: apiaddress.Leaving}
 	}
 	state := m.state.Elected(status.Owner == lb.NodeName(m.node), connected, all[1:])
-	state.Health, state.Steady, state.Assigned = f.health, steady, m.assigned
+	state.Health = f.health
+	state.Steady = steady
+	state.Assigned = m.assigned
 	all[0].State = state
-	state.Permit, status.Outsiders = m.watcher.step(apiaddress.Situation{Self: all[0], Others: all[1:], MAC: m.mac, Elected: status.Owner != ""}, m.isMember)
+	situation := apiaddress.Situation{Self: all[0], Others: all[1:], MAC: m.mac, Elected: status.Owner != ""}
+	state.Permit, status.Outsiders = m.watcher.step(situation, m.isMember)
 	if !slices.Equal(status.Outsiders, m.status.Outsiders) {
 		level.Info(m.logger).Log("msg", "machines that answer for the address and are no members", "ip", m.address, "macs", strings.Join(status.Outsiders, ","))
 	}
 	if state != m.state {
 		m.driver.Post(state.Label())
 	}
-	if status.APIServer, status.Why = f.health.String(), f.why; status.Owner != m.status.Owner {
+	status.APIServer = f.health.String()
+	status.Why = f.why
+	if status.Owner != m.status.Owner {
 		level.Info(m.logger).Log("msg", "owner changed", "ip", m.address, "owner", status.Owner, "previous", m.status.Owner)
 	}
-	m.state, m.status = state, status
+	m.state = state
+	m.status = status
 	m.report(status)
 	return m.renew()
 }

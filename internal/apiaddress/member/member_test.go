@@ -52,7 +52,8 @@ func TestFindings(t *testing.T) {
 			c, _ := checkOf(t, test.handler)
 			var got finding
 			for range 5 { // a busy machine can make any server look as if it hung
-				if got = c.once(t.Context()); got.health == test.health && strings.Contains(got.why, test.why) {
+				got = c.once(t.Context())
+				if got.health == test.health && strings.Contains(got.why, test.why) {
 					return
 				}
 			}
@@ -214,9 +215,11 @@ func TestAFloodDoesNotLockOutOtherClients(t *testing.T) {
 
 func TestHealthFailsOnlyIfTheMemberIsStuck(t *testing.T) {
 	for updated, want := range map[time.Time]int{{}: 200, time.Now().Add(time.Hour): 200, time.Now().Add(-2 * stuckTime): 500} {
-		w, got := newWeb(options{}), httptest.NewRecorder()
+		w := newWeb(options{})
+		got := httptest.NewRecorder()
 		w.updated = updated
-		if w.serveHealth(got, nil); got.Code != want {
+		w.serveHealth(got, nil)
+		if got.Code != want {
 			t.Errorf("last update at %s: got %d, want %d", updated, got.Code, want)
 		}
 	}

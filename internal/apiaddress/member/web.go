@@ -53,7 +53,8 @@ func serve(o options) (*web, error) {
 
 func newWeb(o options) *web {
 	w := &web{options: o, status: apiaddress.Status{APIServer: "unknown"}, open: map[net.Conn]string{}}
-	registry, mux := prometheus.NewRegistry(), http.NewServeMux()
+	registry := prometheus.NewRegistry()
+	mux := http.NewServeMux()
 	metrics.RegisterAPIAddress(registry, w.metrics)
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{DisableCompression: true}))
 	mux.HandleFunc("GET "+apiaddress.StatusPath, w.serveStatus)
@@ -76,7 +77,8 @@ func (w *web) limit(conn net.Conn, state http.ConnState) {
 	if state != http.StateNew || client.IsLoopback() {
 		return
 	}
-	name, same := client.String(), 0
+	name := client.String()
+	same := 0
 	for _, other := range w.open {
 		if other == name {
 			same++
@@ -95,7 +97,8 @@ func (w *web) set(s apiaddress.Status) {
 	if string(s.Owner) == w.node && s.Owner != w.status.Owner {
 		w.takeovers++
 	}
-	w.status, w.updated = s, time.Now()
+	w.status = s
+	w.updated = time.Now()
 }
 
 func (w *web) serveStatus(out http.ResponseWriter, _ *http.Request) {
