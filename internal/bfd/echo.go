@@ -191,9 +191,12 @@ func (a *arrival) unwrapEcho(ipv6 bool) bool {
 // echoFilter accepts packets that look like our own echo packets. Such a packet goes to UDP port 3785, and its source equals its destination.
 // It is not a fragment, and has no IPv4 options or IPv6 extension headers.
 func echoFilter(ipv6 bool) []bpf.Instruction {
-	protocol, addresses, addressLength := uint32(9), uint32(12), uint32(4)
+	// The offsets of the protocol and of the source address in the IP header.
+	protocol, addresses := uint32(9), uint32(12)
+	addressLength := uint32(4)
 	if ipv6 {
-		protocol, addresses, addressLength = 6, 8, 16
+		protocol, addresses = 6, 8
+		addressLength = 16
 	}
 	drop := bpf.RetConstant{Val: 0}
 	filter := []bpf.Instruction{

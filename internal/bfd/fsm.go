@@ -98,7 +98,11 @@ func (f *fsm) advertiseIntervals() {
 // receive processes a valid packet (RFC 5880 section 6.8.6).
 func (f *fsm) receive(p *packet, now time.Time) action {
 	f.peer = *p
-	if p.final && f.poll.receivedFinal() {
+	confirmed := false
+	if p.final {
+		confirmed = f.poll.finish()
+	}
+	if confirmed {
 		f.desiredMinTx.confirm()
 		f.requiredMinRx.confirm()
 	}
@@ -190,7 +194,9 @@ func (f *fsm) updateTimers(now time.Time) {
 	}
 	active := f.profile.EchoMode && f.echo.available && f.state == stateUp && f.peer.requiredMinEchoRx != 0 // 6.8.9
 	if active != f.echo.active {
-		f.echo.active, f.echo.received, f.echo.next = active, now, now
+		f.echo.active = active
+		f.echo.received = now
+		f.echo.next = now
 	}
 }
 

@@ -116,7 +116,9 @@ func (k *kernel) listen(key listenerKey, router netip.Addr) (*listener, error) {
 	if len(l.routers) > 0 {
 		k.close(l)
 	}
-	l.fd, l.routers, k.listeners[key] = renewed.fd, renewed.routers, l
+	l.fd = renewed.fd
+	l.routers = renewed.routers
+	k.listeners[key] = l
 	k.updatePolled()
 	return l, nil
 }

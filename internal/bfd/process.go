@@ -237,7 +237,9 @@ func (p *Process) lost(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for key, s := range p.sessions {
-		s.State.Status, s.State.Since, s.State.Problem = lb.BFDDown, time.Now(), err.Error()
+		s.State.Status = lb.BFDDown
+		s.State.Since = time.Now()
+		s.State.Problem = err.Error()
 		p.sessions[key] = s
 	}
 	p.statesChanged.Notify()

@@ -30,7 +30,10 @@ func (s *speaker) handleControl(a *arrival) drop {
 	if reason != accepted {
 		return reason
 	}
-	if a.kind == multiHop && !session.checkTTL(a.ttl) {
+	if a.kind == multiHop {
+		session.recordTTL(a.ttl)
+	}
+	if a.kind == multiHop && !session.acceptsTTL(a.ttl) {
 		s.update(session)
 		return dropTTL
 	}

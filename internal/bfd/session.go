@@ -58,7 +58,10 @@ func (s *session) openSockets(t transport, now time.Time) {
 		s.closeControl()
 	}
 	s.closeEcho() // echoMode may have changed in the profile
-	s.controlErr, s.echoErr, s.opened, s.openAt = nil, nil, now, time.Time{}
+	s.controlErr = nil
+	s.echoErr = nil
+	s.opened = now
+	s.openAt = time.Time{}
 	if s.control == nil {
 		s.control, s.controlErr = t.openControl(s.config)
 	}
@@ -165,21 +168,24 @@ func (s *session) accepts(a *arrival) bool {
 // matches reports whether a packet has the session's VRF, link and addresses. The control socket must be open.
 func (s *session) matches(a *arrival) bool {
 	link := s.control.link()
-	return s.config.VRF == a.vrf && s.config.Peer.WithZone("") == a.source && (link == 0 || link == a.link) &&
-		(!s.config.Local.IsValid() || s.config.Local.WithZone("") == a.destination)
+	samePath := s.config.VRF == a.vrf && (link == 0 || link == a.link)
+	fromPeer := s.config.Peer.WithZone("") == a.source
+	toLocal := !s.config.Local.IsValid() || s.config.Local.WithZone("") == a.destination
+	return samePath && fromPeer && toLocal
 }
 
-// checkTTL checks the TTL of a packet of a multihop session. If all packets of the peer fail the check, the session reports the low TTL as
-// its problem. If only some packets fail, the session reports nothing, because those packets may be forged.
-func (s *session) checkTTL(ttl int) bool {
-	if ttl >= s.config.Profile.MinimumTTL {
+// acceptsTTL reports whether a packet of a multihop session has passed few enough routers.
+func (s *session) acceptsTTL(ttl int) bool { return ttl >= s.config.Profile.MinimumTTL }
+
+// recordTTL records the TTL of a packet of a multihop session. If the TTL of all packets of the peer is too low, the session reports that as
+// its problem. If it is too low only in some packets, the session reports nothing, because those packets may be forged.
+func (s *session) recordTTL(ttl int) {
+	switch {
+	case s.acceptsTTL(ttl):
 		s.ttlProblem = ""
-		return true
-	}
-	if s.fsm.received.IsZero() && s.ttlProblem == "" {
+	case s.fsm.received.IsZero() && s.ttlProblem == "":
 		s.ttlProblem = fmt.Sprintf("packets arrive with TTL %d, below minimumTtl %d", ttl, s.config.Profile.MinimumTTL)
 	}
-	return false
 }
 
 // update must be called after every change of the session. It reports whether the user-visible state changed.

@@ -71,10 +71,12 @@ func (p *poll) start() {
 	p.active = true
 }
 
-// receivedFinal reports whether the Final bit confirms our advertised intervals.
-func (p *poll) receivedFinal() bool {
-	confirmed := p.active && !p.repeat
-	p.active, p.repeat = p.repeat, false
+// finish handles a packet with the Final bit: it ends the sequence, or starts the repeat. The result says whether the packet confirms our
+// advertised intervals.
+func (p *poll) finish() (confirmed bool) {
+	confirmed = p.active && !p.repeat
+	p.active = p.repeat
+	p.repeat = false
 	return confirmed
 }
 

@@ -86,19 +86,19 @@ func TestNextTransmission(t *testing.T) {
 // change. That Final confirms nothing, and a second sequence follows.
 func TestPollSequence(t *testing.T) {
 	var p poll
-	if p.receivedFinal() {
+	if p.finish() {
 		t.Error("a Final without a Poll confirms the intervals")
 	}
 	p.start()
-	if !p.receivedFinal() || p.active {
+	if !p.finish() || p.active {
 		t.Error("the Final does not end the sequence")
 	}
 	p.start()
 	p.start()
-	if p.receivedFinal() || !p.active {
+	if p.finish() || !p.active {
 		t.Error("the first Final after a change confirms the new intervals")
 	}
-	if !p.receivedFinal() || p.active {
+	if !p.finish() || p.active {
 		t.Error("the second Final after a change does not confirm the new intervals")
 	}
 }

@@ -84,10 +84,14 @@ func (a *adjRIBOut) replaceNextHops(current nextHops, isStable func(netip.Addr) 
 		if *hop == *current.of(f) || isStable(*hop) {
 			continue
 		}
-		*hop, a.outdated, replaced = *current.of(f), append(a.outdated, f), true
+		*hop = *current.of(f)
+		a.outdated = append(a.outdated, f)
+		replaced = true
 	}
 	if own := &a.encoder.nextHops.linkLocal; own.IsValid() && *own != current.linkLocal && !isStable(*own) {
-		*own, a.outdated, replaced = current.linkLocal, append(a.outdated, bgp.RF_IPv6_UC), true
+		*own = current.linkLocal
+		a.outdated = append(a.outdated, bgp.RF_IPv6_UC)
+		replaced = true
 	}
 	return replaced
 }

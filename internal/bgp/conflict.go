@@ -46,7 +46,8 @@ func (c *connector) awaitEndOfConflict() (waited bool) {
 		}
 		s.status.wait(lb.ConflictingSession, fmt.Sprintf("another program on this node has a session with the router, from %s. "+
 			"If the program is MetalLB's frr-k8s, remove it: see the Migrate page of the documentation", from))
-		if waited = true; !wake.Pause(s.ctx, conflictInterval) {
+		waited = true
+		if !wake.Pause(s.ctx, conflictInterval) {
 			break
 		}
 		if s.status.pathError() != nil {

@@ -242,7 +242,8 @@ func (c *connector) runConnection(ctx context.Context, p lb.Peer, conn net.Conn)
 	} else {
 		_ = conn.Close()
 	}
-	if c.refused = append(c.refused, connection.refused...); connection.refused == nil {
+	c.refused = append(c.refused, connection.refused...)
+	if connection.refused == nil {
 		c.refused = nil // the router may support these capabilities now
 	}
 	return err

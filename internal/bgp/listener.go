@@ -238,7 +238,8 @@ func sessionFor(sessions []*session, router, local netip.Addr, vrf string) *sess
 	for _, session := range sessions {
 		p := session.peer()
 		anyLocal := !p.SourceAddress.IsValid() || p.Interface != ""
-		if p.Passive && p.VRF == vrf && session.router() == router && (anyLocal || p.SourceAddress == local) {
+		acceptsLocal := anyLocal || p.SourceAddress == local
+		if p.Passive && p.VRF == vrf && session.router() == router && acceptsLocal {
 			return session
 		}
 	}

@@ -179,7 +179,9 @@ func (n *negotiated) readCapabilities(open *bgp.BGPOpen) []bgp.Family {
 				n.extendedNextHop = n.extendedNextHop || slices.ContainsFunc(c.Tuples, isIPv4OverIPv6)
 			case *bgp.CapGracefulRestart:
 				const nBit = 0x04 // RFC 8538, section 2
-				n.endOfRIB, n.gracefulRestart, n.restartNotification = true, true, c.Flags&nBit != 0
+				n.endOfRIB = true
+				n.gracefulRestart = true
+				n.restartNotification = c.Flags&nBit != 0
 			}
 		}
 	}

@@ -174,7 +174,9 @@ func sessionWithRouter(p lb.Peer, sessions map[lb.PeerName]*session) *session {
 // sameRouter reports whether a and b connect to the same router, and that router sees them as the same neighbor. A router identifies its
 // neighbors by their addresses. A different port means a different BGP daemon.
 func sameRouter(a, b lb.Peer) bool {
-	return a.Address == b.Address && a.Port == b.Port && a.Interface == b.Interface && a.VRF == b.VRF && a.SourceAddress == b.SourceAddress
+	sameDaemon := a.Address == b.Address && a.Port == b.Port
+	samePath := a.Interface == b.Interface && a.VRF == b.VRF && a.SourceAddress == b.SourceAddress
+	return sameDaemon && samePath
 }
 
 // sameSession reports whether a session can continue after a change of its peer.
@@ -185,8 +187,12 @@ func sameSession(a, b lb.Peer) bool {
 // sessionKey returns the peer without the fields that can change during a connection.
 func sessionKey(p lb.Peer) lb.Peer {
 	p.BFDStrict = p.BFDStrict && p.BFD != nil // bfdStrict has no effect without BFD
-	p.Nodes, p.BFD, p.BFDMultiHop, p.Passive = nil, nil, nil, false
-	p.KeepaliveTime, p.ConnectTime = 0, 0
+	p.Nodes = nil
+	p.BFD = nil
+	p.BFDMultiHop = nil
+	p.Passive = false
+	p.KeepaliveTime = 0
+	p.ConnectTime = 0
 	return p
 }
 

@@ -37,7 +37,8 @@ func newStatus(logger log.Logger, changed wake.Signal, desired lb.Session) *stat
 		Peer: p.Name, Remote: p.Remote,
 		Status: lb.Idle, Since: time.Now(), DownReason: lb.Connecting, Pending: routes,
 	}}
-	if s.pathDown = initialPathError(p); s.pathDown != nil {
+	s.pathDown = initialPathError(p)
+	if s.pathDown != nil {
 		s.state.DownReason, s.state.LastError = s.pathDown.reason, s.pathDown.text
 	}
 	return s
@@ -77,13 +78,15 @@ func (s *status) update(change func(*lb.SessionState)) {
 	before := s.state
 	change(&s.state)
 	if s.pathDown != nil {
-		s.state.Status, s.state.DownReason, s.state.LastError = lb.Idle, s.pathDown.reason, s.pathDown.text
+		setIdle(&s.state, s.pathDown.reason, s.pathDown.text)
 	}
 	if s.state.Status != before.Status {
 		s.state.Since = time.Now()
 	}
 	if s.state.Status != lb.Established {
-		s.state.Advertised, s.state.Pending, s.state.OmittedFamily = 0, s.routes, ""
+		s.state.Advertised = 0
+		s.state.Pending = s.routes
+		s.state.OmittedFamily = ""
 	}
 	after := s.state
 	s.mu.Unlock()
@@ -112,14 +115,21 @@ func (s *status) enter(status lb.SessionStatus) {
 	s.update(func(state *lb.SessionState) {
 		state.Status = status
 		if status == lb.Established {
-			state.DownReason, s.everEstablished = "", true
+			state.DownReason = ""
+			s.everEstablished = true
 		}
 	})
 }
 
 // wait records why the session is not trying to connect yet.
 func (s *status) wait(reason lb.Reason, text string) {
-	s.update(func(state *lb.SessionState) { state.Status, state.DownReason, state.LastError = lb.Idle, reason, text })
+	s.update(func(state *lb.SessionState) { setIdle(state, reason, text) })
+}
+
+func setIdle(state *lb.SessionState, reason lb.Reason, text string) {
+	state.Status = lb.Idle
+	state.DownReason = reason
+	state.LastError = text
 }
 
 // fail records why a connection ended, or could not be opened. A router often gives its reason only once, for example when its prefix limit
@@ -159,7 +169,9 @@ func (s *status) setRoutes(routes int) {
 // setAdvertised records how many routes the router has, and how many are pending. If omittedFamily is set, the router gets no routes of that family.
 func (s *status) setAdvertised(advertised, pending int, omittedFamily string) {
 	s.update(func(state *lb.SessionState) {
-		state.Advertised, state.Pending, state.OmittedFamily = advertised, pending, omittedFamily
+		state.Advertised = advertised
+		state.Pending = pending
+		state.OmittedFamily = omittedFamily
 	})
 }
 

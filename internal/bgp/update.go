@@ -95,7 +95,8 @@ func groups(routes []lb.Route) []*group {
 	for _, r := range routes {
 		if last == nil || last.family != family(r.Prefix) || !last.attributes.Equal(r.Attributes) {
 			key := groupKey(r)
-			if last = byKey[key]; last == nil {
+			last = byKey[key]
+			if last == nil {
 				last = &group{family: family(r.Prefix), attributes: r.Attributes}
 				byKey[key] = last
 				all = append(all, last)

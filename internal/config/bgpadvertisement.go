@@ -32,12 +32,14 @@ func parseBGPAdvertisements(all *report, o Objects, refs references, prefixes ma
 		r := all.forObject(refTo(bgpAdvertisementKind, &raw))
 		nodes := selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), o.Nodes)
 		if !r.invalid && o.isForOtherNodes(nodes) {
-			if r = o.reportForOtherNodes(r); r == nil {
+			r = o.reportForOtherNodes(r)
+			if r == nil {
 				continue
 			}
 		}
 		ad := parseBGPAdvertisement(r, raw, refs.withFallback(o.history.references[r.object]))
-		ad.Nodes, ad.LongestPrepend = nodes, longest
+		ad.Nodes = nodes
+		ad.LongestPrepend = longest
 		if r.invalid {
 			continue
 		}

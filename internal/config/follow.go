@@ -37,7 +37,8 @@ func (o Objects) parseFollowed(r *objectReport, raw v1beta1.IPAddressPool, pools
 				r.add(field+".hosts", "the host parts overlap with those of pool %q, which may follow the same network", other.Name)
 			}
 		}
-		if f = withStored(f, raw.Status.FollowedNetworks, i); !f.Stored {
+		f = withStored(f, raw.Status.FollowedNetworks, i)
+		if !f.Stored {
 			f.Network, _ = o.nextNetwork(f)
 		}
 		out = append(out, f)
@@ -84,8 +85,11 @@ func (r *objectReport) within(field, text string, host netip.Addr) netip.Prefix 
 
 // collide reports whether two items could have the same addresses.
 func collide(a, b lb.Followed) bool {
-	return a.Within.Overlaps(b.Within) && (a.Link == b.Link || a.Link == "" || b.Link == "") &&
-		slices.ContainsFunc(a.Hosts, func(r lb.Range) bool { return slices.ContainsFunc(b.Hosts, r.Overlaps) })
+	mayShareLink := a.Link == b.Link || a.Link == "" || b.Link == ""
+	if !mayShareLink || !a.Within.Overlaps(b.Within) {
+		return false
+	}
+	return slices.ContainsFunc(a.Hosts, func(r lb.Range) bool { return slices.ContainsFunc(b.Hosts, r.Overlaps) })
 }
 
 // withStored adds the networks from the status of the pool to the item with an index. After an edit, the item keeps its network if that still fits.
@@ -93,8 +97,13 @@ func collide(a, b lb.Followed) bool {
 func withStored(f lb.Followed, stored []v1beta1.FollowedNetwork, index int) lb.Followed {
 	for _, s := range stored {
 		network, err := netip.ParsePrefix(s.Network)
-		if err == nil && s.Interface == f.Link && f.Fits(network) && (!f.Stored || s.Within == f.Within.String()) {
-			f.Network, f.Earlier, f.Stored = network.Masked(), networks(s.Earlier), true
+		if err != nil || s.Interface != f.Link || !f.Fits(network) {
+			continue
+		}
+		if !f.Stored || s.Within == f.Within.String() { // of several networks that fit, prefer the one that was stored for this item
+			f.Network = network.Masked()
+			f.Earlier = networks(s.Earlier)
+			f.Stored = true
 			f.FoundOn = storedLinks(s)
 		}
 	}

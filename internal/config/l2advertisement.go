@@ -15,7 +15,8 @@ func parseL2Advertisements(all *report, o Objects, refs references) []lb.L2Adver
 	var ads []lb.L2Advertisement
 	for _, raw := range o.L2Advertisements {
 		r := all.forObject(refTo(l2AdvertisementKind, &raw))
-		if ad := parseL2Advertisement(r, raw, o.Nodes, refs); !r.invalid {
+		ad := parseL2Advertisement(r, raw, o.Nodes, refs)
+		if !r.invalid {
 			ads = append(ads, ad)
 		}
 	}

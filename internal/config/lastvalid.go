@@ -99,12 +99,17 @@ func withoutPassword(spec any) any {
 func (k *Keeper) load(o Objects) {
 	next := map[lb.ObjectRef]version{}
 	for ref, object := range o.All() {
-		remembered, ok := k.lastValid[ref]
-		if ok = ok && remembered.uid == object.GetUID(); ok {
+		remembered, found := k.lastValid[ref]
+		inMemory := found && remembered.uid == object.GetUID()
+		if inMemory {
 			next[ref] = remembered
 		}
 		stored, generation, valid := readVersion(object)
-		if !valid || ok && (generation != object.GetGeneration() || lacksSecret(stored.spec, o.Secrets, remembered.Secrets)) {
+		if !valid {
+			continue
+		}
+		memoryIsNewer := generation != object.GetGeneration()
+		if inMemory && (memoryIsNewer || lacksSecret(stored.spec, o.Secrets, remembered.Secrets)) {
 			continue
 		}
 		delete(next, ref)

@@ -156,16 +156,32 @@ type Object interface {
 // All yields every object that can have problems.
 func (o Objects) All() iter.Seq2[lb.ObjectRef, Object] {
 	return func(yield func(lb.ObjectRef, Object) bool) {
-		_ = each(poolKind, o.Pools, yield) && each(l2AdvertisementKind, o.L2Advertisements, yield) && each(peerKind, o.Peers, yield) &&
-			each(bgpAdvertisementKind, o.BGPAdvertisements, yield) && each(bfdProfileKind, o.BFDProfiles, yield) && each(communityKind, o.Communities, yield)
+		kinds := []iter.Seq2[lb.ObjectRef, Object]{
+			each(poolKind, o.Pools),
+			each(l2AdvertisementKind, o.L2Advertisements),
+			each(peerKind, o.Peers),
+			each(bgpAdvertisementKind, o.BGPAdvertisements),
+			each(bfdProfileKind, o.BFDProfiles),
+			each(communityKind, o.Communities),
+		}
+		for _, objects := range kinds {
+			for ref, object := range objects {
+				if !yield(ref, object) {
+					return
+				}
+			}
+		}
 	}
 }
 
 // clone returns a shallow copy of the objects: their specs still share pointers, slices and maps with the originals.
 func (o Objects) clone() Objects {
-	o.Pools, o.L2Advertisements = slices.Clone(o.Pools), slices.Clone(o.L2Advertisements)
-	o.Peers, o.BGPAdvertisements = slices.Clone(o.Peers), slices.Clone(o.BGPAdvertisements)
-	o.BFDProfiles, o.Communities = slices.Clone(o.BFDProfiles), slices.Clone(o.Communities)
+	o.Pools = slices.Clone(o.Pools)
+	o.L2Advertisements = slices.Clone(o.L2Advertisements)
+	o.Peers = slices.Clone(o.Peers)
+	o.BGPAdvertisements = slices.Clone(o.BGPAdvertisements)
+	o.BFDProfiles = slices.Clone(o.BFDProfiles)
+	o.Communities = slices.Clone(o.Communities)
 	return o
 }
 
@@ -175,13 +191,16 @@ type object[T any] interface {
 	Object
 }
 
-func each[T any, P object[T]](kind string, items []T, yield func(lb.ObjectRef, Object) bool) bool {
-	for i := range items {
-		if o := P(&items[i]); !yield(refTo(kind, o), o) {
-			return false
+// each yields the objects of one kind.
+func each[T any, P object[T]](kind string, items []T) iter.Seq2[lb.ObjectRef, Object] {
+	return func(yield func(lb.ObjectRef, Object) bool) {
+		for i := range items {
+			o := P(&items[i])
+			if !yield(refTo(kind, o), o) {
+				return
+			}
 		}
 	}
-	return true
 }
 
 func refTo(kind string, o metav1.Object) lb.ObjectRef {

@@ -33,7 +33,8 @@ func parsePeers(all *report, o Objects, refs references) []lb.Peer {
 		r := all.forObject(refTo(peerKind, &raw))
 		nodes := selectNodes(r.selectors("spec.nodeSelectors", raw.Spec.NodeSelectors), o.Nodes)
 		if !r.invalid && o.isForOtherNodes(nodes) {
-			if r = o.reportForOtherNodes(r); r == nil {
+			r = o.reportForOtherNodes(r)
+			if r == nil {
 				continue
 			}
 			raw.Spec.PasswordSecret.Name = "" // this node does not read the Secret

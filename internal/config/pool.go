@@ -44,13 +44,15 @@ func parsePools(all *report, o Objects) []lb.Pool {
 	for _, raw := range byPrecedence(poolKind, o.Pools, o.history.inUse) {
 		r := all.forObject(refTo(poolKind, &raw))
 		pool := parsePool(r, raw, o.Namespaces)
-		if pool.Followed = o.parseFollowed(r, raw, pools); raw.Spec.NodeAddresses != nil {
+		pool.Followed = o.parseFollowed(r, raw, pools)
+		if raw.Spec.NodeAddresses != nil {
 			pool.Nodes = o.parseNodeAddresses(r, raw.Spec)
 		}
 		withPool := used.Clone()
 		parseRanges(r, &pool, raw, withPool)
 		if !r.invalid {
-			pools, used = append(pools, pool), withPool
+			pools = append(pools, pool)
+			used = withPool
 		}
 	}
 	for i := range pools {

@@ -42,7 +42,7 @@ func shortestPrefix(r lb.Range) netip.Prefix {
 	return slices.MinFunc(prefixes, func(a, b netip.Prefix) int { return a.Bits() - b.Bits() })
 }
 
-// checkPool reports whether an advertisement can be used for a pool.
+// checkPool adds a problem to the report, and returns false, if an advertisement cannot be used for a pool.
 // The slice "before" holds the advertisements that take precedence over "ad".
 func (o Objects) checkPool(r *objectReport, ad lb.BGPAdvertisement, pool lb.PoolName, prefixes poolPrefixes, before []lb.BGPAdvertisement) bool {
 	for _, p := range prefixes {
@@ -70,5 +70,6 @@ func (o Objects) checkPool(r *objectReport, ad lb.BGPAdvertisement, pool lb.Pool
 func (o Objects) makeSameRoutes(a, b lb.BGPAdvertisement, prefixes poolPrefixes) bool {
 	samePrefix := func(p rangePrefix) bool { return a.Prefix(p.shortest.Addr()) == b.Prefix(p.shortest.Addr()) }
 	samePeer := a.Peers == nil || slices.ContainsFunc(a.Peers, b.SelectsPeer)
-	return len(a.ServiceSelectors) == 0 && len(b.ServiceSelectors) == 0 && samePeer && o.shareNode(a.Nodes, b.Nodes) && slices.ContainsFunc(prefixes, samePrefix)
+	forAllServices := len(a.ServiceSelectors) == 0 && len(b.ServiceSelectors) == 0
+	return forAllServices && samePeer && o.shareNode(a.Nodes, b.Nodes) && slices.ContainsFunc(prefixes, samePrefix)
 }

@@ -109,7 +109,8 @@ func (r references) bfdProfile(peer, name string) (*lb.BFDProfile, error) {
 	}
 	if spec != nil {
 		check := (&report{}).forObject(lb.ObjectRef{})
-		if profile := parseBFDProfile(check, name, *spec); !check.invalid {
+		profile := parseBFDProfile(check, name, *spec)
+		if !check.invalid {
 			return &profile, nil
 		}
 	}

@@ -38,7 +38,8 @@ func (r *objectReport) addVerbatim(field, message string) {
 
 func (r *objectReport) addProblem(p lb.Problem) {
 	r.invalid = true
-	if r.count++; r.count <= maxProblems {
+	r.count++
+	if r.count <= maxProblems {
 		r.all.problems = append(r.all.problems, p)
 	}
 }

@@ -20,7 +20,9 @@ func SetReservations(o metav1.Object, reserved []lb.Reservation) {
 		return
 	}
 	status := &pool.Status
-	status.ReservedIPv4, status.ReservedIPv6, status.Reserved = 0, 0, nil
+	status.ReservedIPv4 = 0
+	status.ReservedIPv6 = 0
+	status.Reserved = nil
 	for i, r := range reserved {
 		if r.Address.Is4() {
 			status.ReservedIPv4++

@@ -40,7 +40,16 @@ func (a Announcement) AllowsLink(link string) bool {
 
 // Equal reports whether all fields are equal.
 func (a Announcement) Equal(o Announcement) bool {
-	return a.Address == o.Address && a.Role == o.Role && a.Bursts == o.Bursts && a.Absent == o.Absent && (a.Links == nil) == (o.Links == nil) && slices.Equal(a.Links, o.Links)
+	return a.Address == o.Address && sameLinks(a.Links, o.Links) && a.sameRole(o)
+}
+
+func (a Announcement) sameRole(o Announcement) bool {
+	return a.Role == o.Role && a.Bursts == o.Bursts && a.Absent == o.Absent
+}
+
+// sameLinks compares two lists of link names. Nil means all links, so it differs from an empty list.
+func sameLinks(a, b []string) bool {
+	return (a == nil) == (b == nil) && slices.Equal(a, b)
 }
 
 // String returns "192.0.2.1 on eth0,eth1" or "192.0.2.1 on all links". It appends the role unless it is Owner, and the absent node if there is one.

@@ -208,9 +208,10 @@ type Attributes struct {
 
 // Equal reports whether all attributes are equal.
 func (a Attributes) Equal(o Attributes) bool {
-	return a.LocalPref == o.LocalPref && (a.MED == nil) == (o.MED == nil) && (a.MED == nil || *a.MED == *o.MED) && a.Prepend == o.Prepend &&
-		slices.Equal(a.Communities, o.Communities) && slices.Equal(a.LargeCommunities, o.LargeCommunities) && a.Weight == o.Weight &&
-		a.Backup == o.Backup && a.Terminating == o.Terminating
+	sameMED := a.MED == o.MED || a.MED != nil && o.MED != nil && *a.MED == *o.MED
+	samePreference := sameMED && a.LocalPref == o.LocalPref && a.Prepend == o.Prepend && a.Weight == o.Weight
+	sameCommunities := slices.Equal(a.Communities, o.Communities) && slices.Equal(a.LargeCommunities, o.LargeCommunities)
+	return samePreference && sameCommunities && a.Backup == o.Backup && a.Terminating == o.Terminating
 }
 
 // SentCommunities returns the standard communities that routers get, sorted.

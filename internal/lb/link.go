@@ -67,9 +67,11 @@ func (l Link) LinkLocal() netip.Addr {
 
 // Equal reports whether all fields are equal.
 func (l Link) Equal(o Link) bool {
-	return l.Name == o.Name && l.Index == o.Index && bytes.Equal(l.MAC, o.MAC) &&
-		slices.Equal(l.Addrs, o.Addrs) && slices.Equal(l.Preferred, o.Preferred) && l.ARP == o.ARP && l.NDP == o.NDP && l.Bonded == o.Bonded && l.BondPort == o.BondPort &&
-		l.VRF == o.VRF && l.UnusableReason == o.UnusableReason
+	sameDevice := l.Name == o.Name && l.Index == o.Index && bytes.Equal(l.MAC, o.MAC)
+	sameAddresses := slices.Equal(l.Addrs, o.Addrs) && slices.Equal(l.Preferred, o.Preferred)
+	sameUsability := l.ARP == o.ARP && l.NDP == o.NDP && l.UnusableReason == o.UnusableReason
+	sameMembership := l.Bonded == o.Bonded && l.BondPort == o.BondPort && l.VRF == o.VRF
+	return sameDevice && sameAddresses && sameUsability && sameMembership
 }
 
 // String returns "eth0(2)" or "eth0(2): no carrier".

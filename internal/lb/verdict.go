@@ -56,8 +56,11 @@ func (v Layer2Verdict) Announces() bool { return v.Reason == Announced }
 
 // Equal reports whether all fields are equal.
 func (v Layer2Verdict) Equal(o Layer2Verdict) bool {
-	return v.Reason == o.Reason && v.Message == o.Message && slices.Equal(v.Owners, o.Owners) && (v.Links == nil) == (o.Links == nil) && slices.Equal(v.Links, o.Links) &&
-		slices.Equal(v.Skipped, o.Skipped) && slices.EqualFunc(v.Announcements, o.Announcements, Announcement.Equal) &&
+	sameExplanation := v.Reason == o.Reason && v.Message == o.Message && slices.Equal(v.Skipped, o.Skipped)
+	if !sameExplanation || !slices.Equal(v.Owners, o.Owners) || !sameLinks(v.Links, o.Links) {
+		return false
+	}
+	return slices.EqualFunc(v.Announcements, o.Announcements, Announcement.Equal) &&
 		slices.EqualFunc(v.Unreachable, o.Unreachable, Announcement.Equal)
 }
 

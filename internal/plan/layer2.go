@@ -201,7 +201,9 @@ func (p *layer2Planner) summary(v lb.Layer2Verdict, busy lb.NodeName) lb.Layer2V
 	failed := slices.IndexFunc(v.Skipped, func(s lb.SkippedAddress) bool { return v.Owner(s.Address) == p.view.Node })
 	switch others := ownersOf(v); {
 	case failed >= 0:
-		none.Reason, none.Message, none.Links = lb.AnnounceFailed, v.Skipped[failed].Message, v.Links
+		none.Reason = lb.AnnounceFailed
+		none.Message = v.Skipped[failed].Message
+		none.Links = v.Links
 	case len(others) > 1:
 		none.Message = fmt.Sprintf("nodes %s announce the Service", lb.JoinNames(others))
 	case len(others) == 1:

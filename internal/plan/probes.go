@@ -48,7 +48,8 @@ func (p *Planner) connectedTo(a netip.Addr, ads []l2Advertisement) iter.Seq[lb.N
 				if connection(ads, node, networks, a) != want {
 					continue
 				}
-				if found = true; !yield(node) {
+				found = true
+				if !yield(node) {
 					return
 				}
 			}
@@ -61,7 +62,7 @@ func (p *Planner) ProbeLinks(a netip.Addr) (links []string) {
 	ads := p.advertising(a)
 	inNetwork := connection(ads, p.view.Node, p.own, a) == onLink
 	for _, n := range p.own {
-		if n.HasFamily(a) && permits(ads, p.view.Node, n.Link) && (!inNetwork || n.Contains(a)) && !slices.Contains(links, n.Link) {
+		if answersIn(n, ads, p.view.Node, a, inNetwork) && !slices.Contains(links, n.Link) {
 			links = append(links, n.Link)
 		}
 	}

@@ -51,13 +51,21 @@ func (p *layer2Planner) reachWith(report Report, ads []l2Advertisement, node lb.
 		r = onLink
 	case report.Networks == nil:
 		r = offLink
-	case r == offLink && len(report.Lost) > 0 && !p.view.OldRanking && !p.inKnownNetwork(a) && lostPlainLink(ads, node, report, a) != "":
+	case r == offLink && p.lostLinkToClients(report, ads, node, a):
 		r = lostLink
 	}
 	if !report.ProxyDown {
 		r += proxyUp
 	}
 	return r
+}
+
+// lostLinkToClients reports whether a node has lost the link that clients probably use for an address outside all known networks.
+func (p *layer2Planner) lostLinkToClients(report Report, ads []l2Advertisement, node lb.NodeName, a netip.Addr) bool {
+	if len(report.Lost) == 0 || p.view.OldRanking {
+		return false
+	}
+	return !p.inKnownNetwork(a) && lostPlainLink(ads, node, report, a) != ""
 }
 
 // lostPlainLink returns the name of a permitted link without an address that the node has lost, or "". If an address is in no known network,
@@ -112,14 +120,24 @@ func notForwarding(ads []l2Advertisement, node lb.NodeName, report Report, a net
 	}
 	inNetwork := connection(ads, node, report.Networks, a) == onLink
 	for _, n := range report.Networks {
-		if !n.HasFamily(a) || !permits(ads, node, n.Link) || inNetwork && !n.Contains(a) {
+		if !answersIn(n, ads, node, a, inNetwork) {
 			continue
 		}
-		if setting = lb.ForwardingSetting(n.Link, a); !slices.Contains(report.NotForwarding, setting) {
+		setting = lb.ForwardingSetting(n.Link, a)
+		if !slices.Contains(report.NotForwarding, setting) {
 			return ""
 		}
 	}
 	return setting
+}
+
+// answersIn reports whether a node would answer for an address in one of its networks. A node that is in the network of the address (inNetwork)
+// answers only there.
+func answersIn(n lb.Network, ads []l2Advertisement, node lb.NodeName, a netip.Addr, inNetwork bool) bool {
+	if inNetwork && !n.Contains(a) {
+		return false
+	}
+	return n.HasFamily(a) && permits(ads, node, n.Link)
 }
 
 // connection returns how well a node with these networks is connected to the network of an address.

@@ -88,6 +88,8 @@ func (c credentials) putInto(s *corev1.Secret) {
 	if s.Data == nil {
 		s.Data = map[string][]byte{}
 	}
-	s.Data[keyCA], s.Data[corev1.TLSCertKey], s.Data[corev1.TLSPrivateKeyKey] = c.ca, c.certificate, c.key
+	s.Data[keyCA] = c.ca
+	s.Data[corev1.TLSCertKey] = c.certificate
+	s.Data[corev1.TLSPrivateKeyKey] = c.key
 	delete(s.Data, keyCAPrivate)
 }

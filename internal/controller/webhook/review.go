@@ -55,8 +55,13 @@ func newReview(objects config.Objects, c change) review {
 
 // refusedNodeAddresses denies a new pool with nodeAddresses if the cluster cannot use it.
 func (r review) refusedNodeAddresses() []string {
+	if r.kind.name != "IPAddressPool" {
+		return nil
+	}
 	before, after := r.before.Pool(lb.PoolName(r.name)), r.after.Pool(lb.PoolName(r.name))
-	if r.kind.name != "IPAddressPool" || after == nil || after.Nodes == nil || after.Nodes.Refusal == "" || before != nil && before.Nodes != nil {
+	hadNodeAddresses := before != nil && before.Nodes != nil
+	refused := after != nil && after.Nodes != nil && after.Nodes.Refusal != ""
+	if hadNodeAddresses || !refused {
 		return nil
 	}
 	ref := lb.ObjectRef{Kind: r.kind.name, Namespace: r.object.GetNamespace(), Name: r.name}

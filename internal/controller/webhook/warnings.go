@@ -135,9 +135,14 @@ func (r review) ignoredEchoMode() []string {
 	var peers []string
 	profile := ""
 	for _, p := range r.after.Peers {
-		changed := p.BFD != nil && (r.kind.name == "BGPPeer" && string(p.Name) == r.name || r.kind.name == "BFDProfile" && p.BFD.Name == r.name)
-		if changed && p.BFD.EchoMode && *cmp.Or(p.BFDMultiHop, &p.MultiHop) {
-			profile, peers = p.BFD.Name, append(peers, string(p.Name))
+		if p.BFD == nil {
+			continue
+		}
+		peerChanged := r.kind.name == "BGPPeer" && string(p.Name) == r.name
+		profileChanged := r.kind.name == "BFDProfile" && p.BFD.Name == r.name
+		if (peerChanged || profileChanged) && p.BFD.EchoMode && *cmp.Or(p.BFDMultiHop, &p.MultiHop) {
+			profile = p.BFD.Name
+			peers = append(peers, string(p.Name))
 		}
 	}
 	if len(peers) == 0 {

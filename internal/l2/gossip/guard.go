@@ -62,26 +62,31 @@ func (g guard) hold(ctx context.Context, other Member) (ended bool) {
 	if err != nil {
 		return true
 	}
-	opened, read := time.Now(), make(chan error, 1)
+	opened := time.Now()
+	read := make(chan error, 1)
 	defer func() { _ = conn.Close() }()
 	go func() {
 		_, err := conn.Conn.Read(make([]byte, 1)) // nothing arrives
 		read <- err
 	}()
 	look := time.After(guardPause)
-	for changed := (<-chan struct{})(nil); ; {
+	var changed <-chan struct{}
+	for {
 		select {
 		case <-ctx.Done():
 			return false
 		case err := <-read:
-			if closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); closed && time.Since(opened) >= guardPause && ctx.Err() == nil {
+			closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
+			if closed && time.Since(opened) >= guardPause && ctx.Err() == nil {
 				g.handler.Closed(other.Name)
 			}
 			return true
 		case <-changed:
-			changed, look = nil, time.After(guardPause)
+			changed = nil
+			look = time.After(guardPause)
 		case <-look:
-			if changed = g.nextChange(); g.next().Addr != other.Addr {
+			changed = g.nextChange()
+			if g.next().Addr != other.Addr {
 				return false
 			}
 		}

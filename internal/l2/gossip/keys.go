@@ -67,7 +67,8 @@ func (m *Members) UnknownKey() <-chan struct{} { return m.transport.unknown }
 func (k *keyring) set(secret []byte) (changed bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if changed = len(secret) > 0 && !bytes.Equal(secret, k.secret); changed {
+	changed = len(secret) > 0 && !bytes.Equal(secret, k.secret)
+	if changed {
 		generation := 0
 		if len(k.keys) > 0 {
 			generation = k.keys[0].generation + 1

@@ -39,7 +39,10 @@ func New(logger log.Logger, cfg Config, discover func(context.Context) ([]string
 	}
 	t := newTransport(logger, mc, cfg.SecretKey)
 	r := &ring{logger: logger, config: mc, paths: t.paths, joined: wake.New(), lost: wake.New(), members: map[string]Member{}}
-	mc.Events, mc.Delegate, mc.Ping, mc.DisableTcpPingsForNode = r, r, r, r.isSilent
+	mc.Events = r
+	mc.Delegate = r
+	mc.Ping = r
+	mc.DisableTcpPingsForNode = r.isSilent
 	mc.Transport = t
 	mc.UDPBufferSize -= overhead // memberlist does not know that its transport encrypts
 	mc.Logger = newLogAdapter(logger)

@@ -69,7 +69,7 @@ func TestASpeakerThatAcceptsNoTCPStaysInTheRing(t *testing.T) {
 	}
 	third := netip.AddrPortFrom(netip.MustParseAddr(l.addr(3)), testPort)
 	await(t, "only TCP fails", func() bool { // on a busy machine, an answer over UDP may be late
-		if m1.transport.reaches(t.Context(), m1.list.Load(), third) {
+		if m1.transport.testPath(t.Context(), m1.list.Load(), third) {
 			t.Error("a speaker that accepts no TCP counts as reachable")
 		}
 		m1.transport.paths.mu.Lock()

@@ -20,15 +20,16 @@ var errUnreachable = errors.New("TCP or UDP does not reach the speaker; both are
 // join joins the ring of a speaker, but only if both TCP and UDP reach that speaker. If only one protocol worked, the speaker would join, fail the
 // next probes, and join again, without end.
 func (t *transport) join(ctx context.Context, list *memberlist.Memberlist, speaker netip.AddrPort) error {
-	if !t.reaches(ctx, list, speaker) {
+	works := t.testPath(ctx, list, speaker)
+	if !works {
 		return errUnreachable
 	}
 	_, err := list.Join([]string{speaker.String()})
 	return err
 }
 
-// reaches reports whether a speaker answers over both TCP and UDP.
-func (t *transport) reaches(ctx context.Context, list *memberlist.Memberlist, speaker netip.AddrPort) bool {
+// testPath contacts a speaker over TCP and UDP, and records the results. The path works if the speaker answers over both.
+func (t *transport) testPath(ctx context.Context, list *memberlist.Memberlist, speaker netip.AddrPort) (works bool) {
 	t.forget(speaker.Addr())
 	ctx, cancel := context.WithTimeout(ctx, t.config.TCPTimeout)
 	defer cancel()
@@ -63,7 +64,7 @@ func (t *transport) testPaths(ctx context.Context, list *memberlist.Memberlist, 
 	for wake.Pause(ctx, testPause) {
 		for _, member := range alive() {
 			if t.paths.failing(member.Addr) && ctx.Err() == nil {
-				t.reaches(ctx, list, member.Addr)
+				t.testPath(ctx, list, member.Addr)
 			}
 		}
 	}

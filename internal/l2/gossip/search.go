@@ -161,13 +161,19 @@ func (s *search) wait(ctx context.Context, pause time.Duration) {
 // complete reports whether all speakers that were discovered are members.
 func (s *search) complete() bool { return !s.nextDiscovery.IsZero() && len(s.missing()) == 0 }
 
-// steady reports whether listing the speakers again would probably give the same result.
-func (s *search) steady() bool {
+// observeRing records the state of the ring. A change ends the pause of a steady search.
+func (s *search) observeRing() {
 	now := ringState{len(s.missing()), len(s.Alive()), s.transport.paths.anyFailing()}
 	if now != s.seen {
-		s.seen, s.steadyPause = now, 0
+		s.seen = now
+		s.steadyPause = 0
 	}
-	rejoining, whole := s.nextDiscovery.IsZero(), now == ringState{alive: len(s.known)}
+}
+
+// steady reports whether listing the speakers again would probably give the same result. Call observeRing first.
+func (s *search) steady() bool {
+	rejoining := s.nextDiscovery.IsZero()
+	whole := s.seen == ringState{alive: len(s.known)}
 	return !rejoining && s.discoveryPause == lastDiscovery && (whole || time.Since(s.lastSuccess) < s.steadyPause)
 }
 
@@ -177,6 +183,7 @@ func (s *search) rediscover(ctx context.Context) {
 	if time.Now().Before(s.nextDiscovery) {
 		return
 	}
+	s.observeRing()
 	if s.steady() {
 		s.planDiscovery()
 		return

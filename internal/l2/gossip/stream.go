@@ -99,7 +99,8 @@ func (s *stream) receive() error {
 	if err != nil {
 		return err
 	}
-	if s.message = bytes.NewReader(message); len(message) > 0 {
+	s.message = bytes.NewReader(message)
+	if len(message) > 0 {
 		s.kind = message[0]
 	}
 	if s.key != nil {
@@ -147,7 +148,8 @@ func (l *connLimit) acquire(from netip.Addr) (release func(), ok bool) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.total--
-		if l.open[from]--; l.open[from] == 0 {
+		l.open[from]--
+		if l.open[from] == 0 {
 			delete(l.open, from)
 		}
 	}), true

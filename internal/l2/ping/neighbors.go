@@ -43,39 +43,52 @@ type echoSocket struct {
 
 // Open opens a socket for each IP family. If it returns an error, the Pinger still works for the other family.
 func Open() (*Pinger, error) {
-	p, id := &Pinger{}, rand.IntN(1<<16) // other processes on the node, such as ping, have other ids
+	p := &Pinger{}
+	id := rand.IntN(1 << 16) // other processes on the node, such as ping, have other ids
 	var errs []error
-	for _, ipv4 := range []bool{true, false} {
-		if s, err := openEcho(ipv4, id); err != nil {
+	for _, family := range echoFamilies {
+		s, err := openEcho(family, id)
+		if err != nil {
 			errs = append(errs, fmt.Errorf("open ICMP socket: %w", err))
-		} else {
-			p.echo = append(p.echo, s)
+			continue
 		}
+		p.echo = append(p.echo, s)
 	}
 	return p, errors.Join(errs...)
 }
 
-func openEcho(isIPv4 bool, id int) (s echoSocket, err error) {
-	family, protocol, request, reply := unix.AF_INET6, unix.IPPROTO_ICMPV6, icmp.Type(ipv6.ICMPTypeEchoRequest), uint32(ipv6.ICMPTypeEchoReply)
-	var findMessage bpf.Instruction = bpf.LoadConstant{Dst: bpf.RegX}
-	if isIPv4 { // an IPv4 socket also receives the IP header
-		family, protocol, request, reply = unix.AF_INET, unix.IPPROTO_ICMP, ipv4.ICMPTypeEcho, uint32(ipv4.ICMPTypeEchoReply)
-		findMessage = bpf.LoadMemShift{}
+// echoFamily holds what differs between ICMP and ICMPv6.
+type echoFamily struct {
+	domain, protocol int
+	request          icmp.Type
+	reply            uint32
+	// findMessage loads the offset of the ICMP message into register X. An IPv4 socket also receives the IP header.
+	findMessage bpf.Instruction
+}
+
+var echoFamilies = []echoFamily{
+	{unix.AF_INET, unix.IPPROTO_ICMP, ipv4.ICMPTypeEcho, uint32(ipv4.ICMPTypeEchoReply), bpf.LoadMemShift{}},
+	{unix.AF_INET6, unix.IPPROTO_ICMPV6, ipv6.ICMPTypeEchoRequest, uint32(ipv6.ICMPTypeEchoReply), bpf.LoadConstant{Dst: bpf.RegX}},
+}
+
+// openEcho opens a socket that receives only echo replies with the given identifier.
+func openEcho(f echoFamily, id int) (echoSocket, error) {
+	message := icmp.Message{Type: f.request, Body: &icmp.Echo{ID: id}}
+	request, err := message.Marshal(nil)
+	if err != nil {
+		return echoSocket{}, err
 	}
-	s.ipv4 = isIPv4
-	if s.request, err = (&icmp.Message{Type: request, Body: &icmp.Echo{ID: id}}).Marshal(nil); err != nil {
-		return s, err
-	}
-	s.file, err = openFiltered(family, unix.SOCK_RAW, protocol, findMessage,
-		bpf.LoadIndirect{Off: 0, Size: 1}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: reply, SkipFalse: 3},
+	file, err := openFiltered(f.domain, unix.SOCK_RAW, f.protocol, f.findMessage,
+		bpf.LoadIndirect{Off: 0, Size: 1}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: f.reply, SkipFalse: 3},
 		bpf.LoadIndirect{Off: 4, Size: 2}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(id), SkipFalse: 1})
 	if err != nil {
-		return s, err
+		return echoSocket{}, err
 	}
-	if s.Socket, err = datagram.New(s.file); err != nil {
-		return s, errors.Join(err, s.file.Close())
+	socket, err := datagram.New(file)
+	if err != nil {
+		return echoSocket{}, errors.Join(err, file.Close())
 	}
-	return s, nil
+	return echoSocket{Socket: socket, file: file, ipv4: f.domain == unix.AF_INET, request: request}, nil
 }
 
 // openFiltered opens a socket with a filter. A packet passes if the checks run to their end, and is dropped if they jump one instruction further.

@@ -123,10 +123,14 @@ func (o *Lookout) Start(ctx context.Context) {
 		case <-retry:
 		}
 		o.mu.Lock()
-		links, queries, round := o.links, o.queries, o.round
+		links := o.links
+		queries := o.queries
+		round := o.round
 		o.queries, o.round = nil, nil
 		o.mu.Unlock()
-		if retry = nil; !o.openPosts(links) {
+		retry = nil
+		complete := o.openPosts(links)
+		if !complete {
 			retry = time.After(reopenPause)
 		}
 		for _, p := range o.posts {

@@ -52,7 +52,8 @@ func replyNDP(frame []byte, t table, p *endpoint, buf *frameBuffer) ([]byte, *en
 	na := advertisement{target: ns.target, to: ns.from, toIP: ns.source, flags: flagOverride | flagSolicited}
 	if ns.source.IsUnspecified() {
 		// Duplicate address detection: the sender has no address yet.
-		if na = unsolicited(ns.target); e.Role != lb.Owner {
+		na = unsolicited(ns.target)
+		if e.Role != lb.Owner {
 			na.flags = 0 // all hosts receive the answer, and the clients of other nodes must stay there
 		}
 	}
@@ -172,7 +173,10 @@ func putSolicitation(buf *frameBuffer, p *endpoint, target, source netip.Addr) [
 		frame = buf[:ethernetLength+ipv6Length+solicitationLength]
 	}
 	putEthernet(buf, groupMAC(group), p.mac, etherTypeIPv6)
-	buf[14], buf[19], buf[20], buf[21] = 6<<4, byte(len(frame)-ethernetLength-ipv6Length), protocolICMPv6, hopLimit
+	buf[14] = 6 << 4 // version
+	buf[19] = byte(len(frame) - ethernetLength - ipv6Length)
+	buf[20] = protocolICMPv6
+	buf[21] = hopLimit
 	copy(buf[22:38], source.AsSlice())
 	copy(buf[38:54], group.AsSlice())
 	buf[54] = typeSolicitation

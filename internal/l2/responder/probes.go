@@ -14,12 +14,15 @@ func (p *endpoint) useIn(frame []byte) (u Use, isProbe bool) {
 			return Use{}, false
 		}
 		u.Address, u.MAC = netip.AddrFrom4([4]byte(frame[28:32])), mac(frame[22:28])
-		if isProbe = u.Address.IsUnspecified() && frame[21] == arpRequest; isProbe {
+		isProbe = u.Address.IsUnspecified() && frame[21] == arpRequest
+		if isProbe {
 			u.Address = netip.AddrFrom4([4]byte(frame[38:42]))
 		}
 	} else {
 		ns, why := parseSolicitation(frame)
-		if isProbe = !ns.claims; why != answered || isProbe && !ns.source.IsUnspecified() {
+		isProbe = !ns.claims
+		isLookup := isProbe && !ns.source.IsUnspecified() // a probe has no source address
+		if why != answered || isLookup {
 			return Use{}, false
 		}
 		u.Address, u.MAC = ns.target, mac(advertisedMAC(frame))
@@ -27,7 +30,9 @@ func (p *endpoint) useIn(frame []byte) (u Use, isProbe bool) {
 	if checkAddresses(frame, u.MAC, p) != answered {
 		return Use{}, false
 	}
-	u.Link, u.Source, u.Broadcast = p.link, mac(frame[6:12]), !mac(frame[0:6]).unicast()
+	u.Link = p.link
+	u.Source = mac(frame[6:12])
+	u.Broadcast = !mac(frame[0:6]).unicast()
 	return u, isProbe
 }
 

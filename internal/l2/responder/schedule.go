@@ -85,7 +85,8 @@ func (s *schedule) due(now time.Time) (first, repeats []*entry) {
 		} else {
 			repeats = append(repeats, b.entries...)
 		}
-		if b.round++; b.round < len(rounds) {
+		b.round++
+		if b.round < len(rounds) {
 			b.due = now.Add(rounds[b.round])
 		}
 	}

@@ -89,7 +89,8 @@ func (t table) notIn(other table, announces func(*entry) bool) []*entry {
 func (t table) changedSince(earlier table) []*entry {
 	var out []*entry
 	for _, e := range t {
-		if earlier = earlier.from(e.Address); len(earlier) == 0 || earlier[0] != e {
+		earlier = earlier.from(e.Address)
+		if len(earlier) == 0 || earlier[0] != e {
 			out = append(out, e)
 		}
 	}

@@ -85,7 +85,9 @@ func hostsIn(entries []netlink.Neigh, owners map[netip.Addr]lb.NodeName, users m
 		a, _ := netip.AddrFromSlice(e.IP)
 		owner, isNode := owners[a.Unmap()]
 		user, used := users[string(e.HardwareAddr)]
-		if e.State&reached != 0 && (!isNode || owner == router) && (!used || user == router) {
+		addressOfNode := isNode && owner != router
+		macOfNode := used && user != router
+		if e.State&reached != 0 && !addressOfNode && !macOfNode {
 			hosts = append(hosts, a.Unmap())
 		}
 	}

@@ -39,7 +39,9 @@ func snapshot(links []netlink.Link, addrs []netlink.Addr, exclude []*regexp.Rege
 			portOf:    portOf(a.MasterIndex, byIndex),
 			linkLocal: value.LinkLocal().IsValid(),
 		}, exclude)
-		value.ARP, value.NDP, value.UnusableReason = u.arp, u.ndp, u.problem
+		value.ARP = u.arp
+		value.NDP = u.ndp
+		value.UnusableReason = u.problem
 		out = append(out, value)
 	}
 	slices.SortFunc(out, func(a, b lb.Link) int { return strings.Compare(a.Name, b.Name) })
@@ -62,7 +64,10 @@ func bondedLinks(links []netlink.Link) map[int]bool {
 		found = len(bonded)
 		for _, l := range links {
 			a := l.Attrs()
-			if kind := l.Type(); kind == "bond" || kind == "team" || kind == "openvswitch" || kind == "vlan" && bonded[a.ParentIndex] {
+			kind := l.Type()
+			isBond := kind == "bond" || kind == "team" || kind == "openvswitch"
+			isVLANOnBond := kind == "vlan" && bonded[a.ParentIndex]
+			if isBond || isVLANOnBond {
 				bonded[a.Index] = true
 			}
 			if bonded[a.Index] && a.MasterIndex != 0 {

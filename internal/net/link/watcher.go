@@ -124,7 +124,9 @@ func (w *Watcher) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	first, before, after := !w.Ready(), w.Links(), snapshot(links, addrs, w.exclude)
+	first := !w.Ready()
+	before := w.Links()
+	after := snapshot(links, addrs, w.exclude)
 	w.links.Store(&after)
 	if first || !slices.EqualFunc(usable(before), usable(after), lb.Link.Equal) {
 		w.changed.Notify()
