@@ -178,6 +178,7 @@ func poll(ctx context.Context, condition func(context.Context) (bool, error)) er
 // isTemporary reports whether an error may mean that the API server is not ready, or has no connection to etcd.
 func isTemporary(err error) bool {
 	var network net.Error
-	return errors.As(err, &network) || apierrors.IsServiceUnavailable(err) || apierrors.IsTimeout(err) || apierrors.IsServerTimeout(err) ||
-		apierrors.IsTooManyRequests(err) || apierrors.IsInternalError(err)
+	timedOut := apierrors.IsTimeout(err) || apierrors.IsServerTimeout(err)
+	notServing := apierrors.IsServiceUnavailable(err) || apierrors.IsTooManyRequests(err) || apierrors.IsInternalError(err)
+	return errors.As(err, &network) || timedOut || notServing
 }

@@ -160,7 +160,8 @@ func (o *Options) setDefaults() error {
 	if o.Stacked && o.FarNodes > 0 {
 		return errors.New("a stacked control plane needs all nodes on the LAN")
 	}
-	if o.Kubeadm && (o.Light || o.Stacked || o.NetworkOnly || o.FarNodes > 0) {
+	suitsKubeadm := !o.Light && !o.Stacked && !o.NetworkOnly && o.FarNodes == 0
+	if o.Kubeadm && !suitsKubeadm {
 		return errors.New("kubeadm needs real kubelets on the LAN, and creates its own control plane")
 	}
 	if o.Networks < 1 || o.Networks > MaxNetworks {

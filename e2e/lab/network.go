@@ -122,8 +122,10 @@ func routesTo(v4, v6 netip.Prefix, via Addresses) []string {
 // the API server connects to webhooks by pod IP. If any node is in [FarLAN], [Router] gets routes to the pods of all nodes.
 func (l *Lab) podRoutes(host Host) (commands []string) {
 	forwards := host == Router && slices.ContainsFunc(l.nodes, FarLAN.Has)
+	inCluster := host == Control || host.IsNode()
 	for _, node := range l.nodes {
-		if node != host && (forwards || Home(node) == Home(host) && (host == Control || host.IsNode())) {
+		isNeighbor := inCluster && Home(node) == Home(host)
+		if node != host && (forwards || isNeighbor) {
 			n, _ := node.nodeNumber()
 			v4, v6 := podRanges(n)
 			commands = append(commands, routesTo(v4, v6, AddressesOf(node))...)

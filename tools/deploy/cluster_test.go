@@ -135,7 +135,9 @@ func TestAPodThatKeepsCrashingIsNotReady(t *testing.T) {
 		var pods stability
 		settled := false
 		for second := range 300 {
-			settled = settled || pods.settled(time.Unix(int64(second), 0), true, int32(second/lifetime))
+			now := time.Unix(int64(second), 0)
+			pods.observe(now, true, int32(second/lifetime))
+			settled = settled || pods.settled(now)
 		}
 		if settled != want {
 			t.Errorf("the pod crashes every %d s: settled is %v", lifetime, settled)

@@ -31,7 +31,9 @@ func (c *cluster) awaitRollout(ctx context.Context) error {
 			return progress{}, err
 		}
 		rollout := rolloutOf(controller, speaker)
-		rollout.done = pods.settled(time.Now(), rollout.done, restartsOf(list.Items))
+		now := time.Now()
+		pods.observe(now, rollout.done, restartsOf(list.Items))
+		rollout.done = pods.settled(now)
 		return rollout, nil
 	})
 	if errors.Is(err, errNoProgress) {
@@ -66,11 +68,17 @@ type stability struct {
 	restarts int32
 }
 
-func (s *stability) settled(now time.Time, complete bool, restarts int32) bool {
+// observe records the state of the rollout. An incomplete rollout or a restart begins the wait again.
+func (s *stability) observe(now time.Time, complete bool, restarts int32) {
 	if !complete || restarts != s.restarts || s.since.IsZero() {
-		s.since, s.restarts = now, restarts
+		s.since = now
+		s.restarts = restarts
 	}
-	if restarts > 0 {
+}
+
+// settled reports whether the pods have run long enough.
+func (s *stability) settled(now time.Time) bool {
+	if s.restarts > 0 {
 		return now.Sub(s.since) >= settleAfterCrash
 	}
 	return now.Sub(s.since) >= settleTime

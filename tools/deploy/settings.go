@@ -31,7 +31,8 @@ func parseSettings(args []string) (settings, error) {
 	s := settings{timeout: 5 * time.Minute}
 	for _, arg := range args {
 		name, value, _ := strings.Cut(arg, "=")
-		if value = strings.TrimSpace(value); value == "" {
+		value = strings.TrimSpace(value)
+		if value == "" {
 			continue
 		}
 		if err := s.set(name, value); err != nil {

@@ -202,7 +202,9 @@ func (c apiCluster) restartInTurn(ctx context.Context) error {
 			return err
 		}
 		slow := slices.DeleteFunc(p.Attempts(), func(a probe.Attempt) bool { return a.Err != nil || a.Took < time.Second })
-		failed, reset, late = append(failed, float64(report.Failed)), append(reset, float64(report.Reset)), append(late, float64(len(slow)))
+		failed = append(failed, float64(report.Failed))
+		reset = append(reset, float64(report.Reset))
+		late = append(late, float64(len(slow)))
 		c.progress("%s, %d late; %v", report, len(slow), report.FirstErr)
 	}
 	c.add("failed connections", "", failed...)

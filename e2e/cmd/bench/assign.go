@@ -31,7 +31,9 @@ func assign(ctx context.Context, t *trial) error {
 		if err != nil {
 			return err
 		}
-		paced, burstMedian, burstP99 = append(paced, steady.Median), append(burstMedian, burst.Median), append(burstP99, burst.P99)
+		paced = append(paced, steady.Median)
+		burstMedian = append(burstMedian, burst.Median)
+		burstP99 = append(burstP99, burst.P99)
 	}
 	t.add("10 a second, median", "ms", paced...)
 	t.add("at once, median", "ms", burstMedian...)

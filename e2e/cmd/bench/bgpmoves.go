@@ -66,7 +66,8 @@ func (r *routed) countMoves(ctx context.Context, variant string, await func(drai
 				func() error { return await(move.drained) },
 				func() error { return sleep(ctx, 5*time.Second) },
 			)
-			if open.Stop(); err != nil {
+			open.Stop()
+			if err != nil {
 				return err
 			}
 			through, others := open.Through(changedNode)

@@ -93,7 +93,12 @@ func (t *trial) checkOwners(ctx context.Context, owners map[string]lab.Host, dea
 	}
 	for _, o := range statuses {
 		service, is := statusField(o, "serviceName"), lab.Host(statusField(o, "node"))
-		if first := owners[service]; first == dead && (is == dead || !is.IsNode()) || first != dead && is != first {
+		first := owners[service]
+		correct := is == first
+		if first == dead {
+			correct = is != dead && is.IsNode()
+		}
+		if !correct {
 			return fmt.Errorf("the status of Service %q names the node %q; its first-ranked node is %q, and the dead node is %q", service, is, first, dead)
 		}
 	}

@@ -107,8 +107,11 @@ func (t *trial) registerSimulated(ctx context.Context) error {
 
 // removeSimulated undoes startSimulation and registerSimulated.
 func (t *trial) removeSimulated(ctx context.Context) error {
-	t.bulk.simulated, t.bulk.reports = false, nil
-	api, now, all := t.cluster.Client().CoreV1(), metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))}, metav1.ListOptions{LabelSelector: simulatedLabel}
+	t.bulk.simulated = false
+	t.bulk.reports = nil
+	api := t.cluster.Client().CoreV1()
+	now := metav1.DeleteOptions{GracePeriodSeconds: new(int64(0))}
+	all := metav1.ListOptions{LabelSelector: simulatedLabel}
 	return errors.Join(
 		t.cluster.Stop(simulationHost, "simulation", syscall.SIGKILL),
 		api.Pods(herald.Namespace).DeleteCollection(ctx, now, all),

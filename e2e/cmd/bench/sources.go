@@ -60,7 +60,8 @@ func prefixChange(ctx context.Context, t *trial) error {
 			func() error { return moved(n) },
 		)
 		times = append(times, time.Since(start).Seconds())
-		if failures = append(failures, float64(len(clients.Failures()))); err != nil {
+		failures = append(failures, float64(len(clients.Failures())))
+		if err != nil {
 			return err
 		}
 	}

@@ -253,7 +253,9 @@ func execute(ctx context.Context, i invocation) error {
 // must not kill the command on Ctrl-C, because the command may be a shell, which ignores the signal.
 func attach(command *exec.Cmd) error {
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
-	command.Stdin, command.Stdout, command.Stderr = os.Stdin, os.Stdout, os.Stderr
+	command.Stdin = os.Stdin
+	command.Stdout = os.Stdout
+	command.Stderr = os.Stderr
 	err := command.Run()
 	if ended := new(exec.ExitError); errors.As(err, &ended) && ended.ExitCode() > 0 {
 		return &commandFailed{ended.ExitCode()}

@@ -27,7 +27,8 @@ func SendFlood(ctx context.Context, f Flood) (sent int, err error) {
 			if err := s.send(f.Sender, target); err != nil {
 				return sent, err
 			}
-			if target = target.Next(); !f.Network.Contains(target) {
+			target = target.Next()
+			if !f.Network.Contains(target) {
 				target = f.Network.Addr()
 			}
 		}

@@ -182,7 +182,8 @@ func (c *cluster) checkRoutes(ctx context.Context, s snapshot) (violations []str
 	}
 	want := s.expectedRoutes()
 	for prefix, hosts := range got {
-		if slices.Sort(hosts); !slices.Equal(hosts, want[prefix]) {
+		slices.Sort(hosts)
+		if !slices.Equal(hosts, want[prefix]) {
 			violations = append(violations, fmt.Sprintf("the router has routes to %s from %v, want %v", prefix, hosts, want[prefix]))
 		}
 	}
@@ -255,10 +256,12 @@ func (c *cluster) unexplainedLosses(ctx context.Context, losses []addressLoss) (
 			continue
 		}
 		explained, err := c.isExplained(ctx, l)
-		for ; err == nil && !explained && time.Now().Before(end); explained, err = c.isExplained(ctx, l) {
-			if sleep(ctx, time.Second); ctx.Err() != nil {
+		for err == nil && !explained && time.Now().Before(end) {
+			sleep(ctx, time.Second)
+			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}
+			explained, err = c.isExplained(ctx, l)
 		}
 		if err != nil {
 			return nil, err

@@ -56,7 +56,8 @@ func (c *cluster) jumpClock(ctx context.Context, pod *corev1.Pod, f fault) error
 		if err != nil {
 			return err
 		}
-		if violation = errors.Join(c.runWithClock(ctx, pod, offset, f.duration), c.runWithClock(ctx, pod, 0, f.duration)); violation != nil {
+		violation = errors.Join(c.runWithClock(ctx, pod, offset, f.duration), c.runWithClock(ctx, pod, 0, f.duration))
+		if violation != nil {
 			return nil
 		}
 		after, err := c.describeContinuity(ctx)
@@ -157,7 +158,8 @@ func (c *cluster) requireSameResponders(since time.Time) (err error) {
 			for _, address := range addresses {
 				var all []lab.Host
 				t.each(address, since, func(hosts []lab.Host, _ interval) { all = append(all, hosts...) })
-				if all = slices.Compact(all); len(all) > 1 {
+				all = slices.Compact(all)
+				if len(all) > 1 {
 					err = errors.Join(err, fmt.Errorf("%v answered for %s, want one node", all, address))
 				}
 			}

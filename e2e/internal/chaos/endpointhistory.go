@@ -64,7 +64,8 @@ func (h *endpointHistory) replaceAll(slices []discoveryv1.EndpointSlice, now tim
 func (h *endpointHistory) update(s discoveryv1.EndpointSlice, exists bool, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if delete(h.slices, s.Name); exists {
+	delete(h.slices, s.Name)
+	if exists {
 		h.slices[s.Name] = s
 	}
 	h.checkService(s.Labels[discoveryv1.LabelServiceName], now)

@@ -41,7 +41,9 @@ func (r *runner) unexplainedMarks(ctx context.Context, current round) (violation
 	r.marks = markHistory{map[types.UID]int32{}, current}
 	for _, e := range events.Items {
 		explains := func(f fault) bool { return f.silences && strings.HasPrefix(e.Message, fmt.Sprintf("node %q", f.node)) }
-		if r.marks.checked[e.UID] = e.Count; e.Count > before.checked[e.UID] && !slices.ContainsFunc(slices.Concat(before.previous.faults, current.faults), explains) {
+		r.marks.checked[e.UID] = e.Count
+		isNew := e.Count > before.checked[e.UID]
+		if isNew && !slices.ContainsFunc(slices.Concat(before.previous.faults, current.faults), explains) {
 			violations = append(violations, fmt.Sprintf("pod %s was taken out of its Services without a cause: %s", e.InvolvedObject.Name, e.Message))
 		}
 	}

@@ -82,7 +82,9 @@ func removeInvalidFields(svc *corev1.Service) {
 	if svc.Spec.Type == corev1.ServiceTypeLoadBalancer {
 		return
 	}
-	svc.Spec.ExternalTrafficPolicy, svc.Spec.HealthCheckNodePort, svc.Spec.AllocateLoadBalancerNodePorts = "", 0, nil
+	svc.Spec.ExternalTrafficPolicy = ""
+	svc.Spec.HealthCheckNodePort = 0
+	svc.Spec.AllocateLoadBalancerNodePorts = nil
 	for i := range svc.Spec.Ports {
 		svc.Spec.Ports[i].NodePort = 0
 	}

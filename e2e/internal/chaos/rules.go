@@ -120,8 +120,9 @@ func endpointNodes(all []discoveryv1.EndpointSlice, service string) (nodes []lab
 			continue
 		}
 		for _, e := range s.Endpoints {
-			ready, serving := e.Conditions.Ready, e.Conditions.Serving
-			if e.NodeName != nil && (ready == nil || *ready || (serving != nil && *serving)) {
+			ready := e.Conditions.Ready == nil || *e.Conditions.Ready
+			serving := e.Conditions.Serving != nil && *e.Conditions.Serving
+			if e.NodeName != nil && (ready || serving) {
 				nodes = append(nodes, lab.Host(*e.NodeName))
 			}
 		}

@@ -255,7 +255,9 @@ func (h *serviceHistory) collect() (violations []string, losses []addressLoss) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	violations, losses = h.violations, h.losses
-	h.violations, h.losses, h.collected = nil, nil, time.Now()
+	h.violations = nil
+	h.losses = nil
+	h.collected = time.Now()
 	h.discardOld()
 	return violations, losses
 }

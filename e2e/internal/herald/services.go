@@ -88,7 +88,9 @@ func CreateBulkServices(ctx context.Context, l *lab.Lab, namespace string, count
 }
 
 func createServiceWithEndpoint(ctx context.Context, l *lab.Lab, namespace, name string) error {
-	nodePorts, node, ready := false, string(l.NodeNames()[0]), true
+	nodePorts := false
+	node := string(l.NodeNames()[0])
+	ready := true
 	svc, err := l.Client().CoreV1().Services(namespace).Create(ctx, &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"service.kubernetes.io/service-proxy-name": "none"}},
 		Spec:       corev1.ServiceSpec{Type: corev1.ServiceTypeLoadBalancer, AllocateLoadBalancerNodePorts: &nodePorts, Ports: []corev1.ServicePort{{Port: 80}}},

@@ -59,7 +59,9 @@ func (w *World) moves(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	first, second, third := s.ranking[0], s.ranking[1], s.ranking[2]
+	first := s.ranking[0]
+	second := s.ranking[1]
+	third := s.ranking[2]
 	w.later(func(ctx context.Context) error { return w.CableIn(ctx, first) })
 	if err := steps(func() error { return w.CableOut(ctx, first) }, w.awaitOwner(ctx, s, second), sleep(4*time.Second)); err != nil {
 		return Result{}, err

@@ -38,7 +38,8 @@ func (w *World) newService(ctx context.Context) (r Result, err error) {
 	if err := <-watched; err != nil {
 		return r, err
 	}
-	if r.Took = settleTime; len(replies) > 0 {
+	r.Took = settleTime
+	if len(replies) > 0 {
 		r.Took = replies[0].Sent.Sub(began)
 	}
 	return r, nil

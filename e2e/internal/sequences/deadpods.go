@@ -166,7 +166,8 @@ func selectMany(i int) func(*corev1.Service) {
 // addHundred creates 50 Services, each with two pods on one node and a third pod elsewhere.
 func (w *World) addHundred(ctx context.Context) (func(context.Context) error, error) {
 	undo, err := w.withBGP(ctx)
-	if w.later(undo); err != nil {
+	w.later(undo)
+	if err != nil {
 		return nil, err
 	}
 	var manifest strings.Builder

@@ -50,7 +50,9 @@ func (w *World) outage(ctx context.Context, s service, fault func() error, befor
 	clients.Stop()
 	for _, c := range clients {
 		report := c.ReportSince(began)
-		r.Outage, r.Failed, r.Reset = max(r.Outage, min(report.Outage, w.darkLimit())), r.Failed+report.Failed, r.Reset+report.Reset
+		r.Outage = max(r.Outage, min(report.Outage, w.darkLimit()))
+		r.Failed += report.Failed
+		r.Reset += report.Reset
 	}
 	return r, nil
 }

@@ -101,7 +101,8 @@ func (w *World) runOnce(ctx context.Context, s Sequence) (Result, error) {
 	}
 	first := len(w.undo)
 	r, err := s.Run(w, ctx)
-	if w.undoSince(ctx, first, &err); err != nil {
+	w.undoSince(ctx, first, &err)
+	if err != nil {
 		return r, err
 	}
 	r.Marked, err = w.CountMarks(ctx)

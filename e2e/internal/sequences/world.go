@@ -128,7 +128,8 @@ func (w *World) services(ctx context.Context, network lab.Network, count int, ch
 		w.names++
 		address[3] = byte(200 + w.names%50)
 		svc := herald.WebService(fmt.Sprint("web-", w.names), netip.AddrFrom4(address))
-		if svc.Spec.IPFamilyPolicy = nil; change != nil {
+		svc.Spec.IPFamilyPolicy = nil
+		if change != nil {
 			change(svc)
 		}
 		all := w.Client().CoreV1().Services("default")

@@ -77,7 +77,8 @@ func AwaitAll(ctx context.Context, l *lab.Lab, what string, accept func(name str
 		delete(all, svc.Name)
 		delete(refused, svc.Name)
 		if exists && svc.Spec.Type == corev1.ServiceTypeLoadBalancer {
-			if all[svc.Name], _ = herald.AddressesOf(svc); !accept(svc.Name, all[svc.Name]) {
+			all[svc.Name], _ = herald.AddressesOf(svc)
+			if !accept(svc.Name, all[svc.Name]) {
 				refused[svc.Name] = all[svc.Name]
 			}
 		}

@@ -100,7 +100,11 @@ func (c *container) runOnce(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.update(func() { c.running, c.startedAt, c.ready = true, metav1.Now(), c.spec.ReadinessProbe == nil })
+	c.update(func() {
+		c.running = true
+		c.startedAt = metav1.Now()
+		c.ready = c.spec.ReadinessProbe == nil
+	})
 	processContext, stop := context.WithCancel(ctx)
 	defer stop()
 	go c.runReadinessProbe(processContext)
@@ -192,9 +196,13 @@ func (c *container) recordProbe(succeeded bool, failureThreshold int32) (changed
 	defer c.mu.Unlock()
 	before := c.ready
 	if succeeded && c.running {
-		c.ready, c.failedProbes = true, 0
-	} else if c.failedProbes++; c.failedProbes >= failureThreshold {
-		c.ready = false
+		c.ready = true
+		c.failedProbes = 0
+	} else {
+		c.failedProbes++
+		if c.failedProbes >= failureThreshold {
+			c.ready = false
+		}
 	}
 	return c.ready != before
 }

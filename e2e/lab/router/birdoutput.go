@@ -207,7 +207,8 @@ func number(text string) (*uint32, error) {
 // tuples parses communities, for example (64512,100) or (64512, 1, 2).
 func tuples(text string) (all []string) {
 	for tuple := range strings.SplitSeq(text, ")") {
-		if tuple = strings.Trim(tuple, " ("); tuple != "" {
+		tuple = strings.Trim(tuple, " (")
+		if tuple != "" {
 			all = append(all, strings.ReplaceAll(strings.ReplaceAll(tuple, " ", ""), ",", ":"))
 		}
 	}

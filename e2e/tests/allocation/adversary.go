@@ -131,7 +131,8 @@ func countWrites(ctx context.Context, objects dynamic.ResourceInterface, name st
 		if !ok {
 			break
 		}
-		if count++; version.GetResourceVersion() == last.GetResourceVersion() {
+		count++
+		if version.GetResourceVersion() == last.GetResourceVersion() {
 			return count - own, nil
 		}
 	}

@@ -85,9 +85,12 @@ func Build(spec Spec) (*Image, error) {
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{Platform: &program.Platform}})
 	}
 	result.Root = index
-	kind, platform := types.OCIImageIndex, (*v1.Platform)(nil)
+	kind := types.OCIImageIndex
+	var platform *v1.Platform
 	if len(spec.Programs) == 1 {
-		result.Root, kind, platform = result.platforms[0], types.OCIManifestSchema1, &spec.Programs[0].Platform
+		result.Root = result.platforms[0]
+		kind = types.OCIManifestSchema1
+		platform = &spec.Programs[0].Platform
 	}
 	manifest, err := result.Root.RawManifest()
 	if err != nil {
@@ -130,7 +133,9 @@ func configure(image v1.Image, spec Spec, platform v1.Platform) (v1.Image, error
 		return nil, fmt.Errorf("read the image's configuration: %w", err)
 	}
 	config = config.DeepCopy()
-	config.OS, config.Architecture, config.Variant = platform.OS, platform.Architecture, platform.Variant
+	config.OS = platform.OS
+	config.Architecture = platform.Architecture
+	config.Variant = platform.Variant
 	config.Created = v1.Time{Time: spec.Created}
 	config.Config.Entrypoint = []string{spec.Path}
 	config.Config.User = spec.User

@@ -129,7 +129,9 @@ func (s *speaker) createMember() error {
 	}
 	key := sha256.Sum256(secret)
 	config := memberlist.DefaultLANConfig()
-	config.Name, config.SecretKey, config.Events = s.node, key[:], events{s}
+	config.Name = s.node
+	config.SecretKey = key[:]
+	config.Events = events{s}
 	config.BindAddr, config.AdvertiseAddr = os.Getenv("METALLB_ML_BIND_ADDR"), os.Getenv("METALLB_ML_BIND_ADDR")
 	s.members, err = memberlist.Create(config)
 	return err
