@@ -1,4 +1,4 @@
-// Package nstest runs the tests of a package in a new network namespace. This needs root.
+// Package nstest runs the tests of a package in a new network namespace. [NewNeighbor] adds another machine on a link. This needs root.
 package nstest
 
 import (

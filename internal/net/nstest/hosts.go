@@ -1,0 +1,61 @@
+package nstest
+
+import (
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// IP runs the command ip of iproute2 in the namespace of the tests.
+func IP(t *testing.T, arguments string) {
+	t.Helper()
+	run(t, "ip "+arguments)
+}
+
+// Neighbor is another network namespace, whose kernel answers like a machine on the same link.
+type Neighbor struct{ pid string }
+
+// NewNeighbor creates a Neighbor, and connects its link eth0 to a new link in the namespace of the tests. Both links are up and have no addresses.
+// They are deleted after the test.
+func NewNeighbor(t *testing.T, link string) Neighbor {
+	t.Helper()
+	holder := exec.Command("cat") // keeps the namespace until its input ends
+	holder.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
+	input, err := holder.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := holder.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = input.Close()
+		_ = holder.Wait()
+	})
+	n := Neighbor{pid: strconv.Itoa(holder.Process.Pid)}
+	IP(t, "link add "+link+" type veth peer name eth0 netns "+n.pid)
+	t.Cleanup(func() { IP(t, "link delete "+link) })
+	IP(t, "link set "+link+" addrgenmode none")
+	IP(t, "link set "+link+" up")
+	n.IP(t, "link set eth0 addrgenmode none")
+	n.IP(t, "link set eth0 up")
+	return n
+}
+
+// IP runs the command ip in the namespace of the Neighbor, and returns its output.
+func (n Neighbor) IP(t *testing.T, arguments string) string {
+	t.Helper()
+	return run(t, "nsenter --net --target "+n.pid+" ip "+arguments)
+}
+
+func run(t *testing.T, command string) string {
+	t.Helper()
+	words := strings.Fields(command)
+	out, err := exec.Command(words[0], words[1:]...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v: %s", command, err, out)
+	}
+	return string(out)
+}
