@@ -34,7 +34,7 @@ func AwaitGratuitous(ctx context.Context, link string, addresses []netip.Addr, c
 		if ctx.Err() != nil {
 			return time.Time{}, fmt.Errorf("no gratuitous ARP for %d of %d addresses: %w", len(missing), len(addresses), ctx.Err())
 		}
-		if ok && p.address == p.receiver {
+		if ok && p.isGratuitous() {
 			delete(missing, p.address)
 		}
 	}

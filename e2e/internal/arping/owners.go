@@ -40,7 +40,7 @@ func WatchOwners(ctx context.Context, w OwnerWatch) ([]Reply, error) {
 			if err != nil {
 				return nil, err
 			}
-			if gratuitous := r.receiver == r.address; ok && r.address == w.Target && !gratuitous {
+			if ok && r.address == w.Target && !r.isGratuitous() {
 				all = append(all, Reply{Request: request, Sent: sent, MAC: net.HardwareAddr(r.mac[:]).String()})
 			}
 		}

@@ -124,6 +124,9 @@ type packet struct {
 	receiver netip.Addr
 }
 
+// isGratuitous reports whether the sender announces its own address, and neither asks nor answers.
+func (p packet) isGratuitous() bool { return p.address == p.receiver }
+
 func parse(frame []byte, operation uint32) (p packet, ok bool) {
 	if len(frame) < frameLength || binary.BigEndian.Uint16(frame[12:]) != etherTypeARP || uint32(binary.BigEndian.Uint16(frame[20:])) != operation {
 		return p, false
