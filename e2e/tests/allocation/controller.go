@@ -133,7 +133,7 @@ func (c *Controller) Memory() (int64, error) { return c.bytesOf("VmRSS") }
 
 // bytesOf returns a field of proc_pid_status(5).
 func (c *Controller) bytesOf(field string) (int64, error) {
-	file := c.proc("status")
+	file := fmt.Sprintf("/proc/%d/status", c.command.Process.Pid)
 	f, err := os.Open(file)
 	if err != nil {
 		return 0, err
@@ -146,24 +146,4 @@ func (c *Controller) bytesOf(field string) (int64, error) {
 		}
 	}
 	return 0, fmt.Errorf("find %s in %s", field, file)
-}
-
-// CPU returns the CPU time of the process since its start.
-func (c *Controller) CPU() (time.Duration, error) {
-	stat, err := os.ReadFile(c.proc("stat"))
-	if err != nil {
-		return 0, err
-	}
-	// utime and stime are fields 14 and 15 in proc(5); the slice starts at field 3. A tick is 10 ms on all Linux platforms.
-	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-	user, err1 := strconv.ParseInt(fields[11], 10, 64)
-	system, err2 := strconv.ParseInt(fields[12], 10, 64)
-	if err1 != nil || err2 != nil {
-		return 0, fmt.Errorf("parse the CPU time in %q", stat)
-	}
-	return time.Duration(user+system) * 10 * time.Millisecond, nil
-}
-
-func (c *Controller) proc(file string) string {
-	return fmt.Sprintf("/proc/%d/%s", c.command.Process.Pid, file)
 }
