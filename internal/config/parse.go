@@ -1,11 +1,3 @@
-// Package config compiles the objects that users write into an [lb.Config], and reports what is wrong with them.
-//
-// An invalid object is not used, and affects only the objects that refer to it. If two objects conflict, the older one is used
-// and the newer one is invalid. A valid advertisement that conflicts with one pool still applies to its other pools. Adding a pool therefore
-// never withdraws routes or resets a session.
-//
-// A [Keeper] also keeps the last valid version of an object in use until the object is corrected or deleted. If two
-// objects conflict, the Keeper prefers the object that is already in use.
 package config
 
 import (

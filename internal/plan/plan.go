@@ -1,5 +1,3 @@
-// Package plan decides what a node announces, and explains why a Service is not announced. Every speaker decides for
-// itself. The speakers agree because they use the same data.
 package plan
 
 import (

@@ -1,19 +1,3 @@
-// Package webhook checks changes of the configuration before the API server stores them. It denies changes that would make
-// the configuration invalid, and warns about valid changes that are probably mistakes. It has no rules of its own: it calls package
-// config with the whole configuration, including the change. It also converts BGPPeers between their versions.
-//
-// Nothing relies on these checks. The controller and the speakers also report invalid objects, and keep using their last valid
-// versions. Therefore the webhook accepts a change that it cannot check.
-//
-// # Certificates
-//
-// client-go's util/cert creates the certificate. This package stores it in a Secret for all replicas, serves it, and writes
-// its CA certificate into the webhook configuration. Two libraries do the same, but Herald does not use them:
-//   - open-policy-agent/cert-controller v0.16.0 reads the certificate from a mounted Secret. The kubelet updates the mounted files up
-//     to a minute late. During that time, the API server trusts only the new CA, and rejects the old certificate. The library also
-//     watches all Secrets of the namespace, and does not create a missing Secret.
-//   - cert-manager v1.21.2 also replaces its CA without a period in which both CAs are trusted. It needs another program to write
-//     the caBundle, and adds a dozen modules.
 package webhook
 
 import (

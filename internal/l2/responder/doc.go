@@ -12,4 +12,15 @@
 //   - [Segment] opens the sockets: real packet sockets, or simulated sockets in tests.
 //
 // This package needs only the capability CAP_NET_RAW.
+//
+// # Where to look
+//
+//   - Where is a request answered? The method "answer" in responder.go reads requests and sends replies. arp.go and ndp.go have the frames,
+//     and table.go the addresses.
+//   - Which frames reach this process? filter.go builds the filters of the sockets.
+//   - When are gratuitous frames due? schedule.go. They then pass the budget of their link, and may wait there.
+//   - How does this node answer with the MAC address of another node? forwarders.go.
+//   - How are conflicts noticed? lookout.go has the sockets, and probes.go the frames.
+//
+// The package does not decide which addresses this node answers for: package l2/ownership does.
 package responder
