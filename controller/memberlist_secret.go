@@ -47,7 +47,7 @@ func (s *memberlistSecret) Start(ctx context.Context) error {
 		return nil
 	}
 	secret := access.Named(s.watcher, &corev1.SecretList{}, client.ObjectKey{Namespace: s.options.Namespace, Name: s.options.memberlistSecret})
-	if err := access.Follow(ctx, secretCheckInterval, nil, s.ensure, secret); err != nil {
+	if err := access.Recheck(ctx, secretCheckInterval, nil, s.ensure, secret); err != nil {
 		return fmt.Errorf("ensure that Secret %s exists: %w", s.options.memberlistSecret, err)
 	}
 	return nil

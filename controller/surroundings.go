@@ -8,6 +8,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -19,7 +20,8 @@ func (s *snapshots) look(ctx context.Context, edited bool, next *snapshot) confi
 	if outdated := s.outdated.Swap(false); outdated || edited && time.Since(s.looked) >= lookPause {
 		ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 		defer cancel()
-		s.noteMembers(kube.AddControlPlane(ctx, &s.surroundings, s.stored), outdated)
+		// With retries, an unreachable API server ends in the timeout, and so in another look.
+		s.noteMembers(kube.AddControlPlane(access.WithRetries(ctx), &s.surroundings, s.stored), outdated)
 		if ctx.Err() == nil {
 			s.looked = time.Now()
 		} else if outdated {

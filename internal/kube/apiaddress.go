@@ -11,7 +11,6 @@ import (
 
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 var apiAddressPods = []client.ListOption{client.InNamespace(lb.APIAddressNamespace), client.MatchingLabels{lb.APIAddressLabel: "true"}}
@@ -32,19 +31,14 @@ func APIAddressPods(ctx context.Context, api client.Reader) (map[netip.Addr][]co
 // WatchAPIAddressPods calls a function whenever such a pod appears or disappears, until ctx ends. It calls setDenied with true if RBAC forbids the
 // watch, and with false when the watch is open.
 func WatchAPIAddressPods(ctx context.Context, api client.WithWatch, changed func(), setDenied func(bool)) {
-	var events watch.Interface
-	open := func(ctx context.Context) (err error) {
-		events, err = api.Watch(ctx, &corev1.PodList{}, apiAddressPods...)
-		return err
-	}
-	for access.Await(ctx, open, func() { setDenied(true) }) {
-		setDenied(false)
-		for e := range events.ResultChan() { // the watch ends with ctx
+	access.Follow(ctx, access.Selected(api, &corev1.PodList{}, apiAddressPods...), time.Second, access.Follower{
+		Event: func(e watch.Event) error {
 			if e.Type == watch.Added || e.Type == watch.Deleted {
 				changed()
 			}
-		}
-		events.Stop()
-		wake.Pause(ctx, time.Second)
-	}
+			return nil
+		},
+		Opened: func() { setDenied(false) },
+		Denied: func() { setDenied(true) },
+	})
 }

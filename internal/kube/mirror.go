@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/internal/kube/access"
 )
 
 // Mirror passes the objects of one kind to functions, and keeps none of them. With thousands of objects, that needs far less memory and CPU time
@@ -34,10 +36,10 @@ func listWatch(c client.WithWatch, kind client.ObjectList, options ...client.Lis
 	return toolscache.ToListWatcherWithWatchListSemantics(&toolscache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 			list := kind.DeepCopyObject().(client.ObjectList)
-			return list, c.List(ctx, list, with(o)...)
+			return list, c.List(access.WithRetries(ctx), list, with(o)...)
 		},
 		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			return c.Watch(ctx, kind.DeepCopyObject().(client.ObjectList), with(o)...)
+			return c.Watch(access.WithRetries(ctx), kind.DeepCopyObject().(client.ObjectList), with(o)...)
 		},
 	}, c)
 }

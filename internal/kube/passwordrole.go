@@ -57,7 +57,7 @@ func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 
 // Start keeps the rules up to date until ctx ends, even if somebody else changes them. The leader elector calls Start again after an error.
 func (r *PasswordRole) Start(ctx context.Context) error {
-	if err := access.Follow(ctx, passwordRoleInterval, r.changed, r.writeOncePermitted, r.role); err != nil {
+	if err := access.Recheck(ctx, passwordRoleInterval, r.changed, r.writeOncePermitted, r.role); err != nil {
 		return fmt.Errorf("write Role %s: %w", r.key.Name, err)
 	}
 	return nil
@@ -91,7 +91,7 @@ func (r *PasswordRole) write(ctx context.Context) error {
 		return nil
 	}
 	names := fmt.Sprint(*secrets)
-	// After a pause, access.Follow calls this method again.
+	// After a pause, access.Recheck calls this method again.
 	_, err := r.guard.Write(ctx, status.Change{Object: &role, Part: status.Settings, Content: names}, func() (status.Outcome, error) {
 		before := role.DeepCopy()
 		role.Rules = rules

@@ -9,7 +9,6 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apimachinery/pkg/watch"
@@ -24,7 +23,7 @@ import (
 const (
 	// firstSecretRetry is the pause after the first attempt to read a Secret. Each further pause is longer by a quarter, up to secretRetry.
 	firstSecretRetry = 100 * time.Millisecond
-	// secretRetry is the pause before a Secret is read again after its watch has ended. secretJitter adds a random fraction to each pause,
+	// secretRetry is the pause before a Secret is read again after its watch has ended. secretJitter adds a random fraction to the pauses,
 	// so that the speakers of a large cluster do not all read at the same time.
 	secretRetry  = 8 * time.Second
 	secretJitter = 0.5
@@ -140,21 +139,42 @@ func (s *Secrets) Start(ctx context.Context) error {
 
 // readAndWatch keeps a Secret up to date until ctx ends. If RBAC forbids the watch, the method reads the Secret every few seconds.
 func (s *Secrets) readAndWatch(ctx context.Context, name string) {
+	if !s.awaitFirstRead(ctx, name) {
+		return
+	}
+	source := access.Named(s.client, &corev1.SecretList{}, types.NamespacedName{Namespace: s.namespace, Name: name})
+	access.Follow(ctx, source, wait.Jitter(secretRetry, secretJitter), access.Follower{
+		Event: func(e watch.Event) error {
+			s.storeEvent(e)
+			return nil
+		},
+		CatchUp: func() error {
+			secret, err := s.read(ctx, name)
+			if ctx.Err() == nil {
+				s.store(secret, err)
+			}
+			return err
+		},
+	})
+}
+
+// awaitFirstRead stores a Secret as soon as it can be read. It returns false if ctx ends first.
+func (s *Secrets) awaitFirstRead(ctx context.Context, name string) bool {
 	start := time.Now()
 	for pause := firstSecretRetry; ; pause = min(pause*5/4, secretRetry) {
 		secret, err := s.read(ctx, name)
 		if ctx.Err() != nil {
-			return
+			return false
 		}
-		if !access.Denied(err) || time.Since(start) >= grantTime {
+		awaitsGrant := access.Denied(err) && time.Since(start) < grantTime
+		if !awaitsGrant {
 			s.store(secret, err)
 		}
 		if err == nil {
-			pause = secretRetry
-			s.watch(ctx, name)
+			return true
 		}
 		if !wake.Pause(ctx, wait.Jitter(pause, secretJitter)) {
-			return
+			return false
 		}
 	}
 }
@@ -174,36 +194,22 @@ func password(name string, s *corev1.Secret) config.Secret {
 	return config.Secret{Name: name, Type: string(s.Type), Password: lb.Secret(text), Empty: found && len(text) == 0}
 }
 
-// watch stores the current version of a Secret, and then each new version. It returns when the watch ends. The API server ends every
-// watch after some time.
-func (s *Secrets) watch(ctx context.Context, name string) {
-	w, err := s.client.Watch(ctx, &corev1.SecretList{}, client.InNamespace(s.namespace), client.MatchingFields{metav1.ObjectNameField: name})
-	if err != nil {
-		return
-	}
-	defer w.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case event := <-w.ResultChan():
-			secret, ok := event.Object.(*corev1.Secret)
-			if !ok { // the watch has ended or failed
-				return
-			}
-			if event.Type == watch.Deleted {
-				s.store(config.Secret{Name: secret.Name}, nil)
-			} else {
-				s.store(password(secret.Name, secret), nil)
-			}
-		}
+func (s *Secrets) storeEvent(e watch.Event) {
+	secret, ok := e.Object.(*corev1.Secret)
+	switch {
+	case !ok:
+	case e.Type == watch.Deleted:
+		s.store(config.Secret{Name: secret.Name}, nil)
+	default:
+		s.store(password(secret.Name, secret), nil)
 	}
 }
 
 // store saves a new or changed Secret. If the read failed, the previous version stays in use. If there is no previous version, the entry holds
 // the error until a read succeeds.
 func (s *Secrets) store(secret config.Secret, err error) {
-	if s.replace(secret, err) {
+	changed := s.replace(secret, err)
+	if changed {
 		s.changed()
 	}
 }

@@ -47,6 +47,7 @@ func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Schem
 		Scheme:                  scheme,
 		Logger:                  logr,
 		Cache:                   objects,
+		NewCache:                cache.New,
 		MapperProvider:          newMapper,
 		Metrics:                 f.metrics(),
 		HealthProbeBindAddress:  net.JoinHostPort(healthHost, strconv.Itoa(f.HealthPort)),
@@ -54,6 +55,7 @@ func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Schem
 		GracefulShutdownTimeout: new(shutdownTimeout),
 	}
 	set(&o)
+	o.NewCache = withRetries(o.NewCache)
 	mgr, err := ctrl.NewManager(cfg, o)
 	if err != nil {
 		return nil, fmt.Errorf("create the manager: %w", err)
@@ -61,10 +63,11 @@ func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Schem
 	return mgr, mgr.AddHealthzCheck("ping", healthz.Ping)
 }
 
-// clientConfig adds retries for the requests of informers, and makes clients leave a dead API server soon. It also disables the client's rate limit, because the API server has its own limit.
+// clientConfig adds retries for marked requests, and makes clients leave a dead API server soon. It also disables the client's rate limit, because the API server has its own limit.
 func clientConfig(cfg *rest.Config, l log.Logger) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
-	cfg.QPS, cfg.Dial = -1, dialInParallel(apiDialer.DialContext)
+	cfg.QPS = -1
+	cfg.Dial = dialInParallel(apiDialer.DialContext)
 	shortenHealthCheck()
 	cfg.UserAgent = "herald/" + version.Version
 	unreachable := new(atomic.Bool)

@@ -8,12 +8,15 @@ import (
 
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 
+	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// retryTransport repeats requests of informers while the API server does not answer. Without these retries, the informer would
-// get the error, and wait up to a minute before it tries again. That backoff would delay a failover even after the
+// retryTransport repeats the reads that [access.WithRetries] marks while the API server does not answer. Without these retries, an informer
+// would get the error, and wait up to a minute before it tries again. That backoff would delay a failover even after the
 // API server is back. client-go has no option to change the backoff of informers.
 type retryTransport struct {
 	next        http.RoundTripper
@@ -27,13 +30,13 @@ const (
 	maxRetryPause = 1500 * time.Millisecond
 )
 
-// RoundTrip returns an error to an informer only when the context of the request ends.
+// RoundTrip returns an error for a marked read only when the context of the request ends.
 func (t retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method != http.MethodGet || !access.WantsRetries(r.Context()) {
+		return t.next.RoundTrip(r)
+	}
 	for {
 		response, err := t.next.RoundTrip(r)
-		if !isFromInformer(r) {
-			return response, err
-		}
 		if r.Context().Err() == nil {
 			t.logChange(err)
 		}
@@ -47,8 +50,10 @@ func (t retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func (t retryTransport) logChange(err error) {
-	switch unreachable := err != nil; {
-	case t.unreachable.Swap(unreachable) == unreachable:
+	unreachable := err != nil
+	wasUnreachable := t.unreachable.Swap(unreachable)
+	switch {
+	case unreachable == wasUnreachable:
 	case unreachable:
 		level.Info(t.logger).Log("msg", "API server unreachable, retrying", "error", err)
 	default:
@@ -59,9 +64,22 @@ func (t retryTransport) logChange(err error) {
 // WrappedRoundTripper lets client-go find the wrapped transport (k8s.io/apimachinery/pkg/util/net).
 func (t retryTransport) WrappedRoundTripper() http.RoundTripper { return t.next }
 
-// isFromInformer recognizes the requests that informers send: watches, and lists with a resourceVersion. It cannot tell them from
-// the same requests of other callers.
-func isFromInformer(r *http.Request) bool {
-	q := r.URL.Query()
-	return r.Method == http.MethodGet && (q.Has("watch") || q.Has("resourceVersion"))
+// withRetries returns a constructor for a cache whose requests are all marked for retries. The cache shares its connections with the other clients.
+func withRetries(newCache cache.NewCacheFunc) cache.NewCacheFunc {
+	return func(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
+		marking := *o.HTTPClient
+		marking.Transport = markingTransport{marking.Transport}
+		o.HTTPClient = &marking
+		return newCache(cfg, o)
+	}
 }
+
+type markingTransport struct{ next http.RoundTripper }
+
+// RoundTrip marks a request for retries.
+func (t markingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	return t.next.RoundTrip(r.WithContext(access.WithRetries(r.Context())))
+}
+
+// WrappedRoundTripper lets client-go find the wrapped transport.
+func (t markingTransport) WrappedRoundTripper() http.RoundTripper { return t.next }

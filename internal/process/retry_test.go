@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
+
+	"github.com/herald-lb/herald/internal/kube/access"
 )
 
 // outage is an API server that is unreachable until a given time.
@@ -43,7 +45,7 @@ func TestInformersReconnectSoonAfterAnOutage(t *testing.T) {
 	for _, query := range []string{"watch=true&resourceVersion=7", "resourceVersion=0&limit=500", "watch=true&sendInitialEvents=true"} {
 		synctest.Test(t, func(t *testing.T) {
 			server := &outage{until: time.Now().Add(time.Minute)}
-			if err := request(t.Context(), t, server, http.MethodGet, query); err != nil {
+			if err := request(access.WithRetries(t.Context()), t, server, http.MethodGet, query); err != nil {
 				t.Fatal(err)
 			}
 			if delay := time.Since(server.until); delay > maxRetryPause {
@@ -59,8 +61,10 @@ func TestInformersReconnectSoonAfterAnOutage(t *testing.T) {
 func TestOtherRequestsFailImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		for method, query := range map[string]string{http.MethodGet: "", http.MethodPatch: "resourceVersion=7", http.MethodPost: "watch=true"} {
-			err := request(t.Context(), t, &outage{until: start.Add(time.Minute)}, method, query)
+		marked := access.WithRetries(t.Context())
+		for method, ctx := range map[string]context.Context{http.MethodGet: t.Context(), http.MethodPatch: marked, http.MethodPost: marked} {
+			const query = "resourceVersion=7"
+			err := request(ctx, t, &outage{until: start.Add(time.Minute)}, method, query)
 			if !errors.Is(err, errRefused) || time.Since(start) > 0 {
 				t.Errorf("%s %q: error %v after %s", method, query, err, time.Since(start))
 			}
@@ -70,7 +74,7 @@ func TestOtherRequestsFailImmediately(t *testing.T) {
 
 func TestARetryEndsWithTheContextOfTheRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(access.WithRetries(t.Context()), 5*time.Second)
 		defer cancel()
 		if err := request(ctx, t, &outage{until: time.Now().Add(time.Hour)}, http.MethodGet, "watch=true"); !errors.Is(err, errRefused) {
 			t.Errorf("error %v", err)
@@ -82,7 +86,7 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lines strings.Builder
 		transport := retryTransport{&outage{until: time.Now().Add(time.Minute)}, log.NewLogfmtLogger(&lines), new(atomic.Bool)}
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://10.96.0.1/api/v1/services?watch=true", nil)
+		r, err := http.NewRequestWithContext(access.WithRetries(t.Context()), http.MethodGet, "https://10.96.0.1/api/v1/services?watch=true", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -99,7 +103,7 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 }
 
 func TestACancelledRequestIsNotLoggedAsAnOutage(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
+	ctx, cancel := context.WithCancel(access.WithRetries(t.Context()))
 	cancel()
 	var lines strings.Builder
 	transport := retryTransport{&outage{until: time.Now().Add(time.Hour)}, log.NewLogfmtLogger(&lines), new(atomic.Bool)}

@@ -10,6 +10,7 @@ import (
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/kube/access"
@@ -31,7 +32,8 @@ const (
 // addresses without a lease. During a migration, the rolling update deletes MetalLB's pod only after this replica is ready. So this replica must be
 // ready while it waits here. If MetalLB's pod belongs to another Deployment, somebody has to delete that Deployment.
 func (e *Elector) awaitLegacyControllers(ctx context.Context) {
-	reported, lastReady := false, time.Now()
+	reported := false
+	lastReady := time.Now()
 	for {
 		legacy, err := findLegacyController(ctx, e.reader, e.options.Namespace, e.options.Identity)
 		if access.Denied(err) || err == nil && legacy == nil {
@@ -53,31 +55,41 @@ func (e *Elector) awaitLegacyControllers(ctx context.Context) {
 // awaitLegacyStart returns when a pod of MetalLB's own controller is ready, or when ctx ends. Such a pod appears, for example, if
 // somebody applies MetalLB's manifest in addition to Herald's chart.
 func (e *Elector) awaitLegacyStart(ctx context.Context) {
-	started := func() bool { // MetalLB's roles do not permit listing pods. With these roles, a MetalLB controller goes unnoticed.
+	if !wake.Pause(ctx, legacyInterval) {
+		return
+	}
+	ctx, found := context.WithCancel(ctx)
+	defer found()
+	look := func() error { // MetalLB's roles do not permit listing pods. With these roles, a MetalLB controller goes unnoticed.
 		legacy, err := findLegacyController(ctx, e.reader, e.options.Namespace, e.options.Identity)
-		return err == nil && legacy != nil && isReady(legacy)
-	}
-	for wake.Pause(ctx, legacyInterval) {
-		if e.awaitSuspect(ctx) && started() {
-			return
+		if legacy != nil && isReady(legacy) {
+			found()
 		}
+		return err
 	}
+	watchWorks := false
+	pods := access.Selected(e.reader, &corev1.PodList{}, client.InNamespace(e.options.Namespace), notSpeakers())
+	access.Follow(ctx, pods, legacyInterval, access.Follower{
+		Opened: func() { watchWorks = true },
+		Event: func(event watch.Event) error {
+			if p, ok := event.Object.(*corev1.Pod); ok && isSuspect(p) {
+				return look()
+			}
+			return nil
+		},
+		CatchUp: func() error {
+			if watchWorks { // the next watch shows all pods, so no list is needed unless that watch fails
+				watchWorks = false
+				return nil
+			}
+			return look()
+		},
+	})
 }
 
-// awaitSuspect watches the pods. It returns true if one of them looks like a ready controller of MetalLB, or if they cannot be watched.
-func (e *Elector) awaitSuspect(ctx context.Context) bool {
-	events, err := e.reader.Watch(ctx, &corev1.PodList{}, client.InNamespace(e.options.Namespace), notSpeakers())
-	if err != nil {
-		return true
-	}
-	defer events.Stop()
-	defer context.AfterFunc(ctx, events.Stop)()
-	for event := range events.ResultChan() { // the first events show the pods that exist
-		if p, ok := event.Object.(*corev1.Pod); ok && p.Labels[labelElection] == "" && slices.ContainsFunc(p.Spec.Containers, isController) && isReady(p) {
-			return true
-		}
-	}
-	return false
+// isSuspect reports whether a pod looks like a ready controller of MetalLB.
+func isSuspect(p *corev1.Pod) bool {
+	return p.Labels[labelElection] == "" && slices.ContainsFunc(p.Spec.Containers, isController) && isReady(p)
 }
 
 // notSpeakers leaves out the pods whose number grows with the cluster.

@@ -106,7 +106,7 @@ func (c *Certificates) Start(ctx context.Context) error {
 			level.Info(c.logger).Log("msg", "the webhook may not work: RBAC does not allow the controller to manage the webhook's certificate or caBundle", "error", err)
 		}
 	}
-	return access.Follow(ctx, checkPeriod, nil, func(ctx context.Context) error {
+	return access.Recheck(ctx, checkPeriod, nil, func(ctx context.Context) error {
 		access.Await(ctx, check, denied)
 		return nil
 	},

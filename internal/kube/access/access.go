@@ -1,5 +1,11 @@
 // Package access finds out whether this process or a user may use a resource of the cluster. Users can run Herald's images with the
-// manifests of MetalLB, which lack some RBAC roles and CRDs.
+// manifests of MetalLB, which lack some RBAC roles and CRDs. It also follows the objects that no cache holds.
+//
+//   - Has RBAC denied a request, and how does a part wait for its permission? access.go
+//   - May a user do something? reviews.go
+//   - How is a watch kept open? follow.go has the only such loop.
+//   - How is an object checked again after each change, and rarely at rest? recheck.go
+//   - Which requests wait for an unreachable API server? retries.go
 package access
 
 import (
@@ -32,22 +38,42 @@ func Denied(err error) bool {
 // notices the end of a short denial.
 // NotFound also counts as a denial, because a list request returns NotFound if the cluster does not serve the kind.
 func Await(ctx context.Context, request func(context.Context) error, denied func()) bool {
-	for count, pause := 0, retry; ctx.Err() == nil; {
+	attempts := newAttempts(retry, denied)
+	for ctx.Err() == nil {
 		err := request(ctx)
-		switch {
-		case err == nil:
+		if err == nil {
 			return true
-		case Denied(err) || apierrors.IsNotFound(err):
-			if count++; count == minDenials {
-				denied()
-			}
-		case count < minDenials:
-			count = 0 // an API server that does not answer has not denied anything
 		}
-		if count > minDenials {
-			pause = min(2*pause, longestPause)
-		}
-		wake.Pause(ctx, pause)
+		wake.Pause(ctx, attempts.fail(err))
 	}
 	return false
+}
+
+// attempts counts the denials in a series of failed requests.
+type attempts struct {
+	denials int
+	pause   time.Duration
+	// denied may be nil.
+	denied func()
+}
+
+func newAttempts(firstPause time.Duration, denied func()) *attempts {
+	return &attempts{pause: firstPause, denied: denied}
+}
+
+// fail records a failed request, and returns the pause before the next one. It calls denied() when access begins to count as denied.
+func (a *attempts) fail(err error) time.Duration {
+	switch {
+	case Denied(err) || apierrors.IsNotFound(err):
+		a.denials++
+		if a.denials == minDenials && a.denied != nil {
+			a.denied()
+		}
+	case a.denials < minDenials:
+		a.denials = 0 // an API server that does not answer has not denied anything
+	}
+	if a.denials > minDenials {
+		a.pause = min(2*a.pause, longestPause)
+	}
+	return a.pause
 }

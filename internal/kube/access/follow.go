@@ -2,7 +2,6 @@ package access
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,73 +11,77 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-const (
-	// checkPause is the shortest time between two checks that changes cause.
-	checkPause = 200 * time.Millisecond
-	// longestRest is the longest time without a check.
-	longestRest = 6 * time.Hour
-)
-
-// Source opens a watch.
+// Source opens a watch. It names no resource version, so the first events show the objects that exist.
 type Source func(context.Context) (watch.Interface, error)
 
 // Named is the Source of one object, which need not exist. The list names its kind.
 func Named(c client.WithWatch, list client.ObjectList, key client.ObjectKey) Source {
-	return func(ctx context.Context) (watch.Interface, error) {
-		return c.Watch(ctx, list, client.InNamespace(key.Namespace), client.MatchingFields{metav1.ObjectNameField: key.Name})
+	return Selected(c, list, client.InNamespace(key.Namespace), client.MatchingFields{metav1.ObjectNameField: key.Name})
+}
+
+// Selected is the Source of the objects that the options select. The list names their kind.
+func Selected(c client.WithWatch, list client.ObjectList, options ...client.ListOption) Source {
+	return func(ctx context.Context) (watch.Interface, error) { return c.Watch(ctx, list, options...) }
+}
+
+// Follower gets what [Follow] sees. Follow calls one function at a time. Only Event is required.
+type Follower struct {
+	// Event gets each event about an object. If it fails, Follow ends the watch, so that the next watch shows the objects again.
+	Event func(watch.Event) error
+	// Opened is called before the first event of each watch.
+	Opened func()
+	// CatchUp is called after each period without a watch, in which changes went unnoticed. If it fails, the next watch waits for another period.
+	CatchUp func() error
+	// Denied is called when access begins to count as denied, by the same rule as in [Await].
+	Denied func()
+}
+
+// Follow watches a source until ctx ends, and passes on its events. The API server ends every watch after some time. Follow opens the next one
+// after a period, and tries less often while access is denied. Unlike an informer, it needs no permission to list.
+func Follow(ctx context.Context, source Source, period time.Duration, f Follower) {
+	attempts := newAttempts(period, f.Denied)
+	var due time.Time
+	caughtUp := true
+	for {
+		if caughtUp && !time.Now().Before(due) {
+			err := f.watch(ctx, source)
+			if err == nil {
+				attempts = newAttempts(period, f.Denied)
+			} else {
+				due = time.Now().Add(attempts.fail(err))
+			}
+		}
+		if !wake.Pause(ctx, period) {
+			return
+		}
+		if f.CatchUp != nil {
+			err := f.CatchUp()
+			caughtUp = err == nil
+		}
 	}
 }
 
-// Follow calls check at the start, after each change in a source, and after each signal of "changed", which may be nil. Between changes, it
-// repeats the call after pauses that double, beginning with "period", so that work that has to wait gets done. While a source cannot be watched, as
-// with older RBAC roles, it calls check once per period. Follow returns the first error of check, or nil when ctx ends.
-func Follow(ctx context.Context, period time.Duration, changed wake.Signal, check func(context.Context) error, sources ...Source) error {
-	if changed == nil {
-		changed = wake.New()
+// watch passes on the events of one watch. It returns an error only if the watch cannot be opened.
+func (f Follower) watch(ctx context.Context, source Source) error {
+	events, err := source(WithRetries(ctx))
+	if err != nil {
+		return err
 	}
-	ctx, stop := context.WithCancel(ctx)
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	defer stop()
-	for _, source := range sources {
-		watching.Go(func() { source.notify(ctx, period, changed) })
+	defer events.Stop()
+	if f.Opened != nil {
+		f.Opened()
 	}
-	for rest := period; ctx.Err() == nil; {
-		if err := check(ctx); err != nil && ctx.Err() == nil {
-			return err
-		}
-		next := time.After(rest)
-		wake.Pause(ctx, checkPause)
+	for {
 		select {
 		case <-ctx.Done():
-		case <-changed:
-			rest = period
-		case <-next:
-			rest = min(2*rest, longestRest)
-		}
-	}
-	return nil
-}
-
-// notify signals each change, and each attempt to watch: something may have changed before it.
-func (s Source) notify(ctx context.Context, period time.Duration, changed wake.Signal) {
-	for retry, next := period, time.Now(); ctx.Err() == nil; wake.Pause(ctx, period) {
-		changed.Notify()
-		if time.Now().Before(next) {
-			continue
-		}
-		events, err := s(ctx)
-		if Denied(err) {
-			retry = min(2*retry, longestPause)
-			next = time.Now().Add(retry)
-		}
-		if err == nil {
-			changed.Notify()
-			stop := context.AfterFunc(ctx, events.Stop)
-			for range events.ResultChan() {
-				changed.Notify()
+			return nil
+		case event, open := <-events.ResultChan():
+			if !open || event.Type == watch.Error {
+				return nil
 			}
-			stop()
+			if err := f.Event(event); err != nil {
+				return nil //nolint:nilerr // the watch was open; the follower knows its own error
+			}
 		}
 	}
 }

@@ -3,63 +3,95 @@ package access_test
 import (
 	"context"
 	"errors"
-	"sync/atomic"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/herald-lb/herald/internal/kube/access"
 )
 
-// checksOf runs Follow with a period of 10 s. The result counts the checks in the given time from now.
-func checksOf(t *testing.T, source access.Source) func(time.Duration) int32 {
+// story records what happens in which second.
+type story struct {
+	start time.Time
+	lines []string
+}
+
+func (s *story) add(what string) {
+	s.lines = append(s.lines, fmt.Sprintf("%.0f %s", time.Since(s.start).Seconds(), what))
+}
+
+// follow runs Follow with a period of 10 s, and compares the story after the given time.
+func (s *story) follow(t *testing.T, d time.Duration, source access.Source, f access.Follower, want ...string) {
 	t.Helper()
-	var checks atomic.Int32
-	go func() {
-		if err := access.Follow(t.Context(), 10*time.Second, nil, func(context.Context) error { checks.Add(1); return nil }, source); err != nil {
-			t.Error(err)
-		}
-	}()
-	return func(d time.Duration) int32 {
-		time.Sleep(d)
-		return checks.Swap(0)
+	s.start = time.Now()
+	ctx, cancel := context.WithTimeout(t.Context(), d)
+	defer cancel()
+	access.Follow(ctx, source, 10*time.Second, f)
+	if diff := cmp.Diff(want, s.lines); diff != "" {
+		t.Errorf("story (-want +got):\n%s", diff)
 	}
 }
 
-func TestFollowRestsUntilSomethingChanges(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		events := watch.NewFake()
-		checks := checksOf(t, func(context.Context) (watch.Interface, error) { return events, nil })
-		checks(24 * time.Hour)
-		if n := checks(24 * time.Hour); n != 4 {
-			t.Errorf("%d checks on a day without changes, want 4", n)
-		}
-		events.Modify(&corev1.Secret{})
-		if n := checks(time.Second); n != 1 {
-			t.Errorf("%d checks in the second after a change, want 1", n)
-		}
-	})
-}
-
-func TestFollowPollsWhatItMayNotWatch(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		checks := checksOf(t, func(context.Context) (watch.Interface, error) {
-			return nil, apierrors.NewForbidden(corev1.Resource("secrets"), "", errors.New("no role"))
+func TestFollowOpensTheNextWatchAfterAPeriod(t *testing.T) {
+	for name, tc := range map[string]struct {
+		end        func(*watch.RaceFreeFakeWatcher)
+		eventError error
+	}{
+		"the API server ends the watch": {end: (*watch.RaceFreeFakeWatcher).Stop},
+		"the watch reports an error":    {end: func(w *watch.RaceFreeFakeWatcher) { w.Error(&metav1.Status{}) }},
+		"the follower fails":            {end: func(*watch.RaceFreeFakeWatcher) {}, eventError: errors.New("failed")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var s story
+				source := func(context.Context) (watch.Interface, error) {
+					w := watch.NewRaceFreeFake()
+					w.Add(&corev1.Secret{})
+					tc.end(w)
+					return w, nil
+				}
+				s.follow(t, 15*time.Second, source, access.Follower{
+					Opened:  func() { s.add("opened") },
+					Event:   func(e watch.Event) error { s.add(string(e.Type)); return tc.eventError },
+					CatchUp: func() error { s.add("catch up"); return nil },
+				}, "0 opened", "0 ADDED", "10 catch up", "10 opened", "10 ADDED")
+			})
 		})
-		checks(time.Hour + 5*time.Second)
-		if n := checks(100 * time.Second); n < 10 || n > 20 {
-			t.Errorf("%d checks in 100 s, want one or two in each period", n)
-		}
+	}
+}
+
+// A new watch does not report an object that was deleted before it.
+func TestFollowOpensNoWatchBeforeTheFollowerHasCaughtUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s story
+		source := func(context.Context) (watch.Interface, error) { s.add("request"); return watch.NewEmptyWatch(), nil }
+		s.follow(t, 35*time.Second, source, access.Follower{CatchUp: func() error {
+			if time.Since(s.start) < 30*time.Second {
+				return errors.New("unreachable")
+			}
+			return nil
+		}}, "0 request", "30 request")
 	})
 }
 
-func TestFollowReturnsTheErrorOfACheck(t *testing.T) {
-	want := errors.New("broken")
-	if err := access.Follow(t.Context(), time.Second, nil, func(context.Context) error { return want }); !errors.Is(err, want) {
-		t.Errorf("got %v, want %v", err, want)
-	}
+func TestFollowAsksLessOftenWhileAccessIsDenied(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s story
+		source := func(context.Context) (watch.Interface, error) {
+			s.add("request")
+			if time.Since(s.start) > 3*time.Minute {
+				return watch.NewFake(), nil
+			}
+			return nil, apierrors.NewForbidden(corev1.Resource("pods"), "", errors.New("no role"))
+		}
+		s.follow(t, time.Hour, source, access.Follower{Denied: func() { s.add("denied") }, Opened: func() { s.add("opened") }},
+			"0 request", "10 request", "20 request", "20 denied", "30 request", "50 request", "90 request", "150 request", "210 request", "210 opened")
+	})
 }

@@ -1,0 +1,96 @@
+package process
+
+import (
+	"context"
+	"net/http"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/go-kit/log"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta/testrestmapper"
+	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/access"
+)
+
+// refusing is an API server that is never reachable.
+type refusing struct{ requests atomic.Int32 }
+
+func (s *refusing) RoundTrip(*http.Request) (*http.Response, error) {
+	s.requests.Add(1)
+	return nil, errRefused
+}
+
+// clients returns a client and a cache with the settings of a process. The server replaces the network.
+func (s *refusing) clients(t *testing.T) (client.WithWatch, cache.Cache) {
+	t.Helper()
+	cfg := clientConfig(&rest.Config{Host: "http://api.invalid"}, log.NewNopLogger())
+	httpClient := &http.Client{Transport: cfg.WrapTransport(s)}
+	mapper := testrestmapper.TestOnlyStaticRESTMapper(scheme.Scheme)
+	api, err := client.NewWithWatch(cfg, client.Options{HTTPClient: httpClient, Mapper: mapper})
+	if err != nil {
+		t.Fatal(err)
+	}
+	informers, err := withRetries(cache.New)(cfg, cache.Options{HTTPClient: httpClient, Mapper: mapper})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return api, informers
+}
+
+func TestCachesReflectorsAndWatchesDoNotBackOff(t *testing.T) {
+	for name, run := range map[string]func(context.Context, client.WithWatch, cache.Cache) error{
+		"cache": func(ctx context.Context, _ client.WithWatch, informers cache.Cache) error {
+			if _, err := informers.GetInformer(ctx, &corev1.Service{}); err != nil {
+				return err
+			}
+			return informers.Start(ctx)
+		},
+		"reflector": func(ctx context.Context, api client.WithWatch, _ cache.Cache) error {
+			kube.Mirror[*corev1.Service]{}.Run(ctx, api, &corev1.ServiceList{})
+			return nil
+		},
+		"watch": func(ctx context.Context, api client.WithWatch, _ cache.Cache) error {
+			access.Follow(ctx, access.Selected(api, &corev1.ServiceList{}), time.Minute, access.Follower{})
+			return nil
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				const duration = 5 * time.Minute
+				var server refusing
+				ctx, cancel := context.WithTimeout(t.Context(), duration)
+				defer cancel()
+				api, informers := server.clients(t)
+				if err := run(ctx, api, informers); err != nil {
+					t.Fatal(err)
+				}
+				if got, least := server.requests.Load(), int32(duration/maxRetryPause); got < least {
+					t.Errorf("%d requests, want at least %d", got, least)
+				}
+			})
+		})
+	}
+}
+
+// The controller repeats these lists itself, much sooner than the transport would.
+func TestTheListsForDeadPodsFailImmediately(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		var server refusing
+		c, _ := server.clients(t)
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		_, err := kube.PodsOn(ctx, c, "node-a")
+		if err == nil || time.Since(start) > 0 {
+			t.Errorf("error %v after %s and %d requests", err, time.Since(start), server.requests.Load())
+		}
+	})
+}
