@@ -97,6 +97,9 @@ func (c *cluster) restart() {
 	reports := newServiceReports(l, events, metrics.NewAssignments(prometheus.NewRegistry()))
 	c.guard = status.NewGuard(c.api, events)
 	c.services = newServices(l, cached, c.api, c.api, kube.NewStatusWriter(cached, c.guard), snapshots, c, reports, func() {}, "")
+	detector := NewDetector(DetectorOptions{})
+	c.lists.troubles = detector.Troubles
+	snapshots.observers = append(snapshots.observers, detector.Observe)
 	c.reporter = &configStatuses{
 		logger: l, writer: c.writer, events: events, state: &kube.ConfigurationState{}, snapshots: snapshots, allocator: c.allocator, changed: wake.New(), urgent: wake.New(),
 	}

@@ -3,10 +3,12 @@ package main
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -14,67 +16,102 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
 	"github.com/herald-lb/herald/internal/report"
 )
 
-const (
-	// markPause is the shortest time between two removals on one node. Speakers wait longer after a false alarm, but their reports could be forged.
-	markPause = 2 * time.Second
-	// actionRetry is the pause after a failed attempt, and actionTimeout limits one attempt.
-	actionRetry   = 250 * time.Millisecond
-	actionTimeout = 5 * time.Second
-	// maxAttempts limits the attempts for one verdict. An admission webhook may refuse the writes for good.
-	maxAttempts = 12
-)
-
-// deadNodes follows the reports of the speakers, and acts once on each new verdict. It runs on every replica, because the leader may be on the
-// dead node. It never insists: if a kubelet makes its pod ready again, that pod stays ready.
-type deadNodes struct {
-	logger    logger
-	cache     client.Reader
-	namespace string
-	pods      *deadPods
-	roster    func() lb.Roster
-	changed   wake.Signal
-
-	reports testimonies
-	// lost and back hold the progress for each node of the last verdict. "marked" holds the time of the last removal on a node.
-	lost, back map[lb.NodeName]*progress
-	marked     map[lb.NodeName]time.Time
+// DetectorOptions are the dependencies of a [Detector].
+type DetectorOptions struct {
+	Logger log.Logger
+	// API reads from the API server, and can write while this replica does not lead.
+	API       client.Client
+	Cache     client.Reader
+	Informers cache.Informers
+	// Namespace has the ConfigurationStates. Class is the loadBalancerClass of Herald's Services.
+	Namespace, Class string
+	// Leads reports whether this replica writes the status of Services anyway.
+	Leads func() bool
+	// Pods is nil if the pods of dead nodes are left to Kubernetes.
+	Pods *PodOptions
 }
 
-type progress struct {
-	since    time.Time
-	attempts int
+// PodOptions are what only the removal of pods needs.
+type PodOptions struct {
+	Events  kube.Recorder
+	Metrics metrics.DeadPods
+	// Confined returns an error unless the admission policy limits what this controller can do to a pod.
+	Confined func(context.Context, *corev1.Pod) error
 }
 
-func newDeadNodes(l logger, cache client.Reader, namespace string, pods *deadPods, roster func() lb.Roster) *deadNodes {
-	return &deadNodes{logger: l, cache: cache, namespace: namespace, pods: pods, roster: roster, changed: wake.New(), marked: map[lb.NodeName]time.Time{}}
+// Detector follows the reports of the speakers, and passes each verdict to its consumers.
+type Detector struct {
+	options DetectorOptions
+	health  *nodeHealth
+	// reports belongs to the goroutine of the loop. hasReports is true while one of them names a node.
+	reports    testimonies
+	hasReports atomic.Bool
+	wanted     wake.Signal
+	running    sync.WaitGroup
+
+	mu          sync.Mutex
+	pods, lists consumer
+	// yield ends a read that only the lists wait for, so that the pods need not queue behind it. It may be nil.
+	yield func()
 }
 
-// watch runs until ctx ends. It waits while a permission or the CRD is missing.
-func (d *deadNodes) watch(ctx context.Context, informers cache.Informers) error {
-	allowed := access.Await(ctx, func(ctx context.Context) error {
-		_, err := kube.PodsOn(ctx, d.pods.api, "-")
-		if err == nil {
-			_, err = kube.ConfigurationStates(ctx, d.pods.api, d.namespace)
+// consumer acts on verdicts, one at a time. It has its own goroutine, so that slow writes delay neither the other consumer nor the next verdict.
+type consumer struct {
+	// act returns the pause after which it needs another verdict, or 0.
+	act func(ctx context.Context, v deadpods.Verdict, now time.Time) time.Duration
+	// wants means that it needs a new verdict, and "idle" that it can take one.
+	wants, idle bool
+}
+
+// NewDetector returns a Detector. The caller passes each snapshot to [Detector.Observe].
+func NewDetector(o DetectorOptions) *Detector {
+	d := &Detector{options: o, wanted: wake.New()}
+	d.health = &nodeHealth{recheck: d.recheck}
+	lists := &unlister{logger: o.Logger, api: o.API, cache: o.Cache, class: o.Class, leads: o.Leads, health: d.health}
+	d.lists = consumer{act: lists.act, idle: true}
+	if o.Pods != nil {
+		pods := &deadPods{
+			logger: o.Logger, api: o.API, cache: o.Cache, class: o.Class,
+			events: o.Pods.Events, metrics: o.Pods.Metrics, confined: o.Pods.Confined,
 		}
-		return err
-	}, func() {
-		level.Info(d.logger).Log("msg", "pods of a dead node stay in Services until Kubernetes removes them: the ClusterRole dead-pods or the CRD of ConfigurationStates is missing")
-	})
+		d.pods = consumer{act: newMarker(o.Logger, pods).act} // it becomes idle when it has its permissions
+	}
+	return d
+}
+
+// Observe takes a snapshot before that is published, so that [Detector.Troubles] knows every node of the latest snapshot.
+func (d *Detector) Observe(next *snapshot) { d.health.setSnapshot(next) }
+
+// Troubles returns the nodes that the Services of pools with nodeAddresses leave out. The caller must not change the map.
+func (d *Detector) Troubles() map[lb.NodeName]ipam.Trouble { return d.health.current().troubles }
+
+// OnTroubles adds a function that is called when the troubles have changed. It must not block. Call OnTroubles before Start.
+func (d *Detector) OnTroubles(changed func()) {
+	d.health.subscribers = append(d.health.subscribers, changed)
+}
+
+// Start runs until ctx ends. It waits while a permission or the CRD is missing.
+func (d *Detector) Start(ctx context.Context) error {
+	defer d.running.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if d.options.Pods != nil {
+		d.running.Go(func() { d.admitPods(ctx) })
+	}
+	allowed := access.Await(ctx, d.tryReports, func() {}) // the snapshots and admitPods say what is missing
 	if !allowed {
 		return nil
 	}
-	err := kube.OnChange(ctx, informers, &v1beta1.ConfigurationState{}, func(before, after client.Object) {
-		if !slices.Equal(silencesOf(before), silencesOf(after)) {
-			d.changed.Notify()
-		}
-	})
+	err := kube.OnChange(ctx, d.options.Informers, &v1beta1.ConfigurationState{}, d.stateChanged)
 	if err != nil && ctx.Err() == nil {
 		return err
 	}
@@ -82,11 +119,38 @@ func (d *deadNodes) watch(ctx context.Context, informers cache.Informers) error 
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-d.changed:
+		case <-d.wanted:
+			d.round(ctx, time.Now())
 		}
-		if pause := d.act(ctx, time.Now()); pause > 0 {
-			time.AfterFunc(pause, d.changed.Notify)
+	}
+}
+
+func (d *Detector) tryReports(ctx context.Context) error {
+	_, err := kube.ConfigurationStates(ctx, d.options.API, d.options.Namespace)
+	return err
+}
+
+// admitPods lets the consumer "pods" take verdicts as soon as it has its permissions.
+func (d *Detector) admitPods(ctx context.Context) {
+	try := func(ctx context.Context) error {
+		if _, err := kube.PodsOn(ctx, d.options.API, "-"); err != nil {
+			return err
 		}
+		return d.tryReports(ctx)
+	}
+	allowed := access.Await(ctx, try, func() {
+		level.Info(d.options.Logger).Log("msg", "pods of a dead node stay in Services until Kubernetes removes them: "+
+			"the ClusterRole dead-pods or the CRD of ConfigurationStates is missing")
+	})
+	if allowed {
+		d.release(&d.pods, 0)
+	}
+}
+
+// stateChanged only wakes the loop. If this replica was cut off, the informer replays reports that are over.
+func (d *Detector) stateChanged(before, after client.Object) {
+	if !slices.Equal(silencesOf(before), silencesOf(after)) {
+		d.request(&d.pods, &d.lists)
 	}
 }
 
@@ -97,67 +161,106 @@ func silencesOf(o client.Object) []lb.Silence {
 	return nil
 }
 
-// act carries out the current verdict. It returns the pause before the next attempt, or 0 if nothing is left to do.
-func (d *deadNodes) act(ctx context.Context, now time.Time) (pause time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, actionTimeout)
+// recheck gets the lists a new verdict, because time has passed or a node has changed. Without reports, the verdict is empty anyway.
+func (d *Detector) recheck() {
+	if d.hasReports.Load() {
+		d.request(&d.lists)
+	}
+}
+
+// request asks for a new verdict for some consumers. It does not block.
+func (d *Detector) request(consumers ...*consumer) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, c := range consumers {
+		c.wants = true
+	}
+	if d.pods.isDue() && d.yield != nil {
+		d.yield()
+	}
+	d.wanted.Notify()
+}
+
+func (c *consumer) isDue() bool { return c.wants && c.idle }
+
+// round judges once, and starts the consumers that are due. Each attempt has a new verdict, so nobody writes on an old one.
+func (d *Detector) round(ctx context.Context, now time.Time) {
+	deadline := time.Now().Add(actionTimeout)
+	reading, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	v, err := d.judge(ctx, now)
+	due := d.claim(cancel)
+	if len(due) == 0 {
+		return
+	}
+	verdict, err := d.judge(reading, now)
 	if err != nil {
-		level.Debug(d.logger).Log("msg", "cannot read the reports of the speakers", "error", err) // the informers report an unreachable API server
-		return actionRetry
-	}
-	try := func(p *progress, node lb.NodeName, action func() error) {
-		if p.attempts++; p.attempts > maxAttempts {
-			return
+		level.Debug(d.options.Logger).Log("msg", "cannot read the reports of the speakers", "error", err) // the informers report an unreachable API server
+		for _, c := range due {
+			d.release(c, actionRetry)
 		}
-		switch err := action(); {
-		case err == nil:
-			p.attempts = maxAttempts
-		case p.attempts == maxAttempts:
-			level.Error(d.logger).Log("msg", "cannot change the readiness of pods; it is left to Kubernetes", "node", node, "error", err)
-		default:
-			pause = actionRetry
-		}
+		return
 	}
-	maps.DeleteFunc(d.marked, func(_ lb.NodeName, at time.Time) bool { return now.Sub(at) >= markPause })
-	lost, back := map[lb.NodeName]*progress{}, map[lb.NodeName]*progress{}
-	for _, loss := range v.Lost {
-		p := carryOver(lost, d.lost, loss.Node, now)
-		if p.attempts == 0 {
-			if _, recent := d.marked[loss.Node]; recent {
-				pause = actionRetry
-				continue
-			}
-			d.marked[loss.Node] = now
-		}
-		try(p, loss.Node, func() error { return d.pods.takeOut(ctx, loss, p.since.Add(-loss.Silent), v.Suspected) })
+	for _, c := range due {
+		d.running.Go(func() {
+			ctx, cancel := context.WithDeadline(ctx, deadline)
+			defer cancel()
+			pause := c.act(ctx, verdict, now)
+			d.release(c, pause)
+		})
 	}
-	for _, node := range v.Suspected { // a witness can drop out and count again, with the same old report
-		if p := d.lost[node]; p != nil {
-			lost[node] = p
-		}
-	}
-	for _, node := range v.Back {
-		try(carryOver(back, d.back, node, now), node, func() error { return d.pods.putBack(ctx, node) })
-	}
-	d.lost, d.back = lost, back
-	return pause
 }
 
-// carryOver copies the progress for a node from the last verdict, or begins it.
-func carryOver(next, last map[lb.NodeName]*progress, node lb.NodeName, now time.Time) *progress {
-	if next[node] = last[node]; next[node] == nil {
-		next[node] = &progress{since: now}
+// claim returns the consumers that are due. They are busy until release is called.
+func (d *Detector) claim(cancelRead func()) (due []*consumer) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.yield = nil
+	if !d.pods.isDue() {
+		d.yield = cancelRead
 	}
-	return next[node]
+	for _, c := range []*consumer{&d.pods, &d.lists} {
+		if c.isDue() {
+			c.wants = false
+			c.idle = false
+			due = append(due, c)
+		}
+	}
+	return due
 }
 
-func (d *deadNodes) judge(ctx context.Context, now time.Time) (deadpods.Verdict, error) {
+// release makes a consumer idle. Unless the pause is 0, the consumer gets another verdict after it.
+func (d *Detector) release(c *consumer, pause time.Duration) {
+	d.mu.Lock()
+	c.idle = true
+	missedOne := c.wants
+	d.mu.Unlock()
+	if missedOne {
+		d.request(c)
+	}
+	if pause > 0 {
+		time.AfterFunc(pause, func() { d.request(c) })
+	}
+}
+
+// judge reads the reports from the API server, and returns the verdict.
+func (d *Detector) judge(ctx context.Context, now time.Time) (deadpods.Verdict, error) {
+	states, statesErr := kube.ConfigurationStates(ctx, d.options.API, d.options.Namespace)
 	var nodes corev1.NodeList
-	// The informer only wakes this replica up. If the replica was cut off, the informer replays reports that are over.
-	states, err := kube.ConfigurationStates(ctx, d.pods.api, d.namespace)
-	if err := errors.Join(err, d.cache.List(ctx, &nodes, client.UnsafeDisableDeepCopy)); err != nil {
+	nodesErr := d.options.Cache.List(ctx, &nodes, client.UnsafeDisableDeepCopy)
+	if err := errors.Join(statesErr, nodesErr); err != nil {
 		return deadpods.Verdict{}, err
 	}
-	return d.reports.judge(nodes.Items, d.roster(), kube.SpeakerStates(states, nodes.Items), now), nil
+	d.reports = d.reports.updated(kube.SpeakerStates(states, nodes.Items), now)
+	silences := d.reports.silences(now)
+	d.hasReports.Store(namesANode(silences))
+	return deadpods.Judge(readyAmong(nodes.Items), d.health.roster(), silences), nil
+}
+
+func readyAmong(nodes []corev1.Node) (ready []lb.NodeName) {
+	for i := range nodes {
+		if kube.Ready(&nodes[i]) {
+			ready = append(ready, lb.NodeName(nodes[i].Name))
+		}
+	}
+	return ready
 }

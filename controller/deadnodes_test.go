@@ -29,11 +29,13 @@ import (
 
 // threeNodes has a Service with one pod on each of the nodes a, b and c. Each pod has the name of its node.
 type threeNodes struct {
-	*deadNodes
+	*Detector
 	t      *testing.T
-	api    client.Client
+	api    client.WithWatch
 	now    time.Time
 	events []string
+	// confined plays the test of the admission policy.
+	confined func(context.Context, *corev1.Pod) error
 }
 
 func newThreeNodes(t *testing.T, annotation, owner string) *threeNodes {
@@ -57,6 +59,7 @@ func newThreeNodes(t *testing.T, annotation, owner string) *threeNodes {
 	}
 	c := &threeNodes{t: t, now: time.Now(), api: fake.NewClientBuilder().WithScheme(kube.Scheme()).WithObjects(objects...).
 		WithIndex(&corev1.Pod{}, "spec.nodeName", func(o client.Object) []string { return []string{o.(*corev1.Pod).Spec.NodeName} }).Build()}
+	c.confined = func(context.Context, *corev1.Pod) error { return nil }
 	c.restart()
 	return c
 }
@@ -77,12 +80,16 @@ func (c *threeNodes) Warning(o runtime.Object, reason lb.Reason, message string)
 	c.Normal(o, reason, message)
 }
 
-func unknownRoster() lb.Roster { return lb.Roster{} }
-
+// restart replaces the Detector by one that has its permissions.
 func (c *threeNodes) restart() {
-	pods := &deadPods{logger: log.NewNopLogger(), api: c.api, cache: c.api, events: c, metrics: metrics.NewDeadPods(prometheus.NewRegistry())}
-	pods.confined = func(context.Context, *corev1.Pod) error { return nil }
-	c.deadNodes = newDeadNodes(pods.logger, c.api, "default", pods, unknownRoster)
+	c.Detector = NewDetector(DetectorOptions{
+		Logger: log.NewNopLogger(), API: c.api, Cache: c.api, Namespace: "default", Leads: func() bool { return false },
+		Pods: &PodOptions{
+			Events: c, Metrics: metrics.NewDeadPods(prometheus.NewRegistry()),
+			Confined: func(ctx context.Context, pod *corev1.Pod) error { return c.confined(ctx, pod) },
+		},
+	})
+	c.release(&c.pods, 0)
 }
 
 func (c *threeNodes) must(err error) {
@@ -92,8 +99,8 @@ func (c *threeNodes) must(err error) {
 	}
 }
 
-// report lets some speakers write a message, and the controller act on it.
-func (c *threeNodes) report(message string, witnesses ...string) {
+// store lets some speakers write a message.
+func (c *threeNodes) store(message string, witnesses ...string) {
 	c.t.Helper()
 	for _, name := range witnesses {
 		var state v1beta1.ConfigurationState
@@ -101,7 +108,15 @@ func (c *threeNodes) report(message string, witnesses ...string) {
 		state.Status.Conditions = []metav1.Condition{{Type: string(lb.SilentNodes), Message: message}}
 		c.must(c.api.Update(c.t.Context(), &state))
 	}
-	c.act(c.t.Context(), c.now)
+}
+
+// report lets some speakers write a message, and the controller act on it.
+func (c *threeNodes) report(message string, witnesses ...string) {
+	c.t.Helper()
+	c.store(message, witnesses...)
+	c.request(&c.pods, &c.lists)
+	c.round(c.t.Context(), c.now)
+	c.running.Wait()
 }
 
 func (c *threeNodes) podOnC() *corev1.Pod {
@@ -198,7 +213,7 @@ func TestWithoutItsRoleTheControllerSaysSoOnce(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
 		var output strings.Builder
-		err := newDeadNodes(log.NewLogfmtLogger(&output), api, "default", &deadPods{api: api}, unknownRoster).watch(ctx, nil)
+		err := NewDetector(DetectorOptions{Logger: log.NewLogfmtLogger(&output), API: api, Pods: &PodOptions{}}).Start(ctx)
 		if err != nil || strings.Count(output.String(), "\n") != 1 || !strings.Contains(output.String(), "ClusterRole dead-pods") {
 			t.Errorf("error %v, and the log:\n%s", err, &output)
 		}
@@ -218,7 +233,7 @@ func TestAnOldReportCountsOnlyOnce(t *testing.T) {
 func TestAReplicaThatWasCutOffIgnoresItsOldCache(t *testing.T) {
 	c, past := newThreeNodes(t, "", "ReplicaSet"), newThreeNodes(t, "", "ReplicaSet")
 	past.report(cIsSilent, "a", "b")
-	c.cache = past.api
+	c.options.Cache = past.api
 	c.report("")
 	c.wantReady(true)
 }

@@ -53,7 +53,7 @@ func TestPodsAreMarkedOnlyIfThePolicyRefusesADryRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newThreeNodes(t, "", "ReplicaSet")
-			c.pods.confined = policyThatAnswers(t, func() error { return tc.answer }).check
+			c.confined = policyThatAnswers(t, func() error { return tc.answer }).check
 			c.report(cIsSilent, "a", "b")
 			c.wantReady(!tc.marked)
 		})
@@ -64,7 +64,7 @@ func TestAMarkIsUndoneWithoutThePolicy(t *testing.T) {
 	c := newThreeNodes(t, "", "ReplicaSet")
 	c.report(cIsSilent, "a", "b")
 	c.wantReady(false)
-	c.pods.confined = policyThatAnswers(t, func() error { return nil }).check
+	c.confined = policyThatAnswers(t, func() error { return nil }).check
 	c.report(cIsBack, "a", "b")
 	c.wantReady(true)
 }

@@ -9,8 +9,7 @@
 //
 // The leader's "prober" has speakers probe new addresses before a status shows them.
 //
-// On every replica, "deadNodes" takes the pods of a dead node out of Services. On the other replicas than the leader, "unlister" removes
-// its addresses from the Services that list nodes.
+// On every replica, a Detector takes the pods of a dead node out of Services, and its addresses out of the Services that list nodes.
 //
 // The only state of the two writers is the last snapshot and their own last writes. After a restart, they read all addresses from the statuses of
 // Services and pools.
@@ -30,7 +29,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/herald-lb/herald/internal/controller/leader"
@@ -100,13 +98,6 @@ func run(ctx context.Context, args []string) error {
 			return err
 		}
 	}
-	if o.webhookMode != webhookOnly && o.removeDeadPods {
-		pods := &deadPods{logger: logger, api: direct, confined: policy.check, cache: mgr.GetCache(), events: events, metrics: herald.NewDeadPods(metrics.Registry), class: o.LoadBalancerClass}
-		nodes := newDeadNodes(logger, mgr.GetCache(), o.Namespace, pods, snapshots.roster)
-		if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return nodes.watch(ctx, mgr.GetCache()) })); err != nil {
-			return err
-		}
-	}
 	if o.statusPage {
 		err = mgr.AddMetricsServerExtraHandler("/herald/", http.StripPrefix("/herald", statuspage.New(direct, o.Namespace, "")))
 	}
@@ -138,13 +129,20 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 	statuses := &configStatuses{
 		logger: logger, writer: writer, events: events, state: state, snapshots: snapshots, allocator: services.allocator, changed: changed, urgent: wake.New(),
 	}
-	unlister := &unlister{
-		logger: logger, api: direct, cache: mgr.GetCache(), snapshots: snapshots, class: o.LoadBalancerClass, changed: wake.New(),
-		leads: func() bool { return services.loaded.Load() != nil },
+	failures := DetectorOptions{
+		Logger: logger, API: direct, Cache: mgr.GetCache(), Informers: mgr.GetCache(), Namespace: o.Namespace, Class: o.LoadBalancerClass,
+		Leads: func() bool { return services.loaded.Load() != nil },
 	}
+	if o.removeDeadPods {
+		failures.Pods = &PodOptions{Events: events, Metrics: herald.NewDeadPods(metrics.Registry), Confined: policy.check}
+	}
+	detector := NewDetector(failures)
+	detector.OnTroubles(func() { services.enqueue(allServices) })
+	services.lists.troubles = detector.Troubles
+	snapshots.observers = append(snapshots.observers, detector.Observe)
 	passwords := kube.NewPasswordRole(logger, mgr.GetClient(), direct, guard, o.Namespace, o.passwordRole)
 	reports := &guardReports{logger: logger, state: state, snapshots: snapshots, policy: policy, changed: wake.New()}
-	snapshots.subscribers = append(snapshots.subscribers, reports.changed.Notify, statuses.snapshotTaken, unlister.changed.Notify, func() {
+	snapshots.subscribers = append(snapshots.subscribers, reports.changed.Notify, statuses.snapshotTaken, func() {
 		if latest := snapshots.latest.Load(); latest.complete { // an incomplete snapshot has no BGPPeers
 			passwords.SetPeers(latest.objects.Peers)
 		}
@@ -162,6 +160,6 @@ func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, ev
 		}
 		return elector.Ready(r)
 	}
-	return errors.Join(mgr.AddReadyzCheck("leader", ready), mgr.Add(events), mgr.Add(unlister),
+	return errors.Join(mgr.AddReadyzCheck("leader", ready), mgr.Add(events), mgr.Add(detector),
 		elector.Register(mgr, direct, services, prober, statuses, state, reports, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), watcher: direct, guard: guard, options: o}))
 }

@@ -1,10 +1,11 @@
 package main
 
 import (
+	"maps"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/herald-lb/herald/internal/controller/deadpods"
 	"github.com/herald-lb/herald/internal/ipam"
@@ -13,38 +14,98 @@ import (
 
 var silent = ipam.Trouble{Text: "does not answer the other nodes", Silent: true}
 
-// nodeHealth decides which nodes the Services of pools with nodeAddresses leave out. Each replica keeps it up to date, so that a new leader goes on
-// from there.
+// nodeHealth decides which nodes the Services of pools with nodeAddresses leave out, from the last snapshot and the last verdict. Each replica
+// keeps it up to date, so that a new leader goes on from there.
 type nodeHealth struct {
-	reports  testimonies
+	// recheck asks for a new verdict. The subscribers are called when the troubles have changed. None of them may block.
+	recheck     func()
+	subscribers []func()
+	published   atomic.Pointer[assessment]
+
+	mu       sync.Mutex
+	verdict  deadpods.Verdict
 	absences map[lb.NodeName]deadpods.Absence
 	// rosterComplete is the time by which each speaker has reported that was restarting when this replica began.
 	rosterComplete time.Time
+	// timer ends when the health of a node may have changed by itself.
+	timer *time.Timer
 }
 
-func (s *snapshots) addTroubles(next *snapshot, nodes []corev1.Node) {
-	if s.recheck != nil {
-		s.recheck.Stop()
+// assessment holds the troubles of the nodes in a snapshot. Before the first snapshot, it is empty.
+type assessment struct {
+	cluster  *snapshot
+	troubles map[lb.NodeName]ipam.Trouble
+}
+
+// current takes no lock, so that no verdict waits for it.
+func (h *nodeHealth) current() assessment {
+	if a := h.published.Load(); a != nil {
+		return *a
 	}
-	var deadlines []time.Time
-	next.troubles, deadlines = s.health.troubles(nodes, next, time.Now())
-	if len(deadlines) > 0 && next.usesNodes() {
-		s.recheck = time.AfterFunc(time.Until(slices.MinFunc(deadlines, time.Time.Compare)), s.changed.Notify)
+	return assessment{cluster: &snapshot{}}
+}
+
+func (h *nodeHealth) roster() lb.Roster { return h.current().cluster.objects.Roster() }
+
+func (h *nodeHealth) setSnapshot(next *snapshot) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	before := h.current()
+	h.assess(next)
+	changed := !before.cluster.usesNodes() || !maps.Equal(before.troubles, h.current().troubles)
+	if changed && next.usesNodes() {
+		h.recheck()
 	}
 }
 
-// troubles returns the nodes with trouble, and the times at which that may change by itself.
-func (h *nodeHealth) troubles(nodes []corev1.Node, s *snapshot, now time.Time) (_ map[lb.NodeName]ipam.Trouble, deadlines []time.Time) {
+func (h *nodeHealth) setVerdict(v deadpods.Verdict) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.verdict = v
+	if a := h.published.Load(); a != nil {
+		h.assess(a.cluster)
+	}
+}
+
+func (h *nodeHealth) deadlinePassed() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.assess(h.current().cluster)
+	h.recheck()
+}
+
+// assess publishes the troubles, and sets the timer. The caller holds the lock.
+func (h *nodeHealth) assess(s *snapshot) {
+	before := h.current().troubles
+	troubles, deadlines := h.observe(s, time.Now())
+	h.published.Store(&assessment{s, troubles})
+	if h.timer != nil {
+		h.timer.Stop()
+	}
+	if len(deadlines) > 0 && s.usesNodes() {
+		first := slices.MinFunc(deadlines, time.Time.Compare)
+		h.timer = time.AfterFunc(time.Until(first), h.deadlinePassed)
+	}
+	if !maps.Equal(before, troubles) {
+		for _, notify := range h.subscribers {
+			notify()
+		}
+	}
+}
+
+// observe updates the absences. It returns the nodes with trouble, and the times at which that may change by itself.
+func (h *nodeHealth) observe(s *snapshot, now time.Time) (troubles map[lb.NodeName]ipam.Trouble, deadlines []time.Time) {
 	if h.rosterComplete.IsZero() {
 		h.rosterComplete = now.Add(hostLife)
 	}
 	roster := s.objects.Roster()
-	verdict := h.reports.judge(nodes, roster, s.states, now)
-	out, absences := map[lb.NodeName]ipam.Trouble{}, map[lb.NodeName]deadpods.Absence{}
+	troubles = map[lb.NodeName]ipam.Trouble{}
+	absences := map[lb.NodeName]deadpods.Absence{}
 	for _, n := range s.objects.Nodes {
-		absence, proxyDown := h.absences[n.Name], s.states[n.Name].ProxyDown
-		absence.Observe(deadpods.Observation{Node: n.Name, Verdict: verdict, Ready: s.ready[n.Name], ProxyDown: proxyDown}, now)
-		absences[n.Name], deadlines = absence, append(deadlines, absence.Deadlines(now)...)
+		absence := h.absences[n.Name]
+		absence.Observe(deadpods.Observation{Node: n.Name, Verdict: h.verdict, Ready: s.ready[n.Name], ProxyDown: s.states[n.Name].ProxyDown}, now)
+		absences[n.Name] = absence
+		deadlines = append(deadlines, absence.Deadlines(now)...)
 		trouble := ipam.TroubleOf(n, roster, ipam.NodeState{
 			Ready: s.ready[n.Name], ProxyDown: absence.ProxyDown(),
 			SettingsUnknown: !s.objects.KnowsSpeakerSettings(), SpeakerMayReturn: now.Before(h.rosterComplete),
@@ -57,9 +118,9 @@ func (h *nodeHealth) troubles(nodes []corev1.Node, s *snapshot, now time.Time) (
 			deadlines = append(deadlines, h.rosterComplete)
 		}
 		if trouble.Text != "" {
-			out[n.Name] = trouble
+			troubles[n.Name] = trouble
 		}
 	}
 	h.absences = absences
-	return out, deadlines
+	return troubles, deadlines
 }

@@ -8,7 +8,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/controller/deadpods"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
@@ -45,18 +47,21 @@ func snapshotOfNodes(nodes []corev1.Node, states ...v1beta1.ConfigurationState) 
 func TestANodeWithoutASpeakerIsNoWitness(t *testing.T) {
 	var health nodeHealth
 	nodes, now := readyNodes("a", "b", "tainted"), time.Now()
-	saying := func(message string) *snapshot {
-		return snapshotOfNodes(nodes, speakerState("a", lb.SilentNodes, message), speakerState("b", lb.SilentNodes, ""))
+	s := snapshotOfNodes(nodes, speakerState("a", lb.SilentNodes, ""), speakerState("b", lb.SilentNodes, ""))
+	afterWordOfA := func(at time.Time, word ...lb.Silence) map[lb.NodeName]ipam.Trouble {
+		health.verdict = deadpods.Judge(readyAmong(nodes), s.objects.Roster(), map[lb.NodeName][]lb.Silence{"a": word, "b": nil})
+		troubles, _ := health.observe(s, at)
+		return troubles
 	}
-	troubles, _ := health.troubles(nodes, saying("b is silent for 1s"), now)
+	troubles := afterWordOfA(now, lb.Silence{Node: "b", For: time.Second})
 	if troubles["b"] != silent || !troubles["tainted"].Unconfirmed {
 		t.Errorf("troubles %+v, want b silent, and tainted unconfirmed", troubles)
 	}
-	troubles, _ = health.troubles(nodes, saying("b answers again"), now.Add(time.Second))
+	troubles = afterWordOfA(now.Add(time.Second), lb.Silence{Node: "b", Over: true})
 	if troubles["b"].Text != "" {
 		t.Errorf("b is back, but has the trouble %+v", troubles["b"])
 	}
-	troubles, _ = health.troubles(nodes, saying(""), now.Add(hostLife))
+	troubles = afterWordOfA(now.Add(hostLife))
 	if got := troubles["tainted"]; !got.Slight || got.Unconfirmed {
 		t.Errorf("a node that has had no speaker for %s has the trouble %+v", hostLife, got)
 	}
@@ -81,7 +86,7 @@ func TestAllProgramsAgreeWhichNodesTakePart(t *testing.T) {
 		}
 		s := snapshotOfNodes(nodes, states...)
 		s.addPlanner(nil)
-		troubles, _ := new(nodeHealth).troubles(nodes, s, time.Now())
+		troubles, _ := new(nodeHealth).observe(s, time.Now())
 		speaker := plan.NewView(lb.Config{}, s.objects.Nodes, nil)
 		speaker.Speakers, speaker.IgnoreExcludeLabel = running, flag
 		shown := map[lb.NodeName]diagnosis.Health{}

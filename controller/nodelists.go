@@ -21,6 +21,9 @@ type nodeLists struct {
 	endpoints *kube.EndpointStore
 	// needed signals that a Service lists nodes. Other clusters do without a watch of EndpointSlices.
 	needed wake.Signal
+	// troubles returns the nodes to leave out. queuedFor is its result at the last call of enqueueLists.
+	troubles  func() map[lb.NodeName]ipam.Trouble
+	queuedFor map[lb.NodeName]ipam.Trouble
 }
 
 // watchEndpoints runs until ctx ends.
@@ -59,11 +62,13 @@ func (s *services) enqueueOnNodes() {
 	})
 }
 
-// enqueueLists queues the Services that list nodes, if the health of the nodes differs between two snapshots.
-func (s *services) enqueueLists(before, now *snapshot) {
-	if !maps.Equal(before.troubles, now.troubles) {
+// enqueueLists queues the Services that list nodes, if the health of the nodes has changed since the last call.
+func (s *services) enqueueLists() {
+	troubles := s.lists.troubles()
+	if !maps.Equal(s.lists.queuedFor, troubles) {
 		s.enqueueOnNodes()
 	}
+	s.lists.queuedFor = troubles
 }
 
 // setNodeList writes the addresses and all conditions of a Service that has its ports on nodes. It returns false while the endpoints are unknown.
@@ -75,7 +80,7 @@ func (s *services) setNodeList(want *corev1.Service, read lb.Service, d lb.Decis
 		return false
 	}
 	var list ipam.NodeList
-	troubles, endpoints := s.snapshots.latest.Load().troubles, s.lists.endpoints.Of(read.Key)
+	troubles, endpoints := s.lists.troubles(), s.lists.endpoints.Of(read.Key)
 	s.allocator.change(func(a *ipam.Allocator) { list = a.ListNodes(read, troubles, endpoints) })
 	assigned, reachable := addressCondition(d), kube.Condition{Type: kube.Announced, Status: metav1.ConditionTrue, Reason: list.Reason, Message: list.Message}
 	if list.Reason != lb.OnNodes {

@@ -259,10 +259,9 @@ func (s *services) load(ctx context.Context) (wait time.Duration, err error) {
 		level.Info(s.logger).Log("msg", "configuration loaded", "pools", len(latest.config.Pools), "services", len(all))
 	}
 	s.loaded.Store(latest)
+	s.enqueueLists()
 	if outdated {
 		s.enqueueOnNodes()
-	} else {
-		s.enqueueLists(before, latest)
 	}
 	if outdated || before.planner != latest.planner {
 		s.enqueueConditions(allServices)

@@ -20,7 +20,6 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/config"
-	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
@@ -53,8 +52,6 @@ type snapshot struct {
 	// probers are the ready nodes whose speakers can probe addresses. "conflicts" holds what they report about addresses in use.
 	probers   map[lb.NodeName]bool
 	conflicts map[netip.Addr]lb.Conflict
-	// troubles holds the nodes that Services with the addresses of nodes leave out.
-	troubles map[lb.NodeName]ipam.Trouble
 	// planner explains why no node announces a Service. Its input is the field "view".
 	planner *plan.Planner
 	view    plan.View
@@ -71,6 +68,8 @@ type snapshots struct {
 	stored    client.Reader // reads from the API server
 	namespace string
 	metrics   *metrics.Client
+	// observers get each snapshot before it is published. They must not block.
+	observers []func(*snapshot)
 	// subscribers are called after each new snapshot. They must not block.
 	subscribers []func()
 	// reported gets each new version of a ConfigurationState. It must not block.
@@ -84,9 +83,6 @@ type snapshots struct {
 	edited   atomic.Pointer[time.Time]
 	complete bool
 	keeper   config.Keeper
-	health   nodeHealth
-	// recheck triggers a snapshot when the health of a node may have changed by itself.
-	recheck *time.Timer
 	// surroundings holds what was last read about the control plane, at the time "looked".
 	surroundings config.Surroundings
 	looked       time.Time
@@ -176,14 +172,6 @@ func (s *snapshots) note(before, now client.Object) {
 	s.changed.Notify()
 }
 
-// roster returns the Roster of the latest snapshot.
-func (s *snapshots) roster() lb.Roster {
-	if latest := s.latest.Load(); latest != nil {
-		return latest.objects.Roster()
-	}
-	return lb.Roster{}
-}
-
 // reportOf returns the report of a speaker in the latest snapshot.
 func (s *snapshots) reportOf(node lb.NodeName) report.Node {
 	if latest := s.latest.Load(); latest != nil {
@@ -250,12 +238,14 @@ func (s *snapshots) read(ctx context.Context) error {
 		next.namespaces[n.Name] = true
 	}
 	next.addPoolsSeen(latest)
-	s.addTroubles(next, nodes.Items)
 	if next.complete {
 		next.addPlanner(latest)
 		next.addConflicts()
 	}
 	s.metrics.Loaded(len(next.allocationProblems()) > 0)
+	for _, observe := range s.observers {
+		observe(next)
+	}
 	s.latest.Store(next)
 	for _, notify := range s.subscribers {
 		notify()

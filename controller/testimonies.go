@@ -4,10 +4,6 @@ import (
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
-	"github.com/herald-lb/herald/internal/controller/deadpods"
-	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/report"
 )
@@ -24,25 +20,35 @@ type testimony struct {
 	seen     time.Time
 }
 
-// judge takes the current reports, and returns the verdict.
-func (t *testimonies) judge(nodes []corev1.Node, roster lb.Roster, states map[lb.NodeName]report.Node, now time.Time) deadpods.Verdict {
-	reports, silences := testimonies{}, map[lb.NodeName][]lb.Silence{}
-	for witness, state := range states {
-		r := (*t)[witness]
-		if !slices.Equal(state.Silences, r.silences) {
-			r = testimony{state.Silences, now}
-		}
-		reports[witness], silences[witness] = r, nil
-		if now.Sub(r.seen) < reportLife {
-			silences[witness] = r.silences
+// updated returns the testimonies in the current reports. An unchanged one keeps its time.
+func (t testimonies) updated(reports map[lb.NodeName]report.Node, now time.Time) testimonies {
+	next := testimonies{}
+	for witness, r := range reports {
+		next[witness] = t[witness]
+		if !slices.Equal(r.Silences, t[witness].silences) {
+			next[witness] = testimony{r.Silences, now}
 		}
 	}
-	*t = reports
-	var ready []lb.NodeName
-	for node := range slices.Values(nodes) {
-		if kube.Ready(&node) {
-			ready = append(ready, lb.NodeName(node.Name))
+	return next
+}
+
+// silences returns what still counts. Every speaker has an entry.
+func (t testimonies) silences(now time.Time) map[lb.NodeName][]lb.Silence {
+	out := map[lb.NodeName][]lb.Silence{}
+	for witness, word := range t {
+		out[witness] = nil
+		if now.Sub(word.seen) < reportLife {
+			out[witness] = word.silences
 		}
 	}
-	return deadpods.Judge(ready, roster, silences)
+	return out
+}
+
+func namesANode(silences map[lb.NodeName][]lb.Silence) bool {
+	for _, named := range silences {
+		if len(named) > 0 {
+			return true
+		}
+	}
+	return false
 }

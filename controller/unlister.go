@@ -7,66 +7,73 @@ import (
 	"slices"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/herald-lb/herald/internal/controller/deadpods"
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/lb"
 )
 
-// leaderFirst is how long the other replicas leave the removal of a dead node to the leader.
-const leaderFirst = 400 * time.Millisecond
+const (
+	// leaderFirst is how long the other replicas leave the removal of a dead node to the leader.
+	leaderFirst = 400 * time.Millisecond
+	// listWriters is the number of concurrent writes to Services.
+	listWriters = 8
+)
 
-// unlister removes the addresses of a dead node from the Services that list nodes. It runs on the replicas that do not lead, because the leader may be
-// on that node. It only removes, and a leader would remove the same.
+// unlister is the consumer for the Services that list nodes. The leader writes those from the health of the nodes. The other replicas remove the
+// addresses of a dead node themselves, once, because the leader may be on that node. They only remove, and a leader would remove the same.
 type unlister struct {
-	logger logger
+	logger log.Logger
 	// api can write while this replica does not lead.
-	api       client.Client
-	cache     client.Reader
-	snapshots *snapshots
-	class     string
-	leads     func() bool
-	changed   wake.Signal
+	api    client.Client
+	cache  client.Reader
+	class  string
+	leads  func() bool
+	health *nodeHealth
+
+	// dead holds the dead addresses of the last verdict. Their removal begins at the time "due".
+	dead     []netip.Addr
+	due      time.Time
+	attempts attempts
 }
 
-// Start acts once on each dead node, until ctx ends.
-func (u *unlister) Start(ctx context.Context) error {
-	var handled []netip.Addr
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-u.changed:
-		}
-		before := handled
-		handled = u.snapshots.latest.Load().deadAddresses()
-		if !slices.ContainsFunc(handled, func(a netip.Addr) bool { return !slices.Contains(before, a) }) {
-			continue
-		}
-		var err error
-		for attempt, pause := 0, leaderFirst; attempt < maxAttempts && wake.Pause(ctx, pause) && !u.leads(); attempt, pause = attempt+1, actionRetry {
-			if err = u.remove(ctx, u.snapshots.latest.Load().deadAddresses()); err == nil {
-				break
-			}
-		}
-		if err != nil && ctx.Err() == nil {
-			level.Info(u.logger).Log("msg", "the addresses of a dead node are left to the leader", "error", err)
-		}
+// act carries out a verdict. It returns the pause before the next attempt, or 0 if nothing is left to do.
+func (u *unlister) act(ctx context.Context, v deadpods.Verdict, now time.Time) time.Duration {
+	u.health.setVerdict(v)
+	dead := u.health.current().deadAddresses(v.Suspected)
+	isNew := func(a netip.Addr) bool { return !slices.Contains(u.dead, a) }
+	if slices.ContainsFunc(dead, isNew) {
+		u.due = now.Add(leaderFirst)
+		u.attempts = attempts{}
 	}
+	u.dead = dead
+	switch {
+	case len(dead) == 0:
+		return 0
+	case now.Before(u.due):
+		return u.due.Sub(now)
+	}
+	return u.attempts.try(func() error { return u.remove(ctx, dead) }, func(err error) {
+		level.Info(u.logger).Log("msg", "the addresses of a dead node are left to the leader", "error", err)
+	})
 }
 
+// remove does nothing on the leader.
 func (u *unlister) remove(ctx context.Context, dead []netip.Addr) error {
-	ctx, cancel := context.WithTimeout(ctx, actionTimeout)
-	defer cancel()
+	if u.leads() {
+		return nil
+	}
 	var list corev1.ServiceList
 	if err := u.cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 		return err
 	}
 	failed := make([]error, len(list.Items))
-	workqueue.ParallelizeUntil(ctx, serviceWriters, len(list.Items), func(i int) {
+	workqueue.ParallelizeUntil(ctx, listWriters, len(list.Items), func(i int) {
 		svc := &list.Items[i]
 		read := kube.Service(svc)
 		alive := withoutDead(read.NodeAddresses, dead)
@@ -89,17 +96,20 @@ func withoutDead(listed, dead []netip.Addr) []netip.Addr {
 }
 
 // deadAddresses returns the addresses that only dead nodes have. It returns none unless a pool has nodeAddresses.
-func (s *snapshot) deadAddresses() (dead []netip.Addr) {
-	if !s.usesNodes() {
+//
+// A node counts only while a speaker reports it. It may stay silent for longer, but a replica that was cut off has missed its return.
+func (a assessment) deadAddresses(suspected []lb.NodeName) (dead []netip.Addr) {
+	if !a.cluster.usesNodes() {
 		return nil
 	}
 	var alive []netip.Addr
-	for _, n := range s.objects.Nodes {
-		if s.troubles[n.Name].Silent {
-			dead = slices.Concat(dead, n.Addresses, n.ExternalAddresses)
-		} else {
+	for _, n := range a.cluster.objects.Nodes {
+		switch {
+		case !a.troubles[n.Name].Silent:
 			alive = append(alive, n.ExternalAddresses...)
+		case slices.Contains(suspected, n.Name):
+			dead = slices.Concat(dead, n.Addresses, n.ExternalAddresses)
 		}
 	}
-	return slices.DeleteFunc(dead, func(a netip.Addr) bool { return slices.Contains(alive, a) })
+	return slices.DeleteFunc(dead, func(addr netip.Addr) bool { return slices.Contains(alive, addr) })
 }
