@@ -20,8 +20,6 @@ const firstPoolsGrace = 10 * time.Second
 
 // allocator decides which Service has which addresses. It does no I/O: its caller reads and writes the Services.
 type allocator struct {
-	// wake is a callback for each Service that may need a new status. usageChanged is called when the number of used addresses may have changed.
-	// These functions must not block.
 	wake         func(lb.ServiceKey)
 	usageChanged func()
 	// needsProbes signals that Services wait for probes, or that a Service may have requested a quarantined address.
@@ -32,10 +30,10 @@ type allocator struct {
 	mu sync.Mutex
 	// ipam holds the assignments. On a standby, it only remembers which addresses Services had until recently.
 	ipam *ipam.Allocator
-	// loaded holds the pools from the last call of load(). Before the first call, the field is nil, and the allocator does not know the used addresses.
+	// loaded holds the pools from the last call of Load. Before the first call, the field is nil, and the allocator does not know the used addresses.
 	loaded    *loadedPools
 	keepUntil time.Time // the end of the grace period
-	// removed holds the Services that were removed between the calls of prepare() and load().
+	// removed holds the Services that were removed between the calls of Prepare and Load.
 	removed map[lb.ServiceKey]bool
 }
 
@@ -45,8 +43,36 @@ type loadedPools struct {
 	incomplete, inGrace bool
 }
 
-func newAllocator(enqueue func(lb.ServiceKey), usageChanged func()) *allocator {
-	return &allocator{wake: enqueue, usageChanged: usageChanged, needsProbes: wake.New(), ipam: ipam.NewAllocator()}
+// allocatorOptions are the settings of an [Allocator].
+type allocatorOptions struct {
+	// Grace is how long Services keep addresses that were removed from all pools. ReuseDelay is how long released addresses stay reserved.
+	Grace, ReuseDelay time.Duration
+	// Quarantine is how long another machine must be silent before its address is assigned.
+	Quarantine time.Duration
+	// CanProbe reports whether a Service should wait for the probe of an address. If it is nil, none waits.
+	CanProbe func(netip.Addr) bool
+}
+
+// newAllocator returns an Allocator without pools.
+func newAllocator(o allocatorOptions) *allocator {
+	assignments := ipam.NewAllocator()
+	assignments.SetReuseDelay(o.ReuseDelay)
+	assignments.SetQuarantineTime(o.Quarantine)
+	assignments.SetProbing(o.CanProbe)
+	return &allocator{wake: func(lb.ServiceKey) {}, usageChanged: func() {}, needsProbes: wake.New(), grace: o.Grace, ipam: assignments}
+}
+
+// OnOutdated sets the function that gets each Service that may need a new status. It must not block. Set it before the first use.
+func (a *allocator) OnOutdated(enqueue func(lb.ServiceKey)) { a.wake = enqueue }
+
+// OnUsage sets the function that is called when the number of used addresses may have changed. It must not block. Set it before the first use.
+func (a *allocator) OnUsage(changed func()) { a.usageChanged = changed }
+
+// IsLoaded reports whether the allocator knows the used addresses. It does so only on the leader.
+func (a *allocator) IsLoaded() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.loaded != nil
 }
 
 // reset forgets the assignments when this replica stops leading.
@@ -63,7 +89,7 @@ func (a *allocator) use(f func(*ipam.Allocator)) {
 	a.usageChanged()
 }
 
-// change is like use, for a function that does not change the usage of pools.
+// change is like Use, for a function that does not change the usage of pools.
 func (a *allocator) change(f func(*ipam.Allocator)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -75,7 +101,7 @@ func (a *allocator) change(f func(*ipam.Allocator)) {
 }
 
 // prepare begins to load a configuration. If the result "outdated" is false, the pools are already loaded. Otherwise the caller must list all Services
-// and call load(), which skips the Services that were removed in the meantime. The second result is the time left in the grace period.
+// and call Load, which skips the Services that were removed in the meantime. The second result is the time left in the grace period.
 func (a *allocator) prepare(c lb.Config, leftovers []string) (outdated bool, grace time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -100,6 +126,7 @@ func (a *allocator) startGrace(c lb.Config) {
 	}
 }
 
+// load replaces the pools, and assigns all Services again. "stored" are the pools with their statuses.
 func (a *allocator) load(c lb.Config, stored []v1beta1.IPAddressPool, all []lb.Service) {
 	defer a.needsProbes.Notify()
 	a.use(func(assignments *ipam.Allocator) {
@@ -164,11 +191,13 @@ func (a *allocator) usage() (_ map[string]v1beta1.IPAddressPoolStatus, reserved 
 	return out, reserved, until
 }
 
+// quarantine returns the addresses that other machines use, by pool.
 func (a *allocator) quarantine() (out map[lb.PoolName][]lb.Quarantined) {
 	a.change(func(assignments *ipam.Allocator) { out = assignments.Quarantine() })
 	return out
 }
 
+// poolMetrics returns the usage of all pools for the metrics.
 func (a *allocator) poolMetrics() []metrics.Pool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

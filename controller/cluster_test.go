@@ -2,10 +2,7 @@ package main
 
 import (
 	"context"
-	"encoding/json"
-	"maps"
-	"strings"
-	"sync/atomic"
+	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,41 +10,38 @@ import (
 	"github.com/go-kit/log"
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/rest"
-	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
-	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // cluster consists of an in-memory API server and a controller.
 type cluster struct {
-	*services
-	t        *testing.T
-	api      client.WithWatch
-	reporter *configStatuses
-	problems *kube.ProblemReporter
-	recorder *kube.Events
-	guard    *status.Guard
-	events   *eventSink
-	marks    int
-	writes   atomic.Int32
-	// refuse is the error that the API server returns for status writes. If it is nil, the writes succeed.
-	refuse atomic.Pointer[error]
+	*fakeCluster
+	controller *services
+	snapshots  *snapshots
+	allocator  *allocator
+	guard      *status.Guard
+	reporter   *configStatuses
+	problems   *kube.ProblemReporter
+	// settings are those of the next controller. "incomplete" gives it the roles of MetalLB.
+	settings          allocatorOptions
+	protectAPIAddress bool
+	incomplete        bool
+	// podListError is the result of the controller's lists of pods.
+	podListError error
 	// lagging holds old versions of Services that the cache still shows.
 	lagging map[types.NamespacedName]*corev1.Service
 	// announced holds the announcers of each Service, by Service name.
 	announced map[string][]kube.Announcer
+	// conflicts holds what the speakers report about other machines.
+	conflicts map[netip.Addr]lb.Conflict
 	// running is true if the controller runs in a synctest bubble. Otherwise the test calls the controller's functions directly.
 	running bool
 	// updates is the registry of the metrics for the number of processed updates.
@@ -57,74 +51,70 @@ type cluster struct {
 func newCluster(t *testing.T, objects ...client.Object) *cluster {
 	t.Helper()
 	c := &cluster{
-		t: t, events: &eventSink{arrived: make(chan string, 1000)},
-		lagging: map[types.NamespacedName]*corev1.Service{}, announced: map[string][]kube.Announcer{},
+		fakeCluster: newFakeCluster(t, objects...),
+		lagging:     map[types.NamespacedName]*corev1.Service{}, announced: map[string][]kube.Announcer{},
 	}
-	kinds := kube.Scheme()
-	c.api = fake.NewClientBuilder().WithScheme(kinds).WithObjects(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "default"}}).WithObjects(objects...).
-		WithStatusSubresource(&v1beta2.BGPPeer{}, &v1beta1.IPAddressPool{}, &v1beta1.L2Advertisement{}, &v1beta1.BGPAdvertisement{}, &v1beta1.BFDProfile{}, &v1beta1.Community{}).
-		WithInterceptorFuncs(interceptor.Funcs{SubResourcePatch: c.patchStatus, SubResourceUpdate: c.updateStatus}).Build()
 	c.restart()
 	return c
-}
-
-// refuseWrites makes the API server return err for status writes. If err is nil, the writes succeed.
-func (c *cluster) refuseWrites(err error) { c.refuse.Store(&err) }
-
-func (c *cluster) refusal() error {
-	if err := c.refuse.Load(); err != nil {
-		return *err
-	}
-	return nil
 }
 
 // restart replaces the controller by a new one.
 func (c *cluster) restart() {
 	c.t.Helper()
-	cfg := &rest.Config{Host: "http://api.invalid", Transport: c.events}
-	events, err := kube.NewEvents(cfg, c.api.Scheme(), "metallb-controller", "")
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(context.Background())
-	c.t.Cleanup(stop)
-	go func() { _ = events.Start(ctx) }()
-	c.recorder = events
-	l, cached := log.NewNopLogger(), interceptor.NewClient(c.api, interceptor.Funcs{Get: c.get, List: c.list})
+	l := log.NewNopLogger()
+	events := c.newRecorder()
+	cached := interceptor.NewClient(c.api, interceptor.Funcs{Get: c.get, List: c.list})
 	c.updates = prometheus.NewRegistry()
-	snapshots := newSnapshots(l, apiCache{api: cached}, c.api, metrics.NewClient(c.updates), "metallb-system")
-	snapshots.complete = true
-	reports := newServiceReports(l, events, metrics.NewAssignments(prometheus.NewRegistry()))
+	updates := metrics.NewClient(c.updates)
 	c.guard = status.NewGuard(c.api, events)
-	c.services = newServices(l, cached, c.api, c.api, kube.NewStatusWriter(cached, c.guard), snapshots, c, reports, func() {}, "")
+	statuses := kube.NewStatusWriter(cached, c.guard)
+	state := &kube.ConfigurationState{}
+	c.snapshots = newSnapshots(snapshotOptions{
+		Logger: l, Cache: cached, API: interceptor.NewClient(c.api, interceptor.Funcs{List: c.listOrFail}), Metrics: updates,
+		Namespace: "metallb-system", ProtectAPIAddress: c.protectAPIAddress,
+	})
+	c.allocator = newAllocator(c.settings)
 	detector := NewDetector(DetectorOptions{})
-	c.lists.troubles = detector.Troubles
-	snapshots.observers = append(snapshots.observers, detector.Observe)
-	c.reporter = &configStatuses{
-		logger: l, writer: c.writer, events: events, state: &kube.ConfigurationState{}, snapshots: snapshots, allocator: c.allocator, changed: wake.New(), urgent: wake.New(),
-	}
-	c.problems = kube.NewProblemReporter(l, events, c.reporter.state)
-	snapshots.subscribers = append(snapshots.subscribers, c.reporter.snapshotTaken)
+	c.controller = newServices(serviceOptions{
+		Logger: l, Cache: cached, API: c.api, Statuses: statuses, Events: events,
+		Updates: updates, Waits: metrics.NewAssignments(prometheus.NewRegistry()),
+		Snapshots: c.snapshots, Allocator: c.allocator, Announcers: c, Namespace: "metallb-system",
+		Troubles: detector.Troubles, Conflicts: func() map[netip.Addr]lb.Conflict { return c.conflicts },
+	})
+	c.reporter = newConfigStatuses(statusOptions{Logger: l, Statuses: statuses, Events: events, State: state, Snapshots: c.snapshots, Allocator: c.allocator})
+	c.problems = kube.NewProblemReporter(l, events, state)
+	c.allocator.OnOutdated(c.controller.enqueue)
+	c.snapshots.BeforePublishing(detector.Observe)
+	c.snapshots.Subscribe(c.controller.Refresh, c.reporter.snapshotTaken)
 	queues := &serviceQueues{kube.NewQueue[lb.ServiceKey](), kube.NewQueue[lb.ServiceKey]()}
-	c.queues.Store(queues)
+	c.controller.queues.Store(queues)
 	c.t.Cleanup(func() {
 		queues.addresses.ShutDown()
 		queues.conditions.ShutDown()
 	})
 }
 
-// apiCache is a fake cache that passes each read on to a client.
-type apiCache struct {
-	cache.Cache
-	api client.Reader
+// restartWith replaces the controller by one with these settings.
+func (c *cluster) restartWith(settings allocatorOptions) {
+	c.t.Helper()
+	c.settings = settings
+	c.restart()
 }
 
-func (c apiCache) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
-	return c.api.Get(ctx, key, o, opts...)
+func (c *cluster) listOrFail(ctx context.Context, api client.WithWatch, into client.ObjectList, options ...client.ListOption) error {
+	if _, pods := into.(*corev1.PodList); pods && c.podListError != nil {
+		return c.podListError
+	}
+	return api.List(ctx, into, options...)
 }
 
-func (c apiCache) List(ctx context.Context, l client.ObjectList, opts ...client.ListOption) error {
-	return c.api.List(ctx, l, opts...)
+// writeStatuses makes the controller write the status of all configuration objects.
+func (c *cluster) writeStatuses() {
+	c.t.Helper()
+	c.readCluster()
+	if err := c.reporter.write(c.t.Context(), c.snapshots.Latest()); err != nil {
+		c.t.Fatal(err)
+	}
 }
 
 // Start implements the announcers interface.
@@ -161,48 +151,14 @@ func (c *cluster) list(ctx context.Context, api client.WithWatch, into client.Ob
 	return nil
 }
 
-// patchStatus patches the status and also the annotations, as the real API server does for Services.
-func (c *cluster) patchStatus(ctx context.Context, api client.Client, _ string, obj client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
-	c.writes.Add(1)
-	if c.refusal() != nil {
-		return c.refusal()
-	}
-	// The fake client needs one request for the annotations and one for the status.
-	if err := api.Patch(ctx, obj, patch); err != nil {
-		return err
-	}
-	data, err := patch.Data(obj)
-	if err != nil {
-		return err
-	}
-	var status struct {
-		Status json.RawMessage `json:"status"`
-	}
-	if err := json.Unmarshal(data, &status); err != nil {
-		return err
-	}
-	if data, err = json.Marshal(status); err != nil {
-		return err
-	}
-	return api.Status().Patch(ctx, obj, client.RawPatch(patch.Type(), data))
-}
-
-func (c *cluster) updateStatus(ctx context.Context, api client.Client, _ string, obj client.Object, _ ...client.SubResourceUpdateOption) error {
-	c.writes.Add(1)
-	if c.refusal() != nil {
-		return c.refusal()
-	}
-	return api.Update(ctx, obj)
-}
-
 // reconcileNamed reconciles the named Services, and all Services that are queued as a result.
 func (c *cluster) reconcileNamed(names ...string) {
 	c.t.Helper()
-	if c.loaded.Load() == nil {
+	if c.controller.loaded.Load() == nil {
 		c.lookAtPools()
 	}
 	for _, name := range names {
-		c.enqueue(lb.ServiceKey{Namespace: "default", Name: name})
+		c.controller.enqueue(lb.ServiceKey{Namespace: "default", Name: name})
 		c.settle()
 	}
 }
@@ -211,15 +167,17 @@ func (c *cluster) reconcileNamed(names ...string) {
 func (c *cluster) lookAtPools() {
 	c.t.Helper()
 	c.readCluster()
-	latest := c.snapshots.latest.Load()
+	latest := c.snapshots.Latest()
 	c.problems.Report(latest.objects, latest.allocationProblems(), func(lb.ObjectRef) bool { return true })
 	c.settle()
 }
 
 func (c *cluster) readCluster() {
 	c.t.Helper()
-	c.snapshots.poolChanges.Add(1)
-	if err := c.snapshots.read(c.t.Context()); err != nil {
+	if c.snapshots.Latest() != nil {
+		c.snapshots.note(nil, &v1beta1.IPAddressPool{})
+	}
+	if err := c.snapshots.read(c.t.Context(), !c.incomplete); err != nil {
 		c.t.Fatal(err)
 	}
 }
@@ -231,29 +189,15 @@ func (c *cluster) settle() {
 		synctest.Wait()
 		return
 	}
-	for q := c.queues.Load().addresses; q.Len() > 0; {
+	for q := c.controller.queues.Load().addresses; q.Len() > 0; {
 		key, _ := q.Get()
-		_, err := c.reconcile(c.t.Context(), key)
+		_, err := c.controller.reconcile(c.t.Context(), key)
 		q.Done(key)
 		if kube.IsOutdated(err) {
 			q.AddRateLimited(key)
 		} else if err != nil {
 			c.t.Fatalf("reconcile %q: %s", key, err)
 		}
-	}
-}
-
-func (c *cluster) create(o client.Object) {
-	c.t.Helper()
-	if err := c.api.Create(c.t.Context(), o); err != nil {
-		c.t.Fatal(err)
-	}
-}
-
-func (c *cluster) remove(o client.Object) {
-	c.t.Helper()
-	if err := c.api.Delete(c.t.Context(), o); err != nil {
-		c.t.Fatal(err)
 	}
 }
 
@@ -280,85 +224,14 @@ func (c *cluster) setAddresses(name string, addresses ...string) {
 	}
 }
 
-func (c *cluster) service(name string) *corev1.Service {
-	c.t.Helper()
-	svc := &corev1.Service{}
-	if err := c.api.Get(c.t.Context(), types.NamespacedName{Namespace: "default", Name: name}, svc); err != nil {
-		c.t.Fatal(err)
-	}
-	return svc
-}
-
-// statuses returns the addresses and the pool of each Service.
-func (c *cluster) statuses() map[string]string {
-	c.t.Helper()
-	var list corev1.ServiceList
-	if err := c.api.List(c.t.Context(), &list); err != nil {
-		c.t.Fatal(err)
-	}
-	out := map[string]string{}
-	for _, svc := range list.Items {
-		var ips []string
-		for _, in := range svc.Status.LoadBalancer.Ingress {
-			ips = append(ips, in.IP)
-		}
-		out[svc.Name] = strings.TrimSpace(strings.Join(ips, ",") + " " + svc.Annotations["metallb.io/ip-allocated-from-pool"])
-	}
-	return out
-}
-
-func pool(name string, addresses ...string) *v1beta1.IPAddressPool {
-	return &v1beta1.IPAddressPool{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: name},
-		Spec:       v1beta1.IPAddressPoolSpec{Addresses: addresses},
-	}
-}
-
-// service returns a Service of type LoadBalancer. Its creation time is a fixed time plus the given number of minutes.
-func service(name string, minute int, changes ...func(*corev1.Service)) *corev1.Service {
-	svc := &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: "default", Name: name, UID: types.UID("uid of " + name),
-			CreationTimestamp: metav1.NewTime(time.Date(2026, 7, 20, 9, minute, 0, 0, time.UTC)),
-		},
-		Spec: corev1.ServiceSpec{
-			Type: corev1.ServiceTypeLoadBalancer, ClusterIPs: []string{"10.96.0.1"}, Ports: []corev1.ServicePort{{Port: 80}},
-		},
-	}
-	for _, change := range changes {
-		change(svc)
-	}
-	return svc
-}
-
-// holding writes an address to the status of a Service and the pool to its annotation, as MetalLB does.
-func holding(ip, pool string) func(*corev1.Service) {
-	return func(svc *corev1.Service) {
-		vip := corev1.LoadBalancerIPModeVIP
-		svc.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: ip, IPMode: &vip}}
-		annotated("metallb.io/ip-allocated-from-pool", pool)(svc)
-	}
-}
-
-func annotated(key, value string) func(*corev1.Service) {
-	return func(svc *corev1.Service) {
-		annotations := maps.Clone(svc.Annotations)
-		if annotations == nil {
-			annotations = map[string]string{}
-		}
-		annotations[key] = value
-		svc.Annotations = annotations
-	}
-}
-
 // lead runs the controller as the leader until the returned function is called. The test must run in a synctest bubble.
 func (c *cluster) lead() (stop func()) {
 	c.t.Helper()
-	if c.snapshots.latest.Load() == nil {
+	if c.snapshots.Latest() == nil {
 		c.readCluster()
 	}
 	ctx, cancel := context.WithCancel(c.t.Context())
-	go func() { _ = c.services.Start(ctx) }()
+	go func() { _ = c.controller.Start(ctx) }()
 	c.running = true
 	c.settle()
 	return func() {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"net/netip"
-	"slices"
 	"strings"
 	"testing"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/report"
 )
 
 func TestTheConditionAddressAssigned(t *testing.T) {
@@ -142,41 +140,10 @@ func TestTheConditionAnnounced(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.want.Type = kube.Announced
-			if diff := cmp.Diff(tc.want, snapshotWith(tc.sessions).announcedBy(tc.by, nil)); diff != "" {
+			if diff := cmp.Diff(tc.want, announcedBy(snapshotWith(tc.sessions), tc.by, nil)); diff != "" {
 				t.Errorf("condition (-want +got):\n%s", diff)
 			}
 		})
-	}
-}
-
-func TestThePlannerStaysTheSameUntilSomethingChanges(t *testing.T) {
-	before := snapshotWith(nil)
-	before.addPlanner(nil)
-	nodes := []lb.NodeName{"node-a", "node-b"}
-	if diff := cmp.Diff(nodes, before.view.Speakers); diff != "" {
-		t.Errorf("speakers (-want +got):\n%s", diff)
-	}
-	same := snapshotWith(nil)
-	slices.Reverse(same.objects.Nodes) // a cache may return the Nodes in any order
-	if same.addPlanner(before); same.planner != before.planner {
-		t.Error("the planner was replaced, although the cluster did not change")
-	}
-	same.ready["node-b"] = false
-	if same.addPlanner(before); same.planner == before.planner {
-		t.Error("the planner was reused, although a node became NotReady")
-	}
-}
-
-// The condition Announced and "kubectl herald why" must give the same reason.
-func TestThePlannerKnowsTheNetworksOfTheSpeakers(t *testing.T) {
-	s, nodes := snapshotWith(nil), []lb.NodeName{"node-a", "node-b"}
-	s.config.L2Advertisements = []lb.L2Advertisement{{Name: "lan", Pools: []lb.PoolName{"blue"}, Nodes: nodes, Links: []string{"eth9"}}}
-	connected := report.Node{Links: &report.Links{Networks: []lb.Network{{Link: "eth0", Addr: netip.MustParsePrefix("192.0.2.0/24")}}}}
-	s.states = map[lb.NodeName]report.Node{"node-a": connected, "node-b": connected}
-	s.addPlanner(nil)
-	got := s.planner.ExplainUnannounceable(lb.Service{Pool: "blue", Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}})
-	if want := "no selected node has a usable interface: the L2Advertisement permits only eth9"; got.Message != want {
-		t.Errorf("the explanation is %q, want %q", got.Message, want)
 	}
 }
 
@@ -188,7 +155,7 @@ func TestEachIPFamilyNeedsASession(t *testing.T) {
 		{Name: "tor6", Remote: lb.Remote{Address: netip.MustParseAddr("2001:db8::1")}},
 	}
 	addresses := []netip.Addr{netip.MustParseAddr("198.51.100.1"), netip.MustParseAddr("2001:db8:1::1")}
-	got := s.announcedBy([]kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor4", "tor6"}}}, addresses)
+	got := announcedBy(s, []kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor4", "tor6"}}}, addresses)
 	want := kube.Condition{
 		Type: kube.Announced, Status: "True", Reason: lb.PartlyAnnounced,
 		Message: "BGP: node-a to tor4, tor6; 2001:db8:1::1 is not announced: no session carries its route: node-a with tor6 (noRoute)",
@@ -200,20 +167,20 @@ func TestEachIPFamilyNeedsASession(t *testing.T) {
 	// The two addresses are in different pools, and each pool has its own advertisement.
 	overLayer2 := kube.Announcer{Node: "node-b", Unannounced: []lb.SkippedAddress{{Address: addresses[1], Message: "no L2Advertisement selects it"}}}
 	overBGP := kube.Announcer{Node: "node-a", Peers: []lb.PeerName{"tor6"}, Unannounced: []lb.SkippedAddress{{Address: addresses[0], Message: "no BGPAdvertisement selects it"}}}
-	got = s.announcedBy([]kube.Announcer{overLayer2, overBGP}, addresses)
+	got = announcedBy(s, []kube.Announcer{overLayer2, overBGP}, addresses)
 	if got.Reason != lb.PartlyAnnounced || !strings.Contains(got.Message, "; 2001:db8:1::1 is not announced: ") || strings.Contains(got.Message, "198.51.100.1") {
 		t.Errorf("condition if only the layer 2 address is announced: %+v", got)
 	}
 
 	up.OmittedFamily = "IPv6"
 	s = snapshotWith(map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: up})
-	got = s.announcedBy([]kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses)
+	got = announcedBy(s, []kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses)
 	want.Message = "BGP: node-a to tor; 2001:db8:1::1 is not announced: no session carries its route: node-a with tor (no IPv6 routes)"
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("condition if the router accepts only IPv4 (-want +got):\n%s", diff)
 	}
 
-	got = s.announcedBy([]kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses[1:])
+	got = announcedBy(s, []kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses[1:])
 	if got.Status != "False" || got.Reason != lb.SessionsDown {
 		t.Errorf("condition of a Service with only an IPv6 address: %+v", got)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -26,7 +27,7 @@ const configStatusPause = time.Second
 // a pool are used, and which sessions with a BGPPeer are established. It also reports problems in events and in the
 // ConfigurationState.
 type configStatuses struct {
-	logger    logger
+	logger    log.Logger
 	writer    *kube.StatusWriter
 	events    *kube.Events
 	state     *kube.ConfigurationState
@@ -37,10 +38,32 @@ type configStatuses struct {
 	urgent wake.Signal
 }
 
-// snapshotTaken does not let a pool that has to follow another network wait for the next round: its Services move only after the write.
+// statusOptions are the dependencies of a [Writer].
+type statusOptions struct {
+	Logger   log.Logger
+	Statuses *kube.StatusWriter
+	Events   *kube.Events
+	// State is the ConfigurationState of the controller.
+	State     *kube.ConfigurationState
+	Snapshots *snapshots
+	Allocator *allocator
+}
+
+// newConfigStatuses returns a Writer. The caller calls SnapshotTaken and UsageChanged.
+func newConfigStatuses(o statusOptions) *configStatuses {
+	return &configStatuses{
+		logger: o.Logger, writer: o.Statuses, events: o.Events, state: o.State, snapshots: o.Snapshots, allocator: o.Allocator,
+		changed: wake.New(), urgent: wake.New(),
+	}
+}
+
+// UsageChanged causes another round of writes. It does not block.
+func (s *configStatuses) UsageChanged() { s.changed.Notify() }
+
+// snapshotTaken causes another round of writes. It does not let a pool that has to follow another network wait for the next round: its Services move only after the write.
 func (s *configStatuses) snapshotTaken() {
 	s.changed.Notify()
-	latest := s.snapshots.latest.Load()
+	latest := s.snapshots.Latest()
 	if slices.ContainsFunc(latest.config.Pools, func(p lb.Pool) bool { return len(p.Followed) > 0 && len(latest.objects.Find(p).Moves) > 0 }) {
 		s.urgent.Notify()
 	}
@@ -50,7 +73,7 @@ func (s *configStatuses) snapshotTaken() {
 func (s *configStatuses) Start(ctx context.Context) error {
 	problems := kube.NewProblemReporter(s.logger, s.events, s.state)
 	kube.KeepWritten(ctx, "configuration objects", s.changed, func(ctx context.Context) (_ time.Duration, err error) {
-		if latest := s.snapshots.latest.Load(); latest != nil {
+		if latest := s.snapshots.Latest(); latest != nil {
 			problems.Report(latest.objects, latest.allocationProblems(), func(lb.ObjectRef) bool { return true })
 			err = s.write(ctx, latest)
 		}
@@ -64,13 +87,7 @@ func (s *configStatuses) Start(ctx context.Context) error {
 	return nil
 }
 
-// allocationProblems returns the problems that the controller reports: those of IPAddressPools and L2Advertisements. Speakers report the rest.
-func (s *snapshot) allocationProblems() []lb.Problem {
-	return slices.DeleteFunc(slices.Clone(s.problems), func(p lb.Problem) bool {
-		return p.Object.Kind != "IPAddressPool" && p.Object.Kind != "L2Advertisement"
-	})
-}
-
+// write is one round: it writes each status that differs from what the snapshot and the allocator say.
 func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed error) {
 	usage, reserved, until := s.allocator.usage()
 	if !until.IsZero() {
@@ -81,13 +98,13 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 		want := now.DeepCopyObject().(client.Object)
 		var moves []string
 		if pool, ok := want.(*v1beta1.IPAddressPool); ok {
-			moves = latest.setPoolStatus(pool, usage)
+			moves = setPoolStatus(latest, pool, usage)
 		}
 		// The snapshot is incomplete if the cluster has MetalLB's RBAC roles. The cluster may then also have MetalLB's CRDs, which lack these fields.
 		if latest.complete {
 			config.SetReservations(want, reserved[lb.PoolName(ref.Name)])
 			config.SetQuarantine(want, quarantine[lb.PoolName(ref.Name)])
-			latest.setConditions(ref, want)
+			setConditions(latest, ref, want)
 			config.SetLastValid(want, latest.lastValid[ref])
 		}
 		stored, again, err := s.writer.Write(ctx, now, want)
@@ -108,7 +125,7 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 }
 
 // setPoolStatus sets the usage of a pool, and the addresses that it has from the nodes. It describes the networks that are new in the status.
-func (s *snapshot) setPoolStatus(pool *v1beta1.IPAddressPool, usage map[string]v1beta1.IPAddressPoolStatus) (moves []string) {
+func setPoolStatus(s *snapshot, pool *v1beta1.IPAddressPool, usage map[string]v1beta1.IPAddressPoolStatus) (moves []string) {
 	if status, known := usage[pool.Name]; known {
 		old := pool.Status
 		status.Conditions, status.LastValid, status.Addresses, status.FollowedNetworks = old.Conditions, old.LastValid, old.Addresses, old.FollowedNetworks
@@ -130,15 +147,15 @@ func (s *snapshot) setPoolStatus(pool *v1beta1.IPAddressPool, usage map[string]v
 	return found.Moves
 }
 
-func (s *snapshot) setConditions(ref lb.ObjectRef, o client.Object) {
+func setConditions(s *snapshot, ref lb.ObjectRef, o client.Object) {
 	problems := lb.DetailsOf(s.problems, ref)
 	var notices []string
 	if peer, ok := o.(*v1beta2.BGPPeer); ok {
 		var reported []string
-		if reported, notices = s.reportedProblems(lb.PeerName(peer.Name)); len(reported) > 0 {
+		if reported, notices = reportedProblems(s, lb.PeerName(peer.Name)); len(reported) > 0 {
 			problems = reported
 		}
-		s.describeSessions(peer, problems)
+		describeSessions(s, peer, problems)
 	}
 	c := kube.Condition{Type: kube.ConditionValid, Status: metav1.ConditionTrue, Reason: lb.Reconciled, Message: lb.Lines("", notices)}
 	if len(problems) > 0 {

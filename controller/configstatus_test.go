@@ -9,7 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/google/go-cmp/cmp"
+	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,58 +23,65 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/controller/leader"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
-func ours(name string) metav1.ObjectMeta {
-	return metav1.ObjectMeta{Namespace: "metallb-system", Name: name}
+// statusCluster is an API server with a Writer.
+type statusCluster struct {
+	*fakeCluster
+	snapshots *snapshots
+	reporter  *configStatuses
 }
 
-func tor(change func(*v1beta2.BGPPeerSpec)) *v1beta2.BGPPeer {
-	p := &v1beta2.BGPPeer{ObjectMeta: ours("tor"), Spec: v1beta2.BGPPeerSpec{MyASN: 64512, PeerASN: 64513, PeerAddress: "192.0.2.1"}}
-	change(&p.Spec)
-	return p
+func newStatusCluster(t *testing.T, objects ...client.Object) *statusCluster {
+	t.Helper()
+	c := &statusCluster{fakeCluster: newFakeCluster(t, objects...)}
+	l := log.NewNopLogger()
+	events := c.newRecorder()
+	c.snapshots = newSnapshots(snapshotOptions{
+		Logger: l, Cache: c.api, API: c.api, Metrics: metrics.NewClient(prometheus.NewRegistry()), Namespace: "metallb-system",
+	})
+	c.reporter = newConfigStatuses(statusOptions{
+		Logger: l, Statuses: kube.NewStatusWriter(c.api, status.NewGuard(c.api, events)), Events: events, State: &kube.ConfigurationState{},
+		Snapshots: c.snapshots, Allocator: newAllocator(allocatorOptions{}),
+	})
+	c.snapshots.Subscribe(c.reporter.snapshotTaken)
+	return c
 }
 
-func unchanged(*v1beta2.BGPPeerSpec) {}
-
-// speakerOn returns a ready Node and the ConfigurationState of its speaker.
-func speakerOn(node string) []client.Object {
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}}
-	n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
-	s := &v1beta1.ConfigurationState{ObjectMeta: ours("speaker-" + node)}
-	s.Labels = map[string]string{"metallb.io/node-name": node}
-	return []client.Object{n, s}
-}
-
-func sessionOf(node string, status v1beta1.BGPSessionStateStatus) *v1beta1.BGPSessionState {
-	status.Node, status.BGPPeer = node, "tor"
-	return &v1beta1.BGPSessionState{ObjectMeta: ours("session-" + node), Status: status}
-}
-
-// writeStatuses makes the controller write the status of all configuration objects.
-func (c *cluster) writeStatuses() {
+func (c *statusCluster) readCluster() {
 	c.t.Helper()
-	c.readCluster()
-	if err := c.reporter.write(c.t.Context(), c.snapshots.latest.Load()); err != nil {
+	c.snapshots.note(nil, &v1beta1.IPAddressPool{})
+	if err := c.snapshots.read(c.t.Context(), true); err != nil {
 		c.t.Fatal(err)
 	}
 }
 
-// replace deletes an object and creates it again, including its status.
-func (c *cluster) replace(o client.Object) {
+func unchanged(*v1beta2.BGPPeerSpec) {}
+
+func sessionOf(node string, state v1beta1.BGPSessionStateStatus) *v1beta1.BGPSessionState {
+	state.Node, state.BGPPeer = node, "tor"
+	return &v1beta1.BGPSessionState{ObjectMeta: ours("session-" + node), Status: state}
+}
+
+// writeStatuses makes the controller write the status of all configuration objects.
+func (c *statusCluster) writeStatuses() {
 	c.t.Helper()
-	o.SetResourceVersion("")
-	c.remove(o)
-	c.create(o)
+	c.readCluster()
+	if err := c.reporter.write(c.t.Context(), c.snapshots.Latest()); err != nil {
+		c.t.Fatal(err)
+	}
 }
 
 // wantShown checks the status of each configuration object.
-func (c *cluster) wantShown(when string, want map[string]string) {
+func (c *statusCluster) wantShown(when string, want map[string]string) {
 	c.t.Helper()
 	c.readCluster()
 	got := map[string]string{}
-	for ref, o := range c.snapshots.latest.Load().objects.All() {
+	for ref, o := range c.snapshots.Latest().objects.All() {
 		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 		if err != nil {
 			c.t.Fatal(err)
@@ -98,7 +107,7 @@ func TestEachConfigurationObjectShowsWhetherItIsValid(t *testing.T) {
 	good := pool("good", "192.0.2.0/28")
 	good.Status = v1beta1.IPAddressPoolStatus{AssignedIPv4: 3, AvailableIPv4: 13}
 	ad := &v1beta1.BGPAdvertisement{ObjectMeta: ours("wan"), Spec: v1beta1.BGPAdvertisementSpec{Communities: []string{"later"}}}
-	c := newCluster(t, append(speakerOn("a"), bad, good, ad,
+	c := newStatusCluster(t, append(speakerOn("a"), bad, good, ad,
 		&v1beta1.L2Advertisement{ObjectMeta: ours("lan")}, &v1beta1.BFDProfile{ObjectMeta: ours("fast")}, &v1beta1.Community{ObjectMeta: ours("aliases")},
 		tor(func(s *v1beta2.BGPPeerSpec) { s.BFDProfile, s.PasswordSecret.Name = "none", "secret" }))...)
 	c.writeStatuses()
@@ -126,7 +135,7 @@ func TestEachConfigurationObjectShowsWhetherItIsValid(t *testing.T) {
 func TestTheStatusOfAPeerFollowsTheNodes(t *testing.T) {
 	objects := append(speakerOn("a"), speakerOn("b")...)
 	objects = append(objects, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "without-speaker"}}, tor(unchanged), sessionOf("a", up), sessionOf("b", up))
-	c := newCluster(t, objects...)
+	c := newStatusCluster(t, objects...)
 	want := func(when, shown string) {
 		t.Helper()
 		c.writeStatuses()
@@ -152,7 +161,7 @@ func TestTheStatusOfAPeerFollowsTheNodes(t *testing.T) {
 
 // The invalid version of the peer selects no node. The status must still count node "a", which the last valid version selects.
 func TestTheLastValidVersionOfAPeerDecidesWhichNodesCount(t *testing.T) {
-	c := newCluster(t, append(speakerOn("a"), tor(unchanged), sessionOf("a", up))...)
+	c := newStatusCluster(t, append(speakerOn("a"), tor(unchanged), sessionOf("a", up))...)
 	c.writeStatuses()
 	var stored v1beta2.BGPPeer
 	if err := c.api.Get(t.Context(), client.ObjectKey{Namespace: "metallb-system", Name: "tor"}, &stored); err != nil {
@@ -170,7 +179,7 @@ func TestTheLastValidVersionOfAPeerDecidesWhichNodesCount(t *testing.T) {
 
 func TestStatusesAreWrittenAtMostOnceASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, append(speakerOn("a"), tor(unchanged), sessionOf("a", up))...)
+		c := newStatusCluster(t, append(speakerOn("a"), tor(unchanged), sessionOf("a", up))...)
 		c.readCluster()
 		ctx, stop := context.WithCancel(t.Context())
 		go func() { _ = c.reporter.Start(ctx) }()
@@ -204,7 +213,7 @@ func TestAStatusThatWasNotWrittenIsRetried(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := newCluster(t, append(speakerOn("a"), tor(unchanged), sessionOf("a", up))...)
+				c := newStatusCluster(t, append(speakerOn("a"), tor(unchanged), sessionOf("a", up))...)
 				c.readCluster()
 				c.refuseWrites(tc.refusal)
 				ctx, stop := context.WithCancel(t.Context())
@@ -219,4 +228,20 @@ func TestAStatusThatWasNotWrittenIsRetried(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestANewLeaderReportsOldProblems(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStatusCluster(t, pool("bad", "nonsense"))
+		c.readCluster()
+		c.wantEvents()
+		for range 2 {
+			ctx, stop := context.WithCancel(t.Context())
+			go func() { _ = c.reporter.Start(ctx) }()
+			synctest.Wait()
+			c.wantEvents(`Warning bad: ConfigurationError: spec.addresses[0]: invalid CIDR "nonsense"`)
+			stop()
+			synctest.Wait()
+		}
+	})
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,27 +14,13 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// addConflicts adds the speakers that can probe, and the conflicts that they report. It skips a node whose own speaker would tell the cause.
-func (s *snapshot) addConflicts() {
-	s.probers, s.conflicts = map[lb.NodeName]bool{}, map[netip.Addr]lb.Conflict{}
-	for _, node := range slices.Sorted(maps.Keys(s.states)) {
-		if !s.ready[node] || s.states[node].Probe == nil {
-			continue
-		}
-		s.probers[node] = true
-		for _, c := range s.states[node].Conflicts {
-			if !s.speakers[c.Node] {
-				s.conflicts[c.Address] = c
-			}
-		}
-	}
-}
-
-// enqueueConflicts queues the conditions of the Services whose conflicts differ between two snapshots.
-func (s *services) enqueueConflicts(before, now *snapshot) {
+// enqueueConflicts queues the conditions of the Services whose conflicts have changed since the last call.
+func (s *services) enqueueConflicts() {
+	before, now := s.queuedConflicts, s.conflicts()
+	s.queuedConflicts = now
 	s.allocator.change(func(a *ipam.Allocator) {
-		for _, addr := range slices.AppendSeq(slices.Collect(maps.Keys(before.conflicts)), maps.Keys(now.conflicts)) {
-			if before.conflicts[addr] != now.conflicts[addr] {
+		for _, addr := range slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(now)) {
+			if before[addr] != now[addr] {
 				for _, key := range a.Users(addr) {
 					s.enqueueConditions(key)
 				}
@@ -58,7 +43,7 @@ func (s *services) conflict(svc lb.Service) kube.Condition {
 		}
 	})
 	for _, a := range svc.Addresses {
-		switch other, exists := s.snapshots.latest.Load().conflicts[a]; {
+		switch other, exists := s.conflicts()[a]; {
 		case exists && other.Node == "":
 			c.Reason, c.Message = lb.AddressInUse, fmt.Sprintf("%s is also used by another machine, with the MAC address %s", a, other.MAC)
 		case exists && c.Reason == "":

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -236,4 +237,37 @@ func TestAReplicaThatWasCutOffIgnoresItsOldCache(t *testing.T) {
 	c.options.Cache = past.api
 	c.report("")
 	c.wantReady(true)
+}
+
+func TestPodsAreMarkedOnlyIfThePolicyRefusesADryRun(t *testing.T) {
+	for name, tc := range map[string]struct {
+		answer error
+		marked bool
+	}{
+		"refused by the policy":     {ErrRefusedByPolicy, true},
+		"accepted":                  {nil, false},
+		"refused by another policy": {errors.New("ValidatingAdmissionPolicy 'b' with binding 'b' denied request: no new labels"), false},
+		"no answer":                 {context.DeadlineExceeded, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newThreeNodes(t, "", "ReplicaSet")
+			c.confined = policyThatAnswers(t, func() error { return tc.answer }).check
+			c.report(cIsSilent, "a", "b")
+			c.wantReady(!tc.marked)
+		})
+	}
+}
+
+func TestAMarkIsUndoneWithoutThePolicy(t *testing.T) {
+	c := newThreeNodes(t, "", "ReplicaSet")
+	c.report(cIsSilent, "a", "b")
+	c.wantReady(false)
+	c.confined = policyThatAnswers(t, func() error { return nil }).check
+	c.report(cIsBack, "a", "b")
+	c.wantReady(true)
+}
+
+func policyThatAnswers(t *testing.T, answer func() error) *podPolicy {
+	t.Helper()
+	return newPodPolicy(answeringDryRuns(t, answer), types.NamespacedName{})
 }

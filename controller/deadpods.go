@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
@@ -29,7 +30,7 @@ const podRequests = 64
 
 // deadPods takes the pods of a node out of Services, and puts them back. If two replicas do that at once, only one write to each pod succeeds.
 type deadPods struct {
-	logger logger
+	logger log.Logger
 	// api can write while this replica does not lead.
 	api     client.Client
 	cache   client.Reader

@@ -38,7 +38,7 @@ func answer(r *http.Request, status int, contentType, body string) *http.Respons
 }
 
 // newEvents returns the events since the last call. Events arrive in order, so newEvents sends a marker event and waits for it.
-func (c *cluster) newEvents() []string {
+func (c *fakeCluster) newEvents() []string {
 	c.marks++
 	mark := fmt.Sprintf("mark-%d", c.marks)
 	c.recorder.Normal(service(mark, 0), "mark", "")

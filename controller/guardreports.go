@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 
 	"github.com/herald-lb/herald/internal/lb"
@@ -20,13 +21,24 @@ const (
 
 // guardReports says in the log and in the ConfigurationState what the leader does not do because a guard is missing.
 type guardReports struct {
-	logger    logger
-	state     interface{ SetMissingGuards([]string) }
+	logger    log.Logger
+	state     State
 	snapshots *snapshots
 	policy    *podPolicy
 	// changed signals a new snapshot.
 	changed wake.Signal
 }
+
+// State is the ConfigurationState of the controller.
+type State interface{ SetMissingGuards(messages []string) }
+
+// newGuardReports returns a Reporter. The caller calls SnapshotTaken.
+func newGuardReports(l log.Logger, state State, source *snapshots, policy *podPolicy) *guardReports {
+	return &guardReports{logger: l, state: state, snapshots: source, policy: policy, changed: wake.New()}
+}
+
+// SnapshotTaken makes the Reporter look at the latest snapshot. It does not block.
+func (g *guardReports) SnapshotTaken() { g.changed.Notify() }
 
 // Start reports until ctx ends.
 func (g *guardReports) Start(ctx context.Context) error {
@@ -60,7 +72,7 @@ func (g *guardReports) missing() (messages []string) {
 	if g.policy.missing.Load() {
 		messages = append(messages, noPodPolicy)
 	}
-	if latest := g.snapshots.latest.Load(); latest != nil && latest.objects.APIAddressesUnknown {
+	if latest := g.snapshots.Latest(); latest != nil && latest.objects.APIAddressesUnknown {
 		messages = append(messages, noAPIAddress)
 	}
 	return messages

@@ -62,7 +62,7 @@ func TestAStandbyDecidesNothing(t *testing.T) {
 		c.reconcileNamed("web")
 		c.wantStatuses(map[string]string{"web": "192.0.2.1 blue"})
 		stop()
-		if c.loaded.Load() != nil {
+		if c.controller.loaded.Load() != nil {
 			t.Error("the allocator keeps its state after this replica stopped leading")
 		}
 		c.newEvents()
@@ -70,7 +70,7 @@ func TestAStandbyDecidesNothing(t *testing.T) {
 		c.create(service("late", 1))
 		c.setAddresses("blue", "192.0.2.1-192.0.2.2")
 		c.readCluster()
-		c.enqueue(lb.ServiceKey{Namespace: "default", Name: "late"})
+		c.controller.enqueue(lb.ServiceKey{Namespace: "default", Name: "late"})
 		c.wantWrites(0)
 		c.wantEvents()
 
@@ -90,22 +90,6 @@ func TestAStandbyRemembersTheLastValidPools(t *testing.T) {
 	})
 }
 
-func TestANewLeaderReportsOldProblems(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, pool("bad", "nonsense"))
-		c.readCluster()
-		c.wantEvents()
-		for range 2 {
-			ctx, stop := context.WithCancel(t.Context())
-			go func() { _ = c.reporter.Start(ctx) }()
-			synctest.Wait()
-			c.wantEvents(`Warning bad: ConfigurationError: spec.addresses[0]: invalid CIDR "nonsense"`)
-			stop()
-			synctest.Wait()
-		}
-	})
-}
-
 // slowReader delays each List call by more than conditionsPause.
 type slowReader struct{ client.Reader }
 
@@ -117,7 +101,7 @@ func (r slowReader) List(ctx context.Context, list client.ObjectList, opts ...cl
 func TestANewLeaderWithManyServicesUpdatesTheirConditions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, append(speakerOn("node-a"), pool("blue", "192.0.2.1/32"), service("web", 0, holding("192.0.2.1", "blue")))...)
-		c.stored, c.announced["web"] = slowReader{c.stored}, []kube.Announcer{nodeA}
+		c.controller.stored, c.announced["web"] = slowReader{c.controller.stored}, []kube.Announcer{nodeA}
 		defer c.lead()()
 		c.pause()
 		c.wantConditions("web", fromBlue, onNodeA)
@@ -160,7 +144,7 @@ func TestARecreatedServiceGetsItsAddressBack(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.9"), service("web", 0), service("api", 1))
-				c.allocator.ipam.SetReuseDelay(5 * time.Minute)
+				c.restartWith(allocatorOptions{ReuseDelay: 5 * time.Minute})
 				stop := c.lead()
 				c.reconcileNamed("web", "api")
 				deleted := c.service("web")
@@ -168,12 +152,11 @@ func TestARecreatedServiceGetsItsAddressBack(t *testing.T) {
 				replace := func() {
 					stop()
 					c.restart()
-					c.allocator.ipam.SetReuseDelay(5 * time.Minute)
 				}
 				if name == standbyLeads {
 					replace()
 				}
-				c.serviceChanged(deleted, nil)
+				c.controller.serviceChanged(deleted, nil)
 				if name == restarts {
 					c.reconcileNamed("web")
 					c.writeStatuses()

@@ -1,18 +1,20 @@
 // The controller assigns addresses to Services of type LoadBalancer.
 //
-// Each replica runs a part named "snapshots". It reads the configuration, Nodes and BGP sessions from one cache, parses the configuration, and
-// publishes an immutable snapshot. The webhook and the metrics read this snapshot.
-// On the leader, two writers read the snapshot:
-//   - "services" writes the status of Services. Its allocator decides on the addresses, without any I/O. The conditions of a
-//     Service show which nodes announce the addresses.
-//   - "configStatuses" is the only writer of the status of configuration objects.
+// This package has only the flags (options.go) and the wiring (wiring.go, webhook.go). The work is done by packages below internal/controller.
 //
-// The leader's "prober" has speakers probe new addresses before a status shows them.
+// On every replica:
+//   - snapshot reads the cluster, parses the configuration, and publishes an immutable snapshot for all others.
+//   - webhook reviews changes of the configuration.
+//   - nodefailure takes the pods of a dead node out of Services, and its addresses out of the Services that list nodes.
 //
-// On every replica, a Detector takes the pods of a dead node out of Services, and its addresses out of the Services that list nodes.
+// On the replica that package leader has elected:
+//   - services writes the status of Services, with the addresses that package allocator decides on.
+//   - probe has speakers probe new addresses before a status shows them.
+//   - configstatus writes the status of configuration objects.
+//   - guards reports a missing admission policy or permission.
+//   - gossipkey keeps the Secret with the speakers' key.
 //
-// The only state of the two writers is the last snapshot and their own last writes. After a restart, they read all addresses from the statuses of
-// Services and pools.
+// No part writes a file. After a restart, they read all addresses from the statuses of Services and pools.
 package main
 
 import (
@@ -39,7 +41,6 @@ import (
 	"github.com/herald-lb/herald/internal/process/logging"
 	herald "github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/version"
-	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 func main() {
@@ -85,81 +86,35 @@ func run(ctx context.Context, args []string) error {
 		return fmt.Errorf("set up events: %w", err)
 	}
 	guard := status.NewGuard(mgr.GetAPIReader(), events)
-	snapshots := newSnapshots(logger, mgr.GetCache(), mgr.GetAPIReader(), herald.NewClient(metrics.Registry), o.Namespace)
-	snapshots.members.required = o.protectAPIAddress
-	policy := newPodPolicy(direct, o)
+	updates := herald.NewClient(metrics.Registry)
+	source := newSnapshots(snapshotOptions{
+		Logger: logger, Cache: mgr.GetCache(), Informers: mgr.GetCache(), API: mgr.GetAPIReader(), Metrics: updates,
+		Namespace: o.Namespace, ProtectAPIAddress: o.protectAPIAddress,
+	})
+	w := &wiring{options: o, logger: logger, manager: mgr, direct: direct, events: events, guard: guard, updates: updates, snapshots: source}
 	if o.webhookMode != webhookDisabled {
-		if err := addWebhook(ctx, mgr, direct, guard, snapshots, logger, o); err != nil {
+		if err := w.addWebhook(ctx); err != nil {
 			return err
 		}
 	}
 	if o.webhookMode != webhookOnly {
-		if err := addParts(ctx, mgr, direct, events, guard, snapshots, policy, elector, logger, o); err != nil {
+		if err := w.addLoops(ctx, elector); err != nil {
 			return err
 		}
 	}
 	if o.statusPage {
 		err = mgr.AddMetricsServerExtraHandler("/herald/", http.StripPrefix("/herald", statuspage.New(direct, o.Namespace, "")))
 	}
-	go kube.WatchAPIAddressPods(ctx, direct, snapshots.lookAgain, snapshots.setUnwatched)
-	if err := errors.Join(err, mgr.Add(snapshots)); err != nil {
+	go kube.WatchAPIAddressPods(ctx, direct, source.lookAgain, source.setUnwatched)
+	if err := errors.Join(err, mgr.Add(source)); err != nil {
 		return err
 	}
 	if err := process.Run(ctx, mgr); err != nil {
 		return err
 	}
 	if o.webhookMode != webhookOnly {
-		retire(direct, logger, o)
+		retire(direct, logger, o.pod(), o.LoadBalancerClass)
 	}
 	level.Info(logger).Log("msg", "controller stopped")
 	return nil
-}
-
-// addParts gives the manager the parts that assign addresses and write statuses. The elector runs the writers only while this replica leads.
-func addParts(ctx context.Context, mgr ctrl.Manager, direct client.WithWatch, events *kube.Events, guard *status.Guard, snapshots *snapshots, policy *podPolicy, elector *leader.Elector, logger logger, o options) error {
-	writer := kube.NewStatusWriter(mgr.GetClient(), guard)
-	state := kube.NewConfigurationState(logger, mgr, guard, o.Namespace, kube.ControllerReporter(o.PodName))
-	changed := wake.New()
-	services := newServices(logger, mgr.GetClient(), mgr.GetAPIReader(), direct, writer, snapshots, kube.NewAnnouncers(logger, direct, o.Namespace),
-		newServiceReports(logger, events, herald.NewAssignments(metrics.Registry)), changed.Notify, o.LoadBalancerClass)
-	services.allocator.grace = o.grace
-	services.allocator.ipam.SetReuseDelay(o.reuseDelay)
-	services.allocator.ipam.SetQuarantineTime(o.quarantine)
-	prober := newProber(logger, mgr.GetClient(), events, snapshots, services.allocator)
-	statuses := &configStatuses{
-		logger: logger, writer: writer, events: events, state: state, snapshots: snapshots, allocator: services.allocator, changed: changed, urgent: wake.New(),
-	}
-	failures := DetectorOptions{
-		Logger: logger, API: direct, Cache: mgr.GetCache(), Informers: mgr.GetCache(), Namespace: o.Namespace, Class: o.LoadBalancerClass,
-		Leads: func() bool { return services.loaded.Load() != nil },
-	}
-	if o.removeDeadPods {
-		failures.Pods = &PodOptions{Events: events, Metrics: herald.NewDeadPods(metrics.Registry), Confined: policy.check}
-	}
-	detector := NewDetector(failures)
-	detector.OnTroubles(func() { services.enqueue(allServices) })
-	services.lists.troubles = detector.Troubles
-	snapshots.observers = append(snapshots.observers, detector.Observe)
-	passwords := kube.NewPasswordRole(logger, mgr.GetClient(), direct, guard, o.Namespace, o.passwordRole)
-	reports := &guardReports{logger: logger, state: state, snapshots: snapshots, policy: policy, changed: wake.New()}
-	snapshots.subscribers = append(snapshots.subscribers, reports.changed.Notify, statuses.snapshotTaken, func() {
-		if latest := snapshots.latest.Load(); latest.complete { // an incomplete snapshot has no BGPPeers
-			passwords.SetPeers(latest.objects.Peers)
-		}
-	})
-	if err := kube.OnChange(ctx, mgr.GetCache(), &corev1.Service{}, services.serviceChanged); err != nil {
-		return fmt.Errorf("watch Services: %w", err)
-	}
-	herald.RegisterPools(metrics.Registry, services.allocator.poolMetrics)
-	herald.RegisterWaiting(metrics.Registry, services.reports.waitingMetrics)
-	herald.RegisterProblems(metrics.Registry, snapshots.problemMetrics)
-	herald.RegisterContested(metrics.Registry, guard.Contested)
-	ready := func(r *http.Request) error {
-		if services.loaded.Load() != nil { // do not ask the elector: with MetalLB's RBAC roles, there is no Lease
-			return nil
-		}
-		return elector.Ready(r)
-	}
-	return errors.Join(mgr.AddReadyzCheck("leader", ready), mgr.Add(events), mgr.Add(detector),
-		elector.Register(mgr, direct, services, prober, statuses, state, reports, passwords, &memberlistSecret{logger: logger, client: mgr.GetClient(), watcher: direct, guard: guard, options: o}))
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,19 +19,27 @@ import (
 	"github.com/herald-lb/herald/internal/kube/status"
 )
 
-// memberlistSecret creates the Secret that holds the gossip encryption key. The speakers mount the Secret, and cannot start without it. The
-// Secret must not be deleted together with the controller's Deployment.
-//
-// If somebody deletes the Secret or the key, the leader restores the same key. It backs off if a program keeps deleting the key. A leader that has
-// never seen the key creates a new key. The speakers then switch to the new key without a restart: see gossipKey in the speaker.
+// memberlistSecret keeps the Secret with the key in existence.
 type memberlistSecret struct {
-	logger  logger
-	client  client.Client // reads Secrets from the API server
-	watcher client.WithWatch
-	guard   *status.Guard
-	options options
+	options secretOptions
 	key     []byte // the last known key
 }
+
+// secretOptions are the dependencies of a [Keeper].
+type secretOptions struct {
+	Logger log.Logger
+	// Client reads Secrets from the API server, and writes only while this replica leads.
+	Client  client.Client
+	Watcher client.WithWatch
+	Guard   *status.Guard
+	// Namespace and Name are those of the Secret. If Name is empty, no Secret is created.
+	Namespace, Name string
+	// Deployment is the name of the controller's Deployment.
+	Deployment string
+}
+
+// newMemberlistSecret returns a Keeper that has seen no key yet.
+func newMemberlistSecret(o secretOptions) *memberlistSecret { return &memberlistSecret{options: o} }
 
 const (
 	// secretCheckInterval is the time between two reads of the Secret if it cannot be watched.
@@ -43,12 +52,12 @@ const (
 
 // Start runs until ctx ends, and creates the Secret or its key whenever one of them is missing. The elector calls Start again after an error.
 func (s *memberlistSecret) Start(ctx context.Context) error {
-	if s.options.memberlistSecret == "" {
+	if s.options.Name == "" {
 		return nil
 	}
-	secret := access.Named(s.watcher, &corev1.SecretList{}, client.ObjectKey{Namespace: s.options.Namespace, Name: s.options.memberlistSecret})
+	secret := access.Named(s.options.Watcher, &corev1.SecretList{}, client.ObjectKey{Namespace: s.options.Namespace, Name: s.options.Name})
 	if err := access.Recheck(ctx, secretCheckInterval, nil, s.ensure, secret); err != nil {
-		return fmt.Errorf("ensure that Secret %s exists: %w", s.options.memberlistSecret, err)
+		return fmt.Errorf("ensure that Secret %s exists: %w", s.options.Name, err)
 	}
 	return nil
 }
@@ -56,8 +65,8 @@ func (s *memberlistSecret) Start(ctx context.Context) error {
 // ensure creates the Secret or its key if needed. MetalLB and Herald 0.1 made the controller's Deployment the owner of the Secret.
 // The function removes this owner reference, unless older RBAC roles forbid the change.
 func (s *memberlistSecret) ensure(ctx context.Context) error {
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.options.Namespace, Name: s.options.memberlistSecret}}
-	err := s.client.Get(ctx, client.ObjectKeyFromObject(secret), secret)
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: s.options.Namespace, Name: s.options.Name}}
+	err := s.options.Client.Get(ctx, client.ObjectKeyFromObject(secret), secret)
 	missing := apierrors.IsNotFound(err)
 	if err != nil && !missing {
 		return err
@@ -72,7 +81,7 @@ func (s *memberlistSecret) ensure(ctx context.Context) error {
 		return nil
 	}
 	change := status.Change{Object: secret, Part: status.Settings, Content: string(s.key)}
-	_, err = s.guard.Write(ctx, change, func() (status.Outcome, error) { return status.Written, s.write(ctx, secret, missing) })
+	_, err = s.options.Guard.Write(ctx, change, func() (status.Outcome, error) { return status.Written, s.write(ctx, secret, missing) })
 	if hasKey && apierrors.IsForbidden(err) {
 		return nil
 	}
@@ -90,18 +99,18 @@ func (s *memberlistSecret) write(ctx context.Context, stored *corev1.Secret, mis
 	operation := "updated"
 	if missing {
 		operation = "created"
-		err = s.client.Create(ctx, want)
+		err = s.options.Client.Create(ctx, want)
 	} else {
-		err = s.client.Patch(ctx, want, client.MergeFrom(stored))
+		err = s.options.Client.Patch(ctx, want, client.MergeFrom(stored))
 	}
 	if err == nil {
-		level.Info(s.logger).Log("msg", "memberlist Secret written", "secret", want.Name, "operation", operation)
+		level.Info(s.options.Logger).Log("msg", "memberlist Secret written", "secret", want.Name, "operation", operation)
 	}
 	return err
 }
 
 func (s *memberlistSecret) isOwnDeployment(o metav1.OwnerReference) bool {
-	return o.Kind == "Deployment" && (o.Name == s.options.deployment || o.Name == manifestDeployment)
+	return o.Kind == "Deployment" && (o.Name == s.options.Deployment || o.Name == manifestDeployment)
 }
 
 // newGossipKey returns 16 random bytes in base64, the format that MetalLB uses.

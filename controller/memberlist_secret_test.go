@@ -11,6 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	"github.com/herald-lb/herald/internal/kube/status"
 )
 
 // ensured returns a client and a function. The function makes the controller check the Secret, and returns the stored Secret.
@@ -18,8 +20,10 @@ func ensured(t *testing.T, objects ...client.Object) (client.Client, func() *cor
 	t.Helper()
 	c := fake.NewClientBuilder().WithObjects(objects...).Build()
 	name := types.NamespacedName{Namespace: "metallb-system", Name: "memberlist"}
-	s := &memberlistSecret{logger: log.NewNopLogger(), client: c, guard: newCluster(t).guard, options: options{memberlistSecret: name.Name, deployment: "herald-controller"}}
-	s.options.Namespace = name.Namespace
+	s := newMemberlistSecret(secretOptions{
+		Logger: log.NewNopLogger(), Client: c, Guard: status.NewGuard(c, newFakeCluster(t).newRecorder()),
+		Namespace: name.Namespace, Name: name.Name, Deployment: "herald-controller",
+	})
 	return c, func() *corev1.Secret {
 		t.Helper()
 		out := &corev1.Secret{}
@@ -58,9 +62,11 @@ func TestADeletedSecretIsCreatedAgainWithTheSameKey(t *testing.T) {
 }
 
 func TestASecretThatAnotherProgramKeepsDeletingIsReported(t *testing.T) {
-	c, created := newCluster(t), 0
-	s := &memberlistSecret{logger: log.NewNopLogger(), client: c.api, guard: c.guard, options: options{memberlistSecret: "memberlist"}}
-	s.options.Namespace = "metallb-system"
+	c := newFakeCluster(t)
+	s := newMemberlistSecret(secretOptions{
+		Logger: log.NewNopLogger(), Client: c.api, Guard: status.NewGuard(c.api, c.newRecorder()), Namespace: "metallb-system", Name: "memberlist",
+	})
+	created := 0
 	for range 10 {
 		if err := s.ensure(t.Context()); err != nil {
 			t.Fatal(err)

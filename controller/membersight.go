@@ -43,7 +43,7 @@ func (s *snapshots) retryMembers() {
 	})
 }
 
-// setUnwatched may be called from any goroutine.
+// setUnwatched says whether RBAC forbids the watch of the pods for the address of the API server. It may be called from any goroutine.
 func (s *snapshots) setUnwatched(unwatched bool) {
 	if before := s.members.unwatched.Swap(unwatched); before != unwatched {
 		s.lookAgain()

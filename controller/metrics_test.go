@@ -4,8 +4,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/herald-lb/herald/api/v1beta2"
 )
 
 func TestServicesWithoutAnAddressAreCountedByReason(t *testing.T) {
@@ -16,7 +14,7 @@ func TestServicesWithoutAnAddressAreCountedByReason(t *testing.T) {
 	want := func(when string, failed, malformed int) {
 		t.Helper()
 		counts := map[string]int{"AllocationFailed": failed, "LoadBalancerFailed": malformed, "not enough clusterips": 0, "noclusterIPsIPFamily": 0}
-		if diff := cmp.Diff(counts, c.reports.waitingMetrics()); diff != "" {
+		if diff := cmp.Diff(counts, c.controller.reports.waitingMetrics()); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", when, diff)
 		}
 	}
@@ -28,19 +26,6 @@ func TestServicesWithoutAnAddressAreCountedByReason(t *testing.T) {
 	c.remove(service("bad", 1))
 	c.reconcileNamed("bad")
 	want("after the malformed Service was deleted", 1, 0)
-}
-
-func TestProblemsAreCountedByKind(t *testing.T) {
-	c := newCluster(t, pool("blue", "nonsense"), tor(func(s *v1beta2.BGPPeerSpec) { s.BFDProfile = "none" }))
-	want := map[string]int{"IPAddressPool": 0, "L2Advertisement": 0, "BGPPeer": 0, "BGPAdvertisement": 0, "BFDProfile": 0, "Community": 0}
-	if diff := cmp.Diff(want, c.snapshots.problemMetrics()); diff != "" {
-		t.Errorf("before anything is read (-want +got):\n%s", diff)
-	}
-	c.readCluster()
-	want["IPAddressPool"], want["BGPPeer"] = 1, 1
-	if diff := cmp.Diff(want, c.snapshots.problemMetrics()); diff != "" {
-		t.Errorf("(-want +got):\n%s", diff)
-	}
 }
 
 func TestProcessedServicesAreCounted(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-kit/log"
+	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/report"
 )
 
@@ -29,25 +32,31 @@ func readyNodes(names ...string) (nodes []corev1.Node) {
 
 // speakerState returns the ConfigurationState of a speaker with one condition.
 func speakerState(node lb.NodeName, reason lb.Reason, message string) v1beta1.ConfigurationState {
-	state := v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{kube.LabelNodeName: string(node)}}}
+	state := v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Name: "speaker-" + string(node), Labels: map[string]string{kube.LabelNodeName: string(node)}}}
 	state.Status.Conditions = []metav1.Condition{{Type: string(reason), Message: message}}
 	return state
 }
 
-func snapshotOfNodes(nodes []corev1.Node, states ...v1beta1.ConfigurationState) *snapshot {
-	s := &snapshot{}
-	for i := range nodes {
-		s.objects.Nodes = append(s.objects.Nodes, kube.Node(&nodes[i]))
+func snapshotOfNodes(t *testing.T, nodes []corev1.Node, states ...v1beta1.ConfigurationState) *snapshot {
+	t.Helper()
+	c := newFakeCluster(t)
+	for _, node := range nodes {
+		c.create(&node)
 	}
-	s.addNodes(nodes, states, nil)
-	kube.AddReports(&s.objects.Surroundings, s.states, s.ready)
-	return s
+	for _, state := range states {
+		c.create(&state)
+	}
+	source := newSnapshots(snapshotOptions{Logger: log.NewNopLogger(), Cache: c.api, API: c.api, Metrics: metrics.NewClient(prometheus.NewRegistry())})
+	if err := source.read(t.Context(), true); err != nil {
+		t.Fatal(err)
+	}
+	return source.Latest()
 }
 
 func TestANodeWithoutASpeakerIsNoWitness(t *testing.T) {
 	var health nodeHealth
 	nodes, now := readyNodes("a", "b", "tainted"), time.Now()
-	s := snapshotOfNodes(nodes, speakerState("a", lb.SilentNodes, ""), speakerState("b", lb.SilentNodes, ""))
+	s := snapshotOfNodes(t, nodes, speakerState("a", lb.SilentNodes, ""), speakerState("b", lb.SilentNodes, ""))
 	afterWordOfA := func(at time.Time, word ...lb.Silence) map[lb.NodeName]ipam.Trouble {
 		health.verdict = deadpods.Judge(readyAmong(nodes), s.objects.Roster(), map[lb.NodeName][]lb.Silence{"a": word, "b": nil})
 		troubles, _ := health.observe(s, at)
@@ -84,8 +93,7 @@ func TestAllProgramsAgreeWhichNodesTakePart(t *testing.T) {
 				Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: "True"}}},
 			})
 		}
-		s := snapshotOfNodes(nodes, states...)
-		s.addPlanner(nil)
+		s := snapshotOfNodes(t, nodes, states...)
 		troubles, _ := new(nodeHealth).observe(s, time.Now())
 		speaker := plan.NewView(lb.Config{}, s.objects.Nodes, nil)
 		speaker.Speakers, speaker.IgnoreExcludeLabel = running, flag

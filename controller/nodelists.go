@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"maps"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -92,9 +91,4 @@ func (s *services) setNodeList(want *corev1.Service, read lb.Service, d lb.Decis
 	kube.SetNodeAddresses(want, list.Addresses, d.Pool)
 	kube.SetConditions(want, assigned, reachable, kube.Condition{Type: kube.AddressConflict})
 	return true
-}
-
-// usesNodes reports whether a pool has nodeAddresses.
-func (s *snapshot) usesNodes() bool {
-	return slices.ContainsFunc(s.config.Pools, func(p lb.Pool) bool { return p.Nodes != nil })
 }

@@ -51,7 +51,7 @@ func newNodeCluster(t *testing.T, objects ...client.Object) (*cluster, *endpoint
 	}
 	c := newCluster(t, append(objects, nodes)...)
 	endpoints := &endpointsAPI{WithWatch: c.api}
-	c.lists.api = endpoints
+	c.controller.lists.api = endpoints
 	return c, endpoints
 }
 

@@ -9,15 +9,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-kit/log"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/herald-lb/herald/internal/controller/leader"
 	"github.com/herald-lb/herald/internal/controller/webhook"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/process"
 )
-
-type logger = log.Logger
 
 const (
 	webhookEnabled  = "enabled"
@@ -87,4 +85,9 @@ func parseOptions(args []string) (options, error) {
 		return o, errors.New("--ml-secret-name requires --deployment (or METALLB_DEPLOYMENT)")
 	}
 	return o, errors.Join(o.lease.Check(), o.Complete())
+}
+
+// pod returns the name of this replica's pod.
+func (o options) pod() types.NamespacedName {
+	return types.NamespacedName{Namespace: o.Namespace, Name: o.PodName}
 }

@@ -19,7 +19,7 @@ const conditionEstablished = "Established"
 
 // reportedProblems returns the problems and notices that speakers report about a peer. The controller cannot find all of these problems itself,
 // because only speakers read the peer's Secret.
-func (s *snapshot) reportedProblems(peer lb.PeerName) (problems, notices []string) {
+func reportedProblems(s *snapshot, peer lb.PeerName) (problems, notices []string) {
 	for node, session := range s.sessions[peer] {
 		if s.ready[node] && session.Problem != "" {
 			problems = append(problems, session.Problem)
@@ -33,7 +33,7 @@ func (s *snapshot) reportedProblems(peer lb.PeerName) (problems, notices []strin
 
 // sessionNodes returns the nodes that a peer selects and that run a speaker. The selection comes from the last valid version of the
 // peer. If there is no valid version, the selection comes from the current object.
-func (s *snapshot) sessionNodes(peer *v1beta2.BGPPeer) []lb.NodeName {
+func sessionNodes(s *snapshot, peer *v1beta2.BGPPeer) []lb.NodeName {
 	nodes := s.objects.SelectedNodes(lb.ObjectRef{Kind: "BGPPeer", Namespace: peer.Namespace, Name: peer.Name})
 	if i := slices.IndexFunc(s.config.Peers, func(p lb.Peer) bool { return string(p.Name) == peer.Name }); i >= 0 {
 		nodes = slices.Clone(s.config.Peers[i].Nodes)
@@ -42,9 +42,9 @@ func (s *snapshot) sessionNodes(peer *v1beta2.BGPPeer) []lb.NodeName {
 }
 
 // describeSessions sets the status of a peer from the sessions of all nodes and from the peer's problems.
-func (s *snapshot) describeSessions(peer *v1beta2.BGPPeer, problems []string) {
-	nodes := s.sessionNodes(peer)
-	down := s.downSessions(lb.PeerName(peer.Name), nodes)
+func describeSessions(s *snapshot, peer *v1beta2.BGPPeer, problems []string) {
+	nodes := sessionNodes(s, peer)
+	down := downSessions(s, lb.PeerName(peer.Name), nodes)
 	count := fmt.Sprintf("%d/%d", len(nodes)-len(down), len(nodes))
 	if len(nodes) == 0 {
 		down = []downSession{{reason: lb.NoSpeaker, text: "no selected node runs a speaker"}}
@@ -53,7 +53,7 @@ func (s *snapshot) describeSessions(peer *v1beta2.BGPPeer, problems []string) {
 
 	c := kube.Condition{
 		Type: conditionEstablished, Status: metav1.ConditionTrue, Reason: lb.SessionEstablished,
-		Message: count + " sessions are established" + listSessions(append(down, s.staleSessions(lb.PeerName(peer.Name))...)),
+		Message: count + " sessions are established" + listSessions(append(down, staleSessions(s, lb.PeerName(peer.Name))...)),
 	}
 	if len(down) > 0 {
 		c.Status, c.Reason = metav1.ConditionFalse, down[0].reason
@@ -76,7 +76,7 @@ func (d downSession) String() string {
 func oneLine(text string) string { return strings.ReplaceAll(text, "\n", "; ") }
 
 // downSessions returns those sessions of a peer that do not count as established. The most informative session comes first.
-func (s *snapshot) downSessions(peer lb.PeerName, nodes []lb.NodeName) []downSession {
+func downSessions(s *snapshot, peer lb.PeerName, nodes []lb.NodeName) []downSession {
 	var down []downSession
 	for _, node := range nodes {
 		session, reported := s.sessions[peer][node]
@@ -101,7 +101,7 @@ func (s *snapshot) downSessions(peer lb.PeerName, nodes []lb.NodeName) []downSes
 }
 
 // staleSessions returns the sessions that were reported by nodes which no longer exist.
-func (s *snapshot) staleSessions(peer lb.PeerName) []downSession {
+func staleSessions(s *snapshot, peer lb.PeerName) []downSession {
 	var stale []downSession
 	for _, node := range slices.Sorted(maps.Keys(s.sessions[peer])) {
 		if _, exists := s.ready[node]; !exists {

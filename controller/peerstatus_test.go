@@ -67,10 +67,10 @@ func TestTheStatusOfAPeerShowsItsSessions(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			peer := &v1beta2.BGPPeer{ObjectMeta: metav1.ObjectMeta{Name: "tor", Generation: 7}}
-			s := snapshot{ready: tc.ready, sessions: map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus{"tor": tc.reported}}
+			s := &snapshot{ready: tc.ready, sessions: map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus{"tor": tc.reported}}
 			s.config.Peers = []lb.Peer{{Name: "tor", Nodes: tc.nodes}}
 			s.speakers = map[lb.NodeName]bool{"a": true, "b": true, "c": true, "d": true}
-			s.describeSessions(peer, tc.problems)
+			describeSessions(s, peer, tc.problems)
 			c := meta.FindStatusCondition(peer.Status.Conditions, "Established")
 			want := metav1.Condition{
 				Type: "Established", Status: metav1.ConditionFalse, ObservedGeneration: 7,
@@ -89,8 +89,8 @@ func TestTheStatusOfAPeerShowsItsSessions(t *testing.T) {
 func TestTheConditionOfAValidPeerShowsNotices(t *testing.T) {
 	peer, noticed := &v1beta2.BGPPeer{ObjectMeta: metav1.ObjectMeta{Name: "tor"}}, up
 	noticed.Notice = "the trailing newline of the password is ignored"
-	s := snapshot{ready: map[lb.NodeName]bool{"a": true, "b": true}, sessions: map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus{"tor": {"a": noticed, "b": noticed}}}
-	s.setConditions(lb.ObjectRef{Kind: "BGPPeer", Name: "tor"}, peer)
+	s := &snapshot{ready: map[lb.NodeName]bool{"a": true, "b": true}, sessions: map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus{"tor": {"a": noticed, "b": noticed}}}
+	setConditions(s, lb.ObjectRef{Kind: "BGPPeer", Name: "tor"}, peer)
 	if c := meta.FindStatusCondition(peer.Status.Conditions, "Valid"); c.Status != metav1.ConditionTrue || c.Message != noticed.Notice {
 		t.Errorf("condition %+v", c)
 	}

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/kube"
@@ -28,10 +29,11 @@ type podPolicy struct {
 	changed wake.Signal
 }
 
-func newPodPolicy(api client.Client, o options) *podPolicy {
+// newPodPolicy returns a PodPolicy. "own" is the pod of this replica, with which the reports test the policy. Without a name, they test nothing.
+func newPodPolicy(api client.Client, own types.NamespacedName) *podPolicy {
 	p := &podPolicy{api: api, changed: wake.New()}
-	if o.removeDeadPods && o.PodName != "" {
-		p.own = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: o.PodName}}
+	if own.Name != "" {
+		p.own = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: own.Namespace, Name: own.Name}}
 	}
 	return p
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 func TestAWaitingServiceGetsAnAddressWhenThePoolGrows(t *testing.T) {
@@ -57,10 +60,10 @@ func TestPoolStatusesAreWrittenOnlyOnChanges(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.9", "2001:db8::/126"), pool("bad", "nonsense"), service("web", 0))
 	c.reconcileNamed("web")
 	c.wantWrites(1)
-	c.snapshots.complete = false // with an incomplete snapshot, the controller writes no conditions of pools
+	c.incomplete = true // with an incomplete snapshot, the controller writes no conditions of pools
 	for range 2 {
 		c.readCluster()
-		if err := c.reporter.write(t.Context(), c.snapshots.latest.Load()); err != nil {
+		if err := c.reporter.write(t.Context(), c.snapshots.Latest()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -85,7 +88,7 @@ func TestAServiceWaitsUntilChangedPoolsAreRead(t *testing.T) {
 	c.snapshots.note(old, nil)
 	c.create(pool("new", "198.51.100.0/24"))
 	c.create(service("late", 1))
-	if wait, err := c.reconcile(t.Context(), kube.Key(service("late", 1))); wait == 0 || err != nil {
+	if wait, err := c.controller.reconcile(t.Context(), kube.Key(service("late", 1))); wait == 0 || err != nil {
 		t.Errorf("the Service was reconciled with outdated pools: wait %s, error %v", wait, err)
 	}
 	c.wantStatuses(map[string]string{"late": ""})
@@ -100,7 +103,7 @@ func TestARangeCanMoveToAnotherPoolInTwoSteps(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newCluster(t, pool("blue", "192.0.2.0/28", "198.51.100.0/24"), pool("green", "203.0.113.0/24"),
 					service("web", 0), service("choosy", 1, annotated("metallb.io/address-pool", "blue")))
-				c.allocator.grace = time.Minute
+				c.restartWith(allocatorOptions{Grace: time.Minute})
 				stop := c.lead()
 				time.Sleep(2 * time.Minute)
 				c.reconcileNamed("web", "choosy")
@@ -128,7 +131,7 @@ func TestARangeCanMoveToAnotherPoolInTwoSteps(t *testing.T) {
 func TestAServiceLosesARemovedAddressAfterTheGracePeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, pool("blue", "192.0.2.1/32"), service("web", 0))
-		c.allocator.grace = time.Minute
+		c.restartWith(allocatorOptions{Grace: time.Minute})
 		defer c.lead()()
 		time.Sleep(2 * time.Minute)
 		c.reconcileNamed("web")
@@ -214,6 +217,49 @@ func TestOnlyChangesOfPoolsAndNamespacesDelayAddresses(t *testing.T) {
 				c.reconcileNamed("web")
 				c.wantStatuses(map[string]string{"web": tc.want})
 			})
+		})
+	}
+}
+
+func TestNoAddressIsAssignedWhileThatOfTheAPIServerIsUnknown(t *testing.T) {
+	for name, tc := range map[string]struct {
+		listError             error
+		unwatched, off, waits bool
+	}{
+		"all permissions":    {},
+		"no list":            {listError: ErrNoRole, waits: true},
+		"no answer":          {listError: errors.New("connection refused"), waits: true},
+		"no watch":           {unwatched: true, waits: true},
+		"turned off by flag": {listError: ErrNoRole, unwatched: true, off: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.9"), service("old", 0, holding("192.0.2.1", "blue")),
+				service("new", 1), service("asks", 2, annotated("metallb.io/loadBalancerIPs", "192.0.2.7")))
+			c.protectAPIAddress = !tc.off
+			c.restart()
+			c.podListError = tc.listError
+			c.snapshots.setUnwatched(tc.unwatched)
+			c.reconcileNamed("old", "new", "asks")
+			for _, name := range []string{"new", "asks"} {
+				status := c.service(name).Status
+				if waits := len(status.LoadBalancer.Ingress) == 0; waits != tc.waits {
+					t.Errorf("Service %s has the status %v, want it to wait: %t", name, &status, tc.waits)
+				}
+			}
+			events := strings.Join(c.newEvents(), "\n")
+			if explained := strings.Count(events, lb.APIAddressUnknown) == 2; explained != tc.waits {
+				t.Errorf("events:\n%s", events)
+			}
+			if got := c.statuses()["old"]; got != "192.0.2.1 blue" {
+				t.Errorf("the old Service has %q", got)
+			}
+
+			c.podListError = nil
+			c.snapshots.setUnwatched(false)
+			c.snapshots.lookAgain()
+			c.lookAtPools()
+			c.settle()
+			c.wantStatuses(map[string]string{"old": "192.0.2.1 blue", "new": "192.0.2.2 blue", "asks": "192.0.2.7 blue"})
 		})
 	}
 }

@@ -58,7 +58,7 @@ func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (_ 
 		existing.ResourceVersion = *newest
 		existing.Items, err = s.readPools(ctx, loaded)
 	} else {
-		err = s.stored.List(ctx, &existing, client.InNamespace(s.snapshots.namespace))
+		err = s.stored.List(ctx, &existing, client.InNamespace(s.namespace))
 	}
 	if err != nil {
 		return 0, fmt.Errorf("read IPAddressPools: %w", err)

@@ -30,7 +30,7 @@ func TestReadsByNameFindAnOutdatedPool(t *testing.T) {
 			c := newCluster(t, blue)
 			c.lookAtPools()
 			lists := 0
-			c.stored = interceptor.NewClient(c.api, interceptor.Funcs{
+			c.controller.stored = interceptor.NewClient(c.api, interceptor.Funcs{
 				List: func(ctx context.Context, api client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
 					lists++
 					return api.List(ctx, list, opts...)
@@ -45,15 +45,15 @@ func TestReadsByNameFindAnOutdatedPool(t *testing.T) {
 			}
 			svc := service("web", 0)
 			svc.ResourceVersion = "5000"
-			c.serviceChanged(nil, svc)
-			c.poolCheck.listed = time.Now().Add(time.Hour) // a slow machine must not make the list old
-			if wait, err := c.awaitOlderPools(t.Context(), svc); wait != tc.wait || err != nil || lists != 0 {
+			c.controller.serviceChanged(nil, svc)
+			c.controller.poolCheck.listed = time.Now().Add(time.Hour) // a slow machine must not make the list old
+			if wait, err := c.controller.awaitOlderPools(t.Context(), svc); wait != tc.wait || err != nil || lists != 0 {
 				t.Errorf("wait %s, error %v, %d lists; want a wait of %s and no list", wait, err, lists, tc.wait)
 			}
 
 			svc.ResourceVersion = "5001"
-			c.poolCheck.listed = time.Now().Add(-listLife)
-			if _, err := c.awaitOlderPools(t.Context(), svc); err != nil || lists != 1 {
+			c.controller.poolCheck.listed = time.Now().Add(-listLife)
+			if _, err := c.controller.awaitOlderPools(t.Context(), svc); err != nil || lists != 1 {
 				t.Errorf("error %v and %d lists after the last list has expired, want 1 list", err, lists)
 			}
 		})

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -39,11 +40,11 @@ var (
 // prober has the speakers probe the addresses that the allocator is about to hand out, and those in quarantine. It runs on the leader, and
 // has one request under way at a time.
 type prober struct {
-	logger logger
+	logger log.Logger
 	// send passes a request to the speaker of a node.
 	send      func(context.Context, lb.NodeName, lb.ProbeRequest) error
 	events    kube.Recorder
-	snapshots *snapshots
+	survey    *survey
 	allocator *allocator
 	// answered signals a new result, and "progressed" a sign that a speaker works on the current request.
 	answered, progressed wake.Signal
@@ -60,55 +61,32 @@ type prober struct {
 	proxies map[string]bool
 }
 
-func newProber(l logger, c client.Client, events kube.Recorder, s *snapshots, a *allocator) *prober {
-	p := &prober{
-		logger: l, events: events, snapshots: s, allocator: a, answered: wake.New(), progressed: wake.New(),
-		lastID: uint64(time.Now().UnixMilli()),
+// proberOptions are the dependencies of a [Prober].
+type proberOptions struct {
+	Logger log.Logger
+	// Client writes the requests into the ConfigurationStates in Namespace.
+	Client    client.Client
+	Namespace string
+	Events    kube.Recorder
+	Survey    *survey
+	Allocator *allocator
+}
+
+// newProber returns a Prober. The caller passes each ConfigurationState to StateChanged, and calls SnapshotTaken after each snapshot.
+func newProber(o proberOptions) *prober {
+	id := uint64(time.Now().UnixMilli())
+	return &prober{
+		logger: o.Logger, events: o.Events, survey: o.Survey, allocator: o.Allocator, answered: wake.New(), progressed: wake.New(),
+		firstID: id + 1, lastID: id,
 		silent: map[lb.NodeName]time.Time{}, proxies: map[string]bool{},
+		send: func(ctx context.Context, node lb.NodeName, request lb.ProbeRequest) error {
+			return kube.RequestProbe(ctx, o.Client, o.Namespace, node, o.Survey.current().states[node], request)
+		},
 	}
-	p.firstID = p.lastID + 1
-	p.send = func(ctx context.Context, node lb.NodeName, request lb.ProbeRequest) error {
-		return kube.RequestProbe(ctx, c, s.namespace, node, s.reportOf(node), request)
-	}
-	a.ipam.SetProbing(p.possible)
-	s.subscribers, s.reported = append(s.subscribers, a.needsProbes.Notify), p.stateChanged
-	return p
 }
 
-// possible reports whether a Service should wait for the probe of an address.
-func (p *prober) possible(a netip.Addr) bool {
-	latest := p.snapshots.latest.Load()
-	return latest.awaitsAdvertisement(a) || len(p.speakersFor(latest, a, 1)) > 0
-}
-
-// awaitsAdvertisement reports whether an address is in a new pool that no advertisement selects yet, or whose ranges the speakers do not know yet.
-func (s *snapshot) awaitsAdvertisement(a netip.Addr) bool {
-	pool := s.view.PoolOf(lb.Service{}, a)
-	if len(s.probers) == 0 || time.Since(s.poolsSeen[pool]) >= newPoolWait {
-		return false
-	}
-	return hasUnstoredNetwork(*s.config.Pool(pool)) ||
-		!s.usesLayer2(pool) && !slices.ContainsFunc(s.config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) })
-}
-
-func (s *snapshot) usesLayer2(pool lb.PoolName) bool {
-	return slices.ContainsFunc(s.config.L2Advertisements, func(ad lb.L2Advertisement) bool { return slices.Contains(ad.Pools, pool) })
-}
-
-// speakersFor returns up to "limit" speakers that can probe an address, sorted by name.
-func (p *prober) speakersFor(latest *snapshot, a netip.Addr, limit int) (nodes []lb.NodeName) {
-	if len(latest.probers) == 0 {
-		return nil
-	}
-	for node := range latest.planner.Probers(a) {
-		if latest.probers[node] {
-			if nodes = append(nodes, node); len(nodes) == limit {
-				break
-			}
-		}
-	}
-	return nodes
-}
+// SnapshotTaken makes the prober look at the waiting addresses again. It does not block.
+func (p *prober) SnapshotTaken() { p.allocator.needsProbes.Notify() }
 
 // stateChanged takes the results of the speakers. It does not wait for a snapshot.
 func (p *prober) stateChanged(state *v1beta1.ConfigurationState) {
@@ -157,7 +135,7 @@ func (p *prober) Start(ctx context.Context) error {
 
 // probeNext sends one request and waits for its result. It returns when it has more to do, or the zero time.
 func (p *prober) probeNext(ctx context.Context) (next time.Time) {
-	latest := p.snapshots.latest.Load()
+	latest := p.survey.current()
 	var awaited, due []netip.Addr
 	p.allocator.change(func(a *ipam.Allocator) {
 		due, _ = a.Recheck()
@@ -168,7 +146,7 @@ func (p *prober) probeNext(ctx context.Context) (next time.Time) {
 	if batch != nil {
 		p.allocator.change(func(a *ipam.Allocator) { request = a.Request(batch) })
 		request.Addresses = slices.DeleteFunc(request.Addresses, func(a netip.Addr) bool {
-			return !slices.Contains(batch, a) && !slices.Equal(p.speakersFor(latest, a, len(latest.probers)), speakers)
+			return !slices.Contains(batch, a) && !slices.Equal(latest.speakersFor(a, len(latest.probers)), speakers)
 		})
 	} else {
 		var dueLater bool
@@ -195,13 +173,13 @@ func (p *prober) probeNext(ctx context.Context) (next time.Time) {
 
 // choose returns up to "limit" addresses that the same speakers can probe. "later" means that other addresses wait for an advertisement. It settles
 // the addresses that no speaker can probe.
-func (p *prober) choose(latest *snapshot, addresses []netip.Addr, limit int) (batch []netip.Addr, speakers []lb.NodeName, later bool) {
+func (p *prober) choose(latest *findings, addresses []netip.Addr, limit int) (batch []netip.Addr, speakers []lb.NodeName, later bool) {
 	var unprobed, withoutLayer2 []netip.Addr
 	for _, a := range addresses {
 		if len(batch) == limit {
 			break
 		}
-		switch nodes := p.speakersFor(latest, a, len(latest.probers)); {
+		switch nodes := latest.speakersFor(a, len(latest.probers)); {
 		case latest.awaitsAdvertisement(a):
 			later = true
 		case nodes == nil && latest.usesLayer2(latest.view.PoolOf(lb.Service{}, a)):
@@ -289,7 +267,7 @@ func (p *prober) servicesWait() (waits bool) {
 }
 
 // reportSilence handles a request that no speaker has answered. The next round repeats it.
-func (p *prober) reportSilence(latest *snapshot, request lb.ProbeRequest, speakers []lb.NodeName) {
+func (p *prober) reportSilence(latest *findings, request lb.ProbeRequest, speakers []lb.NodeName) {
 	var isNew bool
 	p.allocator.use(func(a *ipam.Allocator) { isNew = a.Unanswered(request.Addresses) })
 	if !isNew {
@@ -305,7 +283,7 @@ func (p *prober) reportSilence(latest *snapshot, request lb.ProbeRequest, speake
 func (p *prober) record(probed []netip.Addr, result lb.ProbeResult) {
 	var added []lb.Conflict
 	p.allocator.use(func(a *ipam.Allocator) { added = a.Probed(probed, result.Used) })
-	latest := p.snapshots.latest.Load()
+	latest := p.survey.current()
 	if len(added) > 0 {
 		level.Info(p.logger).Log("msg", "addresses quarantined", "detail", lb.JoinNames(added))
 		p.warn(latest, added[0].Address, lb.Quarantine, "other machines use addresses, so Herald does not assign them: "+lb.JoinNames(added))
@@ -319,7 +297,7 @@ func (p *prober) record(probed []netip.Addr, result lb.ProbeResult) {
 }
 
 // warn records an event on the pool of an address.
-func (p *prober) warn(latest *snapshot, a netip.Addr, reason lb.Reason, message string) {
+func (p *prober) warn(latest *findings, a netip.Addr, reason lb.Reason, message string) {
 	name := latest.view.PoolOf(lb.Service{}, a)
 	if i := slices.IndexFunc(latest.objects.Pools, func(o v1beta1.IPAddressPool) bool { return o.Name == string(name) }); i >= 0 {
 		p.events.Warning(&latest.objects.Pools[i], reason, message)

@@ -30,7 +30,7 @@ func TestTheControllerWaitsForASpeakerThatReportsProgress(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			api := fake.NewClientBuilder().WithScheme(kube.Scheme()).Build()
-			p := newProber(log.NewNopLogger(), api, nil, &snapshots{}, newAllocator(nil, nil))
+			p := newProber(proberOptions{Logger: log.NewNopLogger(), Client: api, Survey: &survey{}, Allocator: newAllocator(allocatorOptions{})})
 			id := p.lastID + 1
 			answer := func(r lb.ProbeResult) {
 				p.stateChanged(&v1beta1.ConfigurationState{Status: v1beta1.ConfigurationStateStatus{Node: report.Encode(report.Node{Probe: &r}, "")}})

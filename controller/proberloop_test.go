@@ -24,6 +24,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/report"
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
@@ -35,6 +36,7 @@ type network struct {
 	api       client.Client
 	snapshots *snapshots
 	allocator *allocator
+	survey    *survey
 	prober    *prober
 
 	mu sync.Mutex
@@ -55,10 +57,14 @@ func newNetwork(t *testing.T, objects ...client.Object) *network {
 		objects = append(objects, node, stateWith(name, "no request yet"))
 	}
 	n := &network{t: t, api: fake.NewClientBuilder().WithScheme(kube.Scheme()).WithObjects(objects...).Build()}
-	n.snapshots = newSnapshots(log.NewNopLogger(), apiCache{api: n.api}, n.api, metrics.NewClient(prometheus.NewRegistry()), "metallb-system")
-	n.snapshots.complete = true
-	n.allocator = newAllocator(func(lb.ServiceKey) {}, func() {})
-	n.prober = newProber(log.NewNopLogger(), n.api, n, n.snapshots, n.allocator)
+	n.snapshots = newSnapshots(snapshotOptions{
+		Logger: log.NewNopLogger(), Cache: n.api, API: n.api, Metrics: metrics.NewClient(prometheus.NewRegistry()), Namespace: "metallb-system",
+	})
+	n.survey = &survey{}
+	n.allocator = newAllocator(allocatorOptions{Quarantine: ipam.DefaultQuarantineTime, CanProbe: n.survey.CanProbe})
+	n.prober = newProber(proberOptions{Logger: log.NewNopLogger(), Events: n, Survey: n.survey, Allocator: n.allocator})
+	n.snapshots.BeforePublishing(n.survey.Observe)
+	n.snapshots.Subscribe(n.prober.SnapshotTaken)
 	n.prober.send = n.answer
 	n.load()
 	go func() { _ = n.prober.Start(t.Context()) }()
@@ -90,10 +96,10 @@ func overLayer2() client.Object {
 // load takes a snapshot, and gives its pools to the allocator.
 func (n *network) load() {
 	n.t.Helper()
-	if err := n.snapshots.read(n.t.Context()); err != nil {
+	if err := n.snapshots.read(n.t.Context(), true); err != nil {
 		n.t.Fatal(err)
 	}
-	latest := n.snapshots.latest.Load()
+	latest := n.snapshots.Latest()
 	if outdated, _ := n.allocator.prepare(latest.config, nil); outdated {
 		n.allocator.load(latest.config, nil, nil)
 	}
@@ -268,5 +274,22 @@ func TestAPoolWithoutLayer2IsNotProbed(t *testing.T) {
 		n.wantAddress("web", 2*newPoolWait, "192.0.2.10")
 		n.wantAddress("api", 0, "192.0.2.11")
 		n.wantAsked()
+	})
+}
+
+func TestAConflictWithANodeIsLeftToItsOwnSpeaker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork(t)
+		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "c"}}
+		node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: "True"}}
+		n.create(node)
+		foreign := lb.Conflict{Address: netip.MustParseAddr("192.0.2.10"), MAC: stranger}
+		own := lb.Conflict{Address: netip.MustParseAddr("192.0.2.11"), MAC: stranger, Node: "b"}
+		state := stateWith("c", "")
+		state.Status.Node = report.Encode(report.Node{Probe: &lb.ProbeResult{}, Conflicts: []lb.Conflict{foreign, own}}, "")
+		n.create(state)
+		if got := n.survey.Conflicts(); len(got) != 1 || got[foreign.Address] != foreign {
+			t.Errorf("conflicts %v, want only %v", got, foreign)
+		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/go-kit/log"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -40,9 +41,7 @@ func TestConditionsAreRemovedOnlyWhenMetalLBTakesOver(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			web, other := service("web", ""), service("other", "example.com/lb")
 			api := fake.NewClientBuilder().WithStatusSubresource(web).WithObjects(controller("self", herald), test.successor, web, other).Build()
-			o := options{}
-			o.Namespace, o.PodName = "metallb-system", "self"
-			retire(api, log.NewNopLogger(), o)
+			retire(api, log.NewNopLogger(), types.NamespacedName{Namespace: "metallb-system", Name: "self"}, "")
 			for svc, want := range map[*corev1.Service]int{web: test.want, other: 3} {
 				if err := api.Get(t.Context(), client.ObjectKeyFromObject(svc), svc); err != nil {
 					t.Fatal(err)

@@ -145,10 +145,8 @@ func TestANewLeaderKeepsAddressesAfterAnotherProgramReplacedTheWholeStatus(t *te
 			c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.2"), service("first", 1), service("web", 2))
 			c.reconcileNamed("first", "web")
 			c.create(service("waits", 0))
-			c.restart()
-			c.stored = c.client // this client adds managed fields
-			c.allocator.grace = time.Minute
-			c.allocator.ipam.SetReuseDelay(5 * time.Minute)
+			c.restartWith(allocatorOptions{Grace: time.Minute, ReuseDelay: 5 * time.Minute})
+			c.controller.stored = c.controller.client // this client adds managed fields
 			replace := client.RawPatch(types.MergePatchType, []byte(`{"status":{"conditions":null,"loadBalancer":{"ingress":`+ingress+`}}}`))
 			for range 2 {
 				before := c.service("web")
@@ -158,7 +156,7 @@ func TestANewLeaderKeepsAddressesAfterAnotherProgramReplacedTheWholeStatus(t *te
 				after := c.service("web")
 				recordRival(before)
 				recordRival(after)
-				c.serviceChanged(before, after)
+				c.controller.serviceChanged(before, after)
 			}
 			c.reconcileNamed("waits", "web")
 			c.wantStatuses(map[string]string{"first": "192.0.2.1 blue", "web": "192.0.2.2 blue", "waits": ""})

@@ -35,8 +35,8 @@ const (
 	lastRecheck  = 10 * time.Minute
 )
 
-// announcers tracks which nodes announce which Services. The method [announcers.Of] returns false until the reports of all speakers have been read.
-type announcers interface {
+// Announcers tracks which nodes announce which Services. The method Of returns false until the reports of all speakers have been read.
+type Announcers interface {
 	Start(ctx context.Context, changed func(lb.ServiceKey), synced func())
 	Of(key lb.ServiceKey) ([]kube.Announcer, bool)
 }
@@ -103,7 +103,7 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 	if announced.Type != "" {
 		s.reports.announced(svc, announced, shown)
 	}
-	if planner := s.snapshots.latest.Load().planner; planner != nil {
+	if planner := s.snapshots.Latest().planner; planner != nil {
 		s.reports.reportAggregation(svc, planner.ExplainAggregation(read))
 	}
 	return again, nil
@@ -116,11 +116,11 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 		return notAnnounced(withoutAddress), 0, nil
 	}
 	by, known := s.announcers.Of(read.Key)
-	latest := s.snapshots.latest.Load()
+	latest := s.snapshots.Latest()
 	if latest.planner == nil || !known {
 		return now, 0, nil
 	}
-	now = latest.announcedBy(by, read.Addresses)
+	now = announcedBy(latest, by, read.Addresses)
 	if now.Status != metav1.ConditionTrue && meta.IsStatusConditionTrue(svc.Status.Conditions, kube.Announced) {
 		// While an address moves to another node, there may be no announcer for a moment.
 		if s.unannounced[read.Key].IsZero() {
@@ -175,7 +175,7 @@ func (s *services) predict(svc *corev1.Service, read lb.Service, d lb.Decision) 
 	if len(d.Addresses) == 0 {
 		return []kube.Condition{address, notAnnounced(withoutAddress)}
 	}
-	if planner := s.snapshots.latest.Load().planner; planner != nil {
+	if planner := s.snapshots.Latest().planner; planner != nil {
 		read.Addresses, read.Pool = d.Addresses, d.Pool
 		if why := planner.ExplainUnannounceable(read); why.Reason != "" && why.Reason != lb.NoPool {
 			s.reports.update(svc, func(r *serviceReport) { r.unannounced = predicted })
@@ -215,14 +215,14 @@ func notAnnounced(why plan.Unannounced) kube.Condition {
 var withoutAddress = plan.Unannounced{Reason: lb.NoAddress, Message: "the Service has no address"}
 
 // announcedBy returns the condition Announced of a Service with these addresses, based on the reports of its announcers.
-func (s *snapshot) announcedBy(by []kube.Announcer, addresses []netip.Addr) kube.Condition {
+func announcedBy(s *snapshot, by []kube.Announcer, addresses []netip.Addr) kube.Condition {
 	ready := slices.DeleteFunc(slices.Clone(by), func(a kube.Announcer) bool { return !s.ready[a.Node] })
 	c := kube.Condition{Type: kube.Announced, Status: metav1.ConditionTrue, Reason: lb.Announced, Message: kube.DescribeAnnouncers(ready)}
 	if len(ready) == 0 {
 		c.Status, c.Reason, c.Message = metav1.ConditionUnknown, lb.NodeNotReady, "last reported announcers are NotReady: "+kube.DescribeAnnouncers(by)
-	} else if down := s.allDown(ready, netip.Addr{}); down != "" {
+	} else if down := allDown(s, ready, netip.Addr{}); down != "" {
 		c.Status, c.Reason, c.Message = metav1.ConditionFalse, lb.SessionsDown, c.Message+"; no session is established: "+down
-	} else if without := s.withoutSession(ready, addresses); len(without) > 0 && len(without) == len(addresses) {
+	} else if without := withoutSession(s, ready, addresses); len(without) > 0 && len(without) == len(addresses) {
 		c.Status, c.Reason, c.Message = metav1.ConditionFalse, lb.SessionsDown, c.Message+"; "+strings.Join(without, "; ")
 	} else if missing := append(unannouncedBy(ready), without...); len(missing) > 0 {
 		c.Reason, c.Message = lb.PartlyAnnounced, c.Message+"; "+strings.Join(missing, "; ")
@@ -241,9 +241,9 @@ func unannouncedBy(all []kube.Announcer) (texts []string) {
 }
 
 // withoutSession describes the addresses that no session advertises.
-func (s *snapshot) withoutSession(by []kube.Announcer, addresses []netip.Addr) (texts []string) {
+func withoutSession(s *snapshot, by []kube.Announcer, addresses []netip.Addr) (texts []string) {
 	for _, a := range addresses {
-		if down := s.allDown(by, a); down != "" {
+		if down := allDown(s, by, a); down != "" {
 			texts = append(texts, fmt.Sprintf("%s is not announced: no session carries its route: %s", a, down))
 		}
 	}
@@ -252,7 +252,7 @@ func (s *snapshot) withoutSession(by []kube.Announcer, addresses []netip.Addr) (
 
 // allDown lists the sessions that should advertise an address but do not. It returns "" if any session advertises the address, or if a node
 // announces the address over layer 2. The zero address stands for the whole Service: allDown then returns "" if any session is established.
-func (s *snapshot) allDown(by []kube.Announcer, address netip.Addr) string {
+func allDown(s *snapshot, by []kube.Announcer, address netip.Addr) string {
 	var down []string
 	for _, a := range by {
 		if len(a.Peers) == 0 && !a.Skips(address) {

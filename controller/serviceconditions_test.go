@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -12,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/flowcontrol"
 
@@ -37,7 +39,7 @@ func whileLeading(t *testing.T, test func(t *testing.T, c *cluster)) {
 func (c *cluster) announce(by ...kube.Announcer) {
 	synctest.Wait() // after this call, the controller is idle and does not read c.announced
 	c.announced["web"] = by
-	c.enqueueConditions(lb.ServiceKey{Namespace: "default", Name: "web"})
+	c.controller.enqueueConditions(lb.ServiceKey{Namespace: "default", Name: "web"})
 }
 
 // createAnnounced creates the Service "web", which node-a announces.
@@ -265,7 +267,7 @@ func TestAFailedWriteOfConditionsIsRetried(t *testing.T) {
 		c.announce(nodeA)
 		c.pause()
 		c.refuseWrites(nil)
-		c.enqueueConditions(allServices)
+		c.controller.enqueueConditions(allServices)
 		c.pause()
 		c.wantConditions("web", fromBlue, onNodeA)
 	})
@@ -298,7 +300,7 @@ func TestOnlyTheAssignmentReportsAFailure(t *testing.T) {
 	c.lookAtPools()
 	c.create(service("late", 1))
 	c.newEvents()
-	updates := &conditions{c.services, flowcontrol.NewTokenBucketRateLimiter(conditionsPace, conditionsBurst), map[lb.ServiceKey]time.Time{}}
+	updates := &conditions{c.controller, flowcontrol.NewTokenBucketRateLimiter(conditionsPace, conditionsBurst), map[lb.ServiceKey]time.Time{}}
 	if _, err := updates.update(t.Context(), lb.ServiceKey{Namespace: "default", Name: "late"}); err != nil {
 		t.Fatal(err)
 	}
@@ -307,4 +309,20 @@ func TestOnlyTheAssignmentReportsAFailure(t *testing.T) {
 	if events := c.newEvents(); len(events) != 1 {
 		t.Errorf("events: %q, want one about the missing address", events)
 	}
+}
+
+func TestAConflictIsAConditionWhileItLasts(t *testing.T) {
+	whileLeading(t, func(t *testing.T, c *cluster) {
+		c.createAnnounced()
+		address := netip.MustParseAddr("192.0.2.1")
+		for _, conflicts := range []map[netip.Addr]lb.Conflict{{address: {Address: address, MAC: "02:00:00:00:00:99"}}, nil} {
+			c.conflicts = conflicts
+			c.controller.Refresh()
+			c.pause()
+			conditions := c.service("web").Status.Conditions
+			if shown := meta.IsStatusConditionTrue(conditions, kube.AddressConflict); shown != (conflicts != nil) {
+				t.Errorf("with the conflicts %v, the conditions are %v", conflicts, conditions)
+			}
+		}
+	})
 }

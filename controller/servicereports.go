@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
@@ -21,7 +22,7 @@ const warningsPace, warningsBurst = 1, 100
 
 // serviceReports reports changes of Services in events and in the log. It avoids reporting the same change twice.
 type serviceReports struct {
-	logger   logger
+	logger   log.Logger
 	events   *kube.Events
 	warnings flowcontrol.PassiveRateLimiter
 	// waits measures how long Services wait for their first address, in seconds.
@@ -47,7 +48,7 @@ type serviceReport struct {
 // means that no warning event has been recorded yet.
 const predicted = "predicted"
 
-func newServiceReports(l logger, events *kube.Events, waits prometheus.Observer) *serviceReports {
+func newServiceReports(l log.Logger, events *kube.Events, waits prometheus.Observer) *serviceReports {
 	return &serviceReports{
 		logger: l, events: events, waits: waits,
 		warnings: flowcontrol.NewTokenBucketPassiveRateLimiter(warningsPace, warningsBurst),

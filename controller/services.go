@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
+	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,6 +22,7 @@ import (
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -33,15 +36,17 @@ const (
 // allServices is the queue key that stands for all Services.
 var allServices = lb.ServiceKey{Namespace: "*", Name: "*"}
 
-// services writes the status of Services; apart from it, only [unlister] does. It writes the addresses that the allocator decides on, and uses [conditions] to
+// services writes the status of Services; apart from it, only a standby in package nodefailure does. It writes the addresses that the allocator decides on, and uses [conditions] to
 // write the conditions.
 type services struct {
-	logger     logger
-	client     client.Client // reads from the cache
+	logger     log.Logger
+	client     client.Reader // reads from the cache
 	stored     client.Reader // reads from the API server
 	snapshots  *snapshots
 	allocator  *allocator
-	announcers announcers
+	announcers Announcers
+	updates    *metrics.Client
+	namespace  string
 	reports    *serviceReports
 	class      string
 	writer     *kube.StatusWriter
@@ -50,19 +55,58 @@ type services struct {
 	loaded    atomic.Pointer[snapshot]
 	poolCheck poolCheck
 	lists     nodeLists
+	// queuedConflicts is the result of "conflicts" at the last call of enqueueConflicts.
+	conflicts       func() map[netip.Addr]lb.Conflict
+	queuedConflicts map[netip.Addr]lb.Conflict
 	// queues holds the work queues. They are processed only while this replica leads.
 	queues atomic.Pointer[serviceQueues]
 }
 
 type serviceQueues struct{ addresses, conditions kube.Queue[lb.ServiceKey] }
 
-func newServices(l logger, c client.Client, stored client.Reader, watcher client.WithWatch, w *kube.StatusWriter, s *snapshots, a announcers, r *serviceReports, usageChanged func(), class string) *services {
-	out := &services{logger: l, client: c, stored: stored, writer: w, snapshots: s, announcers: a, reports: r, class: class}
-	out.allocator = newAllocator(out.enqueue, usageChanged)
-	out.lists = nodeLists{api: watcher, needed: wake.New()}
-	s.subscribers = append(s.subscribers, func() { out.enqueue(allServices) })
-	return out
+// serviceOptions are the dependencies of a [Writer].
+type serviceOptions struct {
+	Logger log.Logger
+	Cache  client.Reader
+	// API reads from the API server. All writes pass through Statuses.
+	API      client.WithWatch
+	Statuses *kube.StatusWriter
+	Events   *kube.Events
+	// Updates counts the processed Services. Waits measures how long they wait for their first address, in seconds.
+	Updates *metrics.Client
+	Waits   prometheus.Observer
+
+	Snapshots  *snapshots
+	Allocator  *allocator
+	Announcers Announcers
+	// Troubles returns the nodes that lists of nodes leave out, and Conflicts the addresses that other machines use, too.
+	Troubles  func() map[lb.NodeName]ipam.Trouble
+	Conflicts func() map[netip.Addr]lb.Conflict
+
+	// Namespace has the pools. Class is the loadBalancerClass of Herald's Services.
+	Namespace, Class string
 }
+
+// newServices returns a Writer. The caller passes changes of Services to ServiceChanged, the Services that the allocator wakes to Enqueue, and
+// calls Refresh after each snapshot and each change of the troubles.
+func newServices(o serviceOptions) *services {
+	return &services{
+		logger: o.Logger, client: o.Cache, stored: o.API, writer: o.Statuses, updates: o.Updates,
+		snapshots: o.Snapshots, allocator: o.Allocator, announcers: o.Announcers, conflicts: o.Conflicts,
+		namespace: o.Namespace, class: o.Class,
+		reports: newServiceReports(o.Logger, o.Events, o.Waits),
+		lists:   nodeLists{api: o.API, troubles: o.Troubles, needed: wake.New()},
+	}
+}
+
+// Refresh makes the Writer look for changes in the snapshot, the troubles and the conflicts. It does not block.
+func (s *services) Refresh() { s.enqueue(allServices) }
+
+// IsLoaded reports whether this replica leads, and knows all Services.
+func (s *services) IsLoaded() bool { return s.loaded.Load() != nil }
+
+// WaitingMetrics counts the Services that have no address, by reason.
+func (s *services) WaitingMetrics() map[string]int { return s.reports.waitingMetrics() }
 
 // serviceChanged is called on each replica when a Service was created, changed or deleted.
 func (s *services) serviceChanged(before, after client.Object) {
@@ -81,7 +125,7 @@ func (s *services) serviceChanged(before, after client.Object) {
 // enqueue queues one Service or all Services. It does not block. Before the first snapshot, it does nothing, because the first snapshot queues
 // all Services.
 func (s *services) enqueue(key lb.ServiceKey) {
-	if q := s.queues.Load(); q != nil && s.snapshots.latest.Load() != nil {
+	if q := s.queues.Load(); q != nil && s.snapshots.Latest() != nil {
 		q.addresses.Add(key)
 	}
 }
@@ -89,7 +133,7 @@ func (s *services) enqueue(key lb.ServiceKey) {
 // enqueueConditions is like enqueue, but queues an update of the conditions. It delays the update by conditionsPause, so that all changes in
 // this time cause one write.
 func (s *services) enqueueConditions(key lb.ServiceKey) {
-	if q := s.queues.Load(); q != nil && s.snapshots.latest.Load() != nil {
+	if q := s.queues.Load(); q != nil && s.snapshots.Latest() != nil {
 		q.conditions.AddAfter(key, conditionsPause)
 	}
 }
@@ -117,7 +161,7 @@ func (s *services) Start(ctx context.Context) error {
 func (s *services) process(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
 	again, err := s.reconcile(ctx, key)
 	if !kube.IsOutdated(err) {
-		s.snapshots.metrics.Processed(1, err)
+		s.updates.Processed(1, err)
 	}
 	return again, err
 }
@@ -182,7 +226,7 @@ func (s *services) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Ser
 		return nil, 0, client.IgnoreNotFound(err)
 	case s.written.Pending(svc):
 		return nil, kube.MaxLag, nil
-	case loaded == nil, loaded.poolChanges != s.snapshots.poolChanges.Load(): // wait until the allocator has the current pools
+	case loaded == nil, !s.snapshots.HasCurrentPools(loaded): // wait until the allocator has the current pools
 		return nil, cacheWait, nil
 	case !loaded.namespaces[svc.Namespace]:
 		// Wait for the Namespace, because pools select Services by Namespace labels. A Namespace that was deleted by force never appears in the
@@ -248,7 +292,7 @@ func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time
 // load assigns addresses to all Services again if the pools have changed. If the pools or the planner have changed, it queues an update of the
 // conditions of all Services.
 func (s *services) load(ctx context.Context) (wait time.Duration, err error) {
-	latest, before := s.snapshots.latest.Load(), s.loaded.Load()
+	latest, before := s.snapshots.Latest(), s.loaded.Load()
 	outdated, grace := s.allocator.prepare(latest.config, latest.leftovers)
 	if outdated {
 		all, err := s.list(ctx, latest.namespaces)
@@ -265,9 +309,8 @@ func (s *services) load(ctx context.Context) (wait time.Duration, err error) {
 	}
 	if outdated || before.planner != latest.planner {
 		s.enqueueConditions(allServices)
-	} else {
-		s.enqueueConflicts(before, latest)
 	}
+	s.enqueueConflicts()
 	return grace, nil
 }
 

@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/netip"
 	"reflect"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -38,8 +38,6 @@ type snapshot struct {
 	// leftovers lists the configuration objects of old MetalLB versions. It is empty if there is an IPAddressPool.
 	leftovers  []string
 	namespaces map[string]bool
-	// poolsSeen holds the time at which each pool appeared, or found its first network. It is zero for the pools of the first snapshot.
-	poolsSeen map[lb.PoolName]time.Time
 	// poolChanges and otherChanges are the values that the counters in [snapshots] had when this snapshot was read.
 	poolChanges, otherChanges uint64
 	// complete is false with MetalLB's RBAC roles, which do not permit the controller to watch BGPPeers, Nodes and the reports
@@ -49,9 +47,6 @@ type snapshot struct {
 	ready, speakers map[lb.NodeName]bool
 	states          map[lb.NodeName]report.Node
 	sessions        map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus
-	// probers are the ready nodes whose speakers can probe addresses. "conflicts" holds what they report about addresses in use.
-	probers   map[lb.NodeName]bool
-	conflicts map[netip.Addr]lb.Conflict
 	// planner explains why no node announces a Service. Its input is the field "view".
 	planner *plan.Planner
 	view    plan.View
@@ -63,19 +58,17 @@ const snapshotPause = 50 * time.Millisecond
 // snapshots takes a new snapshot whenever the cluster changes. It runs on each replica, because a standby may become the leader at any time,
 // and must then know the last valid version of each object.
 type snapshots struct {
-	logger    logger
-	cache     cache.Cache
-	stored    client.Reader // reads from the API server
-	namespace string
-	metrics   *metrics.Client
-	// observers get each snapshot before it is published. They must not block.
-	observers []func(*snapshot)
-	// subscribers are called after each new snapshot. They must not block.
+	logger      log.Logger
+	cache       client.Reader
+	informers   cache.Informers
+	stored      client.Reader // reads from the API server
+	namespace   string
+	metrics     *metrics.Client
+	observers   []func(*snapshot)
 	subscribers []func()
-	// reported gets each new version of a ConfigurationState. It must not block.
-	reported func(*v1beta1.ConfigurationState)
-	latest   atomic.Pointer[snapshot]
-	changed  wake.Signal
+	reported    func(*v1beta1.ConfigurationState)
+	latest      atomic.Pointer[snapshot]
+	changed     wake.Signal
 	// poolChanges counts the changes of IPAddressPools and Namespaces, which affect address assignment. otherChanges counts all other
 	// changes of the configuration. Neither counts changes in the state of nodes and sessions.
 	poolChanges, otherChanges atomic.Uint64
@@ -95,8 +88,46 @@ type snapshots struct {
 	members  memberSight
 }
 
-func newSnapshots(l logger, c cache.Cache, stored client.Reader, m *metrics.Client, namespace string) *snapshots {
-	return &snapshots{logger: l, cache: c, stored: stored, metrics: m, namespace: namespace, changed: wake.New(), reported: func(*v1beta1.ConfigurationState) {}}
+// snapshotOptions are the dependencies and settings of a [Source].
+type snapshotOptions struct {
+	Logger    log.Logger
+	Cache     client.Reader
+	Informers cache.Informers
+	// API reads from the API server.
+	API     client.Reader
+	Metrics *metrics.Client
+	// Namespace has the configuration.
+	Namespace string
+	// ProtectAPIAddress stops the assignment of addresses while the address of the API server is unknown.
+	ProtectAPIAddress bool
+}
+
+// newSnapshots returns a Source without a snapshot. Add observers and subscribers before it starts.
+func newSnapshots(o snapshotOptions) *snapshots {
+	return &snapshots{
+		logger: o.Logger, cache: o.Cache, informers: o.Informers, stored: o.API, metrics: o.Metrics, namespace: o.Namespace,
+		changed: wake.New(), members: memberSight{required: o.ProtectAPIAddress},
+	}
+}
+
+// Latest returns the latest snapshot, or nil before the first one.
+func (s *snapshots) Latest() *snapshot { return s.latest.Load() }
+
+// BeforePublishing adds a function that gets each snapshot before Latest returns it. A feature derives its own state there, which is then never
+// older than the latest snapshot. The function must not block.
+func (s *snapshots) BeforePublishing(observe func(*snapshot)) {
+	s.observers = append(s.observers, observe)
+}
+
+// Subscribe adds functions that are called after each new snapshot. They must not block.
+func (s *snapshots) Subscribe(taken ...func()) { s.subscribers = append(s.subscribers, taken...) }
+
+// OnState sets the function that gets each new version of a ConfigurationState at once, without a snapshot. It must not block.
+func (s *snapshots) OnState(changed func(*v1beta1.ConfigurationState)) { s.reported = changed }
+
+// HasCurrentPools reports whether the watch has shown no change of a pool or a Namespace since a snapshot was read.
+func (s *snapshots) HasCurrentPools(taken *snapshot) bool {
+	return taken.poolChanges == s.poolChanges.Load()
 }
 
 // Start publishes snapshots until ctx ends.
@@ -104,6 +135,7 @@ func (s *snapshots) Start(ctx context.Context) error {
 	kinds := []client.Object{
 		&v1beta1.IPAddressPool{}, &v1beta1.L2Advertisement{}, &v1beta1.BGPAdvertisement{}, &v1beta1.BFDProfile{}, &v1beta1.Community{}, &corev1.Namespace{},
 	}
+	var complete bool
 	permitted := make(chan bool, 2)
 	go func() {
 		if kube.AwaitReadable(ctx, s.stored, s.namespace, func() { permitted <- false }, &v1beta1.BGPSessionStateList{}) {
@@ -114,8 +146,8 @@ func (s *snapshots) Start(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case s.complete = <-permitted:
-			if s.complete {
+		case complete = <-permitted:
+			if complete {
 				kinds = append(kinds, &v1beta2.BGPPeer{}, &corev1.Node{}, &v1beta1.ConfigurationState{}, &v1beta1.BGPSessionState{})
 			} else {
 				level.Info(s.logger).Log("msg", "cannot read BGPSessionStates (missing CRD or RBAC permission); configuration objects get no conditions")
@@ -125,7 +157,7 @@ func (s *snapshots) Start(ctx context.Context) error {
 			}
 			kinds = nil // all of them are watched now
 		case <-s.changed:
-			if err := s.read(ctx); err != nil {
+			if err := s.read(ctx, complete); err != nil {
 				return err
 			}
 			wake.Pause(ctx, snapshotPause)
@@ -139,11 +171,11 @@ func (s *snapshots) watch(ctx context.Context, kinds []client.Object) error {
 		level.Error(s.logger).Log("msg", "cannot assign addresses: a CRD is missing", "error", err)
 	}
 	for _, kind := range kinds {
-		if err := kube.OnChangeOnceDefined(ctx, s.cache, kind, s.note, missing); err != nil && ctx.Err() == nil {
+		if err := kube.OnChangeOnceDefined(ctx, s.informers, kind, s.note, missing); err != nil && ctx.Err() == nil {
 			return fmt.Errorf("watch the configuration: %w", err)
 		}
 	}
-	if !s.cache.WaitForCacheSync(ctx) {
+	if !s.informers.WaitForCacheSync(ctx) {
 		return nil // ctx has ended
 	}
 	s.keeper = config.Keeper{} // an object that seemed valid may become invalid once BGPPeers and Nodes are known
@@ -154,7 +186,7 @@ func (s *snapshots) watch(ctx context.Context, kinds []client.Object) error {
 
 // note handles a change of a watched object. It triggers a new snapshot, unless the change is only the heartbeat of a Node.
 func (s *snapshots) note(before, now client.Object) {
-	if state, ok := now.(*v1beta1.ConfigurationState); ok {
+	if state, ok := now.(*v1beta1.ConfigurationState); ok && s.reported != nil {
 		s.reported(state)
 	}
 	if config.Changed(before, now) {
@@ -189,6 +221,7 @@ func (s *snapshots) logUnread(reports map[lb.NodeName]report.Node) {
 	}
 }
 
+// editedWithin reports whether the watch or the webhook has just shown work on the configuration.
 func (s *snapshots) editedWithin(d time.Duration) bool {
 	edited := s.edited.Load()
 	return edited != nil && time.Since(*edited) < d
@@ -198,8 +231,9 @@ func equalNodes(a, b *corev1.Node) bool {
 	return equality.Semantic.DeepEqual(a.Spec, b.Spec) && equality.Semantic.DeepEqual(a.Status, b.Status)
 }
 
-// read publishes a snapshot of the cache.
-func (s *snapshots) read(ctx context.Context) error {
+// read publishes a snapshot of the cache. Start calls it after each change; it must not run twice at once.
+func (s *snapshots) read(ctx context.Context, complete bool) error {
+	s.complete = complete
 	poolChanges, otherChanges := s.poolChanges.Load(), s.otherChanges.Load()
 	var (
 		nodes    corev1.NodeList
@@ -237,10 +271,8 @@ func (s *snapshots) read(ctx context.Context) error {
 	for _, n := range objects.Namespaces {
 		next.namespaces[n.Name] = true
 	}
-	next.addPoolsSeen(latest)
 	if next.complete {
 		next.addPlanner(latest)
-		next.addConflicts()
 	}
 	s.metrics.Loaded(len(next.allocationProblems()) > 0)
 	for _, observe := range s.observers {
@@ -251,22 +283,6 @@ func (s *snapshots) read(ctx context.Context) error {
 		notify()
 	}
 	return nil
-}
-
-func (s *snapshot) addPoolsSeen(before *snapshot) {
-	s.poolsSeen = map[lb.PoolName]time.Time{}
-	for i := 0; i < len(s.config.Pools) && before != nil; i++ {
-		name := s.config.Pools[i].Name
-		old := before.config.Pool(name)
-		if s.poolsSeen[name] = before.poolsSeen[name]; old == nil || hasUnstoredNetwork(s.config.Pools[i]) && !hasUnstoredNetwork(*old) {
-			s.poolsSeen[name] = time.Now()
-		}
-	}
-}
-
-// hasUnstoredNetwork reports whether a pool follows a network that its status does not show yet, so that the speakers do not know its ranges.
-func hasUnstoredNetwork(p lb.Pool) bool {
-	return slices.ContainsFunc(p.Followed, func(f lb.Followed) bool { return f.Network.IsValid() && !f.Stored })
 }
 
 // addNodes adds the state of the nodes and the reports of their speakers.
@@ -313,6 +329,7 @@ func (s *snapshot) equalView(o *snapshot) bool {
 	return reflect.DeepEqual(s.view, o.view) && maps.Equal(s.ready, o.ready) && maps.EqualFunc(s.sessions, o.sessions, equalPeer)
 }
 
+// problemMetrics counts the problems of the configuration, by kind.
 func (s *snapshots) problemMetrics() map[string]int {
 	out := map[string]int{}
 	for _, kind := range config.Kinds() {
@@ -324,4 +341,35 @@ func (s *snapshots) problemMetrics() map[string]int {
 		}
 	}
 	return out
+}
+
+// usesNodes reports whether a pool has nodeAddresses.
+func (s *snapshot) usesNodes() bool {
+	return slices.ContainsFunc(s.config.Pools, func(p lb.Pool) bool { return p.Nodes != nil })
+}
+
+// allocationProblems returns the problems that the controller reports: those of IPAddressPools and L2Advertisements. Speakers report the rest.
+func (s *snapshot) allocationProblems() []lb.Problem {
+	return slices.DeleteFunc(slices.Clone(s.problems), func(p lb.Problem) bool {
+		return p.Object.Kind != "IPAddressPool" && p.Object.Kind != "L2Advertisement"
+	})
+}
+
+// Objects returns the configuration of the latest snapshot. If the configuration has changed since that snapshot, Objects reads the cache,
+// because waiting for the next snapshot would slow down "kubectl apply". If "fresh" is true, Objects reads from the API server. The webhook sets
+// "fresh" before it denies a change.
+func (s *snapshots) Objects(ctx context.Context, fresh bool) (config.Objects, error) {
+	s.edited.Store(new(time.Now()))
+	latest, source := s.latest.Load(), s.cache
+	switch {
+	case fresh || latest == nil || !latest.complete:
+		source = s.stored
+	case latest.poolChanges == s.poolChanges.Load() && latest.otherChanges == s.otherChanges.Load():
+		return latest.objects, nil
+	}
+	objects, err := kube.Configuration(ctx, source, s.namespace, "")
+	if latest != nil {
+		objects.Surroundings = latest.objects.Surroundings
+	}
+	return objects, err
 }

@@ -34,3 +34,21 @@ func TestAReportOutlastsOnlyARestartOfItsSpeaker(t *testing.T) {
 		check("restarts")
 	})
 }
+
+func TestWhenUnreadMembersStopTheAssignment(t *testing.T) {
+	s := &snapshots{complete: true}
+	s.members.required = true
+	s.noteMembers(true, false)
+	s.noteMembers(false, false)
+	if s.missesMembers() {
+		t.Error("a failed read stops it, although no pod has changed")
+	}
+	s.noteMembers(false, true)
+	if !s.missesMembers() {
+		t.Error("a failed read after a change does not stop it")
+	}
+	s.complete = false
+	if s.missesMembers() {
+		t.Error("it stops with the roles of MetalLB")
+	}
+}

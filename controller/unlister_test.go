@@ -185,7 +185,7 @@ func TestAStandbyUnlistsADeadNode(t *testing.T) {
 
 func forbidPods(ctx context.Context, api client.WithWatch, into client.ObjectList, options ...client.ListOption) error {
 	if _, pods := into.(*corev1.PodList); pods {
-		return errNoRole
+		return ErrNoRole
 	}
 	return api.List(ctx, into, options...)
 }

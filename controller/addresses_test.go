@@ -2,13 +2,10 @@ package main
 
 import (
 	"errors"
-	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,30 +14,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/lb"
 )
-
-func (c *cluster) wantStatuses(want map[string]string) {
-	c.t.Helper()
-	if diff := cmp.Diff(want, c.statuses()); diff != "" {
-		c.t.Errorf("statuses (-want +got):\n%s", diff)
-	}
-}
-
-func (c *cluster) wantEvents(want ...string) {
-	c.t.Helper()
-	if diff := cmp.Diff(want, c.newEvents(), cmpopts.EquateEmpty()); diff != "" {
-		c.t.Errorf("events (-want +got):\n%s", diff)
-	}
-}
-
-func (c *cluster) wantWrites(n int) {
-	c.t.Helper()
-	if got := int(c.writes.Load()); got != n {
-		c.t.Errorf("%d writes since the last count, want %d", got, n)
-	}
-	c.writes.Store(0)
-}
 
 func TestANewServiceGetsAnAddressInOneWrite(t *testing.T) {
 	c := newCluster(t, pool("blue", "192.0.2.1-192.0.2.9"), service("web", 0))
@@ -146,7 +120,7 @@ func TestAnAddressStaysReservedWhileItsWriteFails(t *testing.T) {
 	c.lookAtPools()
 	c.change("web", annotated("metallb.io/loadBalancerIPs", "192.0.2.2"))
 	c.refuseWrites(errors.New("etcd is on fire"))
-	if _, err := c.reconcile(t.Context(), kube.Key(service("web", 0))); !errors.Is(err, c.refusal()) {
+	if _, err := c.controller.reconcile(t.Context(), kube.Key(service("web", 0))); !errors.Is(err, c.refusal()) {
 		t.Errorf("got error %v, want the write error: the queue retries the Service only after an error", err)
 	}
 	c.refuseWrites(nil)
@@ -165,7 +139,7 @@ func TestAnAddressIsReassignedOnlyAfterTheOldServiceReleasesIt(t *testing.T) {
 	c.newEvents()
 
 	c.refuseWrites(errors.New("etcd is on fire"))
-	if _, err := c.reconcile(t.Context(), kube.Key(service("first", 0))); err == nil {
+	if _, err := c.controller.reconcile(t.Context(), kube.Key(service("first", 0))); err == nil {
 		t.Error("no error, want the error of the write")
 	}
 	c.refuseWrites(nil)
@@ -190,7 +164,7 @@ func TestAServiceMovesToItsRequestedAddressBeforeItsOldAddressIsReassigned(t *te
 	c.newEvents()
 	c.remove(service("x", 0))
 	for _, name := range []string{"x", "next"} {
-		if _, err := c.reconcile(t.Context(), kube.Key(service(name, 0))); err != nil {
+		if _, err := c.controller.reconcile(t.Context(), kube.Key(service(name, 0))); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -274,7 +248,7 @@ func TestAServiceWaitsUntilItsNamespaceIsKnown(t *testing.T) {
 		svc := service("web", 0)
 		svc.Namespace = "new"
 		c.create(svc)
-		c.enqueue(kube.Key(svc))
+		c.controller.enqueue(kube.Key(svc))
 		time.Sleep(time.Second)
 		c.wantStatuses(map[string]string{"web": ""})
 		c.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "new", Labels: map[string]string{"team": "red"}}})
@@ -311,18 +285,6 @@ func TestAServiceWithoutANamespaceDoesNotDelayOthers(t *testing.T) {
 		synctest.Wait()
 		c.wantStatuses(map[string]string{"left": "", "web": "192.0.2.0 blue"})
 	})
-}
-
-func TestAServiceDeletedDuringAListCallGetsNoAddress(t *testing.T) {
-	a := newAllocator(func(lb.ServiceKey) {}, func() {})
-	blue := lb.Config{Pools: []lb.Pool{{Name: "blue", AutoAssign: true, Ranges: []lb.Range{{First: netip.MustParseAddr("192.0.2.1"), Last: netip.MustParseAddr("192.0.2.1")}}}}}
-	a.prepare(blue, nil)
-	listed := kube.Service(service("deleted", 0))
-	a.remove(listed.Key)
-	a.load(blue, nil, []lb.Service{listed})
-	if got := a.decide(kube.Service(service("new", 1))); len(got.Addresses) != 1 {
-		t.Errorf("the next Service gets %+v, want the address of the deleted Service", got)
-	}
 }
 
 func TestANewServiceWithoutAnAddressShowsTheReason(t *testing.T) {

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/go-kit/log"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/metrics"
+
+	"github.com/herald-lb/herald/internal/controller/leader"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
+	herald "github.com/herald-lb/herald/internal/process/metrics"
+)
+
+// wiring holds what several parts need.
+type wiring struct {
+	options options
+	logger  log.Logger
+	// The client of the manager writes only while this replica leads. "direct" always does, and has no cache.
+	manager   ctrl.Manager
+	direct    client.WithWatch
+	events    *kube.Events
+	guard     *status.Guard
+	updates   *herald.Client
+	snapshots *snapshots
+}
+
+// addLoops creates the control loops, connects them, and gives them to the manager. The elector runs most of them only while this replica leads.
+func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
+	mgr, o := w.manager, w.options
+	statuses := kube.NewStatusWriter(mgr.GetClient(), w.guard)
+	state := kube.NewConfigurationState(w.logger, mgr, w.guard, o.Namespace, kube.ControllerReporter(o.PodName))
+	passwords := kube.NewPasswordRole(w.logger, mgr.GetClient(), w.direct, w.guard, o.Namespace, o.passwordRole)
+	policy := w.newPodPolicy()
+	probes := &survey{}
+	assignments := newAllocator(allocatorOptions{Grace: o.grace, ReuseDelay: o.reuseDelay, Quarantine: o.quarantine, CanProbe: probes.CanProbe})
+	detector := w.newDetector(policy, assignments.IsLoaded)
+	serviceWriter := newServices(serviceOptions{
+		Logger: w.logger, Cache: mgr.GetClient(), API: w.direct, Statuses: statuses, Events: w.events,
+		Updates: w.updates, Waits: herald.NewAssignments(metrics.Registry),
+		Snapshots: w.snapshots, Allocator: assignments, Announcers: kube.NewAnnouncers(w.logger, w.direct, o.Namespace),
+		Troubles: detector.Troubles, Conflicts: probes.Conflicts,
+		Namespace: o.Namespace, Class: o.LoadBalancerClass,
+	})
+	prober := newProber(proberOptions{
+		Logger: w.logger, Client: mgr.GetClient(), Namespace: o.Namespace, Events: w.events, Survey: probes, Allocator: assignments,
+	})
+	configWriter := newConfigStatuses(statusOptions{
+		Logger: w.logger, Statuses: statuses, Events: w.events, State: state, Snapshots: w.snapshots, Allocator: assignments,
+	})
+	guardReporter := newGuardReports(w.logger, state, w.snapshots, policy)
+	keyKeeper := newMemberlistSecret(secretOptions{
+		Logger: w.logger, Client: mgr.GetClient(), Watcher: w.direct, Guard: w.guard,
+		Namespace: o.Namespace, Name: o.memberlistSecret, Deployment: o.deployment,
+	})
+
+	// Who tells whom about a change.
+	w.snapshots.BeforePublishing(probes.Observe)
+	w.snapshots.BeforePublishing(detector.Observe)
+	w.snapshots.Subscribe(serviceWriter.Refresh, prober.SnapshotTaken, guardReporter.SnapshotTaken, configWriter.snapshotTaken)
+	w.snapshots.Subscribe(func() {
+		if latest := w.snapshots.Latest(); latest.complete { // an incomplete snapshot has no BGPPeers
+			passwords.SetPeers(latest.objects.Peers)
+		}
+	})
+	w.snapshots.OnState(prober.stateChanged)
+	assignments.OnOutdated(serviceWriter.enqueue)
+	assignments.OnUsage(configWriter.UsageChanged)
+	detector.OnTroubles(serviceWriter.Refresh)
+	if err := kube.OnChange(ctx, mgr.GetCache(), &corev1.Service{}, serviceWriter.serviceChanged); err != nil {
+		return fmt.Errorf("watch Services: %w", err)
+	}
+
+	herald.RegisterPools(metrics.Registry, assignments.poolMetrics)
+	herald.RegisterWaiting(metrics.Registry, serviceWriter.WaitingMetrics)
+	herald.RegisterProblems(metrics.Registry, w.snapshots.problemMetrics)
+	herald.RegisterContested(metrics.Registry, w.guard.Contested)
+	ready := func(r *http.Request) error {
+		if serviceWriter.IsLoaded() { // do not ask the elector: with MetalLB's RBAC roles, there is no Lease
+			return nil
+		}
+		return elector.Ready(r)
+	}
+	return errors.Join(
+		mgr.AddReadyzCheck("leader", ready),
+		mgr.Add(w.events),
+		mgr.Add(detector),
+		elector.Register(mgr, w.direct, serviceWriter, prober, configWriter, state, guardReporter, passwords, keyKeeper),
+	)
+}
+
+func (w *wiring) newPodPolicy() *podPolicy {
+	var own types.NamespacedName // if no pods are removed, no policy is missing
+	if w.options.removeDeadPods {
+		own = w.options.pod()
+	}
+	return newPodPolicy(w.direct, own)
+}
+
+func (w *wiring) newDetector(policy *podPolicy, leads func() bool) *Detector {
+	o := DetectorOptions{
+		Logger: w.logger, API: w.direct, Cache: w.manager.GetCache(), Informers: w.manager.GetCache(),
+		Namespace: w.options.Namespace, Class: w.options.LoadBalancerClass, Leads: leads,
+	}
+	if w.options.removeDeadPods {
+		o.Pods = &PodOptions{Events: w.events, Metrics: herald.NewDeadPods(metrics.Registry), Confined: policy.check}
+	}
+	return NewDetector(o)
+}
