@@ -134,12 +134,14 @@ func (a *allocator) load(c lb.Config, stored []v1beta1.IPAddressPool, all []lb.S
 			assignments.RestoreQuarantine(config.Quarantine(stored))
 		}
 		all = slices.DeleteFunc(all, func(svc lb.Service) bool { return a.removed[svc.Key] })
-		a.loaded, a.removed = &loadedPools{c.Pools, c.PoolsIncomplete, time.Now().Before(a.keepUntil)}, nil
+		a.loaded = &loadedPools{c.Pools, c.PoolsIncomplete, time.Now().Before(a.keepUntil)}
+		a.removed = nil
 		assignments.SetGrace(a.loaded.inGrace)
 		assignments.RestoreReservations(config.Reservations(stored))
 		for i, d := range assignments.Load(c.Pools, c.PoolsIncomplete, all) {
 			svc := all[i]
-			if d.Reason != lb.IPKept || d.Pool != svc.Pool || d.OnNodes != svc.OnNodes || !slices.Equal(d.Addresses, svc.Addresses) {
+			isShown := d.Pool == svc.Pool && d.OnNodes == svc.OnNodes && slices.Equal(d.Addresses, svc.Addresses)
+			if d.Reason != lb.IPKept || !isShown {
 				a.wake(svc.Key)
 			}
 		}

@@ -64,7 +64,8 @@ func (s *configStatuses) UsageChanged() { s.changed.Notify() }
 func (s *configStatuses) snapshotTaken() {
 	s.changed.Notify()
 	latest := s.snapshots.Latest()
-	if slices.ContainsFunc(latest.config.Pools, func(p lb.Pool) bool { return len(p.Followed) > 0 && len(latest.objects.Find(p).Moves) > 0 }) {
+	hasToMove := func(p lb.Pool) bool { return len(p.Followed) > 0 && len(latest.objects.Find(p).Moves) > 0 }
+	if slices.ContainsFunc(latest.config.Pools, hasToMove) {
 		s.urgent.Notify()
 	}
 }
@@ -108,9 +109,11 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 			config.SetLastValid(want, latest.lastValid[ref])
 		}
 		stored, again, err := s.writer.Write(ctx, now, want)
-		for i := 0; i < len(moves) && stored != nil; i++ {
-			level.Info(s.logger).Log("msg", "network changed", "pool", ref.Name, "detail", moves[i])
-			s.events.Normal(now, lb.NetworkChanged, moves[i])
+		if stored != nil {
+			for _, move := range moves {
+				level.Info(s.logger).Log("msg", "network changed", "pool", ref.Name, "detail", move)
+				s.events.Normal(now, lb.NetworkChanged, move)
+			}
 		}
 		if again > 0 { // another program keeps changing the status
 			time.AfterFunc(again, s.changed.Notify)
@@ -128,7 +131,10 @@ func (s *configStatuses) write(ctx context.Context, latest *snapshot) (failed er
 func setPoolStatus(s *snapshot, pool *v1beta1.IPAddressPool, usage map[string]v1beta1.IPAddressPoolStatus) (moves []string) {
 	if status, known := usage[pool.Name]; known {
 		old := pool.Status
-		status.Conditions, status.LastValid, status.Addresses, status.FollowedNetworks = old.Conditions, old.LastValid, old.Addresses, old.FollowedNetworks
+		status.Conditions = old.Conditions
+		status.LastValid = old.LastValid
+		status.Addresses = old.Addresses
+		status.FollowedNetworks = old.FollowedNetworks
 		pool.Status = status
 	}
 	valid := s.config.Pool(lb.PoolName(pool.Name))
@@ -152,14 +158,17 @@ func setConditions(s *snapshot, ref lb.ObjectRef, o client.Object) {
 	var notices []string
 	if peer, ok := o.(*v1beta2.BGPPeer); ok {
 		var reported []string
-		if reported, notices = reportedProblems(s, lb.PeerName(peer.Name)); len(reported) > 0 {
+		reported, notices = reportedProblems(s, lb.PeerName(peer.Name))
+		if len(reported) > 0 {
 			problems = reported
 		}
 		describeSessions(s, peer, problems)
 	}
 	c := kube.Condition{Type: kube.ConditionValid, Status: metav1.ConditionTrue, Reason: lb.Reconciled, Message: lb.Lines("", notices)}
 	if len(problems) > 0 {
-		c.Status, c.Reason, c.Message = metav1.ConditionFalse, lb.ConfigurationError, lb.Lines("", problems)
+		c.Status = metav1.ConditionFalse
+		c.Reason = lb.ConfigurationError
+		c.Message = lb.Lines("", problems)
 	}
 	kube.SetConditions(o, c)
 }

@@ -45,7 +45,8 @@ func (s *services) conflict(svc lb.Service) kube.Condition {
 	for _, a := range svc.Addresses {
 		switch other, exists := s.conflicts()[a]; {
 		case exists && other.Node == "":
-			c.Reason, c.Message = lb.AddressInUse, fmt.Sprintf("%s is also used by another machine, with the MAC address %s", a, other.MAC)
+			c.Reason = lb.AddressInUse
+			c.Message = fmt.Sprintf("%s is also used by another machine, with the MAC address %s", a, other.MAC)
 		case exists && c.Reason == "":
 			c.Reason, c.Message = lb.NodeMisconfigured, fmt.Sprintf("node %q answers for %s, although it runs no speaker: "+
 				"if its kube-proxy is in IPVS mode, set ipvs.strictARP to true; otherwise, remove the address from that node", other.Node, a)
@@ -61,7 +62,13 @@ func (s *services) conflict(svc lb.Service) kube.Condition {
 func (s *serviceReports) reportConflict(svc *corev1.Service, c kube.Condition) {
 	before := s.update(svc, func(r *serviceReport) { r.conflict = c.Message })
 	shown := meta.FindStatusCondition(svc.Status.Conditions, kube.AddressConflict)
-	if c.Message != "" && c.Message != before.conflict && (shown == nil || shown.Message != c.Message) && s.warnings.TryAccept() {
+	isShown := shown != nil && shown.Message == c.Message
+	isNew := c.Message != "" && c.Message != before.conflict && !isShown
+	if !isNew {
+		return
+	}
+	allowed := s.warnings.TryAccept()
+	if allowed {
 		s.events.Warning(svc, c.Reason, c.Message)
 	}
 }

@@ -45,7 +45,8 @@ func (s *snapshots) retryMembers() {
 
 // setUnwatched says whether RBAC forbids the watch of the pods for the address of the API server. It may be called from any goroutine.
 func (s *snapshots) setUnwatched(unwatched bool) {
-	if before := s.members.unwatched.Swap(unwatched); before != unwatched {
+	before := s.members.unwatched.Swap(unwatched)
+	if before != unwatched {
 		s.lookAgain()
 	}
 }

@@ -70,25 +70,29 @@ func (s *services) enqueueLists() {
 	s.lists.queuedFor = troubles
 }
 
-// setNodeList writes the addresses and all conditions of a Service that has its ports on nodes. It returns false while the endpoints are unknown.
-func (s *services) setNodeList(want *corev1.Service, read lb.Service, d lb.Decision) bool {
+// withNodeList sets the addresses and all conditions of a Service that has its ports on nodes, and returns it. It returns nil while the endpoints are unknown.
+func (s *services) withNodeList(want *corev1.Service, read lb.Service, d lb.Decision) *corev1.Service {
 	s.lists.needed.Notify()
 	select {
 	case <-s.lists.endpoints.Read:
 	default:
-		return false
+		return nil
 	}
 	var list ipam.NodeList
-	troubles, endpoints := s.lists.troubles(), s.lists.endpoints.Of(read.Key)
+	troubles := s.lists.troubles()
+	endpoints := s.lists.endpoints.Of(read.Key)
 	s.allocator.change(func(a *ipam.Allocator) { list = a.ListNodes(read, troubles, endpoints) })
-	assigned, reachable := addressCondition(d), kube.Condition{Type: kube.Announced, Status: metav1.ConditionTrue, Reason: list.Reason, Message: list.Message}
+	assigned := addressCondition(d)
+	reachable := kube.Condition{Type: kube.Announced, Status: metav1.ConditionTrue, Reason: list.Reason, Message: list.Message}
 	if list.Reason != lb.OnNodes {
 		reachable.Status = metav1.ConditionFalse
 	}
 	if len(list.Addresses) == 0 {
-		assigned.Status, assigned.Reason, assigned.Message = metav1.ConditionFalse, list.Reason, list.Message
+		assigned.Status = metav1.ConditionFalse
+		assigned.Reason = list.Reason
+		assigned.Message = list.Message
 	}
 	kube.SetNodeAddresses(want, list.Addresses, d.Pool)
 	kube.SetConditions(want, assigned, reachable, kube.Condition{Type: kube.AddressConflict})
-	return true
+	return want
 }

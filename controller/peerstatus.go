@@ -49,14 +49,16 @@ func describeSessions(s *snapshot, peer *v1beta2.BGPPeer, problems []string) {
 	if len(nodes) == 0 {
 		down = []downSession{{reason: lb.NoSpeaker, text: "no selected node runs a speaker"}}
 	}
-	peer.Status.Established, peer.Status.Problem = count, summarize(problems, down)
+	peer.Status.Established = count
+	peer.Status.Problem = summarize(problems, down)
 
 	c := kube.Condition{
 		Type: conditionEstablished, Status: metav1.ConditionTrue, Reason: lb.SessionEstablished,
 		Message: count + " sessions are established" + listSessions(append(down, staleSessions(s, lb.PeerName(peer.Name))...)),
 	}
 	if len(down) > 0 {
-		c.Status, c.Reason = metav1.ConditionFalse, down[0].reason
+		c.Status = metav1.ConditionFalse
+		c.Reason = down[0].reason
 	}
 	kube.SetConditions(peer, c)
 }

@@ -46,7 +46,8 @@ func (p *podPolicy) check(ctx context.Context, pod *corev1.Pod) error {
 	if !conclusive {
 		return err
 	}
-	if before := p.missing.Swap(missing); before != missing {
+	before := p.missing.Swap(missing)
+	if before != missing {
 		p.changed.Notify()
 	}
 	return err

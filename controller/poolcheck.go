@@ -52,8 +52,11 @@ func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (_ 
 		return 0, nil
 	}
 	var existing v1beta1.IPAddressPoolList
-	loaded, newest := s.loaded.Load().objects.Pools, c.newest.Load()
-	byName := newest != nil && len(loaded) > 0 && len(loaded) <= maxPoolReads && time.Since(c.listed) < listLife && !s.snapshots.editedWithin(editTime)
+	loaded := s.loaded.Load().objects.Pools
+	newest := c.newest.Load()
+	fewPools := len(loaded) > 0 && len(loaded) <= maxPoolReads
+	noNewPoolExpected := time.Since(c.listed) < listLife && !s.snapshots.editedWithin(editTime)
+	byName := newest != nil && fewPools && noNewPoolExpected
 	if byName {
 		existing.ResourceVersion = *newest
 		existing.Items, err = s.readPools(ctx, loaded)
@@ -63,21 +66,31 @@ func (s *services) awaitOlderPools(ctx context.Context, svc *corev1.Service) (_ 
 	if err != nil {
 		return 0, fmt.Errorf("read IPAddressPools: %w", err)
 	}
-	if len(existing.Items) < len(loaded) || slices.ContainsFunc(existing.Items, func(p v1beta1.IPAddressPool) bool {
-		return !slices.ContainsFunc(loaded, func(l v1beta1.IPAddressPool) bool { return l.UID == p.UID && l.Generation >= p.Generation })
-	}) {
+	if !areCurrent(loaded, existing.Items) {
 		c.listed = time.Time{}
 		return poolsRecheck, nil
 	}
-	if c.version = existing.ResourceVersion; !byName {
+	c.version = existing.ResourceVersion
+	if !byName {
 		c.listed = time.Now()
 	}
 	return 0, nil
 }
 
+// areCurrent reports whether the loaded pools are the existing ones, and at least as new.
+func areCurrent(loaded, existing []v1beta1.IPAddressPool) bool {
+	for _, p := range existing {
+		if !slices.ContainsFunc(loaded, func(l v1beta1.IPAddressPool) bool { return l.UID == p.UID && l.Generation >= p.Generation }) {
+			return false
+		}
+	}
+	return len(existing) >= len(loaded)
+}
+
 // readPools reads pools from the API server, all at once. A pool that is gone is empty in the result.
 func (s *services) readPools(ctx context.Context, pools []v1beta1.IPAddressPool) ([]v1beta1.IPAddressPool, error) {
-	stored, errs := make([]v1beta1.IPAddressPool, len(pools)), make([]error, len(pools))
+	stored := make([]v1beta1.IPAddressPool, len(pools))
+	errs := make([]error, len(pools))
 	var reading sync.WaitGroup
 	for i := range pools {
 		reading.Go(func() {
@@ -91,9 +104,10 @@ func (s *services) readPools(ctx context.Context, pools []v1beta1.IPAddressPool)
 // awaitLabels returns how long a new Service has to wait for the current labels of its Namespace. It returns 0 if no pool has namespace selectors.
 func (s *services) awaitLabels(ctx context.Context, namespace string) (time.Duration, error) {
 	loaded := s.loaded.Load().objects
-	if !slices.ContainsFunc(loaded.Pools, func(p v1beta1.IPAddressPool) bool {
+	selectsNamespaces := func(p v1beta1.IPAddressPool) bool {
 		return p.Spec.AllocateTo != nil && len(p.Spec.AllocateTo.NamespaceSelectors) > 0
-	}) {
+	}
+	if !slices.ContainsFunc(loaded.Pools, selectsNamespaces) {
 		return 0, nil
 	}
 	var stored corev1.Namespace

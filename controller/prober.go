@@ -102,7 +102,8 @@ func (p *prober) stateChanged(state *v1beta1.ConfigurationState) {
 		p.progressed.Notify()
 	}
 	result.Progress = lb.ProbeProgress{}
-	if p.firstID <= result.ID && result.ID <= p.lastID && !reflect.DeepEqual(result, p.result) {
+	isForCurrentRequest := p.firstID <= result.ID && result.ID <= p.lastID
+	if isForCurrentRequest && !reflect.DeepEqual(result, p.result) {
 		p.result = result
 		p.answered.Notify()
 	}
@@ -127,7 +128,8 @@ func (p *prober) Start(ctx context.Context) error {
 		case <-p.allocator.needsProbes:
 		case <-timer.C:
 		}
-		if next := p.probeNext(ctx); !next.IsZero() {
+		next := p.probeNext(ctx)
+		if !next.IsZero() {
 			timer.Reset(time.Until(next))
 		}
 	}
@@ -187,7 +189,8 @@ func (p *prober) choose(latest *findings, addresses []netip.Addr, limit int) (ba
 		case nodes == nil:
 			withoutLayer2 = append(withoutLayer2, a)
 		case speakers == nil || slices.Equal(nodes, speakers):
-			batch, speakers = append(batch, a), nodes
+			batch = append(batch, a)
+			speakers = nodes
 		}
 	}
 	if unprobed != nil {
@@ -202,7 +205,9 @@ func (p *prober) choose(latest *findings, addresses []netip.Addr, limit int) (ba
 // ask asks the speakers in turn until one of them answers. The late answer of an earlier speaker counts, too. It sorts the speakers in that order.
 func (p *prober) ask(ctx context.Context, speakers []lb.NodeName, request lb.ProbeRequest) (lb.ProbeResult, error) {
 	p.mu.Lock()
-	p.firstID, p.result, p.progress = p.lastID+1, lb.ProbeResult{}, lb.ProbeProgress{}
+	p.firstID = p.lastID + 1
+	p.result = lb.ProbeResult{}
+	p.progress = lb.ProbeProgress{}
 	slices.SortStableFunc(speakers, func(a, b lb.NodeName) int { return p.silent[a].Compare(p.silent[b]) })
 	p.mu.Unlock()
 	for attempt := range probeAttempts {

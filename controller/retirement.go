@@ -32,7 +32,11 @@ func retire(c client.Client, logger log.Logger, pod types.NamespacedName, class 
 		return
 	}
 	level.Info(logger).Log("msg", "removing the conditions from Services, because a MetalLB controller replaces this controller", "pod", successor)
-	for err := kube.RemoveAllConditions(ctx, c, class); err != nil; err = kube.RemoveAllConditions(ctx, c, class) {
+	for {
+		err := kube.RemoveAllConditions(ctx, c, class)
+		if err == nil {
+			return
+		}
 		if !wake.Pause(ctx, retirementRetry) {
 			level.Error(logger).Log("msg", "some Services still have Herald's conditions; these conditions will become stale", "error", err)
 			return

@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/netip"
-	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -28,7 +25,8 @@ const (
 	conditionsPause = time.Second
 	// conditionsPace and conditionsBurst limit the API requests for conditions, per second and in a burst. If all routers fail, the
 	// conditions of thousands of Services change at once.
-	conditionsPace, conditionsBurst = 100, 100
+	conditionsPace  = 100
+	conditionsBurst = 100
 	// The controller does not watch endpoints, so it polls the endpoints of an unannounced Service. The interval grows from firstRecheck to
 	// lastRecheck.
 	firstRecheck = 10 * time.Second
@@ -140,7 +138,8 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 		if err != nil {
 			return now, 0, err
 		}
-		why, again = latest.planner.ExplainUnannounced(read, endpoints), recheckPause(svc)
+		why = latest.planner.ExplainUnannounced(read, endpoints)
+		again = recheckPause(svc)
 	}
 	return notAnnounced(why), again, nil
 }
@@ -176,7 +175,8 @@ func (s *services) predict(svc *corev1.Service, read lb.Service, d lb.Decision) 
 		return []kube.Condition{address, notAnnounced(withoutAddress)}
 	}
 	if planner := s.snapshots.Latest().planner; planner != nil {
-		read.Addresses, read.Pool = d.Addresses, d.Pool
+		read.Addresses = d.Addresses
+		read.Pool = d.Pool
 		if why := planner.ExplainUnannounceable(read); why.Reason != "" && why.Reason != lb.NoPool {
 			s.reports.update(svc, func(r *serviceReport) { r.unannounced = predicted })
 			return []kube.Condition{address, notAnnounced(why)}
@@ -200,7 +200,9 @@ func addressCondition(d lb.Decision) kube.Condition {
 	case len(d.Addresses) > 0:
 		c.Message = kube.AssignmentMessage(d.Addresses, d.Pool, note)
 	default:
-		c.Status, c.Reason, c.Message = metav1.ConditionFalse, lb.ClearAssignment, cmp.Or(note, "waiting for another Service to release the address")
+		c.Status = metav1.ConditionFalse
+		c.Reason = lb.ClearAssignment
+		c.Message = cmp.Or(note, "waiting for another Service to release the address")
 	}
 	if failed(d) {
 		c.Reason = d.Reason
@@ -213,61 +215,3 @@ func notAnnounced(why plan.Unannounced) kube.Condition {
 }
 
 var withoutAddress = plan.Unannounced{Reason: lb.NoAddress, Message: "the Service has no address"}
-
-// announcedBy returns the condition Announced of a Service with these addresses, based on the reports of its announcers.
-func announcedBy(s *snapshot, by []kube.Announcer, addresses []netip.Addr) kube.Condition {
-	ready := slices.DeleteFunc(slices.Clone(by), func(a kube.Announcer) bool { return !s.ready[a.Node] })
-	c := kube.Condition{Type: kube.Announced, Status: metav1.ConditionTrue, Reason: lb.Announced, Message: kube.DescribeAnnouncers(ready)}
-	if len(ready) == 0 {
-		c.Status, c.Reason, c.Message = metav1.ConditionUnknown, lb.NodeNotReady, "last reported announcers are NotReady: "+kube.DescribeAnnouncers(by)
-	} else if down := allDown(s, ready, netip.Addr{}); down != "" {
-		c.Status, c.Reason, c.Message = metav1.ConditionFalse, lb.SessionsDown, c.Message+"; no session is established: "+down
-	} else if without := withoutSession(s, ready, addresses); len(without) > 0 && len(without) == len(addresses) {
-		c.Status, c.Reason, c.Message = metav1.ConditionFalse, lb.SessionsDown, c.Message+"; "+strings.Join(without, "; ")
-	} else if missing := append(unannouncedBy(ready), without...); len(missing) > 0 {
-		c.Reason, c.Message = lb.PartlyAnnounced, c.Message+"; "+strings.Join(missing, "; ")
-	}
-	return c
-}
-
-// unannouncedBy describes each address that every announcer of the Service skips.
-func unannouncedBy(all []kube.Announcer) (texts []string) {
-	for _, skipped := range all[0].Unannounced {
-		if !slices.ContainsFunc(all, func(a kube.Announcer) bool { return !a.Skips(skipped.Address) }) {
-			texts = append(texts, fmt.Sprintf("%s is not announced: %s", skipped.Address, skipped.Message))
-		}
-	}
-	return texts
-}
-
-// withoutSession describes the addresses that no session advertises.
-func withoutSession(s *snapshot, by []kube.Announcer, addresses []netip.Addr) (texts []string) {
-	for _, a := range addresses {
-		if down := allDown(s, by, a); down != "" {
-			texts = append(texts, fmt.Sprintf("%s is not announced: no session carries its route: %s", a, down))
-		}
-	}
-	return texts
-}
-
-// allDown lists the sessions that should advertise an address but do not. It returns "" if any session advertises the address, or if a node
-// announces the address over layer 2. The zero address stands for the whole Service: allDown then returns "" if any session is established.
-func allDown(s *snapshot, by []kube.Announcer, address netip.Addr) string {
-	var down []string
-	for _, a := range by {
-		if len(a.Peers) == 0 && !a.Skips(address) {
-			return ""
-		}
-		for _, peer := range a.Peers {
-			if address.IsValid() && (a.Skips(address) || !s.config.Carries(peer, address)) {
-				continue
-			}
-			why := kube.WhyDown(s.sessions[peer][a.Node], address)
-			if why == "" {
-				return ""
-			}
-			down = append(down, fmt.Sprintf("%s with %s (%s)", a.Node, peer, why))
-		}
-	}
-	return lb.JoinNames(down)
-}

@@ -72,7 +72,8 @@ func (s *serviceReports) remove(key lb.ServiceKey) {
 func (s *serviceReports) update(svc *corev1.Service, change func(*serviceReport)) serviceReport {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	key, empty := kube.Key(svc), serviceReport{uid: svc.UID}
+	key := kube.Key(svc)
+	empty := serviceReport{uid: svc.UID}
 	before := s.last[key]
 	if before.uid != svc.UID {
 		before = empty
@@ -89,7 +90,8 @@ func (s *serviceReports) update(svc *corev1.Service, change func(*serviceReport)
 // reportDecision reports a decision after it has been written to the status of the Service. svc is the Service before the write, and "seen"
 // is the time at which the controller read svc.
 func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d lb.Decision) {
-	key, failure := kube.Key(svc), ""
+	key := kube.Key(svc)
+	failure := ""
 	if failed(d) {
 		failure = string(d.Reason) + ": " + d.Message
 	}
@@ -98,9 +100,12 @@ func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d l
 		if r.created.IsZero() && isNew(svc) {
 			r.created = kube.Created(svc, seen)
 		}
-		created, r.failure, r.waiting = r.created, failure, d.Reason
+		created = r.created
+		r.failure = failure
+		r.waiting = d.Reason
 		if d.Assigned() {
-			r.created, r.waiting = time.Time{}, ""
+			r.created = time.Time{}
+			r.waiting = ""
 		}
 	})
 	if !created.IsZero() && d.Assigned() {
@@ -126,7 +131,8 @@ func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d l
 
 // reportRequest warns about deprecated and unknown annotations, and about addresses in an unusual spelling.
 func (s *serviceReports) reportRequest(svc *corev1.Service, request lb.Request) {
-	deprecated, warnings := strings.Join(request.Deprecated, ", "), strings.Join(request.Warnings, "\n")
+	deprecated := strings.Join(request.Deprecated, ", ")
+	warnings := strings.Join(request.Warnings, "\n")
 	before := s.update(svc, func(r *serviceReport) { r.deprecated, r.request = deprecated, warnings })
 	if warnings != before.request {
 		for _, text := range request.Warnings {
@@ -141,7 +147,11 @@ func (s *serviceReports) reportRequest(svc *corev1.Service, request lb.Request) 
 // reportAggregation warns about a route that sends a Service's traffic to the wrong nodes. If there is no such route, "problem" is empty.
 func (s *serviceReports) reportAggregation(svc *corev1.Service, problem string) {
 	before := s.update(svc, func(r *serviceReport) { r.aggregated = problem })
-	if problem != "" && problem != before.aggregated && s.warnings.TryAccept() {
+	if problem == "" || problem == before.aggregated {
+		return
+	}
+	allowed := s.warnings.TryAccept()
+	if allowed {
 		s.events.Warning(svc, lb.AggregatedRoute, problem)
 	}
 }
@@ -154,7 +164,12 @@ func (s *serviceReports) announced(svc *corev1.Service, c kube.Condition, shown 
 		why = ""
 	}
 	before := s.update(svc, func(r *serviceReport) { r.unannounced = why })
-	if why == "" || why == before.unannounced || shown && before.unannounced == "" || !s.warnings.TryAccept() {
+	recordedByPreviousLeader := shown && before.unannounced == ""
+	if why == "" || why == before.unannounced || recordedByPreviousLeader {
+		return
+	}
+	allowed := s.warnings.TryAccept()
+	if !allowed {
 		return
 	}
 	problem := "not announced: "

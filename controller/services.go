@@ -110,9 +110,10 @@ func (s *services) WaitingMetrics() map[string]int { return s.reports.waitingMet
 
 // serviceChanged is called on each replica when a Service was created, changed or deleted.
 func (s *services) serviceChanged(before, after client.Object) {
-	if old, ok := before.(*corev1.Service); ok && kube.Handled(old, s.class) && !kube.AssignmentLost(old) {
+	isAssigned := func(svc *corev1.Service) bool { return kube.Handled(svc, s.class) && !kube.AssignmentLost(svc) }
+	if old, ok := before.(*corev1.Service); ok && isAssigned(old) {
 		now, exists := after.(*corev1.Service)
-		if !exists || now.UID != old.UID || !kube.Handled(now, s.class) || kube.AssignmentLost(now) {
+		if !exists || now.UID != old.UID || !isAssigned(now) {
 			s.allocator.use(func(a *ipam.Allocator) { a.Remember(kube.Key(old), kube.Held(old)) })
 		}
 	}
@@ -192,7 +193,8 @@ func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Durat
 			kube.SetConditions(want, s.predict(svc, read, d)...)
 		}
 		var stored *corev1.Service
-		if stored, wait, err = s.write(ctx, svc, want); stored == nil {
+		stored, wait, err = s.write(ctx, svc, want)
+		if stored == nil {
 			return wait, err
 		}
 		level.Info(s.logger).Log("msg", "status written", "service", key, "addresses", lb.JoinAddresses(kube.Ingress(want)), "pool", d.Pool, "reason", d.Reason)
@@ -206,11 +208,15 @@ func (s *services) reconcile(ctx context.Context, key lb.ServiceKey) (time.Durat
 // decide returns three values: svc converted to an lb.Service, the allocator's decision, and a copy of svc with the decided addresses. The copy
 // is nil while the status has to stay as it is. The Service is queued when that ends.
 func (s *services) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, want *corev1.Service) {
-	read, want = kube.Service(svc), kube.CopyStatus(svc)
-	switch d = s.allocator.decide(read); {
-	case d.Probing, d.OnNodes && !s.setNodeList(want, read, d):
+	read = kube.Service(svc)
+	want = kube.CopyStatus(svc)
+	d = s.allocator.decide(read)
+	switch {
+	case d.Probing:
 		want = nil
-	case !d.OnNodes && !d.KeepStatus:
+	case d.OnNodes:
+		want = s.withNodeList(want, read, d)
+	case !d.KeepStatus:
 		kube.SetAddresses(want, d.Addresses, d.Pool)
 	}
 	return read, d, want
@@ -263,7 +269,8 @@ func (s *services) write(ctx context.Context, svc, want *corev1.Service) (_ *cor
 
 // remove frees the addresses of a Service that is gone, or no longer handled.
 func (s *services) remove(key lb.ServiceKey) {
-	if held := s.allocator.remove(key); len(held) > 0 {
+	held := s.allocator.remove(key)
+	if len(held) > 0 {
 		level.Info(s.logger).Log("msg", "addresses released", "service", key, "addresses", lb.JoinAddresses(held))
 	}
 	s.written.Forget(types.NamespacedName(key))
@@ -282,7 +289,8 @@ func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time
 	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer || len(s.allocator.addresses(kube.Key(svc))) > 0 || kube.Service(svc).OnNodes {
 		kube.RemoveConditions(want)
 	}
-	if stored, again, err := s.writer.Write(ctx, svc, want); stored == nil {
+	stored, again, err := s.writer.Write(ctx, svc, want)
+	if stored == nil {
 		return again, err
 	}
 	s.remove(kube.Key(svc))
@@ -292,7 +300,8 @@ func (s *services) abandon(ctx context.Context, svc *corev1.Service) (again time
 // load assigns addresses to all Services again if the pools have changed. If the pools or the planner have changed, it queues an update of the
 // conditions of all Services.
 func (s *services) load(ctx context.Context) (wait time.Duration, err error) {
-	latest, before := s.snapshots.Latest(), s.loaded.Load()
+	latest := s.snapshots.Latest()
+	before := s.loaded.Load()
 	outdated, grace := s.allocator.prepare(latest.config, latest.leftovers)
 	if outdated {
 		all, err := s.list(ctx, latest.namespaces)

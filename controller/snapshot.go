@@ -255,9 +255,9 @@ func (s *snapshots) read(ctx context.Context, complete bool) error {
 	s.logUnread(next.states)
 	objects.Surroundings = s.look(ctx, edited, next)
 	next.objects.Surroundings = objects.Surroundings
-	if edited || objects.APIAddressesUnknown != latest.objects.APIAddressesUnknown || !maps.Equal(objects.ClusterAddresses(nil), latest.objects.ClusterAddresses(nil)) ||
-		latest.usesReports() && !reflect.DeepEqual(objects.Surroundings, latest.objects.Surroundings) {
-		if objects.RecordedPools, err = kube.RecordedPools(ctx, reader); err != nil {
+	if edited || latest.isOutdatedBy(objects) {
+		objects.RecordedPools, err = kube.RecordedPools(ctx, reader)
+		if err != nil {
 			return err
 		}
 		next.config, next.problems = s.keeper.Parse(objects.WithPlaceholderSecrets())
@@ -266,7 +266,10 @@ func (s *snapshots) read(ctx context.Context, complete bool) error {
 			next.leftovers = kube.Leftovers(ctx, s.stored, s.namespace)
 		}
 	} else {
-		next.config, next.problems, next.lastValid, next.leftovers = latest.config, latest.problems, latest.lastValid, latest.leftovers
+		next.config = latest.config
+		next.problems = latest.problems
+		next.lastValid = latest.lastValid
+		next.leftovers = latest.leftovers
 	}
 	for _, n := range objects.Namespaces {
 		next.namespaces[n.Name] = true
@@ -285,10 +288,22 @@ func (s *snapshots) read(ctx context.Context, complete bool) error {
 	return nil
 }
 
+// isOutdatedBy reports whether the configuration has to be parsed again because of new surroundings, although no object was edited.
+func (s *snapshot) isOutdatedBy(now config.Objects) bool {
+	switch {
+	case now.APIAddressesUnknown != s.objects.APIAddressesUnknown:
+		return true
+	case !maps.Equal(now.ClusterAddresses(nil), s.objects.ClusterAddresses(nil)):
+		return true
+	}
+	return s.usesReports() && !reflect.DeepEqual(now.Surroundings, s.objects.Surroundings)
+}
+
 // addNodes adds the state of the nodes and the reports of their speakers.
 func (s *snapshot) addNodes(nodes []corev1.Node, states []v1beta1.ConfigurationState, sessions []v1beta1.BGPSessionState) {
 	s.states = kube.SpeakerStates(states, nodes)
-	s.ready, s.speakers = map[lb.NodeName]bool{}, map[lb.NodeName]bool{}
+	s.ready = map[lb.NodeName]bool{}
+	s.speakers = map[lb.NodeName]bool{}
 	for _, n := range nodes {
 		name := lb.NodeName(n.Name)
 		s.ready[name] = kube.Ready(&n)
@@ -360,7 +375,8 @@ func (s *snapshot) allocationProblems() []lb.Problem {
 // "fresh" before it denies a change.
 func (s *snapshots) Objects(ctx context.Context, fresh bool) (config.Objects, error) {
 	s.edited.Store(new(time.Now()))
-	latest, source := s.latest.Load(), s.cache
+	latest := s.latest.Load()
+	source := s.cache
 	switch {
 	case fresh || latest == nil || !latest.complete:
 		source = s.stored

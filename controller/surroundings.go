@@ -17,7 +17,8 @@ const lookPause, lookTimeout = 10 * time.Second, time.Second
 
 // look returns the surroundings. It reads the addresses of the control plane only after a change, such as a new node or pool.
 func (s *snapshots) look(ctx context.Context, edited bool, next *snapshot) config.Surroundings {
-	if outdated := s.outdated.Swap(false); outdated || edited && time.Since(s.looked) >= lookPause {
+	outdated := s.outdated.Swap(false)
+	if outdated || edited && time.Since(s.looked) >= lookPause {
 		ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 		defer cancel()
 		// With retries, an unreachable API server ends in the timeout, and so in another look.
@@ -39,7 +40,8 @@ func (s *snapshots) look(ctx context.Context, edited bool, next *snapshot) confi
 const hostLife = 5 * time.Minute
 
 func (s *snapshots) forgetSpeakers(next *snapshot) {
-	hosts, unheard := maps.Clone(s.surroundings.Hosts), map[lb.NodeName]time.Time{} // earlier snapshots share the map
+	hosts := maps.Clone(s.surroundings.Hosts) // earlier snapshots share the map
+	unheard := map[lb.NodeName]time.Time{}
 	for node := range hosts {
 		switch since, known := s.unheard[node]; {
 		case next.states[node].Host != nil:
@@ -52,7 +54,8 @@ func (s *snapshots) forgetSpeakers(next *snapshot) {
 			delete(hosts, node)
 		}
 	}
-	s.surroundings.Hosts, s.unheard = hosts, unheard
+	s.surroundings.Hosts = hosts
+	s.unheard = unheard
 }
 
 // usesReports reports whether a pool gets its addresses from the nodes or their networks.

@@ -92,8 +92,12 @@ func (s *findings) awaitsAdvertisement(a netip.Addr) bool {
 	if len(s.probers) == 0 || time.Since(s.poolsSeen[pool]) >= newPoolWait {
 		return false
 	}
-	return hasUnstoredNetwork(*s.config.Pool(pool)) ||
-		!s.usesLayer2(pool) && !slices.ContainsFunc(s.config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) })
+	isAdvertised := s.usesLayer2(pool) || s.usesBGP(pool)
+	return hasUnstoredNetwork(*s.config.Pool(pool)) || !isAdvertised
+}
+
+func (s *findings) usesBGP(pool lb.PoolName) bool {
+	return slices.ContainsFunc(s.config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) })
 }
 
 func (s *findings) usesLayer2(pool lb.PoolName) bool {

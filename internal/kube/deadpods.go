@@ -85,12 +85,14 @@ func ServicesIn(ctx context.Context, cache client.Reader, namespace, class strin
 	if err := cache.List(ctx, &services, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list the Services of namespace %s: %w", namespace, err)
 	}
-	known, handles := map[string]deadpods.Service{}, false
+	known := map[string]deadpods.Service{}
+	handles := false
 	for i := range services.Items {
 		svc := &services.Items[i]
 		s := deadpods.Service{Handled: Handled(svc, class)}
 		s.OptsIn, s.OptsOut, _ = deadPodsChoice(svc)
-		known[svc.Name], handles = s, handles || s.Handled
+		known[svc.Name] = s
+		handles = handles || s.Handled
 	}
 	if !handles {
 		return nil, nil
@@ -111,7 +113,9 @@ func WithEndpoints(ctx context.Context, api client.Reader, namespace string, kno
 		family := [2]string{name, string(slice.AddressType)}
 		i, exists := positions[family]
 		if !exists {
-			i, positions[family], out = len(out), len(out), append(out, known[name])
+			i = len(out)
+			positions[family] = i
+			out = append(out, known[name])
 			out[i].Key = lb.ServiceKey{Namespace: namespace, Name: name}
 		}
 		out[i].Ready = appendReady(out[i].Ready, slice.Endpoints)

@@ -43,7 +43,8 @@ type Observation struct {
 
 // Observe records the state of the node.
 func (a *Absence) Observe(o Observation, now time.Time) {
-	back, began := slices.Contains(o.Verdict.Back, o.Node), now
+	back := slices.Contains(o.Verdict.Back, o.Node)
+	began := now
 	i := slices.IndexFunc(o.Verdict.Lost, func(l Loss) bool { return l.Node == o.Node })
 	if i >= 0 {
 		began = now.Add(-o.Verdict.Lost[i].Silent)
@@ -98,12 +99,14 @@ type failure struct {
 func (f *failure) observe(failing bool, began, now time.Time, least time.Duration) {
 	switch {
 	case failing && !f.failing:
-		f.since, f.removed = began, false
+		f.since = began
+		f.removed = false
 		if now.Sub(f.ended) >= calmTime {
 			f.patience = least
 		}
 	case !failing && f.failing:
-		f.ended, f.removed = now, f.counts
+		f.ended = now
+		f.removed = f.counts
 	}
 	f.failing = failing
 	f.counts = failing && now.Sub(f.since) >= f.patience
@@ -112,6 +115,7 @@ func (f *failure) observe(failing bool, began, now time.Time, least time.Duratio
 // forgive raises the patience once for a removal that has ended.
 func (f *failure) forgive() {
 	if f.removed {
-		f.removed, f.patience = false, min(max(2*f.patience, firstPatience), lastPatience)
+		f.removed = false
+		f.patience = min(max(2*f.patience, firstPatience), lastPatience)
 	}
 }

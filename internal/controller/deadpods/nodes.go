@@ -37,7 +37,8 @@ type Loss struct {
 //
 // Only nodes with a speaker count: others can neither report nor be reported. The reports may be newer than the roster.
 func Judge(ready []lb.NodeName, roster lb.Roster, reports map[lb.NodeName][]lb.Silence) (v Verdict) {
-	losses, back := map[lb.NodeName]*Loss{}, map[lb.NodeName]bool{}
+	losses := map[lb.NodeName]*Loss{}
+	back := map[lb.NodeName]bool{}
 	for _, witness := range slices.Sorted(maps.Keys(reports)) {
 		for _, s := range reports[witness] {
 			switch {
@@ -48,7 +49,8 @@ func Judge(ready []lb.NodeName, roster lb.Roster, reports map[lb.NodeName][]lb.S
 				losses[s.Node] = &Loss{s.Node, []lb.NodeName{witness}, s.For}
 			default:
 				l := losses[s.Node]
-				l.Witnesses, l.Silent = slices.Compact(append(l.Witnesses, witness)), max(l.Silent, s.For)
+				l.Witnesses = slices.Compact(append(l.Witnesses, witness))
+				l.Silent = max(l.Silent, s.For)
 			}
 		}
 	}
@@ -64,7 +66,8 @@ func Judge(ready []lb.NodeName, roster lb.Roster, reports map[lb.NodeName][]lb.S
 	for _, node := range v.Suspected {
 		l := losses[node]
 		l.Witnesses = slices.DeleteFunc(l.Witnesses, func(w lb.NodeName) bool { return losses[w] != nil })
-		if len(l.Witnesses) >= min(2, watched-1) && !split {
+		enoughWitnesses := len(l.Witnesses) >= min(2, watched-1)
+		if enoughWitnesses && !split {
 			v.Lost = append(v.Lost, *l)
 			delete(back, node)
 		}

@@ -81,7 +81,8 @@ func Choose(pods []Pod, services []Service, suspected []lb.NodeName) map[string]
 			}
 			f.blocked = f.blocked || s.OptsOut || !survives
 			if s.Handled && !slices.Contains(f.services, s.Key) {
-				f.services, f.permitted = append(f.services, s.Key), f.permitted || s.OptsIn
+				f.services = append(f.services, s.Key)
+				f.permitted = f.permitted || s.OptsIn
 			}
 		}
 	}
