@@ -34,6 +34,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/herald-lb/herald/internal/controller/leader"
+	"github.com/herald-lb/herald/internal/controller/services"
+	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/diagnosis/statuspage"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/status"
@@ -87,7 +89,7 @@ func run(ctx context.Context, args []string) error {
 	}
 	guard := status.NewGuard(mgr.GetAPIReader(), events)
 	updates := herald.NewClient(metrics.Registry)
-	source := newSnapshots(snapshotOptions{
+	source := snapshot.NewSource(snapshot.Options{
 		Logger: logger, Cache: mgr.GetCache(), Informers: mgr.GetCache(), API: mgr.GetAPIReader(), Metrics: updates,
 		Namespace: o.Namespace, ProtectAPIAddress: o.protectAPIAddress,
 	})
@@ -105,7 +107,7 @@ func run(ctx context.Context, args []string) error {
 	if o.statusPage {
 		err = mgr.AddMetricsServerExtraHandler("/herald/", http.StripPrefix("/herald", statuspage.New(direct, o.Namespace, "")))
 	}
-	go kube.WatchAPIAddressPods(ctx, direct, source.lookAgain, source.setUnwatched)
+	go kube.WatchAPIAddressPods(ctx, direct, source.LookAgain, source.SetUnwatched)
 	if err := errors.Join(err, mgr.Add(source)); err != nil {
 		return err
 	}
@@ -113,7 +115,7 @@ func run(ctx context.Context, args []string) error {
 		return err
 	}
 	if o.webhookMode != webhookOnly {
-		retire(direct, logger, o.pod(), o.LoadBalancerClass)
+		services.Retire(direct, logger, o.pod(), o.LoadBalancerClass)
 	}
 	level.Info(logger).Log("msg", "controller stopped")
 	return nil

@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	authorization "k8s.io/client-go/kubernetes/typed/authorization/v1"
 
+	"github.com/herald-lb/herald/internal/controller/services"
+	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/controller/webhook"
 	"github.com/herald-lb/herald/internal/kube/access"
 )
@@ -37,9 +39,9 @@ func (w *wiring) addWebhook(ctx context.Context) error {
 		return fmt.Errorf("set up access reviews: %w", err)
 	}
 	source := reviewSource{
-		snapshots: w.snapshots,
-		Reviews:   access.NewReviews(reviews),
-		preview:   preview{Logger: w.logger, Cache: mgr.GetCache(), Class: o.LoadBalancerClass, Grace: o.grace},
+		Source:  w.snapshots,
+		Reviews: access.NewReviews(reviews),
+		Preview: services.Preview{Logger: w.logger, Cache: mgr.GetCache(), Class: o.LoadBalancerClass, Grace: o.grace},
 	}
 	webhook.Register(server, w.logger, o.Namespace, source, settings.ClientCA != "")
 	return mgr.Add(server)
@@ -47,7 +49,7 @@ func (w *wiring) addWebhook(ctx context.Context) error {
 
 // reviewSource provides the cluster state that the webhook needs to check configuration changes.
 type reviewSource struct {
-	*snapshots
+	*snapshot.Source
 	access.Reviews
-	preview
+	services.Preview
 }

@@ -13,7 +13,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
+	"github.com/herald-lb/herald/internal/controller/allocator"
+	"github.com/herald-lb/herald/internal/controller/configstatus"
+	"github.com/herald-lb/herald/internal/controller/gossipkey"
+	"github.com/herald-lb/herald/internal/controller/guards"
 	"github.com/herald-lb/herald/internal/controller/leader"
+	"github.com/herald-lb/herald/internal/controller/nodefailure"
+	"github.com/herald-lb/herald/internal/controller/probe"
+	"github.com/herald-lb/herald/internal/controller/services"
+	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/status"
 	herald "github.com/herald-lb/herald/internal/process/metrics"
@@ -29,7 +37,7 @@ type wiring struct {
 	events    *kube.Events
 	guard     *status.Guard
 	updates   *herald.Client
-	snapshots *snapshots
+	snapshots *snapshot.Source
 }
 
 // addLoops creates the control loops, connects them, and gives them to the manager. The elector runs most of them only while this replica leads.
@@ -39,24 +47,24 @@ func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	state := kube.NewConfigurationState(w.logger, mgr, w.guard, o.Namespace, kube.ControllerReporter(o.PodName))
 	passwords := kube.NewPasswordRole(w.logger, mgr.GetClient(), w.direct, w.guard, o.Namespace, o.passwordRole)
 	policy := w.newPodPolicy()
-	probes := &survey{}
-	assignments := newAllocator(allocatorOptions{Grace: o.grace, ReuseDelay: o.reuseDelay, Quarantine: o.quarantine, CanProbe: probes.CanProbe})
+	probes := &probe.Survey{}
+	assignments := allocator.New(allocator.Options{Grace: o.grace, ReuseDelay: o.reuseDelay, Quarantine: o.quarantine, CanProbe: probes.CanProbe})
 	detector := w.newDetector(policy, assignments.IsLoaded)
-	serviceWriter := newServices(serviceOptions{
+	serviceWriter := services.NewWriter(services.Options{
 		Logger: w.logger, Cache: mgr.GetClient(), API: w.direct, Statuses: statuses, Events: w.events,
 		Updates: w.updates, Waits: herald.NewAssignments(metrics.Registry),
 		Snapshots: w.snapshots, Allocator: assignments, Announcers: kube.NewAnnouncers(w.logger, w.direct, o.Namespace),
 		Troubles: detector.Troubles, Conflicts: probes.Conflicts,
 		Namespace: o.Namespace, Class: o.LoadBalancerClass,
 	})
-	prober := newProber(proberOptions{
+	prober := probe.NewProber(probe.Options{
 		Logger: w.logger, Client: mgr.GetClient(), Namespace: o.Namespace, Events: w.events, Survey: probes, Allocator: assignments,
 	})
-	configWriter := newConfigStatuses(statusOptions{
+	configWriter := configstatus.NewWriter(configstatus.Options{
 		Logger: w.logger, Statuses: statuses, Events: w.events, State: state, Snapshots: w.snapshots, Allocator: assignments,
 	})
-	guardReporter := newGuardReports(w.logger, state, w.snapshots, policy)
-	keyKeeper := newMemberlistSecret(secretOptions{
+	guardReporter := guards.NewReporter(w.logger, state, w.snapshots, policy)
+	keyKeeper := gossipkey.NewKeeper(gossipkey.Options{
 		Logger: w.logger, Client: mgr.GetClient(), Watcher: w.direct, Guard: w.guard,
 		Namespace: o.Namespace, Name: o.memberlistSecret, Deployment: o.deployment,
 	})
@@ -64,23 +72,23 @@ func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	// Who tells whom about a change.
 	w.snapshots.BeforePublishing(probes.Observe)
 	w.snapshots.BeforePublishing(detector.Observe)
-	w.snapshots.Subscribe(serviceWriter.Refresh, prober.SnapshotTaken, guardReporter.SnapshotTaken, configWriter.snapshotTaken)
+	w.snapshots.Subscribe(serviceWriter.Refresh, prober.SnapshotTaken, guardReporter.SnapshotTaken, configWriter.SnapshotTaken)
 	w.snapshots.Subscribe(func() {
-		if latest := w.snapshots.Latest(); latest.complete { // an incomplete snapshot has no BGPPeers
-			passwords.SetPeers(latest.objects.Peers)
+		if latest := w.snapshots.Latest(); latest.Complete { // an incomplete snapshot has no BGPPeers
+			passwords.SetPeers(latest.Objects.Peers)
 		}
 	})
-	w.snapshots.OnState(prober.stateChanged)
-	assignments.OnOutdated(serviceWriter.enqueue)
+	w.snapshots.OnState(prober.StateChanged)
+	assignments.OnOutdated(serviceWriter.Enqueue)
 	assignments.OnUsage(configWriter.UsageChanged)
 	detector.OnTroubles(serviceWriter.Refresh)
-	if err := kube.OnChange(ctx, mgr.GetCache(), &corev1.Service{}, serviceWriter.serviceChanged); err != nil {
+	if err := kube.OnChange(ctx, mgr.GetCache(), &corev1.Service{}, serviceWriter.ServiceChanged); err != nil {
 		return fmt.Errorf("watch Services: %w", err)
 	}
 
-	herald.RegisterPools(metrics.Registry, assignments.poolMetrics)
+	herald.RegisterPools(metrics.Registry, assignments.PoolMetrics)
 	herald.RegisterWaiting(metrics.Registry, serviceWriter.WaitingMetrics)
-	herald.RegisterProblems(metrics.Registry, w.snapshots.problemMetrics)
+	herald.RegisterProblems(metrics.Registry, w.snapshots.ProblemMetrics)
 	herald.RegisterContested(metrics.Registry, w.guard.Contested)
 	ready := func(r *http.Request) error {
 		if serviceWriter.IsLoaded() { // do not ask the elector: with MetalLB's RBAC roles, there is no Lease
@@ -96,21 +104,21 @@ func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	)
 }
 
-func (w *wiring) newPodPolicy() *podPolicy {
+func (w *wiring) newPodPolicy() *guards.PodPolicy {
 	var own types.NamespacedName // if no pods are removed, no policy is missing
 	if w.options.removeDeadPods {
 		own = w.options.pod()
 	}
-	return newPodPolicy(w.direct, own)
+	return guards.NewPodPolicy(w.direct, own)
 }
 
-func (w *wiring) newDetector(policy *podPolicy, leads func() bool) *Detector {
-	o := DetectorOptions{
+func (w *wiring) newDetector(policy *guards.PodPolicy, leads func() bool) *nodefailure.Detector {
+	o := nodefailure.Options{
 		Logger: w.logger, API: w.direct, Cache: w.manager.GetCache(), Informers: w.manager.GetCache(),
 		Namespace: w.options.Namespace, Class: w.options.LoadBalancerClass, Leads: leads,
 	}
 	if w.options.removeDeadPods {
-		o.Pods = &PodOptions{Events: w.events, Metrics: herald.NewDeadPods(metrics.Registry), Confined: policy.check}
+		o.Pods = &nodefailure.PodOptions{Events: w.events, Metrics: herald.NewDeadPods(metrics.Registry), Confined: policy.Check}
 	}
-	return NewDetector(o)
+	return nodefailure.NewDetector(o)
 }

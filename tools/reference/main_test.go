@@ -49,7 +49,7 @@ func TestEveryConditionOfASpeakerIsListed(t *testing.T) {
 func findInPrograms(t *testing.T, pattern *regexp.Regexp) map[string]bool {
 	t.Helper()
 	found := map[string]bool{}
-	for _, folder := range []string{"../../controller", "../../speaker", "../../internal/speaker", "../../internal/kube", "../../internal/process"} {
+	for _, folder := range []string{"../../controller", "../../internal/controller", "../../speaker", "../../internal/speaker", "../../internal/kube", "../../internal/process"} {
 		err := filepath.WalkDir(folder, func(name string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 				return err

@@ -1,0 +1,80 @@
+package guards
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/go-kit/log"
+	"github.com/go-kit/log/level"
+
+	"github.com/herald-lb/herald/internal/controller/snapshot"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/process/wake"
+)
+
+const (
+	noPodPolicy = "the controller marks no pods of dead nodes, because no admission policy confines it: " +
+		"apply the ValidatingAdmissionPolicy dead-pods and its binding"
+	noAPIAddress = "the controller assigns no new addresses, because it " + lb.APIAddressUnknown +
+		": apply the ClusterRole api-server-address and its binding, or set --protect-api-server-address=false"
+)
+
+// Reporter says in the log and in the ConfigurationState what the leader does not do because a guard is missing.
+type Reporter struct {
+	logger    log.Logger
+	state     State
+	snapshots *snapshot.Source
+	policy    *PodPolicy
+	// changed signals a new snapshot.
+	changed wake.Signal
+}
+
+// State is the ConfigurationState of the controller.
+type State interface{ SetMissingGuards(messages []string) }
+
+// NewReporter returns a Reporter. The caller calls SnapshotTaken.
+func NewReporter(l log.Logger, state State, source *snapshot.Source, policy *PodPolicy) *Reporter {
+	return &Reporter{logger: l, state: state, snapshots: source, policy: policy, changed: wake.New()}
+}
+
+// SnapshotTaken makes the Reporter look at the latest snapshot. It does not block.
+func (g *Reporter) SnapshotTaken() { g.changed.Notify() }
+
+// Start reports until ctx ends.
+func (g *Reporter) Start(ctx context.Context) error {
+	var reported []string
+	nextTest := time.After(0)
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-nextTest:
+			nextTest = time.After(g.policy.refresh(ctx))
+		case <-g.policy.changed:
+			nextTest = time.After(policyRetry)
+		case <-g.changed:
+		}
+		missing := g.missing()
+		for _, message := range missing {
+			if !slices.Contains(reported, message) {
+				level.Error(g.logger).Log("msg", message, "reason", lb.GuardMissing)
+			}
+		}
+		if len(missing) == 0 && len(reported) > 0 {
+			level.Info(g.logger).Log("msg", "no guard is missing any more")
+		}
+		g.state.SetMissingGuards(missing)
+		reported = missing
+	}
+}
+
+func (g *Reporter) missing() (messages []string) {
+	if g.policy.missing.Load() {
+		messages = append(messages, noPodPolicy)
+	}
+	if latest := g.snapshots.Latest(); latest != nil && latest.Objects.APIAddressesUnknown {
+		messages = append(messages, noAPIAddress)
+	}
+	return messages
+}

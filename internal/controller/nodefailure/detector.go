@@ -1,0 +1,267 @@
+package nodefailure
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-kit/log"
+	"github.com/go-kit/log/level"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/controller/snapshot"
+	"github.com/herald-lb/herald/internal/ipam"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/access"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/report"
+)
+
+// Options are the dependencies of a [Detector].
+type Options struct {
+	Logger log.Logger
+	// API reads from the API server, and can write while this replica does not lead.
+	API       client.Client
+	Cache     client.Reader
+	Informers cache.Informers
+	// Namespace has the ConfigurationStates. Class is the loadBalancerClass of Herald's Services.
+	Namespace, Class string
+	// Leads reports whether this replica writes the status of Services anyway.
+	Leads func() bool
+	// Pods is nil if the pods of dead nodes are left to Kubernetes.
+	Pods *PodOptions
+}
+
+// PodOptions are what only the removal of pods needs.
+type PodOptions struct {
+	Events  kube.Recorder
+	Metrics metrics.DeadPods
+	// Confined returns an error unless the admission policy limits what this controller can do to a pod.
+	Confined func(context.Context, *corev1.Pod) error
+}
+
+// Detector follows the reports of the speakers, and passes each verdict to its consumers.
+type Detector struct {
+	options Options
+	health  *nodeHealth
+	// reports belongs to the goroutine of the loop. hasReports is true while one of them names a node.
+	reports    testimonies
+	hasReports atomic.Bool
+	wanted     wake.Signal
+	running    sync.WaitGroup
+
+	mu          sync.Mutex
+	pods, lists consumer
+	// yield ends a read that only the lists wait for, so that the pods need not queue behind it. It may be nil.
+	yield func()
+}
+
+// consumer acts on verdicts, one at a time. It has its own goroutine, so that slow writes delay neither the other consumer nor the next verdict.
+type consumer struct {
+	// act returns the pause after which it needs another verdict, or 0.
+	act func(ctx context.Context, v deadpods.Verdict, now time.Time) time.Duration
+	// wants means that it needs a new verdict, and "idle" that it can take one.
+	wants, idle bool
+}
+
+// NewDetector returns a Detector. The caller passes each snapshot to [Detector.Observe].
+func NewDetector(o Options) *Detector {
+	d := &Detector{options: o, wanted: wake.New()}
+	d.health = &nodeHealth{recheck: d.recheck}
+	lists := &unlister{logger: o.Logger, api: o.API, cache: o.Cache, class: o.Class, leads: o.Leads, health: d.health}
+	d.lists = consumer{act: lists.act, idle: true}
+	if o.Pods != nil {
+		pods := &deadPods{
+			logger: o.Logger, api: o.API, cache: o.Cache, class: o.Class,
+			events: o.Pods.Events, metrics: o.Pods.Metrics, confined: o.Pods.Confined,
+		}
+		d.pods = consumer{act: newMarker(o.Logger, pods).act} // it becomes idle when it has its permissions
+	}
+	return d
+}
+
+// Observe takes a snapshot before that is published, so that [Detector.Troubles] knows every node of the latest snapshot.
+func (d *Detector) Observe(next *snapshot.Snapshot) { d.health.setSnapshot(next) }
+
+// Troubles returns the nodes that the Services of pools with nodeAddresses leave out. The caller must not change the map.
+func (d *Detector) Troubles() map[lb.NodeName]ipam.Trouble { return d.health.current().troubles }
+
+// OnTroubles adds a function that is called when the troubles have changed. It must not block. Call OnTroubles before Start.
+func (d *Detector) OnTroubles(changed func()) {
+	d.health.subscribers = append(d.health.subscribers, changed)
+}
+
+// Start runs until ctx ends. It waits while a permission or the CRD is missing.
+func (d *Detector) Start(ctx context.Context) error {
+	defer d.running.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if d.options.Pods != nil {
+		d.running.Go(func() { d.admitPods(ctx) })
+	}
+	allowed := access.Await(ctx, d.tryReports, func() {}) // the snapshots and admitPods say what is missing
+	if !allowed {
+		return nil
+	}
+	err := kube.OnChange(ctx, d.options.Informers, &v1beta1.ConfigurationState{}, d.stateChanged)
+	if err != nil && ctx.Err() == nil {
+		return err
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-d.wanted:
+			d.round(ctx, time.Now())
+		}
+	}
+}
+
+func (d *Detector) tryReports(ctx context.Context) error {
+	_, err := kube.ConfigurationStates(ctx, d.options.API, d.options.Namespace)
+	return err
+}
+
+// admitPods lets the consumer "pods" take verdicts as soon as it has its permissions.
+func (d *Detector) admitPods(ctx context.Context) {
+	try := func(ctx context.Context) error {
+		if _, err := kube.PodsOn(ctx, d.options.API, "-"); err != nil {
+			return err
+		}
+		return d.tryReports(ctx)
+	}
+	allowed := access.Await(ctx, try, func() {
+		level.Info(d.options.Logger).Log("msg", "pods of a dead node stay in Services until Kubernetes removes them: "+
+			"the ClusterRole dead-pods or the CRD of ConfigurationStates is missing")
+	})
+	if allowed {
+		d.release(&d.pods, 0)
+	}
+}
+
+// stateChanged only wakes the loop. If this replica was cut off, the informer replays reports that are over.
+func (d *Detector) stateChanged(before, after client.Object) {
+	if !slices.Equal(silencesOf(before), silencesOf(after)) {
+		d.request(&d.pods, &d.lists)
+	}
+}
+
+func silencesOf(o client.Object) []lb.Silence {
+	if state, ok := o.(*v1beta1.ConfigurationState); ok {
+		return report.Decode(state).Silences
+	}
+	return nil
+}
+
+// recheck gets the lists a new verdict, because time has passed or a node has changed. Without reports, the verdict is empty anyway.
+func (d *Detector) recheck() {
+	if d.hasReports.Load() {
+		d.request(&d.lists)
+	}
+}
+
+// request asks for a new verdict for some consumers. It does not block.
+func (d *Detector) request(consumers ...*consumer) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, c := range consumers {
+		c.wants = true
+	}
+	if d.pods.isDue() && d.yield != nil {
+		d.yield()
+	}
+	d.wanted.Notify()
+}
+
+func (c *consumer) isDue() bool { return c.wants && c.idle }
+
+// round judges once, and starts the consumers that are due. Each attempt has a new verdict, so nobody writes on an old one.
+func (d *Detector) round(ctx context.Context, now time.Time) {
+	deadline := time.Now().Add(actionTimeout)
+	reading, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	due := d.claim(cancel)
+	if len(due) == 0 {
+		return
+	}
+	verdict, err := d.judge(reading, now)
+	if err != nil {
+		level.Debug(d.options.Logger).Log("msg", "cannot read the reports of the speakers", "error", err) // the informers report an unreachable API server
+		for _, c := range due {
+			d.release(c, actionRetry)
+		}
+		return
+	}
+	for _, c := range due {
+		d.running.Go(func() {
+			ctx, cancel := context.WithDeadline(ctx, deadline)
+			defer cancel()
+			pause := c.act(ctx, verdict, now)
+			d.release(c, pause)
+		})
+	}
+}
+
+// claim returns the consumers that are due. They are busy until release is called.
+func (d *Detector) claim(cancelRead func()) (due []*consumer) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.yield = nil
+	if !d.pods.isDue() {
+		d.yield = cancelRead
+	}
+	for _, c := range []*consumer{&d.pods, &d.lists} {
+		if c.isDue() {
+			c.wants = false
+			c.idle = false
+			due = append(due, c)
+		}
+	}
+	return due
+}
+
+// release makes a consumer idle. Unless the pause is 0, the consumer gets another verdict after it.
+func (d *Detector) release(c *consumer, pause time.Duration) {
+	d.mu.Lock()
+	c.idle = true
+	missedOne := c.wants
+	d.mu.Unlock()
+	if missedOne {
+		d.request(c)
+	}
+	if pause > 0 {
+		time.AfterFunc(pause, func() { d.request(c) })
+	}
+}
+
+// judge reads the reports from the API server, and returns the verdict.
+func (d *Detector) judge(ctx context.Context, now time.Time) (deadpods.Verdict, error) {
+	states, statesErr := kube.ConfigurationStates(ctx, d.options.API, d.options.Namespace)
+	var nodes corev1.NodeList
+	nodesErr := d.options.Cache.List(ctx, &nodes, client.UnsafeDisableDeepCopy)
+	if err := errors.Join(statesErr, nodesErr); err != nil {
+		return deadpods.Verdict{}, err
+	}
+	d.reports = d.reports.updated(kube.SpeakerStates(states, nodes.Items), now)
+	silences := d.reports.silences(now)
+	d.hasReports.Store(namesANode(silences))
+	return deadpods.Judge(readyAmong(nodes.Items), d.health.roster(), silences), nil
+}
+
+func readyAmong(nodes []corev1.Node) (ready []lb.NodeName) {
+	for i := range nodes {
+		if kube.Ready(&nodes[i]) {
+			ready = append(ready, lb.NodeName(nodes[i].Name))
+		}
+	}
+	return ready
+}

@@ -1,0 +1,82 @@
+package services
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/herald-lb/herald/internal/controller/snapshot"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
+)
+
+// announcedBy returns the condition Announced of a Service with these addresses, based on the reports of its announcers.
+func announcedBy(s *snapshot.Snapshot, by []kube.Announcer, addresses []netip.Addr) kube.Condition {
+	ready := slices.DeleteFunc(slices.Clone(by), func(a kube.Announcer) bool { return !s.Ready[a.Node] })
+	c := kube.Condition{Type: kube.Announced, Status: metav1.ConditionTrue, Reason: lb.Announced, Message: kube.DescribeAnnouncers(ready)}
+	if len(ready) == 0 {
+		c.Status = metav1.ConditionUnknown
+		c.Reason = lb.NodeNotReady
+		c.Message = "last reported announcers are NotReady: " + kube.DescribeAnnouncers(by)
+		return c
+	}
+	if down := allDown(s, ready, netip.Addr{}); down != "" {
+		return notAnnounced(plan.Unannounced{Reason: lb.SessionsDown, Message: c.Message + "; no session is established: " + down})
+	}
+	without := withoutSession(s, ready, addresses)
+	if len(without) > 0 && len(without) == len(addresses) {
+		return notAnnounced(plan.Unannounced{Reason: lb.SessionsDown, Message: c.Message + "; " + strings.Join(without, "; ")})
+	}
+	missing := slices.Concat(unannouncedBy(ready), without)
+	if len(missing) > 0 {
+		c.Reason = lb.PartlyAnnounced
+		c.Message += "; " + strings.Join(missing, "; ")
+	}
+	return c
+}
+
+// unannouncedBy describes each address that every announcer of the Service skips.
+func unannouncedBy(all []kube.Announcer) (texts []string) {
+	for _, skipped := range all[0].Unannounced {
+		if !slices.ContainsFunc(all, func(a kube.Announcer) bool { return !a.Skips(skipped.Address) }) {
+			texts = append(texts, fmt.Sprintf("%s is not announced: %s", skipped.Address, skipped.Message))
+		}
+	}
+	return texts
+}
+
+// withoutSession describes the addresses that no session advertises.
+func withoutSession(s *snapshot.Snapshot, by []kube.Announcer, addresses []netip.Addr) (texts []string) {
+	for _, a := range addresses {
+		if down := allDown(s, by, a); down != "" {
+			texts = append(texts, fmt.Sprintf("%s is not announced: no session carries its route: %s", a, down))
+		}
+	}
+	return texts
+}
+
+// allDown lists the sessions that should advertise an address but do not. It returns "" if any session advertises the address, or if a node
+// announces the address over layer 2. The zero address stands for the whole Service: allDown then returns "" if any session is established.
+func allDown(s *snapshot.Snapshot, by []kube.Announcer, address netip.Addr) string {
+	var down []string
+	for _, a := range by {
+		if len(a.Peers) == 0 && !a.Skips(address) {
+			return ""
+		}
+		for _, peer := range a.Peers {
+			if address.IsValid() && (a.Skips(address) || !s.Config.Carries(peer, address)) {
+				continue
+			}
+			why := kube.WhyDown(s.Sessions[peer][a.Node], address)
+			if why == "" {
+				return ""
+			}
+			down = append(down, fmt.Sprintf("%s with %s (%s)", a.Node, peer, why))
+		}
+	}
+	return lb.JoinNames(down)
+}

@@ -1,0 +1,218 @@
+package services
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/flowcontrol"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/internal/controller/allocator"
+	"github.com/herald-lb/herald/internal/ipam"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
+)
+
+const (
+	// conditionsPause is the delay between a change and the update of conditions. All changes in this time cause one
+	// write. The delay hides the short gap while an address moves to another node.
+	conditionsPause = time.Second
+	// conditionsPace and conditionsBurst limit the API requests for conditions, per second and in a burst. If all routers fail, the
+	// conditions of thousands of Services change at once.
+	conditionsPace  = 100
+	conditionsBurst = 100
+	// The controller does not watch endpoints, so it polls the endpoints of an unannounced Service. The interval grows from firstRecheck to
+	// lastRecheck.
+	firstRecheck = 10 * time.Second
+	lastRecheck  = 10 * time.Minute
+)
+
+// Announcers tracks which nodes announce which Services. The method Of returns false until the reports of all speakers have been read.
+type Announcers interface {
+	Start(ctx context.Context, changed func(lb.ServiceKey), synced func())
+	Of(key lb.ServiceKey) ([]kube.Announcer, bool)
+}
+
+// conditions is the worker that updates the conditions of Services while this replica leads. It has a separate queue with a limited rate, so it
+// does not delay address assignment.
+type conditions struct {
+	*Writer
+	pace flowcontrol.RateLimiter
+	// unannounced holds the Services that are no longer announced, although their status still says Announced. The
+	// value is the time at which the controller noticed this.
+	unannounced map[lb.ServiceKey]time.Time
+}
+
+// update updates the conditions of a Service. If the addresses in the status are out of date, it writes nothing, and adds the Service to
+// the address queue.
+func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
+	if key == allServices {
+		s.allocator.Use(func(a *ipam.Allocator) {
+			for _, key := range a.Services() {
+				s.queues.Load().conditions.Add(key)
+			}
+		})
+		return 0, nil
+	}
+	svc, wait, err := s.read(ctx, key)
+	if svc == nil || !kube.Handled(svc, s.class) {
+		delete(s.unannounced, key)
+		return wait, err
+	}
+	read, d, want := s.decide(svc)
+	if want == nil {
+		return 0, nil
+	}
+	if !kube.SameStatus(svc, want) {
+		s.Enqueue(key)
+		return 0, nil
+	}
+	if !allocator.Failed(d) { // forget the last failure, so that reconcile reports it again if it recurs
+		s.reports.update(svc, func(r *serviceReport) { r.failure = "" })
+	}
+	if d.OnNodes { // its conditions are written together with its addresses
+		return 0, nil
+	}
+	announced, again, err := s.announced(ctx, svc, read)
+	if err != nil {
+		return 0, err
+	}
+	kube.SetConditions(want, announced)
+	shown := kube.SameStatus(svc, want)
+	conflict := s.conflict(read)
+	kube.SetConditions(want, addressCondition(d), conflict)
+	if !kube.SameStatus(svc, want) {
+		s.pace.Accept()
+		stored, wait, err := s.write(ctx, svc, want)
+		if stored == nil {
+			return wait, err
+		}
+		if again == 0 || wait > 0 && wait < again {
+			again = wait
+		}
+	}
+	s.reports.reportConflict(svc, conflict)
+	if announced.Type != "" {
+		s.reports.announced(svc, announced, shown)
+	}
+	if planner := s.snapshots.Latest().Planner; planner != nil {
+		s.reports.reportAggregation(svc, planner.ExplainAggregation(read))
+	}
+	return again, nil
+}
+
+// announced returns the condition Announced, which names the nodes that announce the Service, or the reason why
+// no node does. The condition is empty while the state is not certain.
+func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb.Service) (now kube.Condition, again time.Duration, err error) {
+	if len(read.Addresses) == 0 {
+		return notAnnounced(withoutAddress), 0, nil
+	}
+	by, known := s.announcers.Of(read.Key)
+	latest := s.snapshots.Latest()
+	if latest.Planner == nil || !known {
+		return now, 0, nil
+	}
+	now = announcedBy(latest, by, read.Addresses)
+	if now.Status != metav1.ConditionTrue && meta.IsStatusConditionTrue(svc.Status.Conditions, kube.Announced) {
+		// While an address moves to another node, there may be no announcer for a moment.
+		if s.unannounced[read.Key].IsZero() {
+			s.unannounced[read.Key] = time.Now()
+		}
+		if time.Since(s.unannounced[read.Key]) < conditionsPause {
+			return kube.Condition{}, conditionsPause, nil
+		}
+	}
+	delete(s.unannounced, read.Key)
+	if len(by) > 0 {
+		return now, 0, nil
+	}
+	why := latest.Planner.ExplainUnannounceable(read)
+	if why.Reason == "" {
+		endpoints, err := s.endpoints(ctx, read.Key)
+		if err != nil {
+			return now, 0, err
+		}
+		why = latest.Planner.ExplainUnannounced(read, endpoints)
+		again = recheckPause(svc)
+	}
+	return notAnnounced(why), again, nil
+}
+
+// recheckPause returns how long the Service has been unannounced, but at least firstRecheck and at most lastRecheck. The pause therefore
+// doubles with each check of the endpoints.
+func recheckPause(svc *corev1.Service) time.Duration {
+	c := meta.FindStatusCondition(svc.Status.Conditions, kube.Announced)
+	if c == nil || c.Status != metav1.ConditionFalse {
+		return firstRecheck
+	}
+	return min(max(time.Since(c.LastTransitionTime.Time), firstRecheck), lastRecheck)
+}
+
+func (s *conditions) endpoints(ctx context.Context, key lb.ServiceKey) ([]lb.Endpoint, error) {
+	s.pace.Accept()
+	var list discoveryv1.EndpointSliceList
+	err := s.stored.List(ctx, &list, client.InNamespace(key.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: key.Name})
+	if err != nil {
+		return nil, fmt.Errorf("list EndpointSlices: %w", err)
+	}
+	return kube.Endpoints(list.Items), nil
+}
+
+// predict returns the conditions to write together with the addresses. If the last snapshot shows that no node can announce
+// the Service, predict sets the condition Announced to False immediately. The next update of the conditions corrects a wrong prediction.
+func (s *Writer) predict(svc *corev1.Service, read lb.Service, d lb.Decision) []kube.Condition {
+	address := addressCondition(d)
+	if len(d.Addresses) > 0 && d.Reason == lb.IPKept { // another program has changed the status
+		return []kube.Condition{address}
+	}
+	if len(d.Addresses) == 0 {
+		return []kube.Condition{address, notAnnounced(withoutAddress)}
+	}
+	if planner := s.snapshots.Latest().Planner; planner != nil {
+		read.Addresses = d.Addresses
+		read.Pool = d.Pool
+		if why := planner.ExplainUnannounceable(read); why.Reason != "" && why.Reason != lb.NoPool {
+			s.reports.update(svc, func(r *serviceReport) { r.unannounced = predicted })
+			return []kube.Condition{address, notAnnounced(why)}
+		}
+	}
+	if meta.IsStatusConditionTrue(svc.Status.Conditions, kube.Announced) && !read.OnNodes {
+		return []kube.Condition{address} // the new address will be announced, too
+	}
+	return []kube.Condition{address, {Type: kube.Announced}}
+}
+
+func addressCondition(d lb.Decision) kube.Condition {
+	note := d.Message
+	if d.Reason == lb.IPAllocated {
+		note = ""
+	}
+	c := kube.Condition{Type: kube.AddressAssigned, Status: metav1.ConditionTrue, Reason: lb.IPAllocated}
+	switch {
+	case d.OnNodes:
+		c.Message = kube.NodeAssignmentMessage(d.Pool, note)
+	case len(d.Addresses) > 0:
+		c.Message = kube.AssignmentMessage(d.Addresses, d.Pool, note)
+	default:
+		c.Status = metav1.ConditionFalse
+		c.Reason = lb.ClearAssignment
+		c.Message = cmp.Or(note, "waiting for another Service to release the address")
+	}
+	if allocator.Failed(d) {
+		c.Reason = d.Reason
+	}
+	return c
+}
+
+func notAnnounced(why plan.Unannounced) kube.Condition {
+	return kube.Condition{Type: kube.Announced, Status: metav1.ConditionFalse, Reason: why.Reason, Message: why.Message}
+}
+
+var withoutAddress = plan.Unannounced{Reason: lb.NoAddress, Message: "the Service has no address"}

@@ -1,0 +1,365 @@
+package services
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-kit/log"
+	"github.com/go-kit/log/level"
+	"github.com/prometheus/client_golang/prometheus"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/flowcontrol"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/herald-lb/herald/internal/controller/allocator"
+	"github.com/herald-lb/herald/internal/controller/snapshot"
+	"github.com/herald-lb/herald/internal/ipam"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/process/wake"
+)
+
+const (
+	serviceWriters = 8
+	pageSize       = 500
+	// cacheWait is the pause before a Service is retried if the pools or its Namespace are not loaded yet.
+	cacheWait = 10 * time.Millisecond
+)
+
+// allServices is the queue key that stands for all Services.
+var allServices = lb.ServiceKey{Namespace: "*", Name: "*"}
+
+// Writer writes the status of Services; apart from it, only a standby in package nodefailure does. It writes the addresses that the allocator decides on, and uses [conditions] to
+// write the conditions.
+type Writer struct {
+	logger     log.Logger
+	client     client.Reader // reads from the cache
+	stored     client.Reader // reads from the API server
+	snapshots  *snapshot.Source
+	allocator  *allocator.Allocator
+	announcers Announcers
+	updates    *metrics.Client
+	namespace  string
+	reports    *serviceReports
+	class      string
+	writer     *kube.StatusWriter
+	written    kube.OwnWrites
+	// loaded is the snapshot from which the allocator got its pools. It is nil until all Services are known.
+	loaded    atomic.Pointer[snapshot.Snapshot]
+	poolCheck poolCheck
+	lists     nodeLists
+	// queuedConflicts is the result of "conflicts" at the last call of enqueueConflicts.
+	conflicts       func() map[netip.Addr]lb.Conflict
+	queuedConflicts map[netip.Addr]lb.Conflict
+	// queues holds the work queues. They are processed only while this replica leads.
+	queues atomic.Pointer[serviceQueues]
+}
+
+type serviceQueues struct{ addresses, conditions kube.Queue[lb.ServiceKey] }
+
+// Options are the dependencies of a [Writer].
+type Options struct {
+	Logger log.Logger
+	Cache  client.Reader
+	// API reads from the API server. All writes pass through Statuses.
+	API      client.WithWatch
+	Statuses *kube.StatusWriter
+	Events   *kube.Events
+	// Updates counts the processed Services. Waits measures how long they wait for their first address, in seconds.
+	Updates *metrics.Client
+	Waits   prometheus.Observer
+
+	Snapshots  *snapshot.Source
+	Allocator  *allocator.Allocator
+	Announcers Announcers
+	// Troubles returns the nodes that lists of nodes leave out, and Conflicts the addresses that other machines use, too.
+	Troubles  func() map[lb.NodeName]ipam.Trouble
+	Conflicts func() map[netip.Addr]lb.Conflict
+
+	// Namespace has the pools. Class is the loadBalancerClass of Herald's Services.
+	Namespace, Class string
+}
+
+// NewWriter returns a Writer. The caller passes changes of Services to ServiceChanged, the Services that the allocator wakes to Enqueue, and
+// calls Refresh after each snapshot and each change of the troubles.
+func NewWriter(o Options) *Writer {
+	return &Writer{
+		logger: o.Logger, client: o.Cache, stored: o.API, writer: o.Statuses, updates: o.Updates,
+		snapshots: o.Snapshots, allocator: o.Allocator, announcers: o.Announcers, conflicts: o.Conflicts,
+		namespace: o.Namespace, class: o.Class,
+		reports: newServiceReports(o.Logger, o.Events, o.Waits),
+		lists:   nodeLists{api: o.API, troubles: o.Troubles, needed: wake.New()},
+	}
+}
+
+// Refresh makes the Writer look for changes in the snapshot, the troubles and the conflicts. It does not block.
+func (s *Writer) Refresh() { s.Enqueue(allServices) }
+
+// IsLoaded reports whether this replica leads, and knows all Services.
+func (s *Writer) IsLoaded() bool { return s.loaded.Load() != nil }
+
+// WaitingMetrics counts the Services that have no address, by reason.
+func (s *Writer) WaitingMetrics() map[string]int { return s.reports.waitingMetrics() }
+
+// ServiceChanged is called on each replica when a Service was created, changed or deleted.
+func (s *Writer) ServiceChanged(before, after client.Object) {
+	isAssigned := func(svc *corev1.Service) bool { return kube.Handled(svc, s.class) && !kube.AssignmentLost(svc) }
+	if old, ok := before.(*corev1.Service); ok && isAssigned(old) {
+		now, exists := after.(*corev1.Service)
+		if !exists || now.UID != old.UID || !isAssigned(now) {
+			s.allocator.Use(func(a *ipam.Allocator) { a.Remember(kube.Key(old), kube.Held(old)) })
+		}
+	}
+	if after != nil {
+		s.poolCheck.newest.Store(new(after.GetResourceVersion()))
+	}
+	s.Enqueue(kube.Key(cmp.Or(after, before)))
+}
+
+// Enqueue queues one Service or all Services. It does not block. Before the first snapshot, it does nothing, because the first snapshot queues
+// all Services.
+func (s *Writer) Enqueue(key lb.ServiceKey) {
+	if q := s.queues.Load(); q != nil && s.snapshots.Latest() != nil {
+		q.addresses.Add(key)
+	}
+}
+
+// enqueueConditions is like enqueue, but queues an update of the conditions. It delays the update by conditionsPause, so that all changes in
+// this time cause one write.
+func (s *Writer) enqueueConditions(key lb.ServiceKey) {
+	if q := s.queues.Load(); q != nil && s.snapshots.Latest() != nil {
+		q.conditions.AddAfter(key, conditionsPause)
+	}
+}
+
+// Start keeps the status of Services up to date until ctx ends. ctx ends when this replica stops leading.
+func (s *Writer) Start(ctx context.Context) error {
+	failures := log.With(s.logger, "kind", "Service")
+	queues := &serviceQueues{kube.NewQueue[lb.ServiceKey](), kube.NewQueue[lb.ServiceKey]()}
+	s.lists.endpoints = kube.NewEndpointStore(s.endpointsChanged) // those from an earlier term as leader are out of date
+	s.queues.Store(queues)
+	s.Enqueue(allServices)
+	conditions := &conditions{s, flowcontrol.NewTokenBucketRateLimiter(conditionsPace, conditionsBurst), map[lb.ServiceKey]time.Time{}}
+	var running sync.WaitGroup
+	running.Go(func() { s.announcers.Start(ctx, s.enqueueConditions, func() { s.enqueueConditions(allServices) }) })
+	running.Go(func() { s.watchEndpoints(ctx) })
+	running.Go(func() { queues.conditions.Run(ctx, 1, conditions.update, failures) })
+	queues.addresses.Run(ctx, serviceWriters, s.process, failures)
+	running.Wait()
+	s.loaded.Store(nil)
+	s.allocator.Reset()
+	s.reports.reset()
+	return nil
+}
+
+func (s *Writer) process(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
+	again, err := s.reconcile(ctx, key)
+	if !kube.IsOutdated(err) {
+		s.updates.Processed(1, err)
+	}
+	return again, err
+}
+
+// reconcile asks the allocator for the addresses of a Service, and writes them into its status. It returns the time after which
+// to reconcile the Service again, or 0 if that is not needed.
+func (s *Writer) reconcile(ctx context.Context, key lb.ServiceKey) (time.Duration, error) {
+	if key == allServices {
+		return s.load(ctx)
+	}
+	svc, wait, err := s.read(ctx, key)
+	switch {
+	case wait > 0 || err != nil:
+		return wait, err
+	case svc == nil:
+		s.remove(key)
+		return 0, nil
+	case !kube.Handled(svc, s.class):
+		return s.abandon(ctx, svc)
+	}
+	seen := time.Now()
+	read, d, want := s.decide(svc)
+	if want == nil {
+		return 0, nil
+	}
+	if !kube.SameStatus(svc, want) {
+		if !d.OnNodes {
+			kube.SetConditions(want, s.predict(svc, read, d)...)
+		}
+		var stored *corev1.Service
+		stored, wait, err = s.write(ctx, svc, want)
+		if stored == nil {
+			return wait, err
+		}
+		level.Info(s.logger).Log("msg", "status written", "service", key, "addresses", lb.JoinAddresses(kube.Ingress(want)), "pool", d.Pool, "reason", d.Reason)
+	}
+	s.reports.reportRequest(svc, read.Request)
+	s.reports.reportDecision(svc, seen, d)
+	s.enqueueConditions(key)
+	return wait, nil
+}
+
+// decide returns three values: svc converted to an lb.Service, the allocator's decision, and a copy of svc with the decided addresses. The copy
+// is nil while the status has to stay as it is. The Service is queued when that ends.
+func (s *Writer) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, want *corev1.Service) {
+	read = kube.Service(svc)
+	want = kube.CopyStatus(svc)
+	d = s.allocator.Decide(read)
+	switch {
+	case d.Probing:
+		want = nil
+	case d.OnNodes:
+		want = s.withNodeList(want, read, d)
+	case !d.KeepStatus:
+		kube.SetAddresses(want, d.Addresses, d.Pool)
+	}
+	return read, d, want
+}
+
+// read returns a Service from the cache, or nil if it is gone. The caller must not change the Service. While the cache is stale, read
+// returns how long to wait.
+func (s *Writer) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Service, wait time.Duration, err error) {
+	svc = &corev1.Service{}
+	err = s.client.Get(ctx, types.NamespacedName(key), svc, client.UnsafeDisableDeepCopy)
+	switch loaded := s.loaded.Load(); {
+	case err != nil:
+		return nil, 0, client.IgnoreNotFound(err)
+	case s.written.Pending(svc):
+		return nil, kube.MaxLag, nil
+	case loaded == nil, !s.snapshots.HasCurrentPools(loaded): // wait until the allocator has the current pools
+		return nil, cacheWait, nil
+	case !loaded.Namespaces[svc.Namespace]:
+		// Wait for the Namespace, because pools select Services by Namespace labels. A Namespace that was deleted by force never appears in the
+		// cache, so this wait may never end. To avoid frequent retries in that case, the pause grows with the age of the Service.
+		return nil, min(max(cacheWait, time.Since(svc.CreationTimestamp.Time)/100), kube.MaxLag), nil
+	case kube.Handled(svc, s.class) && isNew(svc):
+		wait, err := s.awaitOlderPools(ctx, svc)
+		if wait == 0 && err == nil {
+			wait, err = s.awaitLabels(ctx, svc.Namespace)
+		}
+		if wait > 0 || err != nil {
+			return nil, wait, err
+		}
+	}
+	return svc, 0, nil
+}
+
+// isNew reports whether a Service still waits for the controller's first decision.
+func isNew(svc *corev1.Service) bool {
+	return len(kube.Held(svc)) == 0 && meta.FindStatusCondition(svc.Status.Conditions, kube.AddressAssigned) == nil
+}
+
+// write stores the status of a Service, and returns the stored Service. It returns nil if the write failed or has to wait. If the returned
+// duration is not 0, the caller must reconcile the Service again after that time.
+func (s *Writer) write(ctx context.Context, svc, want *corev1.Service) (_ *corev1.Service, again time.Duration, err error) {
+	result, again, err := s.writer.Write(ctx, svc, want)
+	stored, _ := result.(*corev1.Service)
+	if stored != nil && stored != svc {
+		s.written.Add(stored)
+		s.allocator.Use(func(a *ipam.Allocator) { a.SetShown(kube.Key(stored), kube.Held(stored)) })
+	}
+	return stored, again, err
+}
+
+// remove frees the addresses of a Service that is gone, or no longer handled.
+func (s *Writer) remove(key lb.ServiceKey) {
+	held := s.allocator.Remove(key)
+	if len(held) > 0 {
+		level.Info(s.logger).Log("msg", "addresses released", "service", key, "addresses", lb.JoinAddresses(held))
+	}
+	s.written.Forget(types.NamespacedName(key))
+	s.writer.Forget(&corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}})
+	s.reports.remove(key)
+}
+
+// abandon removes Herald's addresses and conditions from a Service that Herald no longer handles. If the type is still LoadBalancer, another
+// load balancer may own the status. In that case, abandon leaves the addresses in the status. It then removes the conditions only if Herald
+// had assigned an address.
+func (s *Writer) abandon(ctx context.Context, svc *corev1.Service) (again time.Duration, err error) {
+	want := kube.CopyStatus(svc)
+	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer {
+		kube.SetAddresses(want, nil, "")
+	}
+	if svc.Spec.Type != corev1.ServiceTypeLoadBalancer || len(s.allocator.Addresses(kube.Key(svc))) > 0 || kube.Service(svc).OnNodes {
+		kube.RemoveConditions(want)
+	}
+	stored, again, err := s.writer.Write(ctx, svc, want)
+	if stored == nil {
+		return again, err
+	}
+	s.remove(kube.Key(svc))
+	return 0, nil
+}
+
+// load assigns addresses to all Services again if the pools have changed. If the pools or the planner have changed, it queues an update of the
+// conditions of all Services.
+func (s *Writer) load(ctx context.Context) (wait time.Duration, err error) {
+	latest := s.snapshots.Latest()
+	before := s.loaded.Load()
+	outdated, grace := s.allocator.Prepare(latest.Config, latest.Leftovers)
+	if outdated {
+		all, err := s.list(ctx, latest.Namespaces)
+		if err != nil {
+			return 0, fmt.Errorf("list Services: %w", err)
+		}
+		s.allocator.Load(latest.Config, latest.Objects.Pools, all)
+		level.Info(s.logger).Log("msg", "configuration loaded", "pools", len(latest.Config.Pools), "services", len(all))
+	}
+	s.loaded.Store(latest)
+	s.enqueueLists()
+	if outdated {
+		s.enqueueOnNodes()
+	}
+	if outdated || before.Planner != latest.Planner {
+		s.enqueueConditions(allServices)
+	}
+	s.enqueueConflicts()
+	return grace, nil
+}
+
+// list returns all Services that Herald handles, except Services that have no address and whose Namespace is not known yet. The first call reads from
+// the API server, because the cache may lack the last addresses that the previous leader assigned.
+func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb.Service, err error) {
+	first := s.loaded.Load() == nil
+	for page := (corev1.ServiceList{}); ; {
+		if first {
+			err = s.stored.List(ctx, &page, client.Limit(pageSize), client.Continue(page.Continue))
+		} else {
+			err = s.client.List(ctx, &page, client.UnsafeDisableDeepCopy)
+		}
+		if err != nil {
+			return nil, err
+		}
+		for i := range page.Items {
+			svc := &page.Items[i]
+			if !kube.Handled(svc, s.class) {
+				if !isNew(svc) {
+					s.Enqueue(kube.Key(svc)) // its type may have changed while there was no leader
+				}
+				continue
+			}
+			read := kube.Service(svc)
+			if !read.Holds() && !namespaces[svc.Namespace] {
+				s.Enqueue(read.Key)
+				continue
+			}
+			if first {
+				s.written.Add(svc)
+			} else if s.written.Pending(svc) {
+				read.Addresses = s.allocator.Addresses(read.Key)
+			}
+			out = append(out, read)
+		}
+		if !first || page.Continue == "" {
+			return out, nil
+		}
+	}
+}
