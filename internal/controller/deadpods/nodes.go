@@ -1,6 +1,9 @@
 // Package deadpods decides which pods the controller takes out of Services when their node dies. Kubernetes would need about 50 s to do that.
-// The package is pure: [Judge] finds the nodes from the reports of the speakers, and [Choose] finds the pods. [Absence] decides when
-// a node leaves the Services that list nodes.
+// The package is pure, so the simulator runs it, too. Package nodefailure carries out its decisions.
+//
+//   - nodes.go: which nodes are dead, by the reports of the speakers? See [Judge].
+//   - pods.go: which pods may go? [Choose] spares those that Kubernetes might delete because of the mark.
+//   - absence.go: when does a node leave the Services that list nodes? See [Absence].
 package deadpods
 
 import (

@@ -1,0 +1,18 @@
+// Package nodefailure acts on nodes that the speakers have lost, long before Kubernetes does. It runs on every replica, because the leader may
+// be on the dead node. So its writes do not pass the leader's fence. Each of them names the version of its object instead, and rests on reports
+// that were just read from the API server. The informer only wakes the loop: on a replica that was cut off, it replays reports that are over.
+//
+// The [Detector] makes the only verdict, with [deadpods.Judge], and has two consumers. Each has its own goroutine, and asks for a new verdict when
+// it has to try again. Nothing on the way from a report to a pod waits for the lists.
+//
+//   - Pods are marked as not ready. The mark is the only state. A missing report undoes nothing, because speakers forget when they restart.
+//     Only the report that the same run of the node's speaker is back does. After a reboot, the kubelet decides.
+//   - Lists of nodes, in the Services of pools with nodeAddresses, leave the node out. That needs no permission for pods. The leader gets
+//     [Detector.Troubles] through package services. A standby removes the addresses itself if the leader has not done so.
+//
+// The files:
+//
+//   - detector.go: when is a verdict made, and who gets it? testimonies.go: how long does a report count? attempts.go: how often is a write tried?
+//   - marker.go: on which nodes is there work for pods? pods.go: which requests does it take?
+//   - health.go: which nodes do the lists leave out? unlister.go: what does a standby write?
+package nodefailure

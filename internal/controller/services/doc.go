@@ -1,0 +1,17 @@
+// Package services writes the status of Services while this replica leads. Only a standby in package nodefailure writes it, too.
+//
+// The [Writer] has two queues, so that a burst of conditions never delays an address. A worker reads a Service, asks the allocator, and writes
+// what differs. Each write names the version that it is based on; after a conflict, the Service is read and decided again. A new leader learns
+// from the statuses which addresses are taken.
+//
+// Other load balancers may overwrite a status. The condition AddressAssigned then still lists Herald's addresses. It is no annotation, because
+// everybody who may edit a Service could change that. In case it is removed as well, every replica remembers the addresses for a while.
+//
+//   - services.go: how does a Service get its address?
+//   - poolcheck.go: what if a new Service arrives before an older change of a pool?
+//   - nodelists.go: what does a Service show whose pool has nodeAddresses?
+//   - conditions.go: when are conditions written? announced.go and conflicts.go: what do Announced and AddressConflict say?
+//   - reports.go: which events are recorded?
+//   - preview.go: which Services would lose an address by a change that the webhook reviews?
+//   - retirement.go: what happens to the conditions when MetalLB takes over?
+package services
