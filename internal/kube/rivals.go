@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
@@ -168,7 +169,7 @@ func (s *statusObjects[S]) reportingNodes(ctx context.Context) (map[string]strin
 		ready[NodeLabel(lb.NodeName(nodes.Items[i].Name))] = Ready(&nodes.Items[i])
 	}
 	objects := metadataList(s.kind.name)
-	err := s.reader.List(ctx, objects, client.InNamespace(s.namespace), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
+	err := s.reader.List(access.WithRetries(ctx), objects, client.InNamespace(s.namespace), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
 	if err != nil {
 		return nil, fmt.Errorf("list objects of kind %s: %w", s.kind.name, err)
 	}
