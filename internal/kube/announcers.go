@@ -86,7 +86,8 @@ func (a *Announcers) Start(ctx context.Context, changed func(lb.ServiceKey), syn
 	defer running.Wait()
 	for _, kind := range []client.ObjectList{&v1beta1.ServiceL2StatusList{}, &v1beta1.ServiceBGPStatusList{}} {
 		store, informer := a.informer(kind, changed)
-		claims, read = append(claims, store), append(read, informer.HasSynced)
+		claims = append(claims, store)
+		read = append(read, informer.HasSynced)
 		running.Go(func() { informer.RunWithContext(ctx) })
 	}
 	if toolscache.WaitForCacheSync(ctx.Done(), read...) {
@@ -144,7 +145,8 @@ func newClaim(o any) (any, error) {
 		c := &claim{object: o.Name, service: serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName)}
 		c.by.Unannounced = skippedOf(o.Status.Unannounced)
 		for _, p := range o.Status.Peers {
-			c.by.Node, c.by.Peers = intern(lb.NodeName(o.Status.Node)), append(c.by.Peers, intern(lb.PeerName(p)))
+			c.by.Node = intern(lb.NodeName(o.Status.Node))
+			c.by.Peers = append(c.by.Peers, intern(lb.PeerName(p)))
 		}
 		return c, nil
 	}
@@ -174,7 +176,8 @@ func DescribeAnnouncers(by []Announcer) string {
 			layer2 = append(layer2, a.Node)
 			continue
 		}
-		bgp, peers = append(bgp, a.Node), append(peers, a.Peers...)
+		bgp = append(bgp, a.Node)
+		peers = append(peers, a.Peers...)
 	}
 	var protocols []string
 	if len(layer2) > 0 {

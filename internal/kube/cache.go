@@ -102,7 +102,10 @@ func strip(obj any) (any, error) {
 		o.ManagedFields = foreignIngress(o.ManagedFields)
 		for i := range o.Status.Conditions {
 			c := &o.Status.Conditions[i]
-			c.Type, c.Status, c.Reason, c.Message = intern(c.Type), intern(c.Status), intern(c.Reason), intern(c.Message)
+			c.Type = intern(c.Type)
+			c.Status = intern(c.Status)
+			c.Reason = intern(c.Reason)
+			c.Message = intern(c.Message)
 		}
 	case client.Object:
 		o.SetManagedFields(nil)
@@ -122,7 +125,8 @@ func stripNode(obj any) (any, error) {
 			conditions[i] = corev1.NodeCondition{Type: c.Type, Status: c.Status}
 		}
 		tolerance, annotated := o.Annotations[PauseTolerance]
-		if o.Annotations = nil; annotated {
+		o.Annotations = nil
+		if annotated {
 			o.Annotations = map[string]string{PauseTolerance: tolerance}
 		}
 		o.Spec = corev1.NodeSpec{Unschedulable: o.Spec.Unschedulable, PodCIDRs: o.Spec.PodCIDRs}
@@ -153,7 +157,10 @@ func stripService(obj any) (any, error) {
 		if nodePool(o) != "" {
 			kept = []metav1.Condition{*meta.FindStatusCondition(o.Status.Conditions, NodeAddresses)}
 		}
-		o.Namespace, o.OwnerReferences, o.Finalizers, o.Status.Conditions = intern(o.Namespace), nil, nil, kept
+		o.Namespace = intern(o.Namespace)
+		o.OwnerReferences = nil
+		o.Finalizers = nil
+		o.Status.Conditions = kept
 		o.Spec = corev1.ServiceSpec{
 			Type: o.Spec.Type, LoadBalancerClass: o.Spec.LoadBalancerClass, ExternalTrafficPolicy: o.Spec.ExternalTrafficPolicy,
 			HealthCheckNodePort: o.Spec.HealthCheckNodePort, TrafficDistribution: o.Spec.TrafficDistribution,
@@ -165,7 +172,10 @@ func stripService(obj any) (any, error) {
 // stripEndpoints keeps only the node and the conditions of each endpoint.
 func stripEndpoints(obj any) (any, error) {
 	if o, ok := obj.(*discoveryv1.EndpointSlice); ok {
-		o.Namespace, o.Annotations, o.OwnerReferences, o.Ports = intern(o.Namespace), nil, nil, nil
+		o.Namespace = intern(o.Namespace)
+		o.Annotations = nil
+		o.OwnerReferences = nil
+		o.Ports = nil
 		maps.DeleteFunc(o.Labels, func(name, _ string) bool { return name != discoveryv1.LabelServiceName })
 		for i, e := range o.Endpoints {
 			o.Endpoints[i] = discoveryv1.Endpoint{NodeName: e.NodeName, Conditions: e.Conditions}

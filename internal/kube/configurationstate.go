@@ -94,7 +94,8 @@ func NewConfigurationState(l log.Logger, c cluster.Cluster, guard *status.Guard,
 // Report sets the problems of the configuration. It does not block.
 func (s *ConfigurationState) Report(problems []lb.Problem) {
 	s.mu.Lock()
-	s.reported, s.problems = true, problems
+	s.reported = true
+	s.problems = problems
 	s.mu.Unlock()
 	s.changed.Notify()
 }
@@ -221,7 +222,8 @@ func (s *ConfigurationState) apply(ctx context.Context, field string, value any)
 		return nil, err
 	}
 	obj := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: s.namespace, Name: s.Name}}
-	if patch := client.RawPatch(types.ApplyPatchType, body); field == "status" {
+	patch := client.RawPatch(types.ApplyPatchType, body)
+	if field == "status" {
 		err = s.client.Status().Patch(ctx, obj, patch, client.FieldOwner(s.FieldManager), client.ForceOwnership)
 	} else {
 		err = s.client.Patch(ctx, obj, patch, client.FieldOwner(s.FieldManager), client.ForceOwnership)
@@ -237,8 +239,11 @@ func (s *ConfigurationState) status(problems []lb.Problem, stored v1beta1.Config
 	want := v1beta1.ConfigurationStateStatus{Result: v1beta1.ConfigurationValid}
 	c := metav1.Condition{Type: s.Condition, Status: metav1.ConditionTrue, Reason: string(lb.Reconciled)}
 	if len(problems) > 0 {
-		c.Status, c.Reason, c.Message = metav1.ConditionFalse, string(lb.ConfigurationError), Summary(problems)
-		want.Result, want.ErrorSummary = v1beta1.ConfigurationInvalid, c.Message
+		c.Status = metav1.ConditionFalse
+		c.Reason = string(lb.ConfigurationError)
+		c.Message = Summary(problems)
+		want.Result = v1beta1.ConfigurationInvalid
+		want.ErrorSummary = c.Message
 	}
 	addCondition(&want, stored.Conditions, c)
 	return want

@@ -65,7 +65,8 @@ func (s *EndpointStore) Of(key lb.ServiceKey) (out []lb.Endpoint) {
 
 // Set stores a new version of an EndpointSlice.
 func (s *EndpointStore) Set(slice *discoveryv1.EndpointSlice) {
-	name, service := client.ObjectKeyFromObject(slice), slice.Labels[discoveryv1.LabelServiceName]
+	name := client.ObjectKeyFromObject(slice)
+	service := slice.Labels[discoveryv1.LabelServiceName]
 	if before, known := s.serviceOf[name]; known && before != service {
 		s.replace(name, before, nil)
 	}
@@ -109,7 +110,8 @@ func (s *EndpointStore) store(key lb.ServiceKey, slice endpointSlice) (changed b
 	default:
 		all[i] = slice
 	}
-	if s.slices[key] = all; len(all) == 0 {
+	s.slices[key] = all
+	if len(all) == 0 {
 		delete(s.slices, key)
 	}
 	return true

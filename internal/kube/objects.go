@@ -1,4 +1,3 @@
-// Package kube is the connection to Kubernetes: it converts objects to the types of package lb, and writes statuses and events.
 package kube
 
 import (

@@ -50,7 +50,8 @@ func NewPasswordRole(l log.Logger, c client.Client, api client.WithWatch, guard 
 // It does not wait for the API server.
 func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 	secrets := config.PasswordSecrets(peers)
-	if last := r.secrets.Swap(&secrets); last == nil || !slices.Equal(*last, secrets) {
+	last := r.secrets.Swap(&secrets)
+	if last == nil || !slices.Equal(*last, secrets) {
 		r.changed.Notify()
 	}
 }

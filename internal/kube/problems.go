@@ -91,7 +91,8 @@ func newProblems[P any](r *ProblemReporter, reason lb.Reason, problems []P, id f
 	defer r.mu.Unlock()
 	current := map[any]bool{}
 	for _, p := range problems {
-		if current[id(p)] = true; !r.reported[reason][id(p)] {
+		current[id(p)] = true
+		if !r.reported[reason][id(p)] {
 			added = append(added, p)
 		}
 	}

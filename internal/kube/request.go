@@ -63,7 +63,8 @@ func annotation(svc *corev1.Service, name string, r *lb.Request) (string, bool) 
 func ParseAddresses(text string) ([]netip.Addr, error) {
 	var out []netip.Addr
 	for part := range strings.FieldsFuncSeq(text, isSeparator) {
-		if part = lb.TrimBlank(part); part == "" {
+		part = lb.TrimBlank(part)
+		if part == "" {
 			continue
 		}
 		a, ok := lb.ParseAddress(part)

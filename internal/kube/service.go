@@ -70,8 +70,11 @@ func Service(svc *corev1.Service) lb.Service {
 		StatusReplaced:  AssignmentLost(svc),
 	}
 	if pool := nodePool(svc); pool != "" {
-		out.OnNodes, out.Pool, out.NodeAddresses = true, pool, Ingress(svc)
-	} else if out.Foreign = isForeign(svc); out.Foreign {
+		out.OnNodes = true
+		out.Pool = pool
+		out.NodeAddresses = Ingress(svc)
+	} else if isForeign(svc) {
+		out.Foreign = true
 		out.Pool = "" // do not trust the annotation: users can write it
 	}
 	if d := svc.Spec.TrafficDistribution; d != nil && !out.LocalTraffic {

@@ -1,5 +1,3 @@
-// Package process contains what the controller and the speaker share: common flags, and the controller-runtime manager with its endpoints for
-// metrics, health and profiling.
 package process
 
 import (
@@ -62,16 +60,22 @@ func Parse(fs *flag.FlagSet, args []string) error {
 
 // withoutEmpty removes the flags with an empty value.
 func withoutEmpty(fs *flag.FlagSet, args []string) (out []string) {
-	for n := 1; len(args) > 0; args, n = args[n:], 1 {
+	for len(args) > 0 {
+		length := 1
 		name, value, hasValue := strings.Cut(args[0], "=")
 		f := fs.Lookup(strings.TrimLeft(name, "-"))
 		known := f != nil && strings.HasPrefix(name, "-")
-		if known && !hasValue && !isBool(f) && len(args) > 1 {
-			value, hasValue, n = args[1], true, 2
+		valueFollows := known && !hasValue && !isBool(f) && len(args) > 1
+		if valueFollows {
+			value = args[1]
+			hasValue = true
+			length = 2
 		}
-		if !known || !hasValue || value != "" {
-			out = append(out, args[:n]...)
+		isEmpty := known && hasValue && value == ""
+		if !isEmpty {
+			out = append(out, args[:length]...)
 		}
+		args = args[length:]
 	}
 	return out
 }

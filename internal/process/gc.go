@@ -62,7 +62,8 @@ func (t *gcTuner) collected() {
 	if time.Since(t.last) < busyGC {
 		t.set(min(2*t.percent, busyPercent))
 	}
-	if t.last = time.Now(); t.percent > t.rest {
+	t.last = time.Now()
+	if t.percent > t.rest {
 		t.calm.Reset(calmGC)
 	}
 	t.awaitCollection()

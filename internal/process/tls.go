@@ -76,7 +76,8 @@ func (f *TLSFlags) Apply(c *tls.Config) {
 // limitHandshakes refuses connections from a client that connects too often. Any pod in the cluster can connect, and each TLS handshake takes
 // about 3 ms of CPU time. Clients whose addresses have the same hash share one limit.
 func limitHandshakes(c *tls.Config) {
-	seed, limits := maphash.MakeSeed(), [256]*rate.Limiter{}
+	seed := maphash.MakeSeed()
+	limits := [256]*rate.Limiter{}
 	for i := range limits {
 		limits[i] = rate.NewLimiter(10, 100)
 	}

@@ -5,6 +5,13 @@
 //   - A standby watches the lease, and a leader at rest renews it less often.
 //   - The election works during a migration from MetalLB: with RBAC roles that do not permit Leases, and next to a controller that does not
 //     use Leases.
+//
+// Which file answers which question:
+//   - What runs on the leader, and when does it stop? elector.go
+//   - Why can a former leader not write? fence.go
+//   - How long is the lease? terms.go has the settings, and lock.go extends them at rest and while the API server is slow.
+//   - When does a standby take over? standby.go
+//   - What if MetalLB's controller still runs? legacy.go
 package leader
 
 import (
@@ -90,7 +97,9 @@ func (e *Elector) Register(mgr ctrl.Manager, direct client.WithWatch, parts ...P
 	if err != nil {
 		return fmt.Errorf("set up the leader election: %w", err)
 	}
-	e.leases, e.reader, e.parts = leases, direct, parts
+	e.leases = leases
+	e.reader = direct
+	e.parts = parts
 	return mgr.Add(e)
 }
 
@@ -174,7 +183,9 @@ func (e *Elector) noteLeader(identity string) {
 	if identity == "" {
 		return
 	}
-	if last := e.leader.Swap(&identity); identity != e.options.Identity && (last == nil || *last != identity) {
+	last := e.leader.Swap(&identity)
+	isNew := last == nil || *last != identity
+	if isNew && identity != e.options.Identity {
 		level.Info(e.logger).Log("msg", "standby: another replica leads", "leader", identity)
 	}
 }

@@ -49,7 +49,8 @@ type fencedTransport struct {
 // RoundTrip always sends reads. It sends writes only while this replica holds the lease.
 func (t fencedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Method != http.MethodGet {
-		if t.used.Store(new(time.Now())); !t.isOpen() {
+		t.used.Store(new(time.Now()))
+		if !t.isOpen() {
 			return nil, ErrNotLeading
 		}
 	}

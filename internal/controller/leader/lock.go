@@ -30,7 +30,8 @@ type lock struct {
 
 // Get reads the Lease. While another replica holds it, Get waits, so that a standby does not poll. An expired Lease has no holder in the result.
 func (l *lock) Get(ctx context.Context) (*record, []byte, error) {
-	for expired := (*record)(nil); ; {
+	var expired *record
+	for {
 		r, raw, err := l.read(ctx)
 		if err != nil || l.held || r.HolderIdentity == "" || r.HolderIdentity == l.Identity() {
 			return r, raw, err
@@ -40,7 +41,8 @@ func (l *lock) Get(ctx context.Context) (*record, []byte, error) {
 			return r, raw, nil
 		}
 		l.elector.noteLeader(r.HolderIdentity)
-		if expired = l.elector.awaitTurn(ctx, r); ctx.Err() != nil {
+		expired = l.elector.awaitTurn(ctx, r)
+		if ctx.Err() != nil {
 			return nil, nil, ctx.Err()
 		}
 	}
@@ -96,7 +98,8 @@ func (l *lock) store(ctx context.Context, r record, write func(context.Context, 
 	err := write(ctx, r)
 	l.elector.latency = time.Since(begin)
 	if err == nil {
-		l.held, l.transitions = true, r.LeaderTransitions
+		l.held = true
+		l.transitions = r.LeaderTransitions
 		l.elector.fence.openUntil(end)
 		if rest > l.elector.latency {
 			wake.Pause(ctx, rest-l.elector.latency)

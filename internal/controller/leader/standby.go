@@ -43,7 +43,8 @@ func (e *Elector) awaitTurn(ctx context.Context, last *record) (expired *record)
 				return nil
 			}
 			if !isSame(now, last) {
-				last, seen = now, time.Now()
+				last = now
+				seen = time.Now()
 			}
 		}
 	}

@@ -102,7 +102,8 @@ func (c *Certificates) Start(ctx context.Context) error {
 		return nil
 	}
 	denied := func() {
-		if !c.denied.Swap(true) {
+		wasDenied := c.denied.Swap(true)
+		if !wasDenied {
 			level.Info(c.logger).Log("msg", "the webhook may not work: RBAC does not allow the controller to manage the webhook's certificate or caBundle", "error", err)
 		}
 	}

@@ -15,7 +15,10 @@ import (
 
 // Permits asks the API server whether a user may do what the spec describes.
 func Permits(ctx context.Context, c authorization.SubjectAccessReviewInterface, user authenticationv1.UserInfo, spec authorizationv1.SubjectAccessReviewSpec) (bool, error) {
-	spec.User, spec.UID, spec.Groups, spec.Extra = user.Username, user.UID, user.Groups, map[string]authorizationv1.ExtraValue{}
+	spec.User = user.Username
+	spec.UID = user.UID
+	spec.Groups = user.Groups
+	spec.Extra = map[string]authorizationv1.ExtraValue{}
 	for key, values := range user.Extra {
 		spec.Extra[key] = authorizationv1.ExtraValue(values)
 	}
