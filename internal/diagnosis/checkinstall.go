@@ -49,7 +49,7 @@ func checkCRDs(c Cluster, pools *apiextensionsv1.CustomResourceDefinition) Check
 // runsMetalLB reports whether the speaker pods run MetalLB.
 func runsMetalLB(c Cluster) bool {
 	_, speakers := c.Components()
-	return slices.ContainsFunc(speakers.Versions, func(v string) bool { return strings.HasPrefix(v, "MetalLB ") })
+	return slices.ContainsFunc(speakers.Versions, func(v string) bool { return strings.HasPrefix(v, metalLBVersion) })
 }
 
 // lacksStatusField reports whether the IPAddressPool CRD lacks a field of IPAddressPoolStatus.

@@ -33,6 +33,8 @@ type Cluster struct {
 	BGP       map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus
 	Endpoints map[lb.ServiceKey][]lb.Endpoint
 	Events    []corev1.Event
+	// Failures are the events with the reason lb.AllocationFailed, as far as the user may read them.
+	Failures []corev1.Event
 	// APIMembers are the pods that provide the address of the API server. Package clusterreader does not set this field.
 	APIMembers []APIMember
 	// Ignored holds the Services that Herald would ignore after the change that "kubectl herald plan" previews, each with the reason.

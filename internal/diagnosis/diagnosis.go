@@ -3,11 +3,21 @@
 //
 // A [Cluster] holds the objects that the user may read. [New] runs the decision code of the controller and the speakers on
 // these objects. If the controller has already written a reason into a condition, that reason takes precedence over the computed reason.
-// Each question has its own method. The method and its result type are in the same file.
+// Each question has its own method. The method and its result type are in the same file:
+//
+//   - Does Herald work? overview.go. Is it installed correctly? checkup.go, with the checks in check*.go.
+//   - Why can clients not reach a Service? why.go. faults.go finds the fault, and causes.go the remedy for a failed allocation.
+//   - Which node announces an address? addresses.go.
+//   - What has failed over? moves.go, losses.go and podremovals.go. They read the facts of events, never their wording.
+//   - What would a change do? predict.go.
+//
+// The package is pure. Package clusterreader fills a Cluster, and cmd/kubectl-herald and package statuspage show the answers.
 package diagnosis
 
 import (
 	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/ipam"
@@ -28,6 +38,8 @@ type Diagnosis struct {
 	// allocator makes the same decisions as the controller.
 	allocator *ipam.Allocator
 	down      downSessions
+	// failures is the result of recordedFailures.
+	failures map[types.UID][]recordedFailure
 	// oldConditions is the result of hasOldConditions.
 	oldConditions bool
 }
@@ -51,11 +63,13 @@ func New(c Cluster) *Diagnosis {
 	allocator.Restore(recorded)
 
 	view := plan.NewView(configuration, c.Objects.Nodes, c.States)
-	view.Speakers, view.IgnoreExcludeLabel = readySpeakers(c), c.IgnoresExcludeLabel()
+	view.Speakers = readySpeakers(c)
+	view.IgnoreExcludeLabel = c.IgnoresExcludeLabel()
 	view.DrainTime = c.durationFlag(speaker, "l2-drain-time", view.DrainTime)
 	return &Diagnosis{
 		Cluster: c, complete: !c.lacks(append(config.Kinds(), "Node", "Namespace")...), problems: problems,
 		view: view, planner: plan.New(view), allocator: allocator, down: c.downSessions(), oldConditions: c.hasOldConditions(),
+		failures: recordedFailures(c.Failures, c.Events),
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -52,21 +53,8 @@ func (f fault) problem() Problem {
 
 func (f fault) problemWith(message string) Problem {
 	p := newProblem(f.reason, message, fmt.Sprintf("kubectl herald why %s -n %s", f.service.Name, f.service.Namespace))
-	p.Remedy = cmp.Or(f.remedy, f.allocationRemedy(), p.Remedy)
+	p.Remedy = cmp.Or(f.remedy, p.Remedy)
 	return p
-}
-
-// allocationRemedy returns the remedy for the cause of a failed allocation, or "" if the message names no known cause.
-func (f fault) allocationRemedy() string {
-	if lb.Explain(f.reason).Reason != lb.AllocationFailed {
-		return ""
-	}
-	for _, cause := range lb.AllocationCauses() {
-		if strings.Contains(f.message, cause.Text) {
-			return cause.Remedy
-		}
-	}
-	return ""
 }
 
 // faults returns the faults of all Services, and counts the Services.
@@ -91,25 +79,28 @@ func (d *Diagnosis) faultOf(s Service) *fault {
 	case len(s.Shown()) == 0:
 		f = d.whyNoAddress(s)
 	case s.OnNodes:
-		f = cmp.Or(whyNotServed(s), whyOtherAddress(s))
+		f = cmp.Or(whyNotServed(s), d.whyOtherAddress(s))
 	default:
-		f = cmp.Or(d.whyUnannounced(s), whyOtherAddress(s), whyConflict(s))
+		f = cmp.Or(d.whyUnannounced(s), d.whyOtherAddress(s), whyConflict(s))
 	}
-	if f != nil {
-		if f.service = s.Key; f.reason == string(lb.NodeNotReady) { // the node's speaker may still work
-			f.effect = perhapsUnannounced
-		}
+	if f == nil {
+		return nil
+	}
+	f.service = s.Key
+	if f.reason == string(lb.NodeNotReady) { // the node's speaker may still work
+		f.effect = perhapsUnannounced
 	}
 	return f
 }
 
 func (d *Diagnosis) whyNoAddress(s Service) *fault {
 	if c := s.Assigned; c != nil && c.Status == metav1.ConditionFalse {
-		return &fault{effect: withoutAddress, reason: c.Reason, message: withoutPrefix(s, c.Message)}
+		return &fault{effect: withoutAddress, reason: c.Reason, message: ipam.WithoutPrefix(s.Key, c.Message), remedy: d.allocationRemedy(s)}
 	}
 	waiting := &fault{effect: withoutAddress, message: "the controller has not assigned an address yet", remedy: "Wait a few seconds; then check the controller pods."}
 	if d.oldConditions {
-		waiting.message, waiting.remedy = "no controller pod is Ready", "Check the Deployment and the pods of the controller."
+		waiting.message = "no controller pod is Ready"
+		waiting.remedy = "Check the Deployment and the pods of the controller."
 	}
 	if !d.complete {
 		return waiting
@@ -119,12 +110,7 @@ func (d *Diagnosis) whyNoAddress(s Service) *fault {
 	if decision.Assigned() {
 		return waiting
 	}
-	return &fault{effect: withoutAddress, reason: string(decision.Reason), message: withoutPrefix(s, decision.Message)}
-}
-
-// withoutPrefix removes the part of a message that repeats which Service has no address.
-func withoutPrefix(s Service, message string) string {
-	return strings.TrimPrefix(message, fmt.Sprintf("Failed to allocate IP for %q: ", s.Key))
+	return &fault{effect: withoutAddress, reason: string(decision.Reason), message: ipam.WithoutPrefix(s.Key, decision.Message), remedy: ipam.Remedy(decision.Cause)}
 }
 
 // NeedsReports returns true if the conditions do not show which Services are announced. The caller must then read the speakers' reports.
@@ -178,14 +164,14 @@ func (d *Diagnosis) whyUnannounced(s Service) *fault {
 }
 
 // whyOtherAddress returns why the address of a Service differs from the requested address, or nil.
-func whyOtherAddress(s Service) *fault {
+func (d *Diagnosis) whyOtherAddress(s Service) *fault {
 	if s.Assigned == nil {
 		return nil
 	}
 	switch lb.Explain(s.Assigned.Reason).Reason {
 	case lb.AllocationFailed, lb.LoadBalancerFailed: // the message names the current address, then gives the cause after "; "
 		_, why, _ := strings.Cut(s.Assigned.Message, "; ")
-		return &fault{effect: otherAddress, reason: s.Assigned.Reason, message: withoutPrefix(s, why)}
+		return &fault{effect: otherAddress, reason: s.Assigned.Reason, message: ipam.WithoutPrefix(s.Key, why), remedy: d.allocationRemedy(s)}
 	}
 	return nil
 }
@@ -209,7 +195,8 @@ func serviceProblems(faults []fault) []Problem {
 		if len(causes) > maxCauses {
 			slices.SortStableFunc(causes, func(a, b []fault) int { return cmp.Compare(len(b), len(a)) })
 			rest := slices.Concat(causes[maxCauses-1:]...)
-			rest[0].message, rest[0].remedy = "the causes differ", `Run "kubectl herald why" for each of them.`
+			rest[0].message = "the causes differ"
+			rest[0].remedy = `Run "kubectl herald why" for each of them.`
 			causes = append(causes[:maxCauses-1], rest)
 		}
 		for _, services := range causes {

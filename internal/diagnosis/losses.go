@@ -3,9 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -22,29 +20,26 @@ type SessionLoss struct {
 	Outage *metav1.Duration `json:"outage,omitempty"`
 }
 
-// These patterns match the messages of events about BGPPeers.
-var (
-	wentDown    = regexp.MustCompile(`^session of node "([^"]+)" with \S+ went down: `)
-	established = regexp.MustCompile(`^session of node "([^"]+)" with \S+ is established(?: again after (\S+): (\S+))?$`)
-)
-
 // sessionLosses returns the sessions that went down, the newest first. It finds only losses whose events still exist.
 func (d *Diagnosis) sessionLosses() []SessionLoss {
-	out, down := []SessionLoss{}, map[nodePeer]SessionLoss{}
+	out := []SessionLoss{}
+	down := map[nodePeer]SessionLoss{}
 	for i := range d.Events {
 		e := &d.Events[i]
 		peer := lb.PeerName(e.InvolvedObject.Name)
-		if parts := wentDown.FindStringSubmatch(e.Message); parts != nil {
-			loss := SessionLoss{Time: lastSeen(e), Node: lb.NodeName(parts[1]), Peer: peer, Reason: e.Reason}
+		facts := factsOf(e)
+		switch {
+		case facts.SessionLoss != nil:
+			loss := SessionLoss{Time: lastSeen(e), Node: facts.SessionLoss.Node, Peer: peer, Reason: e.Reason}
 			session := nodePeer{node: loss.Node, peer: peer}
 			if d.down[session] != "" && d.Ready[loss.Node] && loss.Time.After(down[session].Time.Time) {
 				down[session] = loss
 			}
-		} else if parts := established.FindStringSubmatch(e.Message); parts != nil {
-			if outage, err := time.ParseDuration(parts[2]); err == nil {
-				for _, at := range timesOf(e) {
-					out = append(out, SessionLoss{metav1.NewTime(at.Add(-outage)), lb.NodeName(parts[1]), peer, parts[3], &metav1.Duration{Duration: outage}})
-				}
+		case facts.SessionRecovery != nil:
+			r := facts.SessionRecovery
+			for _, at := range timesOf(e) {
+				lost := metav1.NewTime(at.Add(-r.Outage.Duration))
+				out = append(out, SessionLoss{Time: lost, Node: r.Node, Peer: peer, Reason: string(r.Reason), Outage: &r.Outage})
 			}
 		}
 	}
@@ -85,5 +80,8 @@ func lostWithNodes(c Cluster, recorded []SessionLoss) (out []SessionLoss) {
 
 // isPartOf reports whether the loss l happened during the outage of another loss o of the same session.
 func (l SessionLoss) isPartOf(o SessionLoss) bool {
-	return l.Node == o.Node && l.Peer == o.Peer && !l.Time.Before(&o.Time) && (o.Outage == nil || l.Time.Sub(o.Time.Time) <= o.Outage.Duration)
+	sameSession := l.Node == o.Node && l.Peer == o.Peer
+	afterStart := !l.Time.Before(&o.Time)
+	beforeEnd := o.Outage == nil || l.Time.Sub(o.Time.Time) <= o.Outage.Duration
+	return sameSession && afterStart && beforeEnd
 }

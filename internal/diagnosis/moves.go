@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // Moves lists the moves of addresses between nodes, the BGP sessions that went down, and the pods that were taken out. All lists come from events.
@@ -37,12 +37,6 @@ type Move struct {
 	Why string `json:"why,omitempty"`
 }
 
-// These patterns match the messages of the Service events with the reasons lb.NodeAssigned and lb.TookOver.
-var (
-	announcing = regexp.MustCompile(`^announcing from node "(.+)" with protocol "layer2"$`)
-	tookOver   = regexp.MustCompile(`^node "([^"]+)" took over .+ from node "([^"]+)"(?: after ([^:]+))?(?:: (.+))?$`)
-)
-
 // DescribeOutage returns the length of an outage, or ifNil if the outage is nil.
 func DescribeOutage(outage *metav1.Duration, ifNil string) string {
 	if outage == nil {
@@ -53,7 +47,8 @@ func DescribeOutage(outage *metav1.Duration, ifNil string) string {
 
 // Moves returns the moves that the events show, the newest first.
 func (d *Diagnosis) Moves() Moves {
-	out := Moves{Moves: movesIn(d.Events), Sessions: d.sessionLosses(), Removals: podRemovalsIn(d.Events), Unreadable: d.Unreadable}
+	out := Moves{Moves: movesIn(d.Events), Sessions: d.sessionLosses(), Removals: podRemovalsIn(d.Events)}
+	out.Unreadable = slices.Concat(d.Unreadable, undecodable(d.Events))
 	if d.complete && !d.lacks("EndpointSlice") {
 		services := map[string]Service{}
 		for _, s := range d.Services {
@@ -90,11 +85,15 @@ func movesIn(events []corev1.Event) []Move {
 		e := &events[i]
 		service := lb.ServiceKey{Namespace: e.InvolvedObject.Namespace, Name: e.InvolvedObject.Name}.String()
 		object := service + string(e.InvolvedObject.UID) // a recreated Service must not count as a move
+		facts := factsOf(e)
 		for _, at := range timesOf(e) {
-			if parts := announcing.FindStringSubmatch(e.Message); parts != nil {
-				announced[object] = append(announced[object], Move{Time: at, Service: service, To: lb.NodeName(parts[1])})
-			} else if parts := tookOver.FindStringSubmatch(e.Message); parts != nil {
-				recorded[object] = addRecorded(recorded[object], recordedMove(at, service, parts))
+			switch {
+			case facts.Announcement != nil && facts.Announcement.Protocol == event.Layer2:
+				announced[object] = append(announced[object], Move{Time: at, Service: service, To: facts.Announcement.Node})
+			case facts.Takeover != nil:
+				t := facts.Takeover
+				move := Move{Time: at, Service: service, From: t.From, To: t.To, Reason: string(t.Reason), Outage: t.Outage}
+				recorded[object] = addRecorded(recorded[object], move)
 			}
 		}
 	}
@@ -121,15 +120,6 @@ func timesOf(e *corev1.Event) []metav1.Time {
 		return []metav1.Time{e.FirstTimestamp, lastSeen(e)}
 	}
 	return []metav1.Time{lastSeen(e)}
-}
-
-// recordedMove builds a Move from a takeover event. The slice "parts" holds the submatches of the pattern tookOver.
-func recordedMove(at metav1.Time, service string, parts []string) Move {
-	out := Move{Time: at, Service: service, From: lb.NodeName(parts[2]), To: lb.NodeName(parts[1]), Reason: parts[4]}
-	if outage, err := time.ParseDuration(parts[3]); err == nil {
-		out.Outage = &metav1.Duration{Duration: outage}
-	}
-	return out
 }
 
 // addRecorded adds a move. After a failure, each address of a Service has its own event. addRecorded merges these events and keeps the longest outage.

@@ -2,9 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,21 +22,17 @@ type PodRemoval struct {
 	After metav1.Duration `json:"after"`
 }
 
-// tookOut matches the message of a Service event with the reason lb.PodsTakenOut.
-var tookOut = regexp.MustCompile(`^node "([^"]+)" does not answer ([^:]+): took out (.+) after (\S+)$`)
-
 // podRemovalsIn returns the removals that the events show, the newest first.
 func podRemovalsIn(events []corev1.Event) (out []PodRemoval) {
 	for i := range events {
 		e := &events[i]
-		parts := tookOut.FindStringSubmatch(e.Message)
-		if parts == nil {
+		r := factsOf(e).PodRemoval
+		if r == nil {
 			continue
 		}
-		after, _ := time.ParseDuration(parts[4])
+		service := lb.ServiceKey{Namespace: e.InvolvedObject.Namespace, Name: e.InvolvedObject.Name}.String()
 		for _, at := range timesOf(e) {
-			service := lb.ServiceKey{Namespace: e.InvolvedObject.Namespace, Name: e.InvolvedObject.Name}.String()
-			out = append(out, PodRemoval{at, service, lb.NodeName(parts[1]), parts[2], parts[3], metav1.Duration{Duration: after}})
+			out = append(out, PodRemoval{Time: at, Service: service, Node: r.Node, Witnesses: r.Witnesses.String(), Pods: r.Pods.String(), After: r.After})
 		}
 	}
 	slices.SortFunc(out, func(a, b PodRemoval) int {

@@ -146,6 +146,9 @@ func isReady(pod *corev1.Pod) bool {
 	})
 }
 
+// metalLBVersion begins the version of a pod that runs MetalLB.
+const metalLBVersion = "MetalLB "
+
 // versionOf returns the tag of the image that a Pod runs.
 func versionOf(pod *corev1.Pod, component string) string {
 	for _, container := range pod.Spec.Containers {
@@ -156,7 +159,7 @@ func versionOf(pod *corev1.Pod, component string) string {
 		name := image[strings.LastIndex(image, "/")+1:]
 		_, tag, _ := strings.Cut(name, ":")
 		if strings.Contains(image, "metallb/") {
-			return "MetalLB " + tag
+			return metalLBVersion + tag
 		}
 		return cmp.Or(tag, "unknown version")
 	}

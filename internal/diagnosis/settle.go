@@ -65,17 +65,22 @@ func (s settled) whyUnannounced(service Service, addresses []netip.Addr) string 
 // lose addresses or get none.
 func (d *Diagnosis) assign(a *ipam.Allocator, services []Service) ([]Service, map[lb.ServiceKey]string) {
 	c := d.view.Config
-	out, index, recorded := slices.Clone(services), map[lb.ServiceKey]int{}, make([]lb.Service, len(services))
+	out := slices.Clone(services)
+	index := map[lb.ServiceKey]int{}
+	recorded := make([]lb.Service, len(services))
 	for i, s := range services {
-		index[s.Key], recorded[i] = i, s.Service
+		index[s.Key] = i
+		recorded[i] = s.Service
 	}
 	why := map[lb.ServiceKey]string{}
 	note := func(key lb.ServiceKey, decision lb.Decision) {
 		s := &out[index[key]]
-		why[key] = withoutPrefix(*s, cmp.Or(decision.ClearMessage, decision.Message))
+		why[key] = ipam.WithoutPrefix(key, cmp.Or(decision.ClearMessage, decision.Message))
 		if !decision.KeepStatus {
 			s.NodeAddresses = s.Shown()
-			s.Addresses, s.Pool, s.OnNodes = decision.Addresses, decision.Pool, decision.OnNodes
+			s.Addresses = decision.Addresses
+			s.Pool = decision.Pool
+			s.OnNodes = decision.OnNodes
 		}
 	}
 	for i, decision := range a.Load(c.Pools, c.PoolsIncomplete, recorded) {
@@ -101,8 +106,10 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 	}
 	out := slices.Clone(after)
 	for i, s := range out {
-		out[i].Addresses, out[i].Pool = had[s.Key].Addresses, had[s.Key].Pool
-		out[i].OnNodes, out[i].NodeAddresses = had[s.Key].OnNodes, had[s.Key].NodeAddresses
+		out[i].Addresses = had[s.Key].Addresses
+		out[i].Pool = had[s.Key].Pool
+		out[i].OnNodes = had[s.Key].OnNodes
+		out[i].NodeAddresses = had[s.Key].NodeAddresses
 		delete(had, s.Key)
 	}
 	for _, s := range before { // loop over the slice, not the map: the order of the releases decides which waiting Service gets which address
@@ -115,13 +122,15 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 
 // electOwners returns the node that wins the election for each address. It omits an address if the winner has no usable interface for that address.
 func electOwners(view plan.View, services []plan.ServiceEndpoints) map[serviceAddress]owner {
-	index, byKey := plan.NewAddressIndex(), map[lb.ServiceKey]plan.ServiceEndpoints{}
+	index := plan.NewAddressIndex()
+	byKey := map[lb.ServiceKey]plan.ServiceEndpoints{}
 	for _, s := range services {
 		index.Set(s.Service.Key, s.Service.Addresses)
 		byKey[s.Service.Key] = s
 	}
 	planners := make([]*plan.Planner, len(view.Nodes))
-	out, decided := map[serviceAddress]owner{}, map[lb.ServiceKey]bool{}
+	out := map[serviceAddress]owner{}
+	decided := map[lb.ServiceKey]bool{}
 	for key, addresses := range index.All() {
 		if decided[key] {
 			continue

@@ -1,8 +1,3 @@
-// Package ipam assigns addresses to Services, and explains why a Service gets none.
-//
-// An [Allocator] holds no state that a restart could lose. After a restart, RestoreReservations, SetPools and Restore rebuild its state from
-// the statuses of pools and Services. The caller then calls Assign for each Service: Services with addresses first, and older Services before
-// newer ones. The Allocator has no clock, goroutine or I/O: the same calls give the same decisions.
 package ipam
 
 import (
@@ -33,7 +28,9 @@ func NewAllocator() *Allocator {
 func (a *Allocator) Reset() {
 	before := *a
 	*a = *NewAllocator()
-	a.reuse, a.quarantine.length, a.probes.possible = before.reuse, before.quarantine.length, before.probes.possible
+	a.reuse = before.reuse
+	a.quarantine.length = before.quarantine.length
+	a.probes.possible = before.probes.possible
 }
 
 // Load replaces the pools, and assigns all Services: Services with addresses first, and older Services before newer ones.
@@ -93,7 +90,8 @@ func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb
 // Existing assignments stay until the caller assigns each Service again, in the order of [Allocator.Load]. SetPools also empties the list of
 // waiting Services. Otherwise, a waiting Service could take a free address that another Service needs to replace a lost address.
 func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
-	a.incomplete, a.invalid = incomplete || len(pools) == 0, incomplete
+	a.incomplete = incomplete || len(pools) == 0
+	a.invalid = incomplete
 	a.pools, a.ranges = newPools(pools)
 	a.waiting = newWaitingServices()
 	a.forgetUnused()
@@ -165,7 +163,8 @@ func (a *Allocator) assign(svc lb.Service) lb.Decision {
 	before := a.withCurrent(svc)
 	decide := a.decide
 	if a.isForeign(svc) {
-		decide, before = a.decideForeign, lb.Service{}
+		decide = a.decideForeign
+		before = lb.Service{}
 	}
 	d, missing := decide(svc)
 	a.recordDecision(svc, before, d)

@@ -1,7 +1,6 @@
 package ipam
 
 import (
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -73,7 +72,8 @@ func (a *Allocator) Request(awaited []netip.Addr) lb.ProbeRequest {
 	afterConflict := false
 	for _, addr := range awaited {
 		if conflicts := a.crowdAt(addr).conflicts; conflicts < manyConflicts {
-			calm, afterConflict = append(calm, addr), afterConflict || conflicts > 0
+			calm = append(calm, addr)
+			afterConflict = afterConflict || conflicts > 0
 		}
 	}
 	if len(calm) > lb.SingleService || len(calm) > 0 && !afterConflict {
@@ -97,13 +97,11 @@ func (a *Allocator) Request(awaited []netip.Addr) lb.ProbeRequest {
 func (a *Allocator) whileProbing(svc lb.Service, addrs []netip.Addr) lb.Decision {
 	for _, addr := range addrs {
 		if a.probes.unanswered[addr] && !svc.Holds() {
-			return lb.Decision{Reason: lb.AllocationFailed, Message: fmt.Sprintf("Failed to allocate IP for %q: %s whether another machine uses %s", svc.Key, lb.NoProbeAnswer, addr)}
+			return failure(svc, deny(noProbeAnswer, addr))
 		}
 		c := a.crowdAt(addr)
 		if c.conflicts >= longSearch && !svc.Holds() && len(svc.Request.Addresses) == 0 {
-			return lb.Decision{Reason: lb.AllocationFailed, Message: fmt.Sprintf(
-				"Failed to allocate IP for %q: no available IPs so far; other machines use many addresses of pool %q, such as %s; the search goes on slowly",
-				svc.Key, a.poolOf(addr).Name, c.first.Machine())}
+			return failure(svc, deny(slowSearch, a.poolOf(addr).Name, c.first.Machine()))
 		}
 	}
 	return lb.Decision{Probing: true}

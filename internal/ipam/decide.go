@@ -51,9 +51,9 @@ func (a *Allocator) decideForeign(svc lb.Service) (lb.Decision, need) {
 	var missing need
 	switch { // do not replace the address yet: it may belong to a pool that is invalid or not created yet
 	case len(a.pools) > 0 && a.incomplete:
-		d = failure(svc, "an IPAddressPool is invalid")
+		d = failure(svc, deny(invalidPool))
 	case len(a.pools) > 0 && a.inGrace:
-		d = failure(svc, "the IPAddressPools have just changed")
+		d = failure(svc, deny(poolsJustChanged))
 	default:
 		d, missing = a.decide(svc)
 	}
@@ -106,10 +106,10 @@ func (a *Allocator) describeNew(d lb.Decision, inStatus lb.Service) lb.Decision 
 func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
 	held := lb.Decision{Addresses: kept, Pool: a.poolName(svc, kept), Reason: lb.IPKept}
 	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
-		held.Reason, held.Message = invalid.Reason, invalid.Message
-		return held, need{}, ""
+		return withFailure(held, invalid), need{}, ""
 	}
-	missing, requested := need{}, a.whyNotRequested(svc, kept)
+	var missing need
+	requested := a.whyNotRequested(svc, kept)
 	if len(kept) > 0 && requested == "" {
 		held, missing = a.addSecondFamily(svc, wanted, kept)
 		// With PreferDualStack, a Service moves to another pool to get a lost family back, but not to get a family that it did not have. So does MetalLB.
@@ -127,16 +127,16 @@ func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (
 		other, n = a.allocate(svc, wanted)
 	}
 	if len(kept) > 0 && other.OnNodes && a.poolNamed(other.Pool).Nodes.Unchecked { // the Service would list no node
-		other = failure(svc, fmt.Sprintf("no speaker has reported yet whether pool %q can be used", other.Pool))
+		other = failure(svc, deny(nodesNotYetChecked, other.Pool))
 	}
+	getsRequested := requested != "" && other.Assigned()
+	getsMoreFamilies := len(other.Addresses) > len(kept) || other.OnNodes && a.poolNamed(other.Pool).hasNodesFor(wanted)
 	switch {
-	case len(kept) == 0, requested != "" && other.Assigned(), len(other.Addresses) > len(kept),
-		other.OnNodes && a.poolNamed(other.Pool).hasNodesFor(wanted):
+	case len(kept) == 0, getsRequested, getsMoreFamilies:
 		return other, n, cmp.Or(requested, held.Message)
 	case requested != "":
-		held.Reason, held.Message = other.Reason, other.Message
 		n.addresses = without(n.addresses, kept)
-		return held, n, ""
+		return withFailure(held, other), n, ""
 	case !wanted.oneIsEnough && !n.empty():
 		missing.alternative = &n
 	}
@@ -150,11 +150,8 @@ func checkRequest(svc lb.Service, wanted families) lb.Decision {
 		return lb.Decision{Reason: lb.LoadBalancerFailed, Message: svc.Request.InvalidReason}
 	}
 	if requested := svc.Request.Addresses; len(requested) > 0 && !wanted.match(requested) {
-		return lb.Decision{
-			Reason: lb.AllocationFailed,
-			Message: fmt.Sprintf("the requested addresses %s do not match the IP families of the cluster IPs %s",
-				lb.JoinAddresses(requested), lb.JoinAddresses(svc.ClusterIPs)),
-		}
+		why := deny(wrongFamilies, lb.JoinAddresses(requested), lb.JoinAddresses(svc.ClusterIPs))
+		return lb.Decision{Reason: lb.AllocationFailed, Cause: why.cause, Message: why.text}
 	}
 	return lb.Decision{}
 }
@@ -167,7 +164,7 @@ func (a *Allocator) allocate(svc lb.Service, wanted families) (lb.Decision, need
 	if _, holds := a.claims[svc.Key]; holds {
 		n.holder = svc.Key
 	}
-	if why == "" {
+	if !why.denies() {
 		n.regained = a.regainedBy(svc.Key)
 		switch p, addrs := a.find(n); {
 		case p != nil && p.Nodes != nil:
@@ -178,8 +175,4 @@ func (a *Allocator) allocate(svc lb.Service, wanted families) (lb.Decision, need
 		why = a.whyNotFound(n)
 	}
 	return failure(svc, why), n
-}
-
-func failure(svc lb.Service, why string) lb.Decision {
-	return lb.Decision{Reason: lb.AllocationFailed, Message: fmt.Sprintf("Failed to allocate IP for %q: %s", svc.Key, why)}
 }

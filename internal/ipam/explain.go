@@ -9,6 +9,29 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
+// CauseFor returns why a Service cannot get the addresses that it needs or requests. It returns "" if the pools and the assignments show no cause.
+// Unlike Assign, it records nothing.
+func (a *Allocator) CauseFor(svc lb.Service) lb.Cause {
+	wanted, refusal := neededFamilies(svc)
+	if refusal.Reason != "" {
+		return ""
+	}
+	svc.Request.Addresses = a.withNetworks(svc)
+	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
+		return invalid.Cause
+	}
+	n, why := a.needOf(svc, wanted)
+	if why.denies() {
+		return why.cause
+	}
+	n.holder = svc.Key
+	n.addresses = without(n.addresses, a.Addresses(svc.Key)) // the Service is not in its own way
+	if n.empty() || a.canSatisfy(n) {
+		return ""
+	}
+	return a.whyNotFound(n).cause
+}
+
 // ExplainPools returns a verdict for each pool, in the order in which pools are tried.
 func (f *finder) ExplainPools(svc lb.Service) []lb.PoolVerdict {
 	wanted, refusal := neededFamilies(svc)
@@ -27,7 +50,7 @@ func (f *finder) whyNotFrom(p *pool, svc lb.Service, wanted families) string {
 	elsewhere := func(addr netip.Addr) bool { return f.poolOf(addr) != p && !p.Nodes.Has(addr) }
 	switch {
 	case !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
-		return p.notForService()
+		return p.notForService().text
 	case svc.Request.Pool != "" && svc.Request.Pool != p.Name:
 		return fmt.Sprintf("the Service requests pool %q", svc.Request.Pool)
 	case slices.ContainsFunc(n.addresses, elsewhere):
@@ -35,10 +58,12 @@ func (f *finder) whyNotFrom(p *pool, svc lb.Service, wanted families) string {
 	case len(n.addresses) == 0 && svc.Request.Pool == "" && !p.AutoAssign:
 		return "autoAssign is false, and the Service does not request this pool"
 	case len(n.addresses) == 0 || p.Nodes != nil:
-		n.pools, n.addresses, n.only = [][]*pool{{p}}, nil, n.addresses
+		n.pools = [][]*pool{{p}}
+		n.only = n.addresses
+		n.addresses = nil
 	}
 	if !f.canSatisfy(n) {
-		return f.whyNotFound(n)
+		return f.whyNotFound(n).text
 	}
 	return ""
 }

@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-
-	"github.com/herald-lb/herald/internal/lb"
 )
 
 // finder looks for addresses that a Service can have now. It records nothing.
@@ -62,36 +60,37 @@ func (f *finder) canSatisfy(n need) bool {
 }
 
 // whyNotFound returns why find returned nil.
-func (f *finder) whyNotFound(n need) string {
+func (f *finder) whyNotFound(n need) denial {
 	pausedRange := func(p *pool) bool { return p.Paused && p.Nodes == nil }
 	if slices.ContainsFunc(n.addresses, f.isPaused) || slices.ContainsFunc(slices.Concat(n.pools...), pausedRange) {
-		return "the controller " + lb.APIAddressUnknown
+		return deny(apiAddressUnknown)
 	}
 	for _, addr := range n.addresses {
 		if f.isBlockedFor(addr, n) {
-			_, why := f.whyBlocked(addr)
-			return why
+			return f.whyBlocked(addr)
 		}
 		if other, why := f.users[addr].conflict(noService, n.sharing); why != "" {
-			return fmt.Sprintf("can't share %q with %s: %s", addr, other, why)
+			return deny(notShareable, addr, other, why)
 		}
 	}
-	var causes []string
+	var denials []denial
 	var ranges []*pool
 	for _, p := range slices.Concat(n.pools...) {
 		if p.Nodes == nil {
 			ranges = append(ranges, p)
-		} else {
-			causes = append(causes, fmt.Sprintf("pool %q: %s", p.Name, cmp.Or(f.whyNoPorts(p, n), "no node has an address for "+n.families.String())))
+			continue
 		}
+		why := cmp.Or(f.whyNoPorts(p, n), deny(noNodeAddress, n.families))
+		why.text = fmt.Sprintf("pool %q: %s", p.Name, why.text)
+		denials = append(denials, why)
 	}
 	if len(ranges) > 0 {
-		causes = append(causes, f.whyFull(ranges, n))
+		denials = append(denials, f.whyFull(ranges, n))
 	}
-	return strings.Join(causes, "; ")
+	return joinDenials(denials...)
 }
 
-func (f *finder) whyFull(pools []*pool, n need) string {
+func (f *finder) whyFull(pools []*pool, n need) denial {
 	var names []string
 	for _, p := range pools {
 		names = append(names, fmt.Sprintf("%q", p.Name))
@@ -100,7 +99,8 @@ func (f *finder) whyFull(pools []*pool, n need) string {
 	if len(names) > 1 {
 		word = "pools"
 	}
-	return fmt.Sprintf("no available IPs in %s %s for %s%s", word, strings.Join(names, ", "), n.families, f.whyQuarantined(pools, n.families)+f.whyWithheld(pools, n))
+	full := deny(poolsFull, word+" "+strings.Join(names, ", "), n.families)
+	return joinDenials(full, f.whyQuarantined(pools, n.families), f.whyWithheld(pools, n))
 }
 
 // findInFirst returns addresses from the first pool that can provide them. It uses a resting (recently released) address only if no pool of
@@ -113,7 +113,9 @@ func (f *finder) findInFirst(pools []*pool, wanted families, n need) (*pool, []n
 		}
 		for _, resting := range []bool{false, true} {
 			for _, p := range pools[:next] {
-				if addrs := f.findIn(p, wanted, n, resting); addrs != nil || p.hasNodesFor(wanted) && f.whyNoPorts(p, n) == "" {
+				addrs := f.findIn(p, wanted, n, resting)
+				fitsOnNodes := p.hasNodesFor(wanted) && !f.whyNoPorts(p, n).denies()
+				if addrs != nil || fitsOnNodes {
 					return p, addrs
 				}
 			}
@@ -185,7 +187,8 @@ func (f *finder) lowestShared(p *pool, v4 bool, n need) (position, bool) {
 	}
 	for addr := range shared.addrs {
 		r := f.rangeOf(addr)
-		if addr.Is4() != v4 || r == nil || r.pool != p || p.Excludes(addr) || !f.accepts(addr, n) {
+		inPool := r != nil && r.pool == p && !p.Excludes(addr)
+		if addr.Is4() != v4 || !inPool || !f.accepts(addr, n) {
 			continue
 		}
 		if at := (position{r.order, addr}); !found || at.compare(best) < 0 {

@@ -48,7 +48,7 @@ func (f *finder) whyLost(svc lb.Service, addr netip.Addr) string {
 func (f *finder) addSecondFamily(svc lb.Service, wanted families, kept []netip.Addr) (lb.Decision, need) {
 	d := lb.Decision{Addresses: kept, Pool: f.poolName(svc, kept), Reason: lb.IPKept}
 	if len(f.pools) == 0 {
-		d.Message = f.whyNoPools()
+		d.Message = f.whyNoPools().text
 	} else if f.inGrace {
 		d.Message = f.whyLostLater(svc, kept)
 	}

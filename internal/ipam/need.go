@@ -67,23 +67,24 @@ func (n need) String() string {
 	return b.String()
 }
 
-func (ps *poolSet) whyNoPools() string {
-	const text = "there is no IPAddressPool"
-	if len(ps.leftovers) == 0 {
-		return text
+func (ps *poolSet) whyNoPools() denial {
+	why := deny(noPools)
+	if len(ps.leftovers) > 0 {
+		why.text += fmt.Sprintf(": replace %s, which Herald does not read", lb.JoinNames(ps.leftovers))
 	}
-	return fmt.Sprintf("%s: replace %s, which Herald does not read", text, lb.JoinNames(ps.leftovers))
+	return why
 }
 
 // needOf returns what a Service without addresses needs. If no pool could serve the Service even with all addresses free, needOf returns the reason.
-func (ps *poolSet) needOf(svc lb.Service, wanted families) (need, string) {
+func (ps *poolSet) needOf(svc lb.Service, wanted families) (need, denial) {
 	n := need{service: svc.Key, families: wanted, sharing: sharingOf(svc), ports: svc.Ports}
-	var why string
+	var why denial
 	switch {
 	case len(ps.pools) == 0:
 		why = ps.whyNoPools()
 	case len(svc.Request.Addresses) > 0 && len(ps.nodePoolsFor(svc, svc.Request.Addresses)) > 0:
-		n.pools, n.only = [][]*pool{ps.nodePoolsFor(svc, svc.Request.Addresses)}, svc.Request.Addresses
+		n.pools = [][]*pool{ps.nodePoolsFor(svc, svc.Request.Addresses)}
+		n.only = svc.Request.Addresses
 	case len(svc.Request.Addresses) > 0:
 		n.addresses, why = ps.requestedAddresses(svc)
 	case svc.Request.Pool != "":
@@ -91,51 +92,51 @@ func (ps *poolSet) needOf(svc lb.Service, wanted families) (need, string) {
 	default:
 		n.pools, why = ps.automaticPools(svc)
 	}
-	if why != "" {
+	if why.denies() {
 		return need{}, why
 	}
-	return n, ""
+	return n, denial{}
 }
 
-func (ps *poolSet) requestedAddresses(svc lb.Service) ([]netip.Addr, string) {
+func (ps *poolSet) requestedAddresses(svc lb.Service) ([]netip.Addr, denial) {
 	var first *pool
 	for _, addr := range svc.Request.Addresses {
 		r := ps.rangeOf(addr)
 		switch {
 		case r == nil && lb.IsHostPart(addr):
-			return nil, fmt.Sprintf("the host part %q is not among the hosts of a pool that has a network and accepts the Service", addr)
+			return nil, deny(unknownHostPart, addr)
 		case r == nil && slices.ContainsFunc(ps.pools, func(p *pool) bool { return p.Nodes.Has(addr) }):
-			return nil, fmt.Sprintf("%q is the address of a node, but no pool with this address fits the request and accepts the Service", addr)
+			return nil, deny(unusableNode, addr)
 		case r == nil:
-			return nil, fmt.Sprintf("%q is not allowed in config: it is in no pool", addr)
+			return nil, deny(outsidePools, addr)
 		case r.pool.Excludes(addr):
-			return nil, fmt.Sprintf("%q is not allowed in config: pool %q has avoidBuggyIPs", addr, r.pool.Name)
+			return nil, deny(buggyAddress, addr, r.pool.Name)
 		case first != nil && r.pool != first:
-			return nil, fmt.Sprintf("%s are in two pools, %q and %q", lb.JoinAddresses(svc.Request.Addresses), first.Name, r.pool.Name)
+			return nil, deny(inTwoPools, lb.JoinAddresses(svc.Request.Addresses), first.Name, r.pool.Name)
 		case svc.Request.Pool != "" && svc.Request.Pool != r.pool.Name:
-			return nil, fmt.Sprintf("%q is in pool %q, but the Service requests pool %q", addr, r.pool.Name, svc.Request.Pool)
+			return nil, deny(inOtherPool, addr, r.pool.Name, svc.Request.Pool)
 		case !r.pool.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
 			return nil, r.pool.notForService()
 		}
 		first = r.pool
 	}
-	return slices.Clone(svc.Request.Addresses), ""
+	return slices.Clone(svc.Request.Addresses), denial{}
 }
 
-func (ps *poolSet) requestedPool(svc lb.Service) ([][]*pool, string) {
+func (ps *poolSet) requestedPool(svc lb.Service) ([][]*pool, denial) {
 	p := ps.poolNamed(svc.Request.Pool)
 	if p == nil {
-		return nil, fmt.Sprintf("unknown pool %q", svc.Request.Pool)
+		return nil, deny(unknownPool, svc.Request.Pool)
 	}
 	if !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels) {
 		return nil, p.notForService()
 	}
-	return [][]*pool{{p}}, ""
+	return [][]*pool{{p}}, denial{}
 }
 
 // automaticPools returns two lists: the pools that are reserved for the Service by serviceAllocation, and then the general
 // pools. A reserved pool with one family is preferred to a general pool with both.
-func (ps *poolSet) automaticPools(svc lb.Service) ([][]*pool, string) {
+func (ps *poolSet) automaticPools(svc lb.Service) ([][]*pool, denial) {
 	var reserved, general []*pool
 	for _, p := range ps.pools {
 		switch {
@@ -147,7 +148,7 @@ func (ps *poolSet) automaticPools(svc lb.Service) ([][]*pool, string) {
 		}
 	}
 	if len(reserved)+len(general) == 0 {
-		return nil, "no pool with autoAssign accepts the Service"
+		return nil, deny(noAutomaticPool)
 	}
-	return [][]*pool{reserved, general}, ""
+	return [][]*pool{reserved, general}, denial{}
 }

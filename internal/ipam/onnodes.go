@@ -18,12 +18,12 @@ func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision,
 		invalid.ClearMessage = releasedPorts(svc, why)
 		return invalid, need{}
 	case invalid.Reason != "":
-		held.Reason, held.Message = invalid.Reason, invalid.Message
-		return held, need{}
+		return withFailure(held, invalid), need{}
 	case why == "" && a.satisfies(held, svc):
 		held.Message = a.whyNotAgain(held.Pool, svc.Ports)
 		if p := a.poolNamed(held.Pool); p.hasNodes() && wanted.dual() && !p.hasNodesFor(wanted) {
-			held.Reason, held.Message = lb.AdditionalAssignFailed, fmt.Sprintf("pool %q has no node with an %s address", p.Name, onlyFamily(p.capacity.v4 == 0))
+			held.Reason = lb.AdditionalAssignFailed
+			held.Message = fmt.Sprintf("pool %q has no node with an %s address", p.Name, onlyFamily(p.capacity.v4 == 0))
 		}
 		return held, need{}
 	case why == "" && svc.Request.Pool == "" && len(svc.Request.Addresses) == 0: // it only lacks the other nodes of its pool
@@ -34,7 +34,7 @@ func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision,
 	case why != "":
 		other.ClearMessage = releasedPorts(svc, why)
 	case !other.Assigned():
-		held.Reason, held.Message = other.Reason, other.Message
+		held = withFailure(held, other)
 		if len(held.Only) > 0 && len(svc.Request.Addresses) == 0 && svc.Request.Pool != held.Pool { // it also waits for the other nodes of its pool
 			rest := need{pools: [][]*pool{{a.poolNamed(held.Pool)}}, families: wanted, ports: svc.Ports, holder: svc.Key, alternative: &missing}
 			return held, rest
@@ -52,7 +52,7 @@ func (ps *poolSet) whyNotAgain(name lb.PoolName, ports []lb.Port) string {
 	if !p.hasNodes() {
 		return ""
 	}
-	why := whyReserved(p.Nodes, ports, nil)
+	why := whyReserved(p.Nodes, ports, nil).text
 	if why == "" {
 		return ""
 	}
@@ -68,9 +68,14 @@ func releasedPorts(svc lb.Service, why string) string {
 // satisfies reports whether a Service has what it requests. While pools are unknown, the request may refer to one of them.
 func (a *Allocator) satisfies(held lb.Decision, svc lb.Service) bool {
 	p := a.poolNamed(held.Pool)
-	return !p.hasNodes() || a.inGrace && slices.ContainsFunc(held.Only, func(addr netip.Addr) bool { return !p.Nodes.Has(addr) }) ||
-		a.incomplete && a.requestsUnknown(svc.Request) && len(svc.Request.Addresses) == 0 ||
-		(svc.Request.Pool == "" || svc.Request.Pool == held.Pool) && slices.Equal(svc.Request.Addresses, held.Only)
+	if !p.hasNodes() {
+		return true
+	}
+	nodeMayReturn := a.inGrace && slices.ContainsFunc(held.Only, func(addr netip.Addr) bool { return !p.Nodes.Has(addr) })
+	poolMayAppear := a.incomplete && a.requestsUnknown(svc.Request) && len(svc.Request.Addresses) == 0
+	inRequestedPool := svc.Request.Pool == "" || svc.Request.Pool == held.Pool
+	hasRequested := inRequestedPool && slices.Equal(svc.Request.Addresses, held.Only)
+	return hasRequested || nodeMayReturn || poolMayAppear
 }
 
 // keepPorts returns the claim that a Service may keep, or why it loses it. If its pool is gone, it moves to one with the same addresses. The function
@@ -90,7 +95,7 @@ func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, 
 	case p == nil:
 		return held, "the pool is gone, or no longer has addresses of nodes"
 	case !f.inGrace && !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
-		return held, p.notForService()
+		return held, p.notForService().text
 	}
 	held.Pool = p.Name
 	all := options(p, svc, wanted)
@@ -101,7 +106,7 @@ func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, 
 	granted, _ := f.grantedTo(svc)
 	for _, only := range all {
 		held.Only = only
-		why = f.whyPortsTaken(p, need{families: wanted, ports: svc.Ports, granted: granted, only: only, holder: svc.Key})
+		why = f.whyPortsTaken(p, need{families: wanted, ports: svc.Ports, granted: granted, only: only, holder: svc.Key}).text
 		if why == "" {
 			break
 		}
@@ -113,7 +118,7 @@ func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, 
 func (f *finder) whyNotFrozen(svc lb.Service) string {
 	granted, known := f.grantedTo(svc)
 	if !known {
-		return whyReserved(defaultNodes, svc.Ports, granted)
+		return whyReserved(defaultNodes, svc.Ports, granted).text
 	}
 	if slices.ContainsFunc(svc.Ports, func(p lb.Port) bool { return !slices.Contains(granted, p) }) {
 		return "the ports have changed while the pool is gone or invalid"
@@ -124,7 +129,8 @@ func (f *finder) whyNotFrozen(svc lb.Service) string {
 // choices returns the values of claim.only for a Service, best first. The last resort are the addresses that it lists. A Service that requests others
 // than these has to get them from allocate.
 func choices(p *pool, svc lb.Service, wanted families) [][]netip.Addr {
-	requested, listed := svc.Request.Addresses, onlyListed(p, svc, wanted)
+	requested := svc.Request.Addresses
+	listed := onlyListed(p, svc, wanted)
 	moves := len(requested) > 0 && len(listed) > 0 && len(without(listed[0], requested)) > 0
 	if moves || checkRequest(svc, wanted).Reason != "" || slices.ContainsFunc(requested, func(a netip.Addr) bool { return !p.Nodes.Has(a) }) {
 		return listed

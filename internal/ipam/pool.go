@@ -1,7 +1,6 @@
 package ipam
 
 import (
-	"fmt"
 	"net/netip"
 
 	"github.com/google/btree"
@@ -37,8 +36,8 @@ func (p *pool) priority() int {
 	return p.ServiceAllocation.Priority
 }
 
-func (p *pool) notForService() string {
-	return fmt.Sprintf("pool %s not compatible for ip assignment: its serviceAllocation does not select the service", p.Name)
+func (p *pool) notForService() denial {
+	return deny(notSelected, p.Name)
 }
 
 // addressRange finds the lowest free address of one range in O(log n), even if the range is nearly full. The search continues at the

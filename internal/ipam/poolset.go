@@ -104,7 +104,7 @@ func (ps *poolSet) whyNotAllowed(svc lb.Service, addr netip.Addr) string {
 	case r.pool.Excludes(addr):
 		return fmt.Sprintf("pool %q has avoidBuggyIPs, which excludes %s", r.pool.Name, addr)
 	case !r.pool.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
-		return r.pool.notForService()
+		return r.pool.notForService().text
 	}
 	return ""
 }

@@ -1,7 +1,6 @@
 package ipam
 
 import (
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -51,7 +50,8 @@ func (c claim) narrow(svc lb.Service) lb.Service {
 	svc.Ports = slices.DeleteFunc(slices.Clone(svc.Ports), func(p lb.Port) bool { return !slices.Contains(c.ports, p) })
 	claimed := slices.DeleteFunc(slices.Clone(svc.ClusterIPs), func(a netip.Addr) bool { return !families{v4: c.v4, v6: c.v6}.contains(a) })
 	if len(claimed) == 1 && len(svc.ClusterIPs) == 2 {
-		svc.ClusterIPs, svc.FamilyPolicy = claimed, lb.SingleStack
+		svc.ClusterIPs = claimed
+		svc.FamilyPolicy = lb.SingleStack
 	}
 	return svc
 }
@@ -72,14 +72,15 @@ func (c *portClaims) recordClaim(svc lb.Service, d lb.Decision) {
 		return
 	}
 	wanted, _ := neededFamilies(svc)
-	now, old := claim{svc.UID, d.Pool, svc.Ports, wanted.v4, wanted.v6, d.Only}, c.claims[svc.Key]
-	if old.pool != now.pool || old.v4 != now.v4 || old.v6 != now.v6 || !slices.Equal(old.ports, now.ports) || !slices.Equal(old.only, now.only) {
+	now := claim{uid: svc.UID, pool: d.Pool, ports: svc.Ports, v4: wanted.v4, v6: wanted.v6, only: d.Only}
+	if !now.isSame(c.claims[svc.Key]) {
 		c.dropClaim(svc.Key)
 		for _, port := range now.ports {
 			c.claimants[port] = append(c.claimants[port], svc.Key)
 		}
 	}
-	c.claims[svc.Key], c.grants[svc.Key] = now, grant{svc.UID, svc.Ports}
+	c.claims[svc.Key] = now
+	c.grants[svc.Key] = grant{svc.UID, svc.Ports}
 }
 
 func (c *portClaims) dropClaim(key lb.ServiceKey) {
@@ -90,10 +91,17 @@ func (c *portClaims) dropClaim(key lb.ServiceKey) {
 	delete(c.claims, key)
 	c.portsFreed = true
 	for _, port := range old.ports {
-		if c.claimants[port] = slices.DeleteFunc(c.claimants[port], func(k lb.ServiceKey) bool { return k == key }); len(c.claimants[port]) == 0 {
+		c.claimants[port] = slices.DeleteFunc(c.claimants[port], func(k lb.ServiceKey) bool { return k == key })
+		if len(c.claimants[port]) == 0 {
 			delete(c.claimants, port)
 		}
 	}
+}
+
+// isSame reports whether two claims are to the same ports on the same addresses.
+func (c claim) isSame(o claim) bool {
+	sameAddresses := c.pool == o.pool && c.v4 == o.v4 && c.v6 == o.v6 && slices.Equal(c.only, o.only)
+	return sameAddresses && slices.Equal(c.ports, o.ports)
 }
 
 // covers reports whether a claim includes an address of its pool.
@@ -124,7 +132,8 @@ func (ps *poolSet) claimed(c claim) map[netip.Addr]bool {
 
 // meet reports whether two claims have an address in common, or will have one when a node joins. A claim from an unknown pool could have any address.
 func (ps *poolSet) meet(a, b claim) bool {
-	if common := a.v4 && b.v4 || a.v6 && b.v6; !common {
+	shareFamily := a.v4 && b.v4 || a.v6 && b.v6
+	if !shareFamily {
 		return false
 	}
 	if p := ps.poolNamed(b.pool); !p.hasNodes() || a.pool == b.pool && a.overlaps(b) {
@@ -139,42 +148,42 @@ func (ps *poolSet) meet(a, b claim) bool {
 	return false
 }
 
-// whyNoPorts returns why a Service cannot have its ports on the nodes of a pool, or "".
-func (l *ledger) whyNoPorts(p *pool, n need) string {
+// whyNoPorts returns why a Service cannot have its ports on the nodes of a pool, if there is a cause.
+func (l *ledger) whyNoPorts(p *pool, n need) denial {
 	if p.Nodes.Refusal != "" {
-		return p.Nodes.Refusal
+		return deny(proxyMode, p.Nodes.Refusal)
 	}
 	return l.whyPortsTaken(p, n)
 }
 
-// whyPortsTaken returns which port of a Service the nodes or another Service need, or "".
-func (l *ledger) whyPortsTaken(p *pool, n need) string {
-	if why := whyReserved(p.Nodes, n.ports, n.granted); why != "" {
+// whyPortsTaken returns which port of a Service the nodes or another Service need, if any.
+func (l *ledger) whyPortsTaken(p *pool, n need) denial {
+	if why := whyReserved(p.Nodes, n.ports, n.granted); why.denies() {
 		return why
 	}
 	wanted := claim{pool: p.Name, v4: n.families.v4, v6: n.families.v6, only: n.only}
 	for _, port := range n.ports {
 		for _, other := range l.claimants[port] {
 			if other != n.holder && l.meet(wanted, l.claims[other]) {
-				return fmt.Sprintf("port %s is in use by %s", port, other)
+				return deny(portInUse, port, other)
 			}
 		}
 	}
-	return ""
+	return denial{}
 }
 
-// whyReserved returns why a Service that has got some ports may not have all that it wants, or "".
-func whyReserved(p *lb.NodePool, wanted, granted []lb.Port) string {
+// whyReserved returns why a Service that has got some ports may not have all that it wants, if there is a cause.
+func whyReserved(p *lb.NodePool, wanted, granted []lb.Port) denial {
 	for _, port := range wanted {
 		use := p.UseOf(port)
 		if slices.Contains(granted, port) {
 			use = p.StrictUseOf(port)
 		}
 		if use != "" {
-			return fmt.Sprintf("port %s is reserved for %s, and is not in spec.nodeAddresses.allowedPorts", port, use)
+			return deny(portReserved, port, use)
 		}
 	}
-	return ""
+	return denial{}
 }
 
 // defaultNodes stands in for an unknown pool.
@@ -187,14 +196,17 @@ func (p *pool) hasNodes() bool { return p != nil && p.Nodes != nil && len(p.Node
 
 // hasNodesFor reports whether the pool has the address of a node in each of the families.
 func (p *pool) hasNodesFor(wanted families) bool {
-	return p.Nodes != nil && (!wanted.v4 || p.capacity.v4 > 0) && (!wanted.v6 || p.capacity.v6 > 0)
+	lacksV4 := wanted.v4 && p.capacity.v4 == 0
+	lacksV6 := wanted.v6 && p.capacity.v6 == 0
+	return p.Nodes != nil && !lacksV4 && !lacksV6
 }
 
 // nodePoolsFor returns the pools that have all these addresses of nodes, and that a Service may use.
 func (ps *poolSet) nodePoolsFor(svc lb.Service, addrs []netip.Addr) (out []*pool) {
 	for _, p := range ps.pools {
-		if p.Nodes != nil && !slices.ContainsFunc(addrs, func(a netip.Addr) bool { return !p.Nodes.Has(a) }) &&
-			(svc.Request.Pool == "" || svc.Request.Pool == p.Name) && p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels) {
+		hasAll := p.Nodes != nil && !slices.ContainsFunc(addrs, func(a netip.Addr) bool { return !p.Nodes.Has(a) })
+		fitsRequest := svc.Request.Pool == "" || svc.Request.Pool == p.Name
+		if hasAll && fitsRequest && p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels) {
 			out = append(out, p)
 		}
 	}
@@ -224,6 +236,9 @@ func (ps *poolSet) adopting(svc lb.Service) *pool {
 // onNodes returns a Service that has its ports on the nodes of a pool.
 func onNodes(svc lb.Service, pool lb.PoolName) lb.Service {
 	svc.NodeAddresses = svc.Shown()
-	svc.OnNodes, svc.Pool, svc.Addresses, svc.Foreign = true, pool, nil, false
+	svc.OnNodes = true
+	svc.Pool = pool
+	svc.Addresses = nil
+	svc.Foreign = false
 	return svc
 }

@@ -2,7 +2,6 @@ package ipam
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -59,7 +58,8 @@ func (l *ledger) Quarantine() map[lb.PoolName][]lb.Quarantined {
 func (l *ledger) addToQuarantine(c lb.Conflict) {
 	now := l.reuse.now
 	if q := l.quarantine.entries[c.Address]; q != nil {
-		q.Conflict, q.LastSeen = c, now
+		q.Conflict = c
+		q.LastSeen = now
 	} else {
 		l.quarantine.entries[c.Address] = &quarantined{Quarantined: lb.Quarantined{Conflict: c, Since: now, LastSeen: now}, probed: now}
 		*l.poolOf(c.Address).quarantined.of(c.Address.Is4())++
@@ -114,35 +114,42 @@ func (l *ledger) regainedBy(key lb.ServiceKey) []netip.Addr {
 	return slices.DeleteFunc(l.reuse.addressesOf(key), func(a netip.Addr) bool { return !l.isWithheldForNode(a) })
 }
 
-// whyBlocked returns the cause of isBlocked. The reason is empty if there is none.
-func (l *ledger) whyBlocked(a netip.Addr) (lb.Reason, string) {
+// whyBlocked returns the cause of isBlocked, if there is one.
+func (l *ledger) whyBlocked(a netip.Addr) denial {
 	if q := l.quarantine.entries[a]; q != nil {
-		return lb.AddressInUse, fmt.Sprintf("%s is used by another machine, with the MAC address %s", a, q.Machine())
+		return deny(usedByMachine, a, q.Machine())
 	}
-	if p := l.poolOf(a); p != nil && p.ClusterAddresses[a] == lb.APIAddressUse {
-		return lb.ClusterAddress, fmt.Sprintf("%s is %s", a, lb.APIAddressUse)
-	} else if p != nil && p.Withholds(a) {
-		return lb.ClusterAddress, fmt.Sprintf("%s is %s, and pool %q does not have allowClusterAddresses", a, p.ClusterAddresses[a], p.Name)
+	p := l.poolOf(a)
+	switch {
+	case p == nil || !p.Withholds(a):
+		return denial{}
+	case p.ClusterAddresses[a] == lb.APIAddressUse:
+		return deny(apiAddress, a)
 	}
-	return "", ""
+	return deny(neededByCluster, a, p.ClusterAddresses[a], p.Name)
 }
 
 // ConflictOf returns why an address that a Service has or requests is not meant for it. The reason is empty if nothing is wrong.
 func (l *ledger) ConflictOf(svc lb.Service) (reason lb.Reason, message string) {
 	for _, a := range slices.Concat(svc.Addresses, l.withNetworks(svc)) {
-		if reason, message = l.whyBlocked(a); reason != "" {
-			break
+		why := l.whyBlocked(a)
+		switch {
+		case why.cause == usedByMachine:
+			return lb.AddressInUse, why.text
+		case why.denies():
+			return lb.ClusterAddress, why.text
 		}
 	}
-	return reason, message
+	return "", ""
 }
 
-// whyQuarantined names the machine that uses most of the quarantined addresses of some pools, or returns "".
-func (l *ledger) whyQuarantined(pools []*pool, wanted families) string {
+// whyQuarantined names the machine that uses most of the quarantined addresses of some pools, if any.
+func (l *ledger) whyQuarantined(pools []*pool, wanted families) denial {
 	if !slices.ContainsFunc(pools, func(p *pool) bool { return p.quarantined != familyCount{} }) {
-		return ""
+		return denial{}
 	}
-	total, byMachine := 0, map[string]int{}
+	total := 0
+	byMachine := map[string]int{}
 	for a, q := range l.quarantine.entries {
 		if wanted.contains(a) && slices.Contains(pools, l.poolOf(a)) {
 			total++
@@ -150,21 +157,20 @@ func (l *ledger) whyQuarantined(pools []*pool, wanted families) string {
 		}
 	}
 	if total == 0 {
-		return ""
+		return denial{}
 	}
 	most := slices.MinFunc(slices.Collect(maps.Keys(byMachine)), func(a, b string) int { return cmp.Or(byMachine[b]-byMachine[a], cmp.Compare(a, b)) })
-	return fmt.Sprintf("; other machines use %d of the addresses, and %s uses %d of these", total, most, byMachine[most])
+	return deny(manyQuarantined, total, most, byMachine[most])
 }
 
-// whyWithheld explains the lowest address of some pools that a Service could have if the cluster did not need it, or returns "".
-func (l *ledger) whyWithheld(pools []*pool, n need) string {
+// whyWithheld explains the lowest address of some pools that a Service could have if the cluster did not need it, if any.
+func (l *ledger) whyWithheld(pools []*pool, n need) denial {
 	for _, p := range pools {
 		for _, a := range slices.SortedFunc(maps.Keys(p.ClusterAddresses), netip.Addr.Compare) {
 			if l.isBlockedFor(a, n) && n.families.contains(a) && l.users[a].accept(n.sharing) {
-				_, why := l.whyBlocked(a)
-				return "; " + why
+				return l.whyBlocked(a)
 			}
 		}
 	}
-	return ""
+	return denial{}
 }

@@ -948,7 +948,7 @@ func TestMessages(t *testing.T) {
 			Addresses: addrs("192.0.2.2"), Pool: "both", Reason: lb.IPKept,
 		}},
 		{"no address", service("web", requestsPool("none")), lb.Decision{
-			Reason: lb.AllocationFailed, Message: `Failed to allocate IP for "default/web": unknown pool "none"`,
+			Reason: lb.AllocationFailed, Cause: "unknownPool", Message: `Failed to allocate IP for "default/web": unknown pool "none"`,
 		}},
 		{"a replaced address", service("web", has("203.0.113.1")), lb.Decision{
 			Addresses: addrs("192.0.2.1"), Pool: "both",

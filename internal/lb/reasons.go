@@ -81,14 +81,15 @@ var sourceReasons = ReasonGroup{
 		{NoMatchingNetwork, "Most nodes have no network that an item of followNetwork could follow.", "Check within and interface of the item, and that the nodes have addresses in the network."},
 		{NetworkChanged, "The pool follows another network, and its Services move there with their host parts.", nothingToDo},
 		{NoMatchingNode, "No node gives an address to the pool.", "Check nodeSelectors and type under nodeAddresses, and that no range of another pool contains the addresses of the nodes."},
-		{ProxyUsesIPVS, "With kube-proxy in IPVS mode, or with the service proxy of kube-router, nodes cannot reach each other if Services have their addresses.", useOtherProxyMode},
+		{ProxyUsesIPVS, "With kube-proxy in IPVS mode, or with the service proxy of kube-router, nodes cannot reach each other if Services have their addresses.", UseOtherProxyMode},
 		{OnNodes, "The Service has its ports on the nodes' own addresses, which need no announcement.", nothingToDo},
 		{NoServingNode, "None of the nodes of the pool can serve the Service.", "Read the message: it gives the cause for each node."},
 		{HostReport, "The message lists the networks of the node, the ports of its speaker, and its addresses behind NAT.", nothingToDo},
 	},
 }
 
-const useOtherProxyMode = "Use a pool with free addresses; or set the mode of kube-proxy to nftables or iptables, and delete the link kube-ipvs0 or kube-dummy-if on each node."
+// UseOtherProxyMode is the remedy for a cluster whose service proxy cannot use the addresses of nodes.
+const UseOtherProxyMode = "Use a pool with free addresses; or set the mode of kube-proxy to nftables or iptables, and delete the link kube-ipvs0 or kube-dummy-if on each node."
 
 var announcementReasons = ReasonGroup{
 	Title: "Announcement of a Service",
@@ -192,37 +193,3 @@ var configurationReasons = ReasonGroup{
 
 // CreatePool is the remedy for a cluster without pools.
 const CreatePool = "Create an IPAddressPool with free addresses of your network, and an L2Advertisement or BGPAdvertisement."
-
-// Cause is one of the causes that share a reason.
-type Cause struct {
-	// Text is a part of the message. It identifies the cause.
-	Text   string
-	Remedy string
-}
-
-// AllocationCauses returns the causes of AllocationFailed. MetalLB uses this one reason for all causes, so only the message tells them apart.
-func AllocationCauses() []Cause {
-	return []Cause{
-		{"there is no IPAddressPool", CreatePool},
-		{"unknown pool", "Correct the name in the annotation metallb.io/address-pool, or create the pool."},
-		{"its serviceAllocation does not select", "Request another pool, or add the namespace and the labels of the Service to the serviceAllocation of this pool."},
-		{"no pool with autoAssign", "Name a pool in the Service's annotation metallb.io/address-pool, or create a pool for all Services."},
-		{"is not among the hosts", "Request a host part that is in followNetwork of a pool, and check the condition AddressesFound of that pool."},
-		{"is in use by", "Give one of the two Services another port, or an address from another pool."},
-		{"is reserved for", "Give the Service another port. If the nodes do not need the port, add it to nodeAddresses.allowedPorts of the pool."},
-		{"is in IPVS mode", useOtherProxyMode},
-		{"the service proxy of kube-router", useOtherProxyMode},
-		{"no node has an address", "Read the condition AddressesFound of the pool, and check the IP families of the Service."},
-		{"it is in no pool", "Request an address that is in a pool, or add the requested address to a pool."},
-		{"but the Service requests pool", "Request an address that is in this pool, or remove the annotation metallb.io/address-pool."},
-		{"do not match the IP families", "Request one address for each IP family of the Service."},
-		{"can't share", "Request another address. To share the requested address, give both Services the same annotation metallb.io/allow-shared-ip, and different ports."},
-		{"is used by another machine", "Request another address, or remove this address from the other machine."},
-		{"does not have allowClusterAddresses", "Request another address, or set allowClusterAddresses in the pool if this is on purpose."},
-		{APIAddressUse, "Request another address."},
-		{APIAddressUnknown, "Apply the ClusterRole api-server-address and its binding, or start the controller with --protect-api-server-address=false."},
-		{NoProbeAnswer, "Check the speaker pods, and that the controller may patch ConfigurationStates. To assign without a probe, set conflictDetection to Disabled in the pool."},
-		{"other machines use", "Give the pool addresses that no other machine uses. If one machine answers for addresses that it does not use, set conflictDetection to Disabled in the pool."},
-		{"no available IPs", "Add addresses of the missing IP family to the pool."},
-	}
-}

@@ -118,6 +118,8 @@ type Decision struct {
 	Only    []netip.Addr
 	Pool    PoolName
 	Reason  Reason
+	// Cause is set if Reason is AllocationFailed.
+	Cause   Cause
 	Message string
 	// ClearMessage says why the Service lost addresses. It is empty otherwise.
 	ClearMessage string
@@ -126,6 +128,9 @@ type Decision struct {
 	// Probing means that the status must stay as it is, until a speaker has probed the new addresses.
 	Probing bool
 }
+
+// Cause tells the failures apart that share the reason AllocationFailed, as they do in MetalLB. Package ipam has the values and their remedies.
+type Cause string
 
 // Assigned reports whether the Service has addresses from now on, or ports on the addresses of nodes.
 func (d Decision) Assigned() bool { return len(d.Addresses) > 0 || d.OnNodes }

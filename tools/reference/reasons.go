@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -17,8 +18,8 @@ func reasons() (string, error) {
 			fmt.Fprintf(&out, "### %s\n\n%s\n\n**What to do:** %s\n\n", r.Reason, r.Meaning, r.Remedy)
 			if r.Reason == lb.AllocationFailed {
 				out.WriteString("| the message contains | what to do |\n|---|---|\n")
-				for _, c := range lb.AllocationCauses() {
-					fmt.Fprintf(&out, "| `%s` | %s |\n", c.Text, c.Remedy)
+				for _, c := range ipam.AllAdvice() {
+					fmt.Fprintf(&out, "| `%s` | %s |\n", c.Message, c.Remedy)
 				}
 				out.WriteString("\n")
 			}

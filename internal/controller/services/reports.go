@@ -15,6 +15,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/allocator"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report/event"
 )
 
 // warningsPace (per second) and warningsBurst limit the events about unannounced Services. If thousands of Services have the same
@@ -122,9 +123,13 @@ func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d l
 	if failure == "" || failure == before.failure {
 		return
 	}
-	if d.Reason == lb.AdditionalAssignFailed {
+	switch d.Reason {
+	case lb.AdditionalAssignFailed:
 		s.events.Normal(svc, d.Reason, d.Message)
-	} else {
+	case lb.AllocationFailed:
+		facts := event.Facts{AllocationFailure: &event.AllocationFailure{Cause: d.Cause}}
+		s.events.Record(svc, event.Warning(d.Reason, d.Message, facts))
+	default:
 		s.events.Warning(svc, d.Reason, d.Message)
 	}
 	level.Info(s.logger).Log("msg", "cannot assign an address", "service", key, "reason", d.Reason, "detail", d.Message)

@@ -85,6 +85,28 @@ func (r *Reader) record(list client.ObjectList, reason string) {
 
 // Read reads the configuration, the Services and the state of Herald.
 func (r *Reader) Read(ctx context.Context) error {
+	if err := r.readObjects(ctx); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(r.Cluster.Services, diagnosis.Service.AllocationFailed) {
+		r.Cluster.Failures = r.failureEvents(ctx)
+	}
+	return nil
+}
+
+// failureEvents returns the events about failed allocations: of all namespaces or, if RBAC forbids that, of the user's namespace.
+// It ignores errors, because these events only help to choose a remedy.
+func (r *Reader) failureEvents(ctx context.Context) []corev1.Event {
+	var events corev1.EventList
+	failed := client.MatchingFields{"reason": string(lb.AllocationFailed)}
+	err := r.list(ctx, &events, failed)
+	if apierrors.IsForbidden(err) {
+		_ = r.list(ctx, &events, failed, client.InNamespace(r.User))
+	}
+	return events.Items
+}
+
+func (r *Reader) readObjects(ctx context.Context) error {
 	var (
 		c        = &r.Cluster
 		nodes    corev1.NodeList
@@ -108,9 +130,11 @@ func (r *Reader) Read(ctx context.Context) error {
 	if err := reads.Wait(); err != nil {
 		return err
 	}
-	c.Ready, c.NodeIPs = map[lb.NodeName]bool{}, map[netip.Addr]lb.NodeName{}
+	c.Ready = map[lb.NodeName]bool{}
+	c.NodeIPs = map[netip.Addr]lb.NodeName{}
 	for i := range nodes.Items {
-		name, status := lb.NodeName(nodes.Items[i].Name), &nodes.Items[i].Status
+		name := lb.NodeName(nodes.Items[i].Name)
+		status := &nodes.Items[i].Status
 		c.Ready[name] = kube.Ready(&nodes.Items[i])
 		for _, a := range status.Addresses {
 			if ip, err := netip.ParseAddr(a.Address); err == nil && a.Type == corev1.NodeInternalIP {
@@ -118,7 +142,9 @@ func (r *Reader) Read(ctx context.Context) error {
 			}
 		}
 	}
-	c.Pods, c.States, c.Sessions = pods.Items, kube.SpeakerStates(states.Items, nodes.Items), sessions.Items
+	c.Pods = pods.Items
+	c.States = kube.SpeakerStates(states.Items, nodes.Items)
+	c.Sessions = sessions.Items
 	kube.AddReports(&surroundings, c.States, c.Ready)
 	c.Objects.Surroundings = surroundings
 	class, known := c.LoadBalancerClass()
@@ -193,7 +219,8 @@ func (r *Reader) AddAnnouncements(ctx context.Context, only ...lb.ServiceKey) er
 	if err := reads.Wait(); err != nil {
 		return err
 	}
-	r.Cluster.Layer2, r.Cluster.BGP = map[lb.ServiceKey][]diagnosis.Layer2Report{}, map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus{}
+	r.Cluster.Layer2 = map[lb.ServiceKey][]diagnosis.Layer2Report{}
+	r.Cluster.BGP = map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus{}
 	for i := range layer2.Items {
 		report := diagnosis.Layer2Report{ServiceL2StatusStatus: layer2.Items[i].Status, Second: kube.AnnouncesSecond(&layer2.Items[i])}
 		key := lb.ServiceKey{Namespace: report.ServiceNamespace, Name: report.ServiceName}

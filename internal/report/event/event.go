@@ -72,7 +72,7 @@ func Decode(e *corev1.Event) (Facts, error) {
 	}
 	facts, err := decode(text)
 	if err != nil {
-		return Facts{}, fmt.Errorf("event %s/%s, annotation %s: %w", e.Namespace, e.Name, Annotation, err)
+		return Facts{}, fmt.Errorf("the annotation %s is not usable (%w)", Annotation, err)
 	}
 	return facts, nil
 }
@@ -84,7 +84,7 @@ func decode(text string) (Facts, error) {
 	var content encoded
 	err := json.Unmarshal([]byte(text), &content)
 	if content.Version > version { // this explains an error, too
-		return Facts{}, fmt.Errorf("it has version %d, and this program reads version %d: use a newer one", content.Version, version)
+		return Facts{}, fmt.Errorf("it has version %d, and this program reads only version %d", content.Version, version)
 	}
 	if err != nil {
 		return Facts{}, err

@@ -11,11 +11,17 @@ import (
 
 // Facts says what happened. At most one field is set. The event itself names the object and the time.
 type Facts struct {
-	Announcement    *Announcement    `json:"announcement,omitempty"`
-	Takeover        *Takeover        `json:"takeover,omitempty"`
-	PodRemoval      *PodRemoval      `json:"podRemoval,omitempty"`
-	SessionLoss     *SessionLoss     `json:"sessionLoss,omitempty"`
-	SessionRecovery *SessionRecovery `json:"sessionRecovery,omitempty"`
+	AllocationFailure *AllocationFailure `json:"allocationFailure,omitempty"`
+	Announcement      *Announcement      `json:"announcement,omitempty"`
+	Takeover          *Takeover          `json:"takeover,omitempty"`
+	PodRemoval        *PodRemoval        `json:"podRemoval,omitempty"`
+	SessionLoss       *SessionLoss       `json:"sessionLoss,omitempty"`
+	SessionRecovery   *SessionRecovery   `json:"sessionRecovery,omitempty"`
+}
+
+// AllocationFailure says why a Service did not get an address.
+type AllocationFailure struct {
+	Cause lb.Cause `json:"cause"`
 }
 
 // Announcement says that a node has begun to announce a Service.
