@@ -58,7 +58,7 @@ func TestOpenPagesShareEachReadOfTheCluster(t *testing.T) {
 			go s.ServeHTTP(pages[i], httptest.NewRequestWithContext(ctx, http.MethodGet, "/changes", http.NoBody))
 			synctest.Wait()
 		}
-		const unwatched = 3 // the addresses of the API server, the pods that provide one, and the ranges of cluster IPs
+		const unwatched = 4 // the addresses of the API server, the pods that provide one, the ranges of cluster IPs, and the addresses of pods
 		once, watched := c.lists, c.lists-unwatched
 		if len(c.watches) != watched {
 			t.Errorf("%d watches for %d lists", len(c.watches), once)
