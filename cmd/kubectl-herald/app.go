@@ -62,7 +62,8 @@ func newClient(flags *genericclioptions.ConfigFlags) (client.WithWatch, error) {
 	if err := authorizationv1.AddToScheme(scheme); err != nil { // for "doctor"
 		return nil, err
 	}
-	cfg.QPS, cfg.UserAgent = -1, "kubectl-herald/"+version.Version
+	cfg.QPS = -1
+	cfg.UserAgent = "kubectl-herald/" + version.Version
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return impersonator{next} })
 	return client.NewWithWatch(cfg, client.Options{Scheme: scheme})
 }

@@ -42,12 +42,14 @@ func printSessions(p printer, s diagnosis.Sessions) {
 	var rows [][]string
 	var problems []diagnosis.Problem
 	for _, session := range s.Sessions {
-		since, lastError := "", session.LastError
+		since := ""
+		lastError := session.LastError
 		if session.Since != nil {
 			since = p.age(session.Since.Time)
 		}
 		if session.Problem != nil { // the message of the problem already contains the error
-			lastError, session.Problem.Command = "", ""
+			lastError = ""
+			session.Problem.Command = ""
 			problems = append(problems, *session.Problem)
 		}
 		rows = append(rows, []string{string(session.Peer), string(session.Node), session.Router, session.Families, session.State, since, session.BFD, fmt.Sprint(session.Routes), lastError})

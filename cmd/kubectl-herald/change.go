@@ -41,7 +41,8 @@ type change struct {
 // predict returns the effects of all added objects.
 func (c *change) predict() diagnosis.Prediction {
 	p := diagnosis.Predict(c.reader.Cluster, c.after)
-	p.Denials, p.Warnings = slices.Concat(c.refusals, c.denials), c.warnings
+	p.Denials = slices.Concat(c.refusals, c.denials)
+	p.Warnings = c.warnings
 	if len(c.unchecked) > 0 {
 		p.Warnings = append(p.Warnings, "the API server may still refuse these objects; it checks them only for users who may change them: "+lb.JoinNames(c.unchecked))
 	}
@@ -118,7 +119,8 @@ func (c *change) setConfiguration(ref lb.ObjectRef, result outcome) error {
 		c.denials = append(c.denials, fmt.Sprintf("%s: %s", ref, result.refusal))
 		return nil
 	}
-	c.after.Objects, c.configured = preview.After, c.configured || len(preview.Denials) == 0
+	c.after.Objects = preview.After
+	c.configured = c.configured || len(preview.Denials) == 0
 	c.denials, c.warnings = append(c.denials, preview.Denials...), append(c.warnings, preview.Warnings...)
 	return nil
 }

@@ -117,9 +117,11 @@ func (d *dryRun) classify(out outcome, answer error) (outcome, error) {
 	case !answered:
 		return out, answer
 	case deniedByRBAC.MatchString(answer.Error()):
-		out.unchecked, out.refusal = true, d.checkFields(out.version)
+		out.unchecked = true
+		out.refusal = d.checkFields(out.version)
 	default:
-		out.refusal, out.byWebhook = errors.New(echoedObject.ReplaceAllString(answer.Error(), "$1")), deniedByWebhook.MatchString(answer.Error())
+		out.refusal = errors.New(echoedObject.ReplaceAllString(answer.Error(), "$1"))
+		out.byWebhook = deniedByWebhook.MatchString(answer.Error())
 	}
 	return out, nil
 }

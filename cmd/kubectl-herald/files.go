@@ -49,7 +49,8 @@ func readFiles(files resource.FilenameOptions, stdin io.Reader) (objects []*unst
 	}
 	var sources []string
 	for _, info := range infos {
-		objects, sources = append(objects, info.Object.(*unstructured.Unstructured)), append(sources, info.Source)
+		objects = append(objects, info.Object.(*unstructured.Unstructured))
+		sources = append(sources, info.Source)
 	}
 	for _, source := range slices.Compact(sources) {
 		if stat, err := os.Stat(source); err == nil && stat.Mode().IsRegular() { // a URL or a pipe is not read a second time

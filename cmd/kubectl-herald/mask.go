@@ -33,7 +33,8 @@ func (m mask) match(match string) string {
 				break
 			}
 		}
-		out, parts = append(out, text), parts[used:]
+		out = append(out, text)
+		parts = parts[used:]
 	}
 	return strings.Join(out, ":")
 }

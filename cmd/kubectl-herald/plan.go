@@ -38,7 +38,8 @@ func planCommand(a *app) *cobra.Command {
 			}
 			_, onlyUser, _ := a.flags.ToRawKubeConfigLoader().Namespace() // readAll has reported the error
 			edit := change{reader: r, server: newDryRun(r, metav1.NewTime(a.now())), deletes: deletes, onlyUser: onlyUser, after: r.Cluster, warnings: warnings}
-			edit.after.Endpoints, edit.after.Ignored = maps.Clone(r.Cluster.Endpoints), map[lb.ServiceKey]string{}
+			edit.after.Endpoints = maps.Clone(r.Cluster.Endpoints)
+			edit.after.Ignored = map[lb.ServiceKey]string{}
 			for _, o := range objects {
 				if err := edit.add(cmd.Context(), o); err != nil {
 					return err

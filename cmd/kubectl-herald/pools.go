@@ -55,7 +55,9 @@ func printPools(p printer, all diagnosis.Pools) {
 			row[5] = "unknown"
 		}
 		if pool.OnNodes {
-			row[1], row[2], row[5] = "", "", "(not needed)"
+			row[1] = ""
+			row[2] = ""
+			row[5] = "(not needed)"
 		}
 		if p.wide {
 			row[7] = strings.Join(pool.Addresses, ", ")
@@ -67,9 +69,11 @@ func printPools(p printer, all diagnosis.Pools) {
 	var quarantined []diagnosis.Quarantined
 	unlisted := 0
 	for _, pool := range all.Pools {
-		quarantined, unlisted = append(quarantined, pool.Quarantined...), unlisted+int(pool.QuarantinedAddresses)-len(pool.Quarantined)
+		quarantined = append(quarantined, pool.Quarantined...)
+		unlisted += int(pool.QuarantinedAddresses) - len(pool.Quarantined)
 	}
-	if printQuarantine(p, quarantined); unlisted > 0 {
+	printQuarantine(p, quarantined)
+	if unlisted > 0 {
 		fmt.Fprintf(p.out, "… and %d more\n", unlisted)
 	}
 	p.unreadable(all.Unreadable)

@@ -46,7 +46,8 @@ func printOverview(p printer, o diagnosis.Overview) {
 	fmt.Fprintf(p.out, "\nControllers:   %s\n", unlessUnreadable(o.Unreadable, "Pod", pods(o.Controllers)))
 	fmt.Fprintf(p.out, "Speakers:      %s\n", unlessUnreadable(o.Unreadable, "Pod", pods(o.Speakers)))
 	fmt.Fprintf(p.out, "Pools:         %s\n", unlessUnreadable(o.Unreadable, "IPAddressPool", fmt.Sprint(o.Pools)))
-	if sessions = unlessUnreadable(o.Unreadable, "BGPSessionState", sessions); sessions != "" {
+	sessions = unlessUnreadable(o.Unreadable, "BGPSessionState", sessions)
+	if sessions != "" {
 		fmt.Fprintf(p.out, "BGP sessions:  %s\n", sessions)
 	}
 	fmt.Fprintf(p.out, "Services:      %s\n", services)

@@ -72,18 +72,28 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	if s.OnNodes {
 		return c.nodeAddressesOf(s)
 	}
-	out, service, layer2 := make([]Address, len(s.Addresses)), s.Key.String(), c.Layer2[s.Key]
+	out := make([]Address, len(s.Addresses))
+	service := s.Key.String()
+	layer2 := c.Layer2[s.Key]
 	for i, addr := range s.Addresses {
 		a := Address{Address: addr, Service: service, Pool: s.Pool}
 		for _, r := range layer2 {
-			if r.isAbout(i, len(layer2)) && !a.skippedBy(lb.NodeName(r.Node), r.Unannounced, c.Ready) {
-				a.Layer2 = lb.NodeName(r.Node)
+			if !r.isAbout(i, len(layer2)) {
+				continue
 			}
+			node := lb.NodeName(r.Node)
+			if reason, message, skipped := c.whySkipped(addr, node, r.Unannounced); skipped {
+				a.reason, a.Unannounced = reason, message
+				continue
+			}
+			a.Layer2 = node
 		}
 		for _, r := range c.BGP[s.Key] {
-			if !a.skippedBy(lb.NodeName(r.Node), r.Unannounced, c.Ready) {
-				a.addBGP(r, down, c)
+			if reason, message, skipped := c.whySkipped(addr, lb.NodeName(r.Node), r.Unannounced); skipped {
+				a.reason, a.Unannounced = reason, message
+				continue
 			}
+			a.addBGP(r, down, c)
 		}
 		slices.Sort(a.BGP)
 		a.Peers = lb.SortedSet(a.Peers)
@@ -96,20 +106,18 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	return out
 }
 
-// skippedBy returns true if the node's report lists the address as unannounced, or if the node is NotReady. It stores the reason in the Address.
-func (a *Address) skippedBy(node lb.NodeName, unannounced []v1beta1.UnannouncedAddress, ready map[lb.NodeName]bool) bool {
+// whySkipped returns why the report of a node does not count for an address: it lists the address as unannounced, or the node is NotReady.
+func (c Cluster) whySkipped(addr netip.Addr, node lb.NodeName, unannounced []v1beta1.UnannouncedAddress) (_ lb.Reason, message string, skipped bool) {
 	for _, r := range unannounced {
-		if r.Address == a.Address.String() {
-			a.reason, a.Unannounced = lb.Reason(r.Reason), cmp.Or(r.Message, r.Reason)
-			return true
+		if r.Address == addr.String() {
+			return lb.Reason(r.Reason), cmp.Or(r.Message, r.Reason), true
 		}
 	}
-	isReady, known := ready[node]
+	isReady, known := c.Ready[node]
 	if known && !isReady {
-		a.reason, a.Unannounced = lb.NodeNotReady, fmt.Sprintf("the last announcing node, %s, is NotReady", node)
-		return true
+		return lb.NodeNotReady, fmt.Sprintf("the last announcing node, %s, is NotReady", node), true
 	}
-	return false
+	return "", "", false
 }
 
 // addBGP adds the node and the peers of the report r to the Address. A peer counts only if its session is established and carries the IP family of the address.
@@ -157,7 +165,8 @@ func (c Cluster) downSessions() downSessions {
 		session := nodePeer{node: lb.NodeName(s.Node), peer: lb.PeerName(s.BGPPeer)}
 		if s.BGPStatus != string(lb.Established) {
 			out[session] = cmp.Or(s.Reason, string(lb.Connecting))
-		} else if session.family = s.OmittedFamily; session.family != "" {
+		} else if s.OmittedFamily != "" {
+			session.family = s.OmittedFamily
 			out[session] = "the router gets no " + s.OmittedFamily + " routes"
 		}
 	}
@@ -201,7 +210,9 @@ func (a Address) merge(b Address) Address {
 		return b
 	}
 	if b.Announced() {
-		a.Layer2, a.BGP, a.Peers = cmp.Or(a.Layer2, b.Layer2), union(a.BGP, b.BGP), union(a.Peers, b.Peers)
+		a.Layer2 = cmp.Or(a.Layer2, b.Layer2)
+		a.BGP = union(a.BGP, b.BGP)
+		a.Peers = union(a.Peers, b.Peers)
 	}
 	return a
 }
@@ -252,7 +263,8 @@ func (c Cluster) Who() Announcements {
 	if unknown > 0 {
 		out.Verdict += fmt.Sprintf(", %d unknown", unknown)
 	}
-	if out.Verdict += "."; c.lacks("ServiceL2Status", "ServiceBGPStatus") {
+	out.Verdict += "."
+	if c.lacks("ServiceL2Status", "ServiceBGPStatus") {
 		out.Verdict = "It is unknown which nodes announce the addresses."
 	}
 	return out

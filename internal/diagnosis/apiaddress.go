@@ -52,7 +52,8 @@ func (c Cluster) apiAddresses() (out []APIAddress, problems []Problem) {
 		a := APIAddress{Address: members[0].Address, Owners: []lb.NodeName{}, Nodes: len(members)}
 		for _, m := range members {
 			problems = append(problems, m.problems(members)...)
-			if a.Unknown = a.Unknown || m.Status == nil && m.Failure == ""; m.Status == nil {
+			if m.Status == nil {
+				a.Unknown = a.Unknown || m.Failure == ""
 				continue
 			}
 			if m.Status.Owner == m.Node {

@@ -27,7 +27,8 @@ func checkLAN(c Cluster, s Surroundings) Check {
 		machines, asked := s.LAN[a.Address]
 		// Expect no answer if this machine is the announcing node: a machine does not receive its own requests.
 		expected := a.Layer2 != "" && a.Layer2 != s.ThisNode
-		if !asked || a.Unknown || a.OwnedBy != "" || len(machines) == 0 && !expected {
+		rightlySilent := len(machines) == 0 && !expected
+		if !asked || a.Unknown || a.OwnedBy != "" || rightlySilent {
 			continue
 		}
 		out.Skipped = ""

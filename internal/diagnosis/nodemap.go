@@ -45,7 +45,8 @@ func (n NodeSummary) IsIn(network netip.Prefix) Health {
 
 // NodeMap returns the state of all nodes, sorted by name.
 func (d *Diagnosis) NodeMap() NodeMap {
-	addresses, sessions := mergeShared(d.addressesByService()), d.BGPSessions().Sessions
+	addresses := mergeShared(d.addressesByService())
+	sessions := d.BGPSessions().Sessions
 	out := NodeMap{
 		Networks: networksIn(d.view.Reports, addresses), Nodes: make([]NodeState, len(d.view.Nodes)),
 		Layer2Unknown: d.lacks("ServiceL2Status"), BGPUnknown: d.lacks("ServiceBGPStatus"), SessionsUnknown: d.lacks("BGPSessionState"),
@@ -105,7 +106,9 @@ func networksIn(reports map[lb.NodeName]plan.Report, addresses []Address) []neti
 func networkOf(networks []netip.Prefix, a netip.Addr) int {
 	found := -1
 	for i, n := range networks {
-		if !n.IsValid() && found < 0 || n.Contains(a) && (found < 0 || n.Bits() > networks[found].Bits()) {
+		isFallback := !n.IsValid() && found < 0
+		isSmallest := found < 0 || n.Bits() > networks[found].Bits()
+		if isFallback || n.Contains(a) && isSmallest {
 			found = i
 		}
 	}

@@ -97,7 +97,8 @@ func (d *Diagnosis) listNodes(a *ipam.Allocator, services []Service, why map[lb.
 		roster := d.Objects.Roster()
 		ready, exists := d.Ready[n.Name]
 		if !exists { // a planned node will be ready, and get a speaker
-			ready, roster.Speakers = true, nil
+			ready = true
+			roster.Speakers = nil
 		}
 		troubles[n.Name] = ipam.TroubleOf(n, roster, ipam.NodeState{
 			Ready: ready, ProxyDown: d.view.Reports[n.Name].ProxyDown, SettingsUnknown: !d.Objects.KnowsSpeakerSettings(),
@@ -110,7 +111,9 @@ func (d *Diagnosis) listNodes(a *ipam.Allocator, services []Service, why map[lb.
 			continue
 		}
 		list := a.ListNodes(s.Service, troubles, d.Endpoints[s.Key])
-		if services[i].NodeAddresses, why[s.Key] = list.Addresses, list.Message; list.Reason == lb.OnNodes {
+		services[i].NodeAddresses = list.Addresses
+		why[s.Key] = list.Message
+		if list.Reason == lb.OnNodes {
 			why[s.Key] = "it is then " + list.Message
 		}
 	}

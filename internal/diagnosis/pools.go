@@ -57,9 +57,12 @@ func (d *Diagnosis) IPAddressPools() Pools {
 			AssignedIPv4: usage[i].AssignedIPv4, AvailableIPv4: usage[i].AvailableIPv4,
 			AssignedIPv6: usage[i].AssignedIPv6, AvailableIPv6: usage[i].AvailableIPv6,
 		}
-		row.Addresses, row.Source = append([]string{}, p.Describe()...), d.found(p).Message
+		row.Addresses = append([]string{}, p.Describe()...)
+		row.Source = d.found(p).Message
 		if p.Nodes != nil {
-			row.OnNodes, row.Ports, row.Advertisements = true, d.portsIn(p.Name), nil
+			row.OnNodes = true
+			row.Ports = d.portsIn(p.Name)
+			row.Advertisements = nil
 		}
 		out.Pools = append(out.Pools, row)
 	}
@@ -143,9 +146,11 @@ func (d *Diagnosis) Find(a netip.Addr) Found {
 	excluded, ofNode := false, false
 	for _, p := range d.view.Config.Pools {
 		if slices.ContainsFunc(p.Ranges, func(r lb.Range) bool { return r.Contains(a) }) {
-			out.Pool, excluded = p.Name, !p.Contains(a)
+			out.Pool = p.Name
+			excluded = !p.Contains(a)
 		} else if p.Nodes.Has(a) && !ofNode {
-			out.Pool, ofNode = p.Name, true
+			out.Pool = p.Name
+			ofNode = true
 		}
 	}
 	_, blocked := d.allocator.ConflictOf(lb.Service{Addresses: []netip.Addr{a}})

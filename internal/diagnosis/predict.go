@@ -208,7 +208,8 @@ func (p *Prediction) Summarize() {
 	}
 	switch {
 	case len(p.Denials) > 0:
-		p.Lost, p.Verdict = true, "The webhook would deny this change."
+		p.Lost = true
+		p.Verdict = "The webhook would deny this change."
 	case lost > 0:
 		p.Verdict = fmt.Sprintf("This change disrupts %s.", Count(lost, "Service", "Services"))
 	case len(p.Services)+len(p.Owners)+len(p.Routes) == 0:

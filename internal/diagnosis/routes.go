@@ -86,7 +86,8 @@ func computeRoutes(view plan.View, services []plan.ServiceEndpoints) ([]Route, m
 		prefix     netip.Prefix
 		attributes string
 	}
-	nodes, advertised := map[route][]lb.NodeName{}, map[serviceAddress]bool{}
+	nodes := map[route][]lb.NodeName{}
+	advertised := map[serviceAddress]bool{}
 	for _, n := range view.Nodes {
 		if len(view.Config.Peers) == 0 || !view.HasSpeaker(n.Name) {
 			continue

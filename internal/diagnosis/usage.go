@@ -33,7 +33,8 @@ func (d *Diagnosis) UsageMap(name lb.PoolName, ipv4 bool) UsageMap {
 	}
 	pool := d.view.Config.Pools[i]
 	ranges := slices.DeleteFunc(slices.Clone(pool.Ranges), func(r lb.Range) bool { return r.First.Is4() != ipv4 })
-	starts, total := make([]float64, len(ranges)), 0.
+	starts := make([]float64, len(ranges))
+	total := 0.
 	for i, r := range ranges {
 		starts[i] = total
 		total += distance(r.First, r.Last) + 1
@@ -65,7 +66,9 @@ func (d *Diagnosis) UsageMap(name lb.PoolName, ipv4 bool) UsageMap {
 	quarantined := config.Quarantine(d.Objects.Pools)
 	for i, r := range ranges {
 		for a := r.First; r.Contains(a); a = a.Next() {
-			out.Excluded[part(i, a)] = !pool.Contains(a) || pool.Withholds(a) && !counted[a] || slices.ContainsFunc(quarantined, func(q lb.Quarantined) bool { return q.Address == a })
+			withheld := pool.Withholds(a) && !counted[a]
+			inQuarantine := slices.ContainsFunc(quarantined, func(q lb.Quarantined) bool { return q.Address == a })
+			out.Excluded[part(i, a)] = !pool.Contains(a) || withheld || inQuarantine
 		}
 	}
 	return out

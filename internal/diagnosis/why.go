@@ -68,7 +68,8 @@ func Ignored(key lb.ServiceKey, why string) Explanation {
 // Why explains the state of a Service.
 func (d *Diagnosis) Why(s Service) Explanation {
 	e := Explanation{Service: s.Key.String(), Addresses: d.addressesOf(s, d.down), Events: newestEvents(d.Events, s.UID), Unreadable: d.Unreadable}
-	e.Warnings, e.Quarantined = s.Request.Warnings, d.quarantineFor(s)
+	e.Warnings = s.Request.Warnings
+	e.Quarantined = d.quarantineFor(s)
 	if !d.lacks("EndpointSlice") {
 		e.Endpoints = readyEndpoints(d.Endpoints[s.Key], s.LocalTraffic)
 	}
@@ -83,7 +84,8 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	if e.Problem != nil {
 		e.Verdict = e.Problem.Message
 	}
-	if d.complete && f != nil && (f.effect == withoutAddress && !s.OnNodes || f.effect == otherAddress) {
+	needsAddress := f != nil && (f.effect == withoutAddress && !s.OnNodes || f.effect == otherAddress)
+	if d.complete && needsAddress {
 		e.Pools = d.allocator.ExplainPools(s.Service)
 	}
 	if d.complete && len(s.Addresses) > 0 && e.Endpoints != nil && e.Endpoints.Ready > 0 {

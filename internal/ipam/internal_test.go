@@ -40,11 +40,13 @@ func TestSharedAddressesAreFullIfEveryAddressUsesThePort(t *testing.T) {
 	if !s.full(web) || s.full(dns) {
 		t.Errorf("web uses both addresses, dns uses one: full(web) = %t, full(dns) = %t, want true and false", s.full(web), s.full(dns))
 	}
-	if s.remove(b, web, true); !s.full(dns) {
+	s.remove(b, web, true)
+	if !s.full(dns) {
 		t.Error("dns uses the only address, but full(dns) is false")
 	}
 	s.remove(a, dns, false)
-	if empty := s.remove(a, web, true); !empty || len(s.ports) > 0 {
+	s.remove(a, web, true)
+	if len(s.addrs) > 0 || len(s.ports) > 0 {
 		t.Errorf("after all Services are removed, the addresses %v and ports %v remain", s.addrs, s.ports)
 	}
 }

@@ -110,8 +110,11 @@ func (l *ledger) free(key lb.ServiceKey) {
 func (l *ledger) removeUser(addr netip.Addr, key lb.ServiceKey, s sharing) {
 	l.freed = append(l.freed, addr)
 	rest := slices.DeleteFunc(l.users[addr], func(u user) bool { return u.key == key })
-	if shared := l.shared[s.key]; shared != nil && shared.remove(addr, s, len(rest) == 0) {
-		delete(l.shared, s.key)
+	if shared := l.shared[s.key]; shared != nil {
+		shared.remove(addr, s, len(rest) == 0)
+		if len(shared.addrs) == 0 {
+			delete(l.shared, s.key)
+		}
 	}
 	if len(rest) > 0 {
 		l.users[addr] = rest
@@ -146,7 +149,9 @@ func (l *ledger) isForeign(svc lb.Service) bool {
 // Service starts again from its status.
 func (l *ledger) withCurrent(svc lb.Service) lb.Service {
 	if recorded, ok := l.assignments[svc.Key]; ok && recorded.uid == svc.UID && !slices.ContainsFunc(recorded.addresses, l.isQuarantined) {
-		svc.Addresses, svc.Pool, svc.OnNodes = recorded.addresses, recorded.pool, false
+		svc.Addresses = recorded.addresses
+		svc.Pool = recorded.pool
+		svc.OnNodes = false
 	} else if c, ok := l.claims[svc.Key]; ok && c.uid == svc.UID {
 		svc = onNodes(svc, c.pool)
 	} else if p := l.adopting(svc); p != nil {

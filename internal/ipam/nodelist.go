@@ -63,7 +63,8 @@ type NodeList struct {
 
 // ListNodes returns the addresses for a Service whose last decision has OnNodes.
 func (a *Allocator) ListNodes(svc lb.Service, troubles map[lb.NodeName]Trouble, endpoints []lb.Endpoint) NodeList {
-	c, listed := a.claims[svc.Key], svc.Shown()
+	c := a.claims[svc.Key]
+	listed := svc.Shown()
 	p := a.poolNamed(c.pool)
 	switch {
 	case !p.hasNodes():

@@ -63,7 +63,8 @@ func (a *Allocator) awaitProbes(svc lb.Service, addrs []netip.Addr) (waits bool)
 		case slices.Contains(a.probes.awaited[addr], svc.Key):
 			waits = true
 		default:
-			waits, a.probes.awaited[addr] = true, append(a.probes.awaited[addr], svc.Key)
+			waits = true
+			a.probes.awaited[addr] = append(a.probes.awaited[addr], svc.Key)
 		}
 	}
 	return waits
@@ -140,7 +141,8 @@ func (a *Allocator) Awaited() []netip.Addr {
 func (a *Allocator) following(addr netip.Addr, n int) (out []netip.Addr) {
 	r := a.rangeOf(addr)
 	for steps := 0; r != nil && len(out) < n && steps < maxQuarantine; steps++ {
-		if addr = addr.Next(); !r.Contains(addr) {
+		addr = addr.Next()
+		if !r.Contains(addr) {
 			break
 		}
 		if !a.isTaken(addr) && !r.pool.Excludes(addr) && r.pool.DetectsConflicts(addr) {

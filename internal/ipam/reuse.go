@@ -102,7 +102,8 @@ func (l *ledger) Remember(service lb.ServiceKey, addrs []netip.Addr) {
 // withLostAddresses returns the Service with its former addresses if another program has replaced the Service's whole status.
 func (l *ledger) withLostAddresses(svc lb.Service) lb.Service {
 	if former := l.reuse.addressesOf(svc.Key); len(former) > 0 && svc.StatusReplaced {
-		svc.Addresses, svc.Foreign = former, false
+		svc.Addresses = former
+		svc.Foreign = false
 	}
 	return svc
 }

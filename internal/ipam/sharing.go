@@ -98,17 +98,17 @@ func (a *sharedAddresses) add(addr netip.Addr, s sharing) {
 	}
 }
 
-// remove removes the ports that one Service uses on an address. It reports whether the sharing key has no address left.
-func (a *sharedAddresses) remove(addr netip.Addr, s sharing, lastUser bool) bool {
+// remove removes the ports that one Service uses on an address.
+func (a *sharedAddresses) remove(addr netip.Addr, s sharing, lastUser bool) {
 	for _, p := range s.ports {
-		if a.ports[p]--; a.ports[p] == 0 {
+		a.ports[p]--
+		if a.ports[p] == 0 {
 			delete(a.ports, p)
 		}
 	}
 	if lastUser {
 		delete(a.addrs, addr)
 	}
-	return len(a.addrs) == 0
 }
 
 // full reports whether one of the ports of s is in use on every address. Without this check, thousands of Services with the

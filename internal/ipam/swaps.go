@@ -14,7 +14,8 @@ import (
 // freed, and each other one for those of the one before it. The result is empty if there is no such ring.
 func (a *Allocator) swapPartners(svc lb.Service, kept []netip.Addr) (partners []lb.Service) {
 	offered := without(kept, svc.Request.Addresses)
-	requested, lacking := svc.Request.Addresses, without(svc.Request.Addresses, kept)
+	requested := svc.Request.Addresses
+	lacking := without(svc.Request.Addresses, kept)
 	for len(lacking) > 0 && !slices.ContainsFunc(requested, a.isBlocked) && !slices.ContainsFunc(requested, a.isUnconfirmed) {
 		if len(without(lacking, offered)) == 0 && !slices.ContainsFunc(lacking, a.isUsed) {
 			slices.Reverse(partners)
@@ -28,7 +29,8 @@ func (a *Allocator) swapPartners(svc lb.Service, kept []netip.Addr) (partners []
 		if keepsSome := len(without(lacking, requested)) < len(lacking); keepsSome {
 			return nil
 		}
-		partners, lacking = append(partners, next.svc), a.waiting.groups[next.group].addresses
+		partners = append(partners, next.svc)
+		lacking = a.waiting.groups[next.group].addresses
 	}
 	return nil
 }

@@ -57,7 +57,11 @@ func (w *waitingServices) remove(key lb.ServiceKey) {
 // serveWaiting gives the freed addresses to waiting Services, the oldest first. It tries only the groups that can use a freed address,
 // because nothing has changed for the other groups.
 func (a *Allocator) serveWaiting() {
-	for (len(a.freed) > 0 || a.portsFreed) && a.serveOldest() {
+	for len(a.freed) > 0 || a.portsFreed {
+		served := a.serveOldest()
+		if !served {
+			break
+		}
 	}
 	if a.portsFreed { // the Services that still wait may now wait for another Service, and their messages name it
 		for _, group := range a.interestedGroups() {
