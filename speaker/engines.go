@@ -20,6 +20,7 @@ import (
 	"github.com/herald-lb/herald/internal/process"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/speaker/sessions"
 )
 
 // engines are the parts that send and receive on the network. They outlive the manager: see runAndHandOver.
@@ -29,7 +30,7 @@ type engines struct {
 	driver *driver.Driver
 	bgp    *bgp.Speaker
 	bfd    *bfd.Process
-	paths  *paths
+	paths  *sessions.Paths
 	// nodeStop detects whether the whole node shuts down, or only the speaker.
 	nodeStop *nodeStop
 	// leaving signals that the speaker begins to leave the gossip ring.
@@ -44,10 +45,10 @@ func newEngines(l logger, o options, frameSent func(netip.Addr)) *engines {
 	nodeStop := &nodeStop{node: o.node, host: o.host}
 	host, _ := netip.ParseAddr(o.host) // without an address, the node's name identifies the speaker
 	bgp := bgp.New(l, bgp.Config{Node: o.node, Address: host, NodeStops: nodeStop.hasBegun})
-	paths := newPaths(bgp)
+	paths := sessions.NewPaths(bgp)
 	e := &engines{
 		bgp:   bgp,
-		bfd:   bfd.NewProcess(l, []string{"/proc/self/exe", bfdCommand}, paths.changed),
+		bfd:   bfd.NewProcess(l, []string{"/proc/self/exe", bfdCommand}, paths.Changed),
 		paths: paths,
 
 		nodeStop: nodeStop,

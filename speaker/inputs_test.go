@@ -66,7 +66,7 @@ func TestRoundsGoOnWhileAPasswordIsRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.mustRound(t)
-	if diff := gocmp.Diff(map[lb.PeerName][]string{"tor": {}}, s.bgp.offered()); diff != "" {
+	if diff := gocmp.Diff(map[lb.PeerName][]string{"tor": {}}, s.offered()); diff != "" {
 		t.Errorf("routes while the password is read (-want +got):\n%s", diff)
 	}
 	close(answer)
@@ -74,7 +74,7 @@ func TestRoundsGoOnWhileAPasswordIsRead(t *testing.T) {
 	if err := s.round(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if diff := gocmp.Diff(map[lb.PeerName][]string{"tor": {}, "new": {}}, s.bgp.offered()); diff != "" {
+	if diff := gocmp.Diff(map[lb.PeerName][]string{"tor": {}, "new": {}}, s.offered()); diff != "" {
 		t.Errorf("routes after the password was read (-want +got):\n%s", diff)
 	}
 }

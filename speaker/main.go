@@ -31,6 +31,7 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
+	"github.com/herald-lb/herald/internal/speaker/sessions"
 )
 
 func main() {
@@ -118,7 +119,9 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 		return nil, fmt.Errorf("watch Nodes: %w", err)
 	}
 	states := kube.NewBGPSessionStates(l, mgr, r.Guard(), o.Namespace, o.PodName, o.node)
-	sessions := newSessions(e.bgp, e.bfd, e.paths, newSessionReporter(l, o, mgr.GetClient(), events, states))
+	bgpSessions := sessions.New(l, sessions.Settings{Namespace: o.Namespace, Node: o.node}, sessions.Dependencies{
+		BGP: e.bgp, BFD: e.bfd, Paths: e.paths, Cache: mgr.GetClient(), Events: events, States: states,
+	})
 	e.driver = newDriver(l, o, gossip, e.layer2, r)
 	r.State().OnProbeRequest(func(r lb.ProbeRequest) { e.driver.Post(ownership.Probe(r)) })
 	herald.RegisterConflicts(metrics.Registry, func() []herald.Conflict { return conflictMetrics(e.driver.Status().Conflicts) })
@@ -126,19 +129,19 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	herald.RegisterRing(metrics.Registry, ring.metrics)
 	herald.RegisterNeighbors(metrics.Registry, func() herald.Neighbors { return neighborMetrics(e.driver.Status().Stats) })
 	store := servicestore.New(direct, o.LoadBalancerClass, r.ServiceAdded, changes.addService)
-	speaker := newSpeaker(l, inputs, store, sessions, e.driver, r)
+	speaker := newSpeaker(l, inputs, store, bgpSessions, e.driver, r)
 	if err := mgr.AddReadyzCheck("announcing", speaker.ready); err != nil {
 		return nil, err
 	}
 	herald.RegisterSpeaker(metrics.Registry, r.Announced, e.layer2Metrics)
 	contests := reporter.NewContestMonitor(r, metrics.Registry, o.gossip.bindPort)
-	herald.RegisterBGP(metrics.Registry, sessions.metrics)
+	herald.RegisterBGP(metrics.Registry, bgpSessions.Metrics)
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
 	key := &gossipKey{logger: l, options: o, members: gossip, api: mgr.GetAPIReader()}
 	proxy := nodecheck.NewProxyCheck(l, func(down bool) { e.driver.Post(ownership.ProxyDown(down)) })
 	node := nodecheck.New(o.node, nodecheck.Dependencies{Services: store, Links: links, Layer2: e.driver, Reporter: r, Host: speaker.host})
 	for _, part := range append(r.Writers(),
-		events, secrets, store, links, manager.RunnableFunc(speaker.followLinks), e.driver, key, proxy, sessions, states, contests,
+		events, secrets, store, links, manager.RunnableFunc(speaker.followLinks), e.driver, key, proxy, bgpSessions, states, contests,
 		ring, r, speaker.services.rules, node, speaker,
 	) {
 		if err := mgr.Add(part); err != nil {

@@ -212,16 +212,10 @@ func (w *randomNetwork) owners() map[netip.Addr]lb.NodeName {
 // routes returns what the speaker advertises, by peer and prefix.
 func (w *randomNetwork) routes() map[string]bool {
 	out := map[string]bool{}
-	for _, s := range w.bgpSessions() {
+	for _, s := range w.testSpeaker.bgp.Sessions() {
 		for _, r := range s.Routes {
 			out[fmt.Sprint(s.Peer.Name, " ", r.Prefix)] = true
 		}
 	}
 	return out
-}
-
-func (w *randomNetwork) bgpSessions() []lb.Session {
-	w.testSpeaker.bgp.mu.Lock()
-	defer w.testSpeaker.bgp.mu.Unlock()
-	return w.testSpeaker.bgp.sessions
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
+	"github.com/herald-lb/herald/internal/speaker/sessions"
 )
 
 // speaker reads what has changed in Kubernetes, and decides about BGP. In each round, [inputs] and [services] read, [decisions] decides, and
@@ -27,7 +28,7 @@ type speaker struct {
 	inputs    *inputs
 	services  services
 	decisions *decisions
-	sessions  *sessions
+	sessions  *sessions.Sessions
 	layer2    *driver.Driver
 	tolerance *nodecheck.PauseTolerance
 	reporter  *reporter.Reporter
@@ -37,7 +38,7 @@ type speaker struct {
 	opening atomic.Pointer[time.Time]
 }
 
-func newSpeaker(l logger, in *inputs, store *servicestore.Store, s *sessions, layer2 *driver.Driver, r *reporter.Reporter) *speaker {
+func newSpeaker(l logger, in *inputs, store *servicestore.Store, s *sessions.Sessions, layer2 *driver.Driver, r *reporter.Reporter) *speaker {
 	rules := nodecheck.NewProxyRules(in.options.node, in.options.hostAddress(), in.links, in.changes.addService)
 	return &speaker{
 		logger: l, inputs: in, decisions: newDecisions(in.changes.addServiceLater, rules.IsMissing),
@@ -76,7 +77,7 @@ func (s *speaker) sessionsReady() error {
 		since = &now
 		s.opening.Store(since)
 	}
-	if now.Sub(*since) < sessionsWait && (s.inputs.secrets.Missing() || s.sessions.opening()) {
+	if now.Sub(*since) < sessionsWait && (s.inputs.secrets.Missing() || s.sessions.Opening()) {
 		return errors.New("the BGP sessions are being opened")
 	}
 	return nil
@@ -142,7 +143,7 @@ func (s *speaker) round(ctx context.Context) (err error) {
 	}
 	verdicts := s.decisions.decide(services)
 	if len(verdicts) > 0 || changed.all {
-		s.sessions.set(s.decisions.routes.Sessions(s.decisions.planner.Peers()), s.inputs.links.Links())
+		s.sessions.Set(s.decisions.routes.Sessions(s.decisions.planner.Peers()), s.inputs.links.Links())
 	}
 	s.reporter.AddBGP(verdicts, changed.all)
 	return nil
@@ -157,7 +158,7 @@ func (s *speaker) readView(ctx context.Context, events []ownership.Event) ([]own
 	}
 	s.host.Update(ctx)
 	s.reporter.ReportProblems(c.objects, c.problems)
-	s.sessions.setProblems(c.objects, c.problems)
+	s.sessions.SetProblems(c.objects, c.problems)
 	s.decisions.setView(view)
 	return append(events, ownership.Cluster{View: view, Tolerance: s.tolerance.Update(view.Nodes, view.Links)}), nil
 }

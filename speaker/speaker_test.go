@@ -32,6 +32,7 @@ import (
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
+	"github.com/herald-lb/herald/internal/speaker/sessions"
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
@@ -43,23 +44,25 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	l, c := log.NewNopLogger(), mgr.API
 	o := options{node: "node-a"}
 	o.Namespace = "metallb-system"
-	bgp, events, changes, announcer := &fakeBGP{}, speakertest.Events{}, newChanges(), responder.New(l, responder.Config{})
+	bgp, events, changes, announcer := &speakertest.BGP{}, speakertest.Events{}, newChanges(), responder.New(l, responder.Config{})
 	registry := prometheus.NewRegistry()
 	r := reporter.New(l, o.reporter(), mgr, events, registry, hasSpeaker(nil))
 	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes)
 	store := servicestore.New(c, "", r.ServiceAdded, changes.addService)
-	sessions := newSessions(bgp, &fakeBFD{}, newPaths(bgp), newSessionReporter(l, o, c, events, kube.NewBGPSessionStates(l, mgr, r.Guard(), o.Namespace, "", o.node)))
+	bgpSessions := sessions.New(l, sessions.Settings{Namespace: o.Namespace, Node: o.node}, sessions.Dependencies{
+		BGP: bgp, BFD: &speakertest.BFD{}, Paths: sessions.NewPaths(bgp), Cache: c, Events: events, States: kube.NewBGPSessionStates(l, mgr, r.Guard(), o.Namespace, "", o.node),
+	})
 	d := newDriver(l, o, nil, announcer, r)
 	d.SetLinks([]lb.Link{})
 	d.Post(ownership.Searched{})
-	return &testSpeaker{newSpeaker(l, in, store, sessions, d, r), c, bgp, events, registry}
+	return &testSpeaker{newSpeaker(l, in, store, bgpSessions, d, r), c, bgp, events, registry}
 }
 
 // testSpeaker is a speaker with its fakes.
 type testSpeaker struct {
 	*speaker
 	api    client.WithWatch
-	bgp    *fakeBGP
+	bgp    *speakertest.BGP
 	events speakertest.Events
 	// registry has the metrics that count the processed updates.
 	registry prometheus.Gatherer
@@ -284,11 +287,11 @@ func TestASpeakerIsReadyAfterTheFirstAttemptToOpenItsSessions(t *testing.T) {
 		}
 	}
 	up, refused := lb.SessionState{Status: lb.Established}, lb.SessionState{Status: lb.Active, DownReason: lb.ConnectionRefused}
-	s.bgp.states = []lb.SessionState{up, {Status: lb.OpenSent, DownReason: lb.Connecting}}
+	s.bgp.SetStates([]lb.SessionState{up, {Status: lb.OpenSent, DownReason: lb.Connecting}})
 	if err := s.ready(nil); err == nil {
 		t.Error("ready while a session is being opened")
 	}
-	s.bgp.states = []lb.SessionState{up, refused}
+	s.bgp.SetStates([]lb.SessionState{up, refused})
 	if err := s.ready(nil); err != nil {
 		t.Errorf("not ready because of a router that refuses the session: %v", err)
 	}
@@ -322,7 +325,7 @@ func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 				secrets := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
 				secrets.Get([]string{"tor"})
 				go func() { _ = secrets.Start(ctx) }()
-				s := &speaker{started: start, inputs: &inputs{secrets: secrets}, sessions: &sessions{bgp: &fakeBGP{}}}
+				s := &speaker{started: start, inputs: &inputs{secrets: secrets}, sessions: sessions.New(nil, sessions.Settings{}, sessions.Dependencies{BGP: &speakertest.BGP{}})}
 				for s.sessionsReady() != nil && time.Since(start) < time.Hour {
 					time.Sleep(time.Second)
 				}

@@ -1,4 +1,4 @@
-package main
+package sessions
 
 import (
 	"cmp"
@@ -9,17 +9,17 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// pathListener is the part of the BGP speaker that BFD controls. Neither function blocks, and both may be called from any
+// PathListener is the part of the BGP speaker that BFD controls. Neither function blocks, and both may be called from any
 // goroutine.
-type pathListener interface {
+type PathListener interface {
 	PathDown(peer lb.PeerName, why string)
 	PathUp(peer lb.PeerName)
 }
 
-// paths connects BFD with BGP. When BFD detects that the path to a router is broken, the BGP sessions over
+// Paths connects BFD with BGP. When BFD detects that the path to a router is broken, the BGP sessions over
 // this path are closed immediately. The sessions may connect again when the path works (RFC 5882, section 4.3).
-type paths struct {
-	bgp pathListener
+type Paths struct {
+	bgp PathListener
 
 	mu sync.Mutex
 	// peers lists the BGP peers that depend on each BFD session.
@@ -28,13 +28,14 @@ type paths struct {
 	down map[lb.PeerName]lb.BFDKey
 }
 
-func newPaths(bgp pathListener) *paths {
-	return &paths{bgp: bgp, peers: map[lb.BFDKey][]lb.PeerName{}, down: map[lb.PeerName]lb.BFDKey{}}
+// NewPaths returns Paths without sessions. Let BFD call [Paths.Changed].
+func NewPaths(bgp PathListener) *Paths {
+	return &Paths{bgp: bgp, peers: map[lb.BFDKey][]lb.PeerName{}, down: map[lb.PeerName]lb.BFDKey{}}
 }
 
-// changed is called by BFD when a path breaks or works again. If the router has disabled its end of the session
+// Changed is called by BFD when a path breaks or works again. If the router has disabled its end of the session
 // (AdminDown), the path does not count as broken (RFC 5882, section 3.2).
-func (p *paths) changed(key lb.BFDKey, state lb.BFDState) {
+func (p *Paths) Changed(key lb.BFDKey, state lb.BFDState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, peer := range p.peers[key] {
@@ -50,7 +51,7 @@ func (p *paths) changed(key lb.BFDKey, state lb.BFDState) {
 }
 
 // release lets the BGP session with a peer connect, if that session is waiting for BFD. Call release with the lock held.
-func (p *paths) release(peer lb.PeerName) {
+func (p *Paths) release(peer lb.PeerName) {
 	if _, ok := p.down[peer]; ok {
 		delete(p.down, peer)
 		p.bgp.PathUp(peer)
@@ -58,7 +59,7 @@ func (p *paths) release(peer lb.PeerName) {
 }
 
 // set returns the BFD sessions that the BGP sessions need. A peer stops waiting for its old BFD session if it now uses a different BFD session, or none.
-func (p *paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.Link) []lb.BFDSession {
+func (p *Paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.Link) []lb.BFDSession {
 	var wanted []lb.BFDSession
 	peers := map[lb.BFDKey][]lb.PeerName{}
 	p.mu.Lock()
@@ -87,8 +88,8 @@ func (p *paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.
 }
 
 // addBFD adds the states of the BFD sessions to the states of the BGP sessions. It reads the BFD states with the lock held, so that they are at
-// least as new as the state that paths.changed last received.
-func (p *paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.BFDState) []lb.SessionState {
+// least as new as the state that Changed last received.
+func (p *Paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.BFDState) []lb.SessionState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	out, bfd := slices.Clone(sessions), read()

@@ -1,4 +1,4 @@
-package main
+package sessions
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -21,7 +22,7 @@ import (
 // sessionReporter reports the BGP sessions of this node: in BGPSessionStates, and as events on
 // their BGPPeers. The packages bgp and bfd write their own log messages.
 type sessionReporter struct {
-	logger    logger
+	logger    log.Logger
 	node      lb.NodeName
 	namespace string
 	cache     client.Reader
@@ -29,10 +30,6 @@ type sessionReporter struct {
 	objects   *kube.BGPSessionStates
 	// reported holds the last report about each session.
 	reported map[lb.PeerName]*reportedSession
-}
-
-func newSessionReporter(l logger, o options, cache client.Reader, events kube.Recorder, s *kube.BGPSessionStates) *sessionReporter {
-	return &sessionReporter{logger: l, node: o.node, namespace: o.Namespace, cache: cache, events: events, objects: s, reported: map[lb.PeerName]*reportedSession{}}
 }
 
 // report reports the changes of the sessions. The argument "problems" lists the BGPPeers that have a problem or a notice.

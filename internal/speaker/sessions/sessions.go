@@ -1,4 +1,4 @@
-package main
+package sessions
 
 import (
 	"context"
@@ -7,15 +7,18 @@ import (
 	"sync"
 	"time"
 
+	"github.com/go-kit/log"
 	"golang.org/x/time/rate"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// bgpSpeaker maintains BGP sessions.
-type bgpSpeaker interface {
+// BGP maintains BGP sessions.
+type BGP interface {
 	// Set replaces all sessions. It does not block. It retains the slice, so the caller must not change the slice.
 	Set([]lb.Session)
 	// States returns the states of the sessions from the last call of Set.
@@ -24,8 +27,8 @@ type bgpSpeaker interface {
 	Changed() <-chan struct{}
 }
 
-// bfdSpeaker maintains BFD sessions.
-type bfdSpeaker interface {
+// BFD maintains BFD sessions.
+type BFD interface {
 	// Set replaces all sessions. It does not block.
 	Set([]lb.BFDSession)
 	// States returns the states of the sessions from the last call of Set.
@@ -34,11 +37,11 @@ type bfdSpeaker interface {
 	Changed() <-chan struct{}
 }
 
-// sessions maintains the BGP sessions of this node, and the BFD sessions that monitor the paths to their routers.
-type sessions struct {
-	bgp      bgpSpeaker
-	bfd      bfdSpeaker
-	paths    *paths
+// Sessions maintains the BGP sessions of this node, and the BFD sessions that monitor the paths to their routers.
+type Sessions struct {
+	bgp      BGP
+	bfd      BFD
+	paths    *Paths
 	reporter *sessionReporter
 	changed  wake.Signal
 
@@ -50,12 +53,35 @@ type sessions struct {
 	problems []lb.SessionState
 }
 
-func newSessions(bgp bgpSpeaker, bfd bfdSpeaker, p *paths, r *sessionReporter) *sessions {
-	return &sessions{bgp: bgp, bfd: bfd, paths: p, reporter: r, changed: wake.New()}
+// Settings identify the speaker.
+type Settings struct {
+	Namespace string
+	Node      lb.NodeName
 }
 
-// set replaces the wanted sessions and the links of this node.
-func (s *sessions) set(wanted []lb.Session, links []lb.Link) {
+// Dependencies are the parts of the speaker that [Sessions] work with. The caller starts them.
+type Dependencies struct {
+	BGP   BGP
+	BFD   BFD
+	Paths *Paths
+	// Cache has the BGPPeers, on which the events are recorded.
+	Cache  client.Reader
+	Events kube.Recorder
+	States *kube.BGPSessionStates
+}
+
+// New returns Sessions that report nothing before the first call of Set.
+func New(l log.Logger, s Settings, d Dependencies) *Sessions {
+	reporter := &sessionReporter{
+		logger: l, node: s.Node, namespace: s.Namespace,
+		cache: d.Cache, events: d.Events, objects: d.States,
+		reported: map[lb.PeerName]*reportedSession{},
+	}
+	return &Sessions{bgp: d.BGP, bfd: d.BFD, paths: d.Paths, reporter: reporter, changed: wake.New()}
+}
+
+// Set replaces the wanted sessions and the links of this node.
+func (s *Sessions) Set(wanted []lb.Session, links []lb.Link) {
 	s.bgp.Set(wanted)
 	s.mu.Lock()
 	s.isSet, s.wanted, s.links = true, wanted, links
@@ -63,8 +89,8 @@ func (s *sessions) set(wanted []lb.Session, links []lb.Link) {
 	s.changed.Notify()
 }
 
-// opening reports whether any session is still in its first connection attempt.
-func (s *sessions) opening() bool {
+// Opening reports whether any session is still in its first connection attempt.
+func (s *Sessions) Opening() bool {
 	return slices.ContainsFunc(s.bgp.States(), func(state lb.SessionState) bool {
 		return state.Status != lb.Established && state.DownReason == lb.Connecting
 	})
@@ -78,7 +104,7 @@ const (
 )
 
 // Start updates the BFD sessions and reports the BGP sessions whenever their states change, until ctx ends.
-func (s *sessions) Start(ctx context.Context) error {
+func (s *Sessions) Start(ctx context.Context) error {
 	limiter := rate.NewLimiter(rate.Every(reportInterval), reportBurst)
 	for {
 		select {
@@ -93,7 +119,7 @@ func (s *sessions) Start(ctx context.Context) error {
 	}
 }
 
-func (s *sessions) update(ctx context.Context) {
+func (s *Sessions) update(ctx context.Context) {
 	s.mu.Lock()
 	isSet, wanted, links, problems := s.isSet, s.wanted, s.links, s.problems
 	s.mu.Unlock()
@@ -105,8 +131,8 @@ func (s *sessions) update(ctx context.Context) {
 	s.reporter.report(ctx, s.paths.addBFD(states, s.bfd.States), problems)
 }
 
-// metrics returns the metrics of the BGP sessions.
-func (s *sessions) metrics() []metrics.Session {
+// Metrics returns the metrics of the BGP sessions.
+func (s *Sessions) Metrics() []metrics.Session {
 	var out []metrics.Session
 	for _, state := range s.bgp.States() {
 		m := state.Messages

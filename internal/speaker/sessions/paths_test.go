@@ -1,4 +1,4 @@
-package main
+package sessions
 
 import (
 	"net/netip"
@@ -7,11 +7,12 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
 func TestSessionsFollowTheirBFDSession(t *testing.T) {
-	bgp := &fakeBGP{}
-	p := newPaths(bgp)
+	bgp := &speakertest.BGP{}
+	p := NewPaths(bgp)
 	other := peer("other", func(p *lb.Peer) { p.Address = netip.MustParseAddr("10.0.0.2") })
 	strict := peer("strict", func(p *lb.Peer) { p.BFDStrict = true })
 	both := sessionsWith(peer("a", unchanged), peer("b", unchanged), other)
@@ -24,8 +25,8 @@ func TestSessionsFollowTheirBFDSession(t *testing.T) {
 		do   func()
 		want []string
 	}{
-		{"the path comes up for the first time", func() { p.changed(key, lb.BFDState{Status: lb.BFDUp}) }, []string{"up a", "up b"}},
-		{"the path breaks", func() { p.changed(key, lb.BFDState{Status: lb.BFDDown, Diagnostic: "Control Detection Time Expired"}) }, []string{
+		{"the path comes up for the first time", func() { p.Changed(key, lb.BFDState{Status: lb.BFDUp}) }, []string{"up a", "up b"}},
+		{"the path breaks", func() { p.Changed(key, lb.BFDState{Status: lb.BFDDown, Diagnostic: "Control Detection Time Expired"}) }, []string{
 			"down a: Control Detection Time Expired",
 			"down b: Control Detection Time Expired",
 		}},
@@ -33,28 +34,28 @@ func TestSessionsFollowTheirBFDSession(t *testing.T) {
 		{"one peer needs no BFD any more", func() {
 			p.set(sessionsWith(peer("a", unchanged), peer("b", func(p *lb.Peer) { p.BFD = nil })), nil, nil)
 		}, []string{"up b"}},
-		{"the path works again", func() { p.changed(key, lb.BFDState{Status: lb.BFDUp}) }, []string{"up a"}},
+		{"the path works again", func() { p.Changed(key, lb.BFDState{Status: lb.BFDUp}) }, []string{"up a"}},
 		{"the router reports AdminDown", func() {
-			p.changed(key, lb.BFDState{Status: lb.BFDDown, RemoteStatus: lb.BFDAdminDown})
+			p.Changed(key, lb.BFDState{Status: lb.BFDDown, RemoteStatus: lb.BFDAdminDown})
 		}, nil},
-		{"the path breaks again", func() { p.changed(key, lb.BFDState{Status: lb.BFDDown}) }, []string{"down a: "}},
+		{"the path breaks again", func() { p.Changed(key, lb.BFDState{Status: lb.BFDDown}) }, []string{"down a: "}},
 		{"the router reports AdminDown after the path has broken", func() {
 			report(lb.BFDState{Status: lb.BFDDown, RemoteStatus: lb.BFDAdminDown})
 		}, []string{"up a"}},
 		{"a peer with bfdStrict is added", func() { p.set(sessionsWith(strict), nil, nil) }, nil},
 		{"BFD is not up yet", func() { report(lb.BFDState{Status: lb.BFDDown}) }, nil},
 		{"BFD was up before the BGP session was configured", func() { report(lb.BFDState{Status: lb.BFDUp}) }, []string{"up strict"}},
-		{"the path of the peer with bfdStrict breaks", func() { p.changed(key, lb.BFDState{Status: lb.BFDDown}) }, []string{"down strict: "}},
+		{"the path of the peer with bfdStrict breaks", func() { p.Changed(key, lb.BFDState{Status: lb.BFDDown}) }, []string{"down strict: "}},
 		{"BFD is up again, but BGP still waits", func() {
-			p.changed(key, lb.BFDState{Status: lb.BFDUp})
+			p.Changed(key, lb.BFDState{Status: lb.BFDUp})
 			p.addBFD([]lb.SessionState{{Peer: "strict", DownReason: lb.BFDSessionDown}}, func() map[lb.BFDKey]lb.BFDState {
 				return map[lb.BFDKey]lb.BFDState{key: {Status: lb.BFDUp}}
 			})
 		}, []string{"up strict", "up strict"}},
-		{"an unknown path breaks", func() { p.changed(lb.BFDKey{}, lb.BFDState{Status: lb.BFDDown}) }, nil},
+		{"an unknown path breaks", func() { p.Changed(lb.BFDKey{}, lb.BFDState{Status: lb.BFDDown}) }, nil},
 	} {
 		step.do()
-		if diff := gocmp.Diff(step.want, bgp.takeCalls()); diff != "" {
+		if diff := gocmp.Diff(step.want, bgp.TakeCalls()); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", step.name, diff)
 		}
 	}
@@ -97,7 +98,7 @@ func TestBFDSessionOfAPeer(t *testing.T) {
 		"an unnumbered peer without a known router":     {peer("silent", func(p *lb.Peer) { p.Address, p.Interface = netip.Addr{}, "eth1" }), nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := newPaths(&fakeBGP{}).set(sessionsWith(tc.peer), []lb.SessionState{{Peer: "unnumbered", Remote: lb.Remote{Address: learned}}, {Peer: "silent"}}, links)
+			got := NewPaths(&speakertest.BGP{}).set(sessionsWith(tc.peer), []lb.SessionState{{Peer: "unnumbered", Remote: lb.Remote{Address: learned}}, {Peer: "silent"}}, links)
 			var want []lb.BFDSession
 			if tc.want != nil {
 				tc.want.Profile = *tc.peer.BFD

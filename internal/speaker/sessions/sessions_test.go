@@ -1,19 +1,16 @@
-package main
+package sessions
 
 import (
 	"context"
 	"net/netip"
-	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/go-kit/log"
 	gocmp "github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -22,57 +19,31 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
-// fakeBGP only remembers the sessions and the calls from BFD.
-type fakeBGP struct {
-	mu       sync.Mutex
-	sessions []lb.Session
-	states   []lb.SessionState
-	calls    []string
+// testSessions are the Sessions of node-a with their fakes. They are not started.
+type testSessions struct {
+	*Sessions
+	bgp    *speakertest.BGP
+	api    client.Client
+	events speakertest.Events
 }
 
-func (r *fakeBGP) Set(sessions []lb.Session) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.sessions = sessions
+func newTestSessions(funcs interceptor.Funcs, objects ...client.Object) *testSessions {
+	l := log.NewNopLogger()
+	c := speakertest.NewCluster(funcs, objects...)
+	s := &testSessions{bgp: &speakertest.BGP{}, api: c.API, events: speakertest.Events{}}
+	s.Sessions = New(l, Settings{Namespace: "metallb-system", Node: "node-a"}, Dependencies{
+		BGP: s.bgp, BFD: &speakertest.BFD{}, Paths: NewPaths(s.bgp),
+		Cache: c.API, Events: s.events, States: kube.NewBGPSessionStates(l, c, status.NewGuard(c.API, nil), "metallb-system", "", "node-a"),
+	})
+	return s
 }
-
-func (r *fakeBGP) States() []lb.SessionState {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Clone(r.states)
-}
-func (r *fakeBGP) Changed() <-chan struct{}              { return nil }
-func (r *fakeBGP) PathDown(peer lb.PeerName, why string) { r.call("down " + string(peer) + ": " + why) }
-func (r *fakeBGP) PathUp(peer lb.PeerName)               { r.call("up " + string(peer)) }
-
-func (r *fakeBGP) call(text string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.calls = append(r.calls, text)
-}
-
-// takeCalls returns the recorded calls and clears the list.
-func (r *fakeBGP) takeCalls() []string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	out := r.calls
-	r.calls = nil
-	return out
-}
-
-type fakeBFD struct {
-	sessions []lb.BFDSession
-	states   map[lb.BFDKey]lb.BFDState
-}
-
-func (w *fakeBFD) Set(sessions []lb.BFDSession)      { w.sessions = sessions }
-func (w *fakeBFD) States() map[lb.BFDKey]lb.BFDState { return w.states }
-func (w *fakeBFD) Changed() <-chan struct{}          { return nil }
 
 // peer is a router at 10.0.0.1 with a BFD profile.
 func peer(name lb.PeerName, change func(*lb.Peer)) lb.Peer {
@@ -156,8 +127,8 @@ func TestRepeatedFailuresKeepTheReportedState(t *testing.T) {
 
 func TestEventsAboutSessions(t *testing.T) {
 	tor := &v1beta2.BGPPeer{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "tor"}}
-	s := newTestSpeaker(t, interceptor.Funcs{}, tor)
-	s.sessions.set(nil, nil)
+	s := newTestSessions(interceptor.Funcs{}, tor)
+	s.Set(nil, nil)
 	addr, lost := netip.MustParseAddr("10.0.0.1"), time.Date(2026, 7, 20, 10, 0, 0, 0, time.UTC)
 	for _, step := range []struct {
 		state lb.SessionState
@@ -194,115 +165,23 @@ func TestEventsAboutSessions(t *testing.T) {
 		},
 	} {
 		step.state.Peer = "tor"
-		s.bgp.states = []lb.SessionState{step.state, {Peer: "deleted", Status: lb.Established}}
-		s.sessions.update(t.Context())
-		s.sessions.update(t.Context())
+		s.bgp.SetStates([]lb.SessionState{step.state, {Peer: "deleted", Status: lb.Established}})
+		s.update(t.Context())
+		s.update(t.Context())
 		if diff := gocmp.Diff([]string{step.want}, s.events.Take("tor")); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}
 	}
 }
 
-// routed returns the objects from [ordinary], a BGPPeer, and a BGPAdvertisement for all addresses.
-func routed() []client.Object {
-	return append(ordinary(),
-		&v1beta2.BGPPeer{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "tor"},
-			Spec:       v1beta2.BGPPeerSpec{MyASN: 64512, PeerASN: 64513, PeerAddress: "10.0.0.1"},
-		},
-		&v1beta1.BGPAdvertisement{ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "wan"}},
-	)
-}
-
-// offered returns the routes for each peer.
-func (r *fakeBGP) offered() map[lb.PeerName][]string {
-	out := map[lb.PeerName][]string{}
-	for _, session := range r.sessions {
-		out[session.Peer.Name] = []string{}
-		for _, route := range session.Routes {
-			text := route.Prefix.String()
-			if slices.Contains(route.Communities, lb.GracefulShutdown) {
-				text += " to be withdrawn"
-			}
-			out[session.Peer.Name] = append(out[session.Peer.Name], text)
-		}
-	}
-	return out
-}
-
-func TestRoundsOfferRoutes(t *testing.T) {
-	s := newTestSpeaker(t, interceptor.Funcs{}, routed()...)
-	s.inputs.drain.time = time.Hour
-	update := func(change func(*corev1.Node)) {
-		t.Helper()
-		if err := s.api.Update(t.Context(), speakertest.Node(change)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	nodeAssigned := `Normal nodeAssigned announcing from node "node-a" with protocol "bgp"`
-	for _, step := range []struct {
-		name    string
-		do      func()
-		changed []string // the changed Services; nil means that everything changed
-		want    []string
-		events  []string
-	}{
-		{"at the start", func() {}, nil, []string{"192.0.2.1/32"}, []string{nodeAssigned}},
-		{"without a change", func() {}, nil, []string{"192.0.2.1/32"}, nil},
-		{"after an endpoint was added", func() {
-			if err := s.api.Create(t.Context(), speakertest.Endpoints("dark")); err != nil {
-				t.Fatal(err)
-			}
-		}, []string{"dark"}, []string{"192.0.2.1/32", "192.0.2.2/32"}, nil},
-		{"after a Service was deleted", func() {
-			if err := s.api.Delete(t.Context(), speakertest.Service("dark")); err != nil {
-				t.Fatal(err)
-			}
-		}, []string{"dark"}, []string{"192.0.2.1/32"}, nil},
-		{"after the node was excluded", func() {
-			update(func(n *corev1.Node) {
-				n.Labels = map[string]string{corev1.LabelNodeExcludeBalancers: ""}
-			})
-		}, nil, []string{"192.0.2.1/32 to be withdrawn"}, nil},
-		{"after the drain time has ended", func() { s.inputs.drain.until = time.Time{} }, nil, []string{}, nil},
-		{"after the exclude label was removed", func() {
-			update(func(n *corev1.Node) { n.Labels = nil })
-		}, nil, []string{"192.0.2.1/32"}, []string{nodeAssigned}},
-		{"after the address has changed", func() {
-			var web corev1.Service
-			if err := s.api.Get(t.Context(), client.ObjectKeyFromObject(speakertest.Service("web")), &web); err != nil {
-				t.Fatal(err)
-			}
-			web.Status.LoadBalancer.Ingress[0].IP = "192.0.2.3"
-			if err := s.api.Status().Update(t.Context(), &web); err != nil {
-				t.Fatal(err)
-			}
-		}, []string{"web"}, []string{"192.0.2.3/32"}, []string{nodeAssigned}},
-	} {
-		step.do()
-		s.mustRound(t, step.changed...)
-		if diff := gocmp.Diff(map[lb.PeerName][]string{"tor": step.want}, s.bgp.offered()); diff != "" {
-			t.Errorf("%s (-want +got):\n%s", step.name, diff)
-		}
-		events := slices.DeleteFunc(s.events.Take("web"), func(text string) bool { return !strings.Contains(text, "bgp") })
-		if diff := gocmp.Diff(step.events, events, cmpopts.EquateEmpty()); diff != "" {
-			t.Errorf("%s, events (-want +got):\n%s", step.name, diff)
-		}
-	}
-	want := []metrics.Announced{{Service: "default/web", Protocol: "bgp", Node: "node-a", IP: "192.0.2.3"}}
-	if diff := gocmp.Diff(want, s.reporter.Announced()); diff != "" {
-		t.Errorf("metrics (-want +got):\n%s", diff)
-	}
-}
-
 func TestBGPMetricsNameTheRouter(t *testing.T) {
-	s := newTestSpeaker(t, interceptor.Funcs{})
-	s.bgp.states = []lb.SessionState{
+	s := newTestSessions(interceptor.Funcs{})
+	s.bgp.SetStates([]lb.SessionState{
 		{Peer: "tor", Remote: lb.Remote{Address: netip.MustParseAddr("fd00::1"), Port: 179, VRF: "red"}, Status: lb.Established, Advertised: 2, Messages: lb.SessionMessages{UpdatesSent: 3}},
 		{Peer: "spine", Remote: lb.Remote{Interface: "eth1", Port: 179}, Status: lb.Active, Pending: 2},
-	}
+	})
 	want := []metrics.Session{{Peer: "fd00::1:179", VRF: "red", Up: true, Announced: 2, UpdatesSent: 3}, {Peer: "eth1:179", Pending: 2}}
-	if diff := gocmp.Diff(want, s.sessions.metrics()); diff != "" {
+	if diff := gocmp.Diff(want, s.Metrics()); diff != "" {
 		t.Errorf("metrics (-want +got):\n%s", diff)
 	}
 }
@@ -311,13 +190,13 @@ func TestBGPMetricsNameTheRouter(t *testing.T) {
 func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var defined atomic.Bool
-		s := newTestSpeaker(t, interceptor.Funcs{List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
+		s := newTestSessions(interceptor.Funcs{List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
 			if list.GetObjectKind().GroupVersionKind().Kind == "BGPSessionStateList" && !defined.Load() {
 				return &meta.NoKindMatchError{}
 			}
 			return c.List(ctx, list, opts...)
 		}})
-		s.bgp.states = []lb.SessionState{{Peer: "tor", Status: lb.Established}}
+		s.bgp.SetStates([]lb.SessionState{{Peer: "tor", Status: lb.Established}})
 		stored := func() (out []string) {
 			var list v1beta1.BGPSessionStateList
 			if err := s.api.List(t.Context(), &list); err != nil {
@@ -336,11 +215,10 @@ func TestSessionStatesAreWrittenOnceTheClusterAllowsIt(t *testing.T) {
 				}
 			}()
 		}
-		// The test does not use layer2Statuses and bgpStatuses. It starts them because their queues shut down only when Start returns.
-		for _, part := range append(s.reporter.Writers(), s.sessions, s.sessions.reporter.objects) {
+		for _, part := range []manager.Runnable{s.Sessions, s.reporter.objects} {
 			start(part)
 		}
-		s.sessions.set(sessionsWith(peer("tor", func(p *lb.Peer) { p.BFD = nil })), nil)
+		s.Set(sessionsWith(peer("tor", func(p *lb.Peer) { p.BFD = nil })), nil)
 		time.Sleep(time.Second)
 		if got := stored(); len(got) > 0 {
 			t.Errorf("stored too early: %q", got)

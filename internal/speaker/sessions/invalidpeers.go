@@ -1,4 +1,4 @@
-package main
+package sessions
 
 import (
 	"net/netip"
@@ -10,8 +10,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// setProblems records which BGPPeers have a problem or a notice. The sessionReporter reports these peers together with the sessions.
-func (s *sessions) setProblems(o config.Objects, problems []lb.Problem) {
+// SetProblems records which BGPPeers have a problem or a notice. The sessionReporter reports these peers together with the sessions.
+func (s *Sessions) SetProblems(o config.Objects, problems []lb.Problem) {
 	notices := config.Notices(o)
 	var found []lb.SessionState
 	for i := range o.Peers {

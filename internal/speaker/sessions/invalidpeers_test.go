@@ -1,4 +1,4 @@
-package main
+package sessions
 
 import (
 	"net/netip"
@@ -20,11 +20,11 @@ func TestProblemsOfPeersAreReportedWithTheirSessions(t *testing.T) {
 	about := func(kind, name, field, message string) lb.Problem {
 		return lb.Problem{Object: lb.ObjectRef{Kind: kind, Namespace: "metallb-system", Name: name}, Field: field, Message: message}
 	}
-	s := &sessions{changed: wake.New()}
+	s := &Sessions{changed: wake.New()}
 	withNewline, unopenedYet := named("good", "192.0.2.1"), named("unopened", "192.0.2.4")
 	withNewline.Spec.Password, unopenedYet.Spec.Password = "hunter2\n", "hunter2\n"
 	peers := []v1beta2.BGPPeer{withNewline, unopenedYet, named("mistaken", "192.0.2.2"), named("never", "192.0.2.3"), named("nonsense", "nowhere")}
-	s.setProblems(config.Objects{Peers: peers}, []lb.Problem{
+	s.SetProblems(config.Objects{Peers: peers}, []lb.Problem{
 		about("BGPAdvertisement", "good", "spec.peers", "is bad"),
 		about("BGPPeer", "mistaken", "spec.myASN", "is bad"), about("BGPPeer", "mistaken", "", "is worse"),
 		about("BGPPeer", "never", "spec.bfdProfile", "is missing"), about("BGPPeer", "nonsense", "spec.peerAddress", "is bad"),
