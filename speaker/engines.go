@@ -15,11 +15,14 @@ import (
 	"github.com/herald-lb/herald/internal/bfd"
 	"github.com/herald-lb/herald/internal/bgp"
 	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/sessions"
 )
 
@@ -154,3 +157,19 @@ func (e *engines) bfdMetrics() []metrics.Path {
 
 // bfdDrops returns how many BFD packets were dropped, by reason.
 func (e *engines) bfdDrops() map[string]uint64 { return e.bfd.Stats().Drops }
+
+func newDriver(l logger, o options, m *gossip.Members, a *responder.Announcer, r *reporter.Reporter) *driver.Driver {
+	machine := ownership.Config{Self: ownership.Peer{Name: o.node}, Interval: o.watchInterval, Pings: o.pings, RestartTime: o.restartTime}
+	return driver.New(l, driver.Config{Machine: machine, Members: m, Announcer: a, Observe: r.AddLayer2})
+}
+
+// neighborMetrics returns what this speaker has found out about the other nodes and their speakers.
+func neighborMetrics(s ownership.Stats) metrics.Neighbors {
+	detection := func(d ownership.Detections) metrics.Detection {
+		return metrics.Detection{Failures: d.Count, Time: d.Time}
+	}
+	return metrics.Neighbors{
+		Suspicions: s.Suspicions, FalseFailures: s.FalseFailures, Late: s.Late,
+		Detections: map[string]metrics.Detection{"node": detection(s.Failed), "hang": detection(s.Hung), "crash": detection(s.Crashed)},
+	}
+}

@@ -30,6 +30,7 @@ import (
 	"github.com/herald-lb/herald/internal/process/version"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/ring"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
 	"github.com/herald-lb/herald/internal/speaker/sessions"
 )
@@ -97,13 +98,15 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	}
 	links := link.New(l, excludes)
 	var e *engines // gossip calls its hooks only after it has started
-	gossip, err := newMembers(l, mgr.GetAPIReader(), mgr.GetClient(), o, gossipHooks{
-		foundPods: func(pods ownership.Pods) { e.driver.Post(pods) }, pinged: func() bool { return e.driver.Status().Pinged }, leaving: func() { e.leaving.Notify() },
+	gossip, err := ring.NewMembers(l, o.ring(), mgr.GetAPIReader(), mgr.GetClient(), ring.Hooks{
+		FoundPods: func(pods ownership.Pods) { e.driver.Post(pods) },
+		Pinged:    func() bool { return e.driver.Status().Pinged },
+		Leaving:   func() { e.leaving.Notify() },
 	})
 	if err != nil {
 		return nil, err
 	}
-	r := reporter.New(l, o.reporter(), mgr, events, metrics.Registry, hasSpeaker(gossip))
+	r := reporter.New(l, o.reporter(), mgr, events, metrics.Registry, ring.HasSpeaker(gossip))
 	e = newEngines(l, o, r.FrameSent)
 	direct, err := client.NewWithWatch(mgr.GetConfig(), client.Options{HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper()})
 	if err != nil {
@@ -125,8 +128,8 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	e.driver = newDriver(l, o, gossip, e.layer2, r)
 	r.State().OnProbeRequest(func(r lb.ProbeRequest) { e.driver.Post(ownership.Probe(r)) })
 	herald.RegisterConflicts(metrics.Registry, func() []herald.Conflict { return conflictMetrics(e.driver.Status().Conflicts) })
-	ring := newRingMonitor(l, o, gossip, mgr.GetClient(), r)
-	herald.RegisterRing(metrics.Registry, ring.metrics)
+	monitor := ring.NewMonitor(l, o.ring(), gossip, mgr.GetClient(), r)
+	herald.RegisterRing(metrics.Registry, monitor.Metrics)
 	herald.RegisterNeighbors(metrics.Registry, func() herald.Neighbors { return neighborMetrics(e.driver.Status().Stats) })
 	store := servicestore.New(direct, o.LoadBalancerClass, r.ServiceAdded, changes.addService)
 	speaker := newSpeaker(l, inputs, store, bgpSessions, e.driver, r)
@@ -137,12 +140,12 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	contests := reporter.NewContestMonitor(r, metrics.Registry, o.gossip.bindPort)
 	herald.RegisterBGP(metrics.Registry, bgpSessions.Metrics)
 	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
-	key := &gossipKey{logger: l, options: o, members: gossip, api: mgr.GetAPIReader()}
+	key := ring.NewKeyUpdater(l, o.ring(), gossip, mgr.GetAPIReader())
 	proxy := nodecheck.NewProxyCheck(l, func(down bool) { e.driver.Post(ownership.ProxyDown(down)) })
 	node := nodecheck.New(o.node, nodecheck.Dependencies{Services: store, Links: links, Layer2: e.driver, Reporter: r, Host: speaker.host})
 	for _, part := range append(r.Writers(),
 		events, secrets, store, links, manager.RunnableFunc(speaker.followLinks), e.driver, key, proxy, bgpSessions, states, contests,
-		ring, r, speaker.services.rules, node, speaker,
+		monitor, r, speaker.services.rules, node, speaker,
 	) {
 		if err := mgr.Add(part); err != nil {
 			return nil, err

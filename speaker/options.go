@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"time"
@@ -215,17 +214,6 @@ func readExcludes(path string) ([]*regexp.Regexp, error) {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
 	return excludes, nil
-}
-
-// keyFile is the name of the key in the Secret, and of the file that the kubelet writes.
-const keyFile = "secretkey"
-
-// secretKey reads the key that encrypts gossip. If secretKeyPath is empty, gossip is not encrypted.
-func (o gossipOptions) secretKey() ([]byte, error) {
-	if o.secretKeyPath == "" {
-		return nil, nil
-	}
-	return os.ReadFile(filepath.Join(o.secretKeyPath, keyFile))
 }
 
 // readOptional reads a file. A missing file counts as empty.

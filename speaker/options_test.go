@@ -179,12 +179,6 @@ func TestOptionalFilesCanBeMissing(t *testing.T) {
 	if excludes, err := readExcludes(filepath.Join(dir, "none")); err != nil || excludes != nil {
 		t.Errorf("without the file, excludes are %v, %v", excludes, err)
 	}
-	if key, err := (gossipOptions{}).secretKey(); err != nil || key != nil {
-		t.Errorf("without a directory, the key is %q, %v", key, err)
-	}
-	if _, err := (gossipOptions{secretKeyPath: dir}).secretKey(); !os.IsNotExist(err) {
-		t.Errorf("error %v, want a not-exist error: a missing key file must not turn off gossip encryption", err)
-	}
 }
 
 func TestOptionalFilesAreRead(t *testing.T) {
@@ -206,9 +200,5 @@ func TestOptionalFilesAreRead(t *testing.T) {
 	bad := write("bad.yaml", "announcedInterfacesToExclude: [\"(\"]")
 	if _, err := readExcludes(bad); err == nil || !strings.Contains(err.Error(), bad) {
 		t.Errorf("error %v, want an error that contains %s", err, bad)
-	}
-	write("secretkey", "key\n")
-	if key, err := (gossipOptions{secretKeyPath: dir}).secretKey(); err != nil || string(key) != "key\n" {
-		t.Errorf("the key is %q, %v, want the unchanged content of the file", key, err)
 	}
 }

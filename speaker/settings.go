@@ -5,6 +5,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/ring"
 )
 
 // This file gives each package its part of the options.
@@ -21,4 +22,19 @@ func (o *options) hostReport() nodecheck.HostSettings {
 func (o *options) hostAddress() netip.Addr {
 	address, _ := netip.ParseAddr(o.host)
 	return address
+}
+
+func (o *options) ring() ring.Settings {
+	return ring.Settings{
+		Namespace:     o.Namespace,
+		PodName:       o.PodName,
+		Node:          o.node,
+		Labels:        o.gossip.labels,
+		BindAddr:      o.gossip.bindAddr,
+		BindPort:      o.gossip.bindPort,
+		SecretKeyPath: o.gossip.secretKeyPath,
+		WAN:           o.gossip.wan,
+		Watched:       o.watchInterval > 0,
+		OverridesFile: memberlistFile,
+	}
 }

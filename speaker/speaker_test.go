@@ -31,6 +31,7 @@ import (
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/ring"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
 	"github.com/herald-lb/herald/internal/speaker/sessions"
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
@@ -46,7 +47,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	o.Namespace = "metallb-system"
 	bgp, events, changes, announcer := &speakertest.BGP{}, speakertest.Events{}, newChanges(), responder.New(l, responder.Config{})
 	registry := prometheus.NewRegistry()
-	r := reporter.New(l, o.reporter(), mgr, events, registry, hasSpeaker(nil))
+	r := reporter.New(l, o.reporter(), mgr, events, registry, ring.HasSpeaker(nil))
 	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes)
 	store := servicestore.New(c, "", r.ServiceAdded, changes.addService)
 	bgpSessions := sessions.New(l, sessions.Settings{Namespace: o.Namespace, Node: o.node}, sessions.Dependencies{
@@ -368,9 +369,7 @@ func TestSharedAddressesAreAnnouncedOnceAndCountedForEachService(t *testing.T) {
 	}
 }
 
-func TestWithoutGossipEveryNodeCountsAsHavingASpeaker(t *testing.T) {
-	m, err := newMembers(log.NewNopLogger(), nil, nil, options{gossip: gossipOptions{labels: "app=metallb"}}, gossipHooks{})
-	if m != nil || err != nil || !hasSpeaker(m)("node-b") {
-		t.Errorf("members %v, error %v", m, err)
-	}
+// recordIn gives the speaker a reporter that appends its events about node problems to the given list.
+func (s *testSpeaker) recordIn(events *speakertest.NodeEvents) {
+	s.reporter = reporter.New(s.logger, s.inputs.options.reporter(), speakertest.NewCluster(interceptor.Funcs{}), events, prometheus.NewRegistry(), ring.HasSpeaker(nil))
 }

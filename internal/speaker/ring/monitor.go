@@ -1,4 +1,4 @@
-package main
+package ring
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -20,12 +21,12 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 )
 
-// ringMonitor reports the speakers that this speaker cannot reach. Without this report, users would not notice a
+// Monitor reports the speakers that this speaker cannot reach. Without this report, users would not notice a
 // blocked gossip port: all pods stay Ready, although several nodes answer for the same address.
-type ringMonitor struct {
+type Monitor struct {
 	reporter *reporter.Reporter
-	logger   logger
-	options  options
+	logger   log.Logger
+	settings Settings
 	members  *gossip.Members // nil if gossip is off
 	nodes    client.Reader
 	// unreachable holds the unreachable nodes of the last report, for the metrics.
@@ -35,37 +36,38 @@ type ringMonitor struct {
 // obstacles lists all reasons why a speaker can be unreachable, in the order in which they are reported.
 var obstacles = []gossip.Obstacle{gossip.TCP, gossip.UDP, gossip.OtherKey}
 
-func newRingMonitor(l logger, o options, m *gossip.Members, nodes client.Reader, r *reporter.Reporter) *ringMonitor {
-	return &ringMonitor{logger: l, reporter: r, options: o, members: m, nodes: nodes}
+// NewMonitor returns a Monitor that reads the Nodes from a cache. The members are nil if gossip is off.
+func NewMonitor(l log.Logger, s Settings, m *gossip.Members, nodes client.Reader, r *reporter.Reporter) *Monitor {
+	return &Monitor{logger: l, reporter: r, settings: s, members: m, nodes: nodes}
 }
 
-// ringCheckInterval is the time between two reports of problems.
-const ringCheckInterval = 10 * time.Second
+// checkInterval is the time between two reports of problems.
+const checkInterval = 10 * time.Second
 
 // Start runs until ctx ends, or until the address of the node changes. After such a change, the kubelet starts the
 // speaker again, with the new address for gossip and BGP.
-func (r *ringMonitor) Start(ctx context.Context) error {
-	for r.members != nil && wake.Pause(ctx, ringCheckInterval) {
-		r.report(ctx, r.members.Reach().Unreachable)
-		if a := r.newAddress(ctx); a.IsValid() {
-			return fmt.Errorf("the address of this node has changed from %s to %s: the speaker has to start again", r.members.Addr().Addr(), a)
+func (m *Monitor) Start(ctx context.Context) error {
+	for m.members != nil && wake.Pause(ctx, checkInterval) {
+		m.report(ctx, m.members.Reach().Unreachable)
+		if a := m.newAddress(ctx); a.IsValid() {
+			return fmt.Errorf("the address of this node has changed from %s to %s: the speaker has to start again", m.members.Addr().Addr(), a)
 		}
 	}
 	return nil
 }
 
 // report reports the nodes of unreachable speakers.
-func (r *ringMonitor) report(ctx context.Context, unreachable []gossip.Unreachable) {
+func (m *Monitor) report(ctx context.Context, unreachable []gossip.Unreachable) {
 	var nodes corev1.NodeList
 	if len(unreachable) > 0 {
-		if err := r.nodes.List(ctx, &nodes, client.UnsafeDisableDeepCopy); err != nil {
-			level.Error(r.logger).Log("msg", "cannot list the nodes of unreachable speakers", "error", err)
+		if err := m.nodes.List(ctx, &nodes, client.UnsafeDisableDeepCopy); err != nil {
+			level.Error(m.logger).Log("msg", "cannot list the nodes of unreachable speakers", "error", err)
 			return
 		}
 	}
 	found := unreachableNodes(unreachable, nodes.Items)
-	r.unreachable.Store(&found)
-	r.reporter.ReportNodeProblems(lb.SpeakersUnreachable, reachProblems(found, r.options.gossip.bindPort))
+	m.unreachable.Store(&found)
+	m.reporter.ReportNodeProblems(lb.SpeakersUnreachable, reachProblems(found, m.settings.BindPort))
 }
 
 // unreachableNodes returns the sorted names of the nodes with unreachable speakers, grouped by reason. It leaves out nodes that are not Ready:
@@ -112,16 +114,16 @@ func nodeOf(addr netip.Addr, nodes []corev1.Node) (name string, ready bool) {
 	return "", false
 }
 
-// metrics returns the metrics of the gossip ring.
-func (r *ringMonitor) metrics() metrics.Ring {
-	if r.members == nil {
+// Metrics returns the metrics of the gossip ring.
+func (m *Monitor) Metrics() metrics.Ring {
+	if m.members == nil {
 		return metrics.Ring{}
 	}
 	out := metrics.Ring{
-		Members: len(r.members.Alive()), Speakers: r.members.Reach().Speakers,
-		Unreachable: map[string][]string{}, Port: r.options.gossip.bindPort,
+		Members: len(m.members.Alive()), Speakers: m.members.Reach().Speakers,
+		Unreachable: map[string][]string{}, Port: m.settings.BindPort,
 	}
-	if found := r.unreachable.Load(); found != nil {
+	if found := m.unreachable.Load(); found != nil {
 		for obstacle, nodes := range *found {
 			out.Unreachable[string(obstacle)] = nodes
 		}

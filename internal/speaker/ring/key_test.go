@@ -1,4 +1,4 @@
-package main
+package ring
 
 import (
 	"context"
@@ -16,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
 
-// testKey is a gossipKey with its key file, the Secret, and its log.
+// testKey is a KeyUpdater with its key file, the Secret, and its log.
 type testKey struct {
-	*gossipKey
+	*KeyUpdater
 	*testing.T
 	client client.Client
 	secret *corev1.Secret
@@ -31,11 +31,10 @@ func newTestKey(t *testing.T) *testKey {
 	k := &testKey{T: t, secret: &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "metallb-system", Name: "herald-memberlist"}, Data: map[string][]byte{"secretkey": []byte("old")},
 	}}
-	o := options{gossip: gossipOptions{secretKeyPath: t.TempDir()}}
-	o.Namespace, o.PodName = "metallb-system", "speaker-x"
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: o.PodName}, Spec: corev1.PodSpec{
+	s := Settings{Namespace: "metallb-system", PodName: "speaker-x", SecretKeyPath: t.TempDir()}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: s.PodName}, Spec: corev1.PodSpec{
 		Containers: []corev1.Container{{VolumeMounts: []corev1.VolumeMount{
-			{Name: "metrics", MountPath: "/etc/metrics"}, {Name: "gossip", MountPath: o.gossip.secretKeyPath + "/"},
+			{Name: "metrics", MountPath: "/etc/metrics"}, {Name: "gossip", MountPath: s.SecretKeyPath + "/"},
 		}}},
 		Volumes: []corev1.Volume{
 			{Name: "metrics", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "other"}}},
@@ -44,13 +43,13 @@ func newTestKey(t *testing.T) *testKey {
 	}}
 	k.client = fake.NewClientBuilder().WithObjects(pod, k.secret).
 		WithIndex(&corev1.Pod{}, "metadata.name", func(o client.Object) []string { return []string{o.GetName()} }).Build()
-	k.gossipKey = &gossipKey{logger: log.NewLogfmtLogger(&k.log), options: o, members: idleMembers(t, "old"), api: k.client}
+	k.KeyUpdater = &KeyUpdater{logger: log.NewLogfmtLogger(&k.log), settings: s, members: idleMembers(t, "old"), api: k.client}
 	return k
 }
 
 func (k *testKey) writeFile(content string) {
 	k.Helper()
-	if err := os.WriteFile(filepath.Join(k.options.gossip.secretKeyPath, "secretkey"), []byte(content), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(k.settings.SecretKeyPath, "secretkey"), []byte(content), 0o600); err != nil {
 		k.Fatal(err)
 	}
 }
@@ -131,4 +130,20 @@ func TestAMissingSecretChangesNothing(t *testing.T) {
 	}
 	k.readSecret(t.Context())
 	k.expect("without a Secret", "cannot read the Secret")
+}
+
+func TestTheKeyFileIsNeededIfItsDirectoryIsSet(t *testing.T) {
+	dir := t.TempDir()
+	if key, err := readKey(""); err != nil || key != nil {
+		t.Errorf("without a directory, the key is %q, %v", key, err)
+	}
+	if _, err := readKey(dir); !os.IsNotExist(err) {
+		t.Errorf("error %v, want a not-exist error: a missing key file must not turn off gossip encryption", err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "secretkey"), []byte("key\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if key, err := readKey(dir); err != nil || string(key) != "key\n" {
+		t.Errorf("the key is %q, %v, want the unchanged content of the file", key, err)
+	}
 }

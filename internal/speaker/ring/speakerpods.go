@@ -1,4 +1,4 @@
-package main
+package ring
 
 import (
 	"context"
@@ -25,7 +25,7 @@ import (
 // watch them.
 type speakerPods struct {
 	api, cache client.Reader
-	options    options
+	settings   Settings
 	selector   labels.Selector
 	uptime     func() time.Duration
 	// found gets the first list of pods. It is nil afterwards.
@@ -69,7 +69,7 @@ func (s *speakerPods) list(ctx context.Context) (pods []corev1.Pod, err error) {
 	for _, selector := range selectors {
 		// Read from the cache of the API server, and not from etcd. This limits the load: while a speaker is missing, all other speakers list the pods.
 		var list corev1.PodList
-		err := s.api.List(ctx, &list, client.InNamespace(s.options.Namespace), client.MatchingLabelsSelector{Selector: selector},
+		err := s.api.List(ctx, &list, client.InNamespace(s.settings.Namespace), client.MatchingLabelsSelector{Selector: selector},
 			&client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
 		if err != nil {
 			return nil, fmt.Errorf("list the speaker pods: %w", err)
@@ -101,12 +101,12 @@ func (s *speakerPods) describe(ctx context.Context, pods []corev1.Pod) (out owne
 		more, _ := s.list(ctx)
 		pods = append(pods, more...)
 	}
-	own, _ := netip.ParseAddr(s.options.gossip.bindAddr)
+	own, _ := netip.ParseAddr(s.settings.BindAddr)
 	for _, n := range nodes.Items {
 		addresses := kube.Node(&n).Addresses
 		if !lacksPod(n) && len(addresses) > 0 {
 			a := addresses[max(0, slices.IndexFunc(addresses, func(a netip.Addr) bool { return a.Is4() == own.Is4() }))]
-			out.Peers = append(out.Peers, ownership.Peer{Name: lb.NodeName(n.Name), Addr: netip.AddrPortFrom(a, uint16(s.options.gossip.bindPort))})
+			out.Peers = append(out.Peers, ownership.Peer{Name: lb.NodeName(n.Name), Addr: netip.AddrPortFrom(a, uint16(s.settings.BindPort))})
 		}
 	}
 	return out
@@ -116,8 +116,8 @@ func (s *speakerPods) describe(ctx context.Context, pods []corev1.Pod) (out owne
 // older than this pod: an installation creates the pods first.
 func (s *speakerPods) restarted(ctx context.Context, pods []corev1.Pod) bool {
 	var pools v1beta1.IPAddressPoolList
-	i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Name == s.options.PodName })
-	if i < 0 || s.uptime() < bootTime || s.cache.List(ctx, &pools, client.InNamespace(s.options.Namespace), client.UnsafeDisableDeepCopy) != nil {
+	i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Name == s.settings.PodName })
+	if i < 0 || s.uptime() < bootTime || s.cache.List(ctx, &pools, client.InNamespace(s.settings.Namespace), client.UnsafeDisableDeepCopy) != nil {
 		return false
 	}
 	return slices.ContainsFunc(pods[i].Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.RestartCount > 0 }) ||

@@ -1,12 +1,14 @@
-package main
+package ring
 
 import (
 	"bytes"
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -15,14 +17,14 @@ import (
 	"github.com/herald-lb/herald/internal/l2/gossip"
 )
 
-// gossipKey keeps the gossip key up to date. The key is in a Secret that is mounted as a file. After the Secret changes, the kubelet takes up to
+// KeyUpdater keeps the gossip key up to date. The key is in a Secret that is mounted as a file. After the Secret changes, the kubelet takes up to
 // two minutes to update the file in running pods, but a new pod starts with the new key. The running speakers then cannot decrypt the messages of
 // the new speaker, so they read the Secret from the API server. Otherwise, the new speaker would announce as if it were alone.
-type gossipKey struct {
-	logger  logger
-	options options
-	members *gossip.Members // nil if gossip is off
-	api     client.Reader
+type KeyUpdater struct {
+	logger   log.Logger
+	settings Settings
+	members  *gossip.Members // nil if gossip is off
+	api      client.Reader
 	// file is the last content of the key file. It may be older than the field "key", which is the key in use.
 	file, key []byte
 }
@@ -32,8 +34,13 @@ type gossipKey struct {
 // alone until a read succeeds.
 const keyInterval = 10 * time.Second
 
+// NewKeyUpdater returns a KeyUpdater. "members" is nil if gossip is off.
+func NewKeyUpdater(l log.Logger, s Settings, members *gossip.Members, api client.Reader) *KeyUpdater {
+	return &KeyUpdater{logger: l, settings: s, members: members, api: api}
+}
+
 // Start runs until ctx ends.
-func (k *gossipKey) Start(ctx context.Context) error {
+func (k *KeyUpdater) Start(ctx context.Context) error {
 	if k.members == nil {
 		return nil
 	}
@@ -57,8 +64,8 @@ func (k *gossipKey) Start(ctx context.Context) error {
 }
 
 // readFile uses the key in the file if the file has changed.
-func (k *gossipKey) readFile() {
-	content, err := k.options.gossip.secretKey()
+func (k *KeyUpdater) readFile() {
+	content, err := readKey(k.settings.SecretKeyPath)
 	if err != nil {
 		level.Error(k.logger).Log("msg", "cannot reload the gossip key; the speaker keeps the current key", "error", err)
 		return
@@ -70,7 +77,7 @@ func (k *gossipKey) readFile() {
 }
 
 // readSecret uses the key in the Secret.
-func (k *gossipKey) readSecret(ctx context.Context) {
+func (k *KeyUpdater) readSecret(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, keyInterval)
 	defer cancel()
 	key, err := k.stored(ctx)
@@ -82,27 +89,27 @@ func (k *gossipKey) readSecret(ctx context.Context) {
 	k.use()
 }
 
-func (k *gossipKey) use() {
+func (k *KeyUpdater) use() {
 	if k.members.SetSecretKey(k.key) {
 		level.Info(k.logger).Log("msg", "gossip key changed; the old key is accepted until no speaker uses it")
 	}
 }
 
 // stored returns the key in the Secret that this pod mounts.
-func (k *gossipKey) stored(ctx context.Context) ([]byte, error) {
+func (k *KeyUpdater) stored(ctx context.Context) ([]byte, error) {
 	var pods corev1.PodList // older RBAC roles allow only "list" for pods, not "get"
-	err := k.api.List(ctx, &pods, client.InNamespace(k.options.Namespace), client.MatchingFields{"metadata.name": k.options.PodName})
+	err := k.api.List(ctx, &pods, client.InNamespace(k.settings.Namespace), client.MatchingFields{"metadata.name": k.settings.PodName})
 	if err != nil {
 		return nil, err
 	}
 	for i := range pods.Items {
-		if name := secretMountedAt(k.options.gossip.secretKeyPath, &pods.Items[i].Spec); name != "" {
+		if name := secretMountedAt(k.settings.SecretKeyPath, &pods.Items[i].Spec); name != "" {
 			var secret corev1.Secret
-			err := k.api.Get(ctx, types.NamespacedName{Namespace: k.options.Namespace, Name: name}, &secret)
+			err := k.api.Get(ctx, types.NamespacedName{Namespace: k.settings.Namespace, Name: name}, &secret)
 			return secret.Data[keyFile], err
 		}
 	}
-	return nil, errors.New("this pod mounts no Secret at " + k.options.gossip.secretKeyPath)
+	return nil, errors.New("this pod mounts no Secret at " + k.settings.SecretKeyPath)
 }
 
 // secretMountedAt returns the name of the Secret that a pod mounts at a path, or "".
@@ -117,4 +124,15 @@ func secretMountedAt(path string, pod *corev1.PodSpec) string {
 		}
 	}
 	return ""
+}
+
+// keyFile is the name of the key in the Secret, and of the file that the kubelet writes.
+const keyFile = "secretkey"
+
+// readKey reads the key that encrypts gossip. If dir is empty, gossip is not encrypted.
+func readKey(dir string) ([]byte, error) {
+	if dir == "" {
+		return nil, nil
+	}
+	return os.ReadFile(filepath.Join(dir, keyFile))
 }

@@ -1,4 +1,4 @@
-package main
+package ring
 
 import (
 	"context"
@@ -70,17 +70,12 @@ func TestAMessageNamesTheNodesTheProtocolAndThePort(t *testing.T) {
 	}
 }
 
-// recordIn gives the speaker a reporter that appends its events about node problems to the given list.
-func (s *testSpeaker) recordIn(events *speakertest.NodeEvents) {
-	s.reporter = reporter.New(s.logger, s.inputs.options.reporter(), speakertest.NewCluster(interceptor.Funcs{}), events, prometheus.NewRegistry(), hasSpeaker(nil))
-}
-
 func TestAnUnreachableSpeakerIsOneEventOnTheNode(t *testing.T) {
-	s := newTestSpeaker(t, interceptor.Funcs{}, nodeAt("node-b", "10.0.0.2", corev1.ConditionTrue))
+	c := speakertest.NewCluster(interceptor.Funcs{}, nodeAt("node-b", "10.0.0.2", corev1.ConditionTrue))
 	var events speakertest.NodeEvents
-	s.recordIn(&events)
-	r := newRingMonitor(s.logger, s.inputs.options, idleMembers(t, ""), s.api, s.reporter)
-	r.options.gossip.bindPort = 7946
+	l := log.NewNopLogger()
+	reports := reporter.New(l, reporter.Settings{Namespace: "metallb-system", Node: "node-a"}, c, &events, prometheus.NewRegistry(), HasSpeaker(nil))
+	r := NewMonitor(l, Settings{BindPort: 7946}, idleMembers(t, ""), c.API, reports)
 	closed := []gossip.Unreachable{unreachable("10.0.0.2", gossip.UDP)}
 	for _, now := range [][]gossip.Unreachable{closed, closed, nil, closed} {
 		r.report(t.Context(), now)
@@ -89,7 +84,7 @@ func TestAnUnreachableSpeakerIsOneEventOnTheNode(t *testing.T) {
 	if diff := gocmp.Diff(speakertest.NodeEvents{event, event}, events); diff != "" {
 		t.Errorf("want one event each time the port becomes unreachable (-want +got):\n%s", diff)
 	}
-	if got := r.metrics(); !maps.EqualFunc(got.Unreachable, map[string][]string{"UDP": {"node-b"}}, slices.Equal) || got.Port != 7946 {
+	if got := r.Metrics(); !maps.EqualFunc(got.Unreachable, map[string][]string{"UDP": {"node-b"}}, slices.Equal) || got.Port != 7946 {
 		t.Errorf("metrics are %+v", got)
 	}
 }

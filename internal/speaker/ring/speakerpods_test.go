@@ -1,4 +1,4 @@
-package main
+package ring
 
 import (
 	"context"
@@ -15,10 +15,11 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
-func (s *testSpeaker) pods(selector labels.Selector) *speakerPods {
-	return &speakerPods{api: s.api, cache: s.api, options: s.inputs.options, selector: selector}
+func podsIn(c speakertest.Cluster, selector labels.Selector) *speakerPods {
+	return &speakerPods{api: c.API, cache: c.API, settings: Settings{Namespace: "metallb-system", Node: "node-a"}, selector: selector}
 }
 
 func TestSpeakersAreFoundByTheLabelsOfTheirPods(t *testing.T) {
@@ -28,14 +29,14 @@ func TestSpeakersAreFoundByTheLabelsOfTheirPods(t *testing.T) {
 			Status:     corev1.PodStatus{PodIP: ip},
 		}
 	}
-	s := newTestSpeaker(t, interceptor.Funcs{},
+	c := speakertest.NewCluster(interceptor.Funcs{},
 		pod("metallb-system", "a", "speaker", "10.0.0.1"), pod("metallb-system", "new", "speaker", ""),
 		pod("metallb-system", "c", "controller", "10.0.0.3"), pod("default", "d", "speaker", "10.0.0.4"))
 	selector, err := metav1.LabelSelectorAsSelector(&metav1.LabelSelector{MatchLabels: map[string]string{"component": "speaker"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := s.pods(selector).addresses(t.Context())
+	got, err := podsIn(c, selector).addresses(t.Context())
 	if diff := gocmp.Diff([]string{"10.0.0.1"}, got); diff != "" || err != nil {
 		t.Errorf("addresses (-want +got):\n%s%v", diff, err)
 	}
@@ -53,10 +54,10 @@ func TestSpeakersOfAnotherInstallerAreFound(t *testing.T) {
 		lists++
 		return c.List(ctx, list, opts...)
 	}
-	s := newTestSpeaker(t, interceptor.Funcs{List: count}, pod("old", "10.0.0.2", manifest), pod("new", "10.0.0.1", chart),
+	c := speakertest.NewCluster(interceptor.Funcs{List: count}, pod("old", "10.0.0.2", manifest), pod("new", "10.0.0.1", chart),
 		pod("controller", "10.0.0.3", labels.Set{"app": "metallb", "component": "controller"}))
 	for _, own := range []labels.Set{manifest, chart} {
-		got, err := s.pods(labels.SelectorFromSet(own)).addresses(t.Context())
+		got, err := podsIn(c, labels.SelectorFromSet(own)).addresses(t.Context())
 		if diff := gocmp.Diff([]string{"10.0.0.1", "10.0.0.2"}, got); diff != "" || err != nil {
 			t.Errorf("a speaker with labels %s finds (-want +got):\n%s%v", own, diff, err)
 		}
@@ -89,11 +90,11 @@ func TestANewSpeakerKnowsWhetherItHasAPredecessor(t *testing.T) {
 		"the node has booted":    {4, 1, time.Minute, false},
 	} {
 		own := &corev1.Pod{ObjectMeta: created("own", 5), Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{RestartCount: tc.restarts}}}}
-		s := newTestSpeaker(t, interceptor.Funcs{}, own, unscheduled.DeepCopy(), &v1beta1.IPAddressPool{ObjectMeta: created("blue", tc.poolMinute)},
+		c := speakertest.NewCluster(interceptor.Funcs{}, own, unscheduled.DeepCopy(), &v1beta1.IPAddressPool{ObjectMeta: created("blue", tc.poolMinute)},
 			nodeAt("node-b", "10.0.0.2", corev1.ConditionTrue), nodeAt("node-c", "10.0.0.3", corev1.ConditionTrue))
 		var got ownership.Pods
-		pods := s.pods(labels.SelectorFromSet(installers[0]))
-		pods.options.PodName, pods.options.gossip.bindPort = "own", 7946
+		pods := podsIn(c, labels.SelectorFromSet(installers[0]))
+		pods.settings.PodName, pods.settings.BindPort = "own", 7946
 		pods.uptime, pods.found = func() time.Duration { return tc.uptime }, func(p ownership.Pods) { got = p }
 		if _, err := pods.addresses(t.Context()); err != nil || got.Restarted != tc.want || fmt.Sprint(got.Peers) != "[{node-b 10.0.0.2:7946}]" {
 			t.Errorf("%s: %+v, %v; want node-b, and restarted: %t", name, got, err, tc.want)

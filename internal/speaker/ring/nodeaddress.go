@@ -1,4 +1,4 @@
-package main
+package ring
 
 import (
 	"context"
@@ -14,15 +14,15 @@ import (
 
 // newAddress returns the new address of this node if the node has lost the address that gossip uses. For example, a DHCP server may have assigned
 // another address. The result is invalid if nothing has changed.
-func (r *ringMonitor) newAddress(ctx context.Context) netip.Addr {
+func (m *Monitor) newAddress(ctx context.Context) netip.Addr {
 	var node corev1.Node
-	err := r.nodes.Get(ctx, client.ObjectKey{Name: string(r.options.node)}, &node)
+	err := m.nodes.Get(ctx, client.ObjectKey{Name: string(m.settings.Node)}, &node)
 	present, presentErr := net.InterfaceAddrs()
 	if err != nil || presentErr != nil {
-		level.Info(r.logger).Log("msg", "cannot check the address of this node", "error", errors.Join(err, presentErr))
+		level.Info(m.logger).Log("msg", "cannot check the address of this node", "error", errors.Join(err, presentErr))
 		return netip.Addr{}
 	}
-	return replacement(r.members.Addr().Addr(), node.Status.Addresses, present)
+	return replacement(m.members.Addr().Addr(), node.Status.Addresses, present)
 }
 
 // replacement returns the address that replaces old: the node's new InternalIP of the same family, as Kubernetes reports it. The
