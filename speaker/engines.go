@@ -2,15 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"net"
 	"net/netip"
 	"slices"
-	"time"
 
-	"github.com/go-kit/log/level"
-	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	"github.com/herald-lb/herald/internal/bfd"
 	"github.com/herald-lb/herald/internal/bgp"
@@ -19,7 +16,6 @@ import (
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/process"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
@@ -62,59 +58,10 @@ func newEngines(l logger, o options, frameSent func(netip.Addr)) *engines {
 	return e
 }
 
-// handoverTime is the time for which this node still answers requests after it left the gossip ring. The next owners have
-// announced the addresses by the end of this time. It does no harm if two nodes answer for a moment: kube-proxy forwards on both.
-const handoverTime = 500 * time.Millisecond
-
-// maxOverlap limits how long this node and the next owners both answer requests. The next owners take over as soon as they get the leave message.
-// This node can need another second to leave the ring, because gossip repeats that message.
-const maxOverlap = 750 * time.Millisecond
-
-// runAndHandOver runs until ctx ends, and then stops the engines in this order:
-//   - BGP stops immediately: routers choose other nodes, and packets that still arrive here are forwarded.
-//   - Layer 2 stops when the manager has stopped and handoverTime has passed. While the manager stops, the speaker leaves the gossip ring.
-//     Layer 2 stops earlier if maxOverlap has passed since the speaker began to leave.
-//   - BFD stops when handoverTime has passed. If BFD ends before a router has read the last BGP message, the router assumes
-//     that the path is broken, and drops routes that it should keep during a restart.
-func runAndHandOver(ctx context.Context, mgr ctrl.Manager, e *engines, l logger) error {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	handover, endHandover := context.WithCancel(context.WithoutCancel(ctx))
-	defer endHandover()
-	answering, stopAnswering := context.WithCancel(handover)
-	go func() {
-		defer stopAnswering()
-		select {
-		case <-e.leaving:
-			wake.Pause(handover, maxOverlap)
-		case <-handover.Done():
-		}
-	}()
-	run := func(ctx context.Context, start func(context.Context) error) <-chan error {
-		ended := make(chan error, 1)
-		go func() {
-			err := start(ctx)
-			if err != nil {
-				stop() // a speaker without one of its engines must not look healthy
-			}
-			ended <- err
-		}()
-		return ended
-	}
-	layer2, bgp, bfd := run(answering, e.layer2.Start), run(ctx, e.bgp.Start), run(handover, e.bfd.Start)
-	context.AfterFunc(ctx, e.layer2.Quiet)
-
-	err := process.Run(ctx, mgr)
-	stop()
-	err = errors.Join(err, <-bgp)
-	if err == nil {
-		level.Info(l).Log("msg", "handing over", "for", handoverTime)
-		time.Sleep(handoverTime)
-	}
-	endHandover()
-	err = errors.Join(err, <-layer2, <-bfd)
-	level.Info(l).Log("msg", "speaker stopped")
-	return err
+// runAndHandOver runs the engines and the manager until ctx ends. See [handover.run] for the order in which they stop.
+func runAndHandOver(ctx context.Context, mgr manager.Runnable, e *engines, l logger) error {
+	h := handover{layer2: e.layer2.Start, bgp: e.bgp.Start, bfd: e.bfd.Start, quiet: e.layer2.Quiet, leaving: e.leaving}
+	return h.run(ctx, l, mgr)
 }
 
 // layer2Metrics returns the metrics of layer 2.
