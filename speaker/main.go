@@ -12,7 +12,6 @@ import (
 	"syscall"
 
 	"github.com/go-kit/log/level"
-	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -28,6 +27,7 @@ import (
 	"github.com/herald-lb/herald/internal/process/logging"
 	herald "github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/version"
+	"github.com/herald-lb/herald/internal/speaker/engines"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/ring"
@@ -44,7 +44,7 @@ func main() {
 
 // run runs the speaker, its child process for BFD, or the program for the address of the API server.
 func run(args []string) error {
-	if slices.Equal(args, []string{bfdCommand}) {
+	if slices.Equal(args, []string{engines.BFDCommand}) {
 		return bfd.Serve(os.Stdin, os.Stdout)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -87,27 +87,27 @@ func run(args []string) error {
 	if err != nil {
 		return err
 	}
-	return runAndHandOver(ctx, mgr, e, logger)
+	return e.Run(ctx, mgr)
 }
 
 // addSpeaker adds the parts of the speaker to the manager, and returns the engines, which outlive the manager.
-func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, events *kube.Events) (*engines, error) {
+func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, events *kube.Events) (*engines.Engines, error) {
 	excludes, err := readExcludes(excludesFile)
 	if err != nil {
 		return nil, err
 	}
 	links := link.New(l, excludes)
-	var e *engines // gossip calls its hooks only after it has started
+	var e *engines.Engines // gossip calls its hooks only after it has started
 	gossip, err := ring.NewMembers(l, o.ring(), mgr.GetAPIReader(), mgr.GetClient(), ring.Hooks{
-		FoundPods: func(pods ownership.Pods) { e.driver.Post(pods) },
-		Pinged:    func() bool { return e.driver.Status().Pinged },
-		Leaving:   func() { e.leaving.Notify() },
+		FoundPods: func(pods ownership.Pods) { e.Driver.Post(pods) },
+		Pinged:    func() bool { return e.Driver.Status().Pinged },
+		Leaving:   func() { e.Leaving() },
 	})
 	if err != nil {
 		return nil, err
 	}
 	r := reporter.New(l, o.reporter(), mgr, events, metrics.Registry, ring.HasSpeaker(gossip))
-	e = newEngines(l, o, r.FrameSent)
+	e = engines.New(l, o.engines(), gossip, r)
 	direct, err := client.NewWithWatch(mgr.GetConfig(), client.Options{HTTPClient: mgr.GetHTTPClient(), Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper()})
 	if err != nil {
 		return nil, fmt.Errorf("set up the API client: %w", err)
@@ -118,33 +118,29 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	if err := inputs.watch(ctx, mgr.GetCache()); err != nil {
 		return nil, fmt.Errorf("watch Kubernetes: %w", err)
 	}
-	if err := kube.OnChange(ctx, mgr.GetCache(), &corev1.Node{}, e.nodeStop.nodeChanged); err != nil {
+	if err := e.WatchNode(ctx, mgr.GetCache()); err != nil {
 		return nil, fmt.Errorf("watch Nodes: %w", err)
 	}
 	states := kube.NewBGPSessionStates(l, mgr, r.Guard(), o.Namespace, o.PodName, o.node)
 	bgpSessions := sessions.New(l, sessions.Settings{Namespace: o.Namespace, Node: o.node}, sessions.Dependencies{
-		BGP: e.bgp, BFD: e.bfd, Paths: e.paths, Cache: mgr.GetClient(), Events: events, States: states,
+		BGP: e.BGP, BFD: e.BFD, Paths: e.Paths, Cache: mgr.GetClient(), Events: events, States: states,
 	})
-	e.driver = newDriver(l, o, gossip, e.layer2, r)
-	r.State().OnProbeRequest(func(r lb.ProbeRequest) { e.driver.Post(ownership.Probe(r)) })
-	herald.RegisterConflicts(metrics.Registry, func() []herald.Conflict { return conflictMetrics(e.driver.Status().Conflicts) })
+	r.State().OnProbeRequest(func(r lb.ProbeRequest) { e.Driver.Post(ownership.Probe(r)) })
 	monitor := ring.NewMonitor(l, o.ring(), gossip, mgr.GetClient(), r)
 	herald.RegisterRing(metrics.Registry, monitor.Metrics)
-	herald.RegisterNeighbors(metrics.Registry, func() herald.Neighbors { return neighborMetrics(e.driver.Status().Stats) })
 	store := servicestore.New(direct, o.LoadBalancerClass, r.ServiceAdded, changes.addService)
-	speaker := newSpeaker(l, inputs, store, bgpSessions, e.driver, r)
+	speaker := newSpeaker(l, inputs, store, bgpSessions, e.Driver, r)
 	if err := mgr.AddReadyzCheck("announcing", speaker.ready); err != nil {
 		return nil, err
 	}
-	herald.RegisterSpeaker(metrics.Registry, r.Announced, e.layer2Metrics)
+	e.RegisterMetrics(metrics.Registry, r.Announced)
 	contests := reporter.NewContestMonitor(r, metrics.Registry, o.gossip.bindPort)
 	herald.RegisterBGP(metrics.Registry, bgpSessions.Metrics)
-	herald.RegisterBFD(metrics.Registry, e.bfdMetrics, e.bfdDrops)
 	key := ring.NewKeyUpdater(l, o.ring(), gossip, mgr.GetAPIReader())
-	proxy := nodecheck.NewProxyCheck(l, func(down bool) { e.driver.Post(ownership.ProxyDown(down)) })
-	node := nodecheck.New(o.node, nodecheck.Dependencies{Services: store, Links: links, Layer2: e.driver, Reporter: r, Host: speaker.host})
+	proxy := nodecheck.NewProxyCheck(l, func(down bool) { e.Driver.Post(ownership.ProxyDown(down)) })
+	node := nodecheck.New(o.node, nodecheck.Dependencies{Services: store, Links: links, Layer2: e.Driver, Reporter: r, Host: speaker.host})
 	for _, part := range append(r.Writers(),
-		events, secrets, store, links, manager.RunnableFunc(speaker.followLinks), e.driver, key, proxy, bgpSessions, states, contests,
+		events, secrets, store, links, manager.RunnableFunc(speaker.followLinks), e.Driver, key, proxy, bgpSessions, states, contests,
 		monitor, r, speaker.services.rules, node, speaker,
 	) {
 		if err := mgr.Add(part); err != nil {

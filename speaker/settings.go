@@ -3,6 +3,7 @@ package main
 import (
 	"net/netip"
 
+	"github.com/herald-lb/herald/internal/speaker/engines"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/ring"
@@ -36,5 +37,17 @@ func (o *options) ring() ring.Settings {
 		WAN:           o.gossip.wan,
 		Watched:       o.watchInterval > 0,
 		OverridesFile: memberlistFile,
+	}
+}
+
+func (o *options) engines() engines.Settings {
+	return engines.Settings{
+		Node:          o.node,
+		Host:          o.host,
+		Refresh:       o.refresh,
+		FrameLimit:    o.frameLimit,
+		WatchInterval: o.watchInterval,
+		Pings:         o.pings,
+		RestartTime:   o.restartTime,
 	}
 }

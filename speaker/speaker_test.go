@@ -25,6 +25,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
@@ -53,7 +54,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	bgpSessions := sessions.New(l, sessions.Settings{Namespace: o.Namespace, Node: o.node}, sessions.Dependencies{
 		BGP: bgp, BFD: &speakertest.BFD{}, Paths: sessions.NewPaths(bgp), Cache: c, Events: events, States: kube.NewBGPSessionStates(l, mgr, r.Guard(), o.Namespace, "", o.node),
 	})
-	d := newDriver(l, o, nil, announcer, r)
+	d := driver.New(l, driver.Config{Machine: ownership.Config{Self: ownership.Peer{Name: o.node}}, Announcer: announcer, Observe: r.AddLayer2})
 	d.SetLinks([]lb.Link{})
 	d.Post(ownership.Searched{})
 	return &testSpeaker{newSpeaker(l, in, store, bgpSessions, d, r), c, bgp, events, registry}

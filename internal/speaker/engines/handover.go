@@ -1,10 +1,11 @@
-package main
+package engines
 
 import (
 	"context"
 	"errors"
 	"time"
 
+	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
@@ -35,7 +36,7 @@ type handover struct {
 //     Layer 2 stops earlier if maxOverlap has passed since the speaker began to leave.
 //   - BFD stops when handoverTime has passed. If BFD ends before a router has read the last BGP message, the router assumes
 //     that the path is broken, and drops routes that it should keep during a restart.
-func (h handover) run(ctx context.Context, l logger, mgr manager.Runnable) error {
+func (h handover) run(ctx context.Context, l log.Logger, mgr manager.Runnable) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	handingOver, endHandover := context.WithCancel(context.WithoutCancel(ctx))

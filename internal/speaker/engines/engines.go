@@ -1,0 +1,90 @@
+package engines
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"time"
+
+	"github.com/go-kit/log"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+
+	"github.com/herald-lb/herald/internal/bfd"
+	"github.com/herald-lb/herald/internal/bgp"
+	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/responder"
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/sessions"
+)
+
+// BFDCommand is the argument that starts the speaker's program as the child process for BFD. BFD has its own process, because
+// its packets must not wait for other work of the speaker.
+const BFDCommand = "bfd"
+
+// Settings are the settings of the engines.
+type Settings struct {
+	Node lb.NodeName
+	// Host is the address of the node. It may be empty.
+	Host string
+	// Refresh is the interval at which each address is announced again. 0 turns the repetition off.
+	Refresh    time.Duration
+	FrameLimit lb.FrameLimit
+	// WatchInterval, Pings and RestartTime are described in [ownership.Config].
+	WatchInterval time.Duration
+	Pings         ownership.Pings
+	RestartTime   time.Duration
+}
+
+// Engines are the parts that send and receive on the network.
+type Engines struct {
+	// Driver decides what layer 2 announces. Add it to the manager: it stops with the manager, and leaves the gossip ring then.
+	Driver *driver.Driver
+	BGP    *bgp.Speaker
+	BFD    *bfd.Process
+	// Paths gets the changes of BFD, and passes them to BGP.
+	Paths *sessions.Paths
+
+	logger log.Logger
+	layer2 *responder.Announcer
+	// nodeStop detects whether the whole node shuts down, or only the speaker.
+	nodeStop *nodeStop
+	// leaving signals that the speaker begins to leave the gossip ring.
+	leaving wake.Signal
+}
+
+// New returns engines that pass the results of layer 2 to the reporter. "members" is nil if gossip is off.
+func New(l log.Logger, s Settings, members *gossip.Members, r *reporter.Reporter) *Engines {
+	e := &Engines{logger: l, nodeStop: &nodeStop{node: s.Node, host: s.Host}, leaving: wake.New()}
+
+	host, _ := netip.ParseAddr(s.Host) // without an address, the node's name identifies the speaker
+	e.BGP = bgp.New(l, bgp.Config{Node: s.Node, Address: host, NodeStops: e.nodeStop.hasBegun})
+	e.Paths = sessions.NewPaths(e.BGP)
+	e.BFD = bfd.NewProcess(l, []string{"/proc/self/exe", BFDCommand}, e.Paths.Changed)
+
+	claimed := func(a netip.Addr, mac net.HardwareAddr) { e.Driver.Claimed(a, mac) }
+	e.layer2 = responder.New(l, responder.Config{Refresh: s.Refresh, Limit: s.FrameLimit, Gained: r.FrameSent, Claimed: claimed})
+	machine := ownership.Config{Self: ownership.Peer{Name: s.Node}, Interval: s.WatchInterval, Pings: s.Pings, RestartTime: s.RestartTime}
+	e.Driver = driver.New(l, driver.Config{Machine: machine, Members: members, Announcer: e.layer2, Observe: r.AddLayer2})
+	return e
+}
+
+// WatchNode follows the Node, so that BGP can tell at the end whether the whole node shuts down. Call it before Run.
+func (e *Engines) WatchNode(ctx context.Context, c cache.Cache) error {
+	return kube.OnChange(ctx, c, &corev1.Node{}, e.nodeStop.nodeChanged)
+}
+
+// Leaving records that the speaker begins to leave the gossip ring.
+func (e *Engines) Leaving() { e.leaving.Notify() }
+
+// Run runs the engines and the manager until ctx ends or one of them fails, and then hands over to the other nodes.
+func (e *Engines) Run(ctx context.Context, mgr manager.Runnable) error {
+	h := handover{layer2: e.layer2.Start, bgp: e.BGP.Start, bfd: e.BFD.Start, quiet: e.layer2.Quiet, leaving: e.leaving}
+	return h.run(ctx, e.logger, mgr)
+}
