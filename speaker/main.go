@@ -31,6 +31,7 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/ring"
+	"github.com/herald-lb/herald/internal/speaker/rounds"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
 	"github.com/herald-lb/herald/internal/speaker/sessions"
 )
@@ -112,10 +113,10 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	if err != nil {
 		return nil, fmt.Errorf("set up the API client: %w", err)
 	}
-	changes := newChanges()
-	secrets := kube.NewSecrets(l, direct, o.Namespace, changes.addAll)
-	inputs := newInputs(l, o, mgr.GetClient(), secrets, links, changes)
-	if err := inputs.watch(ctx, mgr.GetCache()); err != nil {
+	changes := rounds.NewChanges()
+	secrets := kube.NewSecrets(l, direct, o.Namespace, changes.AddAll)
+	inputs := rounds.NewInputs(l, o.rounds(), mgr.GetClient(), secrets, links, changes)
+	if err := inputs.Watch(ctx, mgr.GetCache()); err != nil {
 		return nil, fmt.Errorf("watch Kubernetes: %w", err)
 	}
 	if err := e.WatchNode(ctx, mgr.GetCache()); err != nil {
@@ -128,9 +129,19 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	r.State().OnProbeRequest(func(r lb.ProbeRequest) { e.Driver.Post(ownership.Probe(r)) })
 	monitor := ring.NewMonitor(l, o.ring(), gossip, mgr.GetClient(), r)
 	herald.RegisterRing(metrics.Registry, monitor.Metrics)
-	store := servicestore.New(direct, o.LoadBalancerClass, r.ServiceAdded, changes.addService)
-	speaker := newSpeaker(l, inputs, store, bgpSessions, e.Driver, r)
-	if err := mgr.AddReadyzCheck("announcing", speaker.ready); err != nil {
+	store := servicestore.New(direct, o.LoadBalancerClass, r.ServiceAdded, changes.AddService)
+	rules := nodecheck.NewProxyRules(o.node, o.hostAddress(), links, changes.AddService)
+	host := nodecheck.NewHostReport(o.hostReport(), mgr.GetClient(), links, r.State())
+	loop := rounds.New(l, inputs, rounds.Dependencies{
+		Services:  store,
+		Rules:     rules,
+		Tolerance: nodecheck.NewPauseTolerance(o.node, o.pauseTolerance, "/sys", r),
+		Host:      host,
+		Layer2:    e.Driver,
+		Sessions:  bgpSessions,
+		Reporter:  r,
+	})
+	if err := mgr.AddReadyzCheck("announcing", loop.Ready); err != nil {
 		return nil, err
 	}
 	e.RegisterMetrics(metrics.Registry, r.Announced)
@@ -138,10 +149,10 @@ func addSpeaker(ctx context.Context, mgr ctrl.Manager, l logger, o options, even
 	herald.RegisterBGP(metrics.Registry, bgpSessions.Metrics)
 	key := ring.NewKeyUpdater(l, o.ring(), gossip, mgr.GetAPIReader())
 	proxy := nodecheck.NewProxyCheck(l, func(down bool) { e.Driver.Post(ownership.ProxyDown(down)) })
-	node := nodecheck.New(o.node, nodecheck.Dependencies{Services: store, Links: links, Layer2: e.Driver, Reporter: r, Host: speaker.host})
+	node := nodecheck.New(o.node, nodecheck.Dependencies{Services: store, Links: links, Layer2: e.Driver, Reporter: r, Host: host})
 	for _, part := range append(r.Writers(),
-		events, secrets, store, links, manager.RunnableFunc(speaker.followLinks), e.Driver, key, proxy, bgpSessions, states, contests,
-		monitor, r, speaker.services.rules, node, speaker,
+		events, secrets, store, links, manager.RunnableFunc(loop.FollowLinks), e.Driver, key, proxy, bgpSessions, states, contests,
+		monitor, r, rules, node, loop,
 	) {
 		if err := mgr.Add(part); err != nil {
 			return nil, err

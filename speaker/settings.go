@@ -7,6 +7,7 @@ import (
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/ring"
+	"github.com/herald-lb/herald/internal/speaker/rounds"
 )
 
 // This file gives each package its part of the options.
@@ -49,5 +50,15 @@ func (o *options) engines() engines.Settings {
 		WatchInterval: o.watchInterval,
 		Pings:         o.pings,
 		RestartTime:   o.restartTime,
+	}
+}
+
+func (o *options) rounds() rounds.Settings {
+	return rounds.Settings{
+		Namespace:          o.Namespace,
+		Node:               o.node,
+		IgnoreExcludeLabel: o.ignoreExcludeLabel,
+		Layer2DrainTime:    o.layer2DrainTime,
+		BGPDrainTime:       o.drainTime,
 	}
 }

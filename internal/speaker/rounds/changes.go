@@ -1,4 +1,4 @@
-package main
+package rounds
 
 import (
 	"sync"
@@ -8,8 +8,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// changes collects what changed since the last round. Several changes of one Service are merged into one entry.
-type changes struct {
+// Changes collects what changed since the last round. Several changes of one Service are merged into one entry.
+type Changes struct {
 	// pending wakes the speaker when there are new changes.
 	pending wake.Signal
 
@@ -29,10 +29,11 @@ type batch struct {
 	since time.Time
 }
 
-func newChanges() *changes { return &changes{pending: wake.New()} }
+// NewChanges returns an empty collection.
+func NewChanges() *Changes { return &Changes{pending: wake.New()} }
 
-// addService records a change of a Service or its endpoints.
-func (c *changes) addService(key lb.ServiceKey) {
+// AddService records a change of a Service or its endpoints.
+func (c *Changes) AddService(key lb.ServiceKey) {
 	c.add(func(b *batch) {
 		if b.services == nil {
 			b.services = map[lb.ServiceKey]struct{}{}
@@ -42,17 +43,17 @@ func (c *changes) addService(key lb.ServiceKey) {
 }
 
 // addServiceLater records a change of a Service after the given pause. It does not block.
-func (c *changes) addServiceLater(key lb.ServiceKey, pause time.Duration) {
-	time.AfterFunc(pause, func() { c.addService(key) })
+func (c *Changes) addServiceLater(key lb.ServiceKey, pause time.Duration) {
+	time.AfterFunc(pause, func() { c.AddService(key) })
 }
 
-// addAll records a change that can affect every decision.
-func (c *changes) addAll() { c.add(func(b *batch) { b.all = true }) }
+// AddAll records a change that can affect every decision.
+func (c *Changes) AddAll() { c.add(func(b *batch) { b.all = true }) }
 
 // addLastValid records a change of the field status.lastValid of a configuration object.
-func (c *changes) addLastValid() { c.add(func(b *batch) { b.lastValid = true }) }
+func (c *Changes) addLastValid() { c.add(func(b *batch) { b.lastValid = true }) }
 
-func (c *changes) add(change func(*batch)) {
+func (c *Changes) add(change func(*batch)) {
 	c.mu.Lock()
 	change(&c.batch)
 	if c.batch.since.IsZero() {
@@ -63,7 +64,7 @@ func (c *changes) add(change func(*batch)) {
 }
 
 // take returns what changed since the last call.
-func (c *changes) take() batch {
+func (c *Changes) take() batch {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	taken := c.batch

@@ -1,9 +1,11 @@
-package main
+package rounds
 
 import (
 	"context"
 	"slices"
+	"time"
 
+	"github.com/go-kit/log"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/config"
@@ -13,16 +15,28 @@ import (
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// inputs reads all inputs of decisions except the Services: the configuration, Nodes and links. All inputs are in memory, so reading never blocks.
-type inputs struct {
-	logger  logger
-	options options
-	cache   client.Reader
-	secrets *kube.Secrets
-	links   *link.Watcher
+// Settings are the settings that decisions depend on.
+type Settings struct {
+	Namespace string
+	Node      lb.NodeName
+	// IgnoreExcludeLabel lets the node announce even if it has the label exclude-from-external-load-balancers.
+	IgnoreExcludeLabel bool
+	// Layer2DrainTime is the time for which the previous owner of an address still serves the existing clients.
+	Layer2DrainTime time.Duration
+	// BGPDrainTime is the time for which an excluded node still advertises its BGP routes.
+	BGPDrainTime time.Duration
+}
+
+// Inputs reads all inputs of decisions except the Services: the configuration, Nodes and links. All inputs are in memory, so reading never blocks.
+type Inputs struct {
+	logger   log.Logger
+	settings Settings
+	cache    client.Reader
+	secrets  *kube.Secrets
+	links    *link.Watcher
 	// linksRead is closed when the links are known.
 	linksRead chan struct{}
-	changes   *changes
+	changes   *Changes
 	// undefined has a function for each kind that had no CRD when the speaker started. The function starts the watch of that kind.
 	undefined []func(context.Context) error
 
@@ -32,10 +46,11 @@ type inputs struct {
 	configuration *configuration
 }
 
-func newInputs(l logger, o options, cache client.Reader, secrets *kube.Secrets, links *link.Watcher, c *changes) *inputs {
-	return &inputs{
-		logger: l, options: o, cache: cache, secrets: secrets, links: links, linksRead: make(chan struct{}), changes: c,
-		drain: drain{time: o.drainTime},
+// NewInputs returns Inputs that record their changes in c. The caller starts the Secrets and the watcher of the links.
+func NewInputs(l log.Logger, s Settings, cache client.Reader, secrets *kube.Secrets, links *link.Watcher, c *Changes) *Inputs {
+	return &Inputs{
+		logger: l, settings: s, cache: cache, secrets: secrets, links: links, linksRead: make(chan struct{}), changes: c,
+		drain: drain{time: s.BGPDrainTime},
 	}
 }
 
@@ -48,20 +63,20 @@ type configuration struct {
 
 // read returns everything that decisions depend on besides the Services. The result is empty while there is no configuration. recordedPools
 // are the pool names in the annotations of the Services.
-func (in *inputs) read(ctx context.Context, recordedPools []string) (plan.View, error) {
+func (in *Inputs) read(ctx context.Context, recordedPools []string) (plan.View, error) {
 	nodes, err := in.readConfiguration(ctx, recordedPools)
 	if err != nil || in.configuration == nil {
 		return plan.View{}, err
 	}
 	view := plan.NewView(in.configuration.Config, nodes, nil) // gossip has newer reports than the ConfigurationStates
-	view.Node, view.Links = in.options.node, in.links.Links()
-	view.IgnoreExcludeLabel, view.DrainTime = in.options.ignoreExcludeLabel, in.options.layer2DrainTime
+	view.Node, view.Links = in.settings.Node, in.links.Links()
+	view.IgnoreExcludeLabel, view.DrainTime = in.settings.IgnoreExcludeLabel, in.settings.Layer2DrainTime
 	view.Draining = in.draining(view)
 	return view, nil
 }
 
 // configurationChanged parses the configuration again, and reports whether the result differs. It also returns true if it cannot tell.
-func (in *inputs) configurationChanged(ctx context.Context, recordedPools []string) bool {
+func (in *Inputs) configurationChanged(ctx context.Context, recordedPools []string) bool {
 	before := in.configuration
 	if before == nil {
 		return true
@@ -74,8 +89,8 @@ func (in *inputs) configurationChanged(ctx context.Context, recordedPools []stri
 
 // readConfiguration replaces the configuration, and returns the current nodes. The previous configuration stays in use until all Secrets of the new
 // configuration have been read.
-func (in *inputs) readConfiguration(ctx context.Context, recordedPools []string) ([]lb.Node, error) {
-	objects, err := kube.Configuration(ctx, in.cache, in.options.Namespace, in.options.node)
+func (in *Inputs) readConfiguration(ctx context.Context, recordedPools []string) ([]lb.Node, error) {
+	objects, err := kube.Configuration(ctx, in.cache, in.settings.Namespace, in.settings.Node)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package main
+package rounds
 
 import (
 	"sync"
@@ -13,10 +13,10 @@ import (
 
 func TestSeveralChangesOfAServiceAreOneEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newChanges()
+		c := NewChanges()
 		for range 3 {
-			c.addService(speakertest.Key("web"))
-			c.addService(speakertest.Key("api"))
+			c.AddService(speakertest.Key("web"))
+			c.AddService(speakertest.Key("api"))
 		}
 		<-c.pending
 		select {
@@ -35,14 +35,14 @@ func TestSeveralChangesOfAServiceAreOneEntry(t *testing.T) {
 }
 
 func TestConcurrentChangesAreNotLost(t *testing.T) {
-	c := newChanges()
+	c := NewChanges()
 	var senders sync.WaitGroup
 	for i := range 4 {
 		senders.Go(func() {
 			for j := range 250 {
-				c.addService(lb.ServiceKey{Namespace: string(rune('a' + i)), Name: string(rune('0' + j))})
+				c.AddService(lb.ServiceKey{Namespace: string(rune('a' + i)), Name: string(rune('0' + j))})
 			}
-			c.addAll()
+			c.AddAll()
 		})
 	}
 	done := make(chan struct{})

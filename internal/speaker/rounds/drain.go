@@ -1,4 +1,4 @@
-package main
+package rounds
 
 import (
 	"slices"
@@ -31,12 +31,12 @@ func (d *drain) update(excluded bool, now time.Time) (draining, begun bool) {
 
 // draining reports whether this node is being drained: it has the exclude label, but still advertises its BGP routes. When a drain begins, this
 // method sets a timer, so that the speaker decides again when the drain time is over.
-func (in *inputs) draining(view plan.View) bool {
+func (in *Inputs) draining(view plan.View) bool {
 	excluded := slices.ContainsFunc(view.Nodes, func(n lb.Node) bool { return n.Name == view.Node && view.Excludes(n) })
 	draining, begun := in.drain.update(excluded, time.Now())
 	if begun {
 		level.Info(in.logger).Log("msg", "node is excluded: draining its BGP routes", "for", in.drain.time)
-		time.AfterFunc(in.drain.time, in.changes.addAll)
+		time.AfterFunc(in.drain.time, in.changes.AddAll)
 	}
 	return draining
 }

@@ -1,4 +1,4 @@
-package main
+package rounds
 
 import (
 	"fmt"
@@ -15,7 +15,7 @@ import (
 
 func TestARapidWeightChangeIsAppliedAfterADelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, nodes := newChanges(), []lb.NodeName{"node-a"}
+		c, nodes := NewChanges(), []lb.NodeName{"node-a"}
 		d := newDecisions(c.addServiceLater, nothingMissing)
 		d.setView(plan.View{Node: "node-a", Nodes: []lb.Node{{Name: "node-a"}}, Config: lb.Config{
 			Pools: []lb.Pool{{Name: "blue", Ranges: []lb.Range{{First: netip.MustParseAddr("192.0.2.0"), Last: netip.MustParseAddr("192.0.2.255")}}}},

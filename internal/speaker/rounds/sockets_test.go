@@ -1,4 +1,4 @@
-package main
+package rounds
 
 import (
 	"context"
@@ -9,11 +9,14 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
+	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/ring"
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
 )
 
@@ -47,4 +50,9 @@ func TestANodeThatCannotAnswerOnALinkLeavesItToOthers(t *testing.T) {
 	if len(events) != 1 || events[0] != want {
 		t.Errorf("events %q, want %q", events, want)
 	}
+}
+
+// recordIn gives the speaker a reporter that appends its events about node problems to the given list.
+func (s *testSpeaker) recordIn(events *speakertest.NodeEvents) {
+	s.reporter = reporter.New(s.logger, reporter.Settings{Namespace: "metallb-system", Node: "node-a"}, speakertest.NewCluster(interceptor.Funcs{}), events, prometheus.NewRegistry(), ring.HasSpeaker(nil))
 }

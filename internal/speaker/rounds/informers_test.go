@@ -1,4 +1,4 @@
-package main
+package rounds
 
 import (
 	"context"
@@ -25,7 +25,7 @@ func pool(change func(*v1beta1.IPAddressPool)) *v1beta1.IPAddressPool {
 }
 
 func TestChangesInKubernetesStartDecisions(t *testing.T) {
-	in := &inputs{changes: newChanges()}
+	in := &Inputs{changes: NewChanges()}
 	same := speakertest.Node(func(*corev1.Node) {})
 	blue := pool(func(*v1beta1.IPAddressPool) {})
 	for name, tc := range map[string]struct {
@@ -85,8 +85,8 @@ func (idleInformer) AddEventHandler(toolscache.ResourceEventHandler) (toolscache
 func TestTheSpeakerWaitsForMissingCRDs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		in := &inputs{logger: log.NewNopLogger()}
-		if err := in.watch(t.Context(), cacheWithoutCRDs{until: start.Add(time.Hour)}); err != nil {
+		in := &Inputs{logger: log.NewNopLogger()}
+		if err := in.Watch(t.Context(), cacheWithoutCRDs{until: start.Add(time.Hour)}); err != nil {
 			t.Fatal(err)
 		}
 		if err := in.awaitCRDs(t.Context()); err != nil {
@@ -108,5 +108,5 @@ func TestTheHeartbeatOfANodeWithAnAddressIsIgnored(t *testing.T) {
 			t.Errorf("panic: %v", r)
 		}
 	}()
-	new(inputs).nodeChanged(before, after) // inputs.changes is nil, so recording a change panics too
+	new(Inputs).nodeChanged(before, after) // inputs.changes is nil, so recording a change panics too
 }

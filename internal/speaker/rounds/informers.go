@@ -1,4 +1,4 @@
-package main
+package rounds
 
 import (
 	"context"
@@ -16,9 +16,9 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 )
 
-// watch registers handlers for the Nodes and the configuration. If the CRD of a kind is not installed yet,
+// Watch registers handlers for the Nodes and the configuration. If the CRD of a kind is not installed yet,
 // awaitCRDs registers the handler later.
-func (in *inputs) watch(ctx context.Context, c cache.Cache) error {
+func (in *Inputs) Watch(ctx context.Context, c cache.Cache) error {
 	for kind, changed := range map[client.Object]func(before, after client.Object){
 		&corev1.Node{}:              in.nodeChanged,
 		&v1beta1.IPAddressPool{}:    in.configChanged,
@@ -44,12 +44,12 @@ func (in *inputs) watch(ctx context.Context, c cache.Cache) error {
 	return nil
 }
 
-func (in *inputs) reportMissingCRD(err error) {
+func (in *Inputs) reportMissingCRD(err error) {
 	level.Error(in.logger).Log("msg", "nothing is announced: a CRD is missing", "error", err)
 }
 
 // awaitCRDs returns when all kinds are watched. The speaker needs all kinds to make a decision.
-func (in *inputs) awaitCRDs(ctx context.Context) error {
+func (in *Inputs) awaitCRDs(ctx context.Context) error {
 	for _, watch := range in.undefined {
 		if err := watch(ctx); err != nil {
 			return err
@@ -59,17 +59,17 @@ func (in *inputs) awaitCRDs(ctx context.Context) error {
 }
 
 // nodeChanged ignores heartbeats.
-func (in *inputs) nodeChanged(before, after client.Object) {
+func (in *Inputs) nodeChanged(before, after client.Object) {
 	if before != nil && after != nil && reflect.DeepEqual(kube.Node(before.(*corev1.Node)), kube.Node(after.(*corev1.Node))) {
 		return
 	}
-	in.changes.addAll()
+	in.changes.AddAll()
 }
 
 // configChanged ignores changes of the status, except for those that the configuration depends on.
-func (in *inputs) configChanged(before, after client.Object) {
+func (in *Inputs) configChanged(before, after client.Object) {
 	if config.Edited(before, after) {
-		in.changes.addAll()
+		in.changes.AddAll()
 	} else if config.Changed(before, after) {
 		in.changes.addLastValid()
 	}

@@ -1,9 +1,10 @@
-package main
+package rounds
 
 import (
 	"cmp"
 	"context"
 	"errors"
+	"net/netip"
 	"strings"
 	"sync"
 	"testing"
@@ -31,6 +32,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process/metrics"
+	"github.com/herald-lb/herald/internal/speaker/nodecheck"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/ring"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
@@ -42,32 +44,42 @@ import (
 // itself: Start is not called.
 func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Object) *testSpeaker {
 	t.Helper()
-	mgr := speakertest.NewCluster(funcs, objects...)
-	l, c := log.NewNopLogger(), mgr.API
-	o := options{node: "node-a"}
-	o.Namespace = "metallb-system"
-	bgp, events, changes, announcer := &speakertest.BGP{}, speakertest.Events{}, newChanges(), responder.New(l, responder.Config{})
-	registry := prometheus.NewRegistry()
-	r := reporter.New(l, o.reporter(), mgr, events, registry, ring.HasSpeaker(nil))
-	in := newInputs(l, o, c, kube.NewSecrets(l, c, o.Namespace, changes.addAll), link.New(l, nil), changes)
-	store := servicestore.New(c, "", r.ServiceAdded, changes.addService)
-	bgpSessions := sessions.New(l, sessions.Settings{Namespace: o.Namespace, Node: o.node}, sessions.Dependencies{
-		BGP: bgp, BFD: &speakertest.BFD{}, Paths: sessions.NewPaths(bgp), Cache: c, Events: events, States: kube.NewBGPSessionStates(l, mgr, r.Guard(), o.Namespace, "", o.node),
+	const namespace, node = "metallb-system", "node-a"
+	l := log.NewNopLogger()
+	c := speakertest.NewCluster(funcs, objects...)
+	s := &testSpeaker{api: c.API, bgp: &speakertest.BGP{}, events: speakertest.Events{}, registry: prometheus.NewRegistry()}
+	r := reporter.New(l, reporter.Settings{Namespace: namespace, Node: node}, c, s.events, s.registry, ring.HasSpeaker(nil))
+	layer2 := driver.New(l, driver.Config{
+		Machine: ownership.Config{Self: ownership.Peer{Name: node}}, Announcer: responder.New(l, responder.Config{}), Observe: r.AddLayer2,
 	})
-	d := driver.New(l, driver.Config{Machine: ownership.Config{Self: ownership.Peer{Name: o.node}}, Announcer: announcer, Observe: r.AddLayer2})
-	d.SetLinks([]lb.Link{})
-	d.Post(ownership.Searched{})
-	return &testSpeaker{newSpeaker(l, in, store, bgpSessions, d, r), c, bgp, events, registry}
+	layer2.SetLinks([]lb.Link{})
+	layer2.Post(ownership.Searched{})
+	changes := NewChanges()
+	links := link.New(l, nil)
+	in := NewInputs(l, Settings{Namespace: namespace, Node: node}, c.API, kube.NewSecrets(l, c.API, namespace, changes.AddAll), links, changes)
+	s.Loop = New(l, in, Dependencies{
+		Services:  servicestore.New(c.API, "", r.ServiceAdded, changes.AddService),
+		Rules:     nodecheck.NewProxyRules(node, netip.Addr{}, links, changes.AddService),
+		Tolerance: nodecheck.NewPauseTolerance(node, nil, "/sys", r),
+		Host:      nodecheck.NewHostReport(nodecheck.HostSettings{Node: node}, c.API, links, r.State()),
+		Layer2:    layer2,
+		Sessions: sessions.New(l, sessions.Settings{Namespace: namespace, Node: node}, sessions.Dependencies{
+			BGP: s.bgp, BFD: &speakertest.BFD{}, Paths: sessions.NewPaths(s.bgp),
+			Cache: c.API, Events: s.events, States: kube.NewBGPSessionStates(l, c, r.Guard(), namespace, "", node),
+		}),
+		Reporter: r,
+	})
+	return s
 }
 
 // testSpeaker is a speaker with its fakes.
 type testSpeaker struct {
-	*speaker
+	*Loop
 	api    client.WithWatch
 	bgp    *speakertest.BGP
 	events speakertest.Events
 	// registry has the metrics that count the processed updates.
-	registry prometheus.Gatherer
+	registry *prometheus.Registry
 }
 
 // mustRound marks the given Services as changed and runs a round. If no Service is given, it marks everything as changed.
@@ -77,10 +89,10 @@ func (s *testSpeaker) mustRound(t *testing.T, services ...string) {
 		t.Fatal(err)
 	}
 	for _, name := range services {
-		s.inputs.changes.addService(speakertest.Key(name))
+		s.inputs.changes.AddService(speakertest.Key(name))
 	}
 	if len(services) == 0 {
-		s.inputs.changes.addAll()
+		s.inputs.changes.AddAll()
 	}
 	<-s.inputs.changes.pending
 	if err := s.round(t.Context()); err != nil {
@@ -174,7 +186,7 @@ func TestAFullRoundIncludesEarlierServiceChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.mustRound(t, "late", "pending")
-	s.inputs.changes.addAll()
+	s.inputs.changes.AddAll()
 	s.mustRound(t, "dark")
 	if diff := gocmp.Diff(map[string]lb.Reason{"web": lb.AnnounceFailed, "dark": lb.AnnounceFailed, "late": lb.AnnounceFailed}, s.reasons()); diff != "" {
 		t.Errorf("verdicts (-want +got):\n%s", diff)
@@ -182,7 +194,7 @@ func TestAFullRoundIncludesEarlierServiceChanges(t *testing.T) {
 	if err := s.api.Delete(t.Context(), speakertest.Service("late")); err != nil {
 		t.Fatal(err)
 	}
-	s.inputs.changes.addAll()
+	s.inputs.changes.AddAll()
 	s.mustRound(t, "late")
 	if diff := gocmp.Diff(map[string]lb.Reason{"web": lb.AnnounceFailed, "dark": lb.AnnounceFailed}, s.reasons()); diff != "" {
 		t.Errorf("verdicts after a Service was deleted (-want +got):\n%s", diff)
@@ -193,7 +205,7 @@ func TestServicesOfOtherClassesAreIgnored(t *testing.T) {
 	classed := speakertest.Service("classed", "192.0.2.3")
 	classed.Spec.LoadBalancerClass = new("metallb.io/metallb")
 	s := newTestSpeaker(t, interceptor.Funcs{}, append(ordinary(), classed, speakertest.Endpoints("classed"))...)
-	s.services.store = servicestore.New(s.api, "metallb.io/metallb", s.reporter.ServiceAdded, s.inputs.changes.addService)
+	s.services.store = servicestore.New(s.api, "metallb.io/metallb", s.reporter.ServiceAdded, s.inputs.changes.AddService)
 	s.mustRound(t)
 	s.mustRound(t, "web")
 	if diff := gocmp.Diff(map[string]lb.Reason{"classed": lb.AnnounceFailed}, s.reasons()); diff != "" {
@@ -206,7 +218,7 @@ func TestTheExcludeLabelCanBeIgnored(t *testing.T) {
 	objects[0].SetLabels(map[string]string{corev1.LabelNodeExcludeBalancers: ""})
 	for ignored, want := range map[bool]lb.Reason{false: lb.NotOwner, true: lb.AnnounceFailed} {
 		s := newTestSpeaker(t, interceptor.Funcs{}, objects...)
-		s.inputs.options.ignoreExcludeLabel = ignored
+		s.inputs.settings.IgnoreExcludeLabel = ignored
 		s.mustRound(t)
 		if got := s.reasons()["web"]; got != want {
 			t.Errorf("ignored %v: %s, want %s", ignored, got, want)
@@ -265,11 +277,11 @@ func TestConfigurationProblemsAreRecordedOnTheirObjects(t *testing.T) {
 
 func TestASpeakerIsReadyOnceItsFirstPlanIsInPlace(t *testing.T) {
 	s := newTestSpeaker(t, interceptor.Funcs{}, ordinary()...)
-	if err := s.ready(nil); err == nil || err.Error() != "the speaker does not announce yet" {
+	if err := s.Ready(nil); err == nil || err.Error() != "the speaker does not announce yet" {
 		t.Errorf("ready before the first round: %v", err)
 	}
 	s.mustRound(t)
-	if err := s.ready(nil); err == nil {
+	if err := s.Ready(nil); err == nil {
 		t.Error("ready after the first round, though no socket is open")
 	}
 }
@@ -290,15 +302,15 @@ func TestASpeakerIsReadyAfterTheFirstAttemptToOpenItsSessions(t *testing.T) {
 	}
 	up, refused := lb.SessionState{Status: lb.Established}, lb.SessionState{Status: lb.Active, DownReason: lb.ConnectionRefused}
 	s.bgp.SetStates([]lb.SessionState{up, {Status: lb.OpenSent, DownReason: lb.Connecting}})
-	if err := s.ready(nil); err == nil {
+	if err := s.Ready(nil); err == nil {
 		t.Error("ready while a session is being opened")
 	}
 	s.bgp.SetStates([]lb.SessionState{up, refused})
-	if err := s.ready(nil); err != nil {
+	if err := s.Ready(nil); err != nil {
 		t.Errorf("not ready because of a router that refuses the session: %v", err)
 	}
 	s.inputs.secrets.Get([]string{"password"})
-	if err := s.ready(nil); err == nil {
+	if err := s.Ready(nil); err == nil {
 		t.Error("ready while the password of a session cannot be read")
 	}
 }
@@ -327,7 +339,7 @@ func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 				secrets := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
 				secrets.Get([]string{"tor"})
 				go func() { _ = secrets.Start(ctx) }()
-				s := &speaker{started: start, inputs: &inputs{secrets: secrets}, sessions: sessions.New(nil, sessions.Settings{}, sessions.Dependencies{BGP: &speakertest.BGP{}})}
+				s := &Loop{started: start, inputs: &Inputs{secrets: secrets}, sessions: sessions.New(nil, sessions.Settings{}, sessions.Dependencies{BGP: &speakertest.BGP{}})}
 				for s.sessionsReady() != nil && time.Since(start) < time.Hour {
 					time.Sleep(time.Second)
 				}
@@ -347,7 +359,7 @@ func TestARoundReturnsTheReadError(t *testing.T) {
 		return c.List(ctx, list, opts...)
 	}}
 	s := newTestSpeaker(t, refuse, ordinary()[:5]...)
-	s.inputs.changes.addAll()
+	s.inputs.changes.AddAll()
 	if err := s.round(t.Context()); err == nil || err.Error() != "list objects of kind Node: no" {
 		t.Errorf("error %v, want the error from listing the Nodes", err)
 	}
@@ -368,9 +380,4 @@ func TestSharedAddressesAreAnnouncedOnceAndCountedForEachService(t *testing.T) {
 	if stats := s.layer2.Announcer.Stats(); len(stats.Addresses) != 1 {
 		t.Errorf("the announcer has %v, want exactly one address", stats.Addresses)
 	}
-}
-
-// recordIn gives the speaker a reporter that appends its events about node problems to the given list.
-func (s *testSpeaker) recordIn(events *speakertest.NodeEvents) {
-	s.reporter = reporter.New(s.logger, s.inputs.options.reporter(), speakertest.NewCluster(interceptor.Funcs{}), events, prometheus.NewRegistry(), ring.HasSpeaker(nil))
 }

@@ -1,0 +1,158 @@
+package rounds
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-kit/log"
+	"github.com/go-kit/log/level"
+	"golang.org/x/time/rate"
+
+	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/speaker/nodecheck"
+	"github.com/herald-lb/herald/internal/speaker/reporter"
+	"github.com/herald-lb/herald/internal/speaker/servicestore"
+	"github.com/herald-lb/herald/internal/speaker/sessions"
+)
+
+// Loop reads what has changed in Kubernetes, and decides about BGP. In each round, [Inputs] and [services] read, [decisions] decides, and
+// the reporter reports in the background. Layer 2 gets the same changes, and decides in its own goroutine: see [ownership.Machine]. The goroutine of
+// Start never waits for the API server, the network or the kernel.
+type Loop struct {
+	logger    log.Logger
+	inputs    *Inputs
+	services  services
+	decisions *decisions
+	sessions  *sessions.Sessions
+	layer2    *driver.Driver
+	tolerance *nodecheck.PauseTolerance
+	reporter  *reporter.Reporter
+	host      *nodecheck.HostReport
+	started   time.Time
+	// opening is the time when the speaker became able to open its BGP sessions. For that, it needs a plan and permission to read the passwords.
+	opening atomic.Pointer[time.Time]
+}
+
+// Dependencies are the parts of the speaker that a round reads from, or passes its results to. The caller starts them.
+type Dependencies struct {
+	Services  *servicestore.Store
+	Rules     *nodecheck.ProxyRules
+	Tolerance *nodecheck.PauseTolerance
+	Host      *nodecheck.HostReport
+	Layer2    *driver.Driver
+	Sessions  *sessions.Sessions
+	Reporter  *reporter.Reporter
+}
+
+// New returns a Loop. Run both [Loop.Start] and [Loop.FollowLinks].
+func New(l log.Logger, in *Inputs, d Dependencies) *Loop {
+	return &Loop{
+		logger:    l,
+		inputs:    in,
+		services:  services{store: d.Services, rules: d.Rules},
+		decisions: newDecisions(in.changes.addServiceLater, d.Rules.IsMissing),
+		sessions:  d.Sessions,
+		layer2:    d.Layer2,
+		tolerance: d.Tolerance,
+		reporter:  d.Reporter,
+		host:      d.Host,
+		started:   time.Now(),
+	}
+}
+
+// Start runs rounds until ctx ends.
+func (l *Loop) Start(ctx context.Context) error {
+	if err := l.inputs.awaitCRDs(ctx); err != nil && ctx.Err() == nil {
+		return fmt.Errorf("watch Kubernetes: %w", err)
+	}
+	l.services.store.AwaitLists(ctx)
+	for _, known := range []<-chan struct{}{l.inputs.linksRead, l.layer2.Searched()} {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-known:
+		}
+	}
+	if ctx.Err() != nil { // the store may be incomplete
+		return nil
+	}
+	l.inputs.changes.AddAll()
+	for pace := rate.NewLimiter(rate.Inf, roundBurst); ; _ = pace.Wait(ctx) { // it fails only when ctx ends
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-l.inputs.changes.pending:
+		}
+		if err := l.round(ctx); err != nil && ctx.Err() == nil {
+			level.Error(l.logger).Log("msg", "cannot read cluster state", "error", err, "retry", roundRetry)
+			time.AfterFunc(roundRetry, l.inputs.changes.AddAll)
+		}
+		pace.SetLimit(rate.Every(min(time.Duration(1+len(l.services.known))*pausePerService, longestRoundPause)))
+	}
+}
+
+// A round copies the lists of all routes and addresses. While changes keep coming, rounds therefore get rarer with the number of Services, and
+// each handles more changes. The first roundBurst rounds do not wait.
+const roundBurst, pausePerService, longestRoundPause = 5, 50 * time.Microsecond, 200 * time.Millisecond
+
+// roundRetry is the pause after a round that could not read its inputs.
+const roundRetry = time.Second
+
+func (l *Loop) round(ctx context.Context) (err error) {
+	changed := l.inputs.changes.take()
+	if changed.lastValid && !changed.all {
+		changed.all = l.inputs.configurationChanged(ctx, l.services.pools())
+	}
+	services, first := l.services.read(changed)
+	var events []ownership.Event
+	for key, svc := range services {
+		if _, named := changed.services[key]; named || first {
+			events = append(events, ownership.Service{Key: key, ServiceEndpoints: svc, Pending: l.services.rules.IsMissing(key)})
+		}
+	}
+	if changed.all {
+		events, err = l.readView(ctx, events)
+	}
+	l.reporter.Processed(max(1, len(services)), err)
+	l.layer2.Post(events...)
+	if err != nil || l.decisions.planner == nil { // the Secrets of the first configuration may still be being read; the next round follows
+		return err
+	}
+	verdicts := l.decisions.decide(services)
+	if len(verdicts) > 0 || changed.all {
+		l.sessions.Set(l.decisions.routes.Sessions(l.decisions.planner.Peers()), l.inputs.links.Links())
+	}
+	l.reporter.AddBGP(verdicts, changed.all)
+	return nil
+}
+
+// readView reads the configuration and the Nodes, and appends the event for layer 2.
+func (l *Loop) readView(ctx context.Context, events []ownership.Event) ([]ownership.Event, error) {
+	view, err := l.inputs.read(ctx, l.services.pools())
+	c := l.inputs.configuration
+	if err != nil || c == nil {
+		return events, err
+	}
+	l.host.Update(ctx)
+	l.reporter.ReportProblems(c.objects, c.problems)
+	l.sessions.SetProblems(c.objects, c.problems)
+	l.decisions.setView(view)
+	return append(events, ownership.Cluster{View: view, Tolerance: l.tolerance.Update(view.Nodes, view.Links)}), nil
+}
+
+// FollowLinks passes on each change of the links until ctx ends. Layer 2 must not wait for a round.
+func (l *Loop) FollowLinks(ctx context.Context) error {
+	for read := sync.OnceFunc(func() { close(l.inputs.linksRead) }); ; read() {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-l.inputs.links.Changed():
+		}
+		l.layer2.SetLinks(l.inputs.links.Links())
+		l.inputs.changes.AddAll()
+	}
+}
