@@ -108,7 +108,10 @@ func parseOptions(args []string) (options, error) {
 	}
 	watches := false
 	fs.Visit(func(f *flag.Flag) { watches = watches || f.Name == "l2-watch-interval" })
-	if _, err := os.Stat(memberlistFile); o.gossip.wan || o.pings == ownership.Nobody || err == nil && !watches { // WAN or custom gossip settings suggest a slow network
+	_, err = os.Stat(memberlistFile)
+	hasCustomGossip := err == nil
+	seemsSlow := o.gossip.wan || hasCustomGossip && !watches // such settings suggest a slow network
+	if seemsSlow || o.pings == ownership.Nobody {
 		o.watchInterval = 0
 	}
 	return o, errors.Join(o.check(), o.Complete())
@@ -128,14 +131,16 @@ func (o *options) setRefreshSeconds(text string) error {
 
 func (o *options) setPings(text string) error {
 	pings, known := map[string]ownership.Pings{"all": ownership.NodesAndHosts, "nodes": ownership.OnlyNodes, "none": ownership.Nobody}[text]
-	if o.pings = pings; !known {
+	if !known {
 		return errors.New("want all, nodes or none")
 	}
+	o.pings = pings
 	return nil
 }
 
 func (o *options) setPauseTolerance(text string) error {
-	if o.pauseTolerance = nil; text == "auto" {
+	if text == "auto" {
+		o.pauseTolerance = nil
 		return nil
 	}
 	tolerance, err := ownership.ParseTolerance(text)

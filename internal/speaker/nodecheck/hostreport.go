@@ -48,20 +48,25 @@ func (h *HostReport) refresh(ctx context.Context) { h.report(ctx, true) }
 func (h *HostReport) report(ctx context.Context, askAgain bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	var node corev1.Node
-	if h.links.Ready() && h.nodes.Get(ctx, client.ObjectKey{Name: string(h.settings.Node)}, &node) == nil {
-		links := h.links.Links()
-		h.proxy.learn(ctx, links, askAgain)
-		host := describeHost(h.settings, links, kube.Node(&node), h.proxy.inUse(links))
-		h.state.UpdateNode(func(n *report.Node) { n.Host = &host })
+	if !h.links.Ready() {
+		return
 	}
+	var node corev1.Node
+	if err := h.nodes.Get(ctx, client.ObjectKey{Name: string(h.settings.Node)}, &node); err != nil {
+		return
+	}
+	links := h.links.Links()
+	h.proxy.learn(ctx, links, askAgain)
+	host := describeHost(h.settings, links, kube.Node(&node), h.proxy.inUse(links))
+	h.state.UpdateNode(func(n *report.Node) { n.Host = &host })
 }
 
 // describeHost counts a link without a carrier, too: the restart of a switch is no change of the network.
 func describeHost(s HostSettings, links []lb.Link, node lb.Node, usesIPVS bool) lb.Host {
 	gossip := uint16(s.GossipPort)
 	h := lb.Host{Ports: []lb.Port{{Protocol: "TCP", Number: gossip}, {Protocol: "UDP", Number: gossip}}, Translated: slices.Clone(node.ExternalAddresses)}
-	if h.IgnoresExcludeLabel = s.IgnoreExcludeLabel; s.MetricsPort != 0 {
+	h.IgnoresExcludeLabel = s.IgnoreExcludeLabel
+	if s.MetricsPort != 0 {
 		h.Ports = append(h.Ports, lb.Port{Protocol: "TCP", Number: uint16(s.MetricsPort)})
 	}
 	h.KubeRouter = holdsServices(links, kubeRouterLink)
@@ -76,7 +81,8 @@ func describeHost(s HostSettings, links []lb.Link, node lb.Node, usesIPVS bool) 
 		}
 		for _, p := range l.Preferred {
 			n := lb.Network{Link: l.Name, Addr: p.Masked()}
-			if !p.IsSingleIP() && (l.Usable(p.Addr()) || l.UnusableReason == lb.NoCarrier) && !slices.Contains(h.Networks, n) {
+			usableWithCarrier := l.Usable(p.Addr()) || l.UnusableReason == lb.NoCarrier
+			if !p.IsSingleIP() && usableWithCarrier && !slices.Contains(h.Networks, n) {
 				h.Networks = append(h.Networks, n)
 			}
 		}

@@ -188,8 +188,9 @@ func answeredTwice(h serviceAddress, links []lb.Link) []nodeProblem {
 // may arrive on any link.
 func (s nodeSettings) dropsRouted(addr netip.Addr, l lb.Link) bool {
 	inNetwork := func(p netip.Prefix) bool { return p.Masked().Contains(addr) }
-	return addr.Is4() && s.links[l.Name].rpFilter == 1 && slices.ContainsFunc(l.Addrs, inNetwork) &&
-		len(s.defaultRoutes) > 0 && !slices.Contains(s.defaultRoutes, l.Name)
+	isStrict := addr.Is4() && s.links[l.Name].rpFilter == 1
+	repliesOnOtherLink := len(s.defaultRoutes) > 0 && !slices.Contains(s.defaultRoutes, l.Name)
+	return isStrict && repliesOnOtherLink && slices.ContainsFunc(l.Addrs, inNetwork)
 }
 
 // notAnswering returns the problems of links on which the speaker cannot answer requests.
@@ -208,7 +209,9 @@ func notAnswering(errors []string) []nodeProblem {
 func (s nodeSettings) notForwarding(addresses []serviceAddress) (settings []string) {
 	for _, h := range addresses {
 		for _, name := range h.links {
-			if l, known := s.links[name]; known && (h.addr.Is4() && !l.forwarding || h.addr.Is6() && !s.forwarding6) {
+			l, known := s.links[name]
+			isOff := h.addr.Is4() && !l.forwarding || h.addr.Is6() && !s.forwarding6
+			if known && isOff {
 				settings = append(settings, lb.ForwardingSetting(name, h.addr))
 			}
 		}

@@ -59,12 +59,21 @@ func (p *ProxyCheck) Start(ctx context.Context) error {
 
 // record records the result of a check: an HTTP status, [refused], or 0 for no answer.
 func (p *ProxyCheck) record(status int) {
-	if p.refusals++; status != refused {
+	if status == refused {
+		p.refusals++
+	} else {
 		p.refusals = 0
 	}
-	p.answered = status > 0 || p.answered && p.refusals < proxyRefusals
-	if p.failures++; status == http.StatusOK {
+	switch {
+	case status > 0:
+		p.answered = true
+	case p.refusals >= proxyRefusals:
+		p.answered = false
+	}
+	if status == http.StatusOK {
 		p.failures = 0
+	} else {
+		p.failures++
 	}
 }
 
@@ -86,7 +95,8 @@ func askFirstListener(ctx context.Context, servers []string) (status int) {
 
 // askProxy asks /livez, because /healthz also fails while the Node is being deleted. Some replacements of kube-proxy have only /healthz.
 func askProxy(ctx context.Context, server string) (status int) {
-	if status = askHealth(ctx, server+"/livez"); status == http.StatusNotFound {
+	status = askHealth(ctx, server+"/livez")
+	if status == http.StatusNotFound {
 		return askHealth(ctx, server+"/healthz")
 	}
 	return status

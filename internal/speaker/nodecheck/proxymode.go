@@ -44,9 +44,11 @@ func (p *proxyMode) inUse(links []lb.Link) bool {
 func (p *proxyMode) learn(ctx context.Context, links []lb.Link, again bool) {
 	switch {
 	case !holdsServices(links, ipvsLink):
-		p.asked, p.last = false, ""
+		p.asked = false
+		p.last = ""
 	case again || !p.asked:
-		p.asked, p.last = true, cmp.Or(askProxyMode(ctx, p.url), p.last)
+		p.asked = true
+		p.last = cmp.Or(askProxyMode(ctx, p.url), p.last)
 	}
 }
 

@@ -119,7 +119,11 @@ func (r *ProxyRules) Start(ctx context.Context) error {
 			return nil
 		case <-r.added:
 		}
-		for r.askAll(ctx) && wake.Pause(ctx, rulesInterval) {
+		for {
+			stillMissing := r.askAll(ctx)
+			if !stillMissing || !wake.Pause(ctx, rulesInterval) {
+				break
+			}
 		}
 	}
 }

@@ -35,9 +35,13 @@ func NewPauseTolerance(node lb.NodeName, flag *time.Duration, sys string, r *rep
 	card, driver := link.Paravirtual(sys)
 	switch {
 	case flag != nil:
-		p.fallback, p.origin, p.fixed = *flag, "set by --l2-pause-tolerance", true
+		p.fallback = *flag
+		p.origin = "set by --l2-pause-tolerance"
+		p.fixed = true
 	case card != "":
-		p.fallback, p.origin, p.fixed = ownership.VirtualTolerance, fmt.Sprintf("%s is a paravirtual interface (%s)", card, driver), true
+		p.fallback = ownership.VirtualTolerance
+		p.origin = fmt.Sprintf("%s is a paravirtual interface (%s)", card, driver)
+		p.fixed = true
 	}
 	return p
 }

@@ -59,6 +59,14 @@ type takeover struct {
 	after time.Duration
 }
 
+// isSameMove reports whether two takeovers differ only in their addresses, so that one event can describe both.
+func (t takeover) isSameMove(other takeover) bool {
+	return *t.service == *other.service && t.from == other.from && t.reason == other.reason
+}
+
+// isFailover reports whether the previous owner has lost the address, and this node draws all its clients at once.
+func isFailover(t ownership.Takeover) bool { return t.Burst && t.Reason != "" }
+
 func newDurations(r prometheus.Registerer, tookOver func(takeover)) *durations {
 	var reasons []string
 	for _, reason := range lossReasons {
@@ -82,13 +90,17 @@ func (d *durations) serviceAdded(svc *corev1.Service, now time.Time) {
 	d.created[kube.Key(svc)] = creation{at: kube.Created(svc, now)}
 }
 
-// isFirst reports whether an announcement is the first of a new Service, and when the Service was created. The caller holds the lock.
-func (d *durations) isFirst(key lb.ServiceKey, now time.Time) (created time.Time, first bool) {
-	c, known := d.created[key]
-	if known && c.announced.IsZero() {
+// markAnnounced records the time of the first announcement of a new Service. The caller holds the lock.
+func (d *durations) markAnnounced(key lb.ServiceKey, now time.Time) {
+	if c, known := d.created[key]; known && c.announced.IsZero() {
 		c.announced = now
 		d.created[key] = c
 	}
+}
+
+// isFirst reports whether a marked announcement is the first of a new Service, and when the Service was created. The caller holds the lock.
+func (d *durations) isFirst(key lb.ServiceKey, now time.Time) (created time.Time, first bool) {
+	c, known := d.created[key]
 	return c.at, known && now.Sub(c.announced) < bothProtocols
 }
 
@@ -100,6 +112,7 @@ func (d *durations) bgpChanged(changes []BGPChange) {
 		if !c.Now.Advertises() || c.Before.Advertises() {
 			continue
 		}
+		d.markAnnounced(c.Key, time.Now())
 		if created, first := d.isFirst(c.Key, time.Now()); first {
 			d.metrics.FirstAnnouncement(bgpProtocol).Observe(time.Since(created).Seconds())
 		}
@@ -115,12 +128,13 @@ func (d *durations) layer2Changed(r driver.Result) (quiet []takeover) {
 	}
 	for _, t := range r.Takeovers {
 		reported := takeover{ServiceReference(t.Service), []netip.Addr{t.Address}, t.From, t.Reason, 0}
-		switch last := len(quiet) - 1; {
-		case t.Burst && t.Reason != "" && t.Gained:
+		last := len(quiet) - 1
+		switch {
+		case isFailover(t) && t.Gained:
 			d.unsent[t.Address] = measurement{d.metrics.Failover(string(t.Reason)), r.Zero.Add(t.Since), reported}
-		case t.Burst && t.Reason != "":
+		case isFailover(t):
 			d.unsent[t.Address] = measurement{duration: d.metrics.Failover(string(t.Reason)), since: r.Zero.Add(t.Since)}
-		case last >= 0 && *quiet[last].service == *reported.service && quiet[last].from == t.From && quiet[last].reason == t.Reason:
+		case last >= 0 && quiet[last].isSameMove(reported):
 			quiet[last].addresses = append(quiet[last].addresses, t.Address)
 		default:
 			quiet = append(quiet, reported)
@@ -142,6 +156,7 @@ func (d *durations) verdictChanged(v ownership.Verdict) {
 	if len(v.Now.Owners) == 0 || len(v.Before.Owners) > 0 {
 		return
 	}
+	d.markAnnounced(v.Key, time.Now())
 	if created, first := d.isFirst(v.Key, time.Now()); first {
 		for _, a := range now {
 			d.unsent[a] = measurement{duration: d.metrics.FirstAnnouncement(layer2Protocol), since: created}

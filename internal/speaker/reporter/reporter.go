@@ -178,11 +178,12 @@ func (r *Reporter) AddLayer2(result driver.Result) {
 		})
 	}
 	for _, t := range result.Takeovers {
-		if t.Burst && t.Reason != "" {
+		if isFailover(t) {
 			r.failedOver.Add(1)
 		}
 	}
-	r.add(results{layer2: slices.Clone(result.Verdicts), moves: r.durations.layer2Changed(result), status: result.Status})
+	moves := r.durations.layer2Changed(result)
+	r.add(results{layer2: slices.Clone(result.Verdicts), moves: moves, status: result.Status})
 	if result.Status != nil && result.Status.Started {
 		r.layer2Started.Store(true)
 	}
@@ -198,7 +199,11 @@ func (r *Reporter) add(result results) {
 
 // failoverPause lets a failover have the CPUs and the API server first. Its gratuitous frames and the removal of dead pods end an outage, while
 // status objects and events only describe it. The pause grows with the number of moved Services.
-const failoverPause, pausePerMove, longestFailoverPause = 300 * time.Millisecond, time.Millisecond, 2 * time.Second
+const (
+	failoverPause        = 300 * time.Millisecond
+	pausePerMove         = time.Millisecond
+	longestFailoverPause = 2 * time.Second
+)
 
 // Start reports the results in their order, until ctx ends.
 func (r *Reporter) Start(ctx context.Context) error {
@@ -208,7 +213,8 @@ func (r *Reporter) Start(ctx context.Context) error {
 			return nil
 		case <-r.added:
 		}
-		if moved := r.failedOver.Swap(0); moved > 0 {
+		moved := r.failedOver.Swap(0)
+		if moved > 0 {
 			wake.Pause(ctx, min(failoverPause+time.Duration(moved)*pausePerMove, longestFailoverPause))
 		}
 		r.ReportPending(ctx)

@@ -90,7 +90,8 @@ func (k *KeyUpdater) readSecret(ctx context.Context) {
 }
 
 func (k *KeyUpdater) use() {
-	if k.members.SetSecretKey(k.key) {
+	changed := k.members.SetSecretKey(k.key)
+	if changed {
 		level.Info(k.logger).Log("msg", "gossip key changed; the old key is accepted until no speaker uses it")
 	}
 }

@@ -34,9 +34,13 @@ func replacement(old netip.Addr, reported []corev1.NodeAddress, present []net.Ad
 			return err == nil && prefix.Addr() == a
 		})
 	}
+	if has(old) {
+		return netip.Addr{}
+	}
 	for _, r := range reported {
 		a, err := netip.ParseAddr(r.Address)
-		if err == nil && r.Type == corev1.NodeInternalIP && a.Is4() == old.Is4() && has(a) && !has(old) {
+		isInternalIP := err == nil && r.Type == corev1.NodeInternalIP
+		if isInternalIP && a.Is4() == old.Is4() && has(a) {
 			return a
 		}
 	}

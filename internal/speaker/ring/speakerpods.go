@@ -90,14 +90,15 @@ const (
 // be between two pods, so describe looks again after a moment.
 func (s *speakerPods) describe(ctx context.Context, pods []corev1.Pod) (out ownership.Pods) {
 	var nodes corev1.NodeList
-	if s.cache.List(ctx, &nodes, client.UnsafeDisableDeepCopy) != nil {
+	if err := s.cache.List(ctx, &nodes, client.UnsafeDisableDeepCopy); err != nil {
 		return out
 	}
 	lacksPod := func(n corev1.Node) bool {
 		return !slices.ContainsFunc(pods, func(p corev1.Pod) bool { return nodeOfPod(&p) == n.Name })
 	}
 	out.Restarted = s.restarted(ctx, pods)
-	if out.Restarted && slices.ContainsFunc(nodes.Items, lacksPod) && wake.Pause(ctx, replacementTime) {
+	mayBeBetweenPods := out.Restarted && slices.ContainsFunc(nodes.Items, lacksPod)
+	if mayBeBetweenPods && wake.Pause(ctx, replacementTime) {
 		more, _ := s.list(ctx)
 		pods = append(pods, more...)
 	}
@@ -115,9 +116,12 @@ func (s *speakerPods) describe(ctx context.Context, pods []corev1.Pod) (out owne
 // restarted reports whether a speaker has probably run on this node since it booted. That is so if this container has restarted, or if a pool is
 // older than this pod: an installation creates the pods first.
 func (s *speakerPods) restarted(ctx context.Context, pods []corev1.Pod) bool {
-	var pools v1beta1.IPAddressPoolList
 	i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Name == s.settings.PodName })
-	if i < 0 || s.uptime() < bootTime || s.cache.List(ctx, &pools, client.InNamespace(s.settings.Namespace), client.UnsafeDisableDeepCopy) != nil {
+	if i < 0 || s.uptime() < bootTime {
+		return false
+	}
+	var pools v1beta1.IPAddressPoolList
+	if err := s.cache.List(ctx, &pools, client.InNamespace(s.settings.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return false
 	}
 	return slices.ContainsFunc(pods[i].Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.RestartCount > 0 }) ||

@@ -33,7 +33,10 @@ func newDecisions(decideLater func(lb.ServiceKey, time.Duration), rulesMissing f
 }
 
 // setView replaces the view that all verdicts depend on. Call decide for all Services afterwards.
-func (d *decisions) setView(v plan.View) { d.node, d.planner = v.Node, plan.New(v) }
+func (d *decisions) setView(v plan.View) {
+	d.node = v.Node
+	d.planner = plan.New(v)
+}
 
 // decide updates the verdicts about these Services and returns what changed.
 func (d *decisions) decide(services servicestore.Services) []reporter.BGPChange {
@@ -45,16 +48,20 @@ func (d *decisions) decide(services servicestore.Services) []reporter.BGPChange 
 		}
 		c := reporter.BGPChange{Key: key, Before: before, Now: lb.BGPVerdict{Reason: lb.NotLoadBalancer, Message: plan.WhyDeleted}}
 		if svc != nil {
-			c.Service, c.Now = &svc.Service, d.planner.BGP(svc.Service, d.forwarded(svc))
+			c.Service = &svc.Service
+			c.Now = d.planner.BGP(svc.Service, d.forwarded(svc))
 		}
-		if postponed := d.weights.Damp(key, c.Now.Routes, time.Now()); postponed > 0 {
+		postponed := d.weights.Damp(key, c.Now.Routes, time.Now())
+		if postponed > 0 {
 			d.decideLater(key, postponed)
 		}
 		if c.Now.Equal(c.Before) {
 			continue
 		}
-		if d.verdicts[key] = c.Now; svc == nil {
+		if svc == nil {
 			delete(d.verdicts, key)
+		} else {
+			d.verdicts[key] = c.Now
 		}
 		d.routes.Set(key, c.Now.Routes)
 		changes = append(changes, c)

@@ -25,13 +25,14 @@ func (d *drain) update(excluded bool, now time.Time) (draining, begun bool) {
 	if begun {
 		d.until = now.Add(d.time)
 	}
-	d.seen, d.excluded = true, excluded
+	d.seen = true
+	d.excluded = excluded
 	return excluded && now.Before(d.until), begun
 }
 
-// draining reports whether this node is being drained: it has the exclude label, but still advertises its BGP routes. When a drain begins, this
+// updateDrain returns whether this node is being drained: it has the exclude label, but still advertises its BGP routes. When a drain begins, this
 // method sets a timer, so that the speaker decides again when the drain time is over.
-func (in *Inputs) draining(view plan.View) bool {
+func (in *Inputs) updateDrain(view plan.View) bool {
 	excluded := slices.ContainsFunc(view.Nodes, func(n lb.Node) bool { return n.Name == view.Node && view.Excludes(n) })
 	draining, begun := in.drain.update(excluded, time.Now())
 	if begun {

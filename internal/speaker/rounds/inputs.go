@@ -69,14 +69,16 @@ func (in *Inputs) read(ctx context.Context, recordedPools []string) (plan.View, 
 		return plan.View{}, err
 	}
 	view := plan.NewView(in.configuration.Config, nodes, nil) // gossip has newer reports than the ConfigurationStates
-	view.Node, view.Links = in.settings.Node, in.links.Links()
-	view.IgnoreExcludeLabel, view.DrainTime = in.settings.IgnoreExcludeLabel, in.settings.Layer2DrainTime
-	view.Draining = in.draining(view)
+	view.Node = in.settings.Node
+	view.Links = in.links.Links()
+	view.IgnoreExcludeLabel = in.settings.IgnoreExcludeLabel
+	view.DrainTime = in.settings.Layer2DrainTime
+	view.Draining = in.updateDrain(view)
 	return view, nil
 }
 
-// configurationChanged parses the configuration again, and reports whether the result differs. It also returns true if it cannot tell.
-func (in *Inputs) configurationChanged(ctx context.Context, recordedPools []string) bool {
+// parseAgain parses the configuration again, and reports whether the result differs. It also returns true if it cannot tell.
+func (in *Inputs) parseAgain(ctx context.Context, recordedPools []string) (changed bool) {
 	before := in.configuration
 	if before == nil {
 		return true
@@ -95,8 +97,9 @@ func (in *Inputs) readConfiguration(ctx context.Context, recordedPools []string)
 		return nil, err
 	}
 	objects.RecordedPools = recordedPools
-	var read bool
-	if objects.Secrets, read = in.secrets.Get(objects.OwnPasswordSecrets()); read {
+	secrets, read := in.secrets.Get(objects.OwnPasswordSecrets())
+	if read {
+		objects.Secrets = secrets
 		c, problems := in.keeper.Parse(objects)
 		in.configuration = &configuration{c, objects, problems}
 	}

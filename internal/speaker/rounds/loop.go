@@ -81,7 +81,8 @@ func (l *Loop) Start(ctx context.Context) error {
 		return nil
 	}
 	l.inputs.changes.AddAll()
-	for pace := rate.NewLimiter(rate.Inf, roundBurst); ; _ = pace.Wait(ctx) { // it fails only when ctx ends
+	pace := rate.NewLimiter(rate.Inf, roundBurst)
+	for {
 		select {
 		case <-ctx.Done():
 			return nil
@@ -91,13 +92,19 @@ func (l *Loop) Start(ctx context.Context) error {
 			level.Error(l.logger).Log("msg", "cannot read cluster state", "error", err, "retry", roundRetry)
 			time.AfterFunc(roundRetry, l.inputs.changes.AddAll)
 		}
-		pace.SetLimit(rate.Every(min(time.Duration(1+len(l.services.known))*pausePerService, longestRoundPause)))
+		pause := min(time.Duration(1+len(l.services.known))*pausePerService, longestRoundPause)
+		pace.SetLimit(rate.Every(pause))
+		_ = pace.Wait(ctx) // it fails only when ctx ends
 	}
 }
 
 // A round copies the lists of all routes and addresses. While changes keep coming, rounds therefore get rarer with the number of Services, and
 // each handles more changes. The first roundBurst rounds do not wait.
-const roundBurst, pausePerService, longestRoundPause = 5, 50 * time.Microsecond, 200 * time.Millisecond
+const (
+	roundBurst        = 5
+	pausePerService   = 50 * time.Microsecond
+	longestRoundPause = 200 * time.Millisecond
+)
 
 // roundRetry is the pause after a round that could not read its inputs.
 const roundRetry = time.Second
@@ -105,7 +112,7 @@ const roundRetry = time.Second
 func (l *Loop) round(ctx context.Context) (err error) {
 	changed := l.inputs.changes.take()
 	if changed.lastValid && !changed.all {
-		changed.all = l.inputs.configurationChanged(ctx, l.services.pools())
+		changed.all = l.inputs.parseAgain(ctx, l.services.pools())
 	}
 	services, first := l.services.read(changed)
 	var events []ownership.Event
@@ -141,12 +148,14 @@ func (l *Loop) readView(ctx context.Context, events []ownership.Event) ([]owners
 	l.reporter.ReportProblems(c.objects, c.problems)
 	l.sessions.SetProblems(c.objects, c.problems)
 	l.decisions.setView(view)
-	return append(events, ownership.Cluster{View: view, Tolerance: l.tolerance.Update(view.Nodes, view.Links)}), nil
+	tolerance := l.tolerance.Update(view.Nodes, view.Links)
+	return append(events, ownership.Cluster{View: view, Tolerance: tolerance}), nil
 }
 
 // FollowLinks passes on each change of the links until ctx ends. Layer 2 must not wait for a round.
 func (l *Loop) FollowLinks(ctx context.Context) error {
-	for read := sync.OnceFunc(func() { close(l.inputs.linksRead) }); ; read() {
+	markRead := sync.OnceFunc(func() { close(l.inputs.linksRead) })
+	for {
 		select {
 		case <-ctx.Done():
 			return nil
@@ -154,5 +163,6 @@ func (l *Loop) FollowLinks(ctx context.Context) error {
 		}
 		l.layer2.SetLinks(l.inputs.links.Links())
 		l.inputs.changes.AddAll()
+		markRead()
 	}
 }

@@ -340,7 +340,7 @@ func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 				secrets.Get([]string{"tor"})
 				go func() { _ = secrets.Start(ctx) }()
 				s := &Loop{started: start, inputs: &Inputs{secrets: secrets}, sessions: sessions.New(nil, sessions.Settings{}, sessions.Dependencies{BGP: &speakertest.BGP{}})}
-				for s.sessionsReady() != nil && time.Since(start) < time.Hour {
+				for s.checkSessions() != nil && time.Since(start) < time.Hour {
 					time.Sleep(time.Second)
 				}
 				if took := time.Since(start); took < min(tc.permitted, tc.ready) || took > tc.ready+sessionsWait {

@@ -34,7 +34,8 @@ func TestKubectlPlanPredictsOwnersAndRoutes(t *testing.T) {
 				prediction := diagnosis.Predict(before, w.read())
 				w.mustRound(t)
 				for _, o := range prediction.Owners {
-					if owners[o.Address] = o.After; o.After == "" {
+					owners[o.Address] = o.After
+					if o.After == "" {
 						delete(owners, o.Address)
 					}
 				}

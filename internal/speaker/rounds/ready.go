@@ -12,7 +12,7 @@ func (l *Loop) Ready(*http.Request) error {
 	if !l.reporter.Layer2Started() || !l.layer2.Announcer.Ready() {
 		return errors.New("the speaker does not announce yet")
 	}
-	return l.sessionsReady()
+	return l.checkSessions()
 }
 
 const (
@@ -24,7 +24,8 @@ const (
 	permissionWait = 5 * time.Minute
 )
 
-func (l *Loop) sessionsReady() error {
+// checkSessions returns what the sessions still wait for. The first check that finds no permission missing starts the time of sessionsWait.
+func (l *Loop) checkSessions() error {
 	now := time.Now()
 	if now.Sub(l.started) < permissionWait && l.inputs.secrets.Denied() {
 		l.opening.Store(nil)

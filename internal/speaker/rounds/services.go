@@ -18,7 +18,8 @@ type services struct {
 
 // read returns the Services of a batch: the changed Services, or all Services if b.all is set. "first" means that all of them are new.
 func (s *services) read(b batch) (out servicestore.Services, first bool) {
-	if first = s.known == nil; first {
+	first = s.known == nil
+	if first {
 		s.known = s.store.All()
 		for _, svc := range s.known {
 			s.rules.ServiceFound(*svc)
@@ -30,8 +31,11 @@ func (s *services) read(b batch) (out servicestore.Services, first bool) {
 		if before := s.known[key]; before != nil && svc != nil {
 			s.rules.ServiceChanged(*before, *svc)
 		}
-		if out[key], s.known[key] = svc, svc; svc == nil {
+		out[key] = svc
+		if svc == nil {
 			delete(s.known, key)
+		} else {
+			s.known[key] = svc
 		}
 	}
 	if b.all || first {

@@ -125,9 +125,14 @@ func (s *Store) setService(svc *corev1.Service) {
 	}
 	// Another program may have replaced the whole status. The controller restores it, but backs off while that program goes on.
 	if before := known.Service; now.StatusReplaced && len(before.Addresses) > 0 && !before.Foreign {
-		now.Addresses, now.Pool, now.Foreign = before.Addresses, before.Pool, false
+		now.Addresses = before.Addresses
+		now.Pool = before.Pool
+		now.Foreign = false
 	}
-	if now.Key, now.UID = known.Service.Key, known.Service.UID; !reflect.DeepEqual(known.Service, now) { // all maps share the strings of the first key
+	// The values are equal, but this way all maps share the strings of the first version.
+	now.Key = known.Service.Key
+	now.UID = known.Service.UID
+	if !reflect.DeepEqual(known.Service, now) {
 		s.update(now)
 	}
 }

@@ -69,7 +69,8 @@ func (p *Paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.
 		if !ok {
 			continue
 		}
-		key, peer := path.Key(), s.Peer.Name
+		key := path.Key()
+		peer := s.Peer.Name
 		if peers[key] == nil {
 			wanted = append(wanted, path)
 		}
@@ -92,7 +93,8 @@ func (p *Paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.
 func (p *Paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.BFDState) []lb.SessionState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	out, bfd := slices.Clone(sessions), read()
+	out := slices.Clone(sessions)
+	bfd := read()
 	for key, peers := range p.peers {
 		state, ok := bfd[key]
 		if !ok {

@@ -38,7 +38,7 @@ func (r *sessionReporter) report(ctx context.Context, states, problems []lb.Sess
 		if r.reported[state.Peer] == nil {
 			r.reported[state.Peer] = &reportedSession{}
 		}
-		states[i] = r.reported[state.Peer].withoutRepeats(state)
+		states[i] = r.reported[state.Peer].advance(state)
 	}
 	r.objects.Report(withProblems(states, problems))
 	for _, state := range states {
@@ -54,7 +54,10 @@ func (r *sessionReporter) recordEvents(ctx context.Context, state lb.SessionStat
 	reported := r.reported[state.Peer]
 	wasEstablished := reported.established
 	isNew := reported.recordIfNew(state)
-	bfdProblem, listenProblem := changed(&reported.bfdProblem, problemOfBFD(state)), changed(&reported.listenProblem, state.ListenProblem)
+	bfdProblem := ifChanged(reported.bfdProblem, problemOfBFD(state))
+	listenProblem := ifChanged(reported.listenProblem, state.ListenProblem)
+	reported.bfdProblem = problemOfBFD(state)
+	reported.listenProblem = state.ListenProblem
 	if !isNew && bfdProblem == "" && listenProblem == "" {
 		return
 	}
@@ -114,10 +117,11 @@ type failure struct {
 // maxFailures limits the events about a session that does not come up: some routers give a different reason each time.
 const maxFailures = 8
 
-// withoutRepeats returns the state to report. The result stays the same while connection attempts fail in the same way, so that these attempts
+// advance remembers and returns the state to report. The result stays the same while connection attempts fail in the same way, so that these attempts
 // cause no writes to Kubernetes.
-func (r *reportedSession) withoutRepeats(now lb.SessionState) lb.SessionState {
-	if failed(now) && failed(r.state) && now.DownReason == r.state.DownReason && now.LastError == r.state.LastError {
+func (r *reportedSession) advance(now lb.SessionState) lb.SessionState {
+	hasSameCause := now.DownReason == r.state.DownReason && now.LastError == r.state.LastError
+	if failed(now) && failed(r.state) && hasSameCause {
 		now.Status, now.Since = r.state.Status, r.state.Since
 	}
 	r.state = now
@@ -129,7 +133,7 @@ func failed(state lb.SessionState) bool {
 	return state.Status != lb.Established && state.DownReason != "" && state.DownReason != lb.Connecting
 }
 
-// recordIfNew reports whether the state needs an event, and remembers the state.
+// recordIfNew remembers the state, and returns whether it needs an event.
 func (r *reportedSession) recordIfNew(state lb.SessionState) bool {
 	if state.Status == lb.Established {
 		isNew := !r.established
@@ -137,7 +141,8 @@ func (r *reportedSession) recordIfNew(state lb.SessionState) bool {
 			r.outage = state.Since.Sub(r.lost).Round(time.Millisecond)
 			r.outageReason = r.failures[0].reason
 		}
-		r.established, r.failures = true, nil
+		r.established = true
+		r.failures = nil
 		return isNew
 	}
 	if r.established {
@@ -160,11 +165,10 @@ func problemOfBFD(state lb.SessionState) string {
 	return state.BFD.Problem
 }
 
-// changed stores the problem in *last. It returns the problem if *last had a different value, and "" otherwise.
-func changed(last *string, problem string) string {
-	if problem == *last {
+// ifChanged returns the problem if it differs from the last one, and "" otherwise.
+func ifChanged(last, problem string) string {
+	if problem == last {
 		return ""
 	}
-	*last = problem
 	return problem
 }

@@ -84,7 +84,9 @@ func New(l log.Logger, s Settings, d Dependencies) *Sessions {
 func (s *Sessions) Set(wanted []lb.Session, links []lb.Link) {
 	s.bgp.Set(wanted)
 	s.mu.Lock()
-	s.isSet, s.wanted, s.links = true, wanted, links
+	s.isSet = true
+	s.wanted = wanted
+	s.links = links
 	s.mu.Unlock()
 	s.changed.Notify()
 }
@@ -121,7 +123,10 @@ func (s *Sessions) Start(ctx context.Context) error {
 
 func (s *Sessions) update(ctx context.Context) {
 	s.mu.Lock()
-	isSet, wanted, links, problems := s.isSet, s.wanted, s.links, s.problems
+	isSet := s.isSet
+	wanted := s.wanted
+	links := s.links
+	problems := s.problems
 	s.mu.Unlock()
 	if !isSet {
 		return

@@ -119,7 +119,7 @@ func TestRepeatedFailuresKeepTheReportedState(t *testing.T) {
 		{state(lb.Established, 7, "", "no reply to OPEN"), state(lb.Established, 7, "", "no reply to OPEN")},
 		{state(lb.Active, 8, lb.NoAnswer, "no reply to OPEN"), state(lb.Active, 8, lb.NoAnswer, "no reply to OPEN")},
 	} {
-		if got := reported.withoutRepeats(step.now); got != step.want {
+		if got := reported.advance(step.now); got != step.want {
 			t.Errorf("step %d: %+v is reported as %+v", i, step.now, got)
 		}
 	}
