@@ -4313,6 +4313,10 @@ spec:
       variables.label.startsWith(variables.node.substring(0, 40))
     message: A speaker may write only the ConfigurationState of its own node, and
       label it only with that node
+  - expression: 'request.operation == ''DELETE'' || (request.operation == ''CREATE''
+      ? !has(object.spec) : object.?spec == oldObject.?spec)'
+    message: A speaker may not change the spec of its ConfigurationState, which belongs
+      to the controller
   variables:
   - expression: request.userInfo.extra['authentication.kubernetes.io/node-name'][0]
     name: node

@@ -46,6 +46,10 @@ spec:
       expression: >-
         variables.label == variables.node ||
         size(variables.node) > 63 && variables.label.startsWith(variables.node.substring(0, 40))
+    - message: A speaker may not change the spec of its ConfigurationState, which belongs to the controller
+      expression: >-
+        request.operation == 'DELETE' ||
+        (request.operation == 'CREATE' ? !has(object.spec) : object.?spec == oldObject.?spec)
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -30,7 +30,7 @@ var conditions = table{
 	{"ConfigurationState `speaker-NODE`", code(string(lb.SilentNodes)), "Other nodes have stopped answering in the last minute, or answer again. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.HostReport)), "The message lists what pools with `nodeAddresses` or `followNetwork` need to know about the node."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.Gateways)), "The message lists the default gateways of the node."},
-	{"ConfigurationState `speaker-NODE`", code(string(lb.Probed)), "The speaker can probe addresses. The message answers the request in the annotations `metallb.io/probe` and `metallb.io/probe-pace`, or says that the speaker still works on it."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.Probed)), "The speaker can probe addresses. The message answers the request in `spec.probe`, or says that the speaker still works on it."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.AddressConflicts)), "Other machines use addresses of Services. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.TooManyNetworks)), "Not all networks of the node fit into its gossip metadata. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.StatusContested)), "Another node announces the same Services, or another program keeps changing what the speaker reports. The condition exists only in this case."},
