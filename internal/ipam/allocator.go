@@ -64,6 +64,9 @@ func turn(svc lb.Service) int {
 func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb.ServiceKey) {
 	for i := range holders {
 		svc := &holders[i]
+		if svc.Foreign { // without its request, it would count as a Service of these pools
+			continue
+		}
 		if len(without(svc.Request.Addresses, svc.Addresses)) > 0 {
 			svc.Request.Addresses = nil
 		}
