@@ -53,7 +53,7 @@ type PodOptions struct {
 type Detector struct {
 	options Options
 	health  *nodeHealth
-	// reports belongs to the goroutine of the loop. hasReports is true while one of them names a node.
+	// reports belongs to the goroutine of the loop. hasReports is true if one of them named a node at the last verdict for the lists.
 	reports    testimonies
 	hasReports atomic.Bool
 	wanted     wake.Signal
@@ -201,6 +201,9 @@ func (d *Detector) round(ctx context.Context, now time.Time) {
 		}
 		return
 	}
+	if slices.Contains(due, &d.lists) {
+		d.hasReports.Store(namesANode(d.reports.silences(now)))
+	}
 	for _, c := range due {
 		d.running.Go(func() {
 			ctx, cancel := context.WithDeadline(ctx, deadline)
@@ -252,9 +255,7 @@ func (d *Detector) judge(ctx context.Context, now time.Time) (deadpods.Verdict, 
 		return deadpods.Verdict{}, err
 	}
 	d.reports = d.reports.updated(kube.SpeakerStates(states, nodes.Items), now)
-	silences := d.reports.silences(now)
-	d.hasReports.Store(namesANode(silences))
-	return deadpods.Judge(readyAmong(nodes.Items), d.health.roster(), silences), nil
+	return deadpods.Judge(readyAmong(nodes.Items), d.health.roster(), d.reports.silences(now)), nil
 }
 
 func readyAmong(nodes []corev1.Node) (ready []lb.NodeName) {
