@@ -20,6 +20,7 @@ const FirstPoolsGrace = 10 * time.Second
 
 // Allocator decides which Service has which addresses. It does no I/O: its caller reads and writes the Services.
 type Allocator struct {
+	// wake and usageChanged are set by OnOutdated and OnUsage.
 	wake         func(lb.ServiceKey)
 	usageChanged func()
 	// NeedsProbes signals that Services wait for probes, or that a Service may have requested a quarantined address.

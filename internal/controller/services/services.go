@@ -38,8 +38,7 @@ const (
 // allServices is the queue key that stands for all Services.
 var allServices = lb.ServiceKey{Namespace: "*", Name: "*"}
 
-// Writer writes the status of Services; apart from it, only a standby in package nodefailure does. It writes the addresses that the allocator decides on, and uses [conditions] to
-// write the conditions.
+// Writer writes the addresses that the allocator decides on into the status of Services, and uses [conditions] to write the conditions.
 type Writer struct {
 	logger     log.Logger
 	client     client.Reader // reads from the cache

@@ -3,7 +3,8 @@
 //
 // The state of a feature does not belong into the Snapshot. The feature derives it in a function that it passes to [Source.BeforePublishing].
 //
-//   - snapshot.go: what does a snapshot hold, when is one taken, and which objects does the webhook see?
+//   - snapshot.go: what does a snapshot hold?
+//   - source.go: when is one taken, and which objects does the webhook see?
 //   - surroundings.go: when are the addresses of the control plane read, and how long does a report outlast its speaker?
 //   - membersight.go: when do the pools pause because the address of the API server is unknown?
 //   - formermembers.go: how long does that address stay reserved without its pod?
