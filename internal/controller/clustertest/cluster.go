@@ -64,6 +64,7 @@ func (c *Cluster) NewRecorder() *kube.Events {
 // RefuseWrites makes the API server return err for status writes. If err is nil, the writes succeed.
 func (c *Cluster) RefuseWrites(err error) { c.refuse.Store(&err) }
 
+// Refusal returns the error of the last call of RefuseWrites.
 func (c *Cluster) Refusal() error {
 	if err := c.refuse.Load(); err != nil {
 		return *err
