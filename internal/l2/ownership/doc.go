@@ -53,6 +53,7 @@
 //	labels.go    Where do Nodes and Services come from if there is no cluster?
 //	holds.go     Whose MAC address do clients have, and whose should they get?
 //	exchange.go  What do the other speakers know about that?
+//	rejoin.go    When must a node that was alone keep quiet?
 //	start.go     What does a new speaker assume if nobody knows?
 //	witness.go   Which dead nodes does this speaker report to the controller?
 //	conflicts.go What does package conflict need to know, to find other machines that use the addresses?

@@ -455,7 +455,7 @@ func (m *Machine) answerAsOwner(a *address, e election, target *node) (answer lb
 		answer.Absent = target.Name
 		ends = a.burst + burstTime
 	}
-	if a.holders() != 1 || m.now >= ends {
+	if a.holders() != 1 || m.now >= ends || m.own.rejoins {
 		return answer, Never
 	}
 	answer.Role = lb.Owner

@@ -122,6 +122,7 @@ func (m *Machine) update() {
 	m.connect()
 	m.updateLinks()
 	changedPeers, peerGained := m.updatePeers()
+	m.endRejoin()
 	m.tryToStart()
 	selfChanged := m.updateSelf()
 	m.updateInputs()
