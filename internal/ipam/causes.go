@@ -97,7 +97,7 @@ var causes = []causeInfo{
 	{apiAddress, "%s is " + lb.APIAddressUse, "Request another address."},
 	{
 		apiAddressUnknown, "the controller " + lb.APIAddressUnknown,
-		"Apply the ClusterRole api-server-address and its binding, or start the controller with --protect-api-server-address=false.",
+		"If the API server works, apply the ClusterRole api-server-address and its binding, or start the controller with --protect-api-server-address=false.",
 	},
 	{
 		noProbeAnswer, lb.NoProbeAnswer + " whether another machine uses %s",

@@ -17,7 +17,7 @@ const (
 	noPodPolicy = "the controller marks no pods of dead nodes, because no admission policy confines it: " +
 		"apply the ValidatingAdmissionPolicy dead-pods and its binding"
 	noAPIAddress = "the controller assigns no new addresses, because it " + lb.APIAddressUnknown +
-		": apply the ClusterRole api-server-address and its binding, or set --protect-api-server-address=false"
+		": if that lasts, apply the ClusterRole api-server-address and its binding, or set --protect-api-server-address=false"
 )
 
 // Reporter says in the log and in the ConfigurationState what the leader does not do because a guard is missing.

@@ -14,6 +14,8 @@ type memberSight struct {
 	required bool
 	// current is true if the pods were read after their last known change.
 	current bool
+	// timeout is that of the next attempt, or 0 for the usual one.
+	timeout time.Duration
 	// unwatched is true while RBAC forbids the watch, so that changes go unnoticed.
 	unwatched atomic.Bool
 	// retrying is true while a timer waits for the next attempt.

@@ -15,14 +15,22 @@ import (
 // lookPause limits how often the addresses of the control plane are read, and lookTimeout how long that may delay a snapshot.
 const lookPause, lookTimeout = 10 * time.Second, time.Second
 
+// longestLook limits the timeout, which doubles while new addresses wait for a slow API server. With a fixed timeout, they could wait forever.
+const longestLook = 16 * time.Second
+
 // look returns the surroundings. It reads the addresses of the control plane only after a change, such as a new node or pool.
 func (s *Source) look(ctx context.Context, edited bool, next *Snapshot) config.Surroundings {
 	outdated := s.outdated.Swap(false)
 	if outdated || edited && time.Since(s.looked) >= lookPause {
-		ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+		timeout := max(lookTimeout, s.members.timeout)
+		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		// With retries, an unreachable API server ends in the timeout, and so in another look.
 		s.noteMembers(kube.AddControlPlane(access.WithRetries(ctx), &s.surroundings, s.stored), outdated)
+		s.members.timeout = 0
+		if ctx.Err() != nil && s.missesMembers() {
+			s.members.timeout = min(2*timeout, longestLook)
+		}
 		if ctx.Err() == nil {
 			s.looked = time.Now()
 		} else if outdated {

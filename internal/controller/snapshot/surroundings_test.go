@@ -1,12 +1,18 @@
 package snapshot
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
 	"github.com/herald-lb/herald/internal/report"
@@ -51,4 +57,24 @@ func TestWhenUnreadMembersStopTheAssignment(t *testing.T) {
 	if s.missesMembers() {
 		t.Error("it stops with the roles of MetalLB")
 	}
+}
+
+func TestASlowAPIServerStopsTheAssignmentOnlyForAWhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := fake.NewClientBuilder().WithScheme(kube.Scheme()).WithInterceptorFuncs(interceptor.Funcs{
+			List: func(ctx context.Context, _ client.WithWatch, _ client.ObjectList, _ ...client.ListOption) error {
+				wake.Pause(ctx, 3*time.Second)
+				return ctx.Err()
+			},
+		}).Build()
+		s := NewSource(Options{API: slow, ProtectAPIAddress: true})
+		s.complete = true
+		s.LookAgain()
+		for looks := 1; s.look(t.Context(), false, &Snapshot{}).APIAddressesUnknown; looks++ {
+			if looks == 5 {
+				t.Fatalf("the pods are still unknown after %d attempts", looks)
+			}
+			<-s.changed
+		}
+	})
 }
