@@ -113,6 +113,9 @@ func (s nodeSettings) notDelivered(h serviceAddress, links []lb.Link) []nodeProb
 	problem := func(setting, format string, args ...any) {
 		out = append(out, nodeProblem{setting: setting, message: fmt.Sprintf(format, args...)})
 	}
+	unforwarded := func(setting, format string, args ...any) {
+		out = append(out, nodeProblem{setting: setting, message: fmt.Sprintf(format, args...), unforwarded: h.addr})
+	}
 	for _, l := range links {
 		link := s.links[l.Name]
 		if !slices.Contains(h.links, l.Name) {
@@ -123,12 +126,10 @@ func (s nodeSettings) notDelivered(h serviceAddress, links []lb.Link) []nodeProb
 				"Enable promiscuous mode (ip link set %s promisc on), or announce from nodes with a wired link", l.Name, h.addr, l.Name)
 		}
 		if h.addr.Is4() && !link.forwarding {
-			problem("forwarding "+l.Name, "net.ipv4.conf.%s.forwarding is 0: packets for %s are not forwarded to pods. Set net.ipv4.ip_forward to 1", l.Name, h.addr)
-			out[len(out)-1].unforwarded = h.addr
+			unforwarded("forwarding "+l.Name, "net.ipv4.conf.%s.forwarding is 0: packets for %s are not forwarded to pods. Set net.ipv4.ip_forward to 1", l.Name, h.addr)
 		}
 		if h.addr.Is6() && !s.forwarding6 {
-			problem("forwarding IPv6", "net.ipv6.conf.all.forwarding is 0: packets for %s are not forwarded to pods. Set this sysctl to 1", h.addr)
-			out[len(out)-1].unforwarded = h.addr
+			unforwarded("forwarding IPv6", "net.ipv6.conf.all.forwarding is 0: packets for %s are not forwarded to pods. Set this sysctl to 1", h.addr)
 		}
 		if s.dropsRouted(h.addr, l) {
 			problem("rp_filter "+l.Name, "net.ipv4.conf.%s.rp_filter is 1 and the default route is on %s: packets for %s from clients outside the network of %s are dropped. "+
