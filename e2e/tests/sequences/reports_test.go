@@ -63,8 +63,8 @@ func TestReportsWorkBetweenVersions(t *testing.T) {
 func change(ctx context.Context, from, to versions) error {
 	var commands [][]string
 	if from.crd != to.crd {
-		commands = append(commands, []string{"patch", "crd", "configurationstates.metallb.io", "--type", "merge",
-			"--patch-file", filepath.Join(to.crd, "config/crd/bases/metallb.io_configurationstates.yaml")})
+		file := filepath.Join(to.crd, "config/crd/bases/metallb.io_configurationstates.yaml")
+		commands = append(commands, []string{"patch", "crd", "configurationstates.metallb.io", "--type", "merge", "--patch-file", file})
 	}
 	if from.speaker != to.speaker {
 		commands = append(commands, []string{"rollout", "restart", "-n", herald.Namespace, "daemonset/speaker"})
