@@ -152,6 +152,9 @@ func (s *statusObjects[S]) write(ctx context.Context, name string) (time.Duratio
 	stored := s.kind.object()
 	err := s.client.Get(ctx, types.NamespacedName{Namespace: s.namespace, Name: name}, stored)
 	missing := apierrors.IsNotFound(err)
+	if err == nil {
+		s.written.Observe(stored)
+	}
 	switch {
 	case err != nil && !missing:
 		return 0, err

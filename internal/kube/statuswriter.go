@@ -88,7 +88,8 @@ func SameStatus(a, b client.Object) bool {
 // CopyStatus returns a Service whose status and annotations may be changed. It shares everything else with svc.
 func CopyStatus(svc *corev1.Service) *corev1.Service {
 	out := *svc
-	out.Annotations, out.Status = maps.Clone(svc.Annotations), *svc.Status.DeepCopy()
+	out.Annotations = maps.Clone(svc.Annotations)
+	out.Status = *svc.Status.DeepCopy()
 	return &out
 }
 
@@ -207,12 +208,25 @@ func (w *OwnWrites) Forget(key types.NamespacedName) {
 func (w *OwnWrites) Pending(cached client.Object) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	own, known := w.written[client.ObjectKeyFromObject(cached)]
+	return known && own.isNewerThan(cached)
+}
+
+// Observe takes an object from the cache, and drops the recorded write unless it is still pending.
+func (w *OwnWrites) Observe(cached client.Object) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	key := client.ObjectKeyFromObject(cached)
-	own, known := w.written[key]
-	order, err := resourceversion.CompareResourceVersion(cached.GetResourceVersion(), own.version)
-	if known && err == nil && order < 0 && own.uid == cached.GetUID() && time.Since(own.at) < MaxLag {
-		return true
+	if own, known := w.written[key]; known && !own.isNewerThan(cached) {
+		delete(w.written, key)
 	}
-	delete(w.written, key)
-	return false
+}
+
+// isNewerThan reports whether the cached object is an earlier version of the written one. After [MaxLag], it never is.
+func (w ownWrite) isNewerThan(cached client.Object) bool {
+	if w.uid != cached.GetUID() || time.Since(w.at) >= MaxLag {
+		return false
+	}
+	order, err := resourceversion.CompareResourceVersion(cached.GetResourceVersion(), w.version)
+	return err == nil && order < 0
 }

@@ -295,7 +295,7 @@ func TestAWriteIsPendingUntilTheCacheShowsIt(t *testing.T) {
 func TestOwnWritesAreForgotten(t *testing.T) {
 	old, written := version("1", "100"), version("1", "101")
 	for name, event := range map[string]func(*kube.OwnWrites){
-		"when the cache has shown a newer version": func(w *kube.OwnWrites) { w.Pending(version("1", "102")) },
+		"when the cache has shown a newer version": func(w *kube.OwnWrites) { w.Observe(version("1", "102")) },
 		"when the object is deleted":               func(w *kube.OwnWrites) { w.Forget(client.ObjectKeyFromObject(old)) },
 		"when etcd was restored from a backup":     func(*kube.OwnWrites) { time.Sleep(kube.MaxLag) },
 	} {
@@ -306,7 +306,8 @@ func TestOwnWritesAreForgotten(t *testing.T) {
 				if !w.Pending(old) {
 					t.Fatal("the write was forgotten too early")
 				}
-				if event(&w); w.Pending(old) {
+				event(&w)
+				if w.Pending(old) {
 					t.Error("the write is still remembered")
 				}
 			})

@@ -228,9 +228,11 @@ func (s *Writer) decide(svc *corev1.Service) (read lb.Service, d lb.Decision, wa
 func (s *Writer) read(ctx context.Context, key lb.ServiceKey) (svc *corev1.Service, wait time.Duration, err error) {
 	svc = &corev1.Service{}
 	err = s.client.Get(ctx, types.NamespacedName(key), svc, client.UnsafeDisableDeepCopy)
-	switch loaded := s.loaded.Load(); {
-	case err != nil:
+	if err != nil {
 		return nil, 0, client.IgnoreNotFound(err)
+	}
+	s.written.Observe(svc)
+	switch loaded := s.loaded.Load(); {
 	case s.written.Pending(svc):
 		return nil, kube.MaxLag, nil
 	case loaded == nil, !s.snapshots.HasCurrentPools(loaded): // wait until the allocator has the current pools
@@ -350,6 +352,7 @@ func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb
 				s.Enqueue(read.Key)
 				continue
 			}
+			s.written.Observe(svc)
 			if first {
 				s.written.Add(svc)
 			} else if s.written.Pending(svc) {

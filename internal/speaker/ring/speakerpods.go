@@ -60,7 +60,8 @@ func (s *speakerPods) addresses(ctx context.Context) ([]string, error) {
 // list returns the speaker pods. During a switch between the manifest and the Helm chart, the pods have different labels, but must still form
 // one ring.
 func (s *speakerPods) list(ctx context.Context) (pods []corev1.Pod, err error) {
-	ctx = access.WithRetries(ctx)                                            // a new speaker announces after a few failed lists, so each of them uses its whole time
+	// A new speaker announces after a few failed lists, so each of them uses its whole time.
+	ctx = access.WithRetries(ctx)
 	selectors := map[string]labels.Selector{s.selector.String(): s.selector} // often a duplicate of a selector below
 	for _, installer := range installers {
 		selector := labels.SelectorFromSet(installer)
