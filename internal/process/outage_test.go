@@ -46,20 +46,20 @@ func (s *refusing) clients(t *testing.T) (client.WithWatch, cache.Cache) {
 }
 
 func TestCachesReflectorsAndWatchesDoNotBackOff(t *testing.T) {
-	for name, run := range map[string]func(context.Context, client.WithWatch, cache.Cache) error{
-		"cache": func(ctx context.Context, _ client.WithWatch, informers cache.Cache) error {
+	for name, run := range map[string]func(context.Context, client.WithWatch, cache.Cache){
+		"cache": func(ctx context.Context, _ client.WithWatch, informers cache.Cache) {
 			if _, err := informers.GetInformer(ctx, &corev1.Service{}); err != nil {
-				return err
+				t.Error(err)
 			}
-			return informers.Start(ctx)
+			if err := informers.Start(ctx); err != nil {
+				t.Error(err)
+			}
 		},
-		"reflector": func(ctx context.Context, api client.WithWatch, _ cache.Cache) error {
+		"reflector": func(ctx context.Context, api client.WithWatch, _ cache.Cache) {
 			kube.Mirror[*corev1.Service]{}.Run(ctx, api, &corev1.ServiceList{})
-			return nil
 		},
-		"watch": func(ctx context.Context, api client.WithWatch, _ cache.Cache) error {
+		"watch": func(ctx context.Context, api client.WithWatch, _ cache.Cache) {
 			access.Follow(ctx, access.Selected(api, &corev1.ServiceList{}), time.Minute, access.Follower{})
-			return nil
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -69,9 +69,7 @@ func TestCachesReflectorsAndWatchesDoNotBackOff(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), duration)
 				defer cancel()
 				api, informers := server.clients(t)
-				if err := run(ctx, api, informers); err != nil {
-					t.Fatal(err)
-				}
+				run(ctx, api, informers)
 				if got, least := server.requests.Load(), int32(duration/maxRetryPause); got < least {
 					t.Errorf("%d requests, want at least %d", got, least)
 				}

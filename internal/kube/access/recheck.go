@@ -28,11 +28,17 @@ func Recheck(ctx context.Context, period time.Duration, changed wake.Signal, che
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer stop()
-	notify := func() error {
-		changed.Notify()
-		return nil
+	follower := Follower{
+		Opened: changed.Notify,
+		Event: func(watch.Event) error {
+			changed.Notify()
+			return nil
+		},
+		CatchUp: func() error {
+			changed.Notify()
+			return nil
+		},
 	}
-	follower := Follower{Event: func(watch.Event) error { return notify() }, Opened: changed.Notify, CatchUp: notify}
 	for _, source := range sources {
 		watching.Go(func() { Follow(ctx, source, period, follower) })
 	}
