@@ -26,6 +26,6 @@
 //
 // # Adding a field to IPAddressPool
 //
-// Change the type in api/v1beta1, and run "make generate manifests chart". Add the field to [lb.Pool], parse it in pool.go, and use it in
+// Change the type in api/v1beta1, and run "make generate manifests chart reference". Add the field to [lb.Pool], parse it in pool.go, and use it in
 // package ipam.
 package config
