@@ -38,9 +38,10 @@ func TestTheSearchSlowsDownAfterAConflict(t *testing.T) {
 	n := crowded(100)
 	n.apply(service("a"))
 	var got []string
+	names := map[lb.Pace]string{lb.Prompt: "prompt", lb.Measured: "measured"}
 	for range 8 {
 		r := n.request()
-		got = append(got, fmt.Sprint(len(r.Addresses), " ", r.Pace))
+		got = append(got, fmt.Sprint(len(r.Addresses), " ", names[r.Pace]))
 	}
 	want(t, "requests", strings.Join(got, ", "), "1 prompt, 1 measured, 2 measured, 4 measured, 8 measured, 8 measured, 8 measured, 8 measured")
 	want(t, "the Service names the machine", strings.Contains(n.why[key("a")], "such as "+printerMAC), true)
