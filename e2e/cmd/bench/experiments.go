@@ -44,7 +44,7 @@ var experiments = []experiment{
 	{name: "power", what: "layer 2: the owner loses power", simulated: lightNodes, runs: 10, measure: sequence("power")},
 	{name: "ring100", what: "layer 2: the owner's cable is pulled, with 100 speakers", simulated: lightNodes + "; 97 speakers, which only gossip", runs: 20, measure: cableInLargeRing},
 	{name: "thousand", what: "layer 2: the owner's cable is pulled, with 1,000 other Services", simulated: lightNodes, runs: 10, measure: sequence("thousand")},
-	{name: "dead-owner", what: "the owner loses power, with a pod of the Service", simulated: lightNodes, runs: 10, measure: sequence("dead-owner")},
+	{name: "dead-owner", what: "the owner loses power, with a pod of the Service", simulated: lightNodes, compared: true, runs: 10, measure: sequence("dead-owner")},
 	{name: "dead-other", what: "another node does", simulated: lightNodes, runs: 10, measure: sequence("dead-other")},
 	{name: "dead-leader", what: "the node with the leading controller does", simulated: lightNodes, runs: 10, measure: sequence("dead-leader")},
 	{name: "dead-hundred", what: "a node with 100 pods of 50 Services does", simulated: lightNodes, runs: 4, measure: sequence("dead-hundred")},
