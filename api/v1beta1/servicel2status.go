@@ -3,8 +3,8 @@ package v1beta1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // ServiceL2Status shows which node announces the addresses of a Service on the local network. Herald creates one object for each
-// Service that it announces this way. The object has the labels metallb.io/node, metallb.io/service-name and
-// metallb.io/service-namespace.
+// Service that it announces this way, or one for each address if the Service has several of one IP family. The object
+// has the labels metallb.io/node, metallb.io/service-name and metallb.io/service-namespace.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -12,6 +12,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Allocated Node",type=string,JSONPath=`.status.node`
 // +kubebuilder:printcolumn:name="Service Name",type=string,JSONPath=`.status.serviceName`
 // +kubebuilder:printcolumn:name="Service Namespace",type=string,JSONPath=`.status.serviceNamespace`
+// +kubebuilder:printcolumn:name="Address",type=string,JSONPath=`.status.address`,priority=1
 type ServiceL2Status struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -42,6 +43,11 @@ type ServiceL2StatusStatus struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="serviceNamespace is immutable: delete the object and create another"
 	ServiceNamespace string `json:"serviceNamespace,omitempty"`
+
+	// Address is the one address that this object is about. It is set only if the Service has several addresses of one IP family.
+	//
+	// +optional
+	Address string `json:"address,omitempty"`
 
 	// Interfaces are the network interfaces on which the node answers. The list is empty if the L2Advertisements allow all
 	// interfaces.

@@ -48,6 +48,7 @@ const (
 	Announced                   Reason = "announced"
 	NodeAssigned                Reason = "nodeAssigned"
 	NotOwner                    Reason = "notOwner"
+	Spread                      Reason = "spread"
 	PartlyAnnounced             Reason = "partlyAnnounced"
 	NotLoadBalancer             Reason = "notLoadBalancer"
 	NoAddress                   Reason = "noIPAllocated"

@@ -96,7 +96,8 @@ var announcementReasons = ReasonGroup{
 	Where: "events and condition metallb.io/Announced of the Service; logs of the speakers",
 	Reasons: []ReasonInfo{
 		{Announced, "At least one node announces the Service.", nothingToDo},
-		{PartlyAnnounced, "Only one of the two addresses of the Service is announced.", "Read the message: often the cluster or the Pods have only one IP family."},
+		{PartlyAnnounced, "Only some addresses of the Service are announced.", "Read the message: often a pool has no advertisement, or the cluster or the Pods have only one IP family."},
+		{Spread, "Each layer 2 address of the Service has a home node, which announces it whenever it can.", nothingToDo},
 		{NodeAssigned, "The node in the message announces the Service.", nothingToDo},
 		{NotOwner, "This node does not announce the Service, because another node does or no node can.", "Look for the owner in the ServiceL2Status, or for the cause in the condition metallb.io/Announced."},
 		{NotLoadBalancer, "The Service was deleted, is not of type LoadBalancer, or has another loadBalancerClass.", "If you want Herald to handle the Service, check spec.type and spec.loadBalancerClass."},

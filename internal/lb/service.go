@@ -39,6 +39,8 @@ type Service struct {
 	// Addresses lists the addresses in the Service's status, in the same order. If another program has overwritten them, this field lists the
 	// addresses that Herald assigned.
 	Addresses []netip.Addr
+	// Homes is empty unless the Service has several addresses of one family, or has had them.
+	Homes Homes
 	// OnNodes means that the Service has its ports on the addresses of the nodes of its pool. NodeAddresses then holds the addresses in its
 	// status. Addresses is empty, so that no speaker announces them.
 	OnNodes       bool

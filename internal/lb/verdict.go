@@ -18,7 +18,7 @@ type Layer2Verdict struct {
 	Announcements []Announcement
 	// Unreachable are the addresses that this node owns, although no client seems to reach them. The node still answers for them, in case it is wrong.
 	Unreachable []Announcement
-	// Skipped is set only for a dual-stack Service. If this node announces one address and no node announces the other, Skipped holds the other address.
+	// Skipped holds the addresses that no node announces, if this node announces another address of the Service.
 	Skipped []SkippedAddress
 	// Links are the names of the permitted links, sorted. Nil permits all links.
 	Links   []string
@@ -44,7 +44,7 @@ func (v Layer2Verdict) Owner(a netip.Addr) NodeName {
 	return ""
 }
 
-// SkippedAddress is an address of a dual-stack Service that no node announces, although this node announces the other address.
+// SkippedAddress is an address of a Service that no node announces, although this node announces another one.
 type SkippedAddress struct {
 	Address netip.Addr
 	Reason  Reason
@@ -68,7 +68,7 @@ func (v Layer2Verdict) Equal(o Layer2Verdict) bool {
 type BGPVerdict struct {
 	// Routes lists the routes that this node advertises, sorted by prefix. A draining node still has routes, but its Reason is not Announced.
 	Routes []AdvertisedRoute
-	// Skipped is set only for a dual-stack Service. If this node advertises one address but cannot advertise the other, Skipped holds the other address.
+	// Skipped holds the addresses that this node cannot advertise, if it advertises another address of the Service.
 	Skipped []SkippedAddress
 	Reason  Reason
 	Message string

@@ -3405,13 +3405,17 @@ spec:
     - jsonPath: .status.serviceNamespace
       name: Service Namespace
       type: string
+    - jsonPath: .status.address
+      name: Address
+      priority: 1
+      type: string
     name: v1beta1
     schema:
       openAPIV3Schema:
         description: |-
           ServiceL2Status shows which node announces the addresses of a Service on the local network. Herald creates one object for each
-          Service that it announces this way. The object has the labels metallb.io/node, metallb.io/service-name and
-          metallb.io/service-namespace.
+          Service that it announces this way, or one for each address if the Service has several of one IP family. The object
+          has the labels metallb.io/node, metallb.io/service-name and metallb.io/service-namespace.
         properties:
           apiVersion:
             description: |-
@@ -3437,6 +3441,10 @@ spec:
             description: 'ServiceL2StatusStatus is the current state. Its node and
               Service are immutable: to change them, Herald creates a new object.'
             properties:
+              address:
+                description: Address is the one address that this object is about.
+                  It is set only if the Service has several addresses of one IP family.
+                type: string
               interfaces:
                 description: |-
                   Interfaces are the network interfaces on which the node answers. The list is empty if the L2Advertisements allow all
