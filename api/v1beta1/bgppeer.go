@@ -28,8 +28,10 @@ type BGPPeer struct {
 // BGPPeerSpec contains the parameters of the sessions.
 //
 // +kubebuilder:validation:XValidation:rule=`(has(self.peerASN) && self.peerASN != 0) != has(self.dynamicASN)`,message="exactly one of peerASN and dynamicASN must be set"
-// +kubebuilder:validation:XValidation:rule=`(has(self.peerAddress) && self.peerAddress != "") != (has(self.interface) && self.interface != "")`,message="exactly one of peerAddress and interface must be set"
-// +kubebuilder:validation:XValidation:rule=`!has(self.ebgpMultiHop) || !self.ebgpMultiHop || !has(self.peerASN) || self.peerASN != (has(self.localASN) ? self.localASN : self.myASN)`,message="ebgpMultiHop is for external peers: peerASN must differ from myASN, or from localASN if that is set"
+// +kubebuilder:validation:XValidation:rule=`has(self.defaultGateway) || (has(self.peerAddress) && self.peerAddress != "") != (has(self.interface) && self.interface != "")`,message="exactly one of peerAddress and interface must be set, or else defaultGateway"
+// +kubebuilder:validation:XValidation:rule=`!has(self.defaultGateway) || (!has(self.peerAddress) || self.peerAddress == "") && (!has(self.interface) || self.interface == "")`,message="defaultGateway replaces peerAddress and interface: set only one of the three",fieldPath=".defaultGateway"
+// +kubebuilder:validation:XValidation:rule=`!has(self.myASN) || !has(self.myASNFrom)`,message="myASN and myASNFrom are mutually exclusive",fieldPath=".myASNFrom"
+// +kubebuilder:validation:XValidation:rule=`!has(self.ebgpMultiHop) || !self.ebgpMultiHop || !has(self.peerASN) || self.peerASN != (has(self.localASN) ? self.localASN : has(self.myASN) ? self.myASN : -1)`,message="ebgpMultiHop is for external peers: peerASN must differ from myASN, or from localASN if that is set"
 // +kubebuilder:validation:XValidation:rule=`!has(self.ttlSecurity) || !self.ttlSecurity || !has(self.ebgpMultiHop) || !self.ebgpMultiHop`,message="ttlSecurity and ebgpMultiHop are mutually exclusive: ttlSecurity is for a router that is one hop away"
 // +kubebuilder:validation:XValidation:rule=`!has(self.password) || self.password == "" || !has(self.passwordSecret) || !has(self.passwordSecret.name) || self.passwordSecret.name == ""`,message="password and passwordSecret are mutually exclusive"
 // +kubebuilder:validation:XValidation:rule=`!has(self.holdTime) || !has(self.keepaliveTime) || !self.holdTime.matches("^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$") || !self.keepaliveTime.matches("^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$") || duration(self.keepaliveTime) <= duration(self.holdTime)`,message="keepaliveTime must not be longer than holdTime"
@@ -206,6 +208,48 @@ type BGPPeerAdditions struct {
 	//
 	// +optional
 	GracefulRestartNotification bool `json:"gracefulRestartNotification,omitempty"`
+
+	// MyASNFrom: see v1beta2.
+	//
+	// +optional
+	MyASNFrom *ASNSource `json:"myASNFrom,omitempty"`
+
+	// DefaultGateway: see v1beta2.
+	//
+	// +optional
+	DefaultGateway *DefaultGateway `json:"defaultGateway,omitempty"`
+}
+
+// ASNSource names the label or the annotation of a Node that holds its AS number, as a decimal number from 1 to 4294967295.
+//
+// +kubebuilder:validation:XValidation:rule=`has(self.nodeLabel) != has(self.nodeAnnotation)`,message="exactly one of nodeLabel and nodeAnnotation must be set"
+type ASNSource struct {
+	// NodeLabel is the key of the label, such as "example.org/asn". Set either nodeLabel or nodeAnnotation.
+	//
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=317
+	NodeLabel string `json:"nodeLabel,omitempty"`
+
+	// NodeAnnotation is the key of the annotation, such as "example.org/asn". Set either nodeLabel or nodeAnnotation.
+	//
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=317
+	NodeAnnotation string `json:"nodeAnnotation,omitempty"`
+}
+
+// DefaultGateway selects the default gateways of a node that are its BGP routers.
+type DefaultGateway struct {
+	// Within lists 1 to 16 networks, such as "10.0.0.0/8". The node ignores gateways outside them, so that a rogue DHCP server or router
+	// advertisement does not become a peer. An IPv6 link-local gateway counts only for a link-local network, such as "fe80::1/128"
+	// or "fe80::/64".
+	//
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=64
+	// +kubebuilder:validation:items:XValidation:rule=`isCIDR(self)`,message="each item of within must be a network such as 10.0.0.0/8"
+	Within []string `json:"within"`
 }
 
 // BGPPeerStatus is the status of a BGPPeer. Its fields are documented in v1beta2.

@@ -3,7 +3,7 @@ package v1beta1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // BGPSessionState shows the state of the BGP session between one node and one router and, if it is down, the reason.
-// Herald creates one object for each BGPPeer and node. The object has the labels metallb.io/node, metallb.io/peer (status.peer, with
+// Herald creates one object for each BGPPeer and node, or for each gateway that the node has found. The object has the labels metallb.io/node, metallb.io/peer (status.peer, with
 // dashes instead of colons) and metallb.io/vrf. The API group frrk8s.metallb.io has a kind with the same name and some of the
 // same fields.
 //
@@ -40,7 +40,8 @@ type BGPSessionStateStatus struct {
 	// +optional
 	BGPPeer string `json:"bgpPeer,omitempty"`
 
-	// Peer is the address of the router or, for an unnumbered session, the network interface of the node.
+	// Peer is the address of the router or, for an unnumbered session, the network interface of the node. A link-local gateway has
+	// both, such as "fe80::1%eth0". Peer is empty if the node has found no gateway.
 	//
 	// +optional
 	Peer string `json:"peer,omitempty"`
@@ -49,6 +50,19 @@ type BGPSessionStateStatus struct {
 	//
 	// +optional
 	VRF string `json:"vrf,omitempty"`
+
+	// NodeASN is the AS number that the node has taken from its label or annotation. It is absent unless the BGPPeer has myASNFrom.
+	//
+	// +optional
+	// +kubebuilder:validation:Format=int64
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=4294967295
+	NodeASN uint32 `json:"nodeASN,omitempty"`
+
+	// GatewayFamily is IPv4 or IPv6 if the router is a default gateway, and the session carries only routes of that family.
+	//
+	// +optional
+	GatewayFamily string `json:"gatewayFamily,omitempty"`
 
 	// BGPStatus is the state of the session: Idle, Connect, Active, OpenSent, OpenConfirm or Established (RFC 4271, section
 	// 8.2.2). Routes are exchanged only in Established.

@@ -31,19 +31,30 @@ type BGPPeer struct {
 // BGPPeerSpec contains the parameters of the sessions.
 //
 // +kubebuilder:validation:XValidation:rule=`(has(self.peerASN) && self.peerASN != 0) != has(self.dynamicASN)`,message="exactly one of peerASN and dynamicASN must be set"
-// +kubebuilder:validation:XValidation:rule=`(has(self.peerAddress) && self.peerAddress != "") != (has(self.interface) && self.interface != "")`,message="exactly one of peerAddress and interface must be set"
-// +kubebuilder:validation:XValidation:rule=`!has(self.ebgpMultiHop) || !self.ebgpMultiHop || !has(self.peerASN) || self.peerASN != (has(self.localASN) ? self.localASN : self.myASN)`,message="ebgpMultiHop is for external peers: peerASN must differ from myASN, or from localASN if that is set"
+// +kubebuilder:validation:XValidation:rule=`has(self.defaultGateway) || (has(self.peerAddress) && self.peerAddress != "") != (has(self.interface) && self.interface != "")`,message="exactly one of peerAddress and interface must be set, or else defaultGateway"
+// +kubebuilder:validation:XValidation:rule=`!has(self.defaultGateway) || (!has(self.peerAddress) || self.peerAddress == "") && (!has(self.interface) || self.interface == "")`,message="defaultGateway replaces peerAddress and interface: set only one of the three",fieldPath=".defaultGateway"
+// +kubebuilder:validation:XValidation:rule=`has(self.myASN) || has(self.myASNFrom)`,message="missing local ASN: set myASN or myASNFrom",fieldPath=".myASN",reason=FieldValueRequired
+// +kubebuilder:validation:XValidation:rule=`!has(self.myASN) || !has(self.myASNFrom)`,message="myASN and myASNFrom are mutually exclusive",fieldPath=".myASNFrom"
+// +kubebuilder:validation:XValidation:rule=`!has(self.ebgpMultiHop) || !self.ebgpMultiHop || !has(self.peerASN) || self.peerASN != (has(self.localASN) ? self.localASN : has(self.myASN) ? self.myASN : -1)`,message="ebgpMultiHop is for external peers: peerASN must differ from myASN, or from localASN if that is set"
 // +kubebuilder:validation:XValidation:rule=`!has(self.ttlSecurity) || !self.ttlSecurity || !has(self.ebgpMultiHop) || !self.ebgpMultiHop`,message="ttlSecurity and ebgpMultiHop are mutually exclusive: ttlSecurity is for a router that is one hop away"
 // +kubebuilder:validation:XValidation:rule=`!has(self.password) || self.password == "" || !has(self.passwordSecret) || !has(self.passwordSecret.name) || self.passwordSecret.name == ""`,message="password and passwordSecret are mutually exclusive"
 // +kubebuilder:validation:XValidation:rule=`!has(self.holdTime) || !has(self.keepaliveTime) || !self.holdTime.matches("^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$") || !self.keepaliveTime.matches("^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$") || duration(self.keepaliveTime) <= duration(self.holdTime)`,message="keepaliveTime must not be longer than holdTime"
 type BGPPeerSpec struct {
-	// MyASN is the AS number of the nodes: 1 to 4294967295, such as 64512.
+	// MyASN is the AS number of the nodes: 1 to 4294967295, such as 64512. Set either myASN or myASNFrom.
 	//
+	// +optional
 	// +kubebuilder:validation:Format=int64
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=4294967295
 	// +kubebuilder:validation:XValidation:rule=`self != 0`,message="missing local ASN: myASN must be 1 to 4294967295"
-	MyASN uint32 `json:"myASN"`
+	MyASN uint32 `json:"myASN,omitempty"`
+
+	// MyASNFrom lets each node take its AS number from a label or an annotation of its Node object. A node without a valid value
+	// opens no session, and reports why. If the value becomes invalid later, the node keeps its last number until its speaker restarts.
+	// Set either myASN or myASNFrom. MetalLB does not have this field.
+	//
+	// +optional
+	MyASNFrom *v1beta1.ASNSource `json:"myASNFrom,omitempty"`
 
 	// PeerASN is the AS number of the router: 1 to 4294967295. If it equals myASN, the session is internal (iBGP). Set either
 	// peerASN or dynamicASN.
@@ -69,7 +80,7 @@ type BGPPeerSpec struct {
 	// +kubebuilder:validation:Maximum=4294967295
 	LocalASN uint32 `json:"localASN,omitempty"`
 
-	// PeerAddress is the IPv4 or IPv6 address of the router, such as "192.0.2.1". Set either peerAddress or interface.
+	// PeerAddress is the IPv4 or IPv6 address of the router, such as "192.0.2.1". Set one of peerAddress, interface and defaultGateway.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule=`!self.matches("^[fF][eE][89aAbB]")`,message="for a router with a link-local address, set interface instead of peerAddress"
@@ -77,10 +88,17 @@ type BGPPeerSpec struct {
 	PeerAddress string `json:"peerAddress,omitempty"`
 
 	// Interface is the network interface of the node, such as "eth1", for an unnumbered session: the node learns the IPv6
-	// link-local address of the router on this interface. Set either peerAddress or interface.
+	// link-local address of the router on this interface. Set one of peerAddress, interface and defaultGateway.
 	//
 	// +optional
 	Interface string `json:"interface,omitempty"`
+
+	// DefaultGateway lets each node find its routers: it has a session with each gateway of its default routes, at most 8. If another
+	// BGPPeer names the same router, that BGPPeer has the session. Set one of peerAddress, interface and defaultGateway. MetalLB does
+	// not have this field.
+	//
+	// +optional
+	DefaultGateway *v1beta1.DefaultGateway `json:"defaultGateway,omitempty"`
 
 	// SourceAddress is the address of the node in this session. Each selected node must have this address. Default: the address that
 	// the routing table of the node selects.
@@ -232,7 +250,7 @@ type BGPPeerSpec struct {
 	DisableMP bool `json:"disableMP,omitempty"`
 
 	// DualStackAddressFamily advertises both IPv4 and IPv6 routes in the session. Without it, the session carries only routes of the
-	// IP family of peerAddress. An unnumbered session always carries both families. Default: false.
+	// IP family of the router's address. A session with a link-local address always carries both families. Default: false.
 	//
 	// +optional
 	// +kubebuilder:default=false
@@ -253,7 +271,7 @@ const (
 // BGPPeerStatus summarizes the sessions of all nodes. Each session has its own BGPSessionState.
 type BGPPeerStatus struct {
 	// Established is the number of established sessions and the number of expected ones, such as "2/3". A session is expected
-	// for each selected node with a speaker. Sessions of nodes that are not Ready do not count as established.
+	// for each selected node with a speaker, or for each of its gateways. Sessions of nodes that are not Ready do not count as established.
 	//
 	// +optional
 	Established string `json:"established,omitempty"`

@@ -18,7 +18,11 @@ type Peer struct {
 	Nodes []NodeName
 
 	ASNumbers
+	// MyASNFrom is set if each node has its own AS number. MyASN is then 0 until a node has looked up its number.
+	MyASNFrom ASNSource
 	Remote
+	// Gateways is set if each node finds its routers. Remote then has no address: see [Peer.At].
+	Gateways *GatewayRule
 	// Passive lets the router open the connection. The node connects only if the router does not.
 	Passive bool
 	// SourceAddress is the source of the connection. If it is invalid, the kernel chooses one.
@@ -53,6 +57,8 @@ type Remote struct {
 	// Interface is the link of an unnumbered session. The node learns the router's link-local address on this link.
 	Interface string
 	Port      uint16
+	// IsGateway means that the node has found the router in its default routes. A link-local gateway has both Address and Interface.
+	IsGateway bool
 	// VRF is the VRF device to which the socket is bound, or empty.
 	VRF string
 }
@@ -102,8 +108,12 @@ func (p Peer) Internal() bool {
 func (p Peer) InOwnAS() bool { return p.Internal() || p.DynamicASN == "" && p.ASN == p.MyASN }
 
 // CarriesFamily reports whether the session carries routes of the address's family. Dual-stack and unnumbered sessions
-// carry both families. Other sessions carry only the family of the router's address.
+// carry both families. Other sessions carry only the family of the router's address. If the nodes find their routers, the result says
+// whether any of their sessions can carry the family.
 func (p Peer) CarriesFamily(a netip.Addr) bool {
+	if p.Gateways != nil {
+		return p.DualStack || p.Gateways.mayCarry(a)
+	}
 	return p.DualStack || p.Interface != "" || p.Address.Is4() == a.Is4()
 }
 
@@ -290,11 +300,31 @@ type SessionState struct {
 	// OmittedFamily is "IPv4" or "IPv6" if the router gets no route of that family. Either the router does not accept the family, or the
 	// node has no next hop for it.
 	OmittedFamily string
+	// NodeASN is the AS number from [Peer.MyASNFrom], or 0.
+	NodeASN uint32
+	// GatewayFamily is "IPv4" or "IPv6" if the router is a gateway, and the session carries only that family.
+	GatewayFamily string
 	// BFD is the state of the BFD session with the router; nil if there is none.
 	BFD *BFDState
 	// ListenProblem says why the node cannot accept connections from the router although [Peer.Passive] is set. It is empty otherwise.
 	ListenProblem string
 	Messages      SessionMessages
+}
+
+// SessionName identifies a session among those of one node. It is the name of the peer, followed by the address of the router if that is a gateway.
+type SessionName string
+
+// SessionName returns the name of the session with the peer.
+func (p Peer) SessionName() SessionName { return p.sessionOf(p.Name) }
+
+// SessionName returns the name of the session.
+func (s SessionState) SessionName() SessionName { return s.sessionOf(s.Peer) }
+
+func (r Remote) sessionOf(peer PeerName) SessionName {
+	if r.IsGateway {
+		return SessionName(string(peer) + " " + r.Address.String())
+	}
+	return SessionName(peer)
 }
 
 // SessionMessages counts BGP messages since the session was configured.

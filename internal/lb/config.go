@@ -177,6 +177,8 @@ type Preference struct {
 type Node struct {
 	Name   NodeName
 	Labels map[string]string
+	// Annotations has only the beginning of long values. A speaker knows only the annotations of its own node, and the controller none.
+	Annotations map[string]string
 	// NetworkUnavailable is the Node condition of the same name. Cloud and network controllers set this condition.
 	NetworkUnavailable bool
 	// Excluded means that the node has the label node.kubernetes.io/exclude-from-external-load-balancers.

@@ -164,6 +164,9 @@ var sessionReasons = ReasonGroup{
 		{NotificationReceived, "The router ended the session with a NOTIFICATION.", "Look up the code in the message, and read the log of the router."},
 		{ConnectionLost, "The router closed the TCP connection without a NOTIFICATION.", "Read the log of the router; often this node is not configured there as a neighbor."},
 		{NoRouterLearned, "No router has sent a router advertisement on the interface of this unnumbered session.", "Enable IPv6 router advertisements on the router's interface."},
+		{NoGateway, "The node has no default gateway inside defaultGateway.within of the BGPPeer.", "Read the message, which lists the gateways of the node; correct within, nodeSelectors or the routes of the node."},
+		{ServedByOtherPeer, "Another BGPPeer has the session with this default gateway.", "Nothing, if the BGPAdvertisements also select that BGPPeer; otherwise delete one of the two."},
+		{InvalidNodeASN, "The label or annotation that myASNFrom names is missing on the Node, or is not an AS number.", "Set it to a number from 1 to 4294967295."},
 		{ConflictingSession, "Another program on the node has a BGP session with the same router.", "Remove that program, for example a leftover frr-k8s."},
 		{SourceAddressMissing, "The node does not have the address in sourceAddress.", "Correct sourceAddress, or select only the nodes that have this address."},
 		{

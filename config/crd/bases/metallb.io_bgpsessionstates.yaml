@@ -56,7 +56,7 @@ spec:
       openAPIV3Schema:
         description: |-
           BGPSessionState shows the state of the BGP session between one node and one router and, if it is down, the reason.
-          Herald creates one object for each BGPPeer and node. The object has the labels metallb.io/node, metallb.io/peer (status.peer, with
+          Herald creates one object for each BGPPeer and node, or for each gateway that the node has found. The object has the labels metallb.io/node, metallb.io/peer (status.peer, with
           dashes instead of colons) and metallb.io/vrf. The API group frrk8s.metallb.io has a kind with the same name and some of the
           same fields.
         properties:
@@ -111,6 +111,10 @@ spec:
                   BGPStatus is the state of the session: Idle, Connect, Active, OpenSent, OpenConfirm or Established (RFC 4271, section
                   8.2.2). Routes are exchanged only in Established.
                 type: string
+              gatewayFamily:
+                description: GatewayFamily is IPv4 or IPv6 if the router is a default
+                  gateway, and the session carries only routes of that family.
+                type: string
               message:
                 description: Message describes the last failure of the session. It
                   stays after the session is established again.
@@ -118,6 +122,13 @@ spec:
               node:
                 description: Node is the name of the node.
                 type: string
+              nodeASN:
+                description: NodeASN is the AS number that the node has taken from
+                  its label or annotation. It is absent unless the BGPPeer has myASNFrom.
+                format: int64
+                maximum: 4294967295
+                minimum: 0
+                type: integer
               notice:
                 description: Notice is a warning that does not make the BGPPeer object
                   invalid, for example about a trailing newline in the password.
@@ -128,8 +139,9 @@ spec:
                   that family, or the node has no address of that family on the link to the router.
                 type: string
               peer:
-                description: Peer is the address of the router or, for an unnumbered
-                  session, the network interface of the node.
+                description: |-
+                  Peer is the address of the router or, for an unnumbered session, the network interface of the node. A link-local gateway has
+                  both, such as "fe80::1%eth0". Peer is empty if the node has found no gateway.
                 type: string
               prefixesAdvertised:
                 description: PrefixesAdvertised is the number of routes that the node

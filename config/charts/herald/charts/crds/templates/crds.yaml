@@ -708,6 +708,26 @@ spec:
                   rule: self.matches("^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$")
                     && duration(self) >= duration("1s") && duration(self) <= duration("65535s")
                     && duration(self).getMilliseconds() % 1000 == 0
+              defaultGateway:
+                description: 'DefaultGateway: see v1beta2.'
+                properties:
+                  within:
+                    description: |-
+                      Within lists 1 to 16 networks, such as "10.0.0.0/8". The node ignores gateways outside them, so that a rogue DHCP server or router
+                      advertisement does not become a peer. An IPv6 link-local gateway counts only for a link-local network, such as "fe80::1/128"
+                      or "fe80::/64".
+                    items:
+                      maxLength: 64
+                      type: string
+                      x-kubernetes-validations:
+                      - message: each item of within must be a network such as 10.0.0.0/8
+                        rule: isCIDR(self)
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                required:
+                - within
+                type: object
               disableMP:
                 description: 'DisableMP: see v1beta2.'
                 type: boolean
@@ -785,6 +805,25 @@ spec:
                 x-kubernetes-validations:
                 - message: 'missing local ASN: myASN must be 1 to 4294967295'
                   rule: self != 0
+              myASNFrom:
+                description: 'MyASNFrom: see v1beta2.'
+                properties:
+                  nodeAnnotation:
+                    description: NodeAnnotation is the key of the annotation, such
+                      as "example.org/asn". Set either nodeLabel or nodeAnnotation.
+                    maxLength: 317
+                    minLength: 1
+                    type: string
+                  nodeLabel:
+                    description: NodeLabel is the key of the label, such as "example.org/asn".
+                      Set either nodeLabel or nodeAnnotation.
+                    maxLength: 317
+                    minLength: 1
+                    type: string
+                type: object
+                x-kubernetes-validations:
+                - message: exactly one of nodeLabel and nodeAnnotation must be set
+                  rule: has(self.nodeLabel) != has(self.nodeAnnotation)
               nodeSelectors:
                 description: 'NodeSelectors select the nodes that have a session with
                   this router. A node must match one of them. Default: all nodes.'
@@ -914,13 +953,23 @@ spec:
             x-kubernetes-validations:
             - message: exactly one of peerASN and dynamicASN must be set
               rule: (has(self.peerASN) && self.peerASN != 0) != has(self.dynamicASN)
-            - message: exactly one of peerAddress and interface must be set
-              rule: (has(self.peerAddress) && self.peerAddress != "") != (has(self.interface)
-                && self.interface != "")
+            - message: exactly one of peerAddress and interface must be set, or else
+                defaultGateway
+              rule: has(self.defaultGateway) || (has(self.peerAddress) && self.peerAddress
+                != "") != (has(self.interface) && self.interface != "")
+            - fieldPath: .defaultGateway
+              message: 'defaultGateway replaces peerAddress and interface: set only
+                one of the three'
+              rule: '!has(self.defaultGateway) || (!has(self.peerAddress) || self.peerAddress
+                == "") && (!has(self.interface) || self.interface == "")'
+            - fieldPath: .myASNFrom
+              message: myASN and myASNFrom are mutually exclusive
+              rule: '!has(self.myASN) || !has(self.myASNFrom)'
             - message: 'ebgpMultiHop is for external peers: peerASN must differ from
                 myASN, or from localASN if that is set'
               rule: '!has(self.ebgpMultiHop) || !self.ebgpMultiHop || !has(self.peerASN)
-                || self.peerASN != (has(self.localASN) ? self.localASN : self.myASN)'
+                || self.peerASN != (has(self.localASN) ? self.localASN : has(self.myASN)
+                ? self.myASN : -1)'
             - message: 'ttlSecurity and ebgpMultiHop are mutually exclusive: ttlSecurity
                 is for a router that is one hop away'
               rule: '!has(self.ttlSecurity) || !self.ttlSecurity || !has(self.ebgpMultiHop)
@@ -1087,6 +1136,29 @@ spec:
                   rule: self.matches("^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$")
                     && duration(self) >= duration("1s") && duration(self) <= duration("65535s")
                     && duration(self).getMilliseconds() % 1000 == 0
+              defaultGateway:
+                description: |-
+                  DefaultGateway lets each node find its routers: it has a session with each gateway of its default routes, at most 8. If another
+                  BGPPeer names the same router, that BGPPeer has the session. Set one of peerAddress, interface and defaultGateway. MetalLB does
+                  not have this field.
+                properties:
+                  within:
+                    description: |-
+                      Within lists 1 to 16 networks, such as "10.0.0.0/8". The node ignores gateways outside them, so that a rogue DHCP server or router
+                      advertisement does not become a peer. An IPv6 link-local gateway counts only for a link-local network, such as "fe80::1/128"
+                      or "fe80::/64".
+                    items:
+                      maxLength: 64
+                      type: string
+                      x-kubernetes-validations:
+                      - message: each item of within must be a network such as 10.0.0.0/8
+                        rule: isCIDR(self)
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                required:
+                - within
+                type: object
               disableMP:
                 default: false
                 description: |-
@@ -1098,7 +1170,7 @@ spec:
                 default: false
                 description: |-
                   DualStackAddressFamily advertises both IPv4 and IPv6 routes in the session. Without it, the session carries only routes of the
-                  IP family of peerAddress. An unnumbered session always carries both families. Default: false.
+                  IP family of the router's address. A session with a link-local address always carries both families. Default: false.
                 type: boolean
               dynamicASN:
                 description: |-
@@ -1158,7 +1230,7 @@ spec:
               interface:
                 description: |-
                   Interface is the network interface of the node, such as "eth1", for an unnumbered session: the node learns the IPv6
-                  link-local address of the router on this interface. Set either peerAddress or interface.
+                  link-local address of the router on this interface. Set one of peerAddress, interface and defaultGateway.
                 type: string
               keepaliveTime:
                 description: |-
@@ -1180,7 +1252,7 @@ spec:
                 type: integer
               myASN:
                 description: 'MyASN is the AS number of the nodes: 1 to 4294967295,
-                  such as 64512.'
+                  such as 64512. Set either myASN or myASNFrom.'
                 format: int64
                 maximum: 4294967295
                 minimum: 0
@@ -1188,6 +1260,28 @@ spec:
                 x-kubernetes-validations:
                 - message: 'missing local ASN: myASN must be 1 to 4294967295'
                   rule: self != 0
+              myASNFrom:
+                description: |-
+                  MyASNFrom lets each node take its AS number from a label or an annotation of its Node object. A node without a valid value
+                  opens no session, and reports why. If the value becomes invalid later, the node keeps its last number until its speaker restarts.
+                  Set either myASN or myASNFrom. MetalLB does not have this field.
+                properties:
+                  nodeAnnotation:
+                    description: NodeAnnotation is the key of the annotation, such
+                      as "example.org/asn". Set either nodeLabel or nodeAnnotation.
+                    maxLength: 317
+                    minLength: 1
+                    type: string
+                  nodeLabel:
+                    description: NodeLabel is the key of the label, such as "example.org/asn".
+                      Set either nodeLabel or nodeAnnotation.
+                    maxLength: 317
+                    minLength: 1
+                    type: string
+                type: object
+                x-kubernetes-validations:
+                - message: exactly one of nodeLabel and nodeAnnotation must be set
+                  rule: has(self.nodeLabel) != has(self.nodeAnnotation)
               nodeSelectors:
                 description: 'NodeSelectors select the nodes that have a session with
                   this router. A node must match one of them. Default: all nodes.'
@@ -1281,7 +1375,7 @@ spec:
                 type: integer
               peerAddress:
                 description: PeerAddress is the IPv4 or IPv6 address of the router,
-                  such as "192.0.2.1". Set either peerAddress or interface.
+                  such as "192.0.2.1". Set one of peerAddress, interface and defaultGateway.
                 type: string
                 x-kubernetes-validations:
                 - message: for a router with a link-local address, set interface instead
@@ -1324,19 +1418,31 @@ spec:
                 description: 'VRF is the name of a Linux VRF device on the node. The
                   session runs in this VRF. Default: none.'
                 type: string
-            required:
-            - myASN
             type: object
             x-kubernetes-validations:
             - message: exactly one of peerASN and dynamicASN must be set
               rule: (has(self.peerASN) && self.peerASN != 0) != has(self.dynamicASN)
-            - message: exactly one of peerAddress and interface must be set
-              rule: (has(self.peerAddress) && self.peerAddress != "") != (has(self.interface)
-                && self.interface != "")
+            - message: exactly one of peerAddress and interface must be set, or else
+                defaultGateway
+              rule: has(self.defaultGateway) || (has(self.peerAddress) && self.peerAddress
+                != "") != (has(self.interface) && self.interface != "")
+            - fieldPath: .defaultGateway
+              message: 'defaultGateway replaces peerAddress and interface: set only
+                one of the three'
+              rule: '!has(self.defaultGateway) || (!has(self.peerAddress) || self.peerAddress
+                == "") && (!has(self.interface) || self.interface == "")'
+            - fieldPath: .myASN
+              message: 'missing local ASN: set myASN or myASNFrom'
+              reason: FieldValueRequired
+              rule: has(self.myASN) || has(self.myASNFrom)
+            - fieldPath: .myASNFrom
+              message: myASN and myASNFrom are mutually exclusive
+              rule: '!has(self.myASN) || !has(self.myASNFrom)'
             - message: 'ebgpMultiHop is for external peers: peerASN must differ from
                 myASN, or from localASN if that is set'
               rule: '!has(self.ebgpMultiHop) || !self.ebgpMultiHop || !has(self.peerASN)
-                || self.peerASN != (has(self.localASN) ? self.localASN : self.myASN)'
+                || self.peerASN != (has(self.localASN) ? self.localASN : has(self.myASN)
+                ? self.myASN : -1)'
             - message: 'ttlSecurity and ebgpMultiHop are mutually exclusive: ttlSecurity
                 is for a router that is one hop away'
               rule: '!has(self.ttlSecurity) || !self.ttlSecurity || !has(self.ebgpMultiHop)
@@ -1418,7 +1524,7 @@ spec:
               established:
                 description: |-
                   Established is the number of established sessions and the number of expected ones, such as "2/3". A session is expected
-                  for each selected node with a speaker. Sessions of nodes that are not Ready do not count as established.
+                  for each selected node with a speaker, or for each of its gateways. Sessions of nodes that are not Ready do not count as established.
                 type: string
               lastValid:
                 description: |-
@@ -1496,7 +1602,7 @@ spec:
       openAPIV3Schema:
         description: |-
           BGPSessionState shows the state of the BGP session between one node and one router and, if it is down, the reason.
-          Herald creates one object for each BGPPeer and node. The object has the labels metallb.io/node, metallb.io/peer (status.peer, with
+          Herald creates one object for each BGPPeer and node, or for each gateway that the node has found. The object has the labels metallb.io/node, metallb.io/peer (status.peer, with
           dashes instead of colons) and metallb.io/vrf. The API group frrk8s.metallb.io has a kind with the same name and some of the
           same fields.
         properties:
@@ -1551,6 +1657,10 @@ spec:
                   BGPStatus is the state of the session: Idle, Connect, Active, OpenSent, OpenConfirm or Established (RFC 4271, section
                   8.2.2). Routes are exchanged only in Established.
                 type: string
+              gatewayFamily:
+                description: GatewayFamily is IPv4 or IPv6 if the router is a default
+                  gateway, and the session carries only routes of that family.
+                type: string
               message:
                 description: Message describes the last failure of the session. It
                   stays after the session is established again.
@@ -1558,6 +1668,13 @@ spec:
               node:
                 description: Node is the name of the node.
                 type: string
+              nodeASN:
+                description: NodeASN is the AS number that the node has taken from
+                  its label or annotation. It is absent unless the BGPPeer has myASNFrom.
+                format: int64
+                maximum: 4294967295
+                minimum: 0
+                type: integer
               notice:
                 description: Notice is a warning that does not make the BGPPeer object
                   invalid, for example about a trailing newline in the password.
@@ -1568,8 +1685,9 @@ spec:
                   that family, or the node has no address of that family on the link to the router.
                 type: string
               peer:
-                description: Peer is the address of the router or, for an unnumbered
-                  session, the network interface of the node.
+                description: |-
+                  Peer is the address of the router or, for an unnumbered session, the network interface of the node. A link-local gateway has
+                  both, such as "fe80::1%eth0". Peer is empty if the node has found no gateway.
                 type: string
               prefixesAdvertised:
                 description: PrefixesAdvertised is the number of routes that the node
