@@ -78,6 +78,15 @@ type IPAddressPoolSpec struct {
 	// +optional
 	AllocateTo *ServiceAllocation `json:"serviceAllocation,omitempty"`
 
+	// MaxAddressesPerService is how many addresses of each IP family one Service can get from this pool, from 1 to 16. A Service asks for
+	// several with the annotation metallb.io/address-count or metallb.io/loadBalancerIPs. A ResourceQuota counts Services, not addresses, so
+	// only this field keeps one Service from taking many. If you lower it, Services keep what they have. It has no effect with nodeAddresses. Default: 1.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=16
+	MaxAddressesPerService int32 `json:"maxAddressesPerService,omitempty"`
+
 	// AllowClusterAddresses lets the pool assign addresses that the cluster needs: those of nodes, their default gateways, the API server
 	// and BGP peers, and the network and broadcast addresses of the nodes' networks. A Service with such an address can make a node unreachable.
 	// Some clusters with a single node use its address on purpose. Default: false.

@@ -86,8 +86,12 @@ func parsePool(r *objectReport, raw v1beta1.IPAddressPool, namespaces []Namespac
 		AvoidBuggyIPs: raw.Spec.AvoidBuggyIPs,
 		AnswerPing:    raw.Spec.AnswerPing,
 
-		AllowClusterAddresses: raw.Spec.AllowClusterAddresses,
-		IgnoreConflicts:       raw.Spec.ConflictDetection == v1beta1.ConflictDetectionDisabled,
+		AllowClusterAddresses:  raw.Spec.AllowClusterAddresses,
+		IgnoreConflicts:        raw.Spec.ConflictDetection == v1beta1.ConflictDetectionDisabled,
+		MaxAddressesPerService: int(raw.Spec.MaxAddressesPerService),
+	}
+	if n := pool.MaxAddressesPerService; n < 0 || n > lb.MaxAddresses {
+		r.add("spec.maxAddressesPerService", "%d is not between 1 and %d", n, lb.MaxAddresses)
 	}
 	if d := raw.Spec.ConflictDetection; !pool.IgnoreConflicts && d != "" && d != v1beta1.ConflictDetectionEnabled {
 		r.add("spec.conflictDetection", "%q is neither Enabled nor Disabled", d)

@@ -56,7 +56,12 @@ type Pool struct {
 	IgnoreConflicts bool
 	// AnswerPing lets the speakers answer echo requests for the announced addresses.
 	AnswerPing bool
+	// MaxAddressesPerService is 0 unless the user has set it. See [Pool.AddressLimit].
+	MaxAddressesPerService int
 }
+
+// AddressLimit returns how many addresses of one family the pool assigns to one Service.
+func (p Pool) AddressLimit() int { return max(1, p.MaxAddressesPerService) }
 
 // Describe returns the ranges of the pool, or the addresses of its nodes.
 func (p Pool) Describe() (out []string) {

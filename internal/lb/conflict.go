@@ -58,7 +58,7 @@ type ProbeProgress struct{ ID, Count uint64 }
 const (
 	// MaxProbes limits the addresses in a ProbeRequest.
 	MaxProbes = 128
-	// SingleService is the largest number of addresses that one Service needs.
+	// SingleService is the number of addresses of a Service with one of each family. More addresses are probed like those of many Services.
 	SingleService = 2
 	// MaxConflicts limits the conflicts that one speaker reports.
 	MaxConflicts = 256

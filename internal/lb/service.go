@@ -2,7 +2,9 @@ package lb
 
 import (
 	"cmp"
+	"maps"
 	"net/netip"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -47,6 +49,8 @@ type Service struct {
 	NodeAddresses []netip.Addr
 	// Pool is the pool that the Service records as the source of its addresses. It is empty if Foreign is true.
 	Pool PoolName
+	// OtherPools holds the recorded pools that differ from Pool. Only a Service with several addresses of a family has any. See [Service.RecordedPool].
+	OtherPools map[netip.Addr]PoolName
 	// Foreign is true if the status shows an address or a host name that Herald did not assign.
 	Foreign bool
 	// StatusReplaced is true if another program has replaced the whole status, including Herald's record of the assigned addresses.
@@ -58,6 +62,17 @@ const LastAddressesAnnotation = "herald-lb.io/last-addresses"
 
 // Holds reports whether the Service has addresses, or ports on the addresses of nodes.
 func (s Service) Holds() bool { return len(s.Addresses) > 0 || s.OnNodes }
+
+// RecordedPool returns the pool that the Service records as the source of one of its addresses.
+func (s Service) RecordedPool(a netip.Addr) PoolName { return cmp.Or(s.OtherPools[a], s.Pool) }
+
+// RecordedPools returns all pools that the Service records, sorted.
+func (s Service) RecordedPools() []PoolName {
+	if s.Pool == "" {
+		return nil
+	}
+	return SortedSet(append(slices.Collect(maps.Values(s.OtherPools)), s.Pool))
+}
 
 // Shown returns the addresses on which clients connect to the Service.
 func (s Service) Shown() []netip.Addr {
@@ -74,9 +89,11 @@ func CompareAge(a, b *Service) int {
 
 // Request holds what a Service requests through annotations and spec.loadBalancerIP.
 type Request struct {
-	// Addresses holds at most one address of each family. If it is empty, Herald chooses the addresses.
+	// Addresses holds at most MaxAddresses distinct addresses of each family. If it is empty, Herald chooses the addresses.
 	Addresses []netip.Addr
-	Pool      PoolName
+	// Count is the number of addresses of each family, including those in Addresses. It is 0 if the Service does not say.
+	Count int
+	Pool  PoolName
 	// SharingKey allows Services with the same key to use one address on different ports. Empty means no sharing.
 	SharingKey string
 	// HasSharingKey is true if the Service has the annotation, even with an empty value.
@@ -87,6 +104,35 @@ type Request struct {
 	Deprecated []string
 	// Warnings names unknown annotations, and addresses in an unusual spelling. They do not make the request invalid.
 	Warnings []string
+}
+
+// MaxAddresses limits the addresses of one family that a Service can have.
+const MaxAddresses = 16
+
+// AsksForSeveral reports whether the request is for more than one address of a family.
+func (r Request) AsksForSeveral() bool { return r.Count > 1 || HasSeveral(r.Addresses) }
+
+// CountFor returns how many addresses of one family the request is for.
+func (r Request) CountFor(v4 bool) int { return max(1, r.Count, len(OfFamily(r.Addresses, v4))) }
+
+// OfFamily returns the IPv4 addresses or the IPv6 addresses, in the same order.
+func OfFamily(addrs []netip.Addr, v4 bool) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(addrs), func(a netip.Addr) bool { return a.Is4() != v4 })
+}
+
+// HasSeveral reports whether there is more than one address of a family.
+func HasSeveral(addrs []netip.Addr) bool {
+	return len(addrs) > 2 || len(addrs) == 2 && addrs[0].Is4() == addrs[1].Is4()
+}
+
+// FirstOfEachFamily returns the first IPv4 address and the first IPv6 address, in the same order. The other addresses of a Service are its further ones.
+func FirstOfEachFamily(addrs []netip.Addr) (first []netip.Addr) {
+	for _, a := range addrs {
+		if len(first) == 0 || len(first) == 1 && first[0].Is4() != a.Is4() {
+			first = append(first, a)
+		}
+	}
+	return first
 }
 
 // FamilyPolicy is a Service's ipFamilyPolicy.
@@ -134,9 +180,11 @@ type Decision struct {
 	// OnNodes means that the Service has its ports on the addresses of the pool's nodes instead. If Only is set, it has them only on these addresses.
 	OnNodes bool
 	Only    []netip.Addr
-	Pool    PoolName
-	Reason  Reason
-	// Cause is set if Reason is AllocationFailed.
+	// Pool and OtherPools are like those of [Service].
+	Pool       PoolName
+	OtherPools map[netip.Addr]PoolName
+	Reason     Reason
+	// Cause is set if Reason is AllocationFailed, or if a Service lacks one of several addresses.
 	Cause   Cause
 	Message string
 	// ClearMessage says why the Service lost addresses. It is empty otherwise.

@@ -150,6 +150,15 @@ spec:
                 maxItems: 16
                 minItems: 1
                 type: array
+              maxAddressesPerService:
+                description: |-
+                  MaxAddressesPerService is how many addresses of each IP family one Service can get from this pool, from 1 to 16. A Service asks for
+                  several with the annotation metallb.io/address-count or metallb.io/loadBalancerIPs. A ResourceQuota counts Services, not addresses, so
+                  only this field keeps one Service from taking many. If you lower it, Services keep what they have. It has no effect with nodeAddresses. Default: 1.
+                format: int32
+                maximum: 16
+                minimum: 1
+                type: integer
               nodeAddresses:
                 description: |-
                   NodeAddresses lets the pool offer the nodes' own addresses in place of ranges. A Service then lists the addresses of the nodes that can
