@@ -56,8 +56,8 @@ func New(c Cluster) *Diagnosis {
 	recorded := make([]lb.Service, len(c.Services))
 	for i, s := range c.Services {
 		recorded[i] = s.Service
-		if s.Pool != "" {
-			objects.RecordedPools = append(objects.RecordedPools, string(s.Pool))
+		for _, pool := range s.RecordedPools() {
+			objects.RecordedPools = append(objects.RecordedPools, string(pool))
 		}
 	}
 	var keeper config.Keeper

@@ -17,6 +17,8 @@ type Allocator struct {
 	handovers
 	waiting waitingServices
 	probes  probes
+	// loading means that Load has not given each Service its turn yet, so that none gets further addresses.
+	loading bool
 }
 
 // NewAllocator returns an Allocator without pools and assignments.
@@ -35,7 +37,7 @@ func (a *Allocator) Reset() {
 }
 
 // Load replaces the pools, and assigns all Services: first those with addresses, then those that request addresses, then those that remember some,
-// and then the rest. Within each group, older Services come first.
+// and then the rest. Within each group, older Services come first. Further addresses for a count are assigned last.
 // No Service takes an address from another Service. Load sorts the given Services in this order, and returns the decisions in the same order.
 func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service) []lb.Decision {
 	slices.SortFunc(services, func(x, y lb.Service) int {
@@ -44,10 +46,20 @@ func (a *Allocator) Load(pools []lb.Pool, incomplete bool, services []lb.Service
 	a.SetPools(pools, incomplete)
 	a.Restore(services)
 	decisions := make([]lb.Decision, len(services))
+	shown := make([][]netip.Addr, len(services))
+	a.loading = true
 	for i, svc := range services {
 		// Treat the addresses in the ledger as if they were in the Service's status, because a pending write may still put them there.
 		had := a.Addresses(svc.Key)
-		decisions[i] = a.assignShown(svc, append(without(svc.Addresses, had), had...))
+		shown[i] = append(without(svc.Addresses, had), had...)
+		decisions[i] = a.assignShown(svc, shown[i])
+	}
+	a.loading = false
+	a.serveWaiting()
+	for i, svc := range services {
+		if svc.Request.Count > 1 && len(decisions[i].Addresses) > 0 {
+			decisions[i] = a.assignShown(svc, shown[i])
+		}
 	}
 	return decisions
 }
@@ -80,6 +92,8 @@ func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb
 		if svc.Request.Pool != svc.Pool {
 			svc.Request.Pool = ""
 		}
+		v4, v6 := countFamilies(svc.Addresses)
+		svc.Request.Count = max(v4, v6)
 	}
 	for i, d := range NewAllocator().Load(pools, incomplete, holders) {
 		svc := holders[i]
@@ -130,7 +144,7 @@ func (a *Allocator) Restore(services []lb.Service) {
 		if need, refusal := neededFamilies(*svc); refusal.Reason == "" {
 			moved, _ := a.renumber(*svc)
 			kept, _ := a.keep(moved, need)
-			a.record(*svc, kept)
+			a.record(moved, kept)
 			a.confirmShown(*svc)
 		}
 	}
@@ -187,10 +201,8 @@ func (a *Allocator) assign(svc lb.Service) lb.Decision {
 	a.Expect(svc)
 	a.updateDispute(svc)
 	a.wakeDisputants(svc.Key, recorded)
-	if !missing.empty() {
-		svc.Pool = d.Pool
-		a.waiting.add(svc, missing)
-	}
+	svc.Pool, svc.OtherPools = d.Pool, d.OtherPools
+	a.waiting.add(svc, missing)
 	return a.withDispute(svc, d)
 }
 
@@ -200,10 +212,10 @@ func (a *Allocator) Showable(svc lb.Service, d lb.Decision) lb.Decision {
 	waits := a.awaitProbes(svc, d.Addresses)
 	a.serveWaiting() // a move may have ended
 	if waits {
-		return a.whileProbing(svc, d.Addresses)
+		d = a.whileProbing(svc, d)
 	}
-	if a.mustHide(svc, d.Addresses) {
-		return a.whileHiding(svc)
+	if hidden := a.hidden(svc, d.Addresses); len(hidden) > 0 {
+		d = a.whileHiding(svc, d, hidden)
 	}
 	return a.released(svc, d)
 }

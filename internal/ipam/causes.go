@@ -41,6 +41,8 @@ const (
 	poolsJustChanged   lb.Cause = "poolsJustChanged"
 	nodesNotYetChecked lb.Cause = "nodesNotYetChecked"
 	rememberedOutside  lb.Cause = "rememberedOutside"
+	poolLimit          lb.Cause = "poolLimit"
+	noFurtherAddress   lb.Cause = "noFurtherAddress"
 )
 
 // causeInfo explains a cause to an operator.
@@ -86,7 +88,7 @@ var causes = []causeInfo{
 	},
 	{
 		wrongFamilies, "the requested addresses %s do not match the IP families of the cluster IPs %s",
-		"Request one address for each IP family of the Service.",
+		"Request addresses of each IP family of the Service, and of no other.",
 	},
 	{
 		notShareable, "can't share %q with %s: %s",
@@ -112,6 +114,14 @@ var causes = []causeInfo{
 	{manyQuarantined, "other machines use %d of the addresses, and %s uses %d of these", useFreeAddresses},
 	{slowSearch, "no available IPs so far; other machines use many addresses of pool %q, such as %s; the search goes on slowly", useFreeAddresses},
 	{poolsFull, "no available IPs in %s for %s", "Add addresses of the missing IP family to the pool."},
+	{
+		poolLimit, "the maxAddressesPerService of pool %q lets a Service have only %d of its %s addresses",
+		"Raise maxAddressesPerService in the pool, or ask for fewer addresses of this pool.",
+	},
+	{
+		noFurtherAddress, "pool %q has no further %s address that is neither in use nor reserved for another Service",
+		"Add addresses to the pool, or lower metallb.io/address-count. The reservation for a deleted Service ends after a few minutes.",
+	},
 	{
 		rememberedOutside, "the Service had %s, which is in no pool; it waits a short time for that pool, and then gets another address",
 		"Create the pool. To get another address at once, remove the annotation " + lb.LastAddressesAnnotation + ".",

@@ -93,16 +93,31 @@ func (a *Allocator) Request(awaited []netip.Addr) lb.ProbeRequest {
 	return r
 }
 
-// whileProbing returns the decision for a Service that waits for the probes of these addresses.
-func (a *Allocator) whileProbing(svc lb.Service, addrs []netip.Addr) lb.Decision {
-	for _, addr := range addrs {
-		if a.probes.unanswered[addr] && !svc.Holds() {
-			return failure(svc, deny(noProbeAnswer, addr))
-		}
-		c := a.crowdAt(addr)
-		if c.conflicts >= longSearch && !svc.Holds() && len(svc.Request.Addresses) == 0 {
-			return failure(svc, deny(slowSearch, a.poolOf(addr).Name, c.first.Machine()))
-		}
+// whileProbing returns what a Service shows while it waits for the probes of some addresses of a decision. A Service that asks for several does not
+// wait with all of them for a probe that takes long, unless it moves.
+func (a *Allocator) whileProbing(svc lb.Service, d lb.Decision) lb.Decision {
+	why := a.whySlow(svc, d.Addresses)
+	confirmed := slices.DeleteFunc(slices.Clone(d.Addresses), a.isUnconfirmed)
+	showsPart := svc.Request.AsksForSeveral() && len(confirmed) > 0 && a.assignments[svc.Key].origin == nil
+	switch {
+	case why.denies() && showsPart:
+		return lacking(narrowed(d, confirmed), why)
+	case why.denies() && !svc.Holds():
+		return failure(svc, why)
 	}
 	return lb.Decision{Probing: true}
+}
+
+// whySlow returns why the probes of these addresses take long, if they do.
+func (a *Allocator) whySlow(svc lb.Service, addrs []netip.Addr) denial {
+	for _, addr := range addrs {
+		if a.probes.unanswered[addr] {
+			return deny(noProbeAnswer, addr)
+		}
+		c := a.crowdAt(addr)
+		if c.conflicts >= longSearch && !slices.Contains(svc.Addresses, addr) && len(svc.Request.Addresses) == 0 {
+			return deny(slowSearch, a.poolOf(addr).Name, c.first.Machine())
+		}
+	}
+	return denial{}
 }

@@ -21,6 +21,12 @@ func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 	svc.Request.Addresses = a.withNetworks(svc)
 	if svc.OnNodes {
 		d, missing := a.decideOnNodes(svc, wanted)
+		if len(d.Addresses) > 0 && svc.Request.AsksForSeveral() { // it leaves the nodes
+			why := d.ClearMessage
+			svc.Pool = d.Pool
+			d, missing, _ = a.chooseSeveral(svc, wanted, d.Addresses)
+			d.ClearMessage = why
+		}
 		return a.describeNew(d, inStatus), missing
 	}
 	if why, wait := a.awaitPool(svc); why.denies() && svc.Request.InvalidReason == "" {
@@ -89,7 +95,7 @@ func (a *Allocator) describeNew(d lb.Decision, inStatus lb.Service) lb.Decision 
 		return d
 	}
 	added := without(d.Addresses, inStatus.Addresses)
-	replaced := slices.IndexFunc(inStatus.Addresses, func(old netip.Addr) bool { return slices.Contains(added, a.successor(inStatus.Pool, old)) })
+	replaced := slices.IndexFunc(inStatus.Addresses, func(old netip.Addr) bool { return slices.Contains(added, a.successor(inStatus.RecordedPool(old), old)) })
 	switch {
 	case d.OnNodes && (!inStatus.OnNodes || inStatus.Pool != d.Pool):
 		d.Message = fmt.Sprintf("Assigned the addresses of the nodes of pool %q", d.Pool)
@@ -103,16 +109,25 @@ func (a *Allocator) describeNew(d lb.Decision, inStatus lb.Service) lb.Decision 
 		d.Message = fmt.Sprintf("Assigned IP %q", added)
 	}
 	d.Reason = lb.IPAllocated
+	d.Cause = ""
 	return d
 }
 
 // choose returns the addresses for a Service. The argument "kept" lists the current addresses that the Service may keep. choose replaces them only to
 // satisfy the request of the Service, or to give the Service more addresses. If choose replaces them, it also returns the reason.
 func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
-	held := lb.Decision{Addresses: kept, Pool: a.poolName(svc, kept), Reason: lb.IPKept}
 	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
-		return withFailure(held, invalid), need{}, ""
+		return withFailure(a.withPools(svc, lb.Decision{Addresses: kept}), invalid), need{}, ""
 	}
+	if svc.Request.AsksForSeveral() || lb.HasSeveral(kept) {
+		return a.chooseSeveral(svc, wanted, kept)
+	}
+	return a.chooseFirst(svc, wanted, kept)
+}
+
+// chooseFirst is like choose, for a valid request and at most one address of each family.
+func (a *Allocator) chooseFirst(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
+	held := lb.Decision{Addresses: kept, Pool: a.poolName(svc, kept), Reason: lb.IPKept}
 	var missing need
 	requested := a.whyNotRequested(svc, kept)
 	if len(kept) > 0 && requested == "" {
@@ -126,9 +141,7 @@ func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (
 	a.free(svc.Key) // the new addresses may include the current ones
 	other, n := a.allocate(svc, wanted)
 	if !other.Assigned() && len(n.addresses) > 0 {
-		for _, partner := range a.swapPartners(svc, kept) {
-			a.serve(partner)
-		}
+		a.swap(svc, kept)
 		other, n = a.allocate(svc, wanted)
 	}
 	if len(kept) > 0 && other.OnNodes && a.poolNamed(other.Pool).Nodes.Unchecked { // the Service would list no node

@@ -100,24 +100,27 @@ func (l *ledger) withDispute(svc lb.Service, d lb.Decision) lb.Decision {
 	return d
 }
 
-// mustHide reports whether a Service in a dispute may not show the addresses that it holds. It must not get the clients of another Service's port.
-func (l *ledger) mustHide(svc lb.Service, addrs []netip.Addr) bool {
+// hidden returns the addresses that a Service in a dispute holds, but may not show. It must not get the clients of another Service's port.
+func (l *ledger) hidden(svc lb.Service, addrs []netip.Addr) []netip.Addr {
 	if !l.isInDispute(svc.Key) {
-		return false
+		return nil
 	}
 	hasSamePort := func(u user) bool {
 		return u.key != svc.Key && slices.ContainsFunc(l.assignments[u.key].ports, func(p lb.Port) bool { return slices.Contains(svc.Ports, p) })
 	}
-	return slices.ContainsFunc(addrs, func(addr netip.Addr) bool {
-		return !slices.Contains(svc.Addresses, addr) || slices.ContainsFunc(l.users[addr], hasSamePort)
+	return slices.DeleteFunc(slices.Clone(addrs), func(addr netip.Addr) bool {
+		return slices.Contains(svc.Addresses, addr) && !slices.ContainsFunc(l.users[addr], hasSamePort)
 	})
 }
 
-// whileHiding returns the decision for such a Service.
-func (l *ledger) whileHiding(svc lb.Service) lb.Decision {
+// whileHiding returns the decision for such a Service. It shows its other addresses only if it asks for several.
+func (l *ledger) whileHiding(svc lb.Service, whole lb.Decision, hidden []netip.Addr) lb.Decision {
 	why := l.whyDisputed(svc)
 	d := failure(svc, why)
-	d.ClearMessage = clearMessage(svc, nil, why.text)
+	if rest := without(whole.Addresses, hidden); len(rest) > 0 && svc.Request.AsksForSeveral() {
+		d = lacking(narrowed(whole, rest), why)
+	}
+	d.ClearMessage = clearMessage(svc, d.Addresses, why.text)
 	d.ValidFor = l.patienceLeft(svc.Key)
 	return d
 }

@@ -10,6 +10,7 @@
 // Which file answers which question:
 //
 //   - Which addresses does a Service get? decide.go. It asks keep.go what may stay, need.go which pools fit, and find.go what is free.
+//   - How does it get several of a family? several.go has the steps, listed.go meets a list, and further.go a count.
 //   - Why does it get none? causes.go has the wording and the remedy of each cause. explain.go answers without recording anything.
 //     legacy.go finds the cause in the messages of older controllers.
 //   - When may the status show an address? After the previous Service has stopped showing it (handover.go), and after a probe (probes.go).

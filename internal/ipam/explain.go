@@ -23,6 +23,9 @@ func (a *Allocator) CauseFor(svc lb.Service) lb.Cause {
 	if why, _ := a.awaitPool(svc); why.denies() {
 		return why.cause
 	}
+	if why := a.whyNotAll(svc); why.denies() {
+		return why.cause
+	}
 	n, why := a.needOf(svc, wanted)
 	if why.denies() {
 		return why.cause
@@ -33,6 +36,24 @@ func (a *Allocator) CauseFor(svc lb.Service) lb.Cause {
 		return ""
 	}
 	return a.whyNotFound(n).cause
+}
+
+// whyNotAll returns why a Service cannot get all addresses of its list, or the further addresses for its count.
+func (a *Allocator) whyNotAll(svc lb.Service) denial {
+	held := a.Addresses(svc.Key)
+	var denials []denial
+	if a.listsSeveral(svc) {
+		n, refusals := a.listedNeed(svc, held)
+		denials = slices.Concat(refusals, a.whyUnavailable(n))
+	}
+	for _, v4 := range []bool{true, false} {
+		n, why := a.furtherNeed(svc, held, v4)
+		if !n.empty() && !a.canAddFurther(n) {
+			why = a.whyNoFurther(n)
+		}
+		denials = append(denials, why)
+	}
+	return summarize(denials)
 }
 
 // ExplainPools returns a verdict for each pool, in the order in which pools are tried.
@@ -51,6 +72,10 @@ func (f *finder) ExplainPools(svc lb.Service) []lb.PoolVerdict {
 func (f *finder) whyNotFrom(p *pool, svc lb.Service, wanted families) string {
 	n := need{families: wanted, sharing: sharingOf(svc), addresses: svc.Request.Addresses, ports: svc.Ports, holder: svc.Key}
 	elsewhere := func(addr netip.Addr) bool { return f.poolOf(addr) != p && !p.Nodes.Has(addr) }
+	if f.listsSeveral(svc) && slices.ContainsFunc(n.addresses, p.Contains) {
+		n.addresses = slices.DeleteFunc(slices.Clone(n.addresses), elsewhere)
+		n.oneByOne = true
+	}
 	switch {
 	case !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
 		return p.notForService().text

@@ -28,10 +28,10 @@ func (f families) contains(a netip.Addr) bool {
 	return f.v6
 }
 
-// match reports whether addrs has exactly one address of each needed family, and no other address.
+// match reports whether addrs has addresses of each needed family, and no other address.
 func (f families) match(addrs []netip.Addr) bool {
 	v4, v6 := countFamilies(addrs)
-	return v4 <= 1 && v6 <= 1 && f.v4 == (v4 == 1) && f.v6 == (v6 == 1)
+	return f.v4 == (v4 > 0) && f.v6 == (v6 > 0)
 }
 
 // alternatives returns the acceptable combinations of families, best first.

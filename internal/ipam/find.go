@@ -14,10 +14,11 @@ type finder struct{ ledger }
 // find returns a pool that can satisfy n now, or nil. It also returns the addresses, unless the pool offers those of nodes.
 func (f *finder) find(n need) (*pool, []netip.Addr) {
 	if len(n.addresses) > 0 {
-		if slices.ContainsFunc(n.addresses, func(addr netip.Addr) bool { return !f.accepts(addr, n) || f.isPaused(addr) }) {
+		addrs := f.available(n)
+		if len(addrs) == 0 || len(addrs) < len(n.addresses) && !n.oneByOne {
 			return nil, nil
 		}
-		return f.poolOf(n.addresses[0]), n.addresses
+		return f.poolOf(addrs[0]), addrs
 	}
 	for _, tolerated := range []demand{unwanted, inMemory, inRequest} {
 		n.tolerated = tolerated
@@ -32,6 +33,11 @@ func (f *finder) find(n need) (*pool, []netip.Addr) {
 		return f.find(*n.alternative)
 	}
 	return nil, nil
+}
+
+// available returns the requested addresses of a need that the Service can get now.
+func (f *finder) available(n need) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(n.addresses), func(addr netip.Addr) bool { return !f.accepts(addr, n) || f.isPaused(addr) })
 }
 
 // search is like find, for a need without requested addresses. It ignores the alternative.

@@ -68,9 +68,5 @@ func (h *handovers) released(svc lb.Service, d lb.Decision) lb.Decision {
 	if len(free) == len(d.Addresses) {
 		return d
 	}
-	part := lb.Decision{Addresses: free, Reason: lb.IPKept, ClearMessage: d.ClearMessage}
-	if len(free) > 0 {
-		part.Pool = d.Pool
-	}
-	return part
+	return narrowed(lb.Decision{Pool: d.Pool, OtherPools: d.OtherPools, Reason: lb.IPKept, ClearMessage: d.ClearMessage}, free)
 }

@@ -12,23 +12,25 @@ import (
 // the addresses of a family that the Service no longer needs, without checking them: another Service may already have those addresses.
 func (f *finder) keep(svc lb.Service, wanted families) (kept []netip.Addr, why string) {
 	needed := slices.DeleteFunc(slices.Clone(svc.Addresses), func(addr netip.Addr) bool { return !wanted.contains(addr) })
-	v4, v6 := countFamilies(needed)
 	switch {
 	case len(svc.Addresses) == 0:
 		return nil, ""
-	case v4+v6 == 0:
+	case len(needed) == 0:
 		return nil, fmt.Sprintf("the address has a different IP family than the cluster IP %s", lb.JoinAddresses(svc.ClusterIPs))
-	case v4 > 1 || v6 > 1:
-		return nil, "a Service can have only one address of each family"
 	case len(needed) < len(svc.Addresses):
 		why = fmt.Sprintf("the Service has only the cluster IP %s, so it needs one address", lb.JoinAddresses(svc.ClusterIPs))
 	}
 	for _, addr := range needed {
-		if lost := f.whyLost(svc, addr); lost != "" {
+		lost := f.whyLost(svc, addr)
+		switch {
+		case slices.Contains(kept, addr):
+		case lost != "":
 			why = lost
-			continue
+		case len(kept) >= lb.MaxAddresses && len(lb.OfFamily(kept, addr.Is4())) == lb.MaxAddresses:
+			why = fmt.Sprintf("a Service can have only %d addresses of each family", lb.MaxAddresses)
+		default:
+			kept = append(kept, addr)
 		}
-		kept = append(kept, addr)
 	}
 	return kept, why
 }
@@ -44,14 +46,20 @@ func (f *finder) whyLost(svc lb.Service, addr netip.Addr) string {
 	return f.whyNotAllowed(svc, addr)
 }
 
+// whyAtRisk returns why a Service keeps its addresses only for now, or "".
+func (f *finder) whyAtRisk(svc lb.Service, kept []netip.Addr) string {
+	switch {
+	case len(f.pools) == 0:
+		return f.whyNoPools().text
+	case f.inGrace:
+		return f.whyLostLater(svc, kept)
+	}
+	return ""
+}
+
 // addSecondFamily adds a second address to a dual-stack Service that has only one. The second address must be available in the same pool.
 func (f *finder) addSecondFamily(svc lb.Service, wanted families, kept []netip.Addr) (lb.Decision, need) {
-	d := lb.Decision{Addresses: kept, Pool: f.poolName(svc, kept), Reason: lb.IPKept}
-	if len(f.pools) == 0 {
-		d.Message = f.whyNoPools().text
-	} else if f.inGrace {
-		d.Message = f.whyLostLater(svc, kept)
-	}
+	d := lb.Decision{Addresses: kept, Pool: f.poolName(svc, kept), Reason: lb.IPKept, Message: f.whyAtRisk(svc, kept)}
 	missing := f.secondFamily(svc, wanted, kept)
 	if missing.empty() {
 		return d, need{}

@@ -51,9 +51,10 @@ func (l *ledger) countAgain() {
 type assignment struct {
 	uid string
 	// pool is the pool named in the Service's annotation ip-allocated-from-pool.
-	pool      lb.PoolName
-	addresses []netip.Addr
-	sharing   sharing
+	pool       lb.PoolName
+	otherPools map[netip.Addr]lb.PoolName
+	addresses  []netip.Addr
+	sharing    sharing
 	// ports also holds those of a Service without a sharing key.
 	ports []lb.Port
 	// origin is set while the Service moves to addresses that are not confirmed yet.
@@ -73,6 +74,7 @@ func (l *ledger) record(svc lb.Service, addrs []netip.Addr) {
 	s := sharingOf(svc)
 	if old, ok := l.assignments[svc.Key]; ok && slices.Equal(old.addresses, addrs) && old.sharing.equal(s) {
 		old.uid, old.pool = svc.UID, svc.Pool
+		old.otherPools = svc.OtherPools
 		old.ports = svc.Ports
 		l.assignments[svc.Key] = old
 		return
@@ -81,10 +83,18 @@ func (l *ledger) record(svc lb.Service, addrs []netip.Addr) {
 	if len(addrs) == 0 {
 		return
 	}
-	l.assignments[svc.Key] = assignment{uid: svc.UID, pool: svc.Pool, addresses: slices.Clone(addrs), sharing: s, ports: svc.Ports}
+	l.assignments[svc.Key] = assignment{uid: svc.UID, pool: svc.Pool, otherPools: svc.OtherPools, addresses: slices.Clone(addrs), sharing: s, ports: svc.Ports}
 	for _, addr := range addrs {
 		l.addUser(addr, svc.Key, s)
 	}
+}
+
+// extend adds an address to those of a Service. Unlike record, it leaves alone which addresses the Service has had before.
+func (l *ledger) extend(key lb.ServiceKey, addr netip.Addr) {
+	grown := l.assignments[key]
+	grown.addresses = append(slices.Clone(grown.addresses), addr)
+	l.assignments[key] = grown
+	l.addUser(addr, key, grown.sharing)
 }
 
 func (l *ledger) addUser(addr netip.Addr, key lb.ServiceKey, s sharing) {
@@ -154,11 +164,15 @@ func (l *ledger) isForeign(svc lb.Service) bool {
 
 // withCurrent returns the Service with the addresses and the pool from the ledger, if the ledger has any. The ledger takes precedence,
 // because the status of the Service may be outdated or changed by another program. If a probe has found a recorded address in use, the
-// Service starts again from its status.
+// Service starts again from its status. If it asks for several addresses, it goes on with the others.
 func (l *ledger) withCurrent(svc lb.Service) lb.Service {
-	if recorded, ok := l.assignments[svc.Key]; ok && recorded.uid == svc.UID && !slices.ContainsFunc(recorded.addresses, l.isQuarantined) {
+	recorded := l.assignments[svc.Key]
+	if svc.Request.AsksForSeveral() {
+		recorded.addresses = slices.DeleteFunc(slices.Clone(recorded.addresses), l.isQuarantined)
+	}
+	if len(recorded.addresses) > 0 && recorded.uid == svc.UID && !slices.ContainsFunc(recorded.addresses, l.isQuarantined) {
 		svc.Addresses = recorded.addresses
-		svc.Pool = recorded.pool
+		svc.Pool, svc.OtherPools = recorded.pool, recorded.otherPools
 		svc.OnNodes = false
 	} else if c, ok := l.claims[svc.Key]; ok && c.uid == svc.UID {
 		svc = onNodes(svc, c.pool)

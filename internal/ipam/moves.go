@@ -12,13 +12,14 @@ import (
 
 // origin is what a Service has had before a move. It has no addresses if the Service comes from the nodes: its claim stays in place then.
 type origin struct {
-	pool      lb.PoolName
-	addresses []netip.Addr
+	pool       lb.PoolName
+	otherPools map[netip.Addr]lb.PoolName
+	addresses  []netip.Addr
 }
 
 // recordDecision records a decision about a Service. "before" is that Service with the addresses from which the decision has started.
 func (a *Allocator) recordDecision(svc, before lb.Service, d lb.Decision) {
-	svc.Pool = d.Pool
+	svc.Pool, svc.OtherPools = d.Pool, d.OtherPools
 	a.record(svc, d.Addresses)
 	a.confirmShown(svc)
 	if !before.Holds() || !slices.ContainsFunc(d.Addresses, a.isUnconfirmed) {
@@ -33,7 +34,7 @@ func (a *Allocator) recordDecision(svc, before lb.Service, d lb.Decision) {
 	renumbered, _ := a.renumber(before)
 	kept, _ := a.keep(renumbered, wanted)
 	if len(without(kept, d.Addresses)) > 0 {
-		a.beginMove(svc.Key, origin{before.Pool, kept})
+		a.beginMove(svc.Key, origin{before.Pool, renumbered.OtherPools, kept})
 	}
 }
 
@@ -95,5 +96,5 @@ func (l *ledger) cancelMove(key lb.ServiceKey) {
 		delete(l.assignments, key)
 		return
 	}
-	l.assignments[key] = assignment{uid: moving.uid, pool: from.pool, addresses: from.addresses, sharing: moving.sharing, ports: moving.ports}
+	l.assignments[key] = assignment{uid: moving.uid, pool: from.pool, otherPools: from.otherPools, addresses: from.addresses, sharing: moving.sharing, ports: moving.ports}
 }

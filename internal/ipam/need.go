@@ -19,6 +19,8 @@ type need struct {
 	tolerated demand
 	// addresses are the requested addresses. If there are any, pools is empty.
 	addresses []netip.Addr
+	// oneByOne means that any of these addresses is better than none.
+	oneByOne bool
 	// pools holds lists of pools, which are tried in order. Within one list, a pool with both families is preferred.
 	pools    [][]*pool
 	families families
@@ -33,6 +35,8 @@ type need struct {
 	holder  lb.ServiceKey
 	// alternative is tried when no address satisfies the fields above. It may be nil.
 	alternative *need
+	// further holds what the Service needs beyond all that, for its count. The methods of need ignore it.
+	further []need
 }
 
 func (n need) empty() bool { return len(n.addresses) == 0 && len(n.pools) == 0 }
@@ -53,6 +57,9 @@ func (n need) String() string {
 	fmt.Fprintf(&b, "%s %t %t %q %q %v", n.families, n.families.oneIsEnough, n.families.preferV6, n.sharing.key, n.sharing.podSelector, n.sharing.ports)
 	for _, a := range n.addresses {
 		fmt.Fprintf(&b, " %s", a)
+	}
+	if n.oneByOne {
+		b.WriteString(" one by one")
 	}
 	for _, a := range n.regained {
 		fmt.Fprintf(&b, " again %s", a)
@@ -89,6 +96,13 @@ func (ps *poolSet) needOf(svc lb.Service, wanted families) (need, denial) {
 	case len(svc.Request.Addresses) > 0 && len(ps.nodePoolsFor(svc, svc.Request.Addresses)) > 0:
 		n.pools = [][]*pool{ps.nodePoolsFor(svc, svc.Request.Addresses)}
 		n.only = svc.Request.Addresses
+	case ps.listsSeveral(svc):
+		var refusals []denial
+		n.addresses, refusals = ps.permitted(svc, nil)
+		n.oneByOne = true
+		if len(n.addresses) == 0 {
+			return need{}, summarize(refusals)
+		}
 	case len(svc.Request.Addresses) > 0:
 		n.addresses, why = ps.requestedAddresses(svc)
 	case svc.Request.Pool != "":
@@ -114,31 +128,42 @@ func (ps *poolSet) withInvalidPool(why denial) denial {
 	return denial{invalidPool, joinDenials(why, deny(invalidPool)).text}
 }
 
+// requestedAddresses returns the addresses of a request for one of each family, unless the pools refuse them.
 func (ps *poolSet) requestedAddresses(svc lb.Service) ([]netip.Addr, denial) {
 	var first *pool
 	for _, addr := range svc.Request.Addresses {
-		r := ps.rangeOf(addr)
+		p, why := ps.poolForRequest(svc, addr)
 		switch {
-		case r == nil && addr.IsUnspecified():
-			return nil, deny(noDHCP, addr)
-		case r == nil && lb.IsHostPart(addr):
-			return nil, deny(unknownHostPart, addr)
-		case r == nil && slices.ContainsFunc(ps.pools, func(p *pool) bool { return p.Nodes.Has(addr) }):
-			return nil, deny(unusableNode, addr)
-		case r == nil:
-			return nil, deny(outsidePools, addr)
-		case r.pool.Excludes(addr):
-			return nil, deny(buggyAddress, addr, r.pool.Name)
-		case first != nil && r.pool != first:
-			return nil, deny(inTwoPools, lb.JoinAddresses(svc.Request.Addresses), first.Name, r.pool.Name)
-		case svc.Request.Pool != "" && svc.Request.Pool != r.pool.Name:
-			return nil, deny(inOtherPool, addr, r.pool.Name, svc.Request.Pool)
-		case !r.pool.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
-			return nil, r.pool.notForService()
+		case first != nil && p != nil && p != first:
+			return nil, deny(inTwoPools, lb.JoinAddresses(svc.Request.Addresses), first.Name, p.Name)
+		case why.denies():
+			return nil, why
 		}
-		first = r.pool
+		first = p
 	}
 	return slices.Clone(svc.Request.Addresses), denial{}
+}
+
+// poolForRequest returns the pool that can assign a requested address, or nil. It also returns why the Service may not have the address, if so.
+func (ps *poolSet) poolForRequest(svc lb.Service, addr netip.Addr) (*pool, denial) {
+	r := ps.rangeOf(addr)
+	switch {
+	case r == nil && addr.IsUnspecified():
+		return nil, deny(noDHCP, addr)
+	case r == nil && lb.IsHostPart(addr):
+		return nil, deny(unknownHostPart, addr)
+	case r == nil && slices.ContainsFunc(ps.pools, func(p *pool) bool { return p.Nodes.Has(addr) }):
+		return nil, deny(unusableNode, addr)
+	case r == nil:
+		return nil, deny(outsidePools, addr)
+	case r.pool.Excludes(addr):
+		return nil, deny(buggyAddress, addr, r.pool.Name)
+	case svc.Request.Pool != "" && svc.Request.Pool != r.pool.Name:
+		return r.pool, deny(inOtherPool, addr, r.pool.Name, svc.Request.Pool)
+	case !r.pool.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
+		return r.pool, r.pool.notForService()
+	}
+	return r.pool, denial{}
 }
 
 func (ps *poolSet) requestedPool(svc lb.Service) ([][]*pool, denial) {

@@ -40,6 +40,10 @@ func (p *pool) notForService() denial {
 	return deny(notSelected, p.Name)
 }
 
+func (p *pool) atLimit(v4 bool) denial {
+	return deny(poolLimit, p.Name, p.AddressLimit(), onlyFamily(v4))
+}
+
 // addressRange finds the lowest free address of one range in O(log n), even if the range is nearly full. The search continues at the
 // address "next". The tree "freed" holds the free addresses below "next".
 type addressRange struct {

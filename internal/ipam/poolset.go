@@ -166,12 +166,13 @@ func (ps *poolSet) whyLostLater(svc lb.Service, kept []netip.Addr) string {
 	return ""
 }
 
-// poolName returns the pool of the first address. It returns svc.Pool instead if that address is in no known pool, or if the Service
+// poolName returns the pool of the first address. It returns the recorded pool instead if that address is in no known pool, or if the Service
 // got the address from the pool that the Service requests.
 func (ps *poolSet) poolName(svc lb.Service, addrs []netip.Addr) lb.PoolName {
 	if len(addrs) == 0 {
 		return ""
 	}
+	svc = asHolderOf(svc, addrs)
 	if p := ps.poolOf(addrs[0]); p != nil && !hadRequestedPool(svc) {
 		return p.Name
 	}

@@ -2,6 +2,7 @@ package ipam
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -26,19 +27,24 @@ func (ps *poolSet) successor(name lb.PoolName, addr netip.Addr) netip.Addr {
 	return addr
 }
 
-// renumber returns a Service with its addresses in the current networks of its pool. It leaves out an address whose successor the Service cannot
+// renumber returns a Service with its addresses in the current networks of their pools. It leaves out an address whose successor the Service cannot
 // have, and says why.
 func (f *finder) renumber(svc lb.Service) (_ lb.Service, why string) {
-	old := svc.Addresses
+	old := svc
 	svc.Addresses = nil
-	for _, addr := range old {
-		next := f.successor(svc.Pool, addr)
+	svc.OtherPools = maps.Clone(old.OtherPools)
+	for _, addr := range old.Addresses {
+		name := old.RecordedPool(addr)
+		next := f.successor(name, addr)
+		if name != svc.Pool {
+			svc.OtherPools[next] = name
+		}
 		if next == addr {
 			svc.Addresses = append(svc.Addresses, addr)
 			continue
 		}
 		_, taken := f.users[next].conflict(svc.Key, sharingOf(svc))
-		if p := f.poolOf(next); p != nil && p.Name == svc.Pool && taken == "" && !f.isBlocked(next) {
+		if p := f.poolOf(next); p != nil && p.Name == name && taken == "" && !f.isBlocked(next) {
 			svc.Addresses = append(svc.Addresses, next)
 		} else {
 			why = fmt.Sprintf("the network has changed, and %s is not available", next)
@@ -50,18 +56,31 @@ func (f *finder) renumber(svc lb.Service) (_ lb.Service, why string) {
 // renumberRecorded moves the recorded addresses of a Service at once, before another Service can take their successors.
 func (f *finder) renumberRecorded(svc lb.Service, recorded assignment) {
 	svc.Addresses, svc.Pool = recorded.addresses, recorded.pool
+	svc.OtherPools = recorded.otherPools
 	if moved, why := f.renumber(svc); why == "" && recorded.uid == svc.UID && !slices.Equal(moved.Addresses, recorded.addresses) {
-		f.record(svc, moved.Addresses)
+		f.record(moved, moved.Addresses)
 	}
 }
 
 // withNetworks returns the addresses that a Service requests, with each host part replaced by its address. If several pools have the host part, the
-// Service stays where it is, or gets the first pool that has all its addresses.
-func (l *ledger) withNetworks(svc lb.Service) []netip.Addr {
+// Service stays where it is, or gets the first pool that has all its addresses. In a list with several of a family, each address finds its own pool.
+func (l *ledger) withNetworks(svc lb.Service) (addrs []netip.Addr) {
 	requested := svc.Request.Addresses
-	if !slices.ContainsFunc(requested, lb.IsHostPart) {
+	switch {
+	case !slices.ContainsFunc(requested, lb.IsHostPart):
 		return requested
+	case !lb.HasSeveral(requested):
+		return l.inOnePool(svc, requested, func(p *pool) bool { return p.Name == svc.Pool })
 	}
+	for _, host := range requested {
+		isCurrent := func(p *pool) bool { return slices.Contains(svc.Addresses, p.withNetwork(host)) }
+		addrs = append(addrs, without(l.inOnePool(svc, []netip.Addr{host}, isCurrent), addrs)...)
+	}
+	return addrs
+}
+
+// inOnePool replaces host parts by their addresses in the current pool, or else in the first pool that has all the addresses.
+func (l *ledger) inOnePool(svc lb.Service, requested []netip.Addr, isCurrent func(*pool) bool) []netip.Addr {
 	var first []netip.Addr
 	for _, p := range l.pools {
 		if svc.Request.Pool != "" && svc.Request.Pool != p.Name || !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels) {
@@ -71,7 +90,7 @@ func (l *ledger) withNetworks(svc lb.Service) []netip.Addr {
 		for i, addr := range requested {
 			addrs[i] = p.withNetwork(addr)
 		}
-		if !slices.ContainsFunc(addrs, func(addr netip.Addr) bool { return l.poolOf(addr) != p }) && (first == nil || p.Name == svc.Pool) {
+		if !slices.ContainsFunc(addrs, func(addr netip.Addr) bool { return l.poolOf(addr) != p }) && (first == nil || isCurrent(p)) {
 			first = addrs
 		}
 	}

@@ -39,8 +39,8 @@ func (l *ledger) SetReuseDelay(d time.Duration) {
 	l.reuse = reuse{delay: d, resting: map[netip.Addr]release{}, former: map[lb.ServiceKey][]release{}}
 }
 
-// SetTime sets the current time. Addresses whose reuse delay has passed become available to all Services again.
-func (l *ledger) SetTime(now time.Time) {
+// setTime sets the current time, and ends the reservations whose delay has passed.
+func (l *ledger) setTime(now time.Time) {
 	l.reuse.now = now
 	for len(l.reuse.released) > 0 && now.Sub(l.reuse.released[0].at) >= l.reuse.delay {
 		l.endRest(l.reuse.released[0])

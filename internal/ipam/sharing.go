@@ -18,7 +18,8 @@ type sharing struct {
 }
 
 func sharingOf(svc lb.Service) sharing {
-	if svc.Request.SharingKey == "" {
+	// A Service is kept from sharing an address with itself only by its ports. Kubernetes requires some.
+	if svc.Request.SharingKey == "" || len(svc.Ports) == 0 && svc.Request.Count > 1 {
 		return sharing{}
 	}
 	s := sharing{key: svc.Request.SharingKey, local: svc.LocalTraffic, ports: svc.Ports}

@@ -10,6 +10,13 @@ import (
 // A Service keeps its addresses until it gets those that it requests. Services that request each other's addresses would wait forever, so they
 // move together. They do so only if nothing can stop one of them halfway: each gets confirmed addresses that only the next one has.
 
+// swap serves the Services that wait in a ring with this one. The caller has freed the addresses in "kept".
+func (a *Allocator) swap(svc lb.Service, kept []netip.Addr) {
+	for _, partner := range a.swapPartners(svc, kept) {
+		a.serve(partner)
+	}
+}
+
 // swapPartners returns the Services that wait in a ring with this one. The first of them waits for addresses in "kept", which the caller has
 // freed, and each other one for those of the one before it. The result is empty if there is no such ring.
 func (a *Allocator) swapPartners(svc lb.Service, kept []netip.Addr) (partners []lb.Service) {
@@ -31,6 +38,10 @@ func (a *Allocator) swapPartners(svc lb.Service, kept []netip.Addr) (partners []
 		}
 		partners = append(partners, next.svc)
 		lacking = a.waiting.groups[next.group].addresses
+		needsStandIn := len(lacking) < len(without(requested, a.Addresses(next.svc.Key)))
+		if needsStandIn || next.svc.Request.Count > 1 { // it may keep what it has
+			return nil
+		}
 	}
 	return nil
 }

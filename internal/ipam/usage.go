@@ -36,12 +36,23 @@ func (l *ledger) Usage() []Usage {
 	return usage
 }
 
-// ServiceCounts returns, for each pool, the number of Services whose first address is in that pool. Pools without Services are left out.
+// ServiceCounts returns, for each pool, the number of Services whose first address is in that pool. A Service with several addresses of
+// a family counts in each of its pools. Pools without Services are left out.
 func (l *ledger) ServiceCounts() map[lb.PoolName]int {
 	counts := map[lb.PoolName]int{}
 	for _, assigned := range l.assignments {
-		if r := l.rangeOf(assigned.addresses[0]); r != nil {
-			counts[r.pool.Name]++
+		counted := assigned.addresses
+		if !lb.HasSeveral(counted) {
+			counted = counted[:1]
+		}
+		var names []lb.PoolName
+		for _, addr := range counted {
+			if r := l.rangeOf(addr); r != nil {
+				names = append(names, r.pool.Name)
+			}
+		}
+		for _, name := range lb.SortedSet(names) {
+			counts[name]++
 		}
 	}
 	for _, c := range l.claims {

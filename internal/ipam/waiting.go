@@ -14,6 +14,8 @@ import (
 type waitingServices struct {
 	groups   map[string]*waitingGroup
 	services map[lb.ServiceKey]*waitingService
+	// further holds the Services that wait for further addresses. Such a Service may also be in a group.
+	further map[lb.ServiceKey]*furtherWait
 }
 
 type waitingGroup struct {
@@ -29,11 +31,18 @@ type waitingService struct {
 }
 
 func newWaitingServices() waitingServices {
-	return waitingServices{groups: map[string]*waitingGroup{}, services: map[lb.ServiceKey]*waitingService{}}
+	return waitingServices{groups: map[string]*waitingGroup{}, services: map[lb.ServiceKey]*waitingService{}, further: map[lb.ServiceKey]*furtherWait{}}
 }
 
+// add records what a Service waits for, if anything.
 func (w *waitingServices) add(svc lb.Service, n need) {
 	svc.Addresses, svc.OnNodes = nil, false // the addresses come from the status and may become stale; serveWaiting uses the addresses in the ledger
+	if len(n.further) > 0 {
+		w.further[svc.Key] = &furtherWait{svc, n.further}
+	}
+	if n.empty() {
+		return
+	}
 	s := &waitingService{svc: svc, group: n.String()}
 	if w.groups[s.group] == nil {
 		n.remembered = nil // the group outlasts this Service
@@ -44,6 +53,7 @@ func (w *waitingServices) add(svc lb.Service, n need) {
 }
 
 func (w *waitingServices) remove(key lb.ServiceKey) {
+	delete(w.further, key)
 	s := w.services[key]
 	if s == nil {
 		return
@@ -57,13 +67,10 @@ func (w *waitingServices) remove(key lb.ServiceKey) {
 }
 
 // serveWaiting gives the freed addresses to waiting Services: first to those that request them, and then to the oldest. It tries only the groups that can use a freed address,
-// because nothing has changed for the other groups.
+// because nothing has changed for the other groups. What is left goes to the Services that wait for further addresses.
 func (a *Allocator) serveWaiting() {
-	for len(a.freed) > 0 || a.portsFreed {
-		served := a.serveOldest()
-		if !served {
-			break
-		}
+	for served := true; served; {
+		served = a.serveNext()
 	}
 	if a.portsFreed { // the Services that still wait may now wait for another Service, and their messages name it
 		for _, group := range a.interestedGroups() {
@@ -76,15 +83,27 @@ func (a *Allocator) serveWaiting() {
 	a.forgetUnused()
 }
 
-func (a *Allocator) serveOldest() bool {
-	for _, group := range a.interestedGroups() {
-		if !a.canSatisfy(group.need) {
-			continue
-		}
-		a.serve(group.services[0].svc)
-		return true
+// serveNext serves one waiting Service, and reports whether there was one that could get something.
+func (a *Allocator) serveNext() bool {
+	group := a.nextGroup()
+	if group == nil {
+		return a.serveFurther()
 	}
-	return false
+	a.serve(group.services[0].svc)
+	return true
+}
+
+// nextGroup returns the first group that can get a freed address or port, or nil.
+func (a *Allocator) nextGroup() *waitingGroup {
+	if len(a.freed) == 0 && !a.portsFreed {
+		return nil
+	}
+	for _, group := range a.interestedGroups() {
+		if a.canSatisfy(group.need) {
+			return group
+		}
+	}
+	return nil
 }
 
 // serve assigns a waiting Service.

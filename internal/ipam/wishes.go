@@ -43,16 +43,24 @@ func newWishes() wishes {
 func (l *ledger) Expect(svc lb.Service) {
 	l.dropWishes(svc.Key)
 	held := l.assignments[svc.Key].addresses
-	w := wish{user{svc.Key, sharingOf(svc)}, inRequest}
-	lacking := without(l.withNetworks(svc), held)
-	if len(svc.Request.Addresses) == 0 {
-		v4, v6 := countFamilies(held)
-		w.demand = inMemory
-		lacking = slices.DeleteFunc(l.rememberedBy(svc), families{v4: v4 > 0, v6: v6 > 0}.contains)
+	svc.Request.Addresses = l.withNetworks(svc)
+	requested := without(svc.Request.Addresses, held)
+	if l.listsSeveral(svc) {
+		requested, _ = l.permitted(svc, held)
 	}
-	for _, addr := range lacking {
+	l.addWishes(svc, requested, inRequest)
+	if len(svc.Request.Addresses) == 0 || svc.Request.Count > 1 {
+		hasEnough := func(addr netip.Addr) bool {
+			return len(lb.OfFamily(held, addr.Is4())) >= svc.Request.CountFor(addr.Is4())
+		}
+		l.addWishes(svc, slices.DeleteFunc(without(l.rememberedBy(svc), held), hasEnough), inMemory)
+	}
+}
+
+func (l *ledger) addWishes(svc lb.Service, addrs []netip.Addr, d demand) {
+	for _, addr := range addrs {
 		l.wishes.of[svc.Key] = append(l.wishes.of[svc.Key], addr)
-		l.wishes.by[addr] = append(l.wishes.by[addr], w)
+		l.wishes.by[addr] = append(l.wishes.by[addr], wish{user{svc.Key, sharingOf(svc)}, d})
 	}
 }
 

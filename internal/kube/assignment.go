@@ -1,6 +1,8 @@
 package kube
 
 import (
+	"cmp"
+	"fmt"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -8,19 +10,39 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// fromPool is the text between the addresses and the pool name in the message of the condition AddressAssigned.
-const fromPool = " from pool "
+// The message of the condition AddressAssigned is also the record of the assigned addresses, because other programs may overwrite
+// status.loadBalancer. An annotation would not be safe: users can write it, but changing the message requires the permission for services/status.
+//
+//	192.0.2.1,2001:db8::1 from pool "lan"; a note
+//	192.0.2.1 from pool "lan"; all addresses: 192.0.2.1 (lan), 198.51.100.1 (public); a note
+//
+// A controller of commit 3a6cdd68 takes all addresses from a Service whose status has two of one family. So Herald writes such a status under a
+// field manager that this controller takes for another program. It then trusts the beginning of the message, which has only the first address of each
+// family, and the Service keeps these after a rollback.
+const (
+	fromPool     = " from pool "
+	allAddresses = "; all addresses: "
+	// severalManager is that field manager.
+	severalManager = status.Manager + "-several-addresses"
+)
 
-// AssignmentMessage returns the message of the condition AddressAssigned for a Service that has addresses. The message is also the
-// record of these addresses, because other programs may overwrite status.loadBalancer. An annotation would not be safe: users can write it,
-// but changing the message requires the permission for services/status.
-func AssignmentMessage(addrs []netip.Addr, pool lb.PoolName, note string) string {
-	return withNote(lb.JoinAddresses(addrs)+fromPool+strconv.Quote(string(pool)), note)
+// AssignmentMessage returns the message of the condition AddressAssigned for a Service that has addresses.
+func AssignmentMessage(d lb.Decision, note string) string {
+	message := lb.JoinAddresses(lb.FirstOfEachFamily(d.Addresses)) + fromPool + strconv.Quote(string(d.Pool))
+	if lb.HasSeveral(d.Addresses) {
+		var all []string
+		for _, a := range d.Addresses {
+			all = append(all, fmt.Sprintf("%s (%s)", a, cmp.Or(d.OtherPools[a], d.Pool)))
+		}
+		message += allAddresses + strings.Join(all, ", ")
+	}
+	return withNote(message, note)
 }
 
 func withNote(message, note string) string {
@@ -30,18 +52,70 @@ func withNote(message, note string) string {
 	return message
 }
 
-// assignment returns the addresses that Herald assigned last, or nil. The Service must also have the pool annotation: when MetalLB takes an address
-// away, it removes this annotation, but keeps the condition AddressAssigned.
-func assignment(svc *corev1.Service) []netip.Addr {
+// assignmentRecord returns the message with the addresses that Herald assigned last, or "". The Service must also have the pool annotation: when
+// MetalLB takes an address away, it removes this annotation, but keeps the condition AddressAssigned.
+func assignmentRecord(svc *corev1.Service) string {
 	if !meta.IsStatusConditionTrue(svc.Status.Conditions, AddressAssigned) || svc.Annotations[annotationAllocatedFrom] == "" {
-		return nil
+		return ""
 	}
-	record, _, _ := strings.Cut(meta.FindStatusCondition(svc.Status.Conditions, AddressAssigned).Message, fromPool)
-	texts := strings.Split(record, ",")
+	return meta.FindStatusCondition(svc.Status.Conditions, AddressAssigned).Message
+}
+
+// assignment returns the addresses that Herald assigned last, or nil.
+func assignment(svc *corev1.Service) []netip.Addr {
+	record := assignmentRecord(svc)
+	if all, _ := allAssigned(record); all != nil {
+		return all
+	}
+	first, _, _ := strings.Cut(record, fromPool)
+	texts := strings.Split(first, ",")
 	if addrs := parseable(texts); len(addrs) == len(texts) {
 		return addrs
 	}
 	return nil // an older version of Herald wrote the message
+}
+
+// allAssigned returns the addresses and their pools from the record of a Service with several addresses of a family. Otherwise, it returns nil.
+func allAssigned(record string) (addrs []netip.Addr, pools []lb.PoolName) {
+	beginning, list, found := strings.Cut(record, allAddresses)
+	if !found || strings.Contains(beginning, ";") { // a note can quote what a user wrote
+		return nil, nil
+	}
+	list, _, _ = strings.Cut(list, ";")
+	for item := range strings.SplitSeq(list, ", ") {
+		text, pool, _ := strings.Cut(item, " ")
+		a, valid := lb.ParseAddress(text)
+		if !valid {
+			return nil, nil
+		}
+		addrs = append(addrs, a)
+		pools = append(pools, lb.PoolName(strings.Trim(pool, "()")))
+	}
+	return addrs, pools
+}
+
+// otherPools returns [lb.Service.OtherPools].
+func otherPools(svc *corev1.Service) map[netip.Addr]lb.PoolName {
+	var others map[netip.Addr]lb.PoolName
+	addrs, pools := allAssigned(assignmentRecord(svc))
+	for i, pool := range pools {
+		if string(pool) == svc.Annotations[annotationAllocatedFrom] {
+			continue
+		}
+		if others == nil {
+			others = map[netip.Addr]lb.PoolName{}
+		}
+		others[addrs[i]] = pool
+	}
+	return others
+}
+
+// managerFor returns the field manager for a write of the status. "" stands for the default.
+func managerFor(want client.Object) client.FieldOwner {
+	if svc, ok := want.(*corev1.Service); ok && nodePool(svc) == "" && lb.HasSeveral(Ingress(svc)) {
+		return severalManager
+	}
+	return ""
 }
 
 // AssignmentLost reports whether another program has replaced the whole status of a Service to which Herald had assigned addresses. The
@@ -71,7 +145,7 @@ func foreignIngress(fields []metav1.ManagedFieldsEntry) (foreign []metav1.Manage
 		if e.FieldsV1 == nil || !strings.Contains(e.FieldsV1.GetRawString(), ingressField) {
 			continue
 		}
-		if e.Manager == status.Manager || e.Manager == metalLBManager {
+		if e.Manager == status.Manager || e.Manager == severalManager || e.Manager == metalLBManager {
 			return nil
 		}
 		foreign = []metav1.ManagedFieldsEntry{{Manager: intern(e.Manager), FieldsV1: onlyIngress}}

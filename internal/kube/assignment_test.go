@@ -17,7 +17,7 @@ import (
 // assign sets the condition that records an address.
 func assign(svc *corev1.Service, ip string) {
 	kube.SetConditions(svc, kube.Condition{
-		Type: kube.AddressAssigned, Status: metav1.ConditionTrue, Reason: lb.IPAllocated, Message: kube.AssignmentMessage(addrs(ip), "blue", "a note"),
+		Type: kube.AddressAssigned, Status: metav1.ConditionTrue, Reason: lb.IPAllocated, Message: kube.AssignmentMessage(lb.Decision{Addresses: addrs(ip), Pool: "blue"}, "a note"),
 	})
 }
 

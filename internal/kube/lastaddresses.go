@@ -15,7 +15,7 @@ import (
 // The value names the Service, so that a copy of its manifest under another name remembers nothing.
 
 // maxLastAddresses limits the length of the annotation that is read, in bytes.
-const maxLastAddresses = 1024
+const maxLastAddresses = 2048
 
 // lastAddresses returns the addresses that a Service remembers. It ignores an annotation that is not valid as a whole.
 func lastAddresses(svc *corev1.Service) []netip.Addr {
@@ -33,7 +33,7 @@ func lastAddresses(svc *corev1.Service) []netip.Addr {
 	return addrs
 }
 
-// Remember records the addresses of a decision in the annotation. A Service that waits for an address of some family goes on remembering the last one.
+// Remember records the addresses of a decision in the annotation. A Service that waits for more addresses goes on remembering that many of the last ones.
 func Remember(svc *corev1.Service, d lb.Decision) {
 	if d.OnNodes {
 		Forget(svc)
@@ -41,11 +41,15 @@ func Remember(svc *corev1.Service, d lb.Decision) {
 	if len(d.Addresses) == 0 {
 		return
 	}
-	hasFamily := func(all []netip.Addr, a netip.Addr) bool {
-		return slices.ContainsFunc(all, func(b netip.Addr) bool { return a.Is4() == b.Is4() })
+	asked := ownRequest(svc)
+	all := slices.Clone(d.Addresses)
+	for _, a := range lastAddresses(svc) {
+		isAwaited := len(lb.OfFamily(clusterIPs(svc), a.Is4())) > 0 && len(lb.OfFamily(all, a.Is4())) < asked.CountFor(a.Is4())
+		if isAwaited && !slices.Contains(all, a) {
+			all = append(all, a)
+		}
 	}
-	awaited := slices.DeleteFunc(lastAddresses(svc), func(a netip.Addr) bool { return hasFamily(d.Addresses, a) || !hasFamily(clusterIPs(svc), a) })
-	value := Key(svc).String() + "=" + lb.JoinAddresses(slices.Concat(d.Addresses, awaited))
+	value := Key(svc).String() + "=" + lb.JoinAddresses(all)
 	metav1.SetMetaDataAnnotation(&svc.ObjectMeta, lb.LastAddressesAnnotation, value)
 }
 

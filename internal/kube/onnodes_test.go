@@ -24,7 +24,7 @@ func TestSpeakersSeeNoAddressOfANode(t *testing.T) {
 		"commit 197dc21 assigns another address": {func(svc *corev1.Service) {
 			setIngress(svc, other)
 			svc.Annotations[annotationAllocatedFrom] = "lan"
-			SetConditions(svc, assigned(AssignmentMessage(other, "lan", "")))
+			SetConditions(svc, assigned(AssignmentMessage(lb.Decision{Addresses: other, Pool: "lan"}, "")))
 		}, "198.51.100.1"},
 	} {
 		svc := &corev1.Service{}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -30,19 +31,53 @@ func ownRequest(svc *corev1.Service) lb.Request {
 	r.Pool = lb.PoolName(lb.TrimBlank(pool))
 	r.SharingKey, r.HasSharingKey = annotation(svc, annotationSharingKey, &r)
 	addresses, _ := annotation(svc, annotationAddresses, &r)
+	count, _ := annotation(svc, annotationCount, &r)
+	slices.Sort(r.Deprecated)
+	r = withAddresses(r, addresses, svc.Spec.LoadBalancerIP)
+	if r.InvalidReason != "" {
+		return r
+	}
+	var err error
+	r.Count, err = parseCount(count, r.Addresses)
+	if err != nil {
+		r.InvalidReason = fmt.Sprintf("%s: %s", prefix+annotationCount, err)
+	}
+	return r
+}
+
+// parseCount parses the number of addresses of each family, which includes the listed ones. It returns 0 for an empty text.
+func parseCount(text string, listed []netip.Addr) (int, error) {
+	text = lb.TrimBlank(text)
+	if text == "" {
+		return 0, nil
+	}
+	count, err := strconv.Atoi(text)
+	if err != nil || count < 1 || count > lb.MaxAddresses {
+		return 0, fmt.Errorf("%+.60q: want a number from 1 to %d", text, lb.MaxAddresses)
+	}
+	if most := mostOfOneFamily(listed); count < most {
+		return 0, fmt.Errorf("%d is less than the %d addresses of one IP family that the Service requests: raise the count, or remove it", count, most)
+	}
+	return count, nil
+}
+
+func mostOfOneFamily(addrs []netip.Addr) int {
+	return max(len(lb.OfFamily(addrs, true)), len(lb.OfFamily(addrs, false)))
+}
+
+// withAddresses adds to a request the addresses in the annotation or in spec.loadBalancerIP.
+func withAddresses(r lb.Request, addresses, inSpec string) lb.Request {
 	// An empty annotation counts as not set: a template produces an empty annotation when its value is missing.
 	annotated := lb.TrimBlank(addresses) != ""
-	slices.Sort(r.Deprecated)
-
 	field := prefix + annotationAddresses
 	switch {
-	case annotated && svc.Spec.LoadBalancerIP != "":
+	case annotated && inSpec != "":
 		r.InvalidReason = fmt.Sprintf("annotation %s and spec.loadBalancerIP are both set: set one of them", field)
 		return r
-	case !annotated && svc.Spec.LoadBalancerIP == "":
+	case !annotated && inSpec == "":
 		return r
 	case !annotated:
-		field, addresses = "spec.loadBalancerIP", svc.Spec.LoadBalancerIP
+		field, addresses = "spec.loadBalancerIP", inSpec
 	}
 	var err error
 	if r.Addresses, err = ParseAddresses(addresses); err != nil {
@@ -65,7 +100,7 @@ func annotation(svc *corev1.Service, name string, r *lb.Request) (string, bool) 
 	return legacy, hasLegacy
 }
 
-// ParseAddresses parses the addresses that a Service asks for: one address, or one of each IP family, separated by a comma. It also
+// ParseAddresses parses the addresses that a Service asks for: up to [lb.MaxAddresses] of each IP family, separated by commas. It also
 // accepts spellings with only one meaning: other separators, a list in brackets as templates print it, and the suffix /32 or /128.
 func ParseAddresses(text string) ([]netip.Addr, error) {
 	var out []netip.Addr
@@ -81,10 +116,16 @@ func ParseAddresses(text string) ([]netip.Addr, error) {
 		if !ok {
 			return nil, fmt.Errorf("invalid IP address %q%s", part, lb.AddressHint(part))
 		}
+		if slices.Contains(out, a) {
+			return nil, fmt.Errorf("%s is listed twice", a)
+		}
 		out = append(out, a)
+		if mostOfOneFamily(out) > lb.MaxAddresses {
+			return nil, fmt.Errorf("want at most %d addresses of each IP family", lb.MaxAddresses)
+		}
 	}
-	if len(out) == 0 || len(out) > 2 || len(out) == 2 && out[0].Is4() == out[1].Is4() {
-		return nil, fmt.Errorf("%q: want one address, or one of each IP family", text)
+	if len(out) == 0 {
+		return nil, fmt.Errorf("%q: want one address, or several with commas between them", text)
 	}
 	return out, nil
 }
@@ -104,7 +145,7 @@ func isPlainList(text string) bool {
 }
 
 // requestAnnotations are the annotations that users set, without their prefix.
-var requestAnnotations = []string{annotationAddresses, annotationPool, annotationSharingKey, annotationDeadPods}
+var requestAnnotations = []string{annotationAddresses, annotationPool, annotationCount, annotationSharingKey, annotationDeadPods}
 
 // unknownAnnotations warns about annotations that are meant for Herald, but that Herald does not know.
 func unknownAnnotations(annotations map[string]string) (warnings []string) {
@@ -130,12 +171,14 @@ func resemblesPrefix(domain string) bool {
 	return levenshtein.ComputeDistance(strings.ToLower(label), "metallb") <= 1
 }
 
-// similarAnnotation returns the annotation that differs from a name only in case and a few letters, or "".
+// similarAnnotation returns the annotation that differs from a name least, and only in case and a few letters, or "".
 func similarAnnotation(name string) string {
-	for _, known := range requestAnnotations {
-		if levenshtein.ComputeDistance(strings.ToLower(name), strings.ToLower(known)) <= 4 {
-			return known
-		}
+	distance := func(known string) int {
+		return levenshtein.ComputeDistance(strings.ToLower(name), strings.ToLower(known))
 	}
-	return ""
+	closest := slices.MinFunc(requestAnnotations, func(a, b string) int { return distance(a) - distance(b) })
+	if distance(closest) > 4 {
+		return ""
+	}
+	return closest
 }

@@ -57,7 +57,8 @@ func TestMisspelledAnnotations(t *testing.T) {
 		"metallb.io/ip-address-pool":          "did you mean metallb.io/address-pool?",
 		"metalb.io/address-pool":              "did you mean metallb.io/address-pool?",
 		"metallb.universe.io/allow-shared-ip": "did you mean metallb.io/allow-shared-ip?",
-		"metallb.io/protocol":                 "Herald reads loadBalancerIPs, address-pool, allow-shared-ip, remove-dead-pods",
+		"metallb.io/protocol":                 "Herald reads loadBalancerIPs, address-pool, address-count, allow-shared-ip, remove-dead-pods",
+		"metallb.io/addresscount":             "did you mean metallb.io/address-count?",
 
 		"metallb.io/address-pool":                    "",
 		"metallb.io/ip-allocated-from-pool":          "",

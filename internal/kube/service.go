@@ -25,6 +25,7 @@ const (
 
 	annotationPool          = "address-pool"
 	annotationAddresses     = "loadBalancerIPs"
+	annotationCount         = "address-count"
 	annotationSharingKey    = "allow-shared-ip"
 	annotationAllocatedFrom = prefix + "ip-allocated-from-pool"
 )
@@ -79,6 +80,8 @@ func Service(svc *corev1.Service) lb.Service {
 	} else if isForeign(svc) {
 		out.Foreign = true
 		out.Pool = "" // do not trust the annotation: users can write it
+	} else if lb.HasSeveral(out.Addresses) {
+		out.OtherPools = otherPools(svc)
 	}
 	if d := svc.Spec.TrafficDistribution; d != nil && !out.LocalTraffic {
 		out.PrefersSameNode = *d == corev1.ServiceTrafficDistributionPreferSameNode
@@ -152,7 +155,7 @@ func parseable(texts []string) []netip.Addr {
 	return out
 }
 
-// RecordedPools returns the pool names that are recorded in the annotations of Services, without duplicates. These pools may no longer exist.
+// RecordedPools returns the pool names that are recorded in Services, without duplicates. These pools may no longer exist.
 func RecordedPools(ctx context.Context, cache client.Reader) ([]string, error) {
 	var list corev1.ServiceList
 	if err := cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
@@ -162,6 +165,9 @@ func RecordedPools(ctx context.Context, cache client.Reader) ([]string, error) {
 	for i := range list.Items {
 		if name := list.Items[i].Annotations[annotationAllocatedFrom]; name != "" {
 			pools[name] = true
+		}
+		for _, name := range otherPools(&list.Items[i]) {
+			pools[string(name)] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(pools)), nil

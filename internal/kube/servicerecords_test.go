@@ -21,7 +21,7 @@ func TestTheFormatOfAddressAssignedIsFixed(t *testing.T) {
 		{[]netip.Addr{v6, v4}, "", `2001:db8::1,192.0.2.1 from pool "blue"`},
 		{[]netip.Addr{v4}, `it had 192.0.2.9 from pool "red"`, `192.0.2.1 from pool "blue"; it had 192.0.2.9 from pool "red"`},
 	} {
-		if got := AssignmentMessage(tc.addresses, "blue", tc.note); got != tc.message {
+		if got := AssignmentMessage(lb.Decision{Addresses: tc.addresses, Pool: "blue"}, tc.note); got != tc.message {
 			t.Errorf("the message is %q, want %q", got, tc.message)
 		}
 		svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"metallb.io/ip-allocated-from-pool": "blue"}}}

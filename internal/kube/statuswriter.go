@@ -37,10 +37,10 @@ func WriteStatus[O client.Object](ctx context.Context, c client.Client, before, 
 	stored := newLike(before)
 	stored.SetNamespace(before.GetNamespace())
 	stored.SetName(before.GetName())
-	err = c.Status().Patch(ctx, stored, client.RawPatch(types.MergePatchType, patch))
+	err = c.Status().Patch(ctx, stored, client.RawPatch(types.MergePatchType, patch), managerFor(want))
 	if access.Denied(err) {
 		stored = want.DeepCopyObject().(O)
-		err = c.Status().Update(ctx, stored)
+		err = c.Status().Update(ctx, stored, managerFor(want))
 	}
 	if err != nil {
 		err = fmt.Errorf("write status of %s %s: %w", kindOf(before), client.ObjectKeyFromObject(before), err)

@@ -188,12 +188,13 @@ func (a *Allocator) Remove(key lb.ServiceKey) (held []netip.Addr) {
 
 // Usage returns the usage of all pools, and the reserved addresses. It also returns the time at which the next reservation ends, or the zero time.
 func (a *Allocator) Usage() (_ map[string]v1beta1.IPAddressPoolStatus, reserved map[lb.PoolName][]lb.Reservation, until time.Time) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.ipam.SetTime(time.Now())
-	reserved, until = a.ipam.Reservations()
+	var usage []ipam.Usage
+	a.Change(func(assignments *ipam.Allocator) { // the end of a reservation can give a Service a further address
+		reserved, until = assignments.Reservations()
+		usage = assignments.Usage()
+	})
 	out := map[string]v1beta1.IPAddressPoolStatus{}
-	for _, u := range a.ipam.Usage() {
+	for _, u := range usage {
 		out[string(u.Pool)] = v1beta1.IPAddressPoolStatus{
 			AssignedIPv4: u.AssignedIPv4, AssignedIPv6: u.AssignedIPv6, AvailableIPv4: u.AvailableIPv4, AvailableIPv6: u.AvailableIPv6,
 		}

@@ -202,7 +202,7 @@ func (s *Writer) predict(svc *corev1.Service, read lb.Service, d lb.Decision) []
 	}
 	if planner := s.nodes.Planner(); planner != nil {
 		read.Addresses = d.Addresses
-		read.Pool = d.Pool
+		read.Pool, read.OtherPools = d.Pool, d.OtherPools
 		if why := planner.ExplainUnannounceable(read); why.Reason != "" && why.Reason != lb.NoPool {
 			s.reports.update(svc, func(r *serviceReport) { r.unannounced = predicted })
 			return []kube.Condition{address, notAnnounced(why)}
@@ -224,7 +224,7 @@ func addressCondition(d lb.Decision) kube.Condition {
 	case d.OnNodes:
 		c.Message = kube.NodeAssignmentMessage(d.Pool, note)
 	case len(d.Addresses) > 0:
-		c.Message = kube.AssignmentMessage(d.Addresses, d.Pool, note)
+		c.Message = kube.AssignmentMessage(d, note)
 	default:
 		c.Status = metav1.ConditionFalse
 		c.Reason = lb.ClearAssignment

@@ -124,10 +124,10 @@ func (s *serviceReports) reportDecision(svc *corev1.Service, seen time.Time, d l
 	if failure == "" || failure == before.failure {
 		return
 	}
-	switch d.Reason {
-	case lb.AdditionalAssignFailed:
+	switch {
+	case d.Reason == lb.AdditionalAssignFailed && d.Cause == "":
 		s.events.Normal(svc, d.Reason, d.Message)
-	case lb.AllocationFailed:
+	case d.Reason == lb.AllocationFailed, d.Reason == lb.AdditionalAssignFailed:
 		facts := event.Facts{AllocationFailure: &event.AllocationFailure{Cause: d.Cause}}
 		s.events.Record(svc, event.Warning(d.Reason, d.Message, facts))
 	default:

@@ -44,12 +44,12 @@ func (s *services) read(b batch) (out servicestore.Services, first bool) {
 	return out, first
 }
 
-// pools returns the pool names in the annotations of the Services, without duplicates. The pools may no longer exist.
+// pools returns the pool names that the Services record, without duplicates. The pools may no longer exist.
 func (s *services) pools() []string {
 	pools := map[string]bool{}
 	for _, svc := range s.known {
-		if svc.Service.Pool != "" {
-			pools[string(svc.Service.Pool)] = true
+		for _, pool := range svc.Service.RecordedPools() {
+			pools[string(pool)] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(pools))

@@ -129,7 +129,7 @@ func (s *Store) setService(svc *corev1.Service) {
 	// Another program may have replaced the whole status. The controller restores it, but backs off while that program goes on.
 	if before := known.Service; now.StatusReplaced && len(before.Addresses) > 0 && !before.Foreign {
 		now.Addresses = before.Addresses
-		now.Pool = before.Pool
+		now.Pool, now.OtherPools = before.Pool, before.OtherPools
 		now.Foreign = false
 	}
 	// The values are equal, but this way all maps share the strings of the first version.

@@ -44,7 +44,7 @@ func TestAddressesStayWhileAnotherProgramReplacesTheWholeStatus(t *testing.T) {
 			api := fake.NewClientBuilder().WithScheme(scheme).WithReturnManagedFields().Build()
 			web := speakertest.Service("web", "192.0.2.1")
 			web.UID, web.Annotations = "old", map[string]string{"metallb.io/ip-allocated-from-pool": "blue"}
-			kube.SetConditions(web, kube.Condition{Type: kube.AddressAssigned, Status: metav1.ConditionTrue, Reason: lb.IPAllocated, Message: kube.AssignmentMessage(nil, "blue", "")})
+			kube.SetConditions(web, kube.Condition{Type: kube.AddressAssigned, Status: metav1.ConditionTrue, Reason: lb.IPAllocated, Message: kube.AssignmentMessage(lb.Decision{Pool: "blue"}, "")})
 			if err := api.Create(t.Context(), web, client.FieldOwner("herald")); err != nil {
 				t.Fatal(err)
 			}
