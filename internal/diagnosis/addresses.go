@@ -76,7 +76,7 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	service := s.Key.String()
 	layer2 := c.Layer2[s.Key]
 	for i, addr := range s.Addresses {
-		a := Address{Address: addr, Service: service, Pool: s.Pool}
+		a := Address{Address: addr, Service: service, Pool: s.RecordedPool(addr)}
 		for _, r := range layer2 {
 			if !r.isAbout(i, len(layer2)) {
 				continue

@@ -17,6 +17,11 @@ func (s Service) AllocationFailed() bool {
 	return s.Assigned != nil && lb.Explain(s.Assigned.Reason).Reason == lb.AllocationFailed
 }
 
+// lacksSome reports whether the Service has only some of several addresses that it asks for.
+func (s Service) lacksSome() bool {
+	return s.Assigned != nil && lb.Explain(s.Assigned.Reason).Reason == lb.AdditionalAssignFailed && s.Request.AsksForSeveral()
+}
+
 // allocationRemedy returns the remedy for the cause of a failed allocation, or "". A condition has no field for the cause, so there are three
 // sources, the best first:
 //
@@ -24,7 +29,7 @@ func (s Service) AllocationFailed() bool {
 //  2. The allocator of this package. It needs the whole configuration, and knows nothing about probes that are under way.
 //  3. The wording of the message.
 func (d *Diagnosis) allocationRemedy(s Service) string {
-	if !s.AllocationFailed() {
+	if !s.AllocationFailed() && !s.lacksSome() {
 		return ""
 	}
 	cause := d.recordedCause(s)
@@ -46,7 +51,7 @@ func recordedFailures(events ...[]corev1.Event) map[types.UID][]recordedFailure 
 	for _, list := range events {
 		for i := range list {
 			e := &list[i]
-			if e.Reason != string(lb.AllocationFailed) {
+			if e.Reason != string(lb.AllocationFailed) && e.Reason != string(lb.AdditionalAssignFailed) {
 				continue
 			}
 			facts := factsOf(e)

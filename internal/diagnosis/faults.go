@@ -35,6 +35,7 @@ const (
 	perhapsUnannounced
 	partlyAnnounced
 	otherAddress
+	fewerAddresses
 	notDeleted
 )
 
@@ -47,6 +48,7 @@ var effectTexts = map[effect][2]string{
 	perhapsUnannounced: {"might not be announced", "might not be announced"},
 	partlyAnnounced:    {"is announced only in part", "are announced only in part"},
 	otherAddress:       {"does not have the address that it requests", "do not have the address that they request"},
+	fewerAddresses:     {"has fewer addresses than it asks for", "have fewer addresses than they ask for"},
 	notDeleted:         {"cannot be deleted", "cannot be deleted"},
 }
 
@@ -177,12 +179,24 @@ func (d *Diagnosis) whyOtherAddress(s Service) *fault {
 	if s.Assigned == nil {
 		return nil
 	}
-	switch lb.Explain(s.Assigned.Reason).Reason {
-	case lb.AllocationFailed, lb.LoadBalancerFailed: // the message names the current address, then gives the cause after "; "
-		_, why, _ := strings.Cut(s.Assigned.Message, "; ")
-		return &fault{effect: otherAddress, reason: s.Assigned.Reason, message: ipam.WithoutPrefix(s.Key, why), remedy: d.allocationRemedy(s)}
+	f := &fault{effect: otherAddress, reason: s.Assigned.Reason, message: ipam.WithoutPrefix(s.Key, noteIn(s.Assigned.Message))}
+	switch {
+	case s.lacksSome():
+		f.effect = fewerAddresses
+	case !s.AllocationFailed() && lb.Explain(s.Assigned.Reason).Reason != lb.LoadBalancerFailed:
+		return nil
 	}
-	return nil
+	f.remedy = d.allocationRemedy(s)
+	return f
+}
+
+// noteIn returns the cause in a message of the condition AddressAssigned. It follows the current address, and the list of all if there are several.
+func noteIn(message string) string {
+	_, note, _ := strings.Cut(message, "; ")
+	if strings.HasPrefix(note, "all addresses: ") {
+		_, note, _ = strings.Cut(note, "; ")
+	}
+	return note
 }
 
 // maxCauses limits the number of Problems with the same effect and reason.

@@ -35,6 +35,6 @@ func (d *Diagnosis) poolWarningsFor(s Service) []config.PoolWarning {
 		if len(w.Ranges) > 0 {
 			return !slices.ContainsFunc(s.Addresses, w.Covers)
 		}
-		return pool != "" && pool != w.Pool
+		return pool != "" && pool != w.Pool && !slices.Contains(s.RecordedPools(), w.Pool)
 	})
 }

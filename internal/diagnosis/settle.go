@@ -79,7 +79,7 @@ func (d *Diagnosis) assign(a *ipam.Allocator, services []Service) ([]Service, ma
 		if !decision.KeepStatus {
 			s.NodeAddresses = s.Shown()
 			s.Addresses = decision.Addresses
-			s.Pool = decision.Pool
+			s.Pool, s.OtherPools = decision.Pool, decision.OtherPools
 			s.OnNodes = decision.OnNodes
 		}
 	}
@@ -107,7 +107,7 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 	out := slices.Clone(after)
 	for i, s := range out {
 		out[i].Addresses = had[s.Key].Addresses
-		out[i].Pool = had[s.Key].Pool
+		out[i].Pool, out[i].OtherPools = had[s.Key].Pool, had[s.Key].OtherPools
 		out[i].OnNodes = had[s.Key].OnNodes
 		out[i].NodeAddresses = had[s.Key].NodeAddresses
 		delete(had, s.Key)

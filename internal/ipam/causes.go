@@ -215,11 +215,14 @@ func withFailure(held, failed lb.Decision) lb.Decision {
 	return held
 }
 
+// lackingPrefix begins the message of a Service that has only some of its addresses.
+const lackingPrefix = "the Service lacks some of the addresses that it asks for: "
+
 func failurePrefix(key lb.ServiceKey) string {
 	return fmt.Sprintf("Failed to allocate IP for %q: ", key)
 }
 
-// WithoutPrefix removes the part of a message that repeats which Service has no address. It returns other messages as they are.
+// WithoutPrefix removes the part of a message that repeats that a Service lacks an address. It returns other messages as they are.
 func WithoutPrefix(key lb.ServiceKey, message string) string {
-	return strings.TrimPrefix(message, failurePrefix(key))
+	return strings.TrimPrefix(strings.TrimPrefix(message, failurePrefix(key)), lackingPrefix)
 }

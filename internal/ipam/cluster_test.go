@@ -41,8 +41,12 @@ func (c *cluster) assign(svc lb.Service) lb.Decision {
 }
 
 func (c *cluster) write(svc lb.Service, d lb.Decision) {
-	svc.Addresses, svc.Pool = d.Addresses, d.Pool
-	c.services[svc.Key], c.last[svc.Key] = svc, d
+	c.services[svc.Key], c.last[svc.Key] = withDecision(svc, d), d
+}
+
+func withDecision(svc lb.Service, d lb.Decision) lb.Service {
+	svc.Addresses, svc.Pool, svc.OtherPools = d.Addresses, d.Pool, d.OtherPools
+	return svc
 }
 
 // assignNewly assigns the waiting Services that got addresses, and returns their keys.

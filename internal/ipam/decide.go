@@ -35,6 +35,9 @@ func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 		return d, need{}
 	}
 	wanted.hadBoth = a.hadBoth(svc, inStatus.Addresses)
+	if lb.HasSeveral(svc.Addresses) { // an address that the status could not show at once comes after the others
+		svc.Addresses = inOrderOf(inStatus.Addresses, svc.Addresses)
+	}
 	moved, whyNotMoved := a.renumber(svc)
 	kept, why := a.keep(moved, wanted)
 	d, missing, replaced := a.choose(moved, wanted, kept)

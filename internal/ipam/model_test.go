@@ -8,7 +8,7 @@ import (
 )
 
 // model implements the same rules as the Allocator in the simplest way: it tries all possibilities in order. It leaves out probes, swaps,
-// disputes and remembered addresses.
+// disputes, remembered addresses, and several addresses of a family.
 type model struct {
 	pools      []lb.Pool
 	incomplete bool
@@ -265,9 +265,6 @@ func (m *model) mayKeep(svc lb.Service, current []netip.Addr) (kept []netip.Addr
 	current = slices.DeleteFunc(slices.Clone(current), func(a netip.Addr) bool {
 		return !slices.ContainsFunc(svc.ClusterIPs, func(c netip.Addr) bool { return c.Is4() == a.Is4() })
 	})
-	if len(familiesOf(current)) > len(slices.Compact(familiesOf(current))) {
-		return nil
-	}
 	for _, a := range current {
 		if unknown := m.incomplete && !m.inRange(a); m.joinable(svc, a) && (unknown || m.mayUse(svc, a)) {
 			kept = append(kept, a)
@@ -370,7 +367,7 @@ func invalid(svc lb.Service) bool {
 	if svc.Request.InvalidReason != "" || len(requested) == 0 {
 		return svc.Request.InvalidReason != ""
 	}
-	return !slices.Equal(familiesOf(requested), familiesOf(svc.ClusterIPs))
+	return !slices.Equal(slices.Compact(familiesOf(requested)), familiesOf(svc.ClusterIPs))
 }
 
 func hasBoth(addrs []netip.Addr) bool { return slices.Equal(familiesOf(addrs), []int{32, 128}) }

@@ -55,6 +55,7 @@ func (c *controller) store(svc lb.Service, d lb.Decision) {
 func (c *controller) apply(svc lb.Service) {
 	if old, exists := c.services[svc.Key]; exists {
 		svc.Addresses, svc.Pool, svc.OnNodes, svc.NodeAddresses = old.Addresses, old.Pool, old.OnNodes, old.NodeAddresses
+		svc.OtherPools = old.OtherPools
 	}
 	c.services[svc.Key] = svc
 	c.store(svc, c.allocator.Assign(svc))

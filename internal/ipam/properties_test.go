@@ -34,27 +34,31 @@ func TestAllocatorAgreesWithTheModel(t *testing.T) {
 }
 
 func TestDecisionsMatchRecordedAddresses(t *testing.T) {
-	simulate(t, 20, 150, func(s *simulation, _ event) error {
-		for key, d := range s.last {
-			if !slices.Equal(d.Addresses, s.allocator.Addresses(key)) {
-				return fmt.Errorf("%s: decided %v, but recorded %v", key, d.Addresses, s.allocator.Addresses(key))
-			}
+	simulate(t, 20, 150, func(s *simulation, _ event) error { return s.checkRecords() })
+}
+
+func (s *simulation) checkRecords() error {
+	for key, d := range s.last {
+		if !slices.Equal(d.Addresses, s.allocator.Addresses(key)) {
+			return fmt.Errorf("%s: decided %v, but recorded %v", key, d.Addresses, s.allocator.Addresses(key))
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 func TestServicesShareOnlyByTheRules(t *testing.T) {
-	simulate(t, 30, 150, func(s *simulation, _ event) error {
-		for a := range s.services {
-			for b := range s.services {
-				if a != b && !mayShare(s.services[a], s.services[b]) && meet(s.allocator.Addresses(a), s.allocator.Addresses(b)) {
-					return fmt.Errorf("%s and %s both have one of the addresses %v", a, b, s.allocator.Addresses(a))
-				}
+	simulate(t, 30, 150, func(s *simulation, _ event) error { return s.checkSharing() })
+}
+
+func (s *simulation) checkSharing() error {
+	for a := range s.services {
+		for b := range s.services {
+			if a != b && !mayShare(s.services[a], s.services[b]) && meet(s.allocator.Addresses(a), s.allocator.Addresses(b)) {
+				return fmt.Errorf("%s and %s both have one of the addresses %v", a, b, s.allocator.Addresses(a))
 			}
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 func meet(some, others []netip.Addr) bool {
@@ -260,14 +264,16 @@ func (s *simulation) keeping(pools []lb.Pool) map[lb.ServiceKey]bool {
 }
 
 func TestUsageIsCorrect(t *testing.T) {
-	simulate(t, 30, 150, func(s *simulation, _ event) error {
-		for i, got := range s.allocator.Usage() {
-			if want := s.recount(s.pools[i]); got != want {
-				return fmt.Errorf("usage is %+v, counted %+v", got, want)
-			}
+	simulate(t, 30, 150, func(s *simulation, _ event) error { return s.checkUsage() })
+}
+
+func (s *simulation) checkUsage() error {
+	for i, got := range s.allocator.Usage() {
+		if want := s.recount(s.pools[i]); got != want {
+			return fmt.Errorf("usage is %+v, counted %+v", got, want)
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 func (s *simulation) recount(p lb.Pool) ipam.Usage {

@@ -358,7 +358,7 @@ func TestFamilies(t *testing.T) {
 		}},
 		{"a Service with two addresses of one family keeps one", []step{
 			pools(both),
-			assign(service("web", has("192.0.2.1", "192.0.2.2")), "keeps 192.0.2.1 from both; lost its addresses: a Service can have only one address of each family"),
+			assign(service("web", has("192.0.2.1", "192.0.2.2")), "keeps 192.0.2.1 from both; lost its addresses: the Service no longer asks for that"),
 		}},
 		{"only the IPv6 address changes when the IPv6 range is replaced first and the request second", []step{
 			pools(both),

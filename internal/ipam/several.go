@@ -126,7 +126,7 @@ func (f *finder) withShortfall(svc lb.Service, d lb.Decision, denials []denial) 
 func lacking(d lb.Decision, why denial) lb.Decision {
 	d.Reason = lb.AdditionalAssignFailed
 	d.Cause = why.cause
-	d.Message = "the Service lacks some of the addresses that it asks for: " + why.text
+	d.Message = lackingPrefix + why.text
 	return d
 }
 

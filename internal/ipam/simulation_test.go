@@ -17,12 +17,20 @@ import (
 // fail, and the controller restarts. The Allocator and the model get the same changes.
 type simulation struct {
 	*cluster
+	settings
 	model *model
 	rng   *rand.Rand
 	now   int
 	log   []string
 	// unstable is set if a repeated decision differed from the first decision.
 	unstable error
+}
+
+// settings turn on what the model does not implement.
+type settings struct {
+	delay time.Duration
+	// several lets Services ask for several addresses of a family. The model then makes no decisions.
+	several bool
 }
 
 // event describes the last change, which affects either one Service or all Services.
@@ -40,10 +48,15 @@ func simulate(t *testing.T, runs, steps int, check func(s *simulation, e event) 
 // simulateReuse is like simulate, but sets a reuse delay in the Allocator. The model does not implement the delay.
 func simulateReuse(t *testing.T, delay time.Duration, runs, steps int, check func(s *simulation, e event) error) {
 	t.Helper()
+	simulateWith(t, settings{delay: delay}, runs, steps, check)
+}
+
+func simulateWith(t *testing.T, o settings, runs, steps int, check func(s *simulation, e event) error) {
+	t.Helper()
 	for seed := range int64(runs) {
-		s := &simulation{cluster: newCluster(), model: newModel(), rng: rand.New(rand.NewSource(seed))}
-		s.reuseDelay = delay
-		s.allocator.SetReuseDelay(delay)
+		s := &simulation{cluster: newCluster(), settings: o, model: newModel(), rng: rand.New(rand.NewSource(seed))}
+		s.reuseDelay = o.delay
+		s.allocator.SetReuseDelay(o.delay)
 		s.changePools()
 		for step := range steps {
 			e := s.step()
@@ -57,6 +70,9 @@ func simulateReuse(t *testing.T, delay time.Duration, runs, steps int, check fun
 func (s *simulation) step() event {
 	s.now++
 	s.allocator.SetTime(time.Unix(int64(s.now), 0))
+	if s.several { // the end of a reservation can free a further address
+		s.assignNewlyInBoth()
+	}
 	svc := s.randomService()
 	switch s.rng.Intn(20) {
 	case 0, 1, 2, 3:
@@ -85,11 +101,17 @@ func (s *simulation) note(format string, args ...any) {
 func (s *simulation) decide(svc lb.Service) {
 	before, recorded := svc, s.allocator.Addresses(svc.Key)
 	d := s.assign(svc)
-	s.model.assign(svc)
+	if !s.several {
+		s.model.assign(svc)
+	} else if len(recorded) > 0 && slices.Equal(recorded, svc.Addresses) {
+		s.unstable = cmp.Or(s.unstable, s.checkChange(svc, recorded, d.Addresses))
+	}
 	s.note("%s: %s", text(svc), describe(d))
+	// A Service leaves further addresses alone while it frees others for waiting Services, and may get some right after them.
+	servedLater := s.several && !slices.Equal(d.Addresses, s.allocator.Addresses(svc.Key))
 	// Check that a second decision is the same as the first. It may differ if the Service's status has addresses, but lacks an address that the
 	// Allocator had recorded for the Service, so skip the check in that case.
-	if len(svc.Addresses) == 0 || subset(recorded, svc.Addresses) {
+	if !servedLater && (len(svc.Addresses) == 0 || subset(recorded, svc.Addresses)) {
 		s.again(svc, d)
 	}
 	if subset(before.Addresses, d.Addresses) && s.rng.Intn(10) == 0 {
@@ -166,6 +188,10 @@ func (s *simulation) randomService() lb.Service {
 
 // alter changes a random property of the Service.
 func (s *simulation) alter(svc lb.Service) lb.Service {
+	if s.several && s.rng.Intn(3) == 0 {
+		s.askForSeveral(&svc)
+		return svc
+	}
 	switch s.rng.Intn(12) {
 	case 0:
 		return svc
@@ -214,6 +240,7 @@ func (s *simulation) alterRequest(svc *lb.Service) {
 		for range cmp.Or(len(svc.ClusterIPs), 1) {
 			svc.Request.Addresses = append(svc.Request.Addresses, s.randomAddress())
 		}
+		svc.Request.Addresses = lb.FirstOfEachFamily(svc.Request.Addresses)
 	}
 }
 
@@ -247,6 +274,9 @@ func (s *simulation) randomPools() []lb.Pool {
 	pools := make([]lb.Pool, s.rng.Intn(5))
 	for i := range pools {
 		pools[i] = lb.Pool{Name: lb.PoolName(fmt.Sprintf("p%d", i)), AutoAssign: s.rng.Intn(5) > 0, AvoidBuggyIPs: s.rng.Intn(3) == 0}
+		if s.several {
+			pools[i].MaxAddressesPerService = s.rng.Intn(5)
+		}
 		switch s.rng.Intn(6) {
 		case 0:
 			reservedFor("prod")(&pools[i])

@@ -13,6 +13,7 @@ import (
 const (
 	AddressesAnnotation  = prefix + annotationAddresses
 	PoolAnnotation       = prefix + annotationPool
+	CountAnnotation      = prefix + annotationCount
 	SharingKeyAnnotation = prefix + annotationSharingKey
 )
 

@@ -40,7 +40,7 @@ func ownRequest(svc *corev1.Service) lb.Request {
 	var err error
 	r.Count, err = parseCount(count, r.Addresses)
 	if err != nil {
-		r.InvalidReason = fmt.Sprintf("%s: %s", prefix+annotationCount, err)
+		r.InvalidReason = fmt.Sprintf("%s: %s", CountAnnotation, err)
 	}
 	return r
 }

@@ -155,7 +155,7 @@ func TestRequests(t *testing.T) {
 		},
 		"two addresses of one family": {
 			annotations: map[string]string{current + "loadBalancerIPs": "192.0.2.7,192.0.2.8"},
-			want:        lb.Request{InvalidReason: `metallb.io/loadBalancerIPs: "192.0.2.7,192.0.2.8": want one address, or one of each IP family`},
+			want:        lb.Request{Addresses: addrs("192.0.2.7", "192.0.2.8")},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -178,7 +178,7 @@ func FuzzParseAddresses(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if len(got) == 0 || len(got) > 2 || len(got) == 2 && got[0].Is4() == got[1].Is4() {
+		if len(got) == 0 || len(got) > 2*lb.MaxAddresses {
 			t.Fatalf("ParseAddresses(%q) = %v", text, got)
 		}
 		for i, part := range strings.Split(text, ",") {

@@ -19,6 +19,12 @@ status: {loadBalancer: {ingress: [{ip: "192.168.10.222"}, {ip: "192.168.10.223"}
 ---
 apiVersion: v1
 kind: Service
+metadata: {namespace: default, name: thrice}
+spec: {type: LoadBalancer, clusterIPs: [10.96.0.43], ports: [{port: 80}]}
+status: {loadBalancer: {ingress: [{ip: "192.168.10.90"}, {ip: "203.0.113.90"}, {ip: "192.168.10.91"}]}}
+---
+apiVersion: v1
+kind: Service
 metadata: {namespace: default, name: dns}
 spec: {type: LoadBalancer, clusterIPs: [10.96.0.24], ports: [{port: 53}], loadBalancerIP: 192.168.10.53}
 status: {loadBalancer: {ingress: [{ip: "192.168.10.53"}]}}

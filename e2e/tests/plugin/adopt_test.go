@@ -20,7 +20,7 @@ import (
 var oldServices = []struct{ name, before, after, url string }{
 	{"plain", "192.168.10.221", "192.168.10.221", "192.168.10.221:80"},
 	{"secure", "192.168.10.221", "192.168.10.221", "192.168.10.221:443"},
-	{"twice", "192.168.10.222 192.168.10.223", "192.168.10.222", "192.168.10.222:80"},
+	{"twice", "192.168.10.222 192.168.10.223", "192.168.10.222 192.168.10.223", "192.168.10.223:80"},
 	{"dns", "192.168.10.224", "192.168.10.224", "192.168.10.224:53"},
 	{"leased", "192.168.10.224", "192.168.10.224", "192.168.10.224:80"},
 	{"dual", "192.168.10.226 fd00:10::226", "192.168.10.226 fd00:10::226", "[fd00:10::226]:80"},
@@ -37,8 +37,8 @@ func TestMigrateFromOthers(t *testing.T) {
 	for name, clearsStatuses := range map[string]bool{"the statuses stay": false, "the old load balancer clears the statuses": true} {
 		t.Run(name, func(t *testing.T) {
 			inDirectory := beginMigration(t)
-			wantTexts(t, inDirectory+blocks[0][1], 0, "default/twice loses 192.168.10.223", "service/secure annotated")
-			wantTexts(t, inDirectory+blocks[1][1], 2, "This change disrupts 1 Service.", "default/twice")
+			wantTexts(t, inDirectory+blocks[0][1], 0, "all Services keep their addresses", "service/secure annotated")
+			wantTexts(t, inDirectory+blocks[1][1], 0)
 			if clearsStatuses {
 				for _, s := range oldServices {
 					setStatus(t, s.name, "")

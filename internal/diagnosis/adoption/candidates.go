@@ -1,6 +1,7 @@
 package adoption
 
 import (
+	"fmt"
 	"net/netip"
 	"slices"
 
@@ -19,6 +20,15 @@ type candidate struct {
 	// wanted lists the addresses to keep. If listsNodes is true, they belong to nodes.
 	wanted     []netip.Addr
 	listsNodes bool
+}
+
+// wantsSeveral reports whether the Service is to keep several addresses of a family from ranges.
+func (c *candidate) wantsSeveral() bool { return !c.listsNodes && lb.HasSeveral(c.wanted) }
+
+// mostIn counts the wanted addresses in a pool, in the family that has more of them.
+func (c *candidate) mostIn(contains func(netip.Addr) bool) int {
+	inPool, _ := split(c.wanted, contains)
+	return max(len(lb.OfFamily(inPool, true)), len(lb.OfFamily(inPool, false)))
 }
 
 // group holds Services that are connected by shared addresses.
@@ -139,16 +149,16 @@ func (p *proposer) keepable(c *candidate) []netip.Addr {
 		return kept
 	}
 	kept, rest = limitFamilies(kept)
-	p.lose(c.Key, rest, "a Service can have only one address of each family; it keeps the first")
+	p.lose(c.Key, rest, fmt.Sprintf("a Service can have only %d addresses of each family; it keeps the first ones", lb.MaxAddresses))
 	return kept
 }
 
-// limitFamilies returns the first address of each family, and the others. No other code of this package knows this limit.
+// limitFamilies returns as many addresses of each family as a Service can have, and the others.
 func limitFamilies(all []netip.Addr) (kept, rest []netip.Addr) {
 	for _, a := range all {
 		switch {
 		case slices.Contains(kept, a):
-		case hasFamily(kept, a):
+		case len(lb.OfFamily(kept, a.Is4())) == lb.MaxAddresses:
 			rest = append(rest, a)
 		default:
 			kept = append(kept, a)

@@ -25,21 +25,34 @@ func (p *proposer) addPools(groups []group) {
 				missing = append(missing, outside...)
 			}
 		}
-		if p.isRouted(missing) {
-			routed = append(routed, missing...)
-		} else {
-			near = append(near, missing...)
+		isRouted := func(netip.Addr) bool { return p.isRouted(missing) } // one address of each family must be in one pool
+		if slices.ContainsFunc(g, (*candidate).wantsSeveral) {
+			isRouted = func(a netip.Addr) bool { return p.isRouted([]netip.Addr{a}) }
 		}
+		far, local := split(missing, isRouted)
+		routed = append(routed, far...)
+		near = append(near, local...)
 	}
 	if len(near) > 0 {
-		p.addPool("adopted", v1beta1.IPAddressPoolSpec{Addresses: ranges(near)})
+		p.addPool("adopted", specFor(near, groups))
 	}
 	if len(routed) > 0 {
-		p.addPool("adopted-bgp", v1beta1.IPAddressPoolSpec{Addresses: ranges(routed)})
+		p.addPool("adopted-bgp", specFor(routed, groups))
 	}
 	if len(near)+len(routed) > 0 && len(existing) == 0 {
 		p.note("The pools have no free address. Add a range for new Services.")
 	}
+}
+
+// specFor returns a pool with exactly these addresses. Its limit is as low as the Services allow.
+func specFor(addresses []netip.Addr, groups []group) v1beta1.IPAddressPoolSpec {
+	spec := v1beta1.IPAddressPoolSpec{Addresses: ranges(addresses)}
+	for _, c := range slices.Concat(groups...) {
+		if n := c.mostIn(func(a netip.Addr) bool { return slices.Contains(addresses, a) }); n > 1 {
+			spec.MaxAddressesPerService = max(spec.MaxAddressesPerService, int32(n))
+		}
+	}
+	return spec
 }
 
 // isRouted reports whether the networks of the nodes are known, and contain none of the addresses.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/herald-lb/herald/internal/kube"
@@ -58,7 +59,7 @@ func (p *proposer) requestAddresses(c *candidate, pools []lb.Pool, change *Chang
 		}
 	case lacksFamily:
 		p.note("%s lacks an address of one IP family, so it cannot request %s. It keeps the address only if the old load balancer leaves it in the status.", c.Key, lb.JoinAddresses(c.wanted))
-	case inTwoPools:
+	case inTwoPools && !c.wantsSeveral():
 		p.note("%s cannot request %s, because they are in two pools. Move both into one pool, and run this command again.", c.Key, lb.JoinAddresses(c.wanted))
 	default:
 		request = c.wanted
@@ -68,11 +69,31 @@ func (p *proposer) requestAddresses(c *candidate, pools []lb.Pool, change *Chang
 		change.Annotations[kube.AddressesAnnotation] = lb.JoinAddresses(request) // an empty annotation counts as not set
 	}
 	needsPool := len(request) == 0 && !inTwoPools || c.Request.Pool != ""
-	if pool != nil && needsPool && c.Request.Pool != pool.Name {
+	switch {
+	case needsPool && inTwoPools && c.wantsSeveral():
+		change.Annotations[kube.PoolAnnotation] = ""
+	case needsPool && pool != nil && c.Request.Pool != pool.Name:
 		change.Annotations[kube.PoolAnnotation] = string(pool.Name)
+	}
+	if c.wantsSeveral() {
+		p.requestSeveral(c, pools, change, len(request) > 0)
 	}
 	if slices.ContainsFunc(c.Request.Addresses, netip.Addr.IsUnspecified) {
 		p.note("%s has its address from DHCP. Herald does not renew the lease: take %s out of the DHCP range.", c.Key, lb.JoinAddresses(c.wanted))
+	}
+}
+
+// requestSeveral adds what a Service with several addresses of a family needs beside its list.
+func (p *proposer) requestSeveral(c *candidate, pools []lb.Pool, change *Change, hasList bool) {
+	count := c.mostIn(netip.Addr.IsValid)
+	needsCount := !hasList || c.Request.Count > 0
+	if needsCount && c.Request.Count < count {
+		change.Annotations[kube.CountAnnotation] = strconv.Itoa(count)
+	}
+	for _, pool := range pools {
+		if n := c.mostIn(pool.Contains); n > pool.AddressLimit() {
+			p.note("Set maxAddressesPerService of pool %s to %d. Otherwise, %s keeps all its addresses only as long as they stay in its status.", pool.Name, n, c.Key)
+		}
 	}
 }
 
