@@ -45,7 +45,7 @@ func (c *change) predict() diagnosis.Prediction {
 	p := diagnosis.Predict(c.reader.Cluster, c.after)
 	p.Denials = slices.Concat(c.refusals, c.denials)
 	before, after := diagnosis.New(c.reader.Cluster).PoolWarnings(), diagnosis.New(c.after).PoolWarnings()
-	p.Warnings = slices.Concat(c.warnings, config.PoolWarningsAfter(before, after, c.pools...))
+	p.Warnings = slices.Concat(c.warnings, p.Warnings, config.PoolWarningsAfter(before, after, c.pools...))
 	if len(c.unchecked) > 0 {
 		p.Warnings = append(p.Warnings, "the API server may still refuse these objects; it checks them only for users who may change them: "+lb.JoinNames(c.unchecked))
 	}

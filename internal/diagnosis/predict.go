@@ -74,13 +74,29 @@ func Predict(before, after Cluster) Prediction {
 	allocator.RestoreReservations(config.Reservations(before.Objects.Pools))
 	allocator.RestoreQuarantine(config.Quarantine(before.Objects.Pools))
 	now := settle(allocator, before)
+	known := shortfalls(allocator, now.Services)
 	after.Services = keepAddresses(allocator, now.Services, after.Services)
 	then := settle(allocator, after)
 
 	p := Prediction{Services: serviceChanges(now, then), Routes: routeChanges(now.routes, then.routes), Unreadable: before.Unreadable}
 	p.Owners, p.Uncertain = ownerChanges(now, then)
 	p.Lost = slices.ContainsFunc(p.Services, func(c ServiceChange) bool { return c.Why != "" })
+	p.Warnings = slices.DeleteFunc(shortfalls(allocator, then.Services), func(text string) bool { return slices.Contains(known, text) })
 	return p
+}
+
+// shortfalls describes the Services that get only some of several addresses. The allocator has assigned these Services.
+func shortfalls(a *ipam.Allocator, services []Service) (out []string) {
+	for _, s := range services {
+		if !s.Request.AsksForSeveral() || len(s.Addresses) == 0 {
+			continue
+		}
+		d := a.Assign(s.Service)
+		if d.Cause != "" {
+			out = append(out, fmt.Sprintf("Service %s does not get all addresses that it asks for: %s", s.Key, ipam.WithoutPrefix(s.Key, d.Message)))
+		}
+	}
+	return out
 }
 
 // serviceChanges returns the Services that get other addresses or become less reachable. "now" is the state before the change, "then" the state after it.

@@ -72,7 +72,8 @@ func (f *finder) withSpare(svc lb.Service, core, current []netip.Addr, standIn b
 		isAskedFor := len(lb.OfFamily(all, addr.Is4())) < svc.Request.CountFor(addr.Is4())
 		isWithinLimit := f.countBeside(addr, all) < max(f.limitAt(addr), f.countBeside(addr, current))
 		isStillOwn := f.whyLost(svc, addr) == "" // a swap may have given it away
-		if isAskedFor && isWithinLimit && isStillOwn && (standIn || f.fitsRequestedPool(svc, addr)) {
+		fitsRequest := isAskedFor && (standIn || f.fitsRequestedPool(svc, addr))
+		if fitsRequest && isWithinLimit && isStillOwn {
 			all = append(all, addr)
 		}
 	}
@@ -144,10 +145,13 @@ func summarize(denials []denial) denial {
 // withPools sets the pool of each address of a decision. The Service has the addresses from which the decision has started.
 func (ps *poolSet) withPools(svc lb.Service, d lb.Decision) lb.Decision {
 	return withAddresses(d, d.Addresses, func(addr netip.Addr) lb.PoolName {
-		if slices.Contains(svc.Addresses, addr) {
+		switch {
+		case slices.Contains(svc.Addresses, addr):
 			return ps.poolName(svc, []netip.Addr{addr})
+		case slices.Contains(svc.RecordedPools(), svc.Request.Pool): // see hadRequestedPool
+			return svc.Request.Pool
 		}
-		return cmp.Or(svc.Request.Pool, ps.poolOf(addr).Name)
+		return ps.poolOf(addr).Name
 	})
 }
 

@@ -7,6 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 // Services cannot get fields, so Herald parses two of their conditions. Released versions have stored these texts, and read them after a rollback.

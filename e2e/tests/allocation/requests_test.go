@@ -82,7 +82,7 @@ func TestRequestedAddresses(t *testing.T) {
 	}{
 		{"annotation and spec.loadBalancerIP at the same time", []option{requestAddresses("10.2.0.7"), requestLoadBalancerIP("10.2.0.7")}, "LoadBalancerFailed", "both set"},
 		{"invalid address", []option{requestAddresses("10.2.0.256")}, "LoadBalancerFailed", "10.2.0.256"},
-		{"two addresses of one family", []option{requestAddresses("10.2.1.7,10.2.1.8"), preferDualStack}, "LoadBalancerFailed", "10.2.1.7,10.2.1.8"},
+		{"only one family for a dual-stack Service", []option{requestAddresses("10.2.1.7,10.2.1.8"), preferDualStack}, "AllocationFailed", "10.2.1.7,10.2.1.8"},
 		{"address of a family that the Service does not have", []option{requestAddresses("fd02::7"), ipv4}, "AllocationFailed", "fd02::7"},
 		{"only one address for a dual-stack Service", []option{requestAddresses("10.2.1.7"), preferDualStack}, "AllocationFailed", "10.2.1.7"},
 		{"addresses of two pools", []option{requestAddresses("10.2.0.7,fd02::7"), dualStack}, "AllocationFailed", "two pools"},
