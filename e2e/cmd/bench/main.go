@@ -18,7 +18,7 @@ import (
 
 type options struct {
 	lab, root, only, profile string
-	compare                  bool
+	compare, trace           bool
 	runs, services           int
 	idle                     time.Duration
 }
@@ -27,6 +27,7 @@ func parseOptions() (o options) {
 	flag.StringVar(&o.only, "only", "", "experiments to run, separated by commas (default: those with a *)")
 	flag.BoolVar(&o.compare, "compare", true, "also measure commit "+herald.Released)
 	flag.StringVar(&o.profile, "profile", "", "`directory` for CPU and heap profiles of the leading controller and of a speaker")
+	flag.BoolVar(&o.trace, "trace", false, "print what happens in each run of the experiment homelab")
 	flag.IntVar(&o.runs, "runs", 0, "number of runs (default: depends on the experiment)")
 	flag.IntVar(&o.services, "services", allServices, "size of the largest experiments; the smaller ones shrink in proportion")
 	flag.DurationVar(&o.idle, "idle", time.Minute, "how long to measure at rest")
