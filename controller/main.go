@@ -71,6 +71,7 @@ func run(ctx context.Context, args []string) error {
 		return fmt.Errorf("--log-level: %w", err)
 	}
 	level.Info(logger).Log("msg", "controller starting", "version", version.String())
+	process.PingOften()
 	scheme := kube.Scheme()
 	elector := leader.New(logger, leader.Options{Namespace: o.Namespace, Identity: o.PodName, Terms: o.lease}, herald.NewLeaseWrites(metrics.Registry))
 	mgr, err := o.Manager(ctx, logger, scheme, kube.ControllerCache(o.Namespace), "", func(m *ctrl.Options) {

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -113,6 +114,9 @@ func (s *ConfigurationState) Start(ctx context.Context) error {
 
 // write creates or updates the object. If another program keeps changing the object, it returns the pause before the next attempt.
 func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
+	if s.namesSilentNode() {
+		ctx = access.Urgently(ctx)
+	}
 	d, err := s.compare(ctx, s.client)
 	if err != nil || d.isEmpty() {
 		return 0, err
@@ -127,6 +131,13 @@ func (s *ConfigurationState) write(ctx context.Context) (time.Duration, error) {
 		}
 	}
 	return s.guard.Write(ctx, s.change(d), func() (status.Outcome, error) { return s.writeDifference(ctx, d) })
+}
+
+// namesSilentNode reports whether the controller may need the report to take the pods of a dead node out.
+func (s *ConfigurationState) namesSilentNode() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.node.Silences, func(silence lb.Silence) bool { return !silence.Over })
 }
 
 // change describes a difference for the guard.

@@ -16,7 +16,7 @@ const (
 	// silenceLimit is how long the kernel of the API server may leave data or keepalive probes unanswered. A busy API server does not reach it.
 	silenceLimit = 2 * time.Second
 	// dialPause is the time after which another connection is tried beside the unanswered ones, up to maxDials.
-	dialPause   = 200 * time.Millisecond
+	dialPause   = 100 * time.Millisecond
 	maxDials    = 8
 	dialTimeout = 30 * time.Second
 )
@@ -32,10 +32,19 @@ var apiDialer = net.Dialer{
 
 // shortenHealthCheck covers an API server behind a proxy, whose kernel goes on answering. client-go reads these settings only from the environment.
 func shortenHealthCheck() {
-	for _, name := range []string{"HTTP2_READ_IDLE_TIMEOUT_SECONDS", "HTTP2_PING_TIMEOUT_SECONDS"} {
-		if os.Getenv(name) == "" {
-			_ = os.Setenv(name, "5") // fails only for an invalid name
-		}
+	setDefault(pingPauseVariable, "5")
+	setDefault("HTTP2_PING_TIMEOUT_SECONDS", "5")
+}
+
+const pingPauseVariable = "HTTP2_READ_IDLE_TIMEOUT_SECONDS"
+
+// PingOften is for a program that learns of a dead node only from its watches. A connection notices a dead API server soon after it has sent
+// something, so an idle one sends a ping of HTTP/2 each second. Call PingOften before [Flags.Manager].
+func PingOften() { setDefault(pingPauseVariable, "1") }
+
+func setDefault(variable, value string) {
+	if os.Getenv(variable) == "" {
+		_ = os.Setenv(variable, value) // fails only for an invalid name
 	}
 }
 

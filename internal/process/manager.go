@@ -67,11 +67,14 @@ func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Schem
 func clientConfig(cfg *rest.Config, l log.Logger) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
 	cfg.QPS = -1
-	cfg.Dial = dialInParallel(apiDialer.DialContext)
+	urgent := new(urgency)
+	cfg.Dial = connector{logger: l, dial: dialInParallel(apiDialer.DialContext), silence: silenceOf, urgent: &urgent.waiting}.connect
 	shortenHealthCheck()
 	cfg.UserAgent = "herald/" + version.Version
 	unreachable := new(atomic.Bool)
-	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return retryTransport{next, l, unreachable} })
+	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return retryTransport{urgentTransport{next, urgent}, l, unreachable}
+	})
 	return cfg
 }
 

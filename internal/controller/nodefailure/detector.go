@@ -219,6 +219,7 @@ func (c *consumer) isDue() bool { return c.wants && c.idle }
 
 // round judges once, and starts the consumers that are due. Each attempt has a new verdict, so nobody writes on an old one.
 func (d *Detector) round(ctx context.Context, now time.Time) {
+	ctx = access.Urgently(ctx)
 	deadline := time.Now().Add(actionTimeout)
 	reading, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()

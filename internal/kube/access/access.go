@@ -6,6 +6,7 @@
 //   - How is a watch kept open? follow.go has the only such loop.
 //   - How is an object checked again after each change, and rarely at rest? recheck.go
 //   - Which requests wait for an unreachable API server? retries.go
+//   - Which requests must not wait for a dead one? urgent.go
 package access
 
 import (
