@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,13 +26,13 @@ func (l *Lab) pki(file string) string        { return filepath.Join(l.dir(), "pk
 func (l *Lab) kubeconfig(user string) string { return filepath.Join(l.dir(), user+".kubeconfig") }
 func (l *Lab) log(program string) string     { return filepath.Join(l.dir(), "logs", program+".log") }
 
-// writeCredentials creates certificates, tokens and kubeconfig files for the control plane and the nodes.
-func (l *Lab) writeCredentials() error {
+// writeCredentials creates certificates, tokens and kubeconfig files for the control plane and the nodes. For the address, see [Options.APIAddress].
+func (l *Lab) writeCredentials(shared netip.Addr) error {
 	ca, err := newAuthority(l.pki(""))
 	if err != nil {
 		return err
 	}
-	if err := l.issueCertificates(ca); err != nil {
+	if err := l.issueCertificates(ca, shared); err != nil {
 		return err
 	}
 	users := []user{adminUser, controllerManagerUser, schedulerUser, proxyUser}
@@ -47,6 +48,9 @@ func (l *Lab) writeCredentials() error {
 		if name == "admin" || Host(name).IsNode() {
 			server = l.serverFor(Host(name))
 		}
+		if name == "kube-proxy" && shared.IsValid() {
+			server = "https://" + net.JoinHostPort(shared.String(), "6443")
+		}
 		if err := writeKubeconfig(l.kubeconfig(name), server, users[i], l.pki("ca.crt")); err != nil {
 			return err
 		}
@@ -61,11 +65,14 @@ func nodeStrings(nodes []Host) (names []string) {
 	return names
 }
 
-func (l *Lab) issueCertificates(ca *authority) error {
+func (l *Lab) issueCertificates(ca *authority, shared netip.Addr) error {
 	names := []string{"kubernetes", "kubernetes.default", "kubernetes.default.svc", "localhost"}
 	addresses := []Addresses{firstServiceAddresses()}
 	for _, host := range l.controlPlaneHosts() {
 		addresses = append(addresses, AddressesOf(host))
+	}
+	if shared.IsValid() {
+		addresses = append(addresses, Addresses{V4: shared, V6: netip.IPv6Loopback()})
 	}
 	if err := ca.issue(APIServer, APIServer, nil, names, addresses...); err != nil {
 		return err
@@ -89,7 +96,7 @@ func (l *Lab) componentArgs(host Host, component string) []string {
 	elect := fmt.Sprint("--leader-elect=", l.stacked)
 	switch component {
 	case Etcd:
-		return append(l.etcdArgs(host), "--unsafe-no-fsync", "--log-level=warn",
+		return append(l.etcdArgs(host), "--unsafe-no-fsync",
 			"--listen-client-urls=http://127.0.0.1:2379", "--advertise-client-urls=http://127.0.0.1:2379")
 	case APIServer:
 		return append(l.auditArgs(),

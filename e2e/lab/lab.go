@@ -23,6 +23,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -60,6 +61,10 @@ type Options struct {
 
 	// Stacked runs etcd and the control plane on each node, and not on the host "control".
 	Stacked bool
+
+	// APIAddress is an IPv4 address at which kube-proxy reaches the API servers of a stacked control plane, as in a cluster of kubeadm. The caller
+	// has to provide that address. Without it, kube-proxy uses the API server of its node.
+	APIAddress netip.Addr
 
 	// Kubeadm starts the nodes without a cluster. [Lab.RunKubeadm] then creates one.
 	Kubeadm bool
@@ -164,6 +169,10 @@ func (o *Options) setDefaults() error {
 	if o.Stacked && o.FarNodes > 0 {
 		return errors.New("a stacked control plane needs all nodes on the LAN")
 	}
+	suitsAPIAddress := o.Stacked && o.APIAddress.Is4()
+	if o.APIAddress.IsValid() && !suitsAPIAddress {
+		return fmt.Errorf("address %s for the API servers: want an IPv4 address, and a stacked control plane", o.APIAddress)
+	}
 	suitsKubeadm := !o.Light && !o.Stacked && !o.NetworkOnly && o.FarNodes == 0
 	if o.Kubeadm && !suitsKubeadm {
 		return errors.New("kubeadm needs real kubelets on the LAN, and creates its own control plane")
@@ -208,7 +217,7 @@ func (l *Lab) start(ctx context.Context, o Options, steps *steps) error {
 }
 
 func (l *Lab) startCluster(ctx context.Context, o Options, steps *steps) error {
-	if err := l.writeCredentials(); err != nil {
+	if err := l.writeCredentials(o.APIAddress); err != nil {
 		return err
 	}
 	l.manyServices = o.ManyServices

@@ -114,6 +114,9 @@ func (l *Lab) nodeEnvironment(node Host, st state) []string {
 	if st.Light {
 		env = append(env, "LIGHT=1")
 	}
+	if st.Stacked {
+		env = append(env, "PROXY_VERBOSITY=2") // logs each sync, for the trace of the benchmark
+	}
 	if st.Kubeadm {
 		env = append(env, "KUBEADM=1")
 	}

@@ -73,14 +73,13 @@ fi
 registration=/run/lab/node/registered proxy_kubeconfig=/etc/kubernetes/kube-proxy.kubeconfig
 if [ -n "${KUBEADM:-}" ]; then
 	registration=/var/lib/kubelet/config.yaml proxy_kubeconfig=/etc/kubernetes/admin.conf
-	proxy_verbosity=2 # logs each sync, for the trace of the benchmark
 fi
 await_registration() { until [ -e $registration ]; do sleep 0.05; done; }
 
 proxy() {
 	await_registration
 	while [ -e /run/lab/node/proxy-stopped ]; do sleep 0.2; done
-	exec kube-proxy --kubeconfig=$proxy_kubeconfig --hostname-override="$NODE" --v="${proxy_verbosity:-0}" \
+	exec kube-proxy --kubeconfig=$proxy_kubeconfig --hostname-override="$NODE" --v="${PROXY_VERBOSITY:-0}" \
 		--proxy-mode="$PROXY_MODE" --cluster-cidr="$POD_RANGES" --conntrack-max-per-core=0 \
 		--conntrack-tcp-timeout-established=0s --conntrack-tcp-timeout-close-wait=0s --healthz-bind-address="0.0.0.0:$(cat /run/lab/node/proxy-health-port)"
 }

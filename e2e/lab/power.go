@@ -19,9 +19,6 @@ func (l *Lab) Kill(ctx context.Context, node Host) error {
 	if err := l.forAllNetworks(ctx, node, l.Unplug); err != nil {
 		return err
 	}
-	if l.kubeadm.Version != "" && l.connections != nil {
-		defer l.connections.CloseAll() // they may lead to this node
-	}
 	return l.stopNode(node)
 }
 

@@ -50,7 +50,7 @@ var experiments = []experiment{
 	{name: "dead-hundred", what: "a node with 100 pods of 50 Services does", simulated: lightNodes, runs: 4, measure: sequence("dead-hundred")},
 	{name: "stacked", what: "one of three control-plane nodes does", simulated: lightNodes, runs: 10, measure: sequence("stacked")},
 	{name: "stacked-same-node", what: "the same with PreferSameNode", simulated: lightNodes, runs: 10, measure: sequence("stacked-same-node")},
-	{name: "homelab", what: "3 control-plane nodes of kubeadm and 20 Services: each node loses power in turn", compared: true, runs: 9, measure: homelab},
+	{name: "homelab", what: "3 control-plane nodes and 20 Services: each node loses power in turn", simulated: lightNodes, compared: true, runs: 9, measure: homelab},
 	{name: "long", what: "15 minutes with busy cores and 10 % packet loss", simulated: lightNodes, runs: 1, measure: sequence("lossy")},
 	{name: "new", what: "from creating a Service to the first answer for its address", simulated: lightNodes, compared: true, runs: 3, measure: sequence("new")},
 	{name: "burst", what: "until 1,000 new Services have an address, in a complete cluster", simulated: lightNodes, compared: true, runs: 3, measure: sequence("burst")},

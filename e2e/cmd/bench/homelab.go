@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
@@ -26,6 +28,8 @@ const (
 	homelabTimeout = 900 * time.Millisecond
 	// longestOutage is longer than Kubernetes alone needs.
 	longestOutage = 90 * time.Second
+	// memberProgram names the member for the address of the API server among the programs of a host.
+	memberProgram = "member"
 )
 
 const homelabPool = `
@@ -57,7 +61,8 @@ metadata: {name: app-%[1]d}
 spec: {type: LoadBalancer, selector: {app: app-%[1]d}, ports: [{port: 80, targetPort: http}]}
 `
 
-// homelabCluster is a cluster of three control-plane nodes that kubeadm has created, with Services that have a pod on each node.
+// homelabCluster is a cluster of three control-plane nodes, with Services that have a pod on each node. Its programs are connected as kubeadm 1.34
+// does it: kube-proxy uses the shared address, pods use the Service "kubernetes", and all others use the API server of their node.
 type homelabCluster struct {
 	*trial
 	addresses []netip.Addr
@@ -99,6 +104,9 @@ func homelab(ctx context.Context, t *trial) error {
 		if err := t.cluster.PowerOn(ctx, victim); err != nil {
 			return err
 		}
+		if err := c.startMembers(ctx, victim); err != nil {
+			return err
+		}
 	}
 	t.add("last failure", "ms", all...)
 	if samples := byEtcdRole[true]; len(samples) > 0 {
@@ -113,20 +121,14 @@ func homelab(ctx context.Context, t *trial) error {
 	return nil
 }
 
-// create follows the manual. The manifest of the members comes from the plugin of this commit, and their image from the tested commit.
 func (c *homelabCluster) create(ctx context.Context) error {
 	var apps strings.Builder
 	for i := range homelabServices {
 		fmt.Fprintf(&apps, homelabApp, i)
 	}
 	err := steps(
-		func() error { return c.up(ctx, lab.Options{Kubeadm: true}) },
-		func() error { return herald.LoadImages(ctx, c.cluster, c.tested) },
-		func() error {
-			return herald.AddAPIAddress(ctx, c.cluster, c.root, apiAddress, c.cluster.NodeNames()...)
-		},
-		func() error { return c.cluster.RunKubeadm(ctx, netip.AddrPortFrom(apiAddress, herald.APIPort)) },
-		func() error { return c.kubectl(ctx, "label nodes --all "+corev1.LabelNodeExcludeBalancers+"-") },
+		func() error { return c.up(ctx, lab.Options{Light: true, Stacked: true, APIAddress: apiAddress}) },
+		func() error { return c.startMembers(ctx, c.cluster.NodeNames()...) },
 		func() error { return c.cluster.ApplyFile(ctx, herald.Manifest(c.tested)) },
 		func() error { return c.cluster.Apply(ctx, apps.String()) },
 		func() error { return herald.AwaitReady(ctx, c.cluster) },
@@ -143,6 +145,34 @@ func (c *homelabCluster) create(ctx context.Context) error {
 		c.addresses = append(c.addresses, addresses...)
 	}
 	c.progress("the cluster is ready")
+	return nil
+}
+
+// startMembers runs the members for the address of the API server. Light nodes have no static pods, so the members run beside the nodes.
+func (c *homelabCluster) startMembers(ctx context.Context, nodes ...lab.Host) error {
+	program, err := filepath.Abs(filepath.Join(c.tested, "build", "bin", "speaker"))
+	if err != nil {
+		return err
+	}
+	l := c.cluster.NetnsOnly()
+	for _, node := range nodes {
+		key := filepath.Join(l.HostDir(node), "member-key")
+		command := []string{program, "api-server-address", "--address", apiAddress.String(), "--key-file", key}
+		err := steps(
+			func() error { return os.MkdirAll(l.HostDir(node), 0o755) },
+			func() error { return os.RemoveAll(key) },
+			func() error {
+				_, err := l.Exec(ctx, node, append(command, "--derive-key-from", l.Kubeconfig())...)
+				return err
+			},
+			func() error {
+				return l.Start(ctx, node, memberProgram, append(command, "--node-name", string(node))...)
+			},
+		)
+		if err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -199,12 +229,6 @@ func (c *homelabCluster) checkEndpoints(ctx context.Context) error {
 func (c *homelabCluster) cutPower(ctx context.Context, victim, survivor lab.Host) (time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var story trace
-	if c.trace {
-		if err := story.watch(ctx, c.cluster, survivor); err != nil {
-			return 0, err
-		}
-	}
 	var clients herald.Clients
 	defer func() { clients.Stop() }()
 	for _, a := range c.addresses {
@@ -216,11 +240,17 @@ func (c *homelabCluster) cutPower(ctx context.Context, victim, survivor lab.Host
 	if err := clients.AwaitSteady(ctx, time.Now()); err != nil {
 		return 0, err
 	}
+	var story trace
+	if c.trace {
+		if err := story.watch(ctx, c.cluster, survivor); err != nil {
+			return 0, err
+		}
+	}
 	if err := sleep(ctx, time.Second+rand.N(time.Second)); err != nil { // a fault must not be in step with periodic packets
 		return 0, err
 	}
 	began := time.Now()
-	if err := c.cluster.Kill(ctx, victim); err != nil {
+	if err := errors.Join(c.cluster.Kill(ctx, victim), c.cluster.Stop(victim, memberProgram, syscall.SIGKILL)); err != nil {
 		return 0, err
 	}
 	limited, stop := context.WithTimeout(ctx, longestOutage)

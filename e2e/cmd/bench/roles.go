@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -41,11 +42,11 @@ func findRoles(ctx context.Context, l *lab.Lab, since time.Time) (roleHolders, e
 	pod, podErr := l.Client().CoreV1().Pods(herald.Namespace).Get(ctx, controller, metav1.GetOptions{})
 	owner, ownerErr := herald.AwaitOwner(ctx, l, apiAddress, herald.AnyHost)
 	etcd, etcdErr := findEtcdLeader(ctx, l)
-	if err := errors.Join(podErr, ownerErr, etcdErr); err != nil {
+	managerNode, nodeErr := findManager(l, manager)
+	if err := errors.Join(podErr, ownerErr, etcdErr, nodeErr); err != nil {
 		return nil, err
 	}
-	managerNode, _, _ := strings.Cut(manager, "_")
-	return roleHolders{etcdLeader: etcd, managerLeader: lab.Host(managerNode), heraldLeader: lab.Host(pod.Spec.NodeName), apiOwner: owner}, nil
+	return roleHolders{etcdLeader: etcd, managerLeader: managerNode, heraldLeader: lab.Host(pod.Spec.NodeName), apiOwner: owner}, nil
 }
 
 func leaseHolder(ctx context.Context, l *lab.Lab, namespace, name string, since time.Time) (string, error) {
@@ -60,9 +61,23 @@ func leaseHolder(ctx context.Context, l *lab.Lab, namespace, name string, since 
 	return *lease.Spec.HolderIdentity, nil
 }
 
+// findManager reads the logs, because the identities of all controller managers have the name of this machine.
+func findManager(l *lab.Lab, identity string) (lab.Host, error) {
+	for _, node := range l.NodeNames() {
+		log, err := os.ReadFile(l.LogFile(node, lab.ControllerManager))
+		if err != nil {
+			return "", err
+		}
+		if strings.Contains(string(log), identity+" became leader") {
+			return node, nil
+		}
+	}
+	return "", fmt.Errorf("no controller manager has logged that it leads as %s", identity)
+}
+
 func findEtcdLeader(ctx context.Context, l *lab.Lab) (lab.Host, error) {
 	for _, node := range l.NodeNames() {
-		metrics, err := l.NetnsOnly().Exec(ctx, node, "curl", "--silent", "--show-error", "--noproxy", "*", "--max-time", "3", "http://127.0.0.1:2381/metrics")
+		metrics, err := l.NetnsOnly().Exec(ctx, node, "curl", "--silent", "--show-error", "--noproxy", "*", "--max-time", "3", "http://127.0.0.1:2379/metrics")
 		if err != nil {
 			return "", err
 		}

@@ -81,6 +81,7 @@ func (t *trace) follow(events watch.Interface) {
 		}
 		known[object.GetName()] = text
 	}
+	t.add(time.Now(), "API", "a watch of this trace has ended")
 }
 
 func describe(object runtime.Object) string {

@@ -12,30 +12,38 @@ import (
 	"github.com/herald-lb/herald/e2e/lab"
 )
 
-// tracedLogs are the logs on a node of kubeadm that a trace shows. "read" returns an empty text for a line that does not matter.
-var tracedLogs = []struct {
+// tracedLog is a log that a trace shows. "files" is a pattern, and "read" returns an empty text for a line that does not matter.
+type tracedLog struct {
 	program, files string
 	read           func(line string) (time.Time, string)
-}{
-	{"member", "pods/kube-system_herald-*/*/*.log", readHeraldLine},
-	{"speaker", "pods/metallb-system_speaker-*/*/*.log", readHeraldLine},
-	{"controller", "pods/metallb-system_controller-*/*/*.log", readHeraldLine},
-	{"etcd", "pods/kube-system_etcd-*/*/*.log", readEtcdLine},
-	{"kube-proxy", "kube-proxy.log", readProxyLine},
+}
+
+func tracedLogs(l *lab.Lab, node lab.Host) []tracedLog {
+	return []tracedLog{
+		{memberProgram, l.LogFile(node, memberProgram), readHeraldLine},
+		{"speaker", l.NodeFile(node, "/var/log/metallb-system_speaker-*.log"), readHeraldLine},
+		{"controller", l.NodeFile(node, "/var/log/metallb-system_controller-*.log"), readHeraldLine},
+		{lab.Etcd, l.LogFile(node, lab.Etcd), readEtcdLine},
+		{"kube-proxy", l.NodeFile(node, "/var/log/kube-proxy.log"), readProxyLine},
+	}
 }
 
 // addLogs records what the programs of some nodes have logged.
 func (t *trace) addLogs(l *lab.Lab, nodes []lab.Host) error {
 	for _, node := range nodes {
-		for _, log := range tracedLogs {
-			files, err := filepath.Glob(l.NodeFile(node, "/var/log/"+log.files))
+		for _, log := range tracedLogs(l, node) {
+			files, err := filepath.Glob(log.files)
 			if err != nil {
 				return err
 			}
 			for _, file := range files {
-				content, _ := os.ReadFile(file) // the kubelet may have removed the log of an old container
+				content, err := os.ReadFile(file)
+				if err != nil {
+					return err
+				}
 				for line := range strings.Lines(string(content)) {
-					if at, text := log.read(line); text != "" {
+					at, text := log.read(line)
+					if text != "" {
 						t.add(at, fmt.Sprint(node, " ", log.program), text)
 					}
 				}
@@ -45,18 +53,23 @@ func (t *trace) addLogs(l *lab.Lab, nodes []lab.Host) error {
 	return nil
 }
 
-// readContainerLine reads a line of a container that logs JSON. The runtime puts the time, the stream and a flag before it.
-func readContainerLine(line string) (at time.Time, fields map[string]any) {
-	parts := strings.SplitN(line, " ", 4)
-	if len(parts) < 4 || json.Unmarshal([]byte(parts[3]), &fields) != nil {
+// readJSONLine returns no fields for a line in another format.
+func readJSONLine(line string) (at time.Time, fields map[string]any) {
+	err := json.Unmarshal([]byte(line), &fields)
+	if err != nil {
 		return at, nil
 	}
-	at, _ = time.Parse(time.RFC3339Nano, parts[0]) // without a time, the line is outside of each trace
-	return at, fields
+	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05.999999Z0700"} {
+		at, err = time.Parse(layout, fmt.Sprint(fields["ts"]))
+		if err == nil {
+			return at, fields
+		}
+	}
+	return at, nil
 }
 
 func readHeraldLine(line string) (time.Time, string) {
-	at, fields := readContainerLine(line)
+	at, fields := readJSONLine(line)
 	text, _ := fields["msg"].(string)
 	for _, key := range []string{"node", "owner", "health", "pods", "connections", "error"} {
 		if value, ok := fields[key]; ok {
@@ -69,7 +82,7 @@ func readHeraldLine(line string) (time.Time, string) {
 var etcdElection = regexp.MustCompile(`is starting a new election|elected leader`)
 
 func readEtcdLine(line string) (time.Time, string) {
-	at, fields := readContainerLine(line)
+	at, fields := readJSONLine(line)
 	text, _ := fields["msg"].(string)
 	return at, etcdElection.FindString(text)
 }
@@ -82,6 +95,6 @@ func readProxyLine(line string) (time.Time, string) {
 	if match == nil || match[3] == "IPv6" {
 		return time.Time{}, ""
 	}
-	at, _ := time.ParseInLocation("2006 0102 15:04:05.000000", fmt.Sprint(time.Now().Year(), " ", match[1]), time.Local) // as in readContainerLine
+	at, _ := time.ParseInLocation("2006 0102 15:04:05.000000", fmt.Sprint(time.Now().Year(), " ", match[1]), time.Local) // without a time, the line is in no trace
 	return at, match[2]
 }

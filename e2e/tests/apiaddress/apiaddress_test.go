@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/netip"
 	"os"
 	"strings"
@@ -216,6 +217,64 @@ func TestConnectionsToTheLostOwnerAreReset(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The watches of kube-proxy send nothing for 30 s.
+func TestIdleConnectionsOfTheNodesEndWithTheirAPIServer(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, address netip.Addr) {
+		s, old := running(t, address)
+		conns := map[lab.Host]net.Conn{}
+		for _, node := range s.nodes {
+			conns[node] = s.dialIdle(node)
+		}
+		awaitReset := func(node lab.Host) {
+			if _, err := conns[node].Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+				t.Errorf("the connection of %s: got %v, want a reset", node, err)
+			}
+		}
+		s.unready.Store(old, true)
+		owner := s.awaitOwner(herald.OtherThan(old))
+		for _, node := range s.nodes {
+			awaitReset(node)
+		}
+
+		s.unready.Delete(old)
+		s.awaitMembers()
+		time.Sleep(5 * time.Second) // the nudges of the first move end
+		for _, node := range s.others(owner) {
+			conns[node] = s.dialIdle(node)
+		}
+		must.Succeed(t, s.CableOut(s.ctx, owner))
+		for _, node := range s.others(owner) {
+			awaitReset(node)
+		}
+	})
+}
+
+// A member that starts learns of an owner, as after a move.
+func TestNudgesLeaveWorkingConnectionsAlone(t *testing.T) {
+	bothFamilies(t, func(t *testing.T, address netip.Addr) {
+		s, owner := running(t, address)
+		node := s.others(owner)[0]
+		s.stopMember(node, syscall.SIGTERM)
+		conn := s.dialIdle(node)
+		s.startMember(node, secret)
+		readLog := func(context.Context) string { return string(must.Get(os.ReadFile(s.LogFile(node, "member")))(t)) }
+		must.Succeed(t, herald.AwaitTexts(s.ctx, readLog, "checking the connections"))
+		time.Sleep(5 * time.Second) // all nudges are sent
+		must.Get(io.WriteString(conn, "GET / HTTP/1.0\r\n\r\n"))(t)
+		if answer, err := io.ReadAll(conn); err != nil || !strings.HasSuffix(string(answer), string(owner)) {
+			t.Errorf("got %q, %v; want an answer of %s", answer, err, owner)
+		}
+	})
+}
+
+// dialIdle returns a connection that sends nothing by itself.
+func (s *site) dialIdle(from lab.Host) net.Conn {
+	conn := s.dial(from)
+	must.Succeed(s.t, conn.(*net.TCPConn).SetKeepAlive(false))
+	must.Succeed(s.t, conn.SetDeadline(time.Now().Add(time.Minute)))
+	return conn
 }
 
 func TestANodeWithAnotherSecretIsNoMember(t *testing.T) {

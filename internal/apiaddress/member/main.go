@@ -16,6 +16,7 @@
 //	member.go   How are the parts connected, and what does the member publish?
 //	check.go    Is the API server of this node ready?
 //	watcher.go  How does the apiaddress.Watch ask the network?
+//	nudger.go   When do the idle connections of this node learn of a move?
 //	web.go      What do the kubelet, Prometheus and the plugin get over HTTP?
 package member
 

@@ -49,6 +49,8 @@ type member struct {
 	redirect *redirect.Redirect
 	watcher  *watcher
 	changed  wake.Signal
+	// rerouted signals that connections to the address may have lost their API server.
+	rerouted wake.Signal
 
 	// mu guards the next fields. "since" is the time at which the health last changed.
 	mu      sync.Mutex
@@ -88,6 +90,7 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 		Outdated: func() bool { return m.driver.Outdated() },
 	})
 	m.changed = wake.New()
+	m.rerouted = wake.New()
 	m.finding = finding{apiaddress.Down, "not checked yet"}
 	m.watcher = newWatcher(m, announcer)
 	m.driver = driver.New(m.logger, driver.Config{
@@ -112,6 +115,7 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 	running.Go(func() { stop(announcer.Start(parts)) })
 	running.Go(func() { stop(m.driver.Start(parts)) })
 	running.Go(func() { m.watcher.run(parts) })
+	running.Go(func() { nudgeAfterMoves(parts, m.logger, m.rerouted, m.redirect.Nudge) })
 	running.Go(func() { beacon.Start(parts, members) })
 	running.Go(func() {
 		(&check{server: netip.AddrPortFrom(m.addr, uint16(m.apiPort)), extraPorts: m.extraPorts, tokenFile: m.tokenFile}).run(parts, m.found)
@@ -223,7 +227,11 @@ func (m *member) update(leaving bool) error {
 	m.rules.Unassigned = !m.assigned
 	// Clients may stay with an API server that works, or has just begun to shut down.
 	elsewhere := status.Owner != lb.NodeName(m.node) && (status.Owner != "" || len(m.status.Outsiders) > 0)
-	m.rules.Evict = steady && f.health != apiaddress.Ready && elsewhere
+	evict := steady && f.health != apiaddress.Ready && elsewhere
+	if evict && !m.rules.Evict {
+		m.rerouted.Notify()
+	}
+	m.rules.Evict = evict
 	m.mu.Unlock()
 	if leaving {
 		f = finding{health: apiaddress.Leaving}
@@ -245,6 +253,7 @@ func (m *member) update(leaving bool) error {
 	status.Why = f.why
 	if status.Owner != m.status.Owner {
 		level.Info(m.logger).Log("msg", "owner changed", "ip", m.address, "owner", status.Owner, "previous", m.status.Owner)
+		m.rerouted.Notify()
 	}
 	m.state = state
 	m.status = status

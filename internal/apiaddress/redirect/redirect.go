@@ -5,7 +5,7 @@
 // stop applying if the process is killed or frozen. A packet to the loopback address renews an element. A netlink transaction could do that, too,
 // but would wait for the transactions of kube-proxy, and would make iptables-nft start its own again.
 //
-// This package needs the capability CAP_NET_ADMIN.
+// This package needs the capability CAP_NET_ADMIN, and [Redirect.Nudge] also CAP_NET_RAW.
 package redirect
 
 import (
@@ -46,7 +46,7 @@ type State struct {
 	Evict bool
 }
 
-// Redirect owns the table for one address. Only Set and Repair may be called at the same time.
+// Redirect owns the table for one address. Only Set, Nudge and Repair may be called at the same time.
 type Redirect struct {
 	Config
 	// socket sends the commands to itself.

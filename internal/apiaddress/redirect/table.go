@@ -14,6 +14,7 @@ import (
 //
 //	chain commands     hook output       meta priority OWN udp sport P udp dport P, for each set: update @SET { timeout 4s }, or @SET update @SET { timeout 1ms }; then drop
 //	chain passing      hook prerouting   ip daddr ADDRESS iif LINK @unassigned != @deliver notrack
+//	chain nudges       hook output       meta priority OWN ip saddr ADDRESS notrack
 //	chain arriving     hook prerouting   ip daddr ADDRESS @deliver, for each port and for pings: dnat to NODE
 //	chain local        hook output       meta priority OWN accept; then the same
 //	chain stale-local  hook output       meta priority OWN accept; then ip daddr ADDRESS @deliver @unassigned reject with tcp reset
@@ -42,13 +43,15 @@ type family struct {
 	number, icmp, echoRequest byte
 	// source and destination are the offsets of the addresses in the IP header.
 	source, destination uint32
+	// socket is the address family of sockets.
+	socket uint8
 }
 
 func (r *Redirect) family() family {
 	if r.Address.Is4() {
-		return family{unix.NFPROTO_IPV4, unix.IPPROTO_ICMP, 8, 12, 16}
+		return family{unix.NFPROTO_IPV4, unix.IPPROTO_ICMP, 8, 12, 16, unix.AF_INET}
 	}
-	return family{unix.NFPROTO_IPV6, unix.IPPROTO_ICMPV6, 128, 8, 24}
+	return family{unix.NFPROTO_IPV6, unix.IPPROTO_ICMPV6, 128, 8, 24, unix.AF_INET6}
 }
 
 // replaceTable deletes the table, and creates it again with "fill" unless that is nil. Both happen in one transaction.
@@ -104,6 +107,9 @@ func (r *Redirect) addRules(c *nftables.Conn, table *nftables.Table) error {
 	toAddress := inFamily.address(f.destination, r.Address)
 	chain("passing", nftables.ChainTypeFilter, nftables.ChainHookPrerouting, rawPriority,
 		toAddress.from(r.Link).while(sets[unassigned]).unless(sets[deliver]).then(&expr.Notrack{}))
+
+	// A tracked nudge would clash with a connection that this node has translated, and get another port.
+	chain("nudges", nftables.ChainTypeFilter, nftables.ChainHookOutput, rawPriority, inFamily.own().address(f.source, r.Address).then(&expr.Notrack{}))
 
 	delivered := toAddress.while(sets[deliver])
 	translate := rule{&expr.Immediate{Register: 1, Data: r.To.AsSlice()}, &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.number), RegAddrMin: 1}}
