@@ -134,6 +134,7 @@ chart: ## Copy CRDs, roles, webhook and dashboard from config/ into the chart
 	cp config/rbac/{controller,api-server-address,speaker,metrics-reader}.yaml $(CHART)/files/rbac
 	cp config/deadpods/rbac.yaml $(CHART)/files/rbac/dead-pods.yaml
 	cp config/deadpods/policy.yaml $(CHART)/files/deadpods-policy.yaml
+	cp config/deadpods/endpoints-policy.yaml $(CHART)/files/deadendpoints-policy.yaml
 	cp config/controllers/excludel2.yaml config/rbac/speaker-policy.yaml config/webhook/webhook.yaml $(CHART)/files
 	cp config/dashboards/herald.json $(CHART)/files/dashboard.json
 	cp $(CHART)/values.yaml $(CHART)/files/values.yaml

@@ -46,10 +46,10 @@ func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	statuses := kube.NewStatusWriter(mgr.GetClient(), w.guard)
 	state := kube.NewConfigurationState(w.logger, mgr, w.guard, o.Namespace, kube.ControllerReporter(o.PodName))
 	passwords := kube.NewPasswordRole(w.logger, mgr.GetClient(), w.direct, w.guard, o.Namespace, o.passwordRole)
-	policy := w.newPodPolicy()
+	policies := w.newPolicies()
 	probes := &probe.Survey{}
 	assignments := allocator.New(allocator.Options{Grace: o.grace, ReuseDelay: o.reuseDelay, Quarantine: o.quarantine, CanProbe: probes.CanProbe})
-	detector := w.newDetector(policy, assignments.IsLoaded)
+	detector := w.newDetector(policies, assignments.IsLoaded)
 	serviceWriter := services.NewWriter(services.Options{
 		Logger: w.logger, Cache: mgr.GetClient(), API: w.direct, Statuses: statuses, Events: w.events,
 		Updates: w.updates, Waits: herald.NewAssignments(metrics.Registry),
@@ -63,7 +63,7 @@ func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	configWriter := configstatus.NewWriter(configstatus.Options{
 		Logger: w.logger, Statuses: statuses, Events: w.events, State: state, Snapshots: w.snapshots, Allocator: assignments,
 	})
-	guardReporter := guards.NewReporter(w.logger, state, w.snapshots, policy)
+	guardReporter := guards.NewReporter(w.logger, state, w.snapshots, policies)
 	keyKeeper := gossipkey.NewKeeper(gossipkey.Options{
 		Logger: w.logger, Client: mgr.GetClient(), Watcher: w.direct, Guard: w.guard,
 		Namespace: o.Namespace, Name: o.memberlistSecret, Deployment: o.deployment,
@@ -105,21 +105,23 @@ func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	)
 }
 
-func (w *wiring) newPodPolicy() *guards.PodPolicy {
+func (w *wiring) newPolicies() *guards.Policies {
 	var own types.NamespacedName // if no pods are removed, no policy is missing
 	if w.options.removeDeadPods {
 		own = w.options.pod()
 	}
-	return guards.NewPodPolicy(w.direct, own)
+	return guards.NewPolicies(w.direct, own)
 }
 
-func (w *wiring) newDetector(policy *guards.PodPolicy, leads func() bool) *nodefailure.Detector {
+func (w *wiring) newDetector(policies *guards.Policies, leads func() bool) *nodefailure.Detector {
 	o := nodefailure.Options{
 		Logger: w.logger, API: w.direct, Cache: w.manager.GetCache(), Informers: w.manager.GetCache(),
 		Namespace: w.options.Namespace, Class: w.options.LoadBalancerClass, Leads: leads,
 	}
 	if w.options.removeDeadPods {
-		o.Pods = &nodefailure.PodOptions{Events: w.events, Metrics: herald.NewDeadPods(metrics.Registry), Confined: policy.Check}
+		o.Pods = &nodefailure.PodOptions{
+			Events: w.events, Metrics: herald.NewDeadPods(metrics.Registry), PodConfined: policies.CheckPod, SliceConfined: policies.CheckSlice,
+		}
 	}
 	return nodefailure.NewDetector(o)
 }

@@ -1,5 +1,5 @@
-# Lets the controller mark the pods of a dead node as not ready. The policy in policy.yaml confines it to that. Without this role, such
-# pods get connections until Kubernetes notices the failure.
+# Lets the controller mark the pods of a dead node, and their endpoints, as not ready. The policies in policy.yaml and endpoints-policy.yaml confine
+# it to that. Without this role, such pods get connections until Kubernetes notices the failure.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -8,9 +8,13 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list]
-  # The verb mark-only permits nothing. The policy applies to everybody who has it.
+  # The verb mark-only permits nothing. The policies apply to everybody who has it.
   - apiGroups: [""]
     resources: [pods/status]
+    verbs: [patch, mark-only]
+  # Without this rule, the controller marks only pods, and leaves their endpoints to Kubernetes.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
     verbs: [patch, mark-only]
   # These show whether Kubernetes would delete a marked pod.
   - apiGroups: [apps]

@@ -4008,6 +4008,13 @@ rules:
   - patch
   - mark-only
 - apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices
+  verbs:
+  - patch
+  - mark-only
+- apiGroups:
   - apps
   resources:
   - daemonsets
@@ -4391,6 +4398,68 @@ kind: ValidatingAdmissionPolicy
 metadata:
   labels:
     app: metallb
+  name: metallb-dead-endpoints
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: request.userInfo.username == 'system:serviceaccount:metallb-system:controller'
+      || !(request.userInfo.username in ['system:serviceaccount:kube-system:endpointslice-controller',
+      'system:kube-controller-manager']) && authorizer.requestResource.check('mark-only').allowed()
+      && !authorizer.requestResource.check('unlisted-verb').allowed()
+    name: controller
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - discovery.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - endpointslices
+      scope: '*'
+  validations:
+  - expression: variables.before.metadata.all(k, k == 'managedFields' || k in variables.after.metadata)
+      && variables.after.metadata.all(k, k in ['managedFields', 'generation'] || k
+      in variables.before.metadata && variables.after.metadata[k] == variables.before.metadata[k])
+    message: Herald may not change the metadata of an EndpointSlice
+  - expression: oldObject.metadata.?labels[?'endpointslice.kubernetes.io/managed-by'].orValue('')
+      == 'endpointslice-controller.k8s.io' && variables.before.all(k, k in variables.after)
+      && variables.after.all(k, k in ['metadata', 'endpoints'] || k in variables.before
+      && variables.after[k] == variables.before[k])
+    message: Herald may change only the endpoints of an EndpointSlice, and only if
+      the EndpointSlice controller manages it
+  - expression: variables.count == size(variables.before.endpoints) && variables.count
+      <= 1000 && [0, 100, 200, 300, 400, 500, 600, 700, 800, 900].all(hundreds, hundreds
+      >= variables.count || [0, 10, 20, 30, 40, 50, 60, 70, 80, 90].all(tens, hundreds
+      + tens >= variables.count || [0, 1, 2, 3, 4, 5, 6, 7, 8, 9].map(ones, hundreds
+      + tens + ones).all(i, i >= variables.count || variables.before.endpoints[i]
+      == variables.after.endpoints[i] || [variables.before.endpoints[i]].all(was,
+      [variables.after.endpoints[i]].all(is, size(was) == size(is) && was.all(k, k
+      == 'conditions' || k in is && is[k] == was[k]) && (was.conditions == variables.ready
+      && is.conditions == variables.marked || was.conditions == variables.marked &&
+      is.conditions == variables.ready))))))
+    message: Herald may only mark ready endpoints as not ready, and undo that
+  variables:
+  - expression: dyn(oldObject)
+    name: before
+  - expression: dyn(object)
+    name: after
+  - expression: size(variables.after.endpoints)
+    name: count
+  - expression: '{''ready'': true, ''serving'': true, ''terminating'': false}'
+    name: ready
+  - expression: '{''ready'': false, ''serving'': false}'
+    name: marked
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  labels:
+    app: metallb
   name: metallb-dead-pods
 spec:
   failurePolicy: Fail
@@ -4494,6 +4563,17 @@ spec:
     name: state
   - expression: variables.state.metadata.?labels[?'metallb.io/node-name'].orValue(variables.node)
     name: label
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  labels:
+    app: metallb
+  name: metallb-dead-endpoints
+spec:
+  policyName: metallb-dead-endpoints
+  validationActions:
+  - Deny
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

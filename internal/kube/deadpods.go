@@ -90,6 +90,7 @@ func ServicesIn(ctx context.Context, cache client.Reader, namespace, class strin
 	for i := range services.Items {
 		svc := &services.Items[i]
 		s := deadpods.Service{Handled: Handled(svc, class)}
+		s.FollowsPods = len(svc.Spec.Selector) > 0 && !svc.Spec.PublishNotReadyAddresses
 		s.OptsIn, s.OptsOut, _ = deadPodsChoice(svc)
 		known[svc.Name] = s
 		handles = handles || s.Handled
@@ -102,30 +103,39 @@ func ServicesIn(ctx context.Context, cache client.Reader, namespace, class strin
 
 // WithEndpoints returns the result of ServicesIn with the ready endpoints.
 func WithEndpoints(ctx context.Context, api client.Reader, namespace string, known map[string]deadpods.Service) ([]deadpods.Service, error) {
-	all, err := slicesIn(ctx, api, namespace)
+	all, err := SlicesIn(ctx, api, namespace)
 	if err != nil {
 		return nil, err
 	}
 	var out []deadpods.Service
-	positions := map[[2]string]int{}
+	positions := map[serviceFamily]int{}
 	for _, slice := range all {
-		name := slice.Labels[discoveryv1.LabelServiceName]
-		family := [2]string{name, string(slice.AddressType)}
+		family := familyOf(&slice)
 		i, exists := positions[family]
 		if !exists {
 			i = len(out)
 			positions[family] = i
-			out = append(out, known[name])
-			out[i].Key = lb.ServiceKey{Namespace: namespace, Name: name}
+			out = append(out, known[family.service])
+			out[i].Key = lb.ServiceKey{Namespace: namespace, Name: family.service}
 		}
 		out[i].Ready = appendReady(out[i].Ready, slice.Endpoints)
 	}
 	return out, nil
 }
 
+// serviceFamily names the endpoints of one IP family of a Service.
+type serviceFamily struct {
+	service string
+	family  discoveryv1.AddressType
+}
+
+func familyOf(slice *discoveryv1.EndpointSlice) serviceFamily {
+	return serviceFamily{slice.Labels[discoveryv1.LabelServiceName], slice.AddressType}
+}
+
 // EndpointsIn returns the endpoints in a namespace, by the name of their Service.
 func EndpointsIn(ctx context.Context, api client.Reader, namespace string) (map[string][]lb.Endpoint, error) {
-	all, err := slicesIn(ctx, api, namespace)
+	all, err := SlicesIn(ctx, api, namespace)
 	out := map[string][]lb.Endpoint{}
 	for i := range all {
 		name := all[i].Labels[discoveryv1.LabelServiceName]
@@ -134,7 +144,8 @@ func EndpointsIn(ctx context.Context, api client.Reader, namespace string) (map[
 	return out, err
 }
 
-func slicesIn(ctx context.Context, api client.Reader, namespace string) ([]discoveryv1.EndpointSlice, error) {
+// SlicesIn lists the EndpointSlices of a namespace.
+func SlicesIn(ctx context.Context, api client.Reader, namespace string) ([]discoveryv1.EndpointSlice, error) {
 	var list discoveryv1.EndpointSliceList
 	if err := api.List(ctx, &list, fromWatchCache(), client.InNamespace(namespace)); err != nil {
 		return nil, fmt.Errorf("list the EndpointSlices of namespace %s: %w", namespace, err)
@@ -160,7 +171,7 @@ func appendReady(out []deadpods.Endpoint, endpoints []discoveryv1.Endpoint) []de
 }
 
 // TakeOut sets the condition Ready of a pod to false, as Kubernetes' node controller does. A kubelet that runs corrects that by itself.
-// The write fails with a conflict if the pod has changed since it was read.
+// The write fails with a conflict if the pod has changed since it was read. Otherwise, the pod gets its new version.
 func TakeOut(ctx context.Context, c client.Client, pod *corev1.Pod, message string) error {
 	return setReady(ctx, c, pod, corev1.ConditionFalse, markReason, message)
 }
@@ -179,8 +190,10 @@ func setReady(ctx context.Context, c client.Client, pod *corev1.Pod, status core
 	if err != nil {
 		return err
 	}
-	if err := c.Status().Patch(ctx, pod.DeepCopy(), client.RawPatch(types.StrategicMergePatchType, patch)); err != nil {
+	changed := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
+	if err := c.Status().Patch(ctx, changed, client.RawPatch(types.StrategicMergePatchType, patch)); err != nil {
 		return fmt.Errorf("set the condition Ready of pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
+	*pod = *changed
 	return nil
 }

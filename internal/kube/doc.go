@@ -30,5 +30,6 @@
 //   - What is in a ConfigurationState? configurationstate.go writes it, nodereport.go adds the report of a speaker, and probes.go has the
 //     requests for probes.
 //   - Where is a problem reported? [ProblemReporter] in problems.go logs it, records the event, and passes it to the ConfigurationState.
+//   - How are the pods of a dead node marked? deadpods.go. deadendpoints.go marks their endpoints.
 //   - Do the admission policies work? policies.go
 package kube

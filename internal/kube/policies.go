@@ -1,12 +1,16 @@
 package kube
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -22,6 +26,49 @@ func TryPodPolicy(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	patch := client.RawPatch(types.MergePatchType, []byte(`{"metadata": {"labels": {"metallb.io/test-of-the-policy": "dry-run"}}}`))
 	err := c.Status().Patch(ctx, pod.DeepCopy(), patch, client.DryRunAll)
 	return refusedByPolicy(err, "Herald may ")
+}
+
+// TrySlicePolicy tests each rule of the policy for EndpointSlices in config/deadpods: it changes a label, the ports and an address, in three dry
+// runs. It returns nil if the policy refuses them all. The slice must have an endpoint.
+func TrySlicePolicy(ctx context.Context, c client.Client, slice *discoveryv1.EndpointSlice) error {
+	const name = "test-of-the-policy"
+	address := "192.0.2.255"
+	if slice.AddressType == discoveryv1.AddressTypeIPv6 {
+		address = "2001:db8::ffff"
+	}
+	forbidden := []patchOperation{
+		{"add", "/metadata/labels/metallb.io~1" + name, "dry-run"},
+		{"add", "/ports", []discoveryv1.EndpointPort{{Name: new(name), Port: new(int32(9))}}},
+		{"add", "/endpoints/0/addresses/-", address},
+	}
+	results := make([]error, len(forbidden))
+	var requests sync.WaitGroup
+	for i := range forbidden {
+		requests.Go(func() {
+			err := patchSlice(ctx, c, slice, forbidden[i:i+1], client.DryRunAll)
+			results[i] = refusedByPolicy(err, "Herald may ")
+		})
+	}
+	requests.Wait()
+	if slices.Contains(results, ErrUnconfined) {
+		return ErrUnconfined
+	}
+	return cmp.Or(results...)
+}
+
+// SliceForTest returns a slice for [TrySlicePolicy], or nil if it finds none among the first few of a namespace.
+func SliceForTest(ctx context.Context, api client.Reader, namespace string) (*discoveryv1.EndpointSlice, error) {
+	var list discoveryv1.EndpointSliceList
+	err := api.List(ctx, &list, client.InNamespace(namespace), client.MatchingLabels{discoveryv1.LabelManagedBy: sliceController}, client.Limit(20))
+	if err != nil {
+		return nil, fmt.Errorf("list EndpointSlices: %w", err)
+	}
+	for i := range list.Items {
+		if len(list.Items[i].Endpoints) > 0 {
+			return &list.Items[i], nil
+		}
+	}
+	return nil, nil
 }
 
 // TryReportPolicy tests the policy in config/rbac: it creates the ConfigurationState of a node that does not exist, as a dry run. It returns nil if

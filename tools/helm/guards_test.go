@@ -48,6 +48,7 @@ func TestGuardsSurviveChanges(t *testing.T) {
 		i.namespace, i.controller, i.speaker = controller.Namespace, controller.Spec.Template, speaker.Spec.Template
 		for guard, check := range map[string]func(*testing.T){
 			"policy on pods":            i.checkPodPolicy,
+			"policy on EndpointSlices":  i.checkSlicePolicy,
 			"policy on reports":         i.checkReportPolicy,
 			"address of the API server": i.checkAPIAddress,
 			"webhook":                   i.checkWebhook,
@@ -60,23 +61,43 @@ func TestGuardsSurviveChanges(t *testing.T) {
 	}
 }
 
-// The page has a kustomization that does without the two roles that let the controller read all pods.
-func TestTheKustomizationOfThePageSecurity(t *testing.T) {
+// patchesOfThePageSecurity returns the kustomization that contains a word.
+func patchesOfThePageSecurity(t *testing.T, word string) string {
+	t.Helper()
 	page, err := os.ReadFile("../../website/content/docs/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	block := regexp.MustCompile("(?s)```yaml[^\n]*\n(patches:.*?)```").FindSubmatch(page)
-	if block == nil {
-		t.Fatal("the page has no patches")
+	for _, block := range regexp.MustCompile("(?s)```yaml[^\n]*\n(patches:.*?)```").FindAllStringSubmatch(string(page), -1) {
+		if strings.Contains(block[1], word) {
+			return block[1]
+		}
 	}
+	t.Fatalf("the page has no patches with %q", word)
+	return ""
+}
+
+func TestTheKustomizationThatLeavesSlicesToKubernetes(t *testing.T) {
+	objects := kustomize(t, patchesOfThePageSecurity(t, "endpointslices"), nil)
+	i := installed{objects: objects, namespace: namespace, controller: all[appsv1.Deployment](t, objects, "Deployment")[0].Spec.Template}
+	i.wantPermission(t, "default", "patch", "pods/status", "")
+	if i.may(t, i.controller, "default", "patch", "endpointslices", "") {
+		t.Error("the controller may change EndpointSlices")
+	}
+}
+
+// The page has a kustomization that does without the two roles that let the controller read all pods.
+func TestTheKustomizationOfThePageSecurity(t *testing.T) {
 	for name, objects := range map[string][]object{
-		"kustomize": kustomize(t, string(block[1]), nil),
+		"kustomize": kustomize(t, patchesOfThePageSecurity(t, "ClusterRoleBinding"), nil),
 		"chart":     release(t, "herald", namespace, "controller: {removeDeadPods: false, protectAPIServerAddress: false}"),
 	} {
 		i := installed{objects: objects, namespace: namespace, controller: all[appsv1.Deployment](t, objects, "Deployment")[0].Spec.Template}
 		if i.may(t, i.controller, "kube-system", "list", "pods", "") || i.may(t, i.controller, "default", "patch", "pods/status", "") {
 			t.Errorf("%s: the controller has access to the pods of other namespaces", name)
+		}
+		if i.may(t, i.controller, "default", "patch", "endpointslices", "") {
+			t.Errorf("%s: the controller may change EndpointSlices", name)
 		}
 		if policies := (rendering{objects: objects}).kinds()["ValidatingAdmissionPolicy"]; name == "chart" && policies != 1 {
 			t.Errorf("the chart has %d policies, want only that of the speakers", policies)
@@ -210,6 +231,10 @@ func (i installed) setting(name, byDefault string) string {
 
 func (i installed) checkPodPolicy(t *testing.T) {
 	i.checkPolicy(t, "pods/status", i.controller, i.speaker)
+}
+
+func (i installed) checkSlicePolicy(t *testing.T) {
+	i.checkPolicy(t, "endpointslices", i.controller, i.speaker)
 }
 
 func (i installed) checkReportPolicy(t *testing.T) {

@@ -17,6 +17,7 @@ var toManifest = strings.NewReplacer(
 	"herald-controller", "controller",
 	"herald-speaker-reports", "metallb-speaker-reports",
 	"herald-speaker", "speaker",
+	"herald-dead-endpoints", "metallb-dead-endpoints",
 	"herald-dead-pods", "metallb-dead-pods",
 	"herald-pod-lister", "pod-lister",
 	"app.kubernetes.io/component=", "component=",

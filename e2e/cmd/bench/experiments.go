@@ -47,7 +47,7 @@ var experiments = []experiment{
 	{name: "dead-owner", what: "the owner loses power, with a pod of the Service", simulated: lightNodes, compared: true, runs: 10, measure: sequence("dead-owner")},
 	{name: "dead-other", what: "another node does", simulated: lightNodes, runs: 10, measure: sequence("dead-other")},
 	{name: "dead-leader", what: "the node with the leading controller does", simulated: lightNodes, runs: 10, measure: sequence("dead-leader")},
-	{name: "dead-hundred", what: "a node with 100 pods of 50 Services does", simulated: lightNodes, runs: 4, measure: sequence("dead-hundred")},
+	{name: "dead-hundred", what: "a node with 100 pods of 50 Services does", simulated: lightNodes, compared: true, runs: 4, measure: sequence("dead-hundred")},
 	{name: "stacked", what: "one of three control-plane nodes does", simulated: lightNodes, runs: 10, measure: sequence("stacked")},
 	{name: "stacked-same-node", what: "the same with PreferSameNode", simulated: lightNodes, runs: 10, measure: sequence("stacked-same-node")},
 	{name: "homelab", what: "3 control-plane nodes and 20 Services: each node loses power in turn", simulated: lightNodes, compared: true, runs: 9, measure: homelab},

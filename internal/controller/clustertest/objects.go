@@ -93,15 +93,21 @@ var (
 	ErrNoRole          = apierrors.NewForbidden(corev1.Resource("pods"), "", errors.New("no role allows it"))
 )
 
-// AnsweringDryRuns returns a client whose patches of a status must be dry runs, and get the result of a function.
-func AnsweringDryRuns(t *testing.T, answer func() error) client.Client {
+// AnsweringDryRuns returns a client with some objects. Its patches must be dry runs, and get the result of a function.
+func AnsweringDryRuns(t *testing.T, answer func() error, objects ...client.Object) client.Client {
 	t.Helper()
-	return fake.NewClientBuilder().WithInterceptorFuncs(interceptor.Funcs{
+	answerIf := func(isDryRun bool) error {
+		if !isDryRun {
+			t.Error("the test of the policy is no dry run")
+		}
+		return answer()
+	}
+	return fake.NewClientBuilder().WithObjects(objects...).WithInterceptorFuncs(interceptor.Funcs{
 		SubResourcePatch: func(_ context.Context, _ client.Client, _ string, _ client.Object, _ client.Patch, options ...client.SubResourcePatchOption) error {
-			if !slices.Contains(options, client.SubResourcePatchOption(client.DryRunAll)) {
-				t.Error("the test of the policy is no dry run")
-			}
-			return answer()
+			return answerIf(slices.Contains(options, client.SubResourcePatchOption(client.DryRunAll)))
+		},
+		Patch: func(_ context.Context, _ client.WithWatch, _ client.Object, _ client.Patch, options ...client.PatchOption) error {
+			return answerIf(slices.Contains(options, client.PatchOption(client.DryRunAll)))
 		},
 	}).Build()
 }

@@ -49,8 +49,15 @@ type Service struct {
 	Handled bool
 	// OptsIn and OptsOut come from an annotation.
 	OptsIn, OptsOut bool
+	// FollowsPods means that Kubernetes makes an endpoint of the Service ready only while its pod is.
+	FollowsPods bool
 	// Ready are the ready endpoints.
 	Ready []Endpoint
+}
+
+// Survives reports whether the Service has a ready endpoint on a node that is not suspected.
+func (s Service) Survives(suspected []lb.NodeName) bool {
+	return slices.ContainsFunc(s.Ready, func(e Endpoint) bool { return !slices.Contains(suspected, e.Node) })
 }
 
 // Endpoint is an endpoint of a Service. Both fields may be empty.
@@ -73,7 +80,7 @@ func Choose(pods []Pod, services []Service, suspected []lb.NodeName) map[string]
 		all[p.UID] = &findings{permitted: p.Owner != OtherOwner, blocked: p.Endangered()}
 	}
 	for _, s := range services {
-		survives := slices.ContainsFunc(s.Ready, func(e Endpoint) bool { return !slices.Contains(suspected, e.Node) })
+		survives := s.Survives(suspected)
 		for _, e := range s.Ready {
 			f := all[e.PodUID]
 			if f == nil {

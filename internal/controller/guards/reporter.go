@@ -16,6 +16,8 @@ import (
 const (
 	noPodPolicy = "the controller marks no pods of dead nodes, because no admission policy confines it: " +
 		"apply the ValidatingAdmissionPolicy dead-pods and its binding"
+	noSlicePolicy = "the controller leaves the EndpointSlices of dead nodes to Kubernetes, because no admission policy keeps it from changing their addresses: " +
+		"apply the ValidatingAdmissionPolicy dead-endpoints and its binding"
 	noAPIAddress = "the controller assigns no new addresses, because it " + lb.APIAddressUnknown +
 		": if that lasts, apply the ClusterRole api-server-address and its binding, or set --protect-api-server-address=false"
 )
@@ -25,7 +27,7 @@ type Reporter struct {
 	logger    log.Logger
 	state     State
 	snapshots *snapshot.Source
-	policy    *PodPolicy
+	policies  *Policies
 	// changed signals a new snapshot.
 	changed wake.Signal
 }
@@ -34,8 +36,8 @@ type Reporter struct {
 type State interface{ SetMissingGuards(messages []string) }
 
 // NewReporter returns a Reporter. The caller calls SnapshotTaken.
-func NewReporter(l log.Logger, state State, source *snapshot.Source, policy *PodPolicy) *Reporter {
-	return &Reporter{logger: l, state: state, snapshots: source, policy: policy, changed: wake.New()}
+func NewReporter(l log.Logger, state State, source *snapshot.Source, policies *Policies) *Reporter {
+	return &Reporter{logger: l, state: state, snapshots: source, policies: policies, changed: wake.New()}
 }
 
 // SnapshotTaken makes the Reporter look at the latest snapshot. It does not block.
@@ -50,8 +52,8 @@ func (g *Reporter) Start(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-nextTest:
-			nextTest = time.After(g.policy.refresh(ctx))
-		case <-g.policy.changed:
+			nextTest = time.After(g.policies.refresh(ctx))
+		case <-g.policies.changed:
 			nextTest = time.After(policyRetry)
 		case <-g.changed:
 		}
@@ -70,8 +72,11 @@ func (g *Reporter) Start(ctx context.Context) error {
 }
 
 func (g *Reporter) missing() (messages []string) {
-	if g.policy.missing.Load() {
+	if g.policies.missingForPods.Load() {
 		messages = append(messages, noPodPolicy)
+	}
+	if g.policies.missingForSlices.Load() {
+		messages = append(messages, noSlicePolicy)
 	}
 	if latest := g.snapshots.Latest(); latest != nil && latest.Objects.APIAddressesUnknown {
 		messages = append(messages, noAPIAddress)

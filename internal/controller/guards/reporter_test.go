@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/herald-lb/herald/internal/controller/clustertest"
@@ -27,8 +28,12 @@ func TestAMissingPolicyIsReportedWhileItLasts(t *testing.T) {
 			output strings.Builder
 		)
 		answer.Store(&clustertest.ErrRefusedByPolicy)
-		policy := NewPodPolicy(clustertest.AnsweringDryRuns(t, func() error { return *answer.Load() }), types.NamespacedName{Name: "controller"})
-		reports := NewReporter(log.NewLogfmtLogger(&output), &state, snapshot.NewSource(snapshot.Options{}), policy)
+		slice := &discoveryv1.EndpointSlice{ObjectMeta: clustertest.Ours("webhook"), Endpoints: make([]discoveryv1.Endpoint, 1)}
+		slice.Labels = map[string]string{discoveryv1.LabelManagedBy: "endpointslice-controller.k8s.io"}
+		api := clustertest.AnsweringDryRuns(t, func() error { return *answer.Load() }, slice)
+		policies := NewPolicies(api, types.NamespacedName{Namespace: slice.Namespace, Name: "controller"})
+		const both = noPodPolicy + "\n" + noSlicePolicy
+		reports := NewReporter(log.NewLogfmtLogger(&output), &state, snapshot.NewSource(snapshot.Options{}), policies)
 		go func() { _ = reports.Start(t.Context()) }()
 		for _, step := range []struct {
 			answer error
@@ -36,8 +41,8 @@ func TestAMissingPolicyIsReportedWhileItLasts(t *testing.T) {
 			want   string
 		}{
 			{clustertest.ErrRefusedByPolicy, time.Second, ""},
-			{nil, policyRest, noPodPolicy},
-			{context.DeadlineExceeded, time.Hour, noPodPolicy},
+			{nil, policyRest, both},
+			{context.DeadlineExceeded, time.Hour, both},
 			{clustertest.ErrRefusedByPolicy, 2 * policyRetry, ""},
 			{clustertest.ErrNoRole, time.Hour, ""},
 		} {

@@ -1,6 +1,7 @@
 package nodefailure
 
 import (
+	"errors"
 	"slices"
 	"time"
 )
@@ -15,6 +16,19 @@ const (
 	leaderFirst = 400 * time.Millisecond
 )
 
+// errLater asks for another attempt. It does not count as a failure.
+var errLater = errors.New("another replica is at work")
+
+// soonest returns the shortest pause that is not 0, or 0.
+func soonest(pauses ...time.Duration) (shortest time.Duration) {
+	for _, pause := range pauses {
+		if shortest == 0 || (pause > 0 && pause < shortest) {
+			shortest = pause
+		}
+	}
+	return shortest
+}
+
 // attempts follows an action that should succeed once.
 type attempts struct {
 	count int
@@ -27,8 +41,11 @@ func (a *attempts) try(action func() error, giveUp func(error)) time.Duration {
 	if a.over {
 		return 0
 	}
-	a.count++
 	err := action()
+	if errors.Is(err, errLater) {
+		return actionRetry
+	}
+	a.count++
 	if err != nil && a.count < maxAttempts {
 		return actionRetry
 	}

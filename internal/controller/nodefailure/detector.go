@@ -11,6 +11,7 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -48,8 +49,9 @@ type Options struct {
 type PodOptions struct {
 	Events  kube.Recorder
 	Metrics metrics.DeadPods
-	// Confined returns an error unless the admission policy limits what this controller can do to a pod.
-	Confined func(context.Context, *corev1.Pod) error
+	// These return an error unless an admission policy limits what this controller can do to the object.
+	PodConfined   func(context.Context, *corev1.Pod) error
+	SliceConfined func(context.Context, *discoveryv1.EndpointSlice) error
 }
 
 // Detector follows the reports of the speakers, and passes each verdict to its consumers.
@@ -85,9 +87,10 @@ func NewDetector(o Options) *Detector {
 	if o.Pods != nil {
 		pods := &deadPods{
 			logger: o.Logger, api: o.API, cache: o.Cache, class: o.Class,
-			events: o.Pods.Events, metrics: o.Pods.Metrics, confined: o.Pods.Confined,
+			events: o.Pods.Events, metrics: o.Pods.Metrics, confined: o.Pods.PodConfined,
 		}
-		d.pods = consumer{act: newMarker(o.Logger, pods).act} // it becomes idle when it has its permissions
+		endpoints := &deadEndpoints{logger: o.Logger, api: o.API, cache: o.Cache, class: o.Class, confined: o.Pods.SliceConfined}
+		d.pods = consumer{act: newMarker(o.Logger, pods, endpoints).act} // it becomes idle when it has its permissions
 		conditions := &teller{logger: o.Logger, api: o.API, cache: o.Cache, events: o.Pods.Events, class: o.Class, leads: o.Leads, health: d.health}
 		d.lists.act = func(ctx context.Context, v deadpods.Verdict, now time.Time) time.Duration {
 			afterLists := lists.act(ctx, v, now)

@@ -7,6 +7,7 @@
 //
 //   - Pods are marked as not ready. The mark is the only state. A missing report undoes nothing, because speakers forget when they restart.
 //     Only the report that the same run of the node's speaker is back does. After a reboot, the kubelet decides.
+//     The endpoints in the EndpointSlices follow the pods in both directions, until the EndpointSlice controller has looked at them.
 //   - Lists of nodes, in the Services of pools with nodeAddresses, leave the node out. That needs no permission for pods. The leader gets
 //     [Detector.Troubles] through package services. A standby removes the addresses itself if the leader has not done so.
 //
@@ -16,7 +17,7 @@
 // The files:
 //
 //   - detector.go: when is a verdict made, and who gets it? testimonies.go: how long does a report count? attempts.go: how often is a write tried?
-//   - marker.go: on which nodes is there work for pods? pods.go: which requests does it take?
+//   - marker.go: on which nodes is there work for pods? pods.go, endpoints.go: which requests does it take? share.go: which replica sends them?
 //   - health.go: which nodes are dead or unfit? comeback.go: is the report of a node older than its boot?
 //   - unlister.go, teller.go: what does a standby write?
 package nodefailure

@@ -7,87 +7,159 @@ import (
 
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// markPause is the shortest time between two removals on one node. Speakers wait longer after a false alarm, but their reports could be forged.
-const markPause = 2 * time.Second
+const (
+	// markPause is the shortest time between two removals on one node. Speakers wait longer after a false alarm, but their reports could be forged.
+	markPause = 2 * time.Second
+	// kubernetesFirst is how long the slices are left to the EndpointSlice controller. It needs less for a few Services, and it records a warning
+	// on a Service if it loses a race for the slice.
+	kubernetesFirst = 50 * time.Millisecond
+	// markCheck is the time between two looks at endpoints that have Herald's mark.
+	markCheck = 2 * time.Second
+)
 
-// marker is the consumer for pods. It acts once on each new verdict about a node, and never insists: if a kubelet makes its pod ready again,
-// that pod stays ready.
+// marker is the consumer for pods and their endpoints. It acts once on each new verdict about a node, and never insists: if a kubelet makes its
+// pod ready again, that pod stays ready, and its endpoints follow.
 type marker struct {
-	logger log.Logger
-	pods   *deadPods
+	logger    log.Logger
+	pods      *deadPods
+	endpoints *deadEndpoints
 	// lost and back hold the progress for each node of the last verdict. "marked" holds the time of the last removal on a node.
-	lost, back map[lb.NodeName]*progress
-	marked     map[lb.NodeName]time.Time
+	lost   map[lb.NodeName]*removalProgress
+	back   map[lb.NodeName]*attempts
+	marked map[lb.NodeName]time.Time
+	// watched holds the nodes whose endpoints may have Herald's mark. The EndpointSlice controller ends that when it looks at the slices.
+	watched map[lb.NodeName]markWatch
 }
 
-type progress struct {
-	since time.Time
-	attempts
+type removalProgress struct {
+	since           time.Time
+	begun           bool
+	pods, endpoints attempts
+	share           share
 }
 
-func newMarker(l log.Logger, pods *deadPods) *marker {
-	return &marker{logger: l, pods: pods, marked: map[lb.NodeName]time.Time{}}
+type markWatch struct {
+	due time.Time
+	// written are the pods that this replica has just put back.
+	written []*corev1.Pod
+	// early means that a list may not show the latest marks yet, so that another look must follow.
+	early   bool
+	failing bool
+}
+
+func newMarker(l log.Logger, pods *deadPods, endpoints *deadEndpoints) *marker {
+	return &marker{logger: l, pods: pods, endpoints: endpoints, marked: map[lb.NodeName]time.Time{}, watched: map[lb.NodeName]markWatch{}}
 }
 
 // act carries out a verdict. It returns the pause before the next attempt, or 0 if nothing is left to do.
 func (m *marker) act(ctx context.Context, v deadpods.Verdict, now time.Time) time.Duration {
 	afterTakeOut := m.takeOut(ctx, v, now)
 	afterPutBack := m.putBack(ctx, v.Back, now)
-	return max(afterTakeOut, afterPutBack)
+	afterChecks := m.checkMarks(ctx, now)
+	return soonest(afterTakeOut, afterPutBack, afterChecks)
 }
 
 func (m *marker) takeOut(ctx context.Context, v deadpods.Verdict, now time.Time) (pause time.Duration) {
 	maps.DeleteFunc(m.marked, func(_ lb.NodeName, at time.Time) bool { return now.Sub(at) >= markPause })
-	lost := map[lb.NodeName]*progress{}
+	lost := map[lb.NodeName]*removalProgress{}
 	for _, node := range v.Suspected { // a witness can drop out and count again, with the same old report
 		if p := m.lost[node]; p != nil {
 			lost[node] = p
 		}
 	}
 	for _, loss := range v.Lost {
-		p := continued(m.lost[loss.Node], now)
-		lost[loss.Node] = p
-		if p.count == 0 {
+		p := lost[loss.Node]
+		if p == nil {
+			level.Info(m.logger).Log("msg", "a node counts as dead", "node", loss.Node, "witnesses", lb.JoinNames(loss.Witnesses))
+			p = &removalProgress{since: now}
+			lost[loss.Node] = p
+		}
+		if !p.begun {
 			if _, recent := m.marked[loss.Node]; recent {
 				pause = actionRetry
 				continue
 			}
 			m.marked[loss.Node] = now
+			p.begun = true
 		}
-		takeOut := func() error { return m.pods.takeOut(ctx, loss, p.since.Add(-loss.Silent), v.Suspected) }
-		again := p.try(takeOut, m.giveUp(loss.Node))
-		pause = max(pause, again)
+		again := m.takeOutOf(ctx, loss, p, v.Suspected, now)
+		pause = soonest(pause, again)
 	}
 	m.lost = lost
 	return pause
 }
 
+// takeOutOf marks the pods of one node, and then their endpoints. Each has its own attempts, so that a refused slice marks no pod again.
+func (m *marker) takeOutOf(ctx context.Context, loss deadpods.Loss, p *removalProgress, suspected []lb.NodeName, now time.Time) (pause time.Duration) {
+	var done removal
+	if !p.pods.over {
+		pause = p.pods.try(func() (err error) {
+			done, err = m.pods.takeOut(ctx, loss, p.since.Add(-loss.Silent), suspected, &p.share)
+			return err
+		}, m.giveUp("pods", loss.Node))
+		defer m.pods.recordEvents(ctx, done) // the API server has more urgent work before
+		p.endpoints = attempts{}
+		if len(done.pods) == 0 || p.share.left > 0 { // the replica that marks the pods goes first
+			return actionRetry
+		}
+		time.Sleep(kubernetesFirst)
+	}
+	again := p.endpoints.try(func() error {
+		m.watched[loss.Node] = markWatch{due: now.Add(markCheck)}
+		return m.endpoints.takeOut(ctx, loss.Node, done.pods, suspected)
+	}, m.giveUp("endpoints", loss.Node))
+	return soonest(pause, again)
+}
+
 func (m *marker) putBack(ctx context.Context, nodes []lb.NodeName, now time.Time) (pause time.Duration) {
-	back := map[lb.NodeName]*progress{}
+	back := map[lb.NodeName]*attempts{}
 	for _, node := range nodes {
-		back[node] = continued(m.back[node], now)
-		again := back[node].try(func() error { return m.pods.putBack(ctx, node) }, m.giveUp(node))
-		pause = max(pause, again)
+		back[node] = m.back[node]
+		if back[node] == nil {
+			back[node] = &attempts{}
+		}
+		again := back[node].try(func() error {
+			written, err := m.pods.putBack(ctx, node)
+			m.watched[node] = markWatch{due: now, written: written, early: true}
+			return err
+		}, m.giveUp("pods", node))
+		pause = soonest(pause, again)
 	}
 	m.back = back
 	return pause
 }
 
-func (m *marker) giveUp(node lb.NodeName) func(error) {
-	return func(err error) {
-		level.Error(m.logger).Log("msg", "cannot change the readiness of pods; it is left to Kubernetes", "node", node, "error", err)
+// checkMarks puts back the endpoints of pods that are ready again, whoever has made them so. It goes on for as long as a mark is left.
+func (m *marker) checkMarks(ctx context.Context, now time.Time) (pause time.Duration) {
+	for node, watch := range m.watched {
+		if now.Before(watch.due) {
+			pause = soonest(pause, watch.due.Sub(now))
+			continue
+		}
+		waiting, err := m.endpoints.putBack(ctx, node, watch.written)
+		if err != nil && !watch.failing {
+			level.Info(m.logger).Log("msg", "cannot put back endpoints now", "node", node, "error", err)
+		}
+		isOver := (err == nil && !waiting && !watch.early) || access.Denied(err)
+		if isOver {
+			delete(m.watched, node)
+			continue
+		}
+		m.watched[node] = markWatch{due: now.Add(markCheck), failing: err != nil}
+		pause = soonest(pause, markCheck)
 	}
+	return pause
 }
 
-// continued returns the progress from the last verdict, or begins it.
-func continued(last *progress, now time.Time) *progress {
-	if last == nil {
-		return &progress{since: now}
+func (m *marker) giveUp(what string, node lb.NodeName) func(error) {
+	return func(err error) {
+		level.Error(m.logger).Log("msg", "cannot change the readiness of "+what+"; it is left to Kubernetes", "node", node, "error", err)
 	}
-	return last
 }

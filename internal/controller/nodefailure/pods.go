@@ -25,8 +25,8 @@ import (
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
-// podRequests is the number of concurrent requests of deadPods.
-const podRequests = 64
+// concurrentRequests limits the requests for pods or slices that are under way. More of them would only delay the first answers.
+const concurrentRequests = 16
 
 // deadPods takes the pods of a node out of Services, and puts them back. If two replicas do that at once, only one write to each pod succeeds.
 type deadPods struct {
@@ -41,52 +41,88 @@ type deadPods struct {
 	confined func(context.Context, *corev1.Pod) error
 }
 
-// takeOut takes out the pods of a node that has been silent since the given time.
-func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.Time, suspected []lb.NodeName) error {
+// removal is what one attempt has done to the pods of a node.
+type removal struct {
+	loss deadpods.Loss
+	pods []*corev1.Pod
+	// services holds the Services of each pod, by its UID.
+	services map[string][]lb.ServiceKey
+	after    time.Duration
+}
+
+func whyDead(loss deadpods.Loss) string {
+	return fmt.Sprintf("node %q does not answer %s", loss.Node, lb.JoinNames(loss.Witnesses))
+}
+
+// earlyTest is a test of the admission policy that runs beside the reads, before it is known which pods are chosen.
+type earlyTest struct {
+	once sync.Once
+	// confinedIn is the namespace in which the policy has passed the test.
+	confinedIn string
+}
+
+// takeOut takes out the pods of a node that has been silent since the given time. The result is valid even after an error.
+func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.Time, suspected []lb.NodeName, replicas *share) (removal, error) {
 	pods, err := kube.PodsOn(ctx, d.api, loss.Node)
 	if err != nil {
-		return err
+		return removal{}, err
 	}
-	chosen, unread := d.choose(ctx, loss.Node, pods, suspected)
+	var test earlyTest
+	chosen, unread := d.choose(ctx, loss.Node, pods, suspected, &test)
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return chosen[string(p.UID)] == nil })
 	if len(pods) == 0 {
-		return unread
+		return removal{}, unread
 	}
-	if err := d.confined(ctx, &pods[0]); err != nil {
-		return err
+	isTested := slices.ContainsFunc(pods, func(p corev1.Pod) bool { return p.Namespace == test.confinedIn })
+	if !isTested {
+		if err := d.confined(ctx, &pods[0]); err != nil {
+			return removal{}, err
+		}
 	}
 	// Pods of the same Service are written together, so that Kubernetes updates its EndpointSlices only once.
-	slices.SortFunc(pods, func(a, b corev1.Pod) int { return chosen[string(a.UID)][0].Compare(chosen[string(b.UID)][0]) })
-	why := fmt.Sprintf("node %q does not answer %s", loss.Node, lb.JoinNames(loss.Witnesses))
-	written, err := eachPod(pods, func(p *corev1.Pod) error { return kube.TakeOut(ctx, d.api, p, why) })
-	err = errors.Join(unread, err)
-	if len(written) == 0 {
-		return err
+	serviceOf := func(p corev1.Pod) lb.ServiceKey { return slices.MinFunc(chosen[string(p.UID)], lb.ServiceKey.Compare) }
+	slices.SortFunc(pods, func(a, b corev1.Pod) int {
+		return cmp.Or(serviceOf(a).Compare(serviceOf(b)), cmp.Compare(a.Name, b.Name))
+	})
+	ofFirstService := 1
+	for ofFirstService < len(pods) && serviceOf(pods[ofFirstService]) == serviceOf(pods[0]) {
+		ofFirstService++
 	}
+	written, err := replicas.write(pods, ofFirstService, func(p *corev1.Pod) error { return kube.TakeOut(ctx, d.api, p, whyDead(loss)) })
 	after := time.Since(since).Round(time.Millisecond)
-	level.Info(d.logger).Log("msg", "pods of a dead node taken out of Services", "node", loss.Node, "pods", len(written), "after", after)
-	d.metrics.TakenOut(len(written), after)
+	if len(written) > 0 {
+		level.Info(d.logger).Log("msg", "pods of a dead node taken out of Services", "node", loss.Node, "pods", len(written), "after", after)
+		d.metrics.TakenOut(len(written), after)
+	}
+	return removal{loss: loss, pods: written, services: chosen, after: after}, errors.Join(unread, err)
+}
+
+// recordEvents tells the pods of a removal, and their Services.
+func (d *deadPods) recordEvents(ctx context.Context, r removal) {
+	why := whyDead(r.loss)
 	names := map[lb.ServiceKey][]string{}
-	for _, p := range written {
-		for _, key := range chosen[string(p.UID)] {
+	for _, p := range r.pods {
+		for _, key := range r.services[string(p.UID)] {
 			names[key] = append(names[key], p.Name)
 		}
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(names), lb.ServiceKey.Compare) {
 		if svc := new(corev1.Service); d.cache.Get(ctx, types.NamespacedName(key), svc) == nil {
-			removal := event.PodRemoval{Node: loss.Node, Witnesses: event.NamesOf(loss.Witnesses), Pods: event.NamesOf(names[key]), After: metav1.Duration{Duration: after}}
-			message := fmt.Sprintf("%s: took out %s after %s", why, removal.Pods, after)
-			d.events.Record(svc, event.Warning(lb.PodsTakenOut, message, event.Facts{PodRemoval: &removal}))
+			slices.Sort(names[key])
+			facts := event.PodRemoval{
+				Node: r.loss.Node, Witnesses: event.NamesOf(r.loss.Witnesses), Pods: event.NamesOf(names[key]), After: metav1.Duration{Duration: r.after},
+			}
+			message := fmt.Sprintf("%s: took out %s after %s", why, facts.Pods, r.after)
+			d.events.Record(svc, event.Warning(lb.PodsTakenOut, message, event.Facts{PodRemoval: &facts}))
 		}
 	}
-	for _, p := range written {
-		d.events.Warning(p, lb.PodsTakenOut, fmt.Sprintf("%s: marked as not ready after %s", why, after))
+	for _, p := range r.pods {
+		d.events.Warning(p, lb.PodsTakenOut, fmt.Sprintf("%s: marked as not ready after %s", why, r.after))
 	}
-	return err
 }
 
 // choose returns the pods to take out, as [deadpods.Choose] does. If a namespace cannot be read, it returns the pods of the others, and the error.
-func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.Pod, suspected []lb.NodeName) (map[string][]lb.ServiceKey, error) {
+func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.Pod, suspected []lb.NodeName, test *earlyTest) (map[string][]lb.ServiceKey, error) {
 	var stored corev1.Node
 	if err := d.cache.Get(ctx, client.ObjectKey{Name: string(node)}, &stored); err != nil {
 		return nil, fmt.Errorf("read node %s: %w", node, err)
@@ -100,10 +136,10 @@ func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.P
 	var mu sync.Mutex
 	chosen := map[string][]lb.ServiceKey{}
 	var requests errgroup.Group
-	requests.SetLimit(podRequests)
+	requests.SetLimit(concurrentRequests)
 	for namespace, ready := range byNamespace {
 		requests.Go(func() error {
-			found, err := d.chooseIn(ctx, namespace, ready, stored.Spec.Unschedulable, suspected)
+			found, err := d.chooseIn(ctx, namespace, ready, stored.Spec.Unschedulable, suspected, test)
 			mu.Lock()
 			defer mu.Unlock()
 			maps.Copy(chosen, found)
@@ -115,19 +151,29 @@ func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.P
 }
 
 // chooseIn does the work of choose in one namespace. Its requests run at the same time, because clients wait.
-func (d *deadPods) chooseIn(ctx context.Context, namespace string, pods []*corev1.Pod, cordoned bool, suspected []lb.NodeName) (map[string][]lb.ServiceKey, error) {
+func (d *deadPods) chooseIn(
+	ctx context.Context, namespace string, pods []*corev1.Pod, cordoned bool, suspected []lb.NodeName, test *earlyTest,
+) (map[string][]lb.ServiceKey, error) {
 	known, err := kube.ServicesIn(ctx, d.cache, namespace, d.class)
 	if err != nil || known == nil {
 		return nil, err
 	}
 	var candidates []deadpods.Pod
-	var workloads errgroup.Group
-	workloads.Go(func() (err error) {
+	var requests errgroup.Group
+	test.once.Do(func() {
+		requests.Go(func() error {
+			if d.confined(ctx, pods[0]) == nil {
+				test.confinedIn = namespace
+			}
+			return nil // takeOut tests again
+		})
+	})
+	requests.Go(func() (err error) {
 		candidates, err = kube.DeadPods(ctx, d.api, namespace, pods, cordoned)
 		return err
 	})
 	services, err := kube.WithEndpoints(ctx, d.api, namespace, known)
-	err = errors.Join(err, workloads.Wait())
+	err = errors.Join(err, requests.Wait())
 	for i, p := range candidates {
 		if p.Endangered() && err == nil {
 			level.Info(d.logger).Log("msg", "pod of a dead node left to Kubernetes: a rollout or a drain could delete it if it were not ready", "pod", namespace+"/"+pods[i].Name)
@@ -136,8 +182,9 @@ func (d *deadPods) chooseIn(ctx context.Context, namespace string, pods []*corev
 	return deadpods.Choose(candidates, services, suspected), err
 }
 
-// putBack undoes takeOut. The pods themselves say which of them were taken out, so that also works after a restart.
-func (d *deadPods) putBack(ctx context.Context, node lb.NodeName) error {
+// putBack undoes takeOut, and returns the pods that it has changed. The pods themselves say which of them were taken out,
+// so that also works after a restart.
+func (d *deadPods) putBack(ctx context.Context, node lb.NodeName) ([]*corev1.Pod, error) {
 	pods, err := kube.PodsOn(ctx, d.api, node)
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return !kube.IsTakenOut(&p) })
 	written, failure := eachPod(pods, func(p *corev1.Pod) error { return kube.PutBack(ctx, d.api, p) })
@@ -148,14 +195,14 @@ func (d *deadPods) putBack(ctx context.Context, node lb.NodeName) error {
 		level.Info(d.logger).Log("msg", "pods put back into Services", "node", node, "pods", len(written))
 		d.metrics.PutBack(len(written))
 	}
-	return cmp.Or(err, failure)
+	return written, cmp.Or(err, failure)
 }
 
 // eachPod writes to all pods. It returns those for which that has succeeded, and one of the errors.
 func eachPod(pods []corev1.Pod, write func(*corev1.Pod) error) (written []*corev1.Pod, err error) {
 	var mu sync.Mutex
 	var requests errgroup.Group
-	requests.SetLimit(podRequests)
+	requests.SetLimit(concurrentRequests)
 	for i := range pods {
 		requests.Go(func() error {
 			if err := write(&pods[i]); err != nil {

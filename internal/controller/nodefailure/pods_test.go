@@ -3,6 +3,7 @@ package nodefailure
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -39,23 +40,31 @@ type threeNodes struct {
 	now    time.Time
 	mu     sync.Mutex // guards the events
 	events []string
-	// confined plays the test of the admission policy.
-	confined func(context.Context, *corev1.Pod) error
+	// These play the tests of the admission policies.
+	confined      func(context.Context, *corev1.Pod) error
+	sliceConfined func(context.Context, *discoveryv1.EndpointSlice) error
 }
+
+func addressOn(node string) string { return fmt.Sprintf("10.0.%d.1", node[0]) }
 
 func newThreeNodes(t *testing.T, annotation, owner string) *threeNodes {
 	t.Helper()
 	in := func(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "default", Name: name} }
 	svc := &corev1.Service{ObjectMeta: in("web"), Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeLoadBalancer}}
 	svc.Annotations = map[string]string{"metallb.io/remove-dead-pods": annotation}
+	svc.Spec.Selector = map[string]string{"app": "web"}
 	slice := &discoveryv1.EndpointSlice{ObjectMeta: in("web-1")}
-	slice.Labels = map[string]string{discoveryv1.LabelServiceName: "web"}
+	slice.Labels = map[string]string{discoveryv1.LabelServiceName: "web", discoveryv1.LabelManagedBy: "endpointslice-controller.k8s.io"}
 	objects := []client.Object{svc, slice}
 	for _, name := range []string{"a", "b", "c"} {
 		pod := &corev1.Pod{ObjectMeta: in(name), Spec: corev1.PodSpec{NodeName: name}}
 		pod.UID, pod.OwnerReferences = types.UID(name), []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: owner, Controller: new(true)}}
 		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.ContainersReady, Status: "True"}, {Type: corev1.PodReady, Status: "True"}}
-		slice.Endpoints = append(slice.Endpoints, discoveryv1.Endpoint{NodeName: &name, TargetRef: &corev1.ObjectReference{UID: pod.UID}})
+		pod.Status.PodIPs = []corev1.PodIP{{IP: addressOn(name)}}
+		slice.Endpoints = append(slice.Endpoints, discoveryv1.Endpoint{
+			Addresses: []string{addressOn(name)}, NodeName: &name, TargetRef: &corev1.ObjectReference{UID: pod.UID},
+			Conditions: discoveryv1.EndpointConditions{Ready: new(true), Serving: new(true), Terminating: new(false)},
+		})
 		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
 		node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: "True"}}
 		state := &v1beta1.ConfigurationState{ObjectMeta: in("speaker-" + name)}
@@ -65,6 +74,7 @@ func newThreeNodes(t *testing.T, annotation, owner string) *threeNodes {
 	c := &threeNodes{t: t, now: time.Now(), api: fake.NewClientBuilder().WithScheme(kube.Scheme()).WithObjects(objects...).
 		WithIndex(&corev1.Pod{}, "spec.nodeName", func(o client.Object) []string { return []string{o.(*corev1.Pod).Spec.NodeName} }).Build()}
 	c.confined = func(context.Context, *corev1.Pod) error { return nil }
+	c.sliceConfined = func(context.Context, *discoveryv1.EndpointSlice) error { return nil }
 	c.restart()
 	return c
 }
@@ -93,7 +103,8 @@ func (c *threeNodes) restart() {
 		Logger: log.NewNopLogger(), API: c.api, Cache: c.api, Namespace: "default", Leads: func() bool { return false },
 		Pods: &PodOptions{
 			Events: c, Metrics: metrics.NewDeadPods(prometheus.NewRegistry()),
-			Confined: func(ctx context.Context, pod *corev1.Pod) error { return c.confined(ctx, pod) },
+			SliceConfined: func(ctx context.Context, slice *discoveryv1.EndpointSlice) error { return c.sliceConfined(ctx, slice) },
+			PodConfined:   func(ctx context.Context, pod *corev1.Pod) error { return c.confined(ctx, pod) },
 		},
 	})
 	c.release(&c.pods, 0)
@@ -257,7 +268,7 @@ func TestPodsAreMarkedOnlyIfThePolicyRefusesADryRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newThreeNodes(t, "", "ReplicaSet")
-			c.confined = policyThatAnswers(t, func() error { return tc.answer }).Check
+			c.confined = policyThatAnswers(t, func() error { return tc.answer }).CheckPod
 			c.report(cIsSilent, "a", "b")
 			c.wantReady(!tc.marked)
 		})
@@ -268,12 +279,12 @@ func TestAMarkIsUndoneWithoutThePolicy(t *testing.T) {
 	c := newThreeNodes(t, "", "ReplicaSet")
 	c.report(cIsSilent, "a", "b")
 	c.wantReady(false)
-	c.confined = policyThatAnswers(t, func() error { return nil }).Check
+	c.confined = policyThatAnswers(t, func() error { return nil }).CheckPod
 	c.report(cIsBack, "a", "b")
 	c.wantReady(true)
 }
 
-func policyThatAnswers(t *testing.T, answer func() error) *guards.PodPolicy {
+func policyThatAnswers(t *testing.T, answer func() error) *guards.Policies {
 	t.Helper()
-	return guards.NewPodPolicy(clustertest.AnsweringDryRuns(t, answer), types.NamespacedName{})
+	return guards.NewPolicies(clustertest.AnsweringDryRuns(t, answer), types.NamespacedName{})
 }

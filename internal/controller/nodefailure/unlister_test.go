@@ -232,6 +232,8 @@ func TestTheReportsOfStoppedSpeakersStopCountingForLists(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := startReplica(t, withDefaults)
 		r.speakersSay(cIsSilent)
+		time.Sleep(time.Second)
+		r.takeOverTheMark()
 		time.Sleep(2 * reportLife)
 		if len(r.Troubles()) > 0 {
 			t.Errorf("troubles %v", r.Troubles())

@@ -182,7 +182,7 @@ controller:
   # Clients need permission to get /herald/*.
   statusPage: false
   # Mark the pods behind LoadBalancer Services as not ready as soon as the speakers lose their node. Kubernetes needs about 50 s for that.
-  # The controller gets a ClusterRole for the status of pods, and a ValidatingAdmissionPolicy confines it to the condition Ready.
+  # The controller gets a ClusterRole for the status of pods and for EndpointSlices. ValidatingAdmissionPolicies confine it to their readiness.
   removeDeadPods: true
   # Keep the address of "kubectl herald api-server-manifest" from Services. The controller gets a ClusterRole to watch pods for that.
   # While it may not watch the pods in kube-system, it assigns no new addresses.

@@ -2,7 +2,7 @@
 {{- /* The admission policies of config/ with the names of this release. They also confine roles that the user writes. */}}
 {{- $text := .Files.Get "files/speaker-policy.yaml" }}
 {{- if .Values.controller.removeDeadPods }}
-{{- $text = printf "%s---\n%s" $text (.Files.Get "files/deadpods-policy.yaml") }}
+{{- $text = printf "%s---\n%s---\n%s" $text (.Files.Get "files/deadpods-policy.yaml") (.Files.Get "files/deadendpoints-policy.yaml") }}
 {{- end }}
 {{- range $component := list "controller" "speaker" }}
 {{- $account := include "herald.serviceAccount" (dict "root" $ "component" $component) }}
