@@ -152,6 +152,7 @@ func (w *wiring) addSessions() *sessions.Sessions {
 	states := kube.NewBGPSessionStates(w.logger, w.mgr, w.reporter.Guard(), o.Namespace, o.PodName, o.node)
 	s := sessions.New(w.logger, sessions.Settings{Namespace: o.Namespace, Node: o.node}, sessions.Dependencies{
 		BGP: e.BGP, BFD: e.BFD, Paths: e.Paths, Cache: w.mgr.GetClient(), Events: w.events, States: states,
+		WatchGateways: link.WatchGateways,
 	})
 	metrics.RegisterBGP(ctrlmetrics.Registry, s.Metrics)
 	w.run(s, states)

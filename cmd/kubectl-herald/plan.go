@@ -70,6 +70,7 @@ func printPrediction(p printer, all diagnosis.Prediction) {
 	}
 	p.table([]string{"SERVICE", "BEFORE", "AFTER", "WHY"}, rows)
 	printOwners(p, all)
+	printSessionChanges(p, all.Sessions)
 
 	rows = nil
 	for _, r := range all.Routes {
@@ -81,6 +82,23 @@ func printPrediction(p printer, all diagnosis.Prediction) {
 	}
 	p.table([]string{"ROUTE", "PEER", "PREFIX", "NODES", "ATTRIBUTES"}, rows)
 	p.unreadable(all.Unreadable)
+}
+
+func printSessionChanges(p printer, all []diagnosis.SessionChange) {
+	var rows [][]string
+	for _, s := range all {
+		effect := "new"
+		router := cmp.Or(s.Router, "unknown")
+		switch {
+		case s.Ends:
+			effect = "ends"
+		case s.Unopened != "":
+			effect = "none"
+			router = s.Router
+		}
+		rows = append(rows, []string{effect, string(s.Peer), string(s.Node), asnText(s.NodeASN), router, s.Unopened})
+	}
+	p.table([]string{"SESSION", "PEER", "NODE", "NODE AS", "ROUTER", "WHY"}, rows)
 }
 
 func printOwners(p printer, all diagnosis.Prediction) {

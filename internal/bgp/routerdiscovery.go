@@ -34,6 +34,8 @@ type routerDiscovery struct {
 	// routers holds the addresses of the known routers, with zones. The session uses the first; the others were discovered later.
 	routers []netip.Addr
 	problem string // why discovery fails; empty if it works
+	// pinned means that the router was known from the start, and that no other one may take its place.
+	pinned bool
 }
 
 const (
@@ -51,6 +53,16 @@ const (
 
 func newRouterDiscovery(link string, searching func() bool) *routerDiscovery {
 	return &routerDiscovery{link: link, searching: searching, updated: wake.New()}
+}
+
+// pin makes a link-local gateway the only router. The node still advertises itself, so that the router finds it. An invalid address changes nothing.
+func (d *routerDiscovery) pin(router netip.Addr) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if router.IsValid() {
+		d.routers = []netip.Addr{router}
+		d.pinned = true
+	}
 }
 
 // updates returns a channel that signals that the router may have changed. For a numbered session, d is nil, and the result is nil.
@@ -94,7 +106,7 @@ const maxRouters = 16
 func (d *routerDiscovery) add(router netip.Addr) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if slices.Contains(d.routers, router) || len(d.routers) == maxRouters {
+	if d.pinned || slices.Contains(d.routers, router) || len(d.routers) == maxRouters {
 		return false
 	}
 	d.routers = append(d.routers, router)

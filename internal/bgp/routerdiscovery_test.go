@@ -39,6 +39,16 @@ func TestRouterMessage(t *testing.T) {
 	}
 }
 
+func TestNoAdvertisementReplacesAGateway(t *testing.T) {
+	gateway := netip.MustParseAddr("fe80::1%lan0")
+	d := newRouterDiscovery("lan0", func() bool { return true })
+	d.pin(gateway)
+	d.add(netip.MustParseAddr("fe80::bad%lan0"))
+	if got := d.next(); got != gateway {
+		t.Errorf("the next router is %s", got)
+	}
+}
+
 func TestOnlyALaterDiscoveredRouterReplacesTheCurrentRouter(t *testing.T) {
 	first, second, third := netip.MustParseAddr("fe80::1%lan0"), netip.MustParseAddr("fe80::2%lan0"), netip.MustParseAddr("fe80::3%lan0")
 	d := newRouterDiscovery("lan0", func() bool { return true })

@@ -48,6 +48,7 @@ func newSession(sp *Speaker, desired lb.Session) *session {
 	s.ctx, s.stop = context.WithCancelCause(context.Background())
 	if link := desired.Peer.Interface; link != "" {
 		s.routers = newRouterDiscovery(link, func() bool { return s.status.snapshot().Status != lb.Established })
+		s.routers.pin(desired.Peer.Address)
 	}
 	return s
 }

@@ -39,7 +39,7 @@ type Speaker struct {
 	handshakeTimeout time.Duration
 
 	mu       sync.Mutex
-	sessions map[lb.PeerName]*session
+	sessions map[lb.SessionName]*session
 	started  bool
 	running  sync.WaitGroup
 }
@@ -71,7 +71,7 @@ func New(logger log.Logger, c Config) *Speaker {
 			dial: dial, listen: listen,
 		},
 		handshakeTimeout: handshakeTimeout,
-		sessions:         map[lb.PeerName]*session{},
+		sessions:         map[lb.SessionName]*session{},
 	}
 }
 
@@ -121,7 +121,7 @@ func (s *Speaker) Set(sessions []lb.Session) {
 	defer s.mu.Unlock()
 	removed := maps.Clone(s.sessions)
 	for _, desired := range sessions {
-		delete(removed, desired.Peer.Name)
+		delete(removed, desired.Peer.SessionName())
 	}
 	for name, session := range removed {
 		session.stop(errRemoved)
@@ -136,8 +136,8 @@ func (s *Speaker) Set(sessions []lb.Session) {
 }
 
 // setSession updates a session, or replaces it if the change needs a new connection.
-func (s *Speaker) setSession(desired lb.Session, removed map[lb.PeerName]*session) {
-	name := desired.Peer.Name
+func (s *Speaker) setSession(desired lb.Session, removed map[lb.SessionName]*session) {
+	name := desired.Peer.SessionName()
 	previous := s.sessions[name]
 	if previous != nil && sameSession(previous.peer(), desired.Peer) {
 		previous.set(desired)
@@ -152,7 +152,7 @@ func (s *Speaker) setSession(desired lb.Session, removed map[lb.PeerName]*sessio
 		previous.stop(cause)
 		replacement.inherit(previous)
 	} else {
-		previous = sessionWithRouter(desired.Peer, removed) // the peer was renamed
+		previous = sessionWithRouter(desired.Peer, removed) // the peer was renamed, or another peer takes over the router
 	}
 	s.sessions[name] = replacement
 	if s.started {
@@ -162,7 +162,7 @@ func (s *Speaker) setSession(desired lb.Session, removed map[lb.PeerName]*sessio
 }
 
 // sessionWithRouter returns the session that has the same router as the peer, or nil.
-func sessionWithRouter(p lb.Peer, sessions map[lb.PeerName]*session) *session {
+func sessionWithRouter(p lb.Peer, sessions map[lb.SessionName]*session) *session {
 	for _, session := range sessions {
 		if sameRouter(session.peer(), p) {
 			return session
@@ -205,7 +205,7 @@ func sorted(routes []lb.Route) []lb.Route {
 	return slices.SortedFunc(slices.Values(routes), byPrefix)
 }
 
-// States returns the state of each session, sorted by the name of the peer.
+// States returns the state of each session, sorted by name.
 func (s *Speaker) States() []lb.SessionState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -213,7 +213,7 @@ func (s *Speaker) States() []lb.SessionState {
 	for _, session := range s.sessions {
 		states = append(states, session.status.snapshot())
 	}
-	slices.SortFunc(states, func(a, b lb.SessionState) int { return cmp.Compare(a.Peer, b.Peer) })
+	slices.SortFunc(states, func(a, b lb.SessionState) int { return cmp.Compare(a.SessionName(), b.SessionName()) })
 	return states
 }
 
@@ -223,14 +223,14 @@ func (s *Speaker) Changed() <-chan struct{} { return s.changed }
 // PathDown closes the session with a peer immediately, because BFD reports that the path is down. The session stays down until PathUp is
 // called. Without bfdStrict, it stays down for at most maxPathWait. The parameter "diagnostic" is BFD's reason.
 // Peers without a session are ignored.
-func (s *Speaker) PathDown(p lb.PeerName, diagnostic string) {
+func (s *Speaker) PathDown(p lb.SessionName, diagnostic string) {
 	if session := s.session(p); session != nil {
 		session.setPathDown(errPathDown(diagnostic))
 	}
 }
 
 // PathUp allows the peer's session to connect again, without the usual pause.
-func (s *Speaker) PathUp(p lb.PeerName) {
+func (s *Speaker) PathUp(p lb.SessionName) {
 	if session := s.session(p); session != nil {
 		session.setPathUp()
 	}
@@ -242,7 +242,7 @@ func (s *Speaker) allSessions() []*session {
 	return slices.Collect(maps.Values(s.sessions))
 }
 
-func (s *Speaker) session(p lb.PeerName) *session {
+func (s *Speaker) session(p lb.SessionName) *session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.sessions[p]

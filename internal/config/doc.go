@@ -14,6 +14,7 @@
 //
 //   - What goes in, and in which order is it compiled? [Objects] and [Parse] in parse.go. report.go collects the problems.
 //   - What is valid? Each kind has a file: pool.go, l2advertisement.go, bgpadvertisement.go, peer.go, bfdprofile.go and community.go.
+//     pernode.go has the fields of a BGPPeer that each node fills in.
 //     range.go parses address ranges, and poolprefixes.go checks a BGPAdvertisement against a pool.
 //   - How does an object find the objects and Secrets that it names? references.go. password.go has the notices about passwords.
 //   - Which version is used while an object is invalid? keeper.go decides, and lastvalid.go reads and writes status.lastValid.

@@ -54,6 +54,9 @@ func parsePeers(all *report, o Objects, refs references) []lb.Peer {
 //
 // The message is copied from MetalLB. Unlike MetalLB with FRR, Herald does not require the peers of a node to have the same myASN and routerID.
 func (o Objects) checkUnique(r *objectReport, peer lb.Peer, others []lb.Peer) {
+	if peer.Gateways != nil {
+		return // only the nodes know their routers: see plan.FindRouters
+	}
 	for _, other := range others {
 		if routerOf(peer) == routerOf(other) && peer.VRF == other.VRF && o.shareNode(peer.Nodes, other.Nodes) {
 			r.addVerbatim("spec.peerAddress", fmt.Sprintf("peer %s already exists, FRR mode doesn't support duplicate BGPPeers selecting the same node", routerOf(peer)))
@@ -85,6 +88,8 @@ func parsePeer(r *objectReport, raw v1beta2.BGPPeer, refs references) lb.Peer {
 		DualStack:   s.DualStackAddressFamily,
 	}
 	checkASNs(r, s)
+	p.MyASNFrom = parseASNSource(r, s)
+	p.Gateways = parseGatewayRule(r, raw)
 	parseAddresses(r, s, &p)
 	parseTimers(r, s, &p)
 	checkHops(r, s, p)
@@ -100,7 +105,7 @@ func parsePeer(r *objectReport, raw v1beta2.BGPPeer, refs references) lb.Peer {
 }
 
 func checkASNs(r *objectReport, s v1beta2.BGPPeerSpec) {
-	if s.MyASN == 0 {
+	if s.MyASN == 0 && s.MyASNFrom == nil {
 		r.add("spec.myASN", "missing local ASN: it must be 1 to 4294967295")
 	}
 	if (s.PeerASN == 0) == (s.DynamicASN == "") {
@@ -112,8 +117,8 @@ func checkASNs(r *objectReport, s v1beta2.BGPPeerSpec) {
 }
 
 func parseAddresses(r *objectReport, s v1beta2.BGPPeerSpec, p *lb.Peer) {
-	if (s.PeerAddress == "") == (s.Interface == "") {
-		r.add("spec.peerAddress", "exactly one of peerAddress and interface must be set")
+	if s.DefaultGateway == nil && (s.PeerAddress == "") == (s.Interface == "") {
+		r.add("spec.peerAddress", "exactly one of peerAddress and interface must be set, or else defaultGateway")
 	}
 	if a, err := netip.ParseAddr(strings.TrimSpace(s.PeerAddress)); err == nil && a.Is6() && a.IsLinkLocalUnicast() {
 		r.add("spec.peerAddress", "invalid BGPPeer address %q: for a router with a link-local address, set interface instead of peerAddress", s.PeerAddress)
@@ -125,6 +130,7 @@ func parseAddresses(r *objectReport, s v1beta2.BGPPeerSpec, p *lb.Peer) {
 	if familyKnown && p.SourceAddress.IsValid() && p.SourceAddress.Is4() != p.Address.Is4() {
 		r.add("spec.sourceAddress", "source address %s and the router's address are of different families", p.SourceAddress)
 	}
+	checkGatewaySource(r, *p)
 	p.RouterID = r.address("spec.routerID", s.RouterID, "router ID")
 	if p.RouterID.Is6() {
 		r.add("spec.routerID", "invalid router ID %q: it must be written as an IPv4 address", s.RouterID)
@@ -185,7 +191,7 @@ func duration(d *metav1.Duration) time.Duration {
 }
 
 func checkHops(r *objectReport, s v1beta2.BGPPeerSpec, p lb.Peer) {
-	if s.EBGPMultiHop && s.PeerASN == p.EffectiveASN() {
+	if s.EBGPMultiHop && s.PeerASN != 0 && s.PeerASN == p.EffectiveASN() {
 		r.add("spec.ebgpMultiHop", "ebgpMultiHop is for external peers: peerASN must differ from myASN, or from localASN if that is set")
 	}
 	if s.EBGPMultiHop && s.TTLSecurity {

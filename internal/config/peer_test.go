@@ -124,8 +124,8 @@ func TestProblemsOfPeers(t *testing.T) {
 		"no peerASN":             {func(s *v1beta2.BGPPeerSpec) { s.PeerASN = 0 }, "spec.peerASN", "exactly one of peerASN and dynamicASN must be set"},
 		"peerASN and dynamicASN": {func(s *v1beta2.BGPPeerSpec) { s.DynamicASN = "internal" }, "spec.peerASN", "exactly one of peerASN and dynamicASN must be set"},
 		"an unknown dynamicASN":  {func(s *v1beta2.BGPPeerSpec) { s.PeerASN, s.DynamicASN = 0, "any" }, "spec.dynamicASN", `invalid dynamicASN "any": it must be internal or external`},
-		"no address":             {func(s *v1beta2.BGPPeerSpec) { s.PeerAddress = "" }, "spec.peerAddress", "exactly one of peerAddress and interface must be set"},
-		"address and interface":  {func(s *v1beta2.BGPPeerSpec) { s.Interface = "eth1" }, "spec.peerAddress", "exactly one of peerAddress and interface must be set"},
+		"no address":             {func(s *v1beta2.BGPPeerSpec) { s.PeerAddress = "" }, "spec.peerAddress", "exactly one of peerAddress and interface must be set, or else defaultGateway"},
+		"address and interface":  {func(s *v1beta2.BGPPeerSpec) { s.Interface = "eth1" }, "spec.peerAddress", "exactly one of peerAddress and interface must be set, or else defaultGateway"},
 		"a host name as address": {func(s *v1beta2.BGPPeerSpec) { s.PeerAddress = "tor" }, "spec.peerAddress", `invalid BGPPeer address "tor"`},
 		"a multicast address":    {func(s *v1beta2.BGPPeerSpec) { s.PeerAddress = "224.0.0.5" }, "spec.peerAddress", `invalid BGPPeer address "224.0.0.5"`},
 		"a link-local address": {

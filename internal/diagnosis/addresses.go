@@ -158,17 +158,29 @@ type nodePeer struct {
 	family string
 }
 
+// downSessions treats the sessions of a node with the gateways of one peer as one session, which works if any of them does.
 func (c Cluster) downSessions() downSessions {
 	out := downSessions{}
+	works := map[nodePeer]bool{}
 	for i := range c.Sessions {
 		s := &c.Sessions[i].Status
 		session := nodePeer{node: lb.NodeName(s.Node), peer: lb.PeerName(s.BGPPeer)}
 		if s.BGPStatus != string(lb.Established) {
 			out[session] = cmp.Or(s.Reason, string(lb.Connecting))
-		} else if s.OmittedFamily != "" {
-			session.family = s.OmittedFamily
-			out[session] = "the router gets no " + s.OmittedFamily + " routes"
+			continue
 		}
+		works[session] = true
+		for _, family := range []string{"IPv4", "IPv6"} {
+			session.family = family
+			if s.OmittedFamily == family || cmp.Or(s.GatewayFamily, family) != family {
+				out[session] = "the router gets no " + family + " routes"
+			} else {
+				works[session] = true
+			}
+		}
+	}
+	for session := range works {
+		delete(out, session)
 	}
 	return out
 }

@@ -91,6 +91,7 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 		checkClocks(s.Heartbeats),
 		d.needs(checkLAN(d.Cluster, s), "Service", "Node", "ServiceL2Status"),
 	)
+	out.Checks = append(out.Checks, d.checkFound()...)
 	out.Checks = append(out.Checks, d.checkCilium(s)...)
 	out.Checks = append(out.Checks, d.checkAPIAddresses()...)
 	out.APIAddresses, _ = d.apiAddresses()

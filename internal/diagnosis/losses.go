@@ -63,7 +63,8 @@ func lostWithNodes(c Cluster, recorded []SessionLoss) (out []SessionLoss) {
 		for j := range c.Sessions {
 			s := &c.Sessions[j].Status
 			loss := SessionLoss{Time: lastSeen(&c.Events[i]), Node: node, Peer: lb.PeerName(s.BGPPeer), Reason: string(lb.NodeNotReady)}
-			if lb.NodeName(s.Node) != node || slices.ContainsFunc(recorded, loss.isPartOf) {
+			hadSession := lb.NodeName(s.Node) == node && s.Reason != string(lb.ServedByOtherPeer)
+			if !hadSession || slices.ContainsFunc(recorded, loss.isPartOf) {
 				continue
 			}
 			if ready && s.BGPStatus == string(lb.Established) {

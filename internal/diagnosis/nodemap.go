@@ -28,7 +28,7 @@ type NodeState struct {
 	Layer2 []int
 	// BGP counts the addresses that the node advertises.
 	BGP int
-	// Sessions are in the order of NodeMap.Peers. A session is nil if the peer does not select the node.
+	// Sessions are in the order of NodeMap.Peers. A session is nil if the peer does not select the node. Of several, one with a problem is shown.
 	Sessions []*Session
 }
 
@@ -75,8 +75,13 @@ func (d *Diagnosis) NodeMap() NodeMap {
 		}
 	}
 	for i, s := range sessions {
-		if n := nodes[s.Node]; n != nil {
-			n.Sessions[slices.Index(out.Peers, s.Peer)] = &sessions[i]
+		n := nodes[s.Node]
+		if n == nil {
+			continue
+		}
+		shown := &n.Sessions[slices.Index(out.Peers, s.Peer)]
+		if *shown == nil || (*shown).ServedByOtherPeer || s.Problem != nil {
+			*shown = &sessions[i]
 		}
 	}
 	return out

@@ -23,6 +23,8 @@ type Prediction struct {
 	Services []ServiceChange `json:"services"`
 	Owners   []OwnerChange   `json:"owners"`
 	Routes   []RouteChange   `json:"routes"`
+	// Sessions has only the sessions of BGPPeers with defaultGateway or myASNFrom.
+	Sessions []SessionChange `json:"sessions,omitempty"`
 	// Uncertain counts the addresses whose future owner cannot be predicted, because the current owner is not the node that the election would choose.
 	Uncertain int `json:"uncertain,omitempty"`
 
@@ -79,6 +81,7 @@ func Predict(before, after Cluster) Prediction {
 	then := settle(allocator, after)
 
 	p := Prediction{Services: serviceChanges(now, then), Routes: routeChanges(now.routes, then.routes), Unreadable: before.Unreadable}
+	p.Sessions = sessionChanges(now.found, then.found)
 	p.Owners, p.Uncertain = ownerChanges(now, then)
 	p.Lost = slices.ContainsFunc(p.Services, func(c ServiceChange) bool { return c.Why != "" })
 	p.Warnings = slices.DeleteFunc(shortfalls(allocator, then.Services), func(text string) bool { return slices.Contains(known, text) })

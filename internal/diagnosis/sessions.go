@@ -34,6 +34,10 @@ type Session struct {
 	// Peer is the name of the BGPPeer. Router is the address of the router, or the interface that leads to the router.
 	Peer   lb.PeerName `json:"peer"`
 	Router string      `json:"router,omitempty"`
+	// NodeASN is the AS number that the node has taken from its label or annotation.
+	NodeASN uint32 `json:"nodeASN,omitempty"`
+	// ServedByOtherPeer means that another BGPPeer has the session with this gateway. This session is then not counted.
+	ServedByOtherPeer bool `json:"servedByOtherPeer,omitempty"`
 	// Families lists the IP families that the session carries, such as "IPv4, IPv6".
 	Families string       `json:"families,omitempty"`
 	State    string       `json:"state"`
@@ -59,14 +63,21 @@ func (d *Diagnosis) BGPSessions() Sessions {
 	if d.complete && !d.lacks("BGPSessionState") {
 		out.Sessions = append(out.Sessions, unreportedSessions(d.view, out.Sessions)...)
 	}
-	slices.SortFunc(out.Sessions, func(a, b Session) int { return cmp.Or(cmp.Compare(a.Peer, b.Peer), cmp.Compare(a.Node, b.Node)) })
-	out.Total = len(out.Sessions)
-	families := map[lb.PeerName]string{}
+	slices.SortFunc(out.Sessions, func(a, b Session) int {
+		return cmp.Or(cmp.Compare(a.Peer, b.Peer), cmp.Compare(a.Node, b.Node), cmp.Compare(a.Router, b.Router))
+	})
+	peers := map[lb.PeerName]lb.Peer{}
 	for _, p := range d.view.Config.Peers {
-		families[p.Name] = familiesOf(p)
+		peers[p.Name] = p
 	}
 	for i, s := range out.Sessions {
-		out.Sessions[i].Families = families[s.Peer]
+		if p, known := peers[s.Peer]; known {
+			out.Sessions[i].Families = familiesOf(p, s.Router)
+			out.Sessions[i].Problem = cmp.Or(s.Problem, d.keptASN(s, p))
+		}
+		if !s.ServedByOtherPeer {
+			out.Total++
+		}
 		if s.established() {
 			out.Established++
 		}
@@ -86,10 +97,12 @@ func (d *Diagnosis) BGPSessions() Sessions {
 func reportedSession(s v1beta1.BGPSessionStateStatus, nodes map[lb.NodeName]bool) Session {
 	out := Session{
 		Node: lb.NodeName(s.Node), Peer: lb.PeerName(s.BGPPeer), Router: s.Peer, State: s.BGPStatus, Since: s.Since, BFD: s.BFDStatus, Routes: s.PrefixesAdvertised,
-		LastError: strings.ReplaceAll(s.Message, "\n", "; "),
+		LastError: strings.ReplaceAll(s.Message, "\n", "; "), NodeASN: s.NodeASN,
 	}
 	ready, known := nodes[out.Node]
 	switch {
+	case s.Reason == string(lb.ServedByOtherPeer):
+		out.ServedByOtherPeer = true
 	case known && !ready:
 		out.State = "Unknown"
 		out.Problem = sessionDown(out, string(lb.NodeNotReady), "the node is NotReady")
@@ -105,6 +118,19 @@ func reportedSession(s v1beta1.BGPSessionStateStatus, nodes map[lb.NodeName]bool
 	return out
 }
 
+// keptASN returns a problem if a session runs with an AS number that its Node no longer has, and otherwise nil.
+func (d *Diagnosis) keptASN(s Session, p lb.Peer) *Problem {
+	i, found := slices.BinarySearchFunc(d.view.Nodes, s.Node, func(n lb.Node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
+	if !found || s.NodeASN == 0 || !p.MyASNFrom.IsSet() {
+		return nil
+	}
+	_, err := p.MyASNFrom.Of(d.view.Nodes[i])
+	if err == nil {
+		return nil
+	}
+	return sessionProblem(string(lb.InvalidNodeASN), fmt.Sprintf("the BGP session of %s with %s ends when the speaker restarts: %s", s.Node, s.Peer, err))
+}
+
 // unreportedSessions returns the sessions that speakers should have, but do not report.
 func unreportedSessions(view plan.View, reported []Session) []Session {
 	var out []Session
@@ -112,7 +138,7 @@ func unreportedSessions(view plan.View, reported []Session) []Session {
 		for _, node := range view.Speakers {
 			isReported := slices.ContainsFunc(reported, func(s Session) bool { return s.Peer == p.Name && s.Node == node })
 			if slices.Contains(p.Nodes, node) && !isReported {
-				s := Session{Node: node, Peer: p.Name, Router: cmp.Or(p.Interface, p.Address.String()), State: "Unknown"}
+				s := Session{Node: node, Peer: p.Name, Router: routerOf(p.Remote), State: "Unknown"}
 				s.Problem = sessionDown(s, string(lb.SessionNotReported), "the speaker has not reported this session yet")
 				out = append(out, s)
 			}
@@ -129,8 +155,12 @@ func sessionProblem(reason, message string) *Problem {
 	return new(newProblem(reason, strings.ReplaceAll(message, "\n", "; "), "kubectl herald bgp"))
 }
 
-// familiesOf returns which IP families the sessions with a peer carry.
-func familiesOf(p lb.Peer) string {
+// familiesOf returns which IP families the session with a router of a peer carries.
+func familiesOf(p lb.Peer, router string) string {
+	gateway, err := netip.ParseAddr(router)
+	if err == nil && p.Gateways != nil {
+		p = p.At(gateway)
+	}
 	var out []string
 	if p.CarriesFamily(netip.IPv4Unspecified()) {
 		out = append(out, "IPv4")

@@ -20,6 +20,7 @@ type settled struct {
 	owners     map[serviceAddress]owner
 	advertised map[serviceAddress]bool
 	routes     []Route
+	found      []FoundSession
 }
 
 // serviceAddress identifies one address of one Service. Several Services can share an address.
@@ -40,6 +41,11 @@ func settle(a *ipam.Allocator, c Cluster) settled {
 	out := settled{Diagnosis: New(c)}
 	out.Services, out.refusals = out.assign(a, c.Services)
 	services := out.withEndpoints()
+	out.found = out.foundSessions()
+	if len(out.found) > 0 {
+		out.view.Config.Peers = withoutUnopened(out.view.Config.Peers, out.found)
+		out.planner = plan.New(out.view)
+	}
 	out.owners = electOwners(out.view, services)
 	out.routes, out.advertised = computeRoutes(out.view, services)
 	return out

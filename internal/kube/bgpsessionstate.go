@@ -17,7 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// BGPSessionStates writes one BGPSessionState for each peer of this node.
+// BGPSessionStates writes one BGPSessionState for each session of this node.
 type BGPSessionStates struct {
 	*statusObjects[v1beta1.BGPSessionStateStatus]
 	// reported holds the names of the objects from the last call of Report.
@@ -37,7 +37,7 @@ func NewBGPSessionStates(l log.Logger, c cluster.Cluster, guard *status.Guard, n
 func (s *BGPSessionStates) Report(states []lb.SessionState) {
 	now := map[string]bool{}
 	for _, state := range states {
-		name := nameOf("session-", string(s.node)+" "+string(state.Peer))
+		name := nameOf("session-", string(s.node)+" "+string(state.SessionName()))
 		now[name] = true
 		want := s.status(state)
 		s.set(name, func() map[string]string {
@@ -61,9 +61,11 @@ func (s *BGPSessionStates) status(state lb.SessionState) v1beta1.BGPSessionState
 		Notice:             state.Notice,
 		PrefixesAdvertised: int32(state.Advertised),
 		OmittedFamily:      state.OmittedFamily,
+		NodeASN:            state.NodeASN,
+		GatewayFamily:      state.GatewayFamily,
 		BFDStatus:          "N/A",
 	}
-	if out.Peer == "" && state.Address.IsValid() {
+	if state.IsGateway || out.Peer == "" && state.Address.IsValid() {
 		out.Peer = state.Address.String()
 	}
 	if state.ListenProblem != "" {
@@ -82,15 +84,30 @@ func (s *BGPSessionStates) status(state lb.SessionState) v1beta1.BGPSessionState
 	return out
 }
 
-// WhyDown returns why a session does not advertise an address, or "" if the session advertises it or the state is unknown.
-func WhyDown(state v1beta1.BGPSessionStateStatus, address netip.Addr) string {
+// WhyDown returns why no session of one node with one peer advertises an address. It returns "" if one does, or if the states are unknown.
+// The zero address stands for any address.
+func WhyDown(sessions []v1beta1.BGPSessionStateStatus, address netip.Addr) string {
+	var reasons []string
+	for _, state := range sessions {
+		why := whyDown(state, address)
+		if why == "" {
+			return ""
+		}
+		reasons = append(reasons, why)
+	}
+	return strings.Join(lb.SortedSet(reasons), ", ")
+}
+
+func whyDown(state v1beta1.BGPSessionStateStatus, address netip.Addr) string {
+	family := lb.FamilyOf(address)
+	ofOtherFamily := state.GatewayFamily != "" && state.GatewayFamily != family
 	switch {
 	case state.BGPStatus == "":
 		return ""
 	case state.BGPStatus != string(lb.Established):
 		return cmp.Or(state.Reason, string(lb.Connecting))
-	case address.IsValid() && state.OmittedFamily == lb.FamilyOf(address):
-		return "no " + state.OmittedFamily + " routes"
+	case address.IsValid() && (state.OmittedFamily == family || ofOtherFamily):
+		return "no " + family + " routes"
 	}
 	return ""
 }

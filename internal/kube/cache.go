@@ -50,7 +50,7 @@ func CacheOptions(namespace string, r Reporter) cache.Options {
 		ReaderFailOnMissingInformer: true,
 		DefaultNamespaces:           ours, // also for kinds whose CRD is created later
 		ByObject: map[client.Object]cache.ByObject{
-			&corev1.Node{}:                {Transform: stripNode},
+			&corev1.Node{}:                {Transform: stripNodeFor(r.Node)},
 			&v1beta1.ConfigurationState{}: own,
 			&v1beta1.ServiceL2Status{}:    ofNode,
 			&v1beta1.ServiceBGPStatus{}:   ofNode,
@@ -133,6 +133,23 @@ func stripNode(obj any) (any, error) {
 		o.Status = corev1.NodeStatus{Conditions: conditions, Addresses: o.Status.Addresses, DaemonEndpoints: o.Status.DaemonEndpoints}
 	}
 	return strip(obj)
+}
+
+// stripNodeFor is like stripNode, but keeps the beginnings of the annotations of one node. A BGPPeer may name any of them.
+func stripNodeFor(own string) func(any) (any, error) {
+	return func(obj any) (any, error) {
+		o, ok := obj.(*corev1.Node)
+		if !ok || o.Name != own {
+			return stripNode(obj)
+		}
+		annotations := shortAnnotations(o)
+		stripped, err := stripNode(o)
+		if annotations != nil {
+			maps.Copy(annotations, o.Annotations)
+			o.Annotations = annotations
+		}
+		return stripped, err
+	}
 }
 
 func stripForSpeaker(obj any) (any, error) {

@@ -22,6 +22,7 @@ const PauseTolerance = prefix + "pause-tolerance"
 // Node converts a Node.
 func Node(n *corev1.Node) lb.Node {
 	out := lb.Node{Name: lb.NodeName(n.Name), Labels: n.Labels, Cordoned: n.Spec.Unschedulable, PodRanges: prefixes(n.Spec.PodCIDRs)}
+	out.Annotations = shortAnnotations(n)
 	out.KubeletPort = uint16(n.Status.DaemonEndpoints.KubeletEndpoint.Port)
 	_, out.Excluded = n.Labels[corev1.LabelNodeExcludeBalancers]
 	if value, ok := n.Annotations[PauseTolerance]; ok {
@@ -34,6 +35,25 @@ func Node(n *corev1.Node) lb.Node {
 		} else if ok && a.Type == corev1.NodeExternalIP {
 			out.ExternalAddresses = append(out.ExternalAddresses, ip)
 		}
+	}
+	return out
+}
+
+// shortAnnotations returns the annotations of a Node other than the pause tolerance, or nil. It cuts values that are too long for an AS number.
+// So they take little memory, and most changes of a time stamp go unnoticed.
+func shortAnnotations(n *corev1.Node) (out map[string]string) {
+	const longest = len("65535.65535")
+	for key, value := range n.Annotations {
+		if key == PauseTolerance {
+			continue
+		}
+		if len(value) > longest {
+			value = value[:longest] + "..."
+		}
+		if out == nil {
+			out = map[string]string{}
+		}
+		out[key] = value
 	}
 	return out
 }

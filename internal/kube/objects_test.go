@@ -150,6 +150,17 @@ func TestTheCacheOfTheControllerDropsWhatIsNeverRead(t *testing.T) {
 	}
 }
 
+func TestASpeakerKnowsTheAnnotationsOfItsOwnNode(t *testing.T) {
+	o := kube.CacheOptions("metallb-system", kube.SpeakerReporter("", "node-a"))
+	for name, want := range map[string]map[string]string{"node-a": {"asn": "4294967295", "heartbeat": "2026-07-20T..."}, "node-b": nil} {
+		annotations := map[string]string{"asn": "4294967295", "heartbeat": "2026-07-20T09:00:00Z", kube.PauseTolerance: "1500000000000ns"}
+		got := kube.Node(transformed(t, o, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: annotations}}).(*corev1.Node))
+		if !maps.Equal(got.Annotations, want) || *got.PauseTolerance != "1500000000000ns" {
+			t.Errorf("%s has the annotations %v and the tolerance %s", name, got.Annotations, *got.PauseTolerance)
+		}
+	}
+}
+
 func TestTheCacheOfASpeakerKeepsOnlyWhatItsDecisionsNeed(t *testing.T) {
 	o := kube.CacheOptions("metallb-system", kube.SpeakerReporter("", "node-a"))
 	node := transformed(t, o, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "x", ManagedFields: []metav1.ManagedFieldsEntry{{Manager: "kubectl"}}}, Status: corev1.NodeStatus{Images: []corev1.ContainerImage{{SizeBytes: 1}}}})

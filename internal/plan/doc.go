@@ -27,6 +27,7 @@
 //     choice. An unfit node marks all as the last choice, or withdraws them.
 //  3. [Weights] holds back small changes of the routes' weights.
 //  4. [Routes] merges the routes of all Services, so that each prefix has one route. Package bgp sends the result.
+//  5. [FindRouters] gives a peer with defaultGateway a session for each gateway of the node (gateways.go).
 //
 // # Other questions
 //

@@ -380,3 +380,45 @@ spec:
   peerAddress: "192.0.2.1"
   localASN: 64513
   ebgpMultiHop: true
+---
+# want: spec.defaultGateway: Invalid value
+apiVersion: metallb.io/v1beta2
+kind: BGPPeer
+metadata:
+  name: a-gateway-and-an-address
+spec: {peerASN: 64513, myASN: 1, peerAddress: 10.0.0.1, defaultGateway: {within: [10.0.0.0/8]}}
+---
+# want: spec.defaultGateway.within: Required value
+apiVersion: metallb.io/v1beta2
+kind: BGPPeer
+metadata:
+  name: any-gateway
+spec: {peerASN: 64513, myASN: 1, defaultGateway: {}}
+---
+# want: spec.defaultGateway.within in body should have at least 1 items
+apiVersion: metallb.io/v1beta2
+kind: BGPPeer
+metadata:
+  name: a-gateway-within-nothing
+spec: {peerASN: 64513, myASN: 1, defaultGateway: {within: []}}
+---
+# want: each item of within must be a network
+apiVersion: metallb.io/v1beta2
+kind: BGPPeer
+metadata:
+  name: a-gateway-within-an-address
+spec: {peerASN: 64513, myASN: 1, defaultGateway: {within: [10.0.0.1]}}
+---
+# want: myASN and myASNFrom are mutually exclusive
+apiVersion: metallb.io/v1beta2
+kind: BGPPeer
+metadata:
+  name: two-numbers-of-ours
+spec: {peerASN: 64513, myASN: 1, myASNFrom: {nodeLabel: asn}, peerAddress: 10.0.0.1}
+---
+# want: exactly one of nodeLabel and nodeAnnotation must be set
+apiVersion: metallb.io/v1beta2
+kind: BGPPeer
+metadata:
+  name: a-number-from-nowhere
+spec: {peerASN: 64513, myASNFrom: {}, peerAddress: 10.0.0.1}

@@ -268,3 +268,13 @@ spec:
   peerASN: 64512
   peerAddress: "192.0.2.1"
   ebgpMultiHop: true
+---
+apiVersion: metallb.io/v1beta2
+kind: BGPPeer
+metadata:
+  name: each-node-finds-its-router-and-number
+spec:
+  myASNFrom: {nodeLabel: example.org/asn}
+  peerASN: 64513
+  ebgpMultiHop: true
+  defaultGateway: {within: [10.0.0.0/8, "fe80::/64"]}

@@ -5,6 +5,7 @@ package bonds
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/herald-lb/herald/e2e/internal/herald"
@@ -152,11 +153,15 @@ func TestKindsOfBGPSessionsInAVRF(t *testing.T) {
 		"internal":       {internal, "vrf: red, peerAddress: 'fd00:104::1', myASN: 64513"},
 		"multihop":       {multiHop, "vrf: red, peerAddress: 192.168.100.1, ebgpMultiHop: true, sourceAddress: 192.168.100.11"},
 		"unnumbered":     {unnumbered, "vrf: red, interface: bond0.104"},
+		"gateway":        {neighbour("192.168.100.11"), "vrf: red, defaultGateway: {within: [192.168.100.0/24]}"},
 		"only-interface": {unnumbered, "interface: bond0.104"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := begin(t)
 			addVRF(ctx, t)
+			if strings.Contains(c.options, "defaultGateway") {
+				inject(ctx, t, "ip -netns node1 route add default via 192.168.100.1 vrf red", "ip -netns node1 route delete default vrf red")
+			}
 			frr := startFRR(ctx, t, lab.Router2, c.neighbour)
 			createPeer(ctx, t, name, "node1", c.options+", bfdProfile: patient")
 			addresses := service(ctx, t, routed, 100)

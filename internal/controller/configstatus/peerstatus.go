@@ -9,6 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
@@ -21,12 +22,14 @@ const conditionEstablished = "Established"
 // reportedProblems returns the problems and notices that speakers report about a peer. The controller cannot find all of these problems itself,
 // because only speakers read the peer's Secret.
 func reportedProblems(s *snapshot.Snapshot, peer lb.PeerName) (problems, notices []string) {
-	for node, session := range s.Sessions[peer] {
-		if s.Ready[node] && session.Problem != "" {
-			problems = append(problems, session.Problem)
-		}
-		if s.Ready[node] && session.Notice != "" {
-			notices = append(notices, session.Notice)
+	for node, sessions := range s.Sessions[peer] {
+		for _, session := range sessions {
+			if s.Ready[node] && session.Problem != "" {
+				problems = append(problems, session.Problem)
+			}
+			if s.Ready[node] && session.Notice != "" {
+				notices = append(notices, session.Notice)
+			}
 		}
 	}
 	return lb.SortedSet(problems), lb.SortedSet(notices)
@@ -45,8 +48,9 @@ func sessionNodes(s *snapshot.Snapshot, peer *v1beta2.BGPPeer) []lb.NodeName {
 // describeSessions sets the status of a peer from the sessions of all nodes and from the peer's problems.
 func describeSessions(s *snapshot.Snapshot, peer *v1beta2.BGPPeer, problems []string) {
 	nodes := sessionNodes(s, peer)
-	down := downSessions(s, lb.PeerName(peer.Name), nodes)
-	count := fmt.Sprintf("%d/%d", len(nodes)-len(down), len(nodes))
+	sessions := countSessions(s, peer, nodes)
+	down := sessions.down
+	count := fmt.Sprintf("%d/%d", sessions.established, sessions.established+len(down))
 	if len(nodes) == 0 {
 		down = []downSession{{reason: lb.NoSpeaker, text: "no selected node runs a speaker"}}
 	}
@@ -55,7 +59,7 @@ func describeSessions(s *snapshot.Snapshot, peer *v1beta2.BGPPeer, problems []st
 
 	c := kube.Condition{
 		Type: conditionEstablished, Status: metav1.ConditionTrue, Reason: lb.SessionEstablished,
-		Message: count + " sessions are established" + listSessions(append(down, staleSessions(s, lb.PeerName(peer.Name))...)),
+		Message: count + " sessions are established" + listSessions(slices.Concat(down, sessions.served, staleSessions(s, lb.PeerName(peer.Name)))),
 	}
 	if len(down) > 0 {
 		c.Status = metav1.ConditionFalse
@@ -78,29 +82,54 @@ func (d downSession) String() string {
 
 func oneLine(text string) string { return strings.ReplaceAll(text, "\n", "; ") }
 
-// downSessions returns those sessions of a peer that do not count as established. The most informative session comes first.
-func downSessions(s *snapshot.Snapshot, peer lb.PeerName, nodes []lb.NodeName) []downSession {
-	var down []downSession
+// tally sorts the sessions of a peer.
+type tally struct {
+	established int
+	// down has the sessions that should be established, the most informative first. "served" has those that other peers have.
+	down, served []downSession
+}
+
+// add records a session that is not established. A node may have several gateways, so the text names the router if "named" is set.
+func (t *tally) add(node lb.NodeName, session v1beta1.BGPSessionStateStatus, named bool) {
+	router := ""
+	if named {
+		router = "gateway " + session.Peer + ": "
+	}
+	switch lb.Reason(session.Reason) {
+	case lb.ServedByOtherPeer:
+		t.served = append(t.served, downSession{node, lb.ServedByOtherPeer, session.Message})
+	case "", lb.Connecting:
+		t.down = append(t.down, downSession{node, lb.Connecting, router + "connecting"})
+	default:
+		t.down = append(t.down, downSession{node, lb.Reason(session.Reason), router + cmp.Or(session.Message, session.Reason)})
+	}
+}
+
+func countSessions(s *snapshot.Snapshot, peer *v1beta2.BGPPeer, nodes []lb.NodeName) tally {
+	var t tally
 	for _, node := range nodes {
-		session, reported := s.Sessions[peer][node]
-		switch {
-		case !s.Ready[node]:
-			down = append(down, downSession{node, lb.NodeNotReady, "the node is NotReady"})
-		case !reported:
-			down = append(down, downSession{node, lb.SessionNotReported, "the speaker has not reported this session yet"})
-		case session.BGPStatus == string(lb.Established):
-		case session.Reason == "" || session.Reason == string(lb.Connecting):
-			down = append(down, downSession{node, lb.Connecting, "connecting"})
-		default:
-			down = append(down, downSession{node, lb.Reason(session.Reason), cmp.Or(session.Message, session.Reason)})
+		sessions := s.Sessions[lb.PeerName(peer.Name)][node]
+		if len(sessions) == 0 && s.Ready[node] {
+			t.down = append(t.down, downSession{node, lb.SessionNotReported, "the speaker has not reported this session yet"})
+		}
+		if !s.Ready[node] {
+			t.down = append(t.down, downSession{node, lb.NodeNotReady, "the node is NotReady"})
+			continue
+		}
+		for _, session := range sessions {
+			if session.BGPStatus == string(lb.Established) {
+				t.established++
+			} else {
+				t.add(node, session, peer.Spec.DefaultGateway != nil && session.Peer != "")
+			}
 		}
 	}
 	// Reasons that require action by the user come first.
 	order := map[lb.Reason]int{lb.NodeNotReady: 1, lb.Connecting: 2, lb.SessionNotReported: 2}
-	slices.SortFunc(down, func(a, b downSession) int {
+	slices.SortStableFunc(t.down, func(a, b downSession) int {
 		return cmp.Or(order[a.reason]-order[b.reason], cmp.Compare(a.node, b.node))
 	})
-	return down
+	return t
 }
 
 // staleSessions returns the sessions that were reported by nodes which no longer exist.

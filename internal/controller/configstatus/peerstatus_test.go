@@ -17,6 +17,14 @@ import (
 // sessionsOfTor holds the reported sessions with the peer "tor".
 type sessionsOfTor map[lb.NodeName]v1beta1.BGPSessionStateStatus
 
+func (s sessionsOfTor) all() map[lb.PeerName]map[lb.NodeName][]v1beta1.BGPSessionStateStatus {
+	byNode := map[lb.NodeName][]v1beta1.BGPSessionStateStatus{}
+	for node, state := range s {
+		byNode[node] = append(byNode[node], state)
+	}
+	return map[lb.PeerName]map[lb.NodeName][]v1beta1.BGPSessionStateStatus{"tor": byNode}
+}
+
 var up = v1beta1.BGPSessionStateStatus{BGPStatus: "Established", Message: "an old error"}
 
 func downFor(reason lb.Reason, message string) v1beta1.BGPSessionStateStatus {
@@ -68,7 +76,7 @@ func TestTheStatusOfAPeerShowsItsSessions(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			peer := &v1beta2.BGPPeer{ObjectMeta: metav1.ObjectMeta{Name: "tor", Generation: 7}}
-			s := &snapshot.Snapshot{Ready: tc.ready, Sessions: map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus{"tor": tc.reported}}
+			s := &snapshot.Snapshot{Ready: tc.ready, Sessions: tc.reported.all()}
 			s.Config.Peers = []lb.Peer{{Name: "tor", Nodes: tc.nodes}}
 			s.Speakers = map[lb.NodeName]bool{"a": true, "b": true, "c": true, "d": true}
 			describeSessions(s, peer, tc.problems)
@@ -87,10 +95,25 @@ func TestTheStatusOfAPeerShowsItsSessions(t *testing.T) {
 	}
 }
 
+func TestTheStatusOfAPeerCountsEachGateway(t *testing.T) {
+	peer := &v1beta2.BGPPeer{ObjectMeta: metav1.ObjectMeta{Name: "tor"}, Spec: v1beta2.BGPPeerSpec{DefaultGateway: &v1beta1.DefaultGateway{}}}
+	both := map[lb.NodeName]bool{"a": true, "b": true}
+	s := &snapshot.Snapshot{Ready: both, Speakers: both, Sessions: sessionsOfTor{"a": up, "b": up}.all()}
+	s.Config.Peers = []lb.Peer{{Name: "tor", Nodes: []lb.NodeName{"a", "b"}}}
+	refused := downFor(lb.ConnectionRefused, "connection refused")
+	refused.Peer = "10.0.1.1"
+	s.Sessions["tor"]["a"] = append(s.Sessions["tor"]["a"], up, refused, downFor(lb.ServedByOtherPeer, "BGPPeer static has it"))
+	describeSessions(s, peer, nil)
+	const want = "3/4 sessions are established; a: gateway 10.0.1.1: connection refused; a: BGPPeer static has it"
+	if got := meta.FindStatusCondition(peer.Status.Conditions, "Established").Message; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestTheConditionOfAValidPeerShowsNotices(t *testing.T) {
 	peer, noticed := &v1beta2.BGPPeer{ObjectMeta: metav1.ObjectMeta{Name: "tor"}}, up
 	noticed.Notice = "the trailing newline of the password is ignored"
-	s := &snapshot.Snapshot{Ready: map[lb.NodeName]bool{"a": true, "b": true}, Sessions: map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus{"tor": {"a": noticed, "b": noticed}}}
+	s := &snapshot.Snapshot{Ready: map[lb.NodeName]bool{"a": true, "b": true}, Sessions: sessionsOfTor{"a": noticed, "b": noticed}.all()}
 	setConditions(s, lb.ObjectRef{Kind: "BGPPeer", Name: "tor"}, peer)
 	if c := meta.FindStatusCondition(peer.Status.Conditions, "Valid"); c.Status != metav1.ConditionTrue || c.Message != noticed.Notice {
 		t.Errorf("condition %+v", c)

@@ -64,14 +64,14 @@ func snapshotWith(sessions map[session]v1beta1.BGPSessionStateStatus) *snapshot.
 	s := &snapshot.Snapshot{
 		Speakers: map[lb.NodeName]bool{"": true, "node-b": true, "node-a": true, "node-c": true},
 		Ready:    map[lb.NodeName]bool{"node-a": true, "node-b": true, "node-c": false},
-		Sessions: map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus{},
+		Sessions: map[lb.PeerName]map[lb.NodeName][]v1beta1.BGPSessionStateStatus{},
 	}
 	s.Objects.Nodes = []lb.Node{{Name: "node-c"}, {Name: "node-a"}, {Name: "node-b"}}
 	for key, state := range sessions {
 		if s.Sessions[key.peer] == nil {
-			s.Sessions[key.peer] = map[lb.NodeName]v1beta1.BGPSessionStateStatus{}
+			s.Sessions[key.peer] = map[lb.NodeName][]v1beta1.BGPSessionStateStatus{}
 		}
-		s.Sessions[key.peer][key.node] = state
+		s.Sessions[key.peer][key.node] = []v1beta1.BGPSessionStateStatus{state}
 	}
 	return s
 }

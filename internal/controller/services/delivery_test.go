@@ -190,7 +190,7 @@ func TestAnnouncedSaysWhetherClientsFail(t *testing.T) {
 			c.pause()
 			s := *c.snapshots.Latest()
 			up := v1beta1.BGPSessionStateStatus{BGPStatus: "Established"}
-			s.Sessions = map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus{"tor": {"a": up, "b": up}}
+			s.Sessions = map[lb.PeerName]map[lb.NodeName][]v1beta1.BGPSessionStateStatus{"tor": {"a": {up}, "b": {up}}}
 			service, _ := c.controller.endpoints.of(kube.Service(c.Service("web")))
 			got := delivered(&s, c.controller.nodes.Survey(), service, by)
 			if got.Status != "True" || got.Message != "BGP: a to tor; only the last choice: b (kube-proxy has failed)" {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -35,7 +36,8 @@ type Snapshot struct {
 	// Ready is true for each Node that is ready. Speakers is true for each Node that runs a speaker.
 	Ready, Speakers map[lb.NodeName]bool
 	States          map[lb.NodeName]report.Node
-	Sessions        map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus
+	// Sessions has one state for each router of a node, sorted by router.
+	Sessions map[lb.PeerName]map[lb.NodeName][]v1beta1.BGPSessionStateStatus
 	// Planner explains why no node announces a Service, if all nodes are fit. Its input is View.
 	Planner *plan.Planner
 	View    plan.View
@@ -62,13 +64,16 @@ func (s *Snapshot) addNodes(nodes []corev1.Node, states []v1beta1.ConfigurationS
 		s.Ready[name] = kube.Ready(&n)
 		_, s.Speakers[name] = s.States[name]
 	}
-	s.Sessions = map[lb.PeerName]map[lb.NodeName]v1beta1.BGPSessionStateStatus{}
+	s.Sessions = map[lb.PeerName]map[lb.NodeName][]v1beta1.BGPSessionStateStatus{}
 	for _, session := range sessions {
 		peer := lb.PeerName(session.Status.BGPPeer)
 		if s.Sessions[peer] == nil {
-			s.Sessions[peer] = map[lb.NodeName]v1beta1.BGPSessionStateStatus{}
+			s.Sessions[peer] = map[lb.NodeName][]v1beta1.BGPSessionStateStatus{}
 		}
-		s.Sessions[peer][lb.NodeName(session.Status.Node)] = session.Status
+		node := lb.NodeName(session.Status.Node)
+		states := append(s.Sessions[peer][node], session.Status)
+		slices.SortFunc(states, func(a, b v1beta1.BGPSessionStateStatus) int { return strings.Compare(a.Peer, b.Peer) })
+		s.Sessions[peer][node] = states
 	}
 }
 
@@ -92,9 +97,12 @@ func (s *Snapshot) addPlanner(before *Snapshot) {
 
 func (s *Snapshot) equalView(o *Snapshot) bool {
 	equalState := func(a, b v1beta1.BGPSessionStateStatus) bool {
-		return a.BGPStatus == b.BGPStatus && a.Reason == b.Reason && a.OmittedFamily == b.OmittedFamily
+		return a.BGPStatus == b.BGPStatus && a.Reason == b.Reason && a.OmittedFamily == b.OmittedFamily && a.GatewayFamily == b.GatewayFamily
 	}
-	equalPeer := func(a, b map[lb.NodeName]v1beta1.BGPSessionStateStatus) bool { return maps.EqualFunc(a, b, equalState) }
+	equalNode := func(a, b []v1beta1.BGPSessionStateStatus) bool { return slices.EqualFunc(a, b, equalState) }
+	equalPeer := func(a, b map[lb.NodeName][]v1beta1.BGPSessionStateStatus) bool {
+		return maps.EqualFunc(a, b, equalNode)
+	}
 	return reflect.DeepEqual(s.View, o.View) && maps.Equal(s.Ready, o.Ready) && maps.EqualFunc(s.Sessions, o.Sessions, equalPeer)
 }
 

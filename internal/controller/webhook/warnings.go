@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -22,7 +23,22 @@ func (r review) warnings() []string {
 
 // ownWarnings returns the warnings that reveal nothing about other objects.
 func (r review) ownWarnings() []string {
-	return slices.Concat(r.rangeWarnings(), r.ignoredFields(), r.unclearBFDKind())
+	return slices.Concat(r.rangeWarnings(), r.ignoredFields(), r.unclearBFDKind(), r.anyGateway())
+}
+
+// anyGateway warns if defaultGateway.within excludes no gateway of an IP family, and no password makes up for that.
+func (r review) anyGateway() (out []string) {
+	peer, ok := r.object.(*v1beta2.BGPPeer)
+	if !ok || peer.Spec.DefaultGateway == nil || peer.Spec.Password != "" || peer.Spec.PasswordSecret.Name != "" {
+		return nil
+	}
+	for _, network := range peer.Spec.DefaultGateway.Within {
+		if strings.HasSuffix(network, "/0") {
+			out = append(out, fmt.Sprintf("spec.defaultGateway.within of BGPPeer %s has %s: whoever can give a node a default route becomes its peer; "+
+				"name the networks of your routers, or set a password", peer.Name, network))
+		}
+	}
+	return out
 }
 
 // unclearBFDKind warns if routers differ in the kind of BFD that they use with the peer. Herald cannot tell which router it is.
@@ -32,7 +48,7 @@ func (r review) unclearBFDKind() []string {
 		return nil
 	}
 	s := peer.Spec
-	internal := s.DynamicASN == v1beta2.DynamicASNInternal || s.PeerASN == cmp.Or(s.LocalASN, s.MyASN)
+	internal := s.DynamicASN == v1beta2.DynamicASNInternal || s.PeerASN != 0 && s.PeerASN == cmp.Or(s.LocalASN, s.MyASN)
 	if !s.TTLSecurity || s.BFDProfile == "" || s.BFDMultiHop != nil || internal {
 		return nil
 	}

@@ -170,6 +170,7 @@ func (l *Loop) readView(ctx context.Context, events []ownership.Event) ([]owners
 	l.host.Update(ctx)
 	l.reporter.ReportProblems(c.objects, c.problems)
 	l.sessions.SetProblems(c.objects, c.problems)
+	l.sessions.SetNodes(view.Nodes)
 	l.decisions.setView(view)
 	l.echo.SetNodes(view.Nodes)
 	tolerance := l.tolerance.Update(view.Nodes, view.Links)

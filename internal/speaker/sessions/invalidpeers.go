@@ -37,16 +37,20 @@ func unopened(peer *v1beta2.BGPPeer, problem string) lb.SessionState {
 	}
 }
 
-// withProblems adds the invalid peers to the session states. If a valid version of a peer is in use, the peer already has a session state, and only the
+// withProblems adds the invalid peers to the session states. If a valid version of a peer is in use, the peer already has session states, and only the
 // problem or the notice is added.
 func withProblems(states, problems []lb.SessionState) []lb.SessionState {
 	out := slices.Clone(states)
 	for _, peer := range problems {
-		i := slices.IndexFunc(out, func(s lb.SessionState) bool { return s.Peer == peer.Peer })
-		switch {
-		case i >= 0:
-			out[i].Problem, out[i].Notice = peer.Problem, peer.Notice
-		case peer.Problem != "":
+		inUse := false
+		for i := range out {
+			if out[i].Peer == peer.Peer {
+				inUse = true
+				out[i].Problem = peer.Problem
+				out[i].Notice = lines(peer.Notice, out[i].Notice)
+			}
+		}
+		if !inUse && peer.Problem != "" {
 			out = append(out, peer)
 		}
 	}

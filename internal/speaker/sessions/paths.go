@@ -12,8 +12,8 @@ import (
 // PathListener is the part of the BGP speaker that BFD controls. Neither function blocks, and both may be called from any
 // goroutine.
 type PathListener interface {
-	PathDown(peer lb.PeerName, why string)
-	PathUp(peer lb.PeerName)
+	PathDown(peer lb.SessionName, why string)
+	PathUp(peer lb.SessionName)
 }
 
 // Paths connects BFD with BGP. When BFD detects that the path to a router is broken, the BGP sessions over
@@ -23,14 +23,14 @@ type Paths struct {
 
 	mu sync.Mutex
 	// peers lists the BGP peers that depend on each BFD session.
-	peers map[lb.BFDKey][]lb.PeerName
+	peers map[lb.BFDKey][]lb.SessionName
 	// down holds the peers that wait for a BFD session, either because that session has failed or because the peer has bfdStrict.
-	down map[lb.PeerName]lb.BFDKey
+	down map[lb.SessionName]lb.BFDKey
 }
 
 // NewPaths returns Paths without sessions. Let BFD call [Paths.Changed].
 func NewPaths(bgp PathListener) *Paths {
-	return &Paths{bgp: bgp, peers: map[lb.BFDKey][]lb.PeerName{}, down: map[lb.PeerName]lb.BFDKey{}}
+	return &Paths{bgp: bgp, peers: map[lb.BFDKey][]lb.SessionName{}, down: map[lb.SessionName]lb.BFDKey{}}
 }
 
 // Changed is called by BFD when a path breaks or works again. If the router has disabled its end of the session
@@ -51,7 +51,7 @@ func (p *Paths) Changed(key lb.BFDKey, state lb.BFDState) {
 }
 
 // release lets the BGP session with a peer connect, if that session is waiting for BFD. Call release with the lock held.
-func (p *Paths) release(peer lb.PeerName) {
+func (p *Paths) release(peer lb.SessionName) {
 	if _, ok := p.down[peer]; ok {
 		delete(p.down, peer)
 		p.bgp.PathUp(peer)
@@ -61,7 +61,7 @@ func (p *Paths) release(peer lb.PeerName) {
 // set returns the BFD sessions that the BGP sessions need. A peer stops waiting for its old BFD session if it now uses a different BFD session, or none.
 func (p *Paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.Link) []lb.BFDSession {
 	var wanted []lb.BFDSession
-	peers := map[lb.BFDKey][]lb.PeerName{}
+	peers := map[lb.BFDKey][]lb.SessionName{}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range sessions {
@@ -70,7 +70,7 @@ func (p *Paths) set(sessions []lb.Session, states []lb.SessionState, links []lb.
 			continue
 		}
 		key := path.Key()
-		peer := s.Peer.Name
+		peer := s.Peer.SessionName()
 		if peers[key] == nil {
 			wanted = append(wanted, path)
 		}
@@ -101,10 +101,10 @@ func (p *Paths) addBFD(sessions []lb.SessionState, read func() map[lb.BFDKey]lb.
 			continue
 		}
 		for i := range out {
-			if slices.Contains(peers, out[i].Peer) {
+			if slices.Contains(peers, out[i].SessionName()) {
 				out[i].BFD = &state
 				if out[i].DownReason == lb.BFDSessionDown { // BGP may be waiting for BFD although PathDown was never called
-					p.down[out[i].Peer] = key
+					p.down[out[i].SessionName()] = key
 				}
 			}
 		}
@@ -130,7 +130,7 @@ func pathTo(peer lb.Peer, states []lb.SessionState, links []lb.Link) (lb.BFDSess
 	if peer.Interface != "" {
 		path.Local = netip.Addr{}                                 // unnumbered sessions use the link-local address
 		path.VRF = cmp.Or(peer.VRF, vrfOf(peer.Interface, links)) // the router's packets arrive in the VRF of the link
-		i := slices.IndexFunc(states, func(s lb.SessionState) bool { return s.Peer == peer.Name })
+		i := slices.IndexFunc(states, func(s lb.SessionState) bool { return s.SessionName() == peer.SessionName() })
 		if i < 0 {
 			return path, false
 		}
@@ -151,6 +151,9 @@ func multiHop(peer lb.Peer, links []lb.Link) bool {
 	}
 	if !peer.InOwnAS() || peer.MultiHop && !peer.Internal() {
 		return peer.MultiHop
+	}
+	if peer.IsGateway { // it is on a link, even if the address of the node has no network
+		return false
 	}
 	contains := func(network netip.Prefix) bool { return network.Contains(peer.Address.WithZone("")) }
 	vrf := vrfOf(peer.VRF, links)

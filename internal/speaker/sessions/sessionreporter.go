@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -29,29 +30,29 @@ type sessionReporter struct {
 	events    kube.Recorder
 	objects   *kube.BGPSessionStates
 	// reported holds the last report about each session.
-	reported map[lb.PeerName]*reportedSession
+	reported map[lb.SessionName]*reportedSession
 }
 
 // report reports the changes of the sessions. The argument "problems" lists the BGPPeers that have a problem or a notice.
 func (r *sessionReporter) report(ctx context.Context, states, problems []lb.SessionState) {
 	for i, state := range states {
-		if r.reported[state.Peer] == nil {
-			r.reported[state.Peer] = &reportedSession{}
+		if r.reported[state.SessionName()] == nil {
+			r.reported[state.SessionName()] = &reportedSession{}
 		}
-		states[i] = r.reported[state.Peer].advance(state)
+		states[i] = r.reported[state.SessionName()].advance(state)
 	}
 	r.objects.Report(withProblems(states, problems))
 	for _, state := range states {
 		r.recordEvents(ctx, state)
 	}
-	maps.DeleteFunc(r.reported, func(name lb.PeerName, _ *reportedSession) bool {
-		return !slices.ContainsFunc(states, func(state lb.SessionState) bool { return state.Peer == name })
+	maps.DeleteFunc(r.reported, func(name lb.SessionName, _ *reportedSession) bool {
+		return !slices.ContainsFunc(states, func(state lb.SessionState) bool { return state.SessionName() == name })
 	})
 }
 
 // recordEvents records that a session was established, why it is down, and what is wrong with BFD.
 func (r *sessionReporter) recordEvents(ctx context.Context, state lb.SessionState) {
-	reported := r.reported[state.Peer]
+	reported := r.reported[state.SessionName()]
 	wasEstablished := reported.established
 	isNew := reported.recordIfNew(state)
 	bfdProblem := ifChanged(reported.bfdProblem, problemOfBFD(state))
@@ -72,8 +73,10 @@ func (r *sessionReporter) recordEvents(ctx context.Context, state lb.SessionStat
 	if listenProblem != "" {
 		r.events.Warning(&peer, lb.ListenProblem, fmt.Sprintf("node %q cannot accept connections from %s: %s", r.node, routerOf(state), listenProblem))
 	}
-	session := fmt.Sprintf("session of node %q with %s", r.node, routerOf(state))
+	session := fmt.Sprintf("session of node %q with %s", r.node, cmp.Or(routerOf(state), "its default gateway"))
 	switch {
+	case isNew && state.DownReason == lb.ServedByOtherPeer:
+		r.events.Normal(&peer, lb.ServedByOtherPeer, session+" is not needed: "+state.LastError)
 	case isNew && state.Status == lb.Established && reported.outageReason != "":
 		message := fmt.Sprintf("%s is established again after %s: %s", session, reported.outage, reported.outageReason)
 		recovery := event.SessionRecovery{Node: r.node, Reason: reported.outageReason, Outage: metav1.Duration{Duration: reported.outage}}
@@ -89,6 +92,7 @@ func (r *sessionReporter) recordEvents(ctx context.Context, state lb.SessionStat
 }
 
 // routerOf names the router of a session: by its address or, while the address is unknown, by the interface that leads to the router.
+// The result is empty if the node has found no gateway.
 func routerOf(state lb.SessionState) string {
 	if !state.Address.IsValid() {
 		return state.Interface

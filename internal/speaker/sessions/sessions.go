@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -45,10 +46,18 @@ type Sessions struct {
 	reporter *sessionReporter
 	changed  wake.Signal
 
-	mu     sync.Mutex
-	isSet  bool
-	wanted []lb.Session
-	links  []lb.Link
+	watchGateways func(context.Context, func([]lb.Gateway)) error
+	// needChanged signals that the first peer with defaultGateway was added, or the last one removed.
+	needChanged wake.Signal
+
+	mu    sync.Mutex
+	isSet bool
+	// configured has one session for each peer. "wanted" follows from it, the node and its gateways.
+	configured []lb.Session
+	node       lb.Node
+	gateways   gatewayView
+	wanted     resolved
+	links      []lb.Link
 	// problems describes the BGPPeers with a problem or a notice. Each such peer is represented by the state of an unopened session.
 	problems []lb.SessionState
 }
@@ -68,6 +77,8 @@ type Dependencies struct {
 	Cache  client.Reader
 	Events kube.Recorder
 	States *kube.BGPSessionStates
+	// WatchGateways reports the default gateways of the node until its context ends. It runs only while a peer needs them.
+	WatchGateways func(ctx context.Context, found func([]lb.Gateway)) error
 }
 
 // New returns Sessions that report nothing before the first call of Set.
@@ -75,25 +86,49 @@ func New(l log.Logger, s Settings, d Dependencies) *Sessions {
 	reporter := &sessionReporter{
 		logger: l, node: s.Node, namespace: s.Namespace,
 		cache: d.Cache, events: d.Events, objects: d.States,
-		reported: map[lb.PeerName]*reportedSession{},
+		reported: map[lb.SessionName]*reportedSession{},
 	}
-	return &Sessions{bgp: d.BGP, bfd: d.BFD, paths: d.Paths, reporter: reporter, changed: wake.New()}
+	return &Sessions{
+		bgp: d.BGP, bfd: d.BFD, paths: d.Paths, reporter: reporter, changed: wake.New(),
+		watchGateways: d.WatchGateways, needChanged: wake.New(), node: lb.Node{Name: s.Node},
+	}
 }
 
-// Set replaces the wanted sessions and the links of this node.
-func (s *Sessions) Set(wanted []lb.Session, links []lb.Link) {
-	s.bgp.Set(wanted)
+// SetNodes records the labels and annotations of this node, which may hold its AS number. The next call of Set uses them.
+func (s *Sessions) SetNodes(nodes []lb.Node) {
 	s.mu.Lock()
+	defer s.mu.Unlock()
+	i := slices.IndexFunc(nodes, func(n lb.Node) bool { return n.Name == s.node.Name })
+	if i >= 0 {
+		s.node = nodes[i]
+	}
+}
+
+// Set replaces the peers with their routes, and the links of this node.
+func (s *Sessions) Set(configured []lb.Session, links []lb.Link) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if findsRouters(configured) != findsRouters(s.configured) {
+		s.needChanged.Notify()
+	}
 	s.isSet = true
-	s.wanted = wanted
+	s.configured = configured
 	s.links = links
-	s.mu.Unlock()
+	s.apply()
+}
+
+// apply passes the sessions to BGP. Call it with the lock held.
+func (s *Sessions) apply() {
+	s.wanted = resolve(s.configured, s.node, s.gateways, s.wanted)
+	s.bgp.Set(s.wanted.sessions)
 	s.changed.Notify()
 }
 
 // Opening reports whether any session is still in its first connection attempt.
 func (s *Sessions) Opening() bool {
-	return slices.ContainsFunc(s.bgp.States(), func(state lb.SessionState) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(slices.Concat(s.bgp.States(), s.wanted.unopened), func(state lb.SessionState) bool {
 		return state.Status != lb.Established && state.DownReason == lb.Connecting
 	})
 }
@@ -107,6 +142,9 @@ const (
 
 // Start updates the BFD sessions and reports the BGP sessions whenever their states change, until ctx ends.
 func (s *Sessions) Start(ctx context.Context) error {
+	var follower sync.WaitGroup
+	defer follower.Wait()
+	follower.Go(func() { s.followGateways(ctx) })
 	limiter := rate.NewLimiter(rate.Every(reportInterval), reportBurst)
 	for {
 		select {
@@ -127,22 +165,30 @@ func (s *Sessions) update(ctx context.Context) {
 	wanted := s.wanted
 	links := s.links
 	problems := s.problems
+	states := s.bgp.States()
 	s.mu.Unlock()
 	if !isSet {
 		return
 	}
-	states := s.bgp.States()
-	s.bfd.Set(s.paths.set(wanted, states, links))
-	s.reporter.report(ctx, s.paths.addBFD(states, s.bfd.States), problems)
+	s.bfd.Set(s.paths.set(wanted.sessions, states, links))
+	s.reporter.report(ctx, wanted.describe(s.paths.addBFD(states, s.bfd.States)), problems)
+}
+
+// expectedStates returns the states of all sessions that should be up. Those that the node cannot open count, so that alerts fire for them.
+func (s *Sessions) expectedStates() []lb.SessionState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := slices.Concat(s.bgp.States(), s.wanted.unopened)
+	return slices.DeleteFunc(all, func(state lb.SessionState) bool { return state.DownReason == lb.ServedByOtherPeer })
 }
 
 // Metrics returns the metrics of the BGP sessions.
 func (s *Sessions) Metrics() []metrics.Session {
 	var out []metrics.Session
-	for _, state := range s.bgp.States() {
+	for _, state := range s.expectedStates() {
 		m := state.Messages
 		out = append(out, metrics.Session{
-			Peer: fmt.Sprintf("%s:%d", routerOf(state), state.Port), VRF: state.VRF,
+			Peer: fmt.Sprintf("%s:%d", cmp.Or(routerOf(state), "BGPPeer/"+string(state.Peer)), state.Port), VRF: state.VRF,
 			Up: state.Status == lb.Established, Announced: state.Advertised, Pending: state.Pending,
 			OpensSent: m.OpensSent, OpensReceived: m.OpensReceived, NotificationsSent: m.NotificationsSent,
 			UpdatesSent: m.UpdatesSent, UpdatesReceived: m.UpdatesReceived,

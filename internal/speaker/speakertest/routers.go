@@ -47,10 +47,10 @@ func (b *BGP) States() []lb.SessionState {
 func (b *BGP) Changed() <-chan struct{} { return nil }
 
 // PathDown records the call.
-func (b *BGP) PathDown(peer lb.PeerName, why string) { b.call("down " + string(peer) + ": " + why) }
+func (b *BGP) PathDown(peer lb.SessionName, why string) { b.call("down " + string(peer) + ": " + why) }
 
 // PathUp records the call.
-func (b *BGP) PathUp(peer lb.PeerName) { b.call("up " + string(peer)) }
+func (b *BGP) PathUp(peer lb.SessionName) { b.call("up " + string(peer)) }
 
 func (b *BGP) call(text string) {
 	b.mu.Lock()
