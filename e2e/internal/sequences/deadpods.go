@@ -48,7 +48,7 @@ func (w *World) withBGP(ctx context.Context) (func(context.Context) error, error
 // routedService creates a Service in the pool "routed", and returns its address.
 func (w *World) routedService(ctx context.Context, change func(*corev1.Service)) (netip.Addr, error) {
 	w.names++
-	svc := herald.WebService(fmt.Sprint("routed-", w.names))
+	svc := herald.WebService(fmt.Sprintf("routed-%04d", w.names)) // Herald writes in the order of the names
 	svc.Annotations, svc.Spec.IPFamilyPolicy = map[string]string{"metallb.io/address-pool": "routed"}, nil
 	change(svc)
 	all := w.Client().CoreV1().Services("default")
