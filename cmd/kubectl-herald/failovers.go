@@ -29,7 +29,7 @@ func printMoves(p printer, all diagnosis.Moves) {
 	var rows [][]string
 	for _, m := range all.Moves {
 		outage := diagnosis.DescribeOutage(m.Outage, "")
-		rows = append(rows, []string{p.age(m.Time.Time), m.Service, string(m.From), string(m.To), outage, m.Reason, m.Why})
+		rows = append(rows, []string{p.age(m.Time.Time), m.Subject(), string(m.From), string(m.To), outage, m.Reason, m.Why})
 	}
 	p.table([]string{"AGO", "SERVICE", "FROM", "TO", "OUTAGE", "REASON", "STATE OF OLD NODE"}, rows)
 	rows = nil

@@ -78,7 +78,7 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	for i, addr := range s.Addresses {
 		a := Address{Address: addr, Service: service, Pool: s.RecordedPool(addr)}
 		for _, r := range layer2 {
-			if !r.isAbout(i, len(layer2)) {
+			if !r.isAbout(addr, i, layer2) {
 				continue
 			}
 			node := lb.NodeName(r.Node)
@@ -185,12 +185,17 @@ func (c Cluster) downSessions() downSessions {
 	return out
 }
 
-// isAbout reports whether r applies to the Service's address with index i. If the Service has only one report, that report can apply to both addresses.
-func (r Layer2Report) isAbout(i, reports int) bool {
-	if r.Second {
+// isAbout reports whether r says anything about the Service's address with index i. A report without an address applies to all addresses, unless
+// the second address has its own.
+func (r Layer2Report) isAbout(addr netip.Addr, i int, all []Layer2Report) bool {
+	switch {
+	case r.Address != "":
+		text := addr.String()
+		return r.Address == text || slices.ContainsFunc(r.Unannounced, func(u v1beta1.UnannouncedAddress) bool { return u.Address == text })
+	case r.Second:
 		return i == 1
 	}
-	return i == 0 || reports == 1
+	return i != 1 || !slices.ContainsFunc(all, func(o Layer2Report) bool { return o.Second })
 }
 
 // addressesByService returns the addresses of all Services. An address appears once for each Service that has it.

@@ -19,7 +19,10 @@ func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 	}
 	var longest time.Duration
 	for _, s := range d.withEndpoints() {
-		left := d.planner.DrainTime(s)
+		var left time.Duration
+		for _, a := range s.Service.Addresses {
+			left = max(left, d.planner.DrainTime(a, s))
+		}
 		if !uncertain && !slices.ContainsFunc(d.Layer2[s.Service.Key], func(r Layer2Report) bool { return r.Node == string(node) }) {
 			left -= now.Sub(lost[s.Service.Key.String()])
 		}

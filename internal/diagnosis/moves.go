@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -27,14 +28,24 @@ type Moves struct {
 type Move struct {
 	Time    metav1.Time `json:"time"`
 	Service string      `json:"service"`
-	From    lb.NodeName `json:"from"`
-	To      lb.NodeName `json:"to"`
+	// Addresses is set if the Service has several addresses of one family. The others have not moved.
+	Addresses []netip.Addr `json:"addresses,omitempty"`
+	From      lb.NodeName  `json:"from"`
+	To        lb.NodeName  `json:"to"`
 	// Reason says why the previous node (From) lost the Service. It is empty if that node was still a candidate, and always empty with MetalLB.
 	Reason string `json:"reason,omitempty"`
 	// Outage says how long no node answered. It is nil if the speaker did not measure the outage.
 	Outage *metav1.Duration `json:"outage,omitempty"`
 	// Why holds the reason that the previous node cannot announce the Service now. It is empty if that node can announce the Service.
 	Why string `json:"why,omitempty"`
+}
+
+// Subject names what has moved: the Service, or some of its addresses.
+func (m Move) Subject() string {
+	if len(m.Addresses) == 0 {
+		return m.Service
+	}
+	return m.Service + " (" + lb.JoinAddresses(m.Addresses) + ")"
 }
 
 // DescribeOutage returns the length of an outage, or ifNil if the outage is nil.
@@ -88,11 +99,11 @@ func movesIn(events []corev1.Event) []Move {
 		facts := factsOf(e)
 		for _, at := range timesOf(e) {
 			switch {
-			case facts.Announcement != nil && facts.Announcement.Protocol == event.Layer2:
+			case facts.Announcement != nil && facts.Announcement.Protocol == event.Layer2 && !facts.Announcement.Several:
 				announced[object] = append(announced[object], Move{Time: at, Service: service, To: facts.Announcement.Node})
 			case facts.Takeover != nil:
 				t := facts.Takeover
-				move := Move{Time: at, Service: service, From: t.From, To: t.To, Reason: string(t.Reason), Outage: t.Outage}
+				move := Move{Time: at, Service: service, Addresses: t.Addresses, From: t.From, To: t.To, Reason: string(t.Reason), Outage: t.Outage}
 				recorded[object] = addRecorded(recorded[object], move)
 			}
 		}
@@ -128,6 +139,7 @@ func addRecorded(moves []Move, m Move) []Move {
 	if i < 0 {
 		return append(moves, m)
 	}
+	moves[i].Addresses = slices.Concat(moves[i].Addresses, m.Addresses)
 	if known := moves[i].Outage; known == nil || m.Outage != nil && m.Outage.Duration > known.Duration {
 		moves[i].Outage = m.Outage
 	}

@@ -40,6 +40,7 @@ type owner struct {
 func settle(a *ipam.Allocator, c Cluster) settled {
 	out := settled{Diagnosis: New(c)}
 	out.Services, out.refusals = out.assign(a, c.Services)
+	out.findHomes()
 	services := out.withEndpoints()
 	out.found = out.foundSessions()
 	if len(out.found) > 0 {
@@ -49,6 +50,30 @@ func settle(a *ipam.Allocator, c Cluster) settled {
 	out.owners = electOwners(out.view, services)
 	out.routes, out.advertised = computeRoutes(out.view, services)
 	return out
+}
+
+// findHomes gives the Services the homes that the controller would record.
+func (s settled) findHomes() {
+	services := s.withEndpoints()
+	index := plan.NewAddressIndex()
+	position := map[lb.ServiceKey]int{}
+	for i, svc := range s.Services {
+		index.Set(svc.Key, svc.Addresses)
+		position[svc.Key] = i
+	}
+	isAway := func(node lb.NodeName) bool { return !s.Ready[node] || s.nodes.Dead[node] || !s.planner.HasNode(node) }
+	for i, svc := range s.Services {
+		if !plan.NeedsHomes(svc.Service) {
+			continue
+		}
+		keys := index.Group(svc.Key)
+		group := make([]plan.ServiceEndpoints, len(keys))
+		for j, key := range keys {
+			group[j] = services[position[key]]
+		}
+		services[i].Service.Homes = s.planner.Homes(group, slices.Index(keys, svc.Key), isAway)
+		s.Services[i].Homes = services[i].Service.Homes
+	}
 }
 
 // announces reports whether a node announces an address of a Service.
@@ -114,6 +139,7 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 	for i, s := range out {
 		out[i].Addresses = had[s.Key].Addresses
 		out[i].Pool, out[i].OtherPools = had[s.Key].Pool, had[s.Key].OtherPools
+		out[i].Homes = had[s.Key].Homes
 		out[i].OnNodes = had[s.Key].OnNodes
 		out[i].NodeAddresses = had[s.Key].NodeAddresses
 		delete(had, s.Key)

@@ -2,6 +2,7 @@ package fitness
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/herald-lb/herald/internal/lb"
@@ -14,6 +15,8 @@ type Changes struct {
 	all Time
 	// local has the same for each node, for Services whose traffic stays on the node.
 	local map[lb.NodeName]Time
+	// added has the time at which the Service got each address. The old rules still serve its other addresses.
+	added map[netip.Addr]Time
 }
 
 // Rules is what a proxy builds the rules of a Service from.
@@ -28,6 +31,7 @@ func (c Changes) After(before, after Rules, now Time) Changes {
 	if needsNewRules(before.Service, after.Service) {
 		return Changes{all: now}
 	}
+	c.added = withAdded(c.added, before.Service.Addresses, after.Service.Addresses, now)
 	broken := brokenNodes(before.Endpoints, after.Endpoints, after.Service.LocalTraffic)
 	if len(broken) == 0 {
 		return c
@@ -41,21 +45,38 @@ func (c Changes) After(before, after Rules, now Time) Changes {
 		local[node] = now
 	}
 	maps.DeleteFunc(local, func(node lb.NodeName, _ Time) bool { return !hasEndpoint(after.Endpoints, node) })
-	return Changes{all: c.all, local: local}
+	c.local = local
+	return c
 }
 
-// outdate reports whether a node that has learned of no change after a time has rules that fail clients.
-func (c Changes) outdate(node lb.NodeName, knownUntil Time) bool {
-	last := max(c.all, c.local[node])
+// withAdded returns the times at which a Service got its present addresses.
+func withAdded(added map[netip.Addr]Time, before, after []netip.Addr, now Time) map[netip.Addr]Time {
+	if containsAll(before, after) {
+		return added
+	}
+	out := make(map[netip.Addr]Time, len(after))
+	for _, a := range after {
+		out[a] = now
+		if slices.Contains(before, a) {
+			out[a] = added[a]
+		}
+	}
+	return out
+}
+
+// outdates reports whether a node that has learned of no change after a time has rules that fail clients.
+func (d Demand) outdates(node lb.NodeName, knownUntil Time) bool {
+	last := max(d.Changes.all, d.Changes.local[node], d.Changes.added[d.Address])
 	return last > 0 && last > knownUntil
 }
 
-// needsNewRules reports whether clients can now use a port or an address that the old rules lack, or if the old rules route in another way.
+// needsNewRules reports whether the old rules have no address or lack a port that clients can now use, or if they route in another way.
 func needsNewRules(before, after lb.Service) bool {
 	if before.UID != after.UID || before.LocalTraffic != after.LocalTraffic {
 		return true
 	}
-	return !containsAll(before.Ports, after.Ports) || !containsAll(before.Addresses, after.Addresses)
+	getsFirstAddress := len(before.Addresses) == 0 && len(after.Addresses) > 0
+	return getsFirstAddress || !containsAll(before.Ports, after.Ports)
 }
 
 func containsAll[T comparable](all, some []T) bool {

@@ -2,6 +2,7 @@ package fitness
 
 import (
 	"math"
+	"net/netip"
 	"slices"
 
 	"github.com/herald-lb/herald/internal/lb"
@@ -67,6 +68,8 @@ func OutdatedRules() Verdict { return Verdict{Grade: Unfit, Reason: lb.APIServer
 // Demand is what one address of a Service needs from a node.
 type Demand struct {
 	Service lb.Service
+	// Address is invalid for the addresses of nodes.
+	Address netip.Addr
 	// Endpoints has those in the IP family of the address.
 	Endpoints []lb.Endpoint
 	Changes   Changes
@@ -157,7 +160,7 @@ func (c Comparison) byAPI(name lb.NodeName, n Node) Verdict {
 
 // gradeOfRules returns the grade of a node whose rules may be stale.
 func (c Comparison) gradeOfRules(name lb.NodeName, knownUntil Time) Grade {
-	if c.demand.Changes.outdate(name, knownUntil) {
+	if c.demand.outdates(name, knownUntil) {
 		return Unfit
 	}
 	return Doubtful

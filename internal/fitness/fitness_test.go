@@ -185,3 +185,19 @@ func TestASilentCheckIsAFindingOnlyIfItWorksElsewhere(t *testing.T) {
 		t.Errorf("beside a node that works, the findings are %v", got)
 	}
 }
+
+func TestANewAddressOutdatesOnlyItsOwnRules(t *testing.T) {
+	first, second := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
+	before := fitness.Rules{Service: lb.Service{Addresses: []netip.Addr{first}}, Endpoints: pods("bc")}
+	after := fitness.Rules{Service: lb.Service{Addresses: []netip.Addr{first, second}}, Endpoints: pods("bc")}
+	var record fitness.Record
+	record.Observe(healthy, false, time.Second)
+	nodes := fitness.Nodes{"a": record.Observe(fitness.Signs{Proxy: fitness.Failed}, false, 20*time.Second), "b": {Signs: healthy}}
+	changes := fitness.Changes{}.After(before, after, 30*time.Second)
+	for address, want := range map[netip.Addr]fitness.Grade{first: fitness.Doubtful, second: fitness.Unfit} {
+		d := fitness.Demand{Service: after.Service, Address: address, Endpoints: after.Endpoints, Changes: changes}
+		if got := fitness.Compare(nodes, abc, d).Of("a").Grade; got != want {
+			t.Errorf("for %s, the node without kube-proxy is %s, want %s", address, got, want)
+		}
+	}
+}

@@ -21,9 +21,9 @@ func (nodes Nodes) Harm(name lb.NodeName, d Demand, dead map[lb.NodeName]bool) H
 	switch {
 	case harm.Reason != "":
 		return harm
-	case n.Proxy == Failed && d.Changes.outdate(name, n.ProxyKnownUntil):
+	case n.Proxy == Failed && d.outdates(name, n.ProxyKnownUntil):
 		return Harm{Finding: Finding{lb.ProxyFailed, proxyText(Failed) + ", and the Service has changed since"}, Node: name}
-	case n.API == Failed && d.Changes.outdate(name, n.APIKnownUntil):
+	case n.API == Failed && d.outdates(name, n.APIKnownUntil):
 		return Harm{Finding: Finding{lb.APIServerLost, "it has lost the API server, and the Service has changed since"}, Node: name}
 	}
 	return Harm{}

@@ -22,14 +22,19 @@ import (
 // Announcer is a node that reports that it announces a Service.
 type Announcer struct {
 	Node lb.NodeName
+	// Address is valid if the report is about only one address of the Service.
+	Address netip.Addr
 	// Peers lists the BGP peers to which the node advertises the Service, sorted. It is empty for layer 2.
 	Peers []lb.PeerName
 	// Unannounced lists the addresses that the node reports as not announced.
 	Unannounced []lb.SkippedAddress
 }
 
-// Skips reports whether the node reports an address as not announced.
+// Skips reports whether the report leaves out an address, or lists it as not announced.
 func (a Announcer) Skips(address netip.Addr) bool {
+	if a.Address.IsValid() && address.IsValid() {
+		return address != a.Address
+	}
 	return slices.ContainsFunc(a.Unannounced, func(s lb.SkippedAddress) bool { return s.Address == address })
 }
 
@@ -48,7 +53,7 @@ func NewAnnouncers(l log.Logger, c client.WithWatch, namespace string) *Announce
 	return &Announcers{logger: l, client: c, namespace: namespace}
 }
 
-// Of returns the nodes that announce the Service: layer 2 nodes first, then BGP nodes, each group sorted by name. It returns false until
+// Of returns the nodes that announce the Service: layer 2 nodes first, then BGP nodes, each group sorted by address and name. It returns false until
 // Start has read all status objects.
 func (a *Announcers) Of(key lb.ServiceKey) ([]Announcer, bool) {
 	claims := a.claims.Load()
@@ -63,7 +68,7 @@ func (a *Announcers) Of(key lb.ServiceKey) ([]Announcer, bool) {
 		}
 	}
 	slices.SortFunc(out, func(x, y Announcer) int {
-		return cmp.Or(cmp.Compare(min(1, len(x.Peers)), min(1, len(y.Peers))), cmp.Compare(x.Node, y.Node))
+		return cmp.Or(cmp.Compare(min(1, len(x.Peers)), min(1, len(y.Peers))), x.Address.Compare(y.Address), cmp.Compare(x.Node, y.Node))
 	})
 	return out, true
 }
@@ -140,6 +145,7 @@ func newClaim(o any) (any, error) {
 	switch o := o.(type) {
 	case *v1beta1.ServiceL2Status:
 		by := Announcer{Node: intern(lb.NodeName(o.Status.Node)), Unannounced: skippedOf(o.Status.Unannounced)}
+		by.Address, _ = lb.ParseAddress(o.Status.Address)
 		return &claim{o.Name, serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName), by}, nil
 	case *v1beta1.ServiceBGPStatus:
 		c := &claim{object: o.Name, service: serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName)}
@@ -169,15 +175,19 @@ func serviceKey(namespace, name string) lb.ServiceKey {
 
 // DescribeAnnouncers returns a text such as "layer 2: node-a; BGP: node-a, node-b to tor".
 func DescribeAnnouncers(by []Announcer) string {
-	var layer2, bgp []lb.NodeName
+	var layer2 []string
+	var bgp []lb.NodeName
 	var peers []lb.PeerName
 	for _, a := range by {
-		if len(a.Peers) == 0 {
-			layer2 = append(layer2, a.Node)
-			continue
+		switch {
+		case a.Address.IsValid():
+			layer2 = append(layer2, string(a.Node)+" for "+a.Address.String())
+		case len(a.Peers) == 0:
+			layer2 = append(layer2, string(a.Node))
+		default:
+			bgp = append(bgp, a.Node)
+			peers = append(peers, a.Peers...)
 		}
-		bgp = append(bgp, a.Node)
-		peers = append(peers, a.Peers...)
 	}
 	var protocols []string
 	if len(layer2) > 0 {

@@ -42,7 +42,9 @@ func SetConditions(o client.Object, want ...Condition) {
 // RemoveConditions removes Herald's conditions from a Service, and reports whether it had any.
 func RemoveConditions(svc *corev1.Service) bool {
 	before := len(svc.Status.Conditions)
-	SetConditions(svc, Condition{Type: AddressAssigned}, Condition{Type: Announced}, Condition{Type: AddressConflict}, Condition{Type: NodeAddresses})
+	for _, kind := range []string{AddressAssigned, Announced, AddressConflict, NodeAddresses, HomeNodes} {
+		SetConditions(svc, Condition{Type: kind})
+	}
 	return len(svc.Status.Conditions) < before
 }
 

@@ -70,6 +70,7 @@ func Service(svc *corev1.Service) lb.Service {
 		Remembered:      lastAddresses(svc),
 		Addresses:       Held(svc),
 		Pool:            lb.PoolName(svc.Annotations[annotationAllocatedFrom]),
+		Homes:           homes(svc),
 		FamilyPolicy:    lb.SingleStack,
 		StatusReplaced:  AssignmentLost(svc),
 	}

@@ -21,6 +21,8 @@ const (
 	AddressConflict = prefix + "AddressConflict"
 	// NodeAddresses: the Service has its ports on the addresses of nodes. The message is the name of the pool. The condition exists only in this case.
 	NodeAddresses = prefix + "NodeAddresses"
+	// HomeNodes: the layer 2 addresses of the Service are spread over nodes. The message is the record of [lb.Homes]. The condition exists only in this case.
+	HomeNodes = prefix + "HomeNodes"
 )
 
 // SetAddresses sets the addresses in the status of a Service, and the name of their pool in an annotation.

@@ -1,6 +1,8 @@
 package kube
 
 import (
+	"net/netip"
+
 	"github.com/go-kit/log"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
@@ -12,7 +14,7 @@ import (
 
 // ServiceL2Statuses writes a ServiceL2Status for each Service that this node announces over layer 2. The object's name depends only on
 // the Service, so that a new owner replaces the previous owner's object. If the two addresses of a Service have different owners,
-// there are two objects.
+// there are two objects. A Service with several addresses of one family has an object for each address.
 type ServiceL2Statuses struct {
 	*statusObjects[v1beta1.ServiceL2StatusStatus]
 }
@@ -41,6 +43,18 @@ func (s *ServiceL2Statuses) AnnouncedSecond(key lb.ServiceKey, links []string, s
 	s.delete(l2StatusName(key))
 }
 
+// AnnouncedAddress is like [ServiceL2Statuses.Announced], but for one of several addresses of a family.
+func (s *ServiceL2Statuses) AnnouncedAddress(key lb.ServiceKey, an lb.Announcement, skipped ...lb.SkippedAddress) {
+	want := s.status(key, an.Links, skipped)
+	want.Address = an.Address.String()
+	s.set(addressStatusName(key, an.Address), serviceLabels(key), want)
+}
+
+// WithdrawnAddress undoes AnnouncedAddress. It does not block.
+func (s *ServiceL2Statuses) WithdrawnAddress(key lb.ServiceKey, a netip.Addr) {
+	s.delete(addressStatusName(key, a))
+}
+
 func (s *ServiceL2Statuses) status(key lb.ServiceKey, links []string, skipped []lb.SkippedAddress) v1beta1.ServiceL2StatusStatus {
 	out := v1beta1.ServiceL2StatusStatus{
 		Node: string(s.node), ServiceName: key.Name, ServiceNamespace: key.Namespace, Unannounced: unannounced(skipped),
@@ -51,13 +65,17 @@ func (s *ServiceL2Statuses) status(key lb.ServiceKey, links []string, skipped []
 	return out
 }
 
-// Withdrawn reports that this node no longer announces the Service. It does not block.
+// Withdrawn undoes Announced and AnnouncedSecond. It does not block.
 func (s *ServiceL2Statuses) Withdrawn(key lb.ServiceKey) {
 	s.delete(l2StatusName(key))
 	s.delete(secondL2StatusName(key))
 }
 
 func l2StatusName(key lb.ServiceKey) string { return nameOf("l2-", key.String()) }
+
+func addressStatusName(key lb.ServiceKey, a netip.Addr) string {
+	return nameOf("l2-", key.String()+" "+a.String())
+}
 
 // secondL2StatusName is the object name for a node that owns the second address of a Service, but not the first.
 func secondL2StatusName(key lb.ServiceKey) string { return nameOf("l2-", key.String()+" 2") }

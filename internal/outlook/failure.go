@@ -99,5 +99,5 @@ func demandOf(svc plan.ServiceEndpoints, a netip.Addr) fitness.Demand {
 	if hasReady && !svc.Service.LocalTraffic {
 		endpoints = slices.DeleteFunc(endpoints, func(e lb.Endpoint) bool { return e.Terminating })
 	}
-	return fitness.Demand{Service: svc.Service, Endpoints: endpoints, Changes: svc.Changes}
+	return fitness.Demand{Service: svc.Service, Address: a, Endpoints: endpoints, Changes: svc.Changes}
 }

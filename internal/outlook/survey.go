@@ -41,6 +41,8 @@ type Survey struct {
 	// unforwarded has the messages about the networks whose packets a node does not forward.
 	unforwarded map[lb.NodeName][]unforwarded
 	troubled    bool
+	// hasReleasedSpeaker means that some speaker is as old as commit 3a6cdd68.
+	hasReleasedSpeaker bool
 }
 
 type unforwarded struct {
@@ -82,7 +84,6 @@ func (o *Observer) Observe(in Input, now fitness.Time) Survey {
 	s := Survey{Known: fitness.Nodes{}, Dead: in.Dead, WithoutAPI: in.withoutAPI(), unforwarded: map[lb.NodeName][]unforwarded{}}
 	records := map[lb.NodeName]fitness.Record{}
 	faults := map[lb.NodeName]lastFaults{}
-	hasReleasedSpeaker := false
 	for _, node := range in.Nodes {
 		name := node.Name
 		r := in.Reports[name]
@@ -104,7 +105,7 @@ func (o *Observer) Observe(in Input, now fitness.Time) Survey {
 			n.APIKnownUntil -= hearsayLag
 		}
 		s.Known[name] = n
-		hasReleasedSpeaker = hasReleasedSpeaker || r.Links != nil && !r.Typed
+		s.hasReleasedSpeaker = s.hasReleasedSpeaker || r.Links != nil && !r.Typed
 		for _, u := range r.Unforwarded {
 			s.unforwarded[name] = append(s.unforwarded[name], unforwardedOf(r, u))
 		}
@@ -112,7 +113,7 @@ func (o *Observer) Observe(in Input, now fitness.Time) Survey {
 	o.records = records
 	o.faults = faults
 	s.Graded = s.Known
-	if hasReleasedSpeaker {
+	if s.hasReleasedSpeaker {
 		s.Graded = fitness.Nodes{}
 		for name, n := range s.Known {
 			s.Graded[name] = n.AsReleased()
@@ -200,6 +201,7 @@ func (s Survey) IsCalm() bool { return !s.troubled && len(s.unforwarded) == 0 }
 // AddTo returns a view that ranks the nodes as the speakers do. They go by gossip, so a node that is not Ready may still take part.
 func (s Survey) AddTo(v plan.View) plan.View {
 	v.Fitness = s.Graded
+	v.OneOwner = s.hasReleasedSpeaker
 	if v.Speakers == nil {
 		return v
 	}

@@ -151,6 +151,9 @@ func (p *bgpPlanner) served(svc lb.Service, endpoints []lb.Endpoint, treat func(
 			kind += " " + lb.FamilyOf(a)
 		}
 		withheld := treat(a).withheld
+		if conflict := p.conflictAt(svc, a); conflict != "" {
+			withheld = Unannounced{lb.ConflictingAdvertisements, conflict}
+		}
 		switch {
 		case svc.LocalTraffic && !contains(ServingNodes(family), p.view.Node):
 			skipped = append(skipped, lb.SkippedAddress{Address: a, Reason: lb.NoLocalEndpoints, Message: "externalTrafficPolicy is Local, and this node has no " + kind + " endpoint"})
@@ -169,17 +172,28 @@ func notAdvertised(reason lb.Reason, message string) lb.BGPVerdict {
 	return lb.BGPVerdict{Reason: reason, Message: message}
 }
 
-// conflict describes two advertisements that send the same route to the same peer with different attributes, such as localPref.
+// conflict describes a conflict that keeps this node from advertising any address of a Service, or returns "". Several addresses of one family
+// count separately.
+func (p *bgpPlanner) conflict(svc lb.Service) (first string) {
+	for _, addr := range svc.Addresses {
+		conflict := p.conflictAt(svc, addr)
+		if conflict == "" && svc.HasSeveral() && len(p.matching(svc, addr)) > 0 {
+			return ""
+		}
+		first = cmp.Or(first, conflict)
+	}
+	return first
+}
+
+// conflictAt describes two advertisements that send the same route to the same peer with different attributes, such as localPref.
 // Package config rejects advertisements that always conflict. This check finds the conflicts that arise only if two advertisements
 // select the same Service.
-func (p *bgpPlanner) conflict(svc lb.Service) string {
-	for _, addr := range svc.Addresses {
-		ads := p.matching(svc, addr)
-		for i, a := range ads {
-			for _, b := range ads[i+1:] {
-				if field, _, _ := a.Attributes.Conflict(b.Attributes); field != "" && sharePeer(a, b) && a.Prefix(addr) == b.Prefix(addr) {
-					return fmt.Sprintf("BGPAdvertisements %s and %s give %s different %s values", a.Name, b.Name, a.Prefix(addr), field)
-				}
+func (p *bgpPlanner) conflictAt(svc lb.Service, addr netip.Addr) string {
+	ads := p.matching(svc, addr)
+	for i, a := range ads {
+		for _, b := range ads[i+1:] {
+			if field, _, _ := a.Attributes.Conflict(b.Attributes); field != "" && sharePeer(a, b) && a.Prefix(addr) == b.Prefix(addr) {
+				return fmt.Sprintf("BGPAdvertisements %s and %s give %s different %s values", a.Name, b.Name, a.Prefix(addr), field)
 			}
 		}
 	}

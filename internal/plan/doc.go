@@ -14,6 +14,7 @@
 //  3. election.go ranks the remaining nodes, and the first one is the owner. The first criterion is the grade that package fitness gives
 //     them (fitness.go, legacy.go). The last one is a hash of the node's name and the election key.
 //     The key is the first address of the Service. If Services share an address, the oldest one supplies the key.
+//  4. spread.go puts several addresses of one family on different nodes. It follows the homes that the controller gets from [Planner.Homes].
 //
 // Package l2/ownership decides when clients move to the owner.
 //

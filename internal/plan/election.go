@@ -20,6 +20,8 @@ import (
 //  5. with trafficDistribution PreferSameNode, a node with a ready endpoint before other nodes
 //  6. the weights of preferredNodeSelectors
 //  7. a hash of the node's name and the election key
+//
+// If a Service has several addresses of one family, spread.go decides between 5 and 6.
 
 // candidate is a node that can announce an address.
 type candidate struct {
@@ -28,9 +30,12 @@ type candidate struct {
 	score int64
 }
 
+// weightBits is the number of bits in a score that the weights of preferences can fill.
+const weightBits = 19
+
 // Each penalty outweighs all preferences. The node stays a candidate, because a penalty must not cause an outage.
 const (
-	noEndpointPenalty  = 1 << 19
+	noEndpointPenalty  = 1 << weightBits
 	cordonPenalty      = 2 * noEndpointPenalty
 	terminatingPenalty = 2 * cordonPenalty
 	// The penalties for a grade also outweigh the sum of the lesser ones of all Services that share an address.
@@ -140,32 +145,47 @@ type ballot struct {
 	owner lb.NodeName
 }
 
-// elect returns the owner of an address. The candidates are the nodes that can serve the most Services with that address:
-// if traffic must stay local, there may be no node that can serve all of them. The ballot reuses the result of the last
-// election if the key and the candidates are the same, which is usual for the second address of a Service.
-func (b *ballot) elect(a netip.Addr, group []eligibility) owner {
-	var sharing []candidates
-	var first lb.Service
+// elect returns the owners of all addresses of a group. The oldest Service with an address decides how it is elected.
+func (p *layer2Planner) elect(group []eligibility) map[netip.Addr]owner {
+	if len(group) > 1 {
+		group = slices.Clone(group)
+		slices.SortStableFunc(group, func(a, b eligibility) int { return lb.CompareAge(&a.Service, &b.Service) })
+	}
+	owners, last := map[netip.Addr]owner{}, ballot{}
 	for _, s := range group {
-		i := slices.Index(s.Service.Addresses, a)
-		if i < 0 {
+		if p.view.spreads(s.Service) {
+			spread(s.Service, group, owners)
 			continue
 		}
-		if len(first.Addresses) == 0 || lb.CompareAge(&s.Service, &first) < 0 {
-			first = s.Service
+		for _, a := range s.Service.Addresses {
+			if _, elected := owners[a]; !elected {
+				owners[a] = last.elect(s.Service.Addresses[0], candidatesAt(a, group))
+			}
 		}
-		if s.refusal.Reason == "" && len(s.candidates[i].nodes) > 0 {
+	}
+	return owners
+}
+
+// elect returns the first-ranked candidate. The ballot reuses the result of the last election if the key and the candidates are the same,
+// which is usual for the second address of a Service.
+func (b *ballot) elect(key netip.Addr, among candidates) owner {
+	if key != b.key || !slices.Equal(among.nodes, b.nodes) {
+		*b = ballot{key, among.nodes, firstRanked(key, among.nodes)}
+	}
+	return owner{b.owner, among.reach}
+}
+
+// candidatesAt returns the nodes that can serve the most Services with an address: if traffic must stay local, there may be no node that can
+// serve all of them. The caller must not change the result.
+func candidatesAt(a netip.Addr, group []eligibility) candidates {
+	var sharing []candidates
+	for _, s := range group {
+		i := slices.Index(s.Service.Addresses, a)
+		if i >= 0 && s.refusal.Reason == "" && len(s.candidates[i].nodes) > 0 {
 			sharing = append(sharing, s.candidates[i])
 		}
 	}
-	if len(sharing) == 0 {
-		return owner{}
-	}
-	common := commonCandidates(sharing)
-	if key := first.Addresses[0]; key != b.key || !slices.Equal(common.nodes, b.nodes) {
-		*b = ballot{key, common.nodes, firstRanked(key, common.nodes)}
-	}
-	return owner{b.owner, common.reach}
+	return commonCandidates(sharing)
 }
 
 // commonCandidates returns the nodes that are candidates for the most Services, with the sum of their scores.

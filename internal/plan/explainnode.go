@@ -20,7 +20,7 @@ func (p *Planner) ExplainNode(node lb.NodeName, s ServiceEndpoints) Unannounced 
 	switch {
 	case !selectsNode(ads, node):
 		return Unannounced{lb.NoMatchingAdvertisement, "no L2Advertisement selects the pool, the Service and this node"}
-	case sharesAmbiguously(s.Service, ads):
+	case p.refusesSharing(s.Service, ads):
 		return Unannounced{lb.SharedIPWithServiceSelector, sharedWithSelector}
 	case !contains(p.eligible, node):
 		reason := p.blockerOf(node)

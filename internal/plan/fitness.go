@@ -175,5 +175,5 @@ func (p *Planner) Outdates(node lb.NodeName, s ServiceEndpoints, a netip.Addr) b
 }
 
 func (s ServiceEndpoints) demand(a netip.Addr) fitness.Demand {
-	return fitness.Demand{Service: s.Service, Endpoints: endpointsFor(a, s.Endpoints), Changes: s.Changes}
+	return fitness.Demand{Service: s.Service, Address: a, Endpoints: endpointsFor(a, s.Endpoints), Changes: s.Changes}
 }

@@ -57,20 +57,11 @@ func newLayer2Planner(v *View) layer2Planner {
 // Services that share addresses with each other: see [AddressIndex.Group]. The verdicts are in the same order as the group.
 //
 // Each address has one owner. To elect the owner, Layer2 finds the oldest Service with that address. The first address of that Service is the election key.
-// So one node normally announces all addresses of a Service, and a newer Service that joins the group does not change the key.
+// So one node normally announces both addresses of a dual-stack Service, and a newer Service that joins the group does not change the key.
+// Several addresses of one family go to different nodes: see spread.go.
 func (p *layer2Planner) Layer2(group []ServiceEndpoints) []lb.Layer2Verdict {
-	services := make([]eligibility, len(group))
-	for i, s := range group {
-		services[i] = p.eligibility(s)
-	}
-	owners, last := map[netip.Addr]owner{}, ballot{}
-	for _, s := range group {
-		for _, a := range s.Service.Addresses {
-			if _, elected := owners[a]; !elected {
-				owners[a] = last.elect(a, services)
-			}
-		}
-	}
+	services := p.eligibilities(group)
+	owners := p.elect(services)
 	verdicts := make([]lb.Layer2Verdict, len(group))
 	for i := range group {
 		verdicts[i] = p.layer2Verdict(services[i], owners)
@@ -95,6 +86,14 @@ type owner struct {
 	reach reach
 }
 
+func (p *layer2Planner) eligibilities(group []ServiceEndpoints) []eligibility {
+	out := make([]eligibility, len(group))
+	for i, s := range group {
+		out[i] = p.eligibility(s)
+	}
+	return out
+}
+
 func (p *layer2Planner) eligibility(s ServiceEndpoints) eligibility {
 	refuse := func(reason lb.Reason, message string) eligibility {
 		return eligibility{ServiceEndpoints: s, refusal: silent(reason, message)}
@@ -109,14 +108,28 @@ func (p *layer2Planner) eligibility(s ServiceEndpoints) eligibility {
 		return refuse(lb.NoPool, fmt.Sprintf("%s is in no pool", s.Service.Addresses[0]))
 	}
 	ads := p.selecting(s.Service, s.Service.Addresses...)
-	if sharesAmbiguously(s.Service, ads) {
+	if p.refusesSharing(s.Service, ads) {
 		return refuse(lb.SharedIPWithServiceSelector, sharedWithSelector)
 	}
-	e := eligibility{ServiceEndpoints: s, ads: ads}
-	for _, a := range s.Service.Addresses {
-		e.candidates = append(e.candidates, p.candidates(s, p.selecting(s.Service, a), a))
+	e := eligibility{ServiceEndpoints: s, ads: ads, candidates: make([]candidates, len(s.Service.Addresses))}
+	for i, a := range s.Service.Addresses {
+		if own := p.selecting(s.Service, a); !sharesAmbiguously(s.Service, own) {
+			e.candidates[i] = p.candidates(s, own, a)
+		}
 	}
 	return e
+}
+
+// refusesSharing reports whether no address of a Service can be announced because of [sharesAmbiguously]. Addresses that are spread count separately.
+func (p *layer2Planner) refusesSharing(svc lb.Service, ads []l2Advertisement) bool {
+	if !sharesAmbiguously(svc, ads) {
+		return false
+	}
+	isClear := func(a netip.Addr) bool {
+		own := p.selecting(svc, a)
+		return len(own) > 0 && !sharesAmbiguously(svc, own)
+	}
+	return !p.view.spreads(svc) || !slices.ContainsFunc(svc.Addresses, isClear)
 }
 
 const sharedWithSelector = "a Service with the annotation allow-shared-ip cannot be announced by an L2Advertisement with serviceSelectors"
@@ -180,7 +193,11 @@ func (p *layer2Planner) announce(v *lb.Layer2Verdict, svc lb.Service, a netip.Ad
 // skip explains why no node announces the Service's address with index i.
 func (p *layer2Planner) skip(s eligibility, i int) lb.SkippedAddress {
 	a := s.Service.Addresses[i]
-	if len(p.selecting(s.Service, a)) == 0 {
+	ads := p.selecting(s.Service, a)
+	if sharesAmbiguously(s.Service, ads) {
+		return lb.SkippedAddress{Address: a, Reason: lb.SharedIPWithServiceSelector, Message: sharedWithSelector}
+	}
+	if len(ads) == 0 {
 		return lb.SkippedAddress{Address: a, Reason: lb.NoMatchingAdvertisement, Message: fmt.Sprintf("no L2Advertisement selects the Service and pool %q", p.view.PoolOf(s.Service, a))}
 	}
 	out := lb.SkippedAddress{Address: a, Reason: lb.AnnounceFailed, Message: "no node that can announce the Service has a usable interface for " + lb.FamilyOf(a)}

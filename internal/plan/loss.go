@@ -86,10 +86,14 @@ func (p *Planner) node(name lb.NodeName) (n lb.Node, exists bool) {
 
 // DrainTime returns how long a working node serves the clients of an address that has moved to another node. The result
 // is the shortest drain time of all L2Advertisements for the Services at the address.
-func (p *Planner) DrainTime(services ...ServiceEndpoints) time.Duration {
+func (p *Planner) DrainTime(a netip.Addr, services ...ServiceEndpoints) time.Duration {
 	var times []time.Duration
 	for _, s := range services {
-		for _, ad := range p.selecting(s.Service, s.Service.Addresses...) {
+		together := s.Service.Addresses
+		if p.view.spreads(s.Service) {
+			together = []netip.Addr{a}
+		}
+		for _, ad := range p.selecting(s.Service, together...) {
 			if ad.DrainTime == nil {
 				times = append(times, p.view.DrainTime)
 			} else {

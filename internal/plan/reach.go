@@ -162,7 +162,8 @@ func (p *Planner) ElectsLike(earlier *Planner) bool {
 	if p.graded != nil || earlier.graded != nil { // grades are relative, so each node counts
 		return false
 	}
-	return len(p.metalLB)+len(earlier.metalLB) == 0 && p.view.OldRanking == earlier.view.OldRanking && len(p.prefixes) == len(earlier.prefixes)
+	sameRules := p.view.OldRanking == earlier.view.OldRanking && p.view.OneOwner == earlier.view.OneOwner
+	return len(p.metalLB)+len(earlier.metalLB) == 0 && sameRules && len(p.prefixes) == len(earlier.prefixes)
 }
 
 // UsesPlainLink reports whether this node may have to announce on a link that has no address.

@@ -23,8 +23,7 @@ func (p *Planner) ExplainUnannounceable(svc lb.Service) Unannounced {
 	if !p.view.inPool(svc) {
 		return noPool
 	}
-	pool := p.explainedPool(svc)
-	layer2, bgp := p.overLayer2(svc, pool), p.overBGP(svc, pool)
+	layer2, bgp := p.overLayer2(svc), p.overBGP(svc)
 	if layer2.Reason == "" || bgp.Reason == "" {
 		return Unannounced{}
 	}
@@ -36,26 +35,28 @@ func (p *Planner) ExplainUnannounced(svc lb.Service, endpoints []lb.Endpoint) Un
 	if !p.view.inPool(svc) {
 		return noPool
 	}
-	pool := p.explainedPool(svc)
 	var reached []lb.Endpoint
 	for _, e := range endpoints {
 		if slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return a.Is6() == e.IPv6 }) {
 			reached = append(reached, e)
 		}
 	}
-	return combine(p.overLayer2(svc, pool).withEndpoints(svc, reached), p.overBGP(svc, pool).withEndpoints(svc, reached))
+	return combine(p.overLayer2(svc).withEndpoints(svc, reached), p.overBGP(svc).withEndpoints(svc, reached))
 }
 
-// explainedPool returns the pool to name in messages: the Service's first pool that has an advertisement, or else the pool of its first address.
-func (p *Planner) explainedPool(svc lb.Service) lb.PoolName {
-	for _, a := range svc.Addresses {
-		pool := p.view.PoolOf(svc, a)
-		overBGP := func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) }
-		if len(p.layer2Planner.byPool[pool]) > 0 || slices.ContainsFunc(p.view.Config.BGPAdvertisements, overBGP) {
-			return pool
-		}
-	}
-	return p.view.PoolOf(svc, svc.Addresses[0])
+// explained returns the address and the pool to name in messages about a protocol: the first ones that it advertises, or else the first ones.
+func (p *Planner) explained(svc lb.Service, advertises func(lb.PoolName) bool) (netip.Addr, lb.PoolName) {
+	i := slices.IndexFunc(svc.Addresses, func(a netip.Addr) bool { return advertises(p.view.PoolOf(svc, a)) })
+	a := svc.Addresses[max(0, i)]
+	return a, p.view.PoolOf(svc, a)
+}
+
+func (p *Planner) hasL2Advertisement(pool lb.PoolName) bool {
+	return len(p.layer2Planner.byPool[pool]) > 0
+}
+
+func (p *Planner) hasBGPAdvertisement(pool lb.PoolName) bool {
+	return slices.ContainsFunc(p.view.Config.BGPAdvertisements, func(ad lb.BGPAdvertisement) bool { return slices.Contains(ad.Pools, pool) })
 }
 
 // noPool does not name the address: another load balancer may keep changing the address, and each new message would cause a status update.
@@ -109,15 +110,16 @@ func (e explanation) withEndpoints(svc lb.Service, endpoints []lb.Endpoint) expl
 	return because(lb.AnnounceFailed, "%s", e.failure(nodes, endpoints))
 }
 
-func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
-	if len(p.layer2Planner.byPool[pool]) == 0 {
+func (p *Planner) overLayer2(svc lb.Service) explanation {
+	a, pool := p.explained(svc, p.hasL2Advertisement)
+	if !p.hasL2Advertisement(pool) {
 		return notConfigured(pool)
 	}
 	ads := p.selecting(svc, svc.Addresses...)
 	if len(ads) == 0 {
 		return because(lb.NoMatchingAdvertisement, "no L2Advertisement for pool %q selects the Service by its labels", pool)
 	}
-	if sharesAmbiguously(svc, ads) {
+	if p.refusesSharing(svc, ads) {
 		return because(lb.SharedIPWithServiceSelector, sharedWithSelector)
 	}
 	nodes, problem := p.ableNodes(nodesOf(ads, func(ad l2Advertisement) []lb.NodeName { return ad.Nodes }))
@@ -125,7 +127,7 @@ func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
 		return problem
 	}
 	if !p.anyLink(svc, ads, nodes) {
-		if why := p.whyUnreachable(ads, nodes[0], svc.Addresses[0]); why != "" {
+		if why := p.whyUnreachable(ads, nodes[0], a); why != "" {
 			return because(lb.AnnounceFailed, "%s", why)
 		}
 		message := "no selected node has a usable interface"
@@ -139,10 +141,13 @@ func (p *Planner) overLayer2(svc lb.Service, pool lb.PoolName) explanation {
 		for i, n := range nodes {
 			permitted[i] = candidate{n, score(ads, n)}
 		}
-		best := p.withBestReach(p.withoutMetalLB(permitted, svc), ads, svc.Addresses[0])
-		p.penalizeGrades(best.nodes, ServiceEndpoints{Service: svc, Endpoints: endpoints}, svc.Addresses[0])
+		best := p.withBestReach(p.withoutMetalLB(permitted, svc), ads, a)
+		p.penalizeGrades(best.nodes, ServiceEndpoints{Service: svc, Endpoints: endpoints}, a)
 		owner := firstRanked(svc.Addresses[0], best.nodes)
-		if why := p.whyUnreachable(ads, owner, svc.Addresses[0]); why != "" {
+		if home, serves := find(best.nodes, svc.Homes.Of(a)); serves && p.view.spreads(svc) {
+			owner = home.node
+		}
+		if why := p.whyUnreachable(ads, owner, a); why != "" {
 			return why
 		}
 		interfaces := "its interfaces"
@@ -160,10 +165,11 @@ func (p *Planner) anyLink(svc lb.Service, ads []l2Advertisement, nodes []lb.Node
 	})
 }
 
-func (p *Planner) overBGP(svc lb.Service, pool lb.PoolName) explanation {
+func (p *Planner) overBGP(svc lb.Service) explanation {
+	_, pool := p.explained(svc, p.hasBGPAdvertisement)
 	var ads []lb.BGPAdvertisement
 	for _, ad := range p.view.Config.BGPAdvertisements {
-		if slices.Contains(ad.Pools, pool) {
+		if slices.ContainsFunc(svc.Addresses, func(a netip.Addr) bool { return slices.Contains(ad.Pools, p.view.PoolOf(svc, a)) }) {
 			ads = append(ads, ad)
 		}
 	}

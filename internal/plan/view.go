@@ -30,6 +30,8 @@ type View struct {
 	Fitness fitness.Nodes
 	// AsReleased means that some speaker is from MetalLB, or is as old as commit 3a6cdd68. The election then grades the nodes as they do.
 	AsReleased bool
+	// OneOwner means that some speaker may not know how to spread the addresses of a Service. They then all have the same election key.
+	OneOwner bool
 	// Advice is nil unless this node has lost the API server, and another speaker tells it what has changed.
 	Advice *Advice
 	// Links are the links of this node.

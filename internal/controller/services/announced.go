@@ -1,6 +1,7 @@
 package services
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -31,7 +32,7 @@ func announcedBy(s *snapshot.Snapshot, by []kube.Announcer, addresses []netip.Ad
 	if len(without) > 0 && len(without) == len(addresses) {
 		return notAnnounced(plan.Unannounced{Reason: lb.SessionsDown, Message: c.Message + "; " + strings.Join(without, "; ")})
 	}
-	missing := slices.Concat(unannouncedBy(ready), without)
+	missing := slices.Concat(unannouncedBy(ready, addresses), without)
 	if len(missing) > 0 {
 		c.Reason = lb.PartlyAnnounced
 		c.Message += "; " + strings.Join(missing, "; ")
@@ -40,13 +41,30 @@ func announcedBy(s *snapshot.Snapshot, by []kube.Announcer, addresses []netip.Ad
 }
 
 // unannouncedBy describes each address that every announcer of the Service skips.
-func unannouncedBy(all []kube.Announcer) (texts []string) {
-	for _, skipped := range all[0].Unannounced {
-		if !slices.ContainsFunc(all, func(a kube.Announcer) bool { return !a.Skips(skipped.Address) }) {
-			texts = append(texts, fmt.Sprintf("%s is not announced: %s", skipped.Address, skipped.Message))
+func unannouncedBy(all []kube.Announcer, addresses []netip.Addr) (texts []string) {
+	for _, address := range addresses {
+		if !slices.ContainsFunc(all, func(a kube.Announcer) bool { return !a.Skips(address) }) {
+			texts = append(texts, fmt.Sprintf("%s is not announced: %s", address, whySkipped(all, address)))
 		}
 	}
 	return texts
+}
+
+// whySkipped returns the first reason that an announcer gives for skipping an address. It prefers that of a protocol that is configured for the address.
+func whySkipped(all []kube.Announcer, address netip.Addr) string {
+	var unconfigured string
+	for _, a := range all {
+		for _, skipped := range a.Unannounced {
+			switch {
+			case skipped.Address != address:
+			case skipped.Reason != lb.NoMatchingAdvertisement:
+				return skipped.Message
+			case unconfigured == "":
+				unconfigured = skipped.Message
+			}
+		}
+	}
+	return cmp.Or(unconfigured, "no working node reports that it announces this address")
 }
 
 // withoutSession describes the addresses that no session advertises.

@@ -89,10 +89,14 @@ func (s *conditions) update(ctx context.Context, key lb.ServiceKey) (time.Durati
 	if err != nil {
 		return 0, err
 	}
+	homes, err := s.homes(ctx, read)
+	if err != nil {
+		return 0, err
+	}
 	kube.SetConditions(want, announced)
 	shown := kube.SameStatus(svc, want)
 	conflict := s.conflict(read)
-	kube.SetConditions(want, addressCondition(d), conflict)
+	kube.SetConditions(want, addressCondition(d), conflict, kube.HomesCondition(homes))
 	again = sooner(again, s.backfill.remember(svc, want, d))
 	if !kube.SameStatus(svc, want) {
 		s.pace.Accept()
@@ -119,6 +123,7 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 		return notAnnounced(withoutAddress), 0, nil
 	}
 	by, known := s.announcers.Of(read.Key)
+	by = slices.DeleteFunc(slices.Clone(by), func(a kube.Announcer) bool { return a.Address.IsValid() && !slices.Contains(read.Addresses, a.Address) })
 	latest := s.snapshots.Latest()
 	planner, survey := s.nodes.Planner(), s.nodes.Survey()
 	if latest.Planner == nil || planner == nil || !known {
@@ -145,7 +150,7 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 	default: // the node that takes over reports that in a moment
 		now = announcedBy(latest, by, read.Addresses)
 	}
-	if now.Status != metav1.ConditionTrue && meta.IsStatusConditionTrue(svc.Status.Conditions, kube.Announced) {
+	if getsWorse(svc, read, now) {
 		// While an address moves to another node, there may be no announcer for a moment.
 		if s.unannounced[read.Key].IsZero() {
 			s.unannounced[read.Key] = time.Now()
@@ -168,6 +173,16 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 		again = recheckPause(svc)
 	}
 	return notAnnounced(why), again, nil
+}
+
+// getsWorse reports whether the condition Announced stops being True, or begins to miss one of several addresses.
+func getsWorse(svc *corev1.Service, read lb.Service, now kube.Condition) bool {
+	shown := meta.FindStatusCondition(svc.Status.Conditions, kube.Announced)
+	if shown == nil || shown.Status != metav1.ConditionTrue {
+		return false
+	}
+	losesOne := read.HasSeveral() && now.Reason == lb.PartlyAnnounced && shown.Reason != now.Reason.InCamelCase()
+	return now.Status != metav1.ConditionTrue || losesOne
 }
 
 // recheckPause returns how long the Service has been unannounced, but at least firstRecheck and at most lastRecheck. The pause therefore

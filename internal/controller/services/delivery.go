@@ -48,6 +48,7 @@ func (s *Writer) enqueueAffected() {
 	sameSurvey := reflect.DeepEqual(before.survey, now.survey)
 	if !sameSurvey || !maps.Equal(before.troubles, now.troubles) {
 		s.enqueueOnNodes()
+		s.enqueueHomes()
 	}
 	switch {
 	case sameSurvey, before.survey.IsCalm() && now.survey.IsCalm():

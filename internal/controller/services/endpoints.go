@@ -14,8 +14,8 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// endpointWatch follows the endpoints of Services, and the changes that break old rules. The watch begins when a Service lists nodes, or when a
-// node has a fault. Other clusters do without it. Changes of endpoints before that are unknown.
+// endpointWatch follows the endpoints of Services, and the changes that break old rules. The watch begins when a Service lists nodes or needs
+// homes, or when a node has a fault. Other clusters do without it. Changes of endpoints before that are unknown.
 type endpointWatch struct {
 	api    client.WithWatch
 	needed wake.Signal
@@ -86,6 +86,25 @@ func (w *endpointWatch) noteEndpoints(key lb.ServiceKey, now fitness.Time) (hand
 	return true
 }
 
+// withHomes returns the Services that need homes.
+func (w *endpointWatch) withHomes() (keys []lb.ServiceKey) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for key, h := range w.services {
+		if plan.NeedsHomes(h.rules.Service) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// service returns the last known version of a Service.
+func (w *endpointWatch) service(key lb.ServiceKey) lb.Service {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.services[key].rules.Service
+}
+
 func (w *endpointWatch) forget(key lb.ServiceKey) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -121,6 +140,7 @@ func (s *Writer) watchEndpoints(ctx context.Context) {
 	case <-done:
 	case <-store.Read:
 		s.enqueueOnNodes()
+		s.enqueueHomes()
 		if s.nodes.Survey().IsTroubled() {
 			s.queues.Load().conditions.Add(allServices)
 		}
@@ -132,6 +152,11 @@ func (s *Writer) endpointsChanged(key lb.ServiceKey) {
 	handled := s.endpoints.noteEndpoints(key, s.nodes.Now())
 	if handled && s.nodes.Survey().IsTroubled() {
 		s.enqueueConditions(key)
+	}
+	for _, user := range s.usersOf(s.endpoints.service(key)) {
+		if plan.NeedsHomes(s.endpoints.service(user)) {
+			s.enqueueConditions(user)
+		}
 	}
 	s.allocator.Change(func(a *ipam.Allocator) {
 		if a.IsOnNodes(key) {

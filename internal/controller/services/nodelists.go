@@ -44,6 +44,6 @@ func (s *Writer) withNodeList(want *corev1.Service, read lb.Service, d lb.Decisi
 		assigned.Message = list.Message
 	}
 	kube.SetNodeAddresses(want, list.Addresses, d.Pool)
-	kube.SetConditions(want, assigned, reachable, kube.Condition{Type: kube.AddressConflict})
+	kube.SetConditions(want, assigned, reachable, kube.Condition{Type: kube.AddressConflict}, kube.HomesCondition(nil))
 	return want
 }

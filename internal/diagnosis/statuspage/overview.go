@@ -236,7 +236,7 @@ func (d *document) moves(all diagnosis.Moves, now time.Time) {
 	columns := []string{"Time", "Service", "From", "To", "Outage", "Reason"}
 	addLongTable(d, "Moves", columns, all.Moves, " not shown.", func(m diagnosis.Move) {
 		d.add(`<tr><td><time>%v</time></td><td><a href="why?service=%v">%v</a></td><td>%v</td><td>%v</td><td>%v</td><td>%v</td></tr>`+"\n",
-			m.Time.Format("15:04:05"), url.QueryEscape(m.Service), m.Service, m.From, m.To, diagnosis.DescribeOutage(m.Outage, "not measured"), m.Reason)
+			m.Time.Format("15:04:05"), url.QueryEscape(m.Service), m.Subject(), m.From, m.To, diagnosis.DescribeOutage(m.Outage, "not measured"), m.Reason)
 	})
 	columns = []string{"Time", "Peer", "Node", "Session was down for", "Reason"}
 	addLongTable(d, "BGP sessions that went down", columns, all.Sessions, " not shown.", func(s diagnosis.SessionLoss) {

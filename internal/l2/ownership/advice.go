@@ -154,7 +154,7 @@ func (m *Machine) digest() (sum uint32) {
 		add(n.Name, n.Excluded, n.Cordoned, n.NetworkUnavailable)
 	}
 	for _, s := range m.services.list {
-		add(s.Key, s.ServiceEndpoints.Service.Addresses, s.ServiceEndpoints.Service.LocalTraffic)
+		add(s.Key, s.ServiceEndpoints.Service.Addresses, s.ServiceEndpoints.Service.Homes, s.ServiceEndpoints.Service.LocalTraffic)
 		for _, e := range s.Endpoints {
 			add(s.Key, e.Node, e.Target.Address, e.Serving, e.Terminating)
 		}

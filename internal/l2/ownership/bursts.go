@@ -124,7 +124,7 @@ func (m *Machine) recordLinger(a *address, e election, needed, drained bool) {
 	case drained || e.owner == m.me:
 		a.lingerEnds = 0
 	case needed && a.heldBy(m.me):
-		a.lingerEnds = m.now + m.drainTime(e)
+		a.lingerEnds = m.now + m.drainTime(a, e)
 	}
 }
 

@@ -55,7 +55,10 @@ func (m *Machine) updateGrades() (matters bool) {
 		return false
 	}
 	m.out.Regraded = true
-	if wasAsReleased || g.asReleased { // AsReleased assumes that kube-proxy works on the other nodes
+	if wasAsReleased != g.asReleased { // the addresses of a Service spread or gather
+		return true
+	}
+	if g.asReleased { // AsReleased assumes that kube-proxy works on the other nodes
 		return before.HaveSuspect() || g.nodes.HaveSuspect()
 	}
 	return before.MayDiffer() || g.nodes.MayDiffer()

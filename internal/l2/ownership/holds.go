@@ -353,15 +353,15 @@ func (m *Machine) drainEnds(a *address, e election) Time {
 	if m.me.viewMayBeStale() { // the address may have moved back; an adviser tells when the drain is over
 		return Never
 	}
-	return a.moved + m.drainTime(e)
+	return a.moved + m.drainTime(a, e)
 }
 
-func (m *Machine) drainTime(e election) time.Duration {
+func (m *Machine) drainTime(a *address, e election) time.Duration {
 	services := make([]plan.ServiceEndpoints, len(e.services))
 	for i, s := range e.services {
 		services[i] = *s.ServiceEndpoints
 	}
-	return m.planner.DrainTime(services...)
+	return m.planner.DrainTime(a.addr, services...)
 }
 
 // moveClients records that the owner moves all clients to the target with a burst. Without a target, the next owner will have to do that.

@@ -202,6 +202,7 @@ func (m *Machine) view() plan.View {
 	v.Links = m.own.all
 	v.Fitness = m.grading.nodes
 	v.AsReleased = m.grading.asReleased
+	v.OneOwner = m.grading.asReleased || !m.gossips() // only gossip shows what the other speakers can do
 	v.Advice = m.advice.followed
 	if !m.gossips() {
 		return v

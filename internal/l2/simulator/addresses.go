@@ -8,6 +8,7 @@ const (
 	firstNodeHost = 10
 	firstPoolHost = 100
 	strangerHost  = 200
+	furtherHost   = 205
 	lastPoolHost  = 209
 )
 

@@ -11,7 +11,7 @@ type client struct {
 	name string
 	// checks means that the client checks its cache entries, as Linux does: three unicast requests, then three broadcasts.
 	checks bool
-	cache  [2]entry
+	cache  [maxAddresses]entry
 }
 
 type entry struct {

@@ -17,17 +17,27 @@ type cluster struct {
 	objects []lb.Node
 	// preferred and unselected are nodes that the L2Advertisement prefers or does not select, or nil.
 	preferred, unselected *node
-	services              []*service
+	// services holds the addresses that have clients, and begins with the first one of each Service. "known" has the spare address, too.
+	services, known []*service
 	// version counts the changes of the Nodes and the configuration. view is that version.
 	version int
 	view    plan.View
 }
 
-// service is a Service with one address. If Scenario.Shared is set, a younger Service has the same address and the same pods.
+// service is one address of a Service. If Scenario.Shared is set, a younger Service has the same addresses and the same pods.
 type service struct {
 	index   int
 	address netip.Addr
-	local   bool
+	*workload
+}
+
+// workload is what the addresses of a Service have in common.
+type workload struct {
+	// id is the index of the Service's first address.
+	id        int
+	addresses []netip.Addr
+	homes     lb.Homes
+	local     bool
 	// pods has an entry for each node.
 	pods    []pod
 	version int
@@ -62,17 +72,24 @@ func (w *world) addCluster() {
 
 func (w *world) addServices() {
 	for i := range 2 {
-		s := &service{index: i, local: i == 1, pods: make([]pod, len(w.nodes)), version: 1}
+		s := w.addAddress(&workload{id: i, local: i == 1, pods: make([]pod, len(w.nodes)), version: 1}, w.placementOf(i).Host)
 		s.brokenIn = [maxNodes]int{1, 1, 1, 1, 1}
-		s.address = w.address(w.clientLink(), w.placementOf(i).Host)
+		s.addresses = []netip.Addr{s.address}
 		for _, n := range w.placementOf(i).Pods {
 			s.pods[n%len(w.nodes)] = pod{id: 1, serving: true}
 		}
 		w.services = append(w.services, s)
-		w.holders = append(w.holders, holders{givenUntil: make([]time.Duration, len(w.nodes)), drainsSince: make([]time.Duration, len(w.nodes))})
 		w.tell("Service %s: local traffic: %t, pods on %v", s.address, s.local, w.podNodes(s))
 	}
+	w.addFurtherAddresses()
 	w.changed()
+}
+
+func (w *world) addAddress(of *workload, host int) *service {
+	s := &service{index: len(w.known), address: w.address(w.clientLink(), host), workload: of}
+	w.known = append(w.known, s)
+	w.holders = append(w.holders, holders{givenUntil: make([]time.Duration, len(w.nodes)), drainsSince: make([]time.Duration, len(w.nodes))})
+	return s
 }
 
 func (w *world) podNodes(s *service) (names []lb.NodeName) {
@@ -101,7 +118,7 @@ func (w *world) configChanged() {
 
 // syncAPI lets a speaker learn what has changed, if it reaches the API server. Some watches are slow.
 func (w *world) syncAPI(s *speaker) {
-	outdated := s.version != w.version || slices.ContainsFunc(w.services, func(svc *service) bool { return s.serviceVersions[svc.index] != svc.version })
+	outdated := s.version != w.version || slices.ContainsFunc(w.services, func(svc *service) bool { return s.serviceVersions[svc.id] != svc.version })
 	if s.watching || !outdated || !w.hasAPI(s.node) {
 		return
 	}
@@ -121,7 +138,7 @@ func (w *world) syncAPI(s *speaker) {
 			w.deliver(s, ownership.Cluster{View: w.view, Tolerance: w.Tolerance})
 		}
 		for _, svc := range w.services {
-			if s.serviceVersions[svc.index] != svc.version {
+			if s.serviceVersions[svc.id] != svc.version {
 				w.deliverService(s, svc, started)
 			}
 		}
@@ -133,11 +150,11 @@ const firstNamespace, secondNamespace = "first", "second"
 
 func (w *world) deliverService(s *speaker, svc *service, isChange bool) {
 	for i, version := range svc.brokenIn {
-		if isChange && version > s.serviceVersions[svc.index] {
+		if isChange && version > s.serviceVersions[svc.id] {
 			svc.brokenAt[i] = w.now
 		}
 	}
-	s.serviceVersions[svc.index] = svc.version
+	s.serviceVersions[svc.id] = svc.version
 	w.deliver(s, w.serviceEvent(svc, firstNamespace, s.node))
 	if w.Shared {
 		w.deliver(s, w.serviceEvent(svc, secondNamespace, s.node))
@@ -145,8 +162,8 @@ func (w *world) deliverService(s *speaker, svc *service, isChange bool) {
 }
 
 func (w *world) serviceEvent(s *service, namespace string, to *node) ownership.Service {
-	key := lb.ServiceKey{Namespace: namespace, Name: string(rune('a' + s.index))}
-	e := &plan.ServiceEndpoints{Service: lb.Service{Key: key, Addresses: []netip.Addr{s.address}, LocalTraffic: s.local}}
+	key := lb.ServiceKey{Namespace: namespace, Name: string(rune('a' + s.id))}
+	e := &plan.ServiceEndpoints{Service: lb.Service{Key: key, Addresses: s.addresses, Homes: s.homes, LocalTraffic: s.local}}
 	e.Service.Request.HasSharingKey = w.Shared
 	if s.local {
 		e.Service.HealthCheckPort = 30000
@@ -167,12 +184,15 @@ func (w *world) permitted(n *node, s *service) bool {
 
 // firstRanked returns the owner of an address in a cluster without faults. It shares no code with package plan.
 func (w *world) firstRanked(s *service) (first *node) {
+	if home := s.homes.Of(s.address); home != "" && !w.oldSpeakerRuns() {
+		return w.named(home)
+	}
 	var lowest [sha256.Size]byte
 	for _, n := range w.nodes {
 		if !w.permitted(n, s) {
 			continue
 		}
-		sum := sha256.Sum256([]byte(string(n.name) + "#" + s.address.String()))
+		sum := sha256.Sum256([]byte(string(n.name) + "#" + s.addresses[0].String()))
 		if first == nil || bytes.Compare(sum[:], lowest[:]) < 0 {
 			first = n
 			lowest = sum

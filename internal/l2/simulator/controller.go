@@ -14,6 +14,9 @@ type controller struct {
 	// reportedAt holds the time at which each report last changed. deadNodes have been found dead, and are still suspected.
 	reportedAt map[lb.NodeName]time.Duration
 	deadNodes  []lb.NodeName
+	// placing means that the controller is about to look at the homes. homesAt is the time of their last change.
+	placing bool
+	homesAt time.Duration
 }
 
 // reportLife is how long the controller believes an unchanged report.

@@ -15,6 +15,7 @@
 //  8. Speakers report no conflict with a node or a proxy, find no unused address in use, and defend an address at most once in 10 s.
 //  9. A probe finds the address of another machine, and the owner reports a machine that takes the address of a Service.
 //  10. No fault that a client would have survived breaks its connection within the drain time, unless its node was silent beyond its pause tolerance.
+//  11. In the end, no candidate announces two addresses of a Service more than another.
 //
 // Each failover is timed against its promise. A failed check passes only by an entry in the table of exemptions, which has a time limit. A [Tally]
 // counts both.
@@ -43,6 +44,7 @@
 //	gossip.go         What does memberlist notice, and when?
 //	responder.go      Which answers and gratuitous frames does a speaker send?
 //	cluster.go        What is in the API server?
+//	several.go        What if a Service has several addresses?
 //	clients.go        What do clients have in their caches?
 //	invariants.go     Do invariants 1 to 6 and 10 hold?
 //	failovers.go      Does a failover keep its promised time?

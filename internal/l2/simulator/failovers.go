@@ -45,7 +45,7 @@ type failover struct {
 	at      time.Duration
 	promise time.Duration
 	// served says for each Service whether the node had clients, and served them.
-	served [2]bool
+	served [maxAddresses]bool
 	// overlapped means that the speakers were still busy with another failure.
 	overlapped bool
 }

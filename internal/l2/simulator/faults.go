@@ -48,6 +48,8 @@ const (
 	// APILost hits all nodes if Other is a multiple of 3.
 	APILost
 	TunnelBlocked
+	// AddressToggled removes the spare address of a Service, or adds it. Generate draws only the kinds before this one.
+	AddressToggled
 	kinds
 )
 
@@ -87,6 +89,7 @@ func (k Kind) describe() description {
 		LatePodNetwork:     {"LatePodNetwork", rebootTime, 35 * time.Second, (*world).rebootWithoutPodNetwork},
 		APILost:            {"APILost", 100 * ms, 30 * time.Second, (*world).loseAPI},
 		TunnelBlocked:      {"TunnelBlocked", 100 * ms, 30 * time.Second, (*world).blockTunnel},
+		AddressToggled:     {"AddressToggled", 0, 0, (*world).toggleAddress},
 	}[k]
 }
 
@@ -147,7 +150,7 @@ func (w *world) powerCut(n *node, f Fault) func() {
 	n.off = true
 	n.proxyStarted = false
 	n.frozen = false
-	n.rules = [2][]pod{}
+	n.rules = [maxAddresses][]pod{}
 	n.hadSpeaker = false
 	return w.then(n, "boots", func() {
 		n.off = false

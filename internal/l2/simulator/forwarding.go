@@ -8,7 +8,7 @@ import (
 // programs is the state of what a node needs besides its links, in order to bring packets to pods.
 type programs struct {
 	// rules holds the pods of each Service as kube-proxy last saw them. It is nil from a boot until kube-proxy has written its rules.
-	rules [2][]pod
+	rules [maxAddresses][]pod
 	// proxyStarted means that kube-proxy has started since the boot, and proxyStopped that it is not running now. Its rules stay in the kernel.
 	proxyStarted, proxyStopped bool
 	// frozen means that only the kernel works.

@@ -433,6 +433,7 @@ func (w *world) checkEnd() {
 	if w.violation != nil {
 		return
 	}
+	defer w.checkSpread()
 	for _, s := range w.services {
 		first := w.firstRanked(s)
 		for _, c := range w.clients {

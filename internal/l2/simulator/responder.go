@@ -13,9 +13,9 @@ import (
 // at the end of an exemption.
 type responder struct {
 	// table has an entry for each Service. The address is invalid if the speaker does not answer.
-	table [2]lb.Announcement
+	table [maxAddresses]lb.Announcement
 	// bursts numbers the bursts of each Service. A new burst ends the previous one.
-	bursts [2]int
+	bursts [maxAddresses]int
 	macs   []lb.Neighbor
 }
 
@@ -23,7 +23,7 @@ type responder struct {
 var burstPauses = [...]time.Duration{0, 100 * ms, 1000 * ms, 1100 * ms, 1300 * ms, 1500 * ms}
 
 func (w *world) serviceAt(a netip.Addr) *service {
-	return w.services[slices.IndexFunc(w.services, func(s *service) bool { return s.address == a })]
+	return w.known[slices.IndexFunc(w.known, func(s *service) bool { return s.address == a })]
 }
 
 // draws reports whether a speaker sends gratuitous frames for an address.

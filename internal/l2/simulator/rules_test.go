@@ -60,6 +60,8 @@ var rules = []struct{ name, file, code, without string }{
 	{"a doubtful node keeps its clients", "../plan/loss.go", "v.Grade == fitness.Unfit &&", "v.Grade != fitness.Fit &&"},
 	{"a change outdates stale rules", "ownership/services.go", "m.recordChange(s, e.ServiceEndpoints)", ""},
 	{"a speaker without the API server follows advice", "ownership/exchange.go", "n.receiveAdvice(s.Advice)", ""},
+	{"addresses gather beside an old speaker", "ownership/standing.go", "v.OneOwner = m.grading.asReleased ||", "v.OneOwner ="},
+	{"an address goes to its home", "../plan/spread.go", "loads[home] = -1", ""},
 	{"a link can be cut off", "ownership/links.go", "case l.state >= cutOff && m.isCutOff(l):", "case false:"},
 }
 

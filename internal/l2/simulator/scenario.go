@@ -46,6 +46,9 @@ type Scenario struct {
 	LongDrain bool
 	// Services describes the Service with externalTrafficPolicy Cluster, and the local one. If it is empty, Seed determines them.
 	Services []Placement
+	// Several gives one of them more addresses. SpareFirst means that it begins with the spare address in the first place.
+	Several    Several `json:",omitempty"`
+	SpareFirst bool    `json:",omitempty"`
 	// Strict turns off all exemptions.
 	Strict bool
 }
@@ -107,7 +110,7 @@ func (s Scenario) nextFault(r *rand.Rand) Fault {
 	if len(s.Faults) > 0 {
 		last = s.Faults[len(s.Faults)-1]
 	}
-	f := Fault{At: last.At, Kind: Kind(r.IntN(int(kinds))), Node: r.IntN(s.Nodes), Other: r.IntN(60)}
+	f := Fault{At: last.At, Kind: Kind(r.IntN(int(AddressToggled))), Node: r.IntN(s.Nodes), Other: r.IntN(60)}
 	hidesChanges := last.Kind == ProxyStops || last.Kind == APILost || last.Kind == Freeze
 	switch draw := r.IntN(5); {
 	case s.Old > 0 && len(s.Faults) > 0: // old speakers have faults of their own in overlaps
@@ -182,6 +185,7 @@ func (s Scenario) smaller() (out []Scenario) {
 	with(s.Proxy, func(o *Scenario) { o.Proxy = false })
 	with(s.IPv6, func(o *Scenario) { o.IPv6 = false })
 	with(s.Shared, func(o *Scenario) { o.Shared = false })
+	with(s.Several != OneAddressEach, func(o *Scenario) { o.Several = OneAddressEach })
 	with(s.LongDrain, func(o *Scenario) { o.LongDrain = false })
 	with(s.Old > 0, func(o *Scenario) { o.Old = 0 })
 	with(s.Tolerance > 0, func(o *Scenario) { o.Tolerance = 0 })

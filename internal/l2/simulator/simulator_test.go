@@ -15,6 +15,7 @@ import (
 
 var (
 	seed     = flag.Uint64("seed", 0, "tell the story of this seed, shrunk if it violates an invariant")
+	several  = flag.Bool("several", false, "give one Service of each scenario several addresses")
 	file     = flag.String("file", "", "tell the story of this scenario file")
 	first    = flag.Uint64("first", 1, "the first seed of the random scenarios")
 	count    = flag.Uint64("scenarios", 1500, "the number of random scenarios")
@@ -84,13 +85,25 @@ func TestStoredScenarios(t *testing.T) {
 	}
 }
 
+// scenariosOf returns the scenario of a seed. Each fifth one runs again with several addresses.
+func scenariosOf(seed uint64) []Scenario {
+	s := Generate(seed)
+	switch {
+	case *several:
+		return []Scenario{s.WithSeveralAddresses()}
+	case seed%5 == 0:
+		return []Scenario{s, s.WithSeveralAddresses()}
+	}
+	return []Scenario{s}
+}
+
 func TestRandomScenarios(t *testing.T) {
 	switch {
 	case *file != "":
 		t.Log(Story(load(t, *file)))
 		return
 	case *seed != 0:
-		t.Log(shrunk(t, Generate(*seed)))
+		t.Log(shrunk(t, scenariosOf(*seed)[0]))
 		return
 	}
 	t.Logf("the first seed is %d", *first)
@@ -99,10 +112,11 @@ func TestRandomScenarios(t *testing.T) {
 	violations := 0
 	next := *first
 	for ; violations < *stories && (*duration == 0 && next < *first+*count || time.Since(began) < *duration); next++ {
-		s := Generate(next)
-		if tally.Run(s) != nil {
-			violations++
-			t.Errorf("replay with: make simulate SEED=%d\n%s", next, shrunk(t, s))
+		for _, s := range scenariosOf(next) {
+			if tally.Run(s) != nil {
+				violations++
+				t.Errorf("replay with: make simulate SEED=%d SIMULATE=-several=%t\n%s", next, s.Several != OneAddressEach, shrunk(t, s))
+			}
 		}
 		if done := next + 1 - *first; done%10000 == 0 {
 			t.Logf("%d scenarios, %d violations\n%s", done, violations, &tally)

@@ -33,8 +33,8 @@ type speaker struct {
 	version             int
 	serviceVersions     [2]int
 	watching, reporting bool
-	// announces holds the status of each Service.
-	announces [2]bool
+	// announces holds the status of each address.
+	announces [maxAddresses]bool
 
 	checks
 	gossip
@@ -149,13 +149,14 @@ func (w *world) step(s *speaker) {
 	}
 	for _, v := range a.Verdicts {
 		if v.Key.Namespace == firstNamespace {
-			s.announces[v.Key.Name[0]-'a'] = v.Now.Announces()
+			w.recordStatus(s, v)
 		}
 		w.recordElection(n, v)
 	}
 	w.setAnswers(s, a)
 	if a.StatusChanged {
 		w.syncReport(s)
+		w.syncHomes()
 		w.checkAlarms(s)
 	}
 	w.lookOut(s, a)
@@ -185,6 +186,16 @@ func (w *world) step(s *speaker) {
 	s.wake = s.next
 	if s.next > w.now && len(a.Pings) == 0 && w.now >= s.busyUntil {
 		s.wake = max(s.next, w.now+lateness(w.now-w.changedAt))
+	}
+}
+
+// recordStatus records for which addresses of a Service a speaker says that it announces them.
+func (w *world) recordStatus(s *speaker, v ownership.Verdict) {
+	for _, an := range v.Before.Announcements {
+		s.announces[w.serviceAt(an.Address).index] = false
+	}
+	for _, an := range v.Now.Announcements {
+		s.announces[w.serviceAt(an.Address).index] = true
 	}
 }
 

@@ -22,7 +22,7 @@ type strangers struct {
 // lookout does what responder.Lookout does.
 type lookout struct {
 	listening  []netip.Addr
-	defendedAt [2]time.Duration
+	defendedAt [maxAddresses]time.Duration
 	// toldMACs holds the last MAC address that each node has told this speaker for the link of the clients. It last changed at toldAt.
 	toldMACs [maxNodes]lb.MAC
 	toldAt   time.Duration

@@ -152,7 +152,7 @@ func (w *world) run() *Violation {
 
 // calmAt returns the time at which all moves are over, if nothing else happens.
 func (w *world) calmAt() time.Duration {
-	return max(w.changedAt+restartTime, w.evidenceAt) + w.drainTime + 6*time.Second
+	return max(w.changedAt+restartTime, w.evidenceAt, w.homesAt) + w.drainTime + 6*time.Second
 }
 
 func (w *world) runWhile(goesOn func() bool) {
@@ -272,5 +272,6 @@ func (w *world) changed() {
 			}
 		}
 	}
+	w.syncHomes()
 	w.checkLater()
 }

@@ -2,6 +2,7 @@ package event
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,6 +30,8 @@ type Announcement struct {
 	Node lb.NodeName `json:"node"`
 	// Protocol is [Layer2] or "bgp".
 	Protocol string `json:"protocol"`
+	// Several means that the Service has several addresses of one family, so other nodes may go on announcing it over layer 2.
+	Several bool `json:"several,omitempty"`
 }
 
 // Layer2 is the Protocol of an Announcement by ARP and NDP.
@@ -36,8 +39,10 @@ const Layer2 = "layer2"
 
 // Takeover says that addresses of a Service have moved to another node.
 type Takeover struct {
-	From lb.NodeName `json:"from"`
-	To   lb.NodeName `json:"to"`
+	// Addresses is set only if the Service has several addresses of one family.
+	Addresses []netip.Addr `json:"addresses,omitempty"`
+	From      lb.NodeName  `json:"from"`
+	To        lb.NodeName  `json:"to"`
 	// Reason says why the previous owner lost the addresses. It is empty if that node is still a candidate.
 	Reason lb.Reason `json:"reason,omitempty"`
 	// Outage says how long no node answered. It is nil if the speaker did not measure that.

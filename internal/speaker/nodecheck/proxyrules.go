@@ -39,7 +39,7 @@ type ProxyRules struct {
 
 // rulesCheck is a pending check of the kube-proxy rules for one Service.
 type rulesCheck struct {
-	// addresses are those of the Service. kube-proxy writes the rules of each IP family separately. An unused element is invalid.
+	// addresses has one address of each IP family of the Service, because kube-proxy writes their rules separately. An unused element is invalid.
 	addresses [2]netip.Addr
 	port      uint16
 	until     time.Time
@@ -78,7 +78,13 @@ func (r *ProxyRules) add(s lb.Service, isNew bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c := rulesCheck{port: s.HealthCheckPort, until: time.Now().Add(ownership.ProxyTime), missing: isNew}
-	copy(c.addresses[:], s.Addresses)
+	for _, a := range s.Addresses {
+		if a.Is4() {
+			c.addresses[0] = a
+		} else {
+			c.addresses[1] = a
+		}
+	}
 	r.checks[s.Key] = c
 	r.added.Notify()
 }

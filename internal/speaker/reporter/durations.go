@@ -58,6 +58,8 @@ type takeover struct {
 	reason lb.Reason
 	// after is the time from when the other node lost the addresses until this node sent its first frame. It is 0 if the other node still serves its clients.
 	after time.Duration
+	// several means that the Service has several addresses of one family.
+	several bool
 }
 
 // isSameMove reports whether two takeovers differ only in their addresses, so that one event can describe both.
@@ -128,7 +130,7 @@ func (d *durations) layer2Changed(r driver.Result) (quiet []takeover) {
 		d.verdictChanged(v)
 	}
 	for _, t := range r.Takeovers {
-		reported := takeover{ServiceReference(t.Service), []netip.Addr{t.Address}, t.From, t.Reason, 0}
+		reported := takeover{ServiceReference(t.Service), []netip.Addr{t.Address}, t.From, t.Reason, 0, t.Service.HasSeveral()}
 		last := len(quiet) - 1
 		switch {
 		case isFailover(t) && t.Gained:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -287,19 +288,35 @@ func (r *Reporter) reportNode(s ownership.Status) {
 
 func (r *Reporter) reportLayer2(v ownership.Verdict) {
 	before, now := v.Before, v.Now
-	switch {
-	case now.Announces() && now.Announcements[0].Address != v.Service.Addresses[0]:
-		r.layer2Statuses.AnnouncedSecond(v.Key, now.Links, now.Skipped...)
-	case now.Announces():
-		r.layer2Statuses.Announced(v.Key, now.Links, now.Skipped...)
-	case before.Announces():
-		r.layer2Statuses.Withdrawn(v.Key)
-	}
+	r.writeLayer2Statuses(v)
 	r.announced.set(v.Key, layer2Protocol, addressesOf(now))
 	reportAnnouncement(r, v.Key, v.Service, layer2Protocol, addressesOf(before), addressesOf(now), now.Reason, now.Message)
 	if now.Reason == lb.AnnounceFailed && before.Reason != lb.AnnounceFailed {
 		r.logFailure(v.Key, layer2Protocol, now.Reason, now.Message)
 		r.events.Warning(ServiceReference(v.Service), lb.AnnounceFailed, now.Message)
+	}
+}
+
+func (r *Reporter) writeLayer2Statuses(v ownership.Verdict) {
+	now, statuses := v.Now, r.layer2Statuses
+	several := now.Announces() && v.Service.HasSeveral()
+	for _, a := range addressesOf(v.Before) {
+		if !several || !slices.Contains(addressesOf(now), a) {
+			statuses.WithdrawnAddress(v.Key, a)
+		}
+	}
+	switch {
+	case several:
+		statuses.Withdrawn(v.Key)
+		for _, an := range now.Announcements {
+			statuses.AnnouncedAddress(v.Key, an, now.Skipped...)
+		}
+	case now.Announces() && now.Announcements[0].Address != v.Service.Addresses[0]:
+		statuses.AnnouncedSecond(v.Key, now.Links, now.Skipped...)
+	case now.Announces():
+		statuses.Announced(v.Key, now.Links, now.Skipped...)
+	case v.Before.Announces():
+		statuses.Withdrawn(v.Key)
 	}
 }
 
@@ -324,7 +341,10 @@ func reportAnnouncement[T comparable](r *Reporter, key lb.ServiceKey, svc *lb.Se
 	case slices.ContainsFunc(now, func(added T) bool { return !slices.Contains(before, added) }):
 		level.Info(r.logger).Log("msg", "service announced", "service", key, "addresses", fmt.Sprint(now), "protocol", protocol)
 		message := fmt.Sprintf("announcing from node %q with protocol %q", r.node, protocol)
-		facts := event.Facts{Announcement: &event.Announcement{Node: r.node, Protocol: protocol}}
+		facts := event.Facts{Announcement: &event.Announcement{Node: r.node, Protocol: protocol, Several: svc.HasSeveral()}}
+		if svc.HasSeveral() {
+			message += ": " + strings.Trim(fmt.Sprint(now), "[]")
+		}
 		r.events.Record(ServiceReference(svc), event.Normal(lb.NodeAssigned, message, facts))
 	case len(now) == 0 && len(before) > 0:
 		level.Info(r.logger).Log("msg", "service withdrawn", "service", key, "addresses", fmt.Sprint(before), "protocol", protocol, "reason", reason, "detail", why)
@@ -338,6 +358,9 @@ func reportAnnouncement[T comparable](r *Reporter, key lb.ServiceKey, svc *lb.Se
 func (t takeover) report(events kube.Recorder, node lb.NodeName) {
 	message := fmt.Sprintf("node %q took over %s from node %q", node, lb.JoinAddresses(t.addresses), t.from)
 	facts := event.Takeover{From: t.from, To: node, Reason: t.reason}
+	if t.several {
+		facts.Addresses = t.addresses
+	}
 	if t.after > 0 {
 		facts.Outage = &metav1.Duration{Duration: t.after.Round(time.Millisecond)}
 		message += fmt.Sprintf(" after %s", facts.Outage.Duration)

@@ -130,6 +130,7 @@ func (s *Store) setService(svc *corev1.Service) {
 	if before := known.Service; now.StatusReplaced && len(before.Addresses) > 0 && !before.Foreign {
 		now.Addresses = before.Addresses
 		now.Pool, now.OtherPools = before.Pool, before.OtherPools
+		now.Homes = before.Homes
 		now.Foreign = false
 	}
 	// The values are equal, but this way all maps share the strings of the first version.
