@@ -11,6 +11,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
 )
 
 // Address is an address of a Service, together with the nodes that announce the address according to their reports.
@@ -82,14 +83,14 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 				continue
 			}
 			node := lb.NodeName(r.Node)
-			if reason, message, skipped := c.whySkipped(addr, node, r.Unannounced); skipped {
+			if reason, message, skipped := c.whySkipped(s, addr, node, r.Unannounced); skipped {
 				a.reason, a.Unannounced = reason, message
 				continue
 			}
 			a.Layer2 = node
 		}
 		for _, r := range c.BGP[s.Key] {
-			if reason, message, skipped := c.whySkipped(addr, lb.NodeName(r.Node), r.Unannounced); skipped {
+			if reason, message, skipped := c.whySkipped(s, addr, lb.NodeName(r.Node), r.Unannounced); skipped {
 				a.reason, a.Unannounced = reason, message
 				continue
 			}
@@ -106,12 +107,17 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 	return out
 }
 
-// whySkipped returns why the report of a node does not count for an address: it lists the address as unannounced, or the node is NotReady.
-func (c Cluster) whySkipped(addr netip.Addr, node lb.NodeName, unannounced []v1beta1.UnannouncedAddress) (_ lb.Reason, message string, skipped bool) {
+// whySkipped returns why the report of a node does not count for an address: it lists the address as unannounced, the speaker does not
+// see the address, or the node is NotReady.
+func (c Cluster) whySkipped(s Service, addr netip.Addr, node lb.NodeName, unannounced []v1beta1.UnannouncedAddress) (_ lb.Reason, message string, skipped bool) {
 	for _, r := range unannounced {
 		if r.Address == addr.String() {
 			return lb.Reason(r.Reason), cmp.Or(r.Message, r.Reason), true
 		}
+	}
+	if state := c.States[node]; state.Links != nil && !state.Typed && !plan.ReleasedSpeakerSees(s.Service, addr) {
+		why := plan.TooOld(node, addr)
+		return why.Reason, why.Message, true
 	}
 	isReady, known := c.Ready[node]
 	if known && !isReady {

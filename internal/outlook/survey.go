@@ -41,8 +41,8 @@ type Survey struct {
 	// unforwarded has the messages about the networks whose packets a node does not forward.
 	unforwarded map[lb.NodeName][]unforwarded
 	troubled    bool
-	// hasReleasedSpeaker means that some speaker is as old as commit 3a6cdd68.
-	hasReleasedSpeaker bool
+	// released lists the speakers that are as old as commit 3a6cdd68, sorted.
+	released []lb.NodeName
 }
 
 type unforwarded struct {
@@ -105,7 +105,9 @@ func (o *Observer) Observe(in Input, now fitness.Time) Survey {
 			n.APIKnownUntil -= hearsayLag
 		}
 		s.Known[name] = n
-		s.hasReleasedSpeaker = s.hasReleasedSpeaker || r.Links != nil && !r.Typed
+		if r.Links != nil && !r.Typed {
+			s.released = append(s.released, name)
+		}
 		for _, u := range r.Unforwarded {
 			s.unforwarded[name] = append(s.unforwarded[name], unforwardedOf(r, u))
 		}
@@ -113,7 +115,8 @@ func (o *Observer) Observe(in Input, now fitness.Time) Survey {
 	o.records = records
 	o.faults = faults
 	s.Graded = s.Known
-	if s.hasReleasedSpeaker {
+	slices.Sort(s.released)
+	if len(s.released) > 0 {
 		s.Graded = fitness.Nodes{}
 		for name, n := range s.Known {
 			s.Graded[name] = n.AsReleased()
@@ -198,10 +201,20 @@ func (s Survey) IsTroubled() bool { return s.troubled }
 // IsCalm reports whether [Survey.Failure] finds nothing for any Service.
 func (s Survey) IsCalm() bool { return !s.troubled && len(s.unforwarded) == 0 }
 
+// Unseen returns the addresses of a Service that the speaker of a node does not announce, although its status does not list them as unannounced.
+func (s Survey) Unseen(node lb.NodeName, svc lb.Service) (out []lb.SkippedAddress) {
+	for _, a := range svc.Addresses {
+		if slices.Contains(s.released, node) && !plan.ReleasedSpeakerSees(svc, a) {
+			out = append(out, plan.TooOld(node, a))
+		}
+	}
+	return out
+}
+
 // AddTo returns a view that ranks the nodes as the speakers do. They go by gossip, so a node that is not Ready may still take part.
 func (s Survey) AddTo(v plan.View) plan.View {
 	v.Fitness = s.Graded
-	v.OneOwner = s.hasReleasedSpeaker
+	v.Released = s.released
 	if v.Speakers == nil {
 		return v
 	}

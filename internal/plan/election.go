@@ -151,7 +151,21 @@ func (p *layer2Planner) elect(group []eligibility) map[netip.Addr]owner {
 		group = slices.Clone(group)
 		slices.SortStableFunc(group, func(a, b eligibility) int { return lb.CompareAge(&a.Service, &b.Service) })
 	}
-	owners, last := map[netip.Addr]owner{}, ballot{}
+	owners := map[netip.Addr]owner{}
+	if len(p.view.Released) > 0 && !p.view.OneOwner { // the addresses that all speakers see must get the owner that all of them elect
+		seen := make([]eligibility, len(group))
+		for i, s := range group {
+			seen[i] = s.asReleased()
+		}
+		p.electMissing(seen, owners)
+	}
+	p.electMissing(group, owners)
+	return owners
+}
+
+// electMissing adds the owners of the addresses that have had no election yet. The oldest Service comes first in the group.
+func (p *layer2Planner) electMissing(group []eligibility, owners map[netip.Addr]owner) {
+	var last ballot
 	for _, s := range group {
 		if p.view.spreads(s.Service) {
 			spread(s.Service, group, owners)
@@ -163,7 +177,6 @@ func (p *layer2Planner) elect(group []eligibility) map[netip.Addr]owner {
 			}
 		}
 	}
-	return owners
 }
 
 // elect returns the first-ranked candidate. The ballot reuses the result of the last election if the key and the candidates are the same,

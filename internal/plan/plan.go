@@ -43,7 +43,7 @@ func New(v View) *Planner {
 }
 
 // PoolOf returns the pool that contains an address of a Service. After a pool was split, the two addresses of a Service may
-// be in different pools. If no pool contains the address, PoolOf returns svc.Pool, which may be empty. So an address in no pool stays
+// be in different pools. If no pool contains the address, PoolOf returns its recorded pool, which may be empty. So an address in no pool stays
 // announced if svc.Pool is set. This is intended, because the user may be moving its range to another pool.
 // The controller decides when the Service loses the address.
 func (v *View) PoolOf(svc lb.Service, a netip.Addr) lb.PoolName {
@@ -52,7 +52,7 @@ func (v *View) PoolOf(svc lb.Service, a netip.Addr) lb.PoolName {
 			return pool.Name
 		}
 	}
-	return svc.Pool
+	return svc.RecordedPool(a)
 }
 
 // inPool reports whether [View.PoolOf] finds a pool for any address of the Service. If svc.Pool is set, the result is

@@ -162,7 +162,7 @@ func (p *Planner) ElectsLike(earlier *Planner) bool {
 	if p.graded != nil || earlier.graded != nil { // grades are relative, so each node counts
 		return false
 	}
-	sameRules := p.view.OldRanking == earlier.view.OldRanking && p.view.OneOwner == earlier.view.OneOwner
+	sameRules := p.view.OldRanking == earlier.view.OldRanking && slices.Equal(p.view.Released, earlier.view.Released)
 	return len(p.metalLB)+len(earlier.metalLB) == 0 && sameRules && len(p.prefixes) == len(earlier.prefixes)
 }
 

@@ -23,7 +23,7 @@ func (v *View) spreads(svc lb.Service) bool { return !v.OneOwner && NeedsHomes(s
 // NeedsHomes reports whether a Service has homes, or should get them.
 func NeedsHomes(svc lb.Service) bool { return svc.HasSeveral() || len(svc.Homes) > 0 }
 
-// spread elects the owners of those addresses of a Service that no older Service has.
+// spread elects the owners of those addresses of a Service that have had no election yet.
 func spread(svc lb.Service, group []eligibility, owners map[netip.Addr]owner) {
 	var homeless []netip.Addr
 	for _, a := range svc.Addresses {

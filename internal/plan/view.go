@@ -30,7 +30,9 @@ type View struct {
 	Fitness fitness.Nodes
 	// AsReleased means that some speaker is from MetalLB, or is as old as commit 3a6cdd68. The election then grades the nodes as they do.
 	AsReleased bool
-	// OneOwner means that some speaker may not know how to spread the addresses of a Service. They then all have the same election key.
+	// Released lists the speakers that are as old as commit 3a6cdd68, sorted. They see only the first address of each family of a Service.
+	Released []lb.NodeName
+	// OneOwner means that some speaker may see all addresses of a Service, and not spread them. They then all have the same election key.
 	OneOwner bool
 	// Advice is nil unless this node has lost the API server, and another speaker tells it what has changed.
 	Advice *Advice

@@ -12,6 +12,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
@@ -38,6 +39,17 @@ func announcedBy(s *snapshot.Snapshot, by []kube.Announcer, addresses []netip.Ad
 		c.Message += "; " + strings.Join(missing, "; ")
 	}
 	return c
+}
+
+// ofPresentAddresses drops the reports about addresses that a Service no longer has, and completes those of speakers that do not see all addresses.
+func ofPresentAddresses(by []kube.Announcer, svc lb.Service, survey outlook.Survey) (out []kube.Announcer) {
+	for _, a := range by {
+		if !a.Address.IsValid() || slices.Contains(svc.Addresses, a.Address) {
+			a.Unannounced = slices.Concat(a.Unannounced, survey.Unseen(a.Node, svc))
+			out = append(out, a)
+		}
+	}
+	return out
 }
 
 // unannouncedBy describes each address that every announcer of the Service skips.

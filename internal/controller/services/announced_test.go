@@ -12,6 +12,8 @@ import (
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 func TestTheConditionAddressAssigned(t *testing.T) {
@@ -185,5 +187,26 @@ func TestEachIPFamilyNeedsASession(t *testing.T) {
 	got = announcedBy(s, []kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses[1:])
 	if got.Status != "False" || got.Reason != lb.SessionsDown {
 		t.Errorf("condition of a Service with only an IPv6 address: %+v", got)
+	}
+}
+
+func TestAnnouncedIsTrueForEachAddress(t *testing.T) {
+	a, b, c := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2"), netip.MustParseAddr("192.0.2.3")
+	old := outlook.Input{
+		Nodes: []lb.Node{{Name: "node-b"}}, Ready: map[lb.NodeName]bool{"node-b": true}, Reports: map[lb.NodeName]report.Node{"node-b": {Links: &report.Links{}}},
+	}
+	for want, by := range map[string][]kube.Announcer{
+		"layer 2: node-a for 192.0.2.1, node-a for 192.0.2.2": {{Node: "node-a", Address: a}, {Node: "node-a", Address: b}, {Node: "node-a", Address: c}},
+		"layer 2: node-a for 192.0.2.1; 192.0.2.2 is not announced: no working node reports that it announces this address": {
+			{Node: "node-a", Address: a}, {Node: "node-c", Address: b},
+		},
+		"layer 2: node-b; 192.0.2.2 is not announced: the speaker on node-b is too old for several addresses of one family": {{Node: "node-b"}},
+	} {
+		svc := lb.Service{Addresses: []netip.Addr{a, b}}
+		by = ofPresentAddresses(by, svc, new(outlook.Observer).Observe(old, 1))
+		got := announcedBy(snapshotWith(nil), by, svc.Addresses)
+		if partly := strings.Contains(want, "not announced"); got.Message != want || partly != (got.Reason == lb.PartlyAnnounced) {
+			t.Errorf("condition %+v, want the message %q", got, want)
+		}
 	}
 }

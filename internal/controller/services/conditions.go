@@ -123,12 +123,12 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 		return notAnnounced(withoutAddress), 0, nil
 	}
 	by, known := s.announcers.Of(read.Key)
-	by = slices.DeleteFunc(slices.Clone(by), func(a kube.Announcer) bool { return a.Address.IsValid() && !slices.Contains(read.Addresses, a.Address) })
 	latest := s.snapshots.Latest()
 	planner, survey := s.nodes.Planner(), s.nodes.Survey()
 	if latest.Planner == nil || planner == nil || !known {
 		return now, 0, nil
 	}
+	by = ofPresentAddresses(by, read, survey)
 	service := plan.ServiceEndpoints{Service: read}
 	if survey.IsTroubled() {
 		service, known = s.endpoints.of(read)

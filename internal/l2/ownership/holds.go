@@ -276,7 +276,8 @@ func (m *Machine) whySilent(n *node) lb.Reason {
 // absent reports whether a node that forwards the packets for an address has no speaker that answers for the address.
 func (m *Machine) absent(n *node, a *address, e election) bool {
 	s := &n.standing
-	if !s.speaks {
+	missesAddress := n != m.me && m.gossips() && m.ranksAsReleased(n) && !e.isSeenByReleased(a.addr)
+	if !s.speaks || missesAddress && m.knowsMAC(n, a.addr) {
 		return true
 	}
 	recovering := len(s.carries) > len(s.serves.Networks)

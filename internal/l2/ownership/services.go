@@ -269,6 +269,11 @@ func (e *election) announceOn(links []string) {
 // localTraffic reports whether the address has externalTrafficPolicy Local.
 func (e election) localTraffic() bool { return e.services[0].ServiceEndpoints.Service.LocalTraffic }
 
+// isSeenByReleased reports whether a speaker of 3a6cdd68 knows the address.
+func (e election) isSeenByReleased(a netip.Addr) bool {
+	return slices.ContainsFunc(e.services, func(s *service) bool { return plan.ReleasedSpeakerSees(s.ServiceEndpoints.Service, a) })
+}
+
 // podTerminates reports whether the clients have to leave a node, because its last pod of some Service terminates.
 func (e election) podTerminates(n *node, a netip.Addr) bool {
 	return slices.ContainsFunc(e.services, func(s *service) bool { return s.Terminates(n.Name, e.ownerName(), a) })

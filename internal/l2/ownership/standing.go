@@ -202,7 +202,7 @@ func (m *Machine) view() plan.View {
 	v.Links = m.own.all
 	v.Fitness = m.grading.nodes
 	v.AsReleased = m.grading.asReleased
-	v.OneOwner = m.grading.asReleased || !m.gossips() // only gossip shows what the other speakers can do
+	v.OneOwner = !m.gossips() // only gossip shows what the other speakers can do
 	v.Advice = m.advice.followed
 	if !m.gossips() {
 		return v
@@ -212,6 +212,10 @@ func (m *Machine) view() plan.View {
 	m.eachNode(func(n *node) {
 		if n.standing.old && n.standing.forwards {
 			v.OldRanking = true
+		}
+		if n != m.me && m.ranksAsReleased(n) {
+			v.Released = append(v.Released, n.Name)
+			v.OneOwner = v.OneOwner || n.standing.speaks && n.report.Networks == nil // MetalLB
 		}
 		if n.standing.speaks {
 			v.Speakers = append(v.Speakers, n.Name)

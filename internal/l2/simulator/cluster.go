@@ -155,9 +155,9 @@ func (w *world) deliverService(s *speaker, svc *service, isChange bool) {
 		}
 	}
 	s.serviceVersions[svc.id] = svc.version
-	w.deliver(s, w.serviceEvent(svc, firstNamespace, s.node))
+	w.deliver(s, s.sight(w.serviceEvent(svc, firstNamespace, s.node)))
 	if w.Shared {
-		w.deliver(s, w.serviceEvent(svc, secondNamespace, s.node))
+		w.deliver(s, s.sight(w.serviceEvent(svc, secondNamespace, s.node)))
 	}
 }
 

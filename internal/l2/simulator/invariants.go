@@ -244,7 +244,7 @@ func (w *world) recordFacts() {
 
 func (w *world) isCandidate(n *node, s *service) bool {
 	graceEnded := w.objects[n.index].NetworkUnavailable && w.now >= n.unavailableSince+fitness.NetworkGrace
-	speaks := n.speaker.runs() && w.reachesHosts(n, 0)
+	speaks := n.speaker.runs() && n.speaker.sees(s) && w.reachesHosts(n, 0)
 	return speaks && w.forwards(n, s) && w.permitted(n, s) && !graceEnded
 }
 
@@ -435,6 +435,10 @@ func (w *world) checkEnd() {
 	}
 	defer w.checkSpread()
 	for _, s := range w.services {
+		if w.oldSpeakerRuns() && s.address != s.addresses[0] { // its clients may stay with the node of an old speaker
+			w.checkService(s)
+			continue
+		}
 		first := w.firstRanked(s)
 		for _, c := range w.clients {
 			if e := &c.cache[s.index]; e.mac != first.ports[w.clientLink()].mac {

@@ -60,7 +60,7 @@ var rules = []struct{ name, file, code, without string }{
 	{"a doubtful node keeps its clients", "../plan/loss.go", "v.Grade == fitness.Unfit &&", "v.Grade != fitness.Fit &&"},
 	{"a change outdates stale rules", "ownership/services.go", "m.recordChange(s, e.ServiceEndpoints)", ""},
 	{"a speaker without the API server follows advice", "ownership/exchange.go", "n.receiveAdvice(s.Advice)", ""},
-	{"addresses gather beside an old speaker", "ownership/standing.go", "v.OneOwner = m.grading.asReleased ||", "v.OneOwner ="},
+	{"an old speaker gets no address that it does not see", "ownership/standing.go", "v.Released = append(v.Released, n.Name)", ""},
 	{"an address goes to its home", "../plan/spread.go", "loads[home] = -1", ""},
 	{"a link can be cut off", "ownership/links.go", "case l.state >= cutOff && m.isCutOff(l):", "case false:"},
 }
