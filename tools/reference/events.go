@@ -12,6 +12,7 @@ var conditions = table{
 	{"object", "condition", "`True` means"},
 	{"Service", "`metallb.io/AddressAssigned`", "The Service has an address that it may use."},
 	{"Service", "`metallb.io/Announced`", "At least one node announces the address, and nothing is known to fail its clients."},
+	{"Service", "`metallb.io/HomeNodes`", "The message names the home node of each of several layer 2 addresses. The condition exists only in this case."},
 	{"Service", "`metallb.io/AddressConflict`", "Something else uses an address that the Service has or requests. The condition exists only in this case."},
 	{"Service", "`metallb.io/NodeAddresses`", "The Service has its ports on the addresses of nodes. The message is the name of the pool. The condition exists only in this case."},
 	{"IPAddressPool", "`AddressesFound`", "A pool with `nodeAddresses` or `followNetwork` has addresses. The message says where they come from."},

@@ -100,27 +100,30 @@ func (t *trial) setAnswerPing(ctx context.Context, on bool) error {
 
 // iperf returns the Mbit/s that arrive. It tries again while the Service has no rules yet, or the server is still busy with the last run.
 func (t *trial) iperf(ctx context.Context, options string) (rate float64, err error) {
-	command := strings.Fields("iperf3 --json --time 3 --connect-timeout 2000 --client " + pingAddress + " " + options)
-	err = herald.Await(ctx, "a run of iperf3", func(ctx context.Context) error {
-		output, err := t.cluster.Exec(ctx, lab.Client, command...)
-		if err != nil {
-			return err
-		}
-		var report struct {
-			End struct {
-				Received struct {
-					Rate float64 `json:"bits_per_second"`
-				} `json:"sum_received"`
-			} `json:"end"`
-		}
-		if err := json.Unmarshal([]byte(output), &report); err != nil {
-			return err
-		}
-		rate = report.End.Received.Rate / 1e6
-		if rate == 0 {
-			return errors.New("nothing has arrived: " + output)
-		}
-		return nil
+	err = herald.Await(ctx, "a run of iperf3", func(ctx context.Context) (err error) {
+		rate, err = t.iperfOnce(ctx, "--client "+pingAddress+" "+options)
+		return err
 	})
 	return rate, err
+}
+
+func (t *trial) iperfOnce(ctx context.Context, options string) (rate float64, err error) {
+	output, err := t.cluster.Exec(ctx, lab.Client, strings.Fields("iperf3 --json --time 3 --connect-timeout 2000 "+options)...)
+	if err != nil {
+		return 0, err
+	}
+	var report struct {
+		End struct {
+			Received struct {
+				Rate float64 `json:"bits_per_second"`
+			} `json:"sum_received"`
+		} `json:"end"`
+	}
+	if err := json.Unmarshal([]byte(output), &report); err != nil {
+		return 0, err
+	}
+	if report.End.Received.Rate == 0 {
+		return 0, errors.New("nothing has arrived: " + output)
+	}
+	return report.End.Received.Rate / 1e6, nil
 }

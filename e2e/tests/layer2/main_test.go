@@ -69,6 +69,14 @@ spec:
 ---
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
+metadata: {name: several, namespace: metallb-system}
+spec:
+  autoAssign: false
+  maxAddressesPerService: 3
+  addresses: [192.168.10.150-192.168.10.169]
+---
+apiVersion: metallb.io/v1beta1
+kind: IPAddressPool
 metadata: {name: bulk, namespace: metallb-system}
 spec:
   addresses: [10.200.0.0/16]
