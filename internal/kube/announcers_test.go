@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-kit/log"
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
@@ -121,7 +122,7 @@ func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 					got[service] = by
 				}
 			}
-			if diff := cmp.Diff(want, got); diff != "" {
+			if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Addr{})); diff != "" {
 				t.Errorf("%s: announcers (-want +got):\n%s", when, diff)
 			}
 			if diff := cmp.Diff(wantChanged, changed); diff != "" {

@@ -157,13 +157,12 @@ func (p *layer2Planner) inKnownNetwork(a netip.Addr) bool {
 }
 
 // ElectsLike reports whether the two planners elect the same owner for each unshared address whose owner is still a candidate. It assumes that
-// this planner differs from the earlier one only by nodes that have lost networks or their speaker.
+// this planner differs from the earlier one only by nodes that have lost networks or their speaker. It says nothing about Services that need homes.
 func (p *Planner) ElectsLike(earlier *Planner) bool {
 	if p.graded != nil || earlier.graded != nil { // grades are relative, so each node counts
 		return false
 	}
-	sameRules := p.view.OldRanking == earlier.view.OldRanking && slices.Equal(p.view.Released, earlier.view.Released)
-	return len(p.metalLB)+len(earlier.metalLB) == 0 && sameRules && len(p.prefixes) == len(earlier.prefixes)
+	return len(p.metalLB)+len(earlier.metalLB) == 0 && p.view.OldRanking == earlier.view.OldRanking && len(p.prefixes) == len(earlier.prefixes)
 }
 
 // UsesPlainLink reports whether this node may have to announce on a link that has no address.

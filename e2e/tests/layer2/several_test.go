@@ -14,12 +14,9 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/must"
 	"github.com/herald-lb/herald/e2e/lab"
-	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -54,13 +51,11 @@ func request(ctx context.Context, t *testing.T, name string, addresses []netip.A
 func awaitSpread(ctx context.Context, t *testing.T, name string, addresses []netip.Addr) (homes placement) {
 	t.Helper()
 	await(ctx, t, "different homes", func(ctx context.Context) error {
-		svc, err := cluster.Client().CoreV1().Services("default").Get(ctx, name, metav1.GetOptions{})
-		if err != nil {
-			return err
-		}
 		homes = placement{}
-		for _, home := range kube.Service(svc).Homes {
-			homes[home.Address] = lab.Host(home.Node)
+		for entry := range strings.SplitSeq(conditionOf(ctx, t, name, "metallb.io/HomeNodes").Message, ", ") {
+			if address, node, found := strings.Cut(entry, "="); found {
+				homes[netip.MustParseAddr(address)] = lab.Host(node)
+			}
 		}
 		missing := slices.ContainsFunc(addresses, func(a netip.Addr) bool { return homes[a] == "" })
 		if missing || len(lb.SortedSet(slices.Collect(maps.Values(homes)))) != len(addresses) {
@@ -80,7 +75,7 @@ func awaitPlacement(ctx context.Context, t *testing.T, name string, want placeme
 		awaitOwner(ctx, t, []netip.Addr{a}, want[a])
 		texts = append(texts, fmt.Sprintf("%s for %s", want[a], a))
 	}
-	awaitCondition(ctx, t, name, kube.Announced, "True Announced layer 2: "+strings.Join(texts, ", "))
+	awaitCondition(ctx, t, name, "metallb.io/Announced", "True Announced layer 2: "+strings.Join(texts, ", "))
 	await(ctx, t, "a ServiceL2Status for each address", func(ctx context.Context) error {
 		output, err := cluster.Kubectl(ctx, "get", "servicel2statuses", "-n", herald.Namespace, "-l", "metallb.io/service-name="+name,
 			"-o", `jsonpath={range .items[*]}{.status.node} for {.status.address},{end}`).Output()
@@ -180,7 +175,7 @@ func TestAddressesComeAndGoUnderTraffic(t *testing.T) {
 
 	check = connect(ctx, t, addresses[2:3])
 	request(ctx, t, "changing", addresses[2:3])
-	awaitCondition(ctx, t, "changing", kube.Announced, "True Announced layer 2: "+string(before[addresses[2]]))
+	awaitCondition(ctx, t, "changing", "metallb.io/Announced", "True Announced layer 2: "+string(before[addresses[2]]))
 	check()
 }
 
@@ -210,7 +205,7 @@ func TestSeveralAddressesBesideReleasedSpeakers(t *testing.T) {
 			awaitOwner(ctx, t, []netip.Addr{a}, node)
 		}
 		await(ctx, t, "the condition to show all addresses", func(ctx context.Context) error {
-			if c := conditionOf(ctx, t, "mixed", kube.Announced); c.Reason != "Announced" {
+			if c := conditionOf(ctx, t, "mixed", "metallb.io/Announced"); c.Reason != "Announced" {
 				return fmt.Errorf("it is %+v", c)
 			}
 			return nil

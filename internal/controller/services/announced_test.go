@@ -144,7 +144,11 @@ func TestTheConditionAnnounced(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.want.Type = kube.Announced
-			if diff := cmp.Diff(tc.want, announcedBy(snapshotWith(tc.sessions), tc.by, nil)); diff != "" {
+			var addresses []netip.Addr
+			if tc.want.Reason == lb.PartlyAnnounced {
+				addresses = []netip.Addr{netip.MustParseAddr("192.0.2.1"), missing[0].Address}
+			}
+			if diff := cmp.Diff(tc.want, announcedBy(snapshotWith(tc.sessions), tc.by, addresses)); diff != "" {
 				t.Errorf("condition (-want +got):\n%s", diff)
 			}
 		})

@@ -55,10 +55,7 @@ func (m *Machine) updateGrades() (matters bool) {
 		return false
 	}
 	m.out.Regraded = true
-	if wasAsReleased != g.asReleased { // the first addresses of a Service leave their homes, or return
-		return true
-	}
-	if g.asReleased { // AsReleased assumes that kube-proxy works on the other nodes
+	if wasAsReleased || g.asReleased { // AsReleased assumes that kube-proxy works on the other nodes
 		return before.HaveSuspect() || g.nodes.HaveSuspect()
 	}
 	return before.MayDiffer() || g.nodes.MayDiffer()

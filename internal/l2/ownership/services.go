@@ -18,8 +18,8 @@ type services struct {
 	// list has the same Services. The order of all results follows it, so that a simulation can be repeated.
 	list  []*service
 	index *plan.AddressIndex
-	// byOwner holds the Services whose addresses a node owns. The key "" holds the Services that share an address, because the loss of any node
-	// can change their election.
+	// byOwner holds the Services whose addresses a node owns. The key "" holds the Services that share an address or need homes, because the loss
+	// of any node can change their election.
 	byOwner map[lb.NodeName]map[*service]struct{}
 	// queue holds the Services that need an election. "all" means that all of them do.
 	queue []*service
@@ -141,7 +141,7 @@ func (m *Machine) elect() {
 		for i, v := range m.planner.Layer2(all.group(keys)) {
 			member := all.byKey[keys[i]]
 			member.queued = false
-			m.setVerdict(member, v, len(keys) > 1)
+			m.setVerdict(member, v, len(keys) > 1 || plan.NeedsHomes(member.ServiceEndpoints.Service))
 			m.queueAddresses(member)
 		}
 	}
@@ -156,10 +156,10 @@ func (all *services) group(keys []lb.ServiceKey) []plan.ServiceEndpoints {
 	return group
 }
 
-func (m *Machine) setVerdict(s *service, v lb.Layer2Verdict, shares bool) {
+func (m *Machine) setVerdict(s *service, v lb.Layer2Verdict, dependsOnAll bool) {
 	all := &m.services
 	delete(all.byOwner[""], s)
-	if shares {
+	if dependsOnAll {
 		all.addOwner("", s)
 	}
 	if v.Equal(s.verdict) {
