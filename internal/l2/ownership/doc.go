@@ -17,7 +17,7 @@
 //  6. Exchange. Speakers tell each other their holders when one of them starts, changes or returns, and merge them by union. A new speaker takes no
 //     address before that. If nobody knows the holders, any node may be one.
 //  7. Unheard. A burst counts only if the link worked. Otherwise, the speaker looks at the ended holds again when the link is back.
-//     The same holds for a burst that another node should send while gossip fails here. A new speaker is told of bursts that are still owed.
+//     A new speaker is told of bursts that are still owed.
 //  8. Advice. A speaker without the API server owns and holds what another speaker tells it, until it has caught up. A speaker whose
 //     view may be stale ends no drain. Without the API server, its bursts count only if it tells of them.
 //

@@ -155,12 +155,11 @@ func (m *Machine) yields(a *address, e election) bool {
 	return !talksAgain && m.mayYield() && m.mayHaveTaken(a.yieldTo, a, e)
 }
 
-// cannotMove reports whether the clients of an address may get no burst: this node cannot send one, or cannot rely on another node to do so.
+// cannotMove reports whether the clients of an address may get no burst: there is no owner, or this node cannot send one.
 func (m *Machine) cannotMove(a *address, e election) bool {
 	nobodySends := e.owner == nil
-	mayDisagree := m.deaf() && !a.ownBurst
 	keepsQuiet := m.own.rejoins && e.announces
-	if nobodySends || mayDisagree || keepsQuiet {
+	if nobodySends || keepsQuiet {
 		return true
 	}
 	return m.unheard(a.addr) || !m.knowsMAC(a.front, a.addr)

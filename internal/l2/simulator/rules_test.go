@@ -52,7 +52,6 @@ var rules = []struct{ name, file, code, without string }{
 	{"no drain ends on a stale view", "ownership/holds.go", "if m.me.viewMayBeStale() {", "if false {"},
 	{"a speaker that has hung keeps quiet", "ownership/rejoin.go", "if slept &&", "if false && slept &&"},
 	{"a short ownership is told", "ownership/holds.go", "mayBeUnseen := m.now < a.ownedAt+overlapTime", "mayBeUnseen := false"},
-	{"another node's burst does not count without gossip", "ownership/holds.go", "mayDisagree := m.deaf() && !a.ownBurst", "mayDisagree := false"},
 	{"a new speaker sends the bursts that are owed", "ownership/exchange.go", "if h.Stranded && starting {", "if false {"},
 	{"a State ends the yield to a claim", "ownership/holds.go", "talksAgain := !m.deaf() && a.yieldTo.toldAt > a.yieldedAt", "talksAgain := false"},
 	{"paths count again when a firewall is gone", "ownership/rounds.go", "p.known = p.known || p.filtered", ""},
