@@ -19,7 +19,8 @@ const (
 	patience       = 400 * time.Millisecond
 	urgentPatience = 100 * time.Millisecond
 	// youth is the age before which a connection is not left early. It limits how often a network that loses packets causes a change.
-	youth = 10 * time.Second
+	// And if a watch ends within a second, client-go lists all objects again.
+	youth = 3 * time.Second
 )
 
 // connector opens connections that end soon after their API server has died.

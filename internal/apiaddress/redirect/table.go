@@ -18,7 +18,7 @@ import (
 //	chain arriving     hook prerouting   ip daddr ADDRESS @deliver, for each port and for pings: dnat to NODE
 //	chain local        hook output       meta priority OWN accept; then the same
 //	chain stale-local  hook output       meta priority OWN accept; then ip daddr ADDRESS @deliver @unassigned reject with tcp reset
-//	chain stale-pods   hook forward      the same reject
+//	chain stale-pods   hook forward      the same reject; then ip daddr ADDRESS @deliver @unassigned drop
 //	chain evicted      hook input        @evict != @deliver ct status dnat ct original daddr ADDRESS reject with tcp reset
 //	chain refusals     hook postrouting  ip saddr ADDRESS @hide ct status dnat tcp sequence 0 tcp flags rst,ack drop
 //
@@ -125,7 +125,9 @@ func (r *Redirect) addRules(c *nftables.Conn, table *nftables.Table) error {
 	reset := &expr.Reject{Type: unix.NFT_REJECT_TCP_RST}
 	stale := delivered.while(sets[unassigned]).protocol(unix.IPPROTO_TCP).then(reset)
 	chain("stale-local", nftables.ChainTypeFilter, nftables.ChainHookOutput, filterPriority, bypass, stale)
-	chain("stale-pods", nftables.ChainTypeFilter, nftables.ChainHookForward, filterPriority, stale)
+	// The kernel would forward a unicast neighbor solicitation to the previous owner. That node would ask for the address in vain for 3 s, and its own
+	// connections would fail with it.
+	chain("stale-pods", nftables.ChainTypeFilter, nftables.ChainHookForward, filterPriority, stale, delivered.while(sets[unassigned]).then(drop))
 
 	chain("evicted", nftables.ChainTypeFilter, nftables.ChainHookInput, filterPriority,
 		inFamily.while(sets[evict]).unless(sets[deliver]).translated().sentTo(r.Address).protocol(unix.IPPROTO_TCP).then(reset))
