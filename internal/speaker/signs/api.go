@@ -24,7 +24,7 @@ const (
 )
 
 // API is a client that notices whether its watches are up to date. It sends no request of its own: internal/process ends a connection whose
-// other end has been silent for two seconds, and that ends the watches.
+// other end has been silent for two seconds at most, and that ends the watches.
 type API struct {
 	client.WithWatch
 	report func(fitness.Evidence)
