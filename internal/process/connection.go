@@ -4,7 +4,6 @@ import (
 	"context"
 	"net"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-kit/log"
@@ -29,8 +28,8 @@ type connector struct {
 	dial   dialFunc
 	// silence tells for how long the other end has acknowledged nothing. It returns 0 if no data wait for that.
 	silence func(net.Conn) time.Duration
-	// urgent counts the urgent requests that wait for an answer.
-	urgent *atomic.Int32
+	// hurried reports whether the urgentPatience applies.
+	hurried func() bool
 }
 
 func (c connector) connect(ctx context.Context, network, address string) (net.Conn, error) {
@@ -45,7 +44,7 @@ func (c connector) connect(ctx context.Context, network, address string) (net.Co
 }
 
 func (c connector) patience() time.Duration {
-	if c.urgent.Load() > 0 {
+	if c.hurried() {
 		return urgentPatience
 	}
 	return patience

@@ -29,16 +29,16 @@ func TestWhenAConnectionIsLeft(t *testing.T) {
 	for name, tc := range map[string]struct {
 		// acknowledged is how long the other end needs for that, and "dial" how long a new connection does.
 		acknowledged, dial time.Duration
-		urgent             int32
+		urgent             bool
 		young              bool
 		left               time.Duration
 	}{
 		"a dead API server":                {acknowledged: forever, left: patience},
-		"the same, with an urgent request": {acknowledged: forever, urgent: 1, left: urgentPatience},
+		"the same, with an urgent request": {acknowledged: forever, urgent: true, left: urgentPatience},
 		"the same, and a slow new one":     {acknowledged: forever, dial: time.Second, left: patience + time.Second},
-		"a busy API server":                {acknowledged: 40 * time.Millisecond, urgent: 1, left: never},
+		"a busy API server":                {acknowledged: 40 * time.Millisecond, urgent: true, left: never},
 		"one lost packet":                  {acknowledged: 250 * time.Millisecond, left: never},
-		"a distant API server":             {acknowledged: 600 * time.Millisecond, dial: 600 * time.Millisecond, urgent: 1, left: never},
+		"a distant API server":             {acknowledged: 600 * time.Millisecond, dial: 600 * time.Millisecond, urgent: true, left: never},
 		"the only API server pauses":       {acknowledged: time.Second, dial: time.Second, left: never},
 		"this node is cut off":             {acknowledged: forever, dial: forever, left: never},
 		"lost packets soon after a change": {acknowledged: time.Second, young: true, left: never},
@@ -48,8 +48,7 @@ func TestWhenAConnectionIsLeft(t *testing.T) {
 				var dials atomic.Int32
 				var written time.Time
 				first := new(quietConn)
-				c := connector{logger: log.NewNopLogger(), urgent: new(atomic.Int32)}
-				c.urgent.Store(tc.urgent)
+				c := connector{logger: log.NewNopLogger(), hurried: func() bool { return tc.urgent }}
 				c.dial = func(ctx context.Context, _, _ string) (net.Conn, error) {
 					if dials.Add(1) == 1 {
 						return first, nil
@@ -91,7 +90,7 @@ func TestAConnectionWithSteadyUploadsIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		first := new(quietConn)
 		conn, _ := connector{
-			logger: log.NewNopLogger(), urgent: new(atomic.Int32),
+			logger: log.NewNopLogger(), hurried: func() bool { return false },
 			dial:    func(context.Context, string, string) (net.Conn, error) { return first, nil },
 			silence: func(net.Conn) time.Duration { return 30 * time.Millisecond },
 		}.connect(t.Context(), "tcp", "")

@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -38,8 +37,7 @@ func TestOnlyAConnectionWithASilentKernelIsLeft(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer server.Close()
-			c := connector{logger: log.NewNopLogger(), dial: new(net.Dialer).DialContext, silence: silenceOf, urgent: new(atomic.Int32)}
-			c.urgent.Store(1)
+			c := connector{logger: log.NewNopLogger(), dial: new(net.Dialer).DialContext, silence: silenceOf, hurried: func() bool { return true }}
 			conn, err := c.connect(t.Context(), "tcp", server.Addr().String())
 			if err != nil {
 				t.Fatal(err)

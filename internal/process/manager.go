@@ -68,7 +68,7 @@ func clientConfig(cfg *rest.Config, l log.Logger) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
 	cfg.QPS = -1
 	urgent := new(urgency)
-	cfg.Dial = connector{logger: l, dial: dialInParallel(apiDialer.DialContext), silence: silenceOf, urgent: &urgent.waiting}.connect
+	cfg.Dial = connector{logger: l, dial: dialInParallel(apiDialer.DialContext), silence: silenceOf, hurried: urgent.doubtsServer}.connect
 	shortenHealthCheck()
 	cfg.UserAgent = "herald/" + version.Version
 	unreachable := new(atomic.Bool)

@@ -26,8 +26,16 @@ type urgency struct {
 	waiting atomic.Int32
 
 	mu sync.Mutex
-	// active is the time of the last answer or copy. overtaken is the last time at which a copy was answered before its original.
-	active, overtaken time.Time
+	// The times of the last answer, of the last copy, and of the last answer that came before that of its original.
+	lastAnswer, lastCopy, overtaken time.Time
+}
+
+// doubtsServer reports whether a request waits for an API server that may have died with the node. One that has just answered has not, and may
+// be so busy with further requests that it acknowledges late.
+func (u *urgency) doubtsServer() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.waiting.Load() > 0 && time.Since(u.lastAnswer) > silenceLimit
 }
 
 // admitCopy spares an API server that is only busy: there are no copies while answers arrive, and otherwise one in each pause. If that one is
@@ -35,9 +43,9 @@ type urgency struct {
 func (u *urgency) admitCopy() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	stalled := time.Since(u.active) >= copyPause
+	stalled := time.Since(u.lastAnswer) >= copyPause && time.Since(u.lastCopy) >= copyPause
 	if stalled {
-		u.active = time.Now()
+		u.lastCopy = time.Now()
 	}
 	return stalled || time.Since(u.overtaken) <= copyPause
 }
@@ -45,9 +53,9 @@ func (u *urgency) admitCopy() bool {
 func (u *urgency) answered(overtook bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.active = time.Now()
+	u.lastAnswer = time.Now()
 	if overtook {
-		u.overtaken = u.active
+		u.overtaken = u.lastAnswer
 	}
 }
 

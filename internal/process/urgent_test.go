@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -136,4 +137,24 @@ func TestManyUrgentRequests(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAnAPIServerThatHasJustAnsweredIsNotDoubted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := new(urgency)
+		var doubted []bool
+		transport := urgentTransport{&scriptedServer{script: func(int32) (time.Duration, int) {
+			doubted = append(doubted, u.doubtsServer())
+			return 0, 200
+		}}, u}
+		urgent := access.Urgently(t.Context())
+		write(t.Context(), t, transport, http.MethodGet)
+		write(urgent, t, transport, http.MethodGet)
+		write(urgent, t, transport, http.MethodPatch)
+		time.Sleep(time.Minute)
+		write(urgent, t, transport, http.MethodGet)
+		if want := []bool{false, true, false, true}; !slices.Equal(doubted, want) {
+			t.Errorf("doubted: %v, want %v", doubted, want)
+		}
+	})
 }

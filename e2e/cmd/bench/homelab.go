@@ -22,8 +22,9 @@ import (
 
 const (
 	homelabServices = 20
-	// homelabPause is the time between two connections to one Service. All clients together open 400 connections a second.
-	homelabPause = 50 * time.Millisecond
+	// homelabPause is the time between two connections to one Service. All clients together open 200 connections a second. More
+	// would slow down kube-proxy, which shares the cores with them.
+	homelabPause = 100 * time.Millisecond
 	// homelabTimeout ends a connection before its SYN is repeated. A shorter one would count the slow answers of a busy machine as failures.
 	homelabTimeout = 900 * time.Millisecond
 	// longestOutage is longer than Kubernetes alone needs.

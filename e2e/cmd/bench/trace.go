@@ -98,8 +98,11 @@ func describe(object runtime.Object) string {
 			return fmt.Sprintf("Lease %s belongs to %s", o.Name, *o.Spec.HolderIdentity)
 		}
 	case *unstructured.Unstructured:
-		silences, _, _ := unstructured.NestedSlice(o.Object, "status", "node", "silences")
-		return fmt.Sprintf("report of %s, version %s: silences %v", o.GetName(), o.GetResourceVersion(), silences)
+		silences, _, _ := unstructured.NestedSlice(o.Object, "status", "node", "silences") // earlier releases lack this field
+		if len(silences) > 0 {
+			return fmt.Sprintf("report of %s: silent are %v", o.GetName(), silences)
+		}
+		return fmt.Sprintf("report of %s has the version %s", o.GetName(), o.GetResourceVersion())
 	}
 	return ""
 }
