@@ -211,12 +211,20 @@ func TestConnectionsToTheLostOwnerAreReset(t *testing.T) {
 		must.Succeed(t, s.CableOut(s.ctx, old))
 		s.awaitOwner(herald.OtherThan(old))
 		for host, conn := range conns {
-			must.Get(io.WriteString(conn, "GET"))(t)
-			if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+			if err := use(conn); !errors.Is(err, syscall.ECONNRESET) {
 				t.Errorf("the connection of %s: got %v, want a reset", host, err)
 			}
 		}
 	})
+}
+
+// use writes and then reads. On a node with a member, a reset may arrive before the write.
+func use(conn io.ReadWriter) error {
+	_, err := io.WriteString(conn, "GET")
+	if err == nil {
+		_, err = conn.Read(make([]byte, 1))
+	}
+	return err
 }
 
 // The watches of kube-proxy send nothing for 30 s.
@@ -321,8 +329,7 @@ func TestClientsOnTheOldOwnerLeaveItsAPIServer(t *testing.T) {
 		owner := s.awaitOwner(herald.OtherThan(old))
 		s.await(old, "/", string(owner))
 		must.Succeed(t, conn.SetDeadline(time.Now().Add(time.Minute)))
-		must.Get(io.WriteString(conn, "GET"))(t)
-		if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+		if err := use(conn); !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("got %v, want a reset", err)
 		}
 		s.run(old, "sh", "-c", "nft list ruleset | nft --check --file -")
