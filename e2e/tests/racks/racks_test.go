@@ -226,7 +226,7 @@ func rollBack(ctx context.Context, t *testing.T, racks [2]rack, released string)
 	// An old speaker opens no session for either field, and keeps the sessions of other peers.
 	must.Succeed(t, cluster.ReplacePrograms(herald.Programs(released)))
 	replaceSpeaker(ctx, t, "node3")
-	awaitText(ctx, t, get("bgpsessionstates -l metallb.io/node=node3"), "configurationError", "!Established")
+	awaitText(ctx, t, get("bgpsessionstates -l metallb.io/node=node3"), "ConfigurationError", "!Established")
 	awaitText(ctx, t, get("bgppeer tor"), "2/3", "missing local ASN")
 	ups := racks[1].session(ctx, t, 3).Ups
 	fromLabel := bgpPeer("static", "myASNFrom: {nodeLabel: example.org/asn}, peerAddress: 10.2.3.1, "+onlyOn("node3"))
