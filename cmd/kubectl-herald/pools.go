@@ -47,13 +47,14 @@ func poolsCommand(a *app) *cobra.Command {
 	return command
 }
 
-// showPool prints one pool: that with the given name, or that of a Service.
+// showPool prints the pool with the given name, or the pools of a Service.
 func showPool(ctx context.Context, a *app, arg argument) error {
 	r, err := a.readSilently(ctx)
 	if err != nil {
 		return err
 	}
 	name, _ := arg.nameOf(poolKind)
+	names := []lb.PoolName{lb.PoolName(name)}
 	if strings.Contains(name, "/") {
 		var selected diagnosis.Selection
 		r, selected, err = a.selectService(ctx, r, arg)
@@ -64,15 +65,15 @@ func showPool(ctx context.Context, a *app, arg argument) error {
 		if len(services) == 0 || services[0].Pool == "" {
 			return fmt.Errorf("%s has no address from a pool. See also: kubectl herald why %s/%s", arg, selected.Namespace, selected.Name)
 		}
-		name = string(services[0].Pool)
+		names = services[0].RecordedPools()
 	} else {
 		a.noteInstallations(r.Cluster)
 	}
-	pool, exists := diagnosis.New(r.Cluster).IPAddressPool(lb.PoolName(name))
+	pools, exists := diagnosis.New(r.Cluster).NamedPools(names)
 	if !exists {
-		return fmt.Errorf("there is no IPAddressPool %q in namespace %s", name, r.Cluster.Namespace)
+		return fmt.Errorf("there is no IPAddressPool %q in namespace %s", names[0], r.Cluster.Namespace)
 	}
-	return printAnswer(a, pool, printPools, false)
+	return printAnswer(a, pools, printPools, false)
 }
 
 func printPools(p printer, all diagnosis.Pools) {

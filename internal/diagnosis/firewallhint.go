@@ -36,11 +36,10 @@ func (d *Diagnosis) firewallHints(own []netip.Prefix) []Problem {
 // routedService returns a Service address of the client's IP family that a BGPAdvertisement covers, and that is in none of the client's networks.
 func (d *Diagnosis) routedService(client netip.Addr, networks []netip.Prefix) (lb.ServiceKey, netip.Addr) {
 	for _, s := range d.Services {
-		if _, bgp := advertisementsOf(s.Pool, d.view.Config); len(bgp) == 0 {
-			continue
-		}
 		for _, a := range s.Addresses {
-			if a.Is4() == client.Is4() && !slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(a) }) {
+			_, bgp := advertisementsOf(s.RecordedPool(a), d.view.Config)
+			isOnLink := slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(a) })
+			if len(bgp) > 0 && a.Is4() == client.Is4() && !isOnLink {
 				return s.Key, a
 			}
 		}

@@ -14,6 +14,14 @@ import (
 
 func TestOnlyClientsBesideTheNodesGetTheFirewallHint(t *testing.T) {
 	unchanged := func(*diagnosis.Cluster) {}
+	addPrivateAddress := func(c *diagnosis.Cluster) {
+		s := &c.Services[0]
+		public := s.Addresses[0]
+		s.Addresses = []netip.Addr{netip.MustParseAddr("192.0.2.100"), public}
+		s.Pool = "private"
+		c.Objects.BGPAdvertisements[0].Spec.IPAddressPools = []string{"routed"}
+		s.OtherPools = map[netip.Addr]lb.PoolName{public: "routed"}
+	}
 	for name, test := range map[string]struct {
 		own    string
 		change func(*diagnosis.Cluster)
@@ -26,6 +34,7 @@ func TestOnlyClientsBesideTheNodesGetTheFirewallHint(t *testing.T) {
 		"no session has routes":                {"192.0.2.5/24", func(c *diagnosis.Cluster) { c.Sessions[0].Status.PrefixesAdvertised = 0 }, 0},
 		"the pool has no BGPAdvertisement":     {"192.0.2.5/24", func(c *diagnosis.Cluster) { c.Objects.BGPAdvertisements = nil }, 0},
 		"the Service is in the same network":   {"192.0.2.5/24", func(c *diagnosis.Cluster) { c.Services[0].Addresses[0] = netip.MustParseAddr("192.0.2.200") }, 0},
+		"only the second address is routed":    {"192.0.2.5/24", addPrivateAddress, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			routed := metav1.ObjectMeta{Name: "routed"}

@@ -93,22 +93,32 @@ func (d *Diagnosis) IPAddressPools() Pools {
 	return out
 }
 
-// IPAddressPool is like IPAddressPools, for one pool. It returns false if there is no such pool.
-func (d *Diagnosis) IPAddressPool(name lb.PoolName) (_ Pools, exists bool) {
+// NamedPools is like IPAddressPools, for the pools with the given names. It returns false if none of them exists.
+func (d *Diagnosis) NamedPools(names []lb.PoolName) (_ Pools, exists bool) {
 	out := d.IPAddressPools()
-	out.Pools = slices.DeleteFunc(out.Pools, func(p Pool) bool { return p.Name != name })
+	out.Pools = slices.DeleteFunc(out.Pools, func(p Pool) bool { return !slices.Contains(names, p.Name) })
 	if len(out.Pools) == 0 {
 		return out, d.lacks("IPAddressPool")
 	}
-	switch p := out.Pools[0]; {
-	case p.OnNodes:
-		out.Verdict = fmt.Sprintf("Pool %s offers the addresses of nodes.", name)
-	case max(p.AvailableIPv4, p.AvailableIPv6) > 0:
-		out.Verdict = fmt.Sprintf("Pool %s has free addresses.", name)
-	default:
-		out.Verdict = fmt.Sprintf("Pool %s has no free address.", name)
+	var verdicts []string
+	for _, name := range names {
+		verdicts = append(verdicts, poolVerdict(name, out.Pools))
 	}
+	out.Verdict = strings.Join(verdicts, " ")
 	return out, true
+}
+
+func poolVerdict(name lb.PoolName, pools []Pool) string {
+	i := slices.IndexFunc(pools, func(p Pool) bool { return p.Name == name })
+	switch {
+	case i < 0:
+		return fmt.Sprintf("Pool %s does not exist.", name)
+	case pools[i].OnNodes:
+		return fmt.Sprintf("Pool %s offers the addresses of nodes.", name)
+	case max(pools[i].AvailableIPv4, pools[i].AvailableIPv6) > 0:
+		return fmt.Sprintf("Pool %s has free addresses.", name)
+	}
+	return fmt.Sprintf("Pool %s has no free address.", name)
 }
 
 func whyInvalid(pool lb.PoolName, problems []lb.Problem) string {

@@ -188,15 +188,42 @@ func describeBGP(node lb.NodeName, down downSessions, verdict lb.BGPVerdict) str
 	if !verdict.Advertises() {
 		return verdict.Message
 	}
-	var peers []string
+	var peers, unserved []string
 	for _, peer := range verdict.Peers() {
-		text := string(peer)
-		if why := down[nodePeer{node: node, peer: peer}]; why != "" {
-			text += " (down: " + why + ")"
+		whyDown := down[nodePeer{node: node, peer: peer}]
+		carried, omitted := splitFamilies(node, peer, down, verdict.Routes)
+		switch {
+		case whyDown != "":
+			peers = append(peers, fmt.Sprintf("%s (down: %s)", peer, whyDown))
+		case len(omitted) == 0:
+			peers = append(peers, string(peer))
+		case len(carried) > 0:
+			peers = append(peers, fmt.Sprintf("%s (no %s routes)", peer, omitted[0]))
+		default:
+			unserved = append(unserved, fmt.Sprintf("no established session with %s carries %s", peer, strings.Join(omitted, " or ")))
 		}
-		peers = append(peers, text)
 	}
-	return "advertises to " + strings.Join(peers, ", ") + describeLastChoice(verdict.Routes)
+	var parts []string
+	if len(peers) > 0 {
+		parts = append(parts, "advertises to "+strings.Join(peers, ", ")+describeLastChoice(verdict.Routes))
+	}
+	return strings.Join(append(parts, unserved...), "; ")
+}
+
+// splitFamilies returns the IP families of the routes for a peer: those that the node's sessions with it carry, and the others.
+func splitFamilies(node lb.NodeName, peer lb.PeerName, down downSessions, routes []lb.AdvertisedRoute) (carried, omitted []string) {
+	for _, r := range routes {
+		if !slices.Contains(r.Peers, peer) {
+			continue
+		}
+		family := lb.FamilyOf(r.Prefix.Addr())
+		if down[nodePeer{node, peer, family}] == "" {
+			carried = append(carried, family)
+		} else {
+			omitted = append(omitted, family)
+		}
+	}
+	return lb.SortedSet(carried), lb.SortedSet(omitted)
 }
 
 // describeLastChoice names the routes that routers avoid because the pods on the node terminate. It returns "" if there are none.
