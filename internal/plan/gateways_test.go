@@ -43,7 +43,8 @@ func TestFindRouters(t *testing.T) {
 		"two uplinks and a rogue": {[]lb.Peer{tor}, gatewaysAt("10.0.0.1", "192.168.0.1", "10.0.1.1"), []string{"tor 10.0.0.1", "tor 10.0.1.1"}},
 		"no gateway":              {[]lb.Peer{tor}, nil, []string{"tor: noGateway: the node has no default gateway"}},
 		"only a rogue": {
-			[]lb.Peer{tor}, gatewaysAt("192.168.0.1"),
+			[]lb.Peer{tor},
+			gatewaysAt("192.168.0.1"),
 			[]string{"tor: noGateway: no default gateway is inside spec.defaultGateway.within: the node has 192.168.0.1"},
 		},
 		"the widest networks admit no link-local gateway": {

@@ -57,13 +57,13 @@ func (p *layer2Planner) plannerFor(svc lb.Service, a netip.Addr) *layer2Planner 
 }
 
 // asReleased returns a Service as a speaker of 3a6cdd68 sees it.
-func (e eligibility) asReleased() eligibility {
-	out := e
-	out.Service.Addresses = lb.FirstOfEachFamily(e.Service.Addresses)
+func (s eligibility) asReleased() eligibility {
+	out := s
+	out.Service.Addresses = lb.FirstOfEachFamily(s.Service.Addresses)
 	out.Service.Homes = nil
 	out.candidates = nil
-	for i, c := range e.candidates {
-		if ReleasedSpeakerSees(e.Service, e.Service.Addresses[i]) {
+	for i, c := range s.candidates {
+		if ReleasedSpeakerSees(s.Service, s.Service.Addresses[i]) {
 			out.candidates = append(out.candidates, c)
 		}
 	}

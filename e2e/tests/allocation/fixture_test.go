@@ -210,8 +210,9 @@ func (f *fixture) awaitFailure(svc *corev1.Service, reason, message string) {
 	f.awaitAddresses(svc, "")
 }
 
-// awaitCondition waits until a condition of a Service contains a message.
-func (f *fixture) awaitCondition(svc *corev1.Service, kind, message string) {
+// awaitAssignment waits until the condition AddressAssigned of a Service contains a message.
+func (f *fixture) awaitAssignment(svc *corev1.Service, message string) {
+	const kind = "metallb.io/AddressAssigned"
 	f.Helper()
 	f.await(fmt.Sprintf("the condition %s of Service %s", kind, svc.Name), func() error {
 		c := meta.FindStatusCondition(f.get(svc).Status.Conditions, kind)

@@ -235,7 +235,7 @@ func TestPoolChanges(t *testing.T) {
 		f.awaitAddresses(svc, "last", "10.9.8.7")
 		f.deletePool("canary")
 		f.deletePool("last")
-		f.awaitCondition(svc, "metallb.io/AddressAssigned", "there is no IPAddressPool")
+		f.awaitAssignment(svc, "there is no IPAddressPool")
 		restartController(f.ctx, f.T, (*Controller).Stop, func() {})
 		f.awaitNoWrites()
 		f.noError(env.Lab.Apply(f.ctx, canaryPool))

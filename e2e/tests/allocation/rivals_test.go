@@ -43,7 +43,7 @@ func TestServiceOfAnotherLoadBalancerIsNotChanged(t *testing.T) {
 	svc := f.createService("theirs") // no pool with autoAssign exists
 	f.awaitFailure(svc, "AllocationFailed", "no pool with autoAssign")
 	f.writeStatus(svc, "", "203.0.113.9")
-	f.awaitCondition(svc, "metallb.io/AddressAssigned", "the Service keeps the address in its status, which Herald did not assign")
+	f.awaitAssignment(svc, "the Service keeps the address in its status, which Herald did not assign")
 	restartController(f.ctx, f.T, (*Controller).Stop, func() {})
 	f.checkHistory(svc, "", "203.0.113.9")
 	writes, err := env.OtherLoadBalancer(f.ctx, svc.Name, contestTime)

@@ -10,7 +10,6 @@ import (
 
 const (
 	addressCount    = "metallb.io/address-count"
-	addressAssigned = "metallb.io/AddressAssigned"
 )
 
 func counting(count string) option { return withAnnotation(addressCount, count) }
@@ -27,7 +26,7 @@ func TestSeveralAddressesByCount(t *testing.T) {
 	f.awaitAddresses(svc, "count", "10.58.0.0", "10.58.0.2")
 
 	f.updateService(svc, counting("4"))
-	f.awaitCondition(svc, addressAssigned, `pool "count" has no further IPv4 address`)
+	f.awaitAssignment(svc, `pool "count" has no further IPv4 address`)
 	first := f.createService("first", fromPool("count"))
 	f.awaitFailure(first, "AllocationFailed", "no available IPs")
 	f.deleteService(other)
@@ -50,9 +49,9 @@ func TestSeveralAddressesOfTwoPools(t *testing.T) {
 	f.setPool("private", ranges("10.58.1.0/29").with(`{"autoAssign": false}`))
 	f.setPool("public", ranges("10.58.2.0/29").with(`{"autoAssign": false, "serviceAllocation": {"serviceSelectors": [{"matchLabels": {"exposed": "yes"}}]}}`))
 	svc := f.createService("listed", requestAddresses("10.58.2.1,10.58.1.1"))
-	f.awaitCondition(svc, addressAssigned, "its serviceAllocation does not select the service")
+	f.awaitAssignment(svc, "its serviceAllocation does not select the service")
 	f.updateService(svc, withLabel("exposed", "yes"))
-	f.awaitCondition(svc, addressAssigned, "all addresses: 10.58.1.1 (private), 10.58.2.1 (public)")
+	f.awaitAssignment(svc, "all addresses: 10.58.1.1 (private), 10.58.2.1 (public)")
 	f.awaitAddresses(svc, "private", "10.58.1.1", "10.58.2.1")
 
 	f.updateService(svc, requestAddresses("10.58.2.1,10.58.1.256"))

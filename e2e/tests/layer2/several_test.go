@@ -42,9 +42,10 @@ func announceSeveral(ctx context.Context, t *testing.T, name string, addresses [
 	return awaitSpread(ctx, t, name, addresses)
 }
 
-func request(ctx context.Context, t *testing.T, name string, addresses []netip.Addr) {
+// request changes the addresses of the Service "changing".
+func request(ctx context.Context, t *testing.T, addresses []netip.Addr) {
 	t.Helper()
-	kubectl(ctx, t, "annotate", "--overwrite", "service", name, "metallb.io/loadBalancerIPs="+lb.JoinAddresses(addresses))
+	kubectl(ctx, t, "annotate", "--overwrite", "service", "changing", "metallb.io/loadBalancerIPs="+lb.JoinAddresses(addresses))
 }
 
 // awaitSpread waits until the addresses have different homes, and only its home answers for each.
@@ -156,7 +157,7 @@ func TestAddressesComeAndGoUnderTraffic(t *testing.T) {
 	owner := first(addresses[0], all()...)
 	awaitOwner(ctx, t, addresses[:1], owner)
 	check := connect(ctx, t, addresses[:1])
-	request(ctx, t, "changing", addresses[:3])
+	request(ctx, t, addresses[:3])
 	before := awaitSpread(ctx, t, "changing", addresses[:3])
 	if before[addresses[0]] != owner {
 		t.Errorf("the first address has moved from %s: %v", owner, before)
@@ -164,17 +165,17 @@ func TestAddressesComeAndGoUnderTraffic(t *testing.T) {
 	check()
 
 	check = connect(ctx, t, addresses[1:3])
-	request(ctx, t, "changing", addresses[1:3])
+	request(ctx, t, addresses[1:3])
 	delete(before, addresses[0])
 	awaitNoOwner(ctx, t, addresses[:1])
 	awaitPlacement(ctx, t, "changing", before)
-	request(ctx, t, "changing", addresses[1:])
+	request(ctx, t, addresses[1:])
 	before[addresses[3]] = owner
 	awaitPlacement(ctx, t, "changing", before)
 	check()
 
 	check = connect(ctx, t, addresses[2:3])
-	request(ctx, t, "changing", addresses[2:3])
+	request(ctx, t, addresses[2:3])
 	awaitCondition(ctx, t, "changing", "metallb.io/Announced", "True Announced layer 2: "+string(before[addresses[2]]))
 	check()
 }

@@ -37,14 +37,14 @@ func TestMigrateFromOthers(t *testing.T) {
 	for name, clearsStatuses := range map[string]bool{"the statuses stay": false, "the old load balancer clears the statuses": true} {
 		t.Run(name, func(t *testing.T) {
 			inDirectory := beginMigration(t)
-			wantTexts(t, inDirectory+blocks[0][1], 0, "all Services keep their addresses", "service/secure annotated")
-			wantTexts(t, inDirectory+blocks[1][1], 0)
+			wantTexts(t, inDirectory+blocks[0][1], "all Services keep their addresses", "service/secure annotated")
+			wantTexts(t, inDirectory+blocks[1][1])
 			if clearsStatuses {
 				for _, s := range oldServices {
 					setStatus(t, s.name, "")
 				}
 			}
-			wantTexts(t, inDirectory+blocks[2][1], 0, "ipaddresspool.metallb.io/adopted created")
+			wantTexts(t, inDirectory+blocks[2][1], "ipaddresspool.metallb.io/adopted created")
 			awaitAdoption(t)
 		})
 	}
@@ -53,9 +53,9 @@ func TestMigrateFromOthers(t *testing.T) {
 func TestTheOutputOfAdoptCanBeAppliedAsItIs(t *testing.T) {
 	beginMigration(t)
 	awaitText(t, "kubectl get events --field-selector reason=RequestWarning,involvedObject.name=dns", "of kube-vip has no effect; set metallb.io/loadBalancerIPs")
-	wantTexts(t, "kubectl herald adopt | kubectl apply -f -", 0, "service/secure configured")
+	wantTexts(t, "kubectl herald adopt | kubectl apply -f -", "service/secure configured")
 	awaitAdoption(t)
-	wantTexts(t, "kubectl herald adopt", 0, "There is nothing to apply.")
+	wantTexts(t, "kubectl herald adopt", "There is nothing to apply.")
 }
 
 // beginMigration leaves Herald without a pool, and with the Services of another load balancer. It returns a command that enters an empty directory.
@@ -107,12 +107,15 @@ func awaitText(t *testing.T, command, want string) {
 	}, want))
 }
 
-func wantTexts(t *testing.T, command string, wantStatus int, texts ...string) {
+func wantTexts(t *testing.T, command string, texts ...string) {
 	t.Helper()
 	got, status := output(t.Context(), t, lab.Client, command)
+	if status != 0 {
+		t.Fatalf("%s\n%s\nexit status %d", command, got, status)
+	}
 	for _, want := range texts {
-		if status != wantStatus || !strings.Contains(got, want) {
-			t.Fatalf("%s\n%s\nexit status %d; want %q and the exit status %d", command, got, status, want, wantStatus)
+		if !strings.Contains(got, want) {
+			t.Fatalf("%s\n%s\nwant %q", command, got, want)
 		}
 	}
 }
