@@ -8,9 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-const (
-	addressCount    = "metallb.io/address-count"
-)
+const addressCount = "metallb.io/address-count"
 
 func counting(count string) option { return withAnnotation(addressCount, count) }
 
