@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -111,8 +109,11 @@ func connect(ctx context.Context, t *testing.T, addresses []netip.Addr) (check f
 func awaitPlugin(ctx context.Context, t *testing.T, command, want string) {
 	t.Helper()
 	await(ctx, t, fmt.Sprintf("kubectl herald %s to say %q", command, want), func(ctx context.Context) error {
-		plugin := exec.CommandContext(ctx, herald.Plugin(root), strings.Fields(command)...)
-		plugin.Env = append(os.Environ(), "KUBECONFIG="+cluster.Kubeconfig())
+		arguments := append([]string{herald.Plugin(root), "--kubeconfig", cluster.Kubeconfig()}, strings.Fields(command)...)
+		plugin, err := cluster.Command(ctx, lab.Client, arguments...)
+		if err != nil {
+			return err
+		}
 		output, _ := plugin.CombinedOutput() // the exit code says whether there is a problem
 		if !strings.Contains(string(output), want) {
 			return fmt.Errorf("it says:\n%s", output)
