@@ -160,7 +160,7 @@ func stripForSpeaker(obj any) (any, error) {
 }
 
 // stripService keeps only the fields that decide which node announces a Service, and whose pings it answers. It drops all other annotations, because kubectl's
-// last-applied annotation is as large as the object. It drops the conditions too, but keeps AddressAssigned if another program has
+// last-applied annotation is as large as the object. It drops the conditions too, but keeps HomeNodes, and AddressAssigned if another program has
 // overwritten the addresses in the status or if they are from several pools, or NodeAddresses.
 func stripService(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Service); ok {
@@ -171,6 +171,9 @@ func stripService(obj any) (any, error) {
 		var kept []metav1.Condition
 		if c := meta.FindStatusCondition(o.Status.Conditions, AddressAssigned); c != nil && (overwritten(o) || otherPools(o) != nil) {
 			kept = []metav1.Condition{*c}
+		}
+		if c := meta.FindStatusCondition(o.Status.Conditions, HomeNodes); c != nil {
+			kept = append(kept, *c)
 		}
 		if nodePool(o) != "" {
 			kept = []metav1.Condition{*meta.FindStatusCondition(o.Status.Conditions, NodeAddresses)}

@@ -25,3 +25,13 @@ func TestTheRecordOfHomes(t *testing.T) {
 		}
 	}
 }
+
+func TestASpeakerSeesTheHomes(t *testing.T) {
+	want := lb.Homes{{Address: netip.MustParseAddr("192.0.2.1"), Node: "a"}, {Address: netip.MustParseAddr("192.0.2.2"), Node: "b"}}
+	svc := &corev1.Service{}
+	kube.SetConditions(svc, kube.HomesCondition(want))
+	seen := mirrored(t, svc).(*corev1.Service)
+	if got := kube.Service(seen).Homes; !slices.Equal(got, want) {
+		t.Errorf("homes %v, want %v", got, want)
+	}
+}
