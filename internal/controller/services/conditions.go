@@ -122,6 +122,10 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 	if len(read.Addresses) == 0 {
 		return notAnnounced(withoutAddress), 0, nil
 	}
+	grace := s.reports.takeGrace(svc)
+	if grace > 0 {
+		return now, grace, nil
+	}
 	by, known := s.announcers.Of(read.Key)
 	latest := s.snapshots.Latest()
 	planner, survey := s.nodes.Planner(), s.nodes.Survey()

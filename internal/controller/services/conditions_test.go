@@ -327,3 +327,19 @@ func TestAConflictIsAConditionWhileItLasts(t *testing.T) {
 		}
 	})
 }
+
+// An update of the conditions may be due just after a Service has got its address.
+func TestTheSpeakersGetTimeToAnnounceANewAddress(t *testing.T) {
+	whileLeading(t, func(_ *testing.T, c *cluster) {
+		c.pause()
+		c.controller.enqueueConditions(lb.ServiceKey{Namespace: "default", Name: "web"})
+		time.Sleep(conditionsPause * 9 / 10)
+		c.Create(clustertest.Service("web", 0))
+		c.reconcileNamed("web")
+		time.Sleep(conditionsPause / 2)
+		c.announce(nodeA)
+		c.pause()
+		c.wantConditions("web", fromBlue, onNodeA)
+		c.WantEvents(`Normal web: IPAllocated: Assigned IP ["192.0.2.1"]`)
+	})
+}

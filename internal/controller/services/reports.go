@@ -45,6 +45,8 @@ type serviceReport struct {
 	waiting lb.Reason
 	// created is the creation time of the Service. It is cleared when the Service gets its first address.
 	created time.Time
+	// assigned is the time at which the addresses last changed. It is cleared when the speakers have had time to announce them.
+	assigned time.Time
 }
 
 // predicted is stored in serviceReport.unannounced when the controller sets Announced to False in the same write as the address. This value
@@ -88,6 +90,17 @@ func (s *serviceReports) update(svc *corev1.Service, change func(*serviceReport)
 		delete(s.last, key)
 	}
 	return before
+}
+
+// takeGrace returns how much longer the speakers may take to announce the new addresses of a Service, or 0.
+func (s *serviceReports) takeGrace(svc *corev1.Service) (left time.Duration) {
+	s.update(svc, func(r *serviceReport) {
+		left = max(0, time.Until(r.assigned.Add(conditionsPause)))
+		if left == 0 {
+			r.assigned = time.Time{}
+		}
+	})
+	return left
 }
 
 // reportDecision reports a decision after it has been written to the status of the Service. svc is the Service before the write, and "seen"

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -202,6 +203,9 @@ func (s *Writer) reconcile(ctx context.Context, key lb.ServiceKey) (time.Duratio
 		kube.Remember(want, d)
 		if !d.OnNodes {
 			kube.SetConditions(want, s.predict(svc, read, d)...)
+		}
+		if len(d.Addresses) > 0 && !slices.Equal(d.Addresses, read.Addresses) {
+			s.reports.update(svc, func(r *serviceReport) { r.assigned = time.Now() })
 		}
 		var stored *corev1.Service
 		stored, wait, err = s.write(ctx, svc, want)
