@@ -7,4 +7,5 @@
 //     retry.go repeats the reads of caches and watches, and urgent.go the requests that follow the death of a node.
 //   - How is a kind mapped to its resource? mapper.go
 //   - How often does the garbage collector run? gc.go
+//   - How many threads run Go code? Package threads.
 package process

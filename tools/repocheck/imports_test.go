@@ -62,7 +62,7 @@ var rules = map[string]rule{
 	"internal/l2/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/ownership", "internal/controller/deadpods"}},
 	"internal/l2/driver": {
 		reason:    "it only passes events to internal/l2/ownership and carries out the actions",
-		mayImport: []string{"internal/lb", "internal/l2/ownership", "internal/l2/responder", "internal/net/link", "internal/l2/gossip", "internal/l2/ping"},
+		mayImport: []string{"internal/lb", "internal/l2/ownership", "internal/l2/responder", "internal/net/link", "internal/l2/gossip", "internal/l2/ping", "internal/process/threads"},
 	},
 
 	"internal/apiaddress": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/l2/ownership"}},
@@ -103,6 +103,7 @@ var rules = map[string]rule{
 	"internal/process/metrics": {reason: independent},
 	"internal/process/version": {reason: independent},
 	"internal/process/wake":    {reason: independent},
+	"internal/process/threads": {reason: independent},
 	"internal/net/datagram":    {reason: independent},
 	"internal/net/nstest":      {reason: independent},
 	"internal/process":         {reason: processSetup, mayImport: []string{"internal/kube/access", "internal/process/logging", "internal/process/metrics"}},
@@ -110,7 +111,7 @@ var rules = map[string]rule{
 	"controller": {reason: program, parts: "internal/controller/", mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/ipam", "internal/plan", "internal/outlook", "internal/diagnosis/statuspage"})},
 	"speaker": {reason: program, parts: "internal/speaker/", mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member"})},
+		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/process/threads"})},
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/adoption", "internal/apiaddress"})},
 }
 
