@@ -34,6 +34,9 @@ type transport struct {
 	logger log.Logger
 	config *memberlist.Config
 	paths  *paths
+	rest   *rest
+	// lightProbe is nil unless one waits for its answer.
+	lightProbe atomic.Pointer[lightProbe]
 
 	udp       *net.UDPConn
 	datagrams datagram.Socket // wraps udp
@@ -52,7 +55,7 @@ var _ memberlist.NodeAwareTransport = (*transport)(nil)
 
 func newTransport(l log.Logger, mc *memberlist.Config, secret []byte) *transport {
 	t := &transport{
-		keyring: newKeyring(secret), logger: l, config: mc, paths: newPaths(),
+		keyring: newKeyring(secret), logger: l, config: mc, paths: newPaths(), rest: new(rest),
 		packets: make(chan *memberlist.Packet), streams: make(chan net.Conn),
 		strangers: newConnLimit(maxIncoming, maxFromOne), members: newConnLimit(maxFromMembers, maxFromMember),
 	}
@@ -116,6 +119,11 @@ func (t *transport) readPackets() {
 			level.Debug(t.logger).Log("msg", "gossip packet refused", "from", from, "error", err)
 			continue
 		}
+		t.rest.notePacket(message)
+		taken := t.takeLightAnswer(message)
+		if taken {
+			continue
+		}
 		select {
 		case t.packets <- &memberlist.Packet{Buf: message, From: net.UDPAddrFromAddrPort(from), Timestamp: received}:
 		case <-t.closed.Done():
@@ -144,6 +152,7 @@ func (t *transport) WriteTo(message []byte, addr string) (time.Time, error) {
 
 // WriteToAddress sends a packet, encrypted so that the member can read it.
 func (t *transport) WriteToAddress(message []byte, a memberlist.Address) (time.Time, error) {
+	t.rest.notePacket(message)
 	to, err := netip.ParseAddrPort(a.Addr)
 	if err != nil {
 		return time.Time{}, fmt.Errorf("send gossip: %w", err)
