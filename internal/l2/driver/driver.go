@@ -1,12 +1,13 @@
 // Package driver connects an [ownership.Machine] with the world. It delivers the events of gossip, pings, links and the neighbor table, and
 // carries out the actions. It decides nothing. Speakers use it, and so do the members that provide the address of the API server.
 //
-// One goroutine steps the Machine. It never waits for the API server, the network or the kernel, so nothing else delays a failover.
+// One goroutine steps the Machine. It waits for nothing but replies to its pings, so nothing else delays a failover.
 // Events that arrive during a step are handled together in the next one.
 //
 //	driver.go         When does the Machine run, and who gets its actions?
 //	gossip.go         How do members and messages become events, and back?
 //	neighbortable.go  Where do the MAC addresses of other nodes come from?
+//	replies.go        When are the replies to pings read?
 //	proxy.go          Does the kube-proxy of another node hang?
 //	timer.go          What does the goroutine sleep on?
 package driver
@@ -30,6 +31,7 @@ import (
 	"github.com/herald-lb/herald/internal/l2/ping"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/process/threads"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -91,7 +93,12 @@ type Driver struct {
 	machine  *ownership.Machine
 	pinger   *ping.Pinger // nil until the first ping
 	replies  ownership.Replies
-	unsent   []ownership.Event
+	resting  bool
+	// slowUntil is the time until which nobody waits for replies.
+	slowUntil ownership.Time
+	// onlyReplies is the memory for the events of a step at rest.
+	onlyReplies [1]ownership.Event
+	unsent      []ownership.Event
 	// links are the links of the kernel, and "usable" those with sockets. "answers" is sorted by address.
 	links, usable []lb.Link
 	answers       []lb.Announcement
@@ -264,31 +271,17 @@ func (d *Driver) watchSockets(ctx context.Context) {
 	}
 }
 
-// Step runs the Machine once. Start calls it whenever it is needed.
+// Step runs the Machine. Start calls it whenever it is needed.
 func (d *Driver) Step() {
 	d.stepping.Lock()
 	defer d.stepping.Unlock()
-	d.mu.Lock()
-	events := d.queue
-	d.queue = nil
-	clear(d.frames)
-	d.mu.Unlock()
-	// The time is read first: a reply that arrives before that time must not count as missing.
-	now := time.Since(d.zero)
-	d.replies = d.replies[:0]
-	if d.pinger != nil {
-		d.pinger.Receive(func(from netip.Addr, link int, mac net.HardwareAddr) {
-			d.replies = append(d.replies, ownership.Target{Link: link, Addr: from, MAC: lb.MACOf(mac)})
-		})
+	a := d.step()
+	if a.Resting && len(a.Pings) > 0 {
+		complete := d.awaitReplies(len(a.Pings))
+		if complete {
+			a = d.step()
+		}
 	}
-	if d.overdue(now) {
-		d.resumed.Store(int64(now))
-	}
-	events = append(d.unsent, events...)
-	d.unsent = nil
-	a := d.machine.Step(now, append(events, &d.replies)...)
-	d.due.Store(int64(max(a.Next, now)))
-	d.carryOut(a)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
@@ -297,6 +290,45 @@ func (d *Driver) Step() {
 		d.timer.set(0)
 	default:
 		d.timer.set(min(a.Next-time.Since(d.zero), time.Hour))
+	}
+}
+
+func (d *Driver) step() *ownership.Actions {
+	d.mu.Lock()
+	events := d.queue
+	d.queue = nil
+	clear(d.frames)
+	d.mu.Unlock()
+	// The time is read first: a reply that arrives before that time must not count as missing.
+	now := time.Since(d.zero)
+	d.receiveReplies()
+	if d.overdue(now) {
+		d.resumed.Store(int64(now))
+	}
+	events = append(d.unsent, events...)
+	d.unsent = nil
+	if len(events) == 0 {
+		events = d.onlyReplies[:0]
+	}
+	a := d.machine.Step(now, append(events, &d.replies)...)
+	d.replies = d.replies[:0]
+	d.due.Store(int64(max(a.Next, now)))
+	d.carryOut(a)
+	d.setResting(a.Resting)
+	return a
+}
+
+// setResting passes on the beginning and the end of a rest. A failover may follow, and should find all threads ready.
+func (d *Driver) setResting(resting bool) {
+	if resting == d.resting {
+		return
+	}
+	d.resting = resting
+	if !resting {
+		threads.Demand()
+	}
+	if d.Members != nil {
+		d.Members.SetResting(resting)
 	}
 }
 

@@ -66,13 +66,9 @@ func memberOf(p ownership.Peer) gossip.Member {
 }
 
 func (g gossipHandler) carryOut(a *ownership.Actions) {
+	lightly := a.Resting && len(a.Probes) == 1 // a missing answer soon ends the rest
 	for _, p := range a.Probes {
-		g.inBackground(func() {
-			answered := g.Members.Probe(memberOf(p))
-			if answered {
-				g.offer(ownership.Pong(p.Name), false)
-			}
-		})
+		g.probe(p, lightly)
 	}
 	if a.Publish != nil {
 		g.publish(*a.Publish)
@@ -90,6 +86,20 @@ func (g gossipHandler) carryOut(a *ownership.Actions) {
 	if a.Rejoin {
 		g.Members.Rejoin()
 	}
+}
+
+func (g gossipHandler) probe(p ownership.Peer, lightly bool) {
+	pong := func() { g.offer(ownership.Pong(p.Name), false) }
+	if lightly {
+		g.Members.ProbeLightly(memberOf(p), pong)
+		return
+	}
+	g.inBackground(func() {
+		answered := g.Members.Probe(memberOf(p))
+		if answered {
+			pong()
+		}
+	})
 }
 
 func (g gossipHandler) sendState(s ownership.Send) {

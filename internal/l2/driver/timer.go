@@ -5,7 +5,6 @@ import (
 	"os"
 	"syscall"
 	"time"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -35,15 +34,11 @@ func (t timer) set(after time.Duration) {
 	_ = t.conn.Control(func(fd uintptr) { _ = unix.TimerfdSettime(int(fd), 0, &next, nil) })
 }
 
-// run calls tick each time the timer expires, until the timer is closed.
+// run calls tick at once, and each time the timer expires, until the timer is closed. It never reads the timer: the runtime reports each expiry
+// once, and setting the timer clears it.
 func (t timer) run(tick func()) {
-	for t.conn.Read(isExpired) == nil {
+	_ = t.conn.Read(func(uintptr) (done bool) {
 		tick()
-	}
-}
-
-func isExpired(fd uintptr) bool {
-	var times uint64
-	_, _, err := unix.RawSyscall(unix.SYS_READ, fd, uintptr(unsafe.Pointer(&times)), unsafe.Sizeof(times))
-	return err != unix.EAGAIN
+		return false
+	})
 }

@@ -43,6 +43,8 @@ type Actions struct {
 	StatusChanged bool
 	// Regraded means that [Machine.Grades] has changed.
 	Regraded bool
+	// Resting means that all is well, and that this speaker would notice a failure that matters before gossip does. Each step sets it.
+	Resting bool
 	// Next is the time of the next step, if no event comes earlier.
 	Next Time
 }

@@ -26,7 +26,7 @@
 // The rules need two facts about each node: does its speaker answer (it is a candidate), and does its kernel forward (it can stay a holder)?
 // These come from three sources:
 //
-//   - Pings show whether a node forwards, on each link. A speaker pings the next two nodes by name once in Config.Interval. If one is silent, it asks
+//   - Pings show whether a node forwards, on each link. A speaker pings the next two nodes by name once in Config.Interval, or less often at rest. If one is silent, it asks
 //     all speakers to ping that node. Ten missed pings are a failure, unless another speaker gets answers, or the node's pause tolerance has not
 //     passed. A path that has never answered cannot fail.
 //   - Gossip shows whether a speaker runs, and in which networks. A leave message, a closed connection and unanswered probes tell the same earlier.
@@ -49,6 +49,7 @@
 //	self.go      What does this node tell the others about itself?
 //	paths.go     Which nodes and hosts are pinged?
 //	rounds.go    Which of them have stopped answering?
+//	pace.go      How many pings does that need at rest?
 //	arppings.go  How often may a ping be an ARP frame?
 //	speakers.go  Which speakers run?
 //	standing.go  So which nodes are candidates, and which nodes forward packets?

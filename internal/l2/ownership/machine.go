@@ -24,8 +24,8 @@ type Config struct {
 	Self Peer
 	// Run identifies this run of the speaker. It must not be zero, and should be random.
 	Run uint32
-	// Interval is the time between two pings to a watched node. If it is zero, pings decide only about nodes without a speaker, and about the
-	// links of this node.
+	// Interval is the time between two pings to a watched node, unless pace.go permits more. If it is zero, pings decide only about nodes without
+	// a speaker, and about the links of this node.
 	Interval time.Duration
 	Pings    Pings
 	// RestartTime is how long a node without a speaker keeps its clients.
@@ -63,6 +63,7 @@ type Machine struct {
 	peers   []*node
 	own     ownLinks
 	round   round
+	pace    pace
 	signs   ownSigns
 	grading grading
 	advice  advising
@@ -119,6 +120,7 @@ func (m *Machine) Step(now Time, events ...Event) *Actions {
 		m.eachNode(func(n *node) { n.newMACs = nil })
 	}
 	m.exchange()
+	m.choosePace()
 	m.beginRound()
 	m.out.Next = min(m.recheck, m.round.next, m.addresses.due, m.exchanges.due, detectorDue, adviceDue)
 	return &m.out

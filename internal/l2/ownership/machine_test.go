@@ -24,7 +24,7 @@ type fixture struct {
 	replies Replies
 	// asked confirms the last round in the next step.
 	asked     []Event
-	pinged    map[Target]bool
+	pinged    map[Target]int
 	answers   map[netip.Addr]lb.Announcement
 	takeovers []Takeover
 	sent      []Message
@@ -55,16 +55,19 @@ func newFixture(c Config, events ...Event) *fixture {
 	c.Self = Peer{"a", netip.MustParseAddrPort("10.0.0.1:7946")}
 	c.Run = 1
 	c.RestartTime = 30 * time.Second
-	f := &fixture{Machine: New(c), pinged: map[Target]bool{}, answers: map[netip.Addr]lb.Announcement{}}
+	f := &fixture{Machine: New(c), pinged: map[Target]int{}, answers: map[netip.Addr]lb.Announcement{}}
 	f.view = plan.View{Nodes: []lb.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}}, DrainTime: time.Minute, Config: lb.Config{
 		Pools:            []lb.Pool{{Name: "pool", Ranges: []lb.Range{{First: ip("10.0.0.100"), Last: ip("10.0.255.255")}}}},
 		L2Advertisements: []lb.L2Advertisement{{Pools: []lb.PoolName{"pool"}, Nodes: []lb.NodeName{"a", "b", "c"}}},
 	}}
 	f.now = time.Hour
-	f.step(append(events, Cluster{View: f.view}, Searched{})...)
+	f.step(append(events, Cluster{View: f.view}, unassigned, Searched{})...)
 	f.pass(time.Second)
 	return f
 }
+
+// unassigned is a Service that waits for its address. Without any Service, there would be no pings.
+var unassigned = web("unassigned")
 
 var usual = Config{Interval: 50 * time.Millisecond}
 
@@ -82,7 +85,7 @@ func (f *fixture) step(events ...Event) {
 		f.next = f.now
 	}
 	for _, to := range a.Pings {
-		f.pinged[to] = true
+		f.pinged[to]++
 		if !slices.Contains(f.silent, to.Addr) {
 			f.replies = append(f.replies, to)
 		}
@@ -271,6 +274,7 @@ func TestASharedAddressIsAnsweredOnTheLinksOfAllItsServices(t *testing.T) {
 			t.Errorf("answers %v, want the links %s", f.answers, step.want)
 		}
 	}
+	f.step(noService)
 	if len(f.addresses.all)+len(f.addresses.unsettled)+len(f.services.list) > 0 {
 		t.Error("the Machine remembers deleted Services")
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// watchers is the number of nodes that ping a node in every round: the nodes before it by name. The second one covers for the first.
+	// watchers is the number of nodes that ping a node regularly: the nodes before it by name. The second one covers for the first.
 	watchers = 2
 	// maxHosts limits the hosts that are pinged on a link.
 	maxHosts = 5
@@ -27,8 +27,9 @@ type path struct {
 	// network is invalid if the two ends share no network.
 	network netip.Prefix
 	// routed means that the path crosses a router. Such a path leads to the gossip address of a node that shares no network with this node.
-	routed  bool
-	watched bool
+	routed bool
+	// watched means that the path gets regular pings, and "second" that another node is the first watcher.
+	watched, second bool
 
 	silence
 }
@@ -190,7 +191,7 @@ func (m *Machine) connectHosts(l *link) {
 	l.paths = append(l.paths, hosts...)
 }
 
-// chooseWatched marks the paths that get a ping in every round. They lead to the next nodes by name, and to nodes whose speaker is gone for a moment.
+// chooseWatched marks the paths that get regular pings. They lead to the next nodes by name, and to nodes whose speaker is gone for a moment.
 // A node with a MetalLB speaker does not count as one of the next nodes, because it watches nobody.
 func (l *link) chooseWatched(now Time) {
 	direct, routed := watchers, watchers
@@ -200,6 +201,7 @@ func (l *link) chooseWatched(now Time) {
 			left = &routed
 		}
 		n := p.node
+		p.second = *left < watchers
 		switch {
 		case n == nil:
 			p.watched = false

@@ -9,7 +9,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Pings go out in rounds. A round lasts a tenth of the interval. While all nodes answer, the next round begins after the interval. If a node
+// Pings go out in rounds. A round lasts a tenth of the interval. While all nodes answer, the next round begins after the pause of pace.go. If a node
 // does not answer, the rounds follow each other without a pause, and all other speakers are asked to ping the node, too. Each speaker decides for
 // itself. If one of them gets an answer, only some paths are broken, and the others leave the decision to gossip.
 //
@@ -136,6 +136,10 @@ func (m *Machine) beginRound() {
 	})
 	m.eachLink(func(l *link) { m.ping(l, troubled) })
 	m.probeSpeakers()
+	if m.pace.resting && !m.awaitsAnswer() {
+		r.open = false
+		r.next = m.now + m.pace.pause
+	}
 }
 
 func (l *link) restartClocks() {
@@ -171,6 +175,7 @@ func (m *Machine) ping(l *link, troubled bool) {
 		switch {
 		case !p.tried:
 			due = true
+		case m.pace.unneeded:
 		case rations && p.usesARP():
 			due = p == rationed
 		case l.state == blocked:
@@ -179,7 +184,8 @@ func (m *Machine) ping(l *link, troubled bool) {
 			due = m.hostIsDue(p, suspects)
 		default:
 			mayReturn := awaitsReturn && p.failed
-			due = troubled || p == turn || p.needsEveryRound() || mayReturn
+			regular := p.needsEveryRound() && !m.spares(p)
+			due = troubled || p == turn || regular || mayReturn
 		}
 		if due {
 			p.tried = true
@@ -304,17 +310,26 @@ func (m *Machine) tolerance(n *node) time.Duration {
 	return n.details.Tolerance
 }
 
-// endRound counts the missing answers, if the round is over.
+// awaitsAnswer reports whether a ping of this round has no answer yet.
+func (m *Machine) awaitsAnswer() (awaits bool) {
+	m.eachLink(func(l *link) {
+		awaits = awaits || slices.ContainsFunc(l.paths, func(p *path) bool { return p.asked })
+	})
+	return awaits
+}
+
+// endRound counts the missing answers, if the round is over. At rest, it is over as soon as all have answered.
 func (m *Machine) endRound() {
 	r := &m.round
-	if !r.open || m.now < r.next {
+	endsEarly := m.pace.resting && !m.awaitsAnswer()
+	if !r.open || m.now < r.next && !endsEarly {
 		return
 	}
 	if m.now > r.began+3*(r.next-r.began) {
 		m.stats.Late++
 	}
 	r.open = false
-	r.next = r.began + m.interval()
+	r.next = r.began + m.pace.pause
 	m.eachLink(m.judge)
 }
 

@@ -334,13 +334,13 @@ func (m *Machine) probe(n *node) {
 	if !n.gossipPath.answers() || !n.ponged { // the node is silent, too, or a firewall drops the probes
 		n.unanswered = 0
 	}
-	pause := probeInterval
+	pause := m.probeRest(n)
 	if n.unanswered > 0 {
 		pause = probePause
 	}
 	silent := m.now - n.probedSince
 	switch {
-	case m.now < n.probedAt+pause:
+	case m.now < n.probedAt+pause, m.pace.unneeded:
 	case n.unanswered >= decisive && silent >= max(m.tolerance(n), m.config.HangTime):
 		m.broadcast(Message{Crashed: n.Name, Silent: silent})
 		m.stopped(n, silent)

@@ -41,6 +41,7 @@ func (p *Pinger) Probe(to netip.Addr, link int, from, mac net.HardwareAddr) erro
 			return fmt.Errorf("open ARP socket: %w", err)
 		}
 		p.arp = &arpSocket{file, int(file.Fd())}
+		p.use(file)
 	}
 	packet := [arpLength]byte{0, 1, 8, 0, 6, 4, 0, arpRequest}
 	copy(packet[8:14], from)

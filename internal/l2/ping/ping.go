@@ -1,7 +1,7 @@
 // Package ping pings other machines. Their kernels answer, even if their processes are busy. The package decides nothing.
 //
 // A ping is an ICMP echo request (RFC 792, RFC 4443), or an ARP probe (RFC 5227 section 2.1.1) on a link without any IP address. Replies wait
-// in the sockets until the caller asks for them, so they wake no thread.
+// in the sockets until the caller asks for them, so they wake no thread by themselves.
 package ping
 
 import (
@@ -12,6 +12,8 @@ import (
 	"net/netip"
 	"os"
 	"strconv"
+	"time"
+	"unsafe"
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/net/icmp"
@@ -25,20 +27,24 @@ import (
 // maxReplies limits the replies that one call of Receive reads from a socket.
 const maxReplies = 1024
 
-// Pinger sends pings and receives their replies. It is not safe for concurrent use. No method blocks. The methods ignore errors of single
+// Pinger sends pings and receives their replies. It is not safe for concurrent use. Only Await blocks. The methods ignore errors of single
 // packets: a ping that was not sent gets no reply.
 type Pinger struct {
 	echo []echoSocket
 	// arp is nil until the first ARP probe.
 	arp *arpSocket
+	// used lists the sockets that have sent something.
+	used []unix.PollFd
 }
 
 // echoSocket sends and receives the ICMP messages of one family.
 type echoSocket struct {
-	datagram.Socket
+	datagram.Raw
 	file    *os.File
 	ipv4    bool
 	request []byte
+	// used means that the socket has sent a request.
+	used bool
 }
 
 // Open opens a socket for each IP family. If it returns an error, the Pinger still works for the other family.
@@ -84,11 +90,11 @@ func openEcho(f echoFamily, id int) (echoSocket, error) {
 	if err != nil {
 		return echoSocket{}, err
 	}
-	socket, err := datagram.New(file)
+	socket, err := datagram.NewRaw(file.Fd())
 	if err != nil {
 		return echoSocket{}, errors.Join(err, file.Close())
 	}
-	return echoSocket{Socket: socket, file: file, ipv4: f.domain == unix.AF_INET, request: request}, nil
+	return echoSocket{Raw: socket, file: file, ipv4: f.domain == unix.AF_INET, request: request}, nil
 }
 
 // openFiltered opens a socket with a filter. A packet passes if the checks run to their end, and is dropped if they jump one instruction further.
@@ -128,19 +134,37 @@ func (p *Pinger) Echo(to netip.Addr, link int) {
 	if link != 0 {
 		to = to.WithZone(strconv.Itoa(link))
 	}
-	for _, s := range p.echo {
-		if s.ipv4 == to.Is4() {
+	for i := range p.echo {
+		if s := &p.echo[i]; s.ipv4 == to.Is4() {
+			if !s.used {
+				s.used = true
+				p.use(s.file)
+			}
 			_ = s.Send(s.request, netip.AddrPortFrom(to, 0))
 		}
 	}
+}
+
+func (p *Pinger) use(socket *os.File) {
+	p.used = append(p.used, unix.PollFd{Fd: int32(socket.Fd()), Events: unix.POLLIN})
+}
+
+// Await returns when a reply is queued, or after a time. It bypasses the Go runtime, which runs no other goroutine in this thread's place. So the
+// time has to be very short.
+func (p *Pinger) Await(limit time.Duration) {
+	timeout := unix.NsecToTimespec(int64(limit))
+	_, _, _ = unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(unsafe.SliceData(p.used))), uintptr(len(p.used)), uintptr(unsafe.Pointer(&timeout)), 0, 0, 0)
 }
 
 // Receive passes on the replies that have arrived. The MAC address is nil for echo replies, and valid only during the call.
 func (p *Pinger) Receive(reply func(from netip.Addr, link int, mac net.HardwareAddr)) {
 	var packet [128]byte
 	for _, s := range p.echo {
+		if !s.used {
+			continue
+		}
 		for range maxReplies {
-			_, from, err := s.ReceiveQueued(packet[:])
+			_, from, err := s.Receive(packet[:])
 			if err != nil {
 				break
 			}

@@ -20,65 +20,79 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Socket is a UDP or raw socket. The zone of a link-local address is the index of its link.
+// Socket is a UDP socket that the runtime polls. The zone of a link-local address is the index of its link.
 type Socket struct {
-	conn   syscall.RawConn
-	family uint16
+	conn syscall.RawConn
+	// raw is valid only in the callbacks of conn.
+	raw Raw
 }
 
-// New returns the Socket of a connection. c is a [net.UDPConn], or an [os.File]. Only Receive needs a non-blocking socket.
+// New returns the Socket of a [net.UDPConn].
 func New(c syscall.Conn) (Socket, error) {
 	conn, err := c.SyscallConn()
 	if err != nil {
 		return Socket{}, err
 	}
-	var family int
+	s := Socket{conn: conn}
 	var failure error
-	if err := conn.Control(func(fd uintptr) { family, failure = unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_DOMAIN) }); err != nil {
-		return Socket{}, err
-	}
-	if failure != nil {
-		return Socket{}, fmt.Errorf("read the family of a socket: %w", failure)
-	}
-	return Socket{conn, uint16(family)}, nil
+	closed := conn.Control(func(fd uintptr) { s.raw, failure = NewRaw(fd) })
+	return s, cmp.Or(closed, failure)
 }
 
-// Send sends a datagram. For raw sockets, use port 0. Send returns an error if the send buffer is full. The error is a [net.OpError], as in package
-// net, because memberlist suspects a member only after an error of this type.
+// Send sends a datagram. It returns an error if the send buffer is full. The error is a [net.OpError], as in package net, because memberlist
+// suspects a member only after an error of this type.
 func (s Socket) Send(datagram []byte, to netip.AddrPort) error {
-	addr, failure := s.encode(to), syscall.Errno(0)
-	err := s.conn.Control(func(fd uintptr) {
-		_, _, failure = unix.RawSyscall6(unix.SYS_SENDTO, fd, uintptr(unsafe.Pointer(unsafe.SliceData(datagram))), uintptr(len(datagram)),
-			unix.MSG_DONTWAIT, uintptr(unsafe.Pointer(&addr)), unsafe.Sizeof(addr))
-	})
-	if err == nil && failure != 0 {
-		err = &net.OpError{Op: "write", Net: "udp", Addr: net.UDPAddrFromAddrPort(to), Err: failure}
+	var failure error
+	closed := s.conn.Control(func(uintptr) { failure = s.raw.Send(datagram, to) })
+	if failure != nil {
+		return &net.OpError{Op: "write", Net: "udp", Addr: net.UDPAddrFromAddrPort(to), Err: failure}
 	}
-	return err
+	return closed
 }
 
 // Receive waits for the next datagram, and returns its length and sender.
 func (s Socket) Receive(buffer []byte) (n int, from netip.AddrPort, err error) {
-	closed := s.conn.Read(func(fd uintptr) bool {
-		n, from, err = s.receive(fd, buffer)
+	closed := s.conn.Read(func(uintptr) bool {
+		n, from, err = s.raw.Receive(buffer)
 		return !errors.Is(err, unix.EAGAIN)
 	})
-	return n, from, cmp.Or(closed, err)
+	return n, from, cmp.Or(closed, os.NewSyscallError("recvfrom", err))
 }
 
-// ReceiveQueued is like Receive, but does not block. It returns an error if no datagram is queued.
-func (s Socket) ReceiveQueued(buffer []byte) (n int, from netip.AddrPort, err error) {
-	closed := s.conn.Control(func(fd uintptr) { n, from, err = s.receive(fd, buffer) })
-	return n, from, cmp.Or(closed, err)
+// Raw is the descriptor of a UDP or raw socket, which the caller keeps open. Its methods neither block nor allocate memory.
+type Raw struct {
+	fd     uintptr
+	family uint16
 }
 
-func (s Socket) receive(fd uintptr, buffer []byte) (int, netip.AddrPort, error) {
+// NewRaw returns the Raw of a descriptor.
+func NewRaw(fd uintptr) (Raw, error) {
+	family, err := unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_DOMAIN)
+	if err != nil {
+		return Raw{}, fmt.Errorf("read the family of a socket: %w", err)
+	}
+	return Raw{fd, uint16(family)}, nil
+}
+
+// Send sends a datagram. For raw sockets, use port 0.
+func (s Raw) Send(datagram []byte, to netip.AddrPort) error {
+	addr := s.encode(to)
+	_, _, err := unix.RawSyscall6(unix.SYS_SENDTO, s.fd, uintptr(unsafe.Pointer(unsafe.SliceData(datagram))), uintptr(len(datagram)),
+		unix.MSG_DONTWAIT, uintptr(unsafe.Pointer(&addr)), unsafe.Sizeof(addr))
+	if err != 0 {
+		return err
+	}
+	return nil
+}
+
+// Receive returns the length and the sender of the next datagram, or [unix.EAGAIN] if none is queued.
+func (s Raw) Receive(buffer []byte) (int, netip.AddrPort, error) {
 	var addr sockaddr
 	size := uint32(unsafe.Sizeof(addr))
-	n, _, err := unix.RawSyscall6(unix.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(unsafe.SliceData(buffer))), uintptr(len(buffer)),
+	n, _, err := unix.RawSyscall6(unix.SYS_RECVFROM, s.fd, uintptr(unsafe.Pointer(unsafe.SliceData(buffer))), uintptr(len(buffer)),
 		unix.MSG_DONTWAIT, uintptr(unsafe.Pointer(&addr)), uintptr(unsafe.Pointer(&size)))
 	if err != 0 {
-		return 0, netip.AddrPort{}, os.NewSyscallError("recvfrom", err)
+		return 0, netip.AddrPort{}, err
 	}
 	return int(n), s.decode(addr), nil
 }
@@ -86,7 +100,7 @@ func (s Socket) receive(fd uintptr, buffer []byte) (int, netip.AddrPort, error) 
 // sockaddr is a struct sockaddr_in or sockaddr_in6: see ip(7) and ipv6(7).
 type sockaddr [unix.SizeofSockaddrInet6]byte
 
-func (s Socket) encode(a netip.AddrPort) (out sockaddr) {
+func (s Raw) encode(a netip.AddrPort) (out sockaddr) {
 	binary.NativeEndian.PutUint16(out[:], s.family)
 	binary.BigEndian.PutUint16(out[2:], a.Port())
 	if s.family == unix.AF_INET {
@@ -102,7 +116,7 @@ func (s Socket) encode(a netip.AddrPort) (out sockaddr) {
 	return out
 }
 
-func (s Socket) decode(a sockaddr) netip.AddrPort {
+func (s Raw) decode(a sockaddr) netip.AddrPort {
 	ip := netip.AddrFrom16([16]byte(a[8:24])).Unmap()
 	if s.family == unix.AF_INET {
 		ip = netip.AddrFrom4([4]byte(a[4:8]))

@@ -23,7 +23,7 @@ func TestDatagramsArriveWithTheirSender(t *testing.T) {
 			port := uint16(conn.LocalAddr().(*net.UDPAddr).Port)
 			for _, addr := range addrs {
 				own := netip.AddrPortFrom(netip.MustParseAddr(addr), port)
-				if _, _, err := s.ReceiveQueued(nil); !errors.Is(err, unix.EAGAIN) {
+				if _, _, err := s.raw.Receive(nil); !errors.Is(err, unix.EAGAIN) {
 					t.Errorf("nothing was sent: error %v, want EAGAIN", err)
 				}
 				if err := s.Send([]byte("ping"), own); err != nil {

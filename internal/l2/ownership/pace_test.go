@@ -1,0 +1,148 @@
+package ownership
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+var noService = Service{Key: unassigned.Key}
+
+// tolerate sets the pause tolerance of some nodes.
+func (f *fixture) tolerate(tolerance time.Duration, nodes ...lb.NodeName) {
+	for _, name := range nodes {
+		if n := f.peer(name); n != nil {
+			n.details.Tolerance = tolerance
+		} else {
+			f.step(Cluster{View: f.view, Tolerance: tolerance})
+		}
+	}
+	f.step()
+}
+
+func TestPingsAtRestFollowTheNeed(t *testing.T) {
+	ofC := ofB
+	for f := threeNodes(); len(f.services.byOwner["c"]) == 0; f.step(web("web", ofC)) {
+		ofC = ofC.Next()
+	}
+	for name, tc := range map[string]struct {
+		events    []Event
+		tolerance time.Duration
+		tolerant  []lb.NodeName
+		// toB and toC are the pings in a second. Node a is the first watcher of b, and the second one of c.
+		toB, toC int
+	}{
+		"c owns an address":       {events: []Event{web("web", ofC)}, toB: 20, toC: 20},
+		"no node owns an address": {toB: 20, toC: 4},
+		"a tolerance of 1 s":      {events: []Event{web("web", ofC)}, tolerance: time.Second, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 4, toC: 4},
+		"a tolerance of 30 s":     {events: []Event{web("web", ofC)}, tolerance: MaxTolerance, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 4, toC: 4},
+		"a tolerance of 0.1 s":    {tolerance: time.Second / 10, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 20, toC: 4},
+		"c has no tolerance":      {tolerance: time.Second, tolerant: []lb.NodeName{"a", "b"}, toB: 20, toC: 4},
+		"this node has none":      {tolerance: time.Second, tolerant: []lb.NodeName{"b", "c"}, toB: 20, toC: 4},
+		"no Service":              {events: []Event{noService}},
+		"no Service is known":     {events: []Event{noService, Signs{API: fitness.Failed}}, toB: 20, toC: 4},
+	} {
+		f := threeNodes()
+		f.step(tc.events...)
+		f.tolerate(tc.tolerance, tc.tolerant...)
+		f.pass(10 * time.Second)
+		clear(f.pinged)
+		f.pass(10 * time.Second)
+		toB := f.pinged[Target{Addr: ip("10.0.0.2")}]
+		toC := f.pinged[Target{Addr: ip("10.0.0.3")}]
+		if toB != 10*tc.toB || toC != 10*tc.toC || !f.out.Resting {
+			t.Errorf("%s: %d and %d pings in 10 s, resting: %t; want %d and %d a second", name, toB, toC, f.out.Resting, tc.toB, tc.toC)
+		}
+	}
+}
+
+func TestANewNeedAppliesAtOnce(t *testing.T) {
+	const ms = time.Millisecond
+	for name, tc := range map[string]struct {
+		before, after func(*fixture)
+		from, to      time.Duration
+	}{
+		"the first Service": {func(f *fixture) { f.step(noService) }, func(*fixture) {}, 50 * ms, 100 * ms},
+		"the node has died before the first Service": {func(f *fixture) {
+			f.step(noService)
+			f.silent = append(f.silent, ip("10.0.0.2"))
+		}, func(*fixture) {}, 45 * ms, 100 * ms},
+		"the tolerance ends":   {func(f *fixture) { f.tolerate(time.Second, "a", "b", "c") }, func(f *fixture) { f.tolerate(0, "b") }, 50 * ms, 100 * ms},
+		"the tolerance begins": {func(*fixture) {}, func(f *fixture) { f.tolerate(time.Second, "a", "b", "c") }, time.Second, 1300 * ms},
+		"the tolerance stays":  {func(f *fixture) { f.tolerate(time.Second, "a", "b", "c") }, func(*fixture) {}, time.Second, 1300 * ms},
+	} {
+		for phase := time.Duration(0); phase < time.Second; phase += 37 * ms {
+			f := threeNodes()
+			tc.before(f)
+			f.pass(3*time.Second + phase)
+			tc.after(f)
+			if took := f.failover(); took < tc.from || took > tc.to {
+				t.Errorf("%s, after %s: the failover takes %s, want %s to %s", name, phase, took, tc.from, tc.to)
+			}
+		}
+	}
+}
+
+// The pause must not count from the lost ping, although no regular one lies between them.
+func TestALostPingDoesNotShortenTheTolerance(t *testing.T) {
+	b := ip("10.0.0.2")
+	f := threeNodes(web("web", ofB))
+	f.tolerate(time.Second, "a", "b", "c")
+	f.pass(3 * time.Second)
+	f.silent = append(f.silent, b)
+	for clear(f.pinged); f.pinged[Target{Addr: b}] == 0; {
+		f.pass(time.Millisecond)
+	}
+	f.silent = nil
+	f.pass(tolerantPause - 10*time.Millisecond)
+	f.silent = append(f.silent, b)
+	f.pass(950 * time.Millisecond)
+	if f.out.Resting {
+		t.Error("the speaker rests while a node is silent")
+	}
+	f.silent = nil
+	f.pass(3 * time.Second)
+	if len(f.takeovers) > 0 || !f.out.Resting {
+		t.Errorf("takeovers %v, resting: %t; want none, and a new rest", f.takeovers, f.out.Resting)
+	}
+}
+
+func TestASpeakerWithoutServicesNoticesWhatMatters(t *testing.T) {
+	f := threeNodes()
+	f.step(noService)
+	f.pass(time.Minute)
+	if f.own.wokeAt != 0 || f.stats != (Stats{}) {
+		t.Errorf("the rest counts as a sleep at %s, or as %+v", f.own.wokeAt, f.stats)
+	}
+	f.silent = append(f.silent, ip("10.0.0.2"))
+	f.step(Gone{Name: "b"})
+	f.pass(200 * time.Millisecond)
+	if !f.peer("b").dead {
+		t.Error("a node that gossip has lost is not checked")
+	}
+	f.now += aloneTime + unneededPause + time.Millisecond
+	f.step()
+	if f.own.wokeAt == 0 {
+		t.Error("the speaker has not noticed its sleep")
+	}
+}
+
+func TestGossipStaysAwakeWherePingsShowNothing(t *testing.T) {
+	blocked := threeNodes()
+	blocked.silent = append(blocked.silent, ip("10.0.0.4"))
+	blocked.step(member("aa", "10.0.0.4/16"))
+	nodes := []Event{Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16")}
+	for name, f := range map[string]*fixture{
+		"a firewall drops them": blocked,
+		"the interval is 0":     newFixture(Config{}, slices.Clone(nodes)...),
+		"nobody is pinged":      newFixture(Config{Interval: usual.Interval, Pings: Nobody}, slices.Clone(nodes)...),
+	} {
+		f.pass(time.Minute)
+		if f.out.Resting {
+			t.Errorf("%s: the speaker rests", name)
+		}
+	}
+}
