@@ -28,7 +28,7 @@ const (
 
 // experiments is in the order in which they run. Those from "announce" to "memory" share a lab, and each needs the state that the earlier ones leave.
 var experiments = []experiment{
-	{name: "idle", what: "3 nodes at rest: CPU, memory and API requests", standard: true, compared: true, together: true, measure: idle},
+	{name: "idle", what: "3 nodes at rest: CPU, memory and API requests; CPU with a pause tolerance, and without a Service", standard: true, compared: true, together: true, measure: idle},
 	{name: "idle100", what: "100 speakers at rest: API requests", simulated: hundredMembers, standard: true, compared: true, measure: idleHundred},
 	{name: "cable", what: "layer 2: the owner's cable is pulled", simulated: lightNodes, standard: true, compared: true, together: true, runs: 7, measure: sequence("cable")},
 	{name: "keepalived", what: "the same with keepalived, and its CPU at rest", standard: true, runs: 5, measure: keepalived},

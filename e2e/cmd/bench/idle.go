@@ -31,7 +31,35 @@ func (t *trial) installWeb(ctx context.Context) error {
 }
 
 func idle(ctx context.Context, t *trial) error {
-	return steps(func() error { return t.installWeb(ctx) }, func() error { return t.measureRest(ctx) })
+	return steps(
+		func() error { return t.installWeb(ctx) },
+		func() error { return t.measureRest(ctx) },
+		func() error { return t.kubectl(ctx, "annotate nodes --all metallb.io/pause-tolerance=1s") },
+		func() error { return t.measureSpeakers(ctx, "a speaker with a tolerance of 1 s") },
+		func() error { return t.kubectl(ctx, "annotate nodes --all metallb.io/pause-tolerance-") },
+		func() error { return t.kubectl(ctx, "delete service web") },
+		func() error { return t.measureSpeakers(ctx, "a speaker without a Service") },
+	)
+}
+
+// measureSpeakers records the load of the speakers, when they have digested a change.
+func (t *trial) measureSpeakers(ctx context.Context, who string) error {
+	pods, err := t.pods(ctx)
+	if err != nil {
+		return err
+	}
+	speakers, err := t.processes(ctx, pods[1:])
+	if err != nil {
+		return err
+	}
+	if err := sleep(ctx, t.idle/6); err != nil {
+		return err
+	}
+	loads, err := t.measureLoad(ctx, t.idle, speakers)
+	if err == nil {
+		t.addLoad(who, loads...)
+	}
+	return err
 }
 
 // onRealNodes keeps the Service away from the simulated speakers, which would not report it.

@@ -65,7 +65,7 @@ func readStored(root string) (all results, page string, err error) {
 
 // render returns the page with new tables.
 func (r results) render(page string) (string, error) {
-	templates, err := template.New("").Funcs(template.FuncMap{"this": r.cell}).Parse(tables)
+	templates, err := template.New("").Funcs(template.FuncMap{"this": r.cell, "ifMeasured": r.cellIfMeasured}).Parse(tables)
 	if err != nil {
 		return "", err
 	}
@@ -96,4 +96,10 @@ func (r results) find(experiment, name string) (figure, error) {
 func (r results) cell(experiment, name string) (string, error) {
 	f, err := r.find(experiment, name)
 	return f.This.format(f.Unit), err
+}
+
+// cellIfMeasured is like cell, for a figure that the stored run of its experiment may lack.
+func (r results) cellIfMeasured(experiment, name string) string {
+	f, _ := r.find(experiment, name) // the figure is empty after an error
+	return f.This.format(f.Unit)
 }
