@@ -273,6 +273,13 @@ func (d *Driver) watchSockets(ctx context.Context) {
 
 // Step runs the Machine. Start calls it whenever it is needed.
 func (d *Driver) Step() {
+	for due := true; due; {
+		due = d.advance()
+	}
+}
+
+// advance runs the Machine, and sets the timer, unless the next step is due already. A busy process notices an expired timer late.
+func (d *Driver) advance() (due bool) {
 	d.stepping.Lock()
 	defer d.stepping.Unlock()
 	a := d.step()
@@ -284,13 +291,15 @@ func (d *Driver) Step() {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	wait := a.Next - d.Now()
 	switch {
 	case d.timer == nil:
-	case len(d.queue) > 0:
-		d.timer.set(0)
+	case len(d.queue) > 0 || wait <= 0:
+		return true
 	default:
-		d.timer.set(min(a.Next-time.Since(d.zero), time.Hour))
+		d.timer.set(min(wait, time.Hour))
 	}
+	return false
 }
 
 func (d *Driver) step() *ownership.Actions {

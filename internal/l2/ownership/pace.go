@@ -96,11 +96,11 @@ func (m *Machine) spares(p *path) bool {
 	return !ownsAddresses && m.round.count%spotCheck != 0
 }
 
-// probeRest returns the time between two probes of a speaker that answers. There is one probe in the time for which it may be silent.
+// probeRest returns the time between two probes of a speaker that answers. There is one probe in the pause tolerance of its node.
+// A program with a Config.HangTime has already spent all the time that it can spare.
 func (m *Machine) probeRest(n *node) time.Duration {
-	if !m.pace.resting {
+	if !m.pace.resting || m.config.HangTime > 0 {
 		return probeInterval
 	}
-	patience := max(n.details.Tolerance, m.config.HangTime)
-	return min(max(patience, probeInterval), 2*probeInterval)
+	return min(max(n.details.Tolerance, probeInterval), 2*probeInterval)
 }
