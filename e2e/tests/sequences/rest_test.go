@@ -68,6 +68,7 @@ func setTolerance(ctx context.Context, change string) error {
 func TestPingsFollowTheNeedBesideAReleasedSpeaker(t *testing.T) {
 	const observed = "node3"
 	released := must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t)
+	must.Succeed(t, restartSpeakerFrom(t.Context(), root, observed)) // after an earlier test, it may distrust its pings to node2
 	for _, old := range []lab.Host{"node1", "node2"} {
 		t.Run(string(old), func(t *testing.T) {
 			ctx := herald.Begin(t, world.Lab)
