@@ -35,6 +35,7 @@ const (
 	perhapsUnannounced
 	partlyAnnounced
 	otherAddress
+	invalidRequest
 	fewerAddresses
 	notDeleted
 )
@@ -48,6 +49,7 @@ var effectTexts = map[effect][2]string{
 	perhapsUnannounced: {"might not be announced", "might not be announced"},
 	partlyAnnounced:    {"is announced only in part", "are announced only in part"},
 	otherAddress:       {"does not have the address that it requests", "do not have the address that they request"},
+	invalidRequest:     {"keeps its addresses, but has an invalid request", "keep their addresses, but have an invalid request"},
 	fewerAddresses:     {"has fewer addresses than it asks for", "have fewer addresses than they ask for"},
 	notDeleted:         {"cannot be deleted", "cannot be deleted"},
 }
@@ -185,6 +187,8 @@ func (d *Diagnosis) whyOtherAddress(s Service) *fault {
 		f.effect = fewerAddresses
 	case !s.AllocationFailed() && lb.Explain(s.Assigned.Reason).Reason != lb.LoadBalancerFailed:
 		return nil
+	case s.Request.InvalidReason != "":
+		f.effect = invalidRequest
 	}
 	f.remedy = d.allocationRemedy(s)
 	return f

@@ -120,7 +120,7 @@ var causes = []causeInfo{
 	},
 	{
 		noFurtherAddress, "pool %q has no further %s address that is neither in use nor reserved for another Service",
-		"Add addresses to the pool, or lower metallb.io/address-count. The reservation for a deleted Service ends after a few minutes.",
+		"Add addresses to the pool, or lower metallb.io/address-count. An address that a Service has released stays reserved for a few minutes.",
 	},
 	{
 		rememberedOutside, "the Service had %s, which is in no pool; it waits a short time for that pool, and then gets another address",
