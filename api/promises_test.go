@@ -67,6 +67,7 @@ ServiceBGPStatus v1beta1: Service Namespace string .status.serviceNamespace 0
 ServiceL2Status v1beta1: Allocated Node string .status.node 0
 ServiceL2Status v1beta1: Service Name string .status.serviceName 0
 ServiceL2Status v1beta1: Service Namespace string .status.serviceNamespace 0
+ServiceL2Status v1beta1: Address string .status.address 1
 `
 
 func TestPrinterColumns(t *testing.T) {

@@ -32,8 +32,8 @@ func Installations(pods []corev1.Pod) (out []Installation) {
 // componentOf returns "controller" or "speaker" for a pod of Herald or MetalLB, and "" for all other pods. The chart and the manifests use
 // different labels, and other programs, such as ingress controllers, use the same ones. The chart's users can choose the name, but not the variables.
 func componentOf(pod *corev1.Pod) string {
-	component := cmp.Or(pod.Labels["app.kubernetes.io/component"], pod.Labels["component"])
-	if component != controller && component != speaker {
+	component := labelledComponent(pod)
+	if component == "" {
 		return ""
 	}
 	names := []string{pod.Labels["app"], pod.Labels["app.kubernetes.io/name"]}
@@ -43,6 +43,16 @@ func componentOf(pod *corev1.Pod) string {
 	for _, container := range pod.Spec.Containers {
 		if slices.ContainsFunc(container.Env, func(e corev1.EnvVar) bool { return strings.HasPrefix(e.Name, "METALLB_") }) {
 			return component
+		}
+	}
+	return ""
+}
+
+// labelledComponent tries both labels, because a kustomization may use the other one for its own purposes.
+func labelledComponent(pod *corev1.Pod) string {
+	for _, label := range []string{"app.kubernetes.io/component", "component"} {
+		if value := pod.Labels[label]; value == controller || value == speaker {
+			return value
 		}
 	}
 	return ""
