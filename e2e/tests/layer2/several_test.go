@@ -98,9 +98,12 @@ func connect(ctx context.Context, t *testing.T, addresses []netip.Addr) (check f
 		t.Helper()
 		must.Succeed(t, clients.AwaitSteady(ctx, time.Now().Add(2*time.Second)))
 		checkOpen(t, open, count*len(addresses))
-		for i, report := range clients.Stop() {
-			if report.Failed+report.Reset > 0 {
-				t.Errorf("new connections to %s: %s", addresses[i], report)
+		clients.Stop()
+		for _, client := range clients {
+			for _, attempt := range client.Attempts() {
+				if attempt.Err != nil {
+					t.Errorf("a new connection at %s: %v", attempt.Start.Format(time.StampMilli), attempt.Err)
+				}
 			}
 		}
 	}
