@@ -63,7 +63,7 @@ var events = []recorded{
 	{"Pod", "Normal", []lb.Reason{lb.PodsPutBack}},
 	{"IPAddressPool", "Normal", []lb.Reason{lb.NetworkChanged}},
 	{"IPAddressPool", "Warning", []lb.Reason{lb.Quarantine, lb.ProxyARP, lb.ProbeFailed}},
-	{"BGPPeer", "Normal", []lb.Reason{lb.SessionEstablished}},
+	{"BGPPeer", "Normal", []lb.Reason{lb.SessionEstablished, lb.ServedByOtherPeer}},
 	{"BGPPeer", "Warning", []lb.Reason{
 		lb.ConnectionRefused, lb.NoRoute, lb.NoAnswer, lb.PasswordSuspected, lb.WrongASN, lb.HoldTimerExpired, lb.BFDSessionDown, lb.BFDProblem,
 		lb.NotificationReceived, lb.ConnectionLost, lb.NoRouterLearned, lb.ConflictingSession, lb.SourceAddressMissing, lb.ProtocolError, lb.ListenProblem,
