@@ -52,15 +52,18 @@ func TestFindRouters(t *testing.T) {
 		},
 		"one link-local address on two links": {[]lb.Peer{linkLocal}, gatewaysAt("fe80::1%eth0", "fe80::1%eth1"), []string{"tor fe80::1%eth0", "tor fe80::1%eth1"}},
 		"a static peer wins": {
-			[]lb.Peer{tor, static}, gatewaysAt("10.0.0.1", "10.0.1.1"),
+			[]lb.Peer{tor, static},
+			gatewaysAt("10.0.0.1", "10.0.1.1"),
 			[]string{"static", "tor 10.0.1.1", "tor 10.0.0.1: servedByOtherPeer: BGPPeer static has the session with the gateway 10.0.0.1"},
 		},
 		"an unnumbered peer wins on its link": {
-			[]lb.Peer{linkLocal, {Name: "static", Remote: lb.Remote{Interface: "eth1"}}}, gatewaysAt("fe80::1%eth0", "fe80::1%eth1"),
+			[]lb.Peer{linkLocal, {Name: "static", Remote: lb.Remote{Interface: "eth1"}}},
+			gatewaysAt("fe80::1%eth0", "fe80::1%eth1"),
 			[]string{"static", "tor fe80::1%eth0", "tor fe80::1%eth1: servedByOtherPeer: BGPPeer static has the session with the gateway fe80::1%eth1"},
 		},
 		"the older rule wins": {
-			[]lb.Peer{gatewayPeer("new", 2, "10.0.0.0/24"), tor}, gatewaysAt("10.0.0.1"),
+			[]lb.Peer{gatewayPeer("new", 2, "10.0.0.0/24"), tor},
+			gatewaysAt("10.0.0.1"),
 			[]string{"tor 10.0.0.1", "new 10.0.0.1: servedByOtherPeer: BGPPeer tor has the session with the gateway 10.0.0.1"},
 		},
 		"a VRF has its own routers": {[]lb.Peer{inVRF, static}, gatewaysAt("10.0.0.1 red", "10.0.1.1", "10.0.2.1 blue"), []string{"static", "tor 10.0.0.1"}},

@@ -67,6 +67,7 @@ var events = []recorded{
 	{"BGPPeer", "Warning", []lb.Reason{
 		lb.ConnectionRefused, lb.NoRoute, lb.NoAnswer, lb.PasswordSuspected, lb.WrongASN, lb.HoldTimerExpired, lb.BFDSessionDown, lb.BFDProblem,
 		lb.NotificationReceived, lb.ConnectionLost, lb.NoRouterLearned, lb.ConflictingSession, lb.SourceAddressMissing, lb.ProtocolError, lb.ListenProblem,
+		lb.NoGateway, lb.InvalidNodeASN,
 	}},
 	{"any configuration object", "Warning", []lb.Reason{lb.ConfigurationError, lb.StatusContested}},
 	{"Secret, Role, ValidatingWebhookConfiguration or CustomResourceDefinition of Herald", "Warning", []lb.Reason{lb.StatusContested}},
