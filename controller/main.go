@@ -45,6 +45,7 @@ import (
 	"github.com/herald-lb/herald/internal/process/logging"
 	herald "github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/version"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 func main() {
@@ -72,6 +73,7 @@ func run(ctx context.Context, args []string) error {
 	}
 	level.Info(logger).Log("msg", "controller starting", "version", version.String())
 	process.PingOften()
+	o.ServerLeft = wake.New()
 	scheme := kube.Scheme()
 	elector := leader.New(logger, leader.Options{Namespace: o.Namespace, Identity: o.PodName, Terms: o.lease}, herald.NewLeaseWrites(metrics.Registry))
 	mgr, err := o.Manager(ctx, logger, scheme, kube.ControllerCache(o.Namespace), "", func(m *ctrl.Options) {

@@ -116,7 +116,7 @@ func (w *wiring) newPolicies() *guards.Policies {
 func (w *wiring) newDetector(policies *guards.Policies, leads func() bool) *nodefailure.Detector {
 	o := nodefailure.Options{
 		Logger: w.logger, API: w.direct, Cache: w.manager.GetCache(), Informers: w.manager.GetCache(),
-		Namespace: w.options.Namespace, Class: w.options.LoadBalancerClass, Leads: leads,
+		Namespace: w.options.Namespace, Class: w.options.LoadBalancerClass, Leads: leads, ServerLeft: w.options.ServerLeft,
 	}
 	if w.options.removeDeadPods {
 		o.Pods = &nodefailure.PodOptions{

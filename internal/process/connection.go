@@ -9,6 +9,8 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // A connection is left before the silenceLimit if its data have no acknowledgment, while a new connection succeeds. The kernel of a busy API server
@@ -30,6 +32,8 @@ type connector struct {
 	silence func(net.Conn) time.Duration
 	// hurried reports whether the urgentPatience applies.
 	hurried func() bool
+	// left is notified when a connection has been left. It may be nil.
+	left wake.Signal
 }
 
 func (c connector) connect(ctx context.Context, network, address string) (net.Conn, error) {
@@ -133,6 +137,7 @@ func (w *watchedConn) check() {
 	if w.isSilent() {
 		level.Info(w.connector.logger).Log("msg", "API server silent, changing to a new connection")
 		_ = w.Close() // for client-go, that is a normal end of its watches
+		w.connector.left.Notify()
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
+
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // quietConn takes all data, and records when it was closed.
@@ -48,7 +50,7 @@ func TestWhenAConnectionIsLeft(t *testing.T) {
 				var dials atomic.Int32
 				var written time.Time
 				first := new(quietConn)
-				c := connector{logger: log.NewNopLogger(), hurried: func() bool { return tc.urgent }}
+				c := connector{logger: log.NewNopLogger(), hurried: func() bool { return tc.urgent }, left: wake.New()}
 				c.dial = func(ctx context.Context, _, _ string) (net.Conn, error) {
 					if dials.Add(1) == 1 {
 						return first, nil
@@ -79,6 +81,9 @@ func TestWhenAConnectionIsLeft(t *testing.T) {
 				}
 				if left != tc.left {
 					t.Errorf("left after %s, want %s", left, tc.left)
+				}
+				if told := len(c.left) > 0; told != (tc.left != never) {
+					t.Errorf("the signal says that the connection was left: %t", told)
 				}
 			})
 		})

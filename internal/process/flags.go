@@ -10,6 +10,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/herald-lb/herald/internal/process/logging"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // Flags are the common flags.
@@ -27,6 +28,8 @@ type Flags struct {
 	MetricsCertDir string
 	PodName        string
 	TLS            TLSFlags
+	// ServerLeft is no flag. If it is set, it is notified when a client has left a silent API server.
+	ServerLeft wake.Signal
 }
 
 // Register adds the flags to the set. The defaults come from the environment variables in MetalLB's manifests.

@@ -21,6 +21,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/process/logging"
 	"github.com/herald-lb/herald/internal/process/version"
+	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // shutdownTimeout is how long the manager waits for its runnables to stop.
@@ -39,7 +40,7 @@ func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Schem
 	if err != nil {
 		return nil, fmt.Errorf("find the API server: %w", err)
 	}
-	cfg = clientConfig(cfg, l)
+	cfg = clientConfig(cfg, l, f.ServerLeft)
 	if err := awaitAPIServer(ctx, l, cfg); err != nil {
 		return nil, err
 	}
@@ -64,11 +65,11 @@ func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Schem
 }
 
 // clientConfig adds retries for marked requests, and makes clients leave a dead API server soon. It also disables the client's rate limit, because the API server has its own limit.
-func clientConfig(cfg *rest.Config, l log.Logger) *rest.Config {
+func clientConfig(cfg *rest.Config, l log.Logger, left wake.Signal) *rest.Config {
 	cfg = rest.CopyConfig(cfg)
 	cfg.QPS = -1
 	urgent := new(urgency)
-	cfg.Dial = connector{logger: l, dial: dialInParallel(apiDialer.DialContext), silence: silenceOf, hurried: urgent.doubtsServer}.connect
+	cfg.Dial = connector{logger: l, dial: dialInParallel(apiDialer.DialContext), silence: silenceOf, hurried: urgent.doubtsServer, left: left}.connect
 	shortenHealthCheck()
 	cfg.UserAgent = "herald/" + version.Version
 	unreachable := new(atomic.Bool)

@@ -41,6 +41,8 @@ type Options struct {
 	Namespace, Class string
 	// Leads reports whether this replica writes the status of Services anyway.
 	Leads func() bool
+	// ServerLeft says that this replica has left a silent API server.
+	ServerLeft wake.Signal
 	// Pods is nil if the pods of dead nodes are left to Kubernetes.
 	Pods *PodOptions
 }
@@ -152,6 +154,7 @@ func (d *Detector) Start(ctx context.Context) error {
 	if err != nil && ctx.Err() == nil {
 		return err
 	}
+	d.running.Go(func() { d.pollAfterChanges(ctx) })
 	for {
 		select {
 		case <-ctx.Done():
