@@ -25,8 +25,9 @@ import (
 	"github.com/herald-lb/herald/internal/report/event"
 )
 
-// concurrentRequests limits the requests for pods or slices that are under way. More of them would only delay the first answers.
-const concurrentRequests = 16
+// concurrentRequests limits the requests for pods or slices that are under way. With fewer, the last pod waits behind the writes
+// with which Kubernetes reacts to the first ones.
+const concurrentRequests = 64
 
 // deadPods takes the pods of a node out of Services, and puts them back. If two replicas do that at once, only one write to each pod succeeds.
 type deadPods struct {
