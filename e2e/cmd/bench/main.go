@@ -43,7 +43,8 @@ func parseOptions() (o options) {
 
 // changesMethod reports whether a flag makes the figures differ from what the page Numbers describes.
 func changesMethod() (changed bool) {
-	flag.Visit(func(f *flag.Flag) { changed = changed || !slices.Contains([]string{"only", "lab", "root", "compare"}, f.Name) })
+	neutral := []string{"only", "lab", "root", "compare"}
+	flag.Visit(func(f *flag.Flag) { changed = changed || !slices.Contains(neutral, f.Name) })
 	return changed
 }
 
