@@ -160,28 +160,17 @@ func stripForSpeaker(obj any) (any, error) {
 }
 
 // stripService keeps only the fields that decide which node announces a Service, and whose pings it answers. It drops all other annotations, because kubectl's
-// last-applied annotation is as large as the object. It drops the conditions too, but keeps HomeNodes, and AddressAssigned if another program has
-// overwritten the addresses in the status or if they are from several pools, or NodeAddresses.
+// last-applied annotation is as large as the object. Of the conditions, it keeps the records that a speaker reads.
 func stripService(obj any) (any, error) {
 	if o, ok := obj.(*corev1.Service); ok {
 		maps.DeleteFunc(o.Annotations, func(name, _ string) bool {
 			ours := strings.HasPrefix(name, prefix) || strings.HasPrefix(name, legacyPrefix)
 			return !ours && name != corev1.AnnotationLoadBalancerSourceRangesKey
 		})
-		var kept []metav1.Condition
-		if c := meta.FindStatusCondition(o.Status.Conditions, AddressAssigned); c != nil && (overwritten(o) || otherPools(o) != nil) {
-			kept = []metav1.Condition{*c}
-		}
-		if c := meta.FindStatusCondition(o.Status.Conditions, HomeNodes); c != nil {
-			kept = append(kept, *c)
-		}
-		if nodePool(o) != "" {
-			kept = []metav1.Condition{*meta.FindStatusCondition(o.Status.Conditions, NodeAddresses)}
-		}
+		o.Status.Conditions = recordsOf(o)
 		o.Namespace = intern(o.Namespace)
 		o.OwnerReferences = nil
 		o.Finalizers = nil
-		o.Status.Conditions = kept
 		o.Spec = corev1.ServiceSpec{
 			Type: o.Spec.Type, LoadBalancerClass: o.Spec.LoadBalancerClass, ExternalTrafficPolicy: o.Spec.ExternalTrafficPolicy,
 			HealthCheckNodePort: o.Spec.HealthCheckNodePort, TrafficDistribution: o.Spec.TrafficDistribution, Ports: o.Spec.Ports,
@@ -189,6 +178,20 @@ func stripService(obj any) (any, error) {
 		}
 	}
 	return strip(obj)
+}
+
+// recordsOf returns the conditions from which [Service] learns something that the rest of the object does not say.
+func recordsOf(svc *corev1.Service) (records []metav1.Condition) {
+	needed := map[string]bool{HomeNodes: true, AddressAssigned: overwritten(svc) || otherPools(svc) != nil}
+	if nodePool(svc) != "" {
+		needed = map[string]bool{NodeAddresses: true}
+	}
+	for _, c := range svc.Status.Conditions {
+		if needed[c.Type] {
+			records = append(records, c)
+		}
+	}
+	return records
 }
 
 // stripEndpoints keeps only the ports, and the node, the first address and the conditions of each endpoint.
