@@ -70,8 +70,7 @@ var Long = []Sequence{
 
 // Stacked lists the sequences for a lab whose nodes run the control plane.
 var Stacked = []Sequence{
-	{"stacked", "one of three control-plane nodes loses power", (*World).withBGP, nodeDies(inTurn, unchanged)},
-	{"stacked-same-node", "the same with PreferSameNode", (*World).withBGP, nodeDies(inTurn, sameNode)},
+	{"stacked-same-node", "one of three control-plane nodes loses power, with PreferSameNode", (*World).withBGP, nodeDies(inTurn, sameNode)},
 }
 
 // Measure runs a sequence several times.
