@@ -5,8 +5,6 @@ import (
 	"net/netip"
 	"slices"
 	"time"
-
-	"github.com/herald-lb/herald/internal/lb"
 )
 
 // Pings go out in rounds. A round lasts a tenth of the interval. While all nodes answer, the next round begins after the pause of pace.go. If a node
@@ -38,11 +36,6 @@ const (
 	filteredTime = 6 * time.Second
 	// returnTime is how long a failed path must answer before it counts again, unless the speaker at its end sends its State.
 	returnTime = 3 * time.Second
-	// After a false alarm, a node has a tolerance of at least doubtTolerance. That lasts for firstDoubt, and twice as long after each further false
-	// alarm, up to lastDoubt. doubtTolerance is also the shortest time between two suspicions of a node that only loses some packets.
-	doubtTolerance = time.Second
-	firstDoubt     = time.Minute
-	lastDoubt      = time.Hour
 )
 
 // round is the state of the ping rounds.
@@ -280,34 +273,12 @@ func (m *Machine) returned(p *path) {
 	m.note("node answers again", p.node.Name, p.link.Name)
 	if p.node.member && m.now < p.failedAt+doubtTolerance {
 		m.stats.FalseFailures++
-		m.doubt(p.node)
+		p.node.nodeDoubt.renew(m.now)
 	}
 	m.ask(p.node)
 	if p.node.isOld() && p.network.IsValid() {
 		m.sendTo(p.node, Message{Interrupted: p.network})
 	}
-}
-
-// doubt makes this speaker more patient with a node after a false alarm. Otherwise, the node would lose its clients at each hiccup.
-func (m *Machine) doubt(n *node) {
-	n.doubtLength = min(max(2*n.doubtLength, firstDoubt), lastDoubt)
-	n.doubtEnds = m.now + n.doubtLength
-}
-
-// Tolerance returns how long another node may be silent before it counts as failed. A false alarm raises that for a while.
-func (m *Machine) Tolerance(name lb.NodeName) time.Duration {
-	if n := m.peer(name); n != nil {
-		return m.tolerance(n)
-	}
-	return 0
-}
-
-// tolerance returns how long a node may be silent.
-func (m *Machine) tolerance(n *node) time.Duration {
-	if m.now < n.doubtEnds {
-		return max(n.details.Tolerance, doubtTolerance)
-	}
-	return n.details.Tolerance
 }
 
 // awaitsAnswer reports whether a ping of this round has no answer yet.

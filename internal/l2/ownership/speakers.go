@@ -43,9 +43,8 @@ type node struct {
 	gossipPath *path
 	// failedSince estimates when the node or its speaker last stopped answering.
 	failedSince Time
-	// doubtEnds and doubtLength describe the period after a false alarm.
-	doubtEnds   Time
-	doubtLength time.Duration
+	// nodeDoubt follows a false alarm about the node, and speakerDoubt one about its speaker.
+	nodeDoubt, speakerDoubt doubt
 
 	// signs are those of the newest report. "succeeds" means that a new speaker starts, and that they are still those of its predecessor.
 	signs    fitness.Signs
@@ -341,7 +340,7 @@ func (m *Machine) probe(n *node) {
 	silent := m.now - n.probedSince
 	switch {
 	case m.now < n.probedAt+pause, m.pace.unneeded:
-	case n.unanswered >= decisive && silent >= max(m.tolerance(n), m.config.HangTime):
+	case n.unanswered >= decisive && silent >= m.speakerTolerance(n):
 		m.broadcast(Message{Crashed: n.Name, Silent: silent})
 		m.stopped(n, silent)
 		m.recheck = m.now
@@ -374,7 +373,7 @@ func (e Pong) apply(m *Machine) {
 // resumed records that a stopped speaker runs after all.
 func (m *Machine) resumed(n *node) {
 	if !n.hangs || m.now < n.stoppedAt+doubtTolerance {
-		m.doubt(n)
+		n.speakerDoubt.renew(m.now)
 	}
 	n.stoppedAt = 0
 	n.hangs = false

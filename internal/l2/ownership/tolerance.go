@@ -1,0 +1,53 @@
+package ownership
+
+import (
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// After a false alarm, there is a tolerance of at least doubtTolerance. That lasts for firstDoubt, and twice as long after each further false
+// alarm, up to lastDoubt. doubtTolerance is also the shortest time between two suspicions of a node that only loses some packets.
+const (
+	doubtTolerance = time.Second
+	firstDoubt     = time.Minute
+	lastDoubt      = time.Hour
+)
+
+// doubt is the period after a false alarm, in which this speaker is more patient. Otherwise, a node would lose its clients at each hiccup.
+type doubt struct {
+	ends   Time
+	length time.Duration
+}
+
+// renew records a false alarm.
+func (d *doubt) renew(now Time) {
+	d.length = min(max(2*d.length, firstDoubt), lastDoubt)
+	d.ends = now + d.length
+}
+
+func (d doubt) tolerance(now Time) time.Duration {
+	if now < d.ends {
+		return doubtTolerance
+	}
+	return 0
+}
+
+// Tolerance returns how long another node may be silent before it counts as failed. A false alarm raises that for a while.
+func (m *Machine) Tolerance(name lb.NodeName) time.Duration {
+	if n := m.peer(name); n != nil {
+		return m.tolerance(n)
+	}
+	return 0
+}
+
+// tolerance returns how long a node may be silent. A false alarm about its speaker does not count: the kernel answers the pings, also on a
+// node that is too busy to run its programs in time.
+func (m *Machine) tolerance(n *node) time.Duration {
+	return max(n.details.Tolerance, n.nodeDoubt.tolerance(m.now))
+}
+
+// speakerTolerance returns how long a speaker may be silent while its node answers.
+func (m *Machine) speakerTolerance(n *node) time.Duration {
+	return max(m.tolerance(n), n.speakerDoubt.tolerance(m.now), m.config.HangTime)
+}
