@@ -165,12 +165,17 @@ type nodePeer struct {
 }
 
 // downSessions treats the sessions of a node with the gateways of one peer as one session, which works if any of them does.
-func (c Cluster) downSessions() downSessions {
+// A dead node cannot report that its sessions have ended.
+func (c Cluster) downSessions(dead map[lb.NodeName]bool) downSessions {
 	out := downSessions{}
 	works := map[nodePeer]bool{}
 	for i := range c.Sessions {
 		s := &c.Sessions[i].Status
 		session := nodePeer{node: lb.NodeName(s.Node), peer: lb.PeerName(s.BGPPeer)}
+		if dead[session.node] {
+			out[session] = string(lb.NodeDead)
+			continue
+		}
 		if s.BGPStatus != string(lb.Established) {
 			out[session] = cmp.Or(s.Reason, string(lb.Connecting))
 			continue
@@ -206,7 +211,8 @@ func (r Layer2Report) isAbout(addr netip.Addr, i int, all []Layer2Report) bool {
 
 // addressesByService returns the addresses of all Services. An address appears once for each Service that has it.
 func (c Cluster) addressesByService() []Address {
-	out, down := make([]Address, 0, len(c.Services)), c.downSessions()
+	out := make([]Address, 0, len(c.Services))
+	down := c.downSessions(c.survey().Dead)
 	for _, s := range c.Services {
 		out = append(out, c.addressesOf(s, down)...)
 	}

@@ -76,7 +76,7 @@ func New(c Cluster) *Diagnosis {
 	view = nodes.AddTo(view)
 	return &Diagnosis{
 		Cluster: c, complete: !c.lacks(append(config.Kinds(), "Node", "Namespace")...), problems: problems,
-		view: view, planner: plan.New(view), allocator: allocator, down: c.downSessions(), oldConditions: c.hasOldConditions(),
+		view: view, planner: plan.New(view), allocator: allocator, down: c.downSessions(nodes.Dead), oldConditions: c.hasOldConditions(),
 		nodes: nodes, failures: recordedFailures(c.Failures, c.Events),
 	}
 }

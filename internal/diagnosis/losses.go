@@ -32,7 +32,8 @@ func (d *Diagnosis) sessionLosses() []SessionLoss {
 		case facts.SessionLoss != nil:
 			loss := SessionLoss{Time: lastSeen(e), Node: facts.SessionLoss.Node, Peer: peer, Reason: e.Reason}
 			session := nodePeer{node: loss.Node, peer: peer}
-			if d.down[session] != "" && d.Ready[loss.Node] && loss.Time.After(down[session].Time.Time) {
+			reportsItself := d.Ready[loss.Node] && !d.nodes.Dead[loss.Node]
+			if d.down[session] != "" && reportsItself && loss.Time.After(down[session].Time.Time) {
 				down[session] = loss
 			}
 		case facts.SessionRecovery != nil:

@@ -58,7 +58,7 @@ func (s Session) established() bool { return s.State == string(lb.Established) }
 func (d *Diagnosis) BGPSessions() Sessions {
 	out := Sessions{Sessions: []Session{}, Unreadable: d.Unreadable}
 	for i := range d.Sessions {
-		out.Sessions = append(out.Sessions, reportedSession(d.Sessions[i].Status, d.Ready))
+		out.Sessions = append(out.Sessions, d.reportedSession(d.Sessions[i].Status))
 	}
 	if d.complete && !d.lacks("BGPSessionState") {
 		out.Sessions = append(out.Sessions, unreportedSessions(d.view, out.Sessions)...)
@@ -93,19 +93,22 @@ func (d *Diagnosis) BGPSessions() Sessions {
 	return out
 }
 
-// reportedSession returns a session as its speaker reports it. If the node is NotReady, the report may be stale, so the state is Unknown.
-func reportedSession(s v1beta1.BGPSessionStateStatus, nodes map[lb.NodeName]bool) Session {
+// reportedSession returns a session as its speaker reports it. If the node is NotReady or dead, the report may be stale, so the state is Unknown.
+func (d *Diagnosis) reportedSession(s v1beta1.BGPSessionStateStatus) Session {
 	out := Session{
 		Node: lb.NodeName(s.Node), Peer: lb.PeerName(s.BGPPeer), Router: s.Peer, State: s.BGPStatus, Since: s.Since, BFD: s.BFDStatus, Routes: s.PrefixesAdvertised,
 		LastError: strings.ReplaceAll(s.Message, "\n", "; "), NodeASN: s.NodeASN,
 	}
-	ready, known := nodes[out.Node]
+	ready, known := d.Ready[out.Node]
 	switch {
 	case s.Reason == string(lb.ServedByOtherPeer):
 		out.ServedByOtherPeer = true
 	case known && !ready:
 		out.State = "Unknown"
 		out.Problem = sessionDown(out, string(lb.NodeNotReady), "the node is NotReady")
+	case d.nodes.Dead[out.Node]:
+		out.State = "Unknown"
+		out.Problem = sessionDown(out, string(lb.NodeDead), "the node does not answer the other nodes")
 	case !out.established():
 		out.Problem = sessionDown(out, cmp.Or(s.Reason, string(lb.Connecting)), cmp.Or(s.Message, "it is not established yet"))
 	case s.OmittedFamily != "":
