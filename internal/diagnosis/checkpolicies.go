@@ -15,6 +15,7 @@ const (
 // Policies holds the results for Herald's two admission policies.
 type Policies struct{ Controller, Speaker Confinement }
 
+// checkPolicies names the missing guards. The controller knows its own, so users see these even if they may send no dry runs.
 func checkPolicies(c Cluster, p Policies) Check {
 	out := Check{Name: "Admission policies confine Herald's service accounts"}
 	if runsMetalLB(c) {
@@ -22,7 +23,12 @@ func checkPolicies(c Cluster, p Policies) Check {
 		return out
 	}
 	const command = "kubectl get validatingadmissionpolicies,validatingadmissionpolicybindings"
-	if p.Controller == Unconfined {
+	switch {
+	case len(c.MissingGuards) > 0 && !c.hasOldConditions():
+		for _, message := range c.MissingGuards {
+			out.Problems = append(out.Problems, newProblem(string(lb.GuardMissing), message, getCommand(c.Namespace, "configurationstate controller -o yaml")))
+		}
+	case p.Controller == Unconfined:
 		out.Problems = append(out.Problems, Problem{
 			Message: "no admission policy confines the controller: its token can change the labels and addresses of all pods, and it marks no pods of dead nodes",
 			Remedy:  "Apply the policy dead-pods and its binding. If you write the roles yourself, give the controller the verb mark-only for pods/status, and no wildcard.",
@@ -40,16 +46,4 @@ func checkPolicies(c Cluster, p Policies) Check {
 		out.Skipped = "could not send a dry run as the service accounts of Herald's pods"
 	}
 	return out
-}
-
-// guardProblems names the missing guards. The controller knows its own, so users see these even if they may send no dry runs.
-func (c Cluster) guardProblems() (out []Problem) {
-	policies := c.Policies
-	if len(c.MissingGuards) > 0 && !c.hasOldConditions() {
-		policies.Controller = Untested
-		for _, message := range c.MissingGuards {
-			out = append(out, newProblem(string(lb.GuardMissing), message, getCommand(c.Namespace, "configurationstate controller -o yaml")))
-		}
-	}
-	return append(out, checkPolicies(c, policies).Problems...)
 }

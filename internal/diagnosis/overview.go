@@ -63,7 +63,7 @@ func (d *Diagnosis) Overview() Overview {
 	poolProblems, poolNotes := splitWarnings(d.PoolWarnings())
 	o.Notes = slices.Concat(notes, poolNotes)
 	o.Problems = append(o.Problems, slices.Concat(
-		apiProblems, findings, podProblems(d.Cluster), d.nodeProblems(speakerReasons...), d.guardProblems(),
+		apiProblems, findings, podProblems(d.Cluster), d.nodeProblems(speakerReasons...), checkPolicies(d.Cluster, d.Policies).Problems,
 		d.configProblems(), poolProblems, sessionProblems(sessions.Sessions), serviceProblems(faults),
 	)...)
 	o.Verdict = o.verdict(len(poolNotes) > 0)

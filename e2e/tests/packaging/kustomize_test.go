@@ -227,7 +227,7 @@ func (k kustomized) marksNothingWithoutThePolicy(ctx context.Context, t *testing
 	ready := []string{"get", "pod", pod, fmt.Sprintf(`--output=jsonpath={.status.conditions[?(@.type=="%s")]}`, corev1.PodReady)}
 	removeThePolicy := func() {
 		k.kubectl(ctx, t, "delete", "validatingadmissionpolicybinding", "edge-metallb-dead-pods")
-		k.awaitDoctor(ctx, t, "no admission policy confines the controller")
+		k.awaitDoctor(ctx, t, "marks no pods of dead nodes")
 	}
 
 	removeThePolicy()
