@@ -2,13 +2,19 @@ package kube
 
 import (
 	"context"
+	"errors"
+	"net/http"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/record"
+	"k8s.io/client-go/util/retry"
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/report/event"
@@ -34,8 +40,35 @@ func NewEvents(cfg *rest.Config, scheme *runtime.Scheme, component, node string)
 	}
 	b := record.NewBroadcaster(record.WithCorrelatorOptions(record.CorrelatorOptions{LRUCacheSize: correlated, KeyFunc: similarity}))
 	// Recording starts here and not in Start: a broadcaster without a sink drops events.
-	b.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: clients.CoreV1().Events("")})
+	b.StartRecordingToSink(patientSink{&typedcorev1.EventSinkImpl{Interface: clients.CoreV1().Events("")}})
 	return &Events{broadcaster: b, recorder: b.NewRecorder(scheme, corev1.EventSource{Component: component, Host: node})}, nil
+}
+
+// patientSink repeats a write that fails with a server error. client-go would drop the event. But etcd refuses writes while it elects a
+// leader, and that is when the events of a failover are written.
+type patientSink struct{ record.EventSink }
+
+var eventAttempts = wait.Backoff{Steps: 3, Duration: 500 * time.Millisecond, Factor: 2}
+
+func (s patientSink) Create(e *corev1.Event) (*corev1.Event, error) {
+	return patiently(func() (*corev1.Event, error) { return s.EventSink.Create(e) })
+}
+
+func (s patientSink) Patch(e *corev1.Event, patch []byte) (*corev1.Event, error) {
+	return patiently(func() (*corev1.Event, error) { return s.EventSink.Patch(e, patch) })
+}
+
+func patiently(write func() (*corev1.Event, error)) (written *corev1.Event, err error) {
+	err = retry.OnError(eventAttempts, isServerError, func() (err error) {
+		written, err = write()
+		return err
+	})
+	return written, err
+}
+
+func isServerError(err error) bool {
+	status, ok := errors.AsType[*apierrors.StatusError](err)
+	return ok && status.Status().Code >= http.StatusInternalServerError
 }
 
 // similarity tells client-go which events are similar. From the tenth similar event on, client-go writes one combined event, which has no annotations.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -16,9 +17,20 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-func TestEventsAreRecordedOnTheirObject(t *testing.T) {
+func TestEventsAreRecordedOnTheirObject(t *testing.T) { checkEvents(t, 0) }
+
+func TestAnEventSurvivesAnElectionOfEtcd(t *testing.T) { checkEvents(t, 1) }
+
+// checkEvents records two events at an API server whose first answers are errors.
+func checkEvents(t *testing.T, failures int32) {
+	t.Helper()
 	written := make(chan corev1.Event, 10)
+	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if requests.Add(1) <= failures {
+			http.Error(w, "etcdserver: request timed out", http.StatusInternalServerError)
+			return
+		}
 		body, _ := io.ReadAll(r.Body)
 		var e corev1.Event
 		if _, _, err := scheme.Codecs.UniversalDeserializer().Decode(body, nil, &e); err != nil || r.URL.Path != "/api/v1/namespaces/default/events" {
