@@ -3,7 +3,9 @@ package kube
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/go-kit/log/level"
@@ -92,6 +94,17 @@ func (s *statusObjects[S]) Rivals() []string {
 		}
 	}
 	return lb.SortedSet(nodes)
+}
+
+// Reunited records that this speaker has been out of touch with others. One of them may have replaced an object and deleted it again unseen,
+// so the next creation is no sign of another program.
+func (s *statusObjects[S]) Reunited() {
+	s.mu.Lock()
+	names := slices.Collect(maps.Keys(s.desired))
+	s.mu.Unlock()
+	for _, name := range names {
+		s.guard.Forgive(s.named(name))
+	}
 }
 
 // followRivals runs until ctx ends. It queues each object that a rival no longer reports.

@@ -571,6 +571,32 @@ func TestAProgramThatKeepsChangingAServiceL2StatusCausesFewWrites(t *testing.T) 
 	})
 }
 
+// A speaker that is cut off does not see the object of the node that stands in for it. It only finds its own object deleted.
+func TestOnlyUnexplainedDeletionsMakeAServiceL2StatusContested(t *testing.T) {
+	for _, wasCutOff := range []bool{true, false} {
+		running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
+			a, b := c.decided(start, "node-a"), c.decided(start, "node-b")
+			web := lb.ServiceKey{Namespace: "shop", Name: "web"}
+			a.Announced(web, nil)
+			for range 4 {
+				time.Sleep(20 * time.Second)
+				b.Announced(web, nil)
+				time.Sleep(2 * time.Second)
+				b.Withdrawn(web)
+				synctest.Wait()
+				if wasCutOff {
+					a.Reunited()
+				}
+				a.Announced(web, nil) // simulates the watch event
+			}
+			time.Sleep(time.Second)
+			if contested := c.guards["node-a"].Contested(); (len(contested) == 0) != wasCutOff {
+				t.Errorf("cut off: %t; contested objects: %v", wasCutOff, contested)
+			}
+		})
+	}
+}
+
 func TestAServiceL2StatusIsWrittenOnlyOnChanges(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)

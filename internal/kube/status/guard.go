@@ -153,6 +153,16 @@ func (g *Guard) Forget(o client.Object) {
 	}
 }
 
+// Forgive drops the rewrites of a [Report] that is not contested yet, because they have another explanation.
+func (g *Guard) Forgive(o client.Object) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	k := key{refOf(o), Report}
+	if g.contests[k].remaining() == 0 {
+		delete(g.contests, k)
+	}
+}
+
 // Rival returns the program that keeps changing an object, and for how long the object still counts as contested. It returns "" and 0 if
 // the object is not contested, or if the program is not known yet.
 func (g *Guard) Rival(o client.Object) (name string, remaining time.Duration) {

@@ -55,6 +55,7 @@ type Config struct {
 type Result struct {
 	Verdicts  []ownership.Verdict
 	Takeovers []ownership.Takeover
+	Reunited  bool
 	// Status is nil unless it has changed.
 	Status *ownership.Status
 	// Zero is the time that an [ownership.Time] counts from.
@@ -348,8 +349,9 @@ func (d *Driver) carryOut(a *ownership.Actions) {
 			d.Neighbors(a.MACs)
 		}
 	}
-	if d.Observe != nil && (len(a.Verdicts)+len(a.Takeovers) > 0 || a.StatusChanged) {
-		r := Result{Verdicts: a.Verdicts, Takeovers: a.Takeovers, Zero: d.zero}
+	hasNews := len(a.Verdicts)+len(a.Takeovers) > 0 || a.StatusChanged || a.Reunited
+	if d.Observe != nil && hasNews {
+		r := Result{Verdicts: a.Verdicts, Takeovers: a.Takeovers, Reunited: a.Reunited, Zero: d.zero}
 		if a.StatusChanged {
 			r.Status = new(d.machine.Status())
 		}

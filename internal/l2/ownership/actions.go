@@ -33,6 +33,8 @@ type Actions struct {
 	// Publish is the new gossip metadata, unless it is nil.
 	Publish *Report
 	Send    []Send
+	// Reunited means that this speaker has been out of touch with others, which may have acted in its place.
+	Reunited bool
 	// Rejoin asks gossip to look for missing speakers now.
 	Rejoin bool
 	// Nodes replaces the addresses of the other nodes, unless it is nil. It asks for the event [Neighbors].

@@ -290,6 +290,7 @@ func (m *Machine) enter(l *link, next linkState) {
 // heard records that somebody answers on a link again. The others get a new chance: the fault may have been here, and ports do not all return at once.
 func (m *Machine) heard(l *link) {
 	l.restart()
+	m.out.Reunited = true
 	if l.state == blocked {
 		l.until = m.now
 	}

@@ -29,6 +29,7 @@ type fixture struct {
 	takeovers []Takeover
 	sent      []Message
 	verdicts  int
+	reunions  int
 	next      Time
 }
 
@@ -98,6 +99,9 @@ func (f *fixture) step(events ...Event) {
 	}
 	for _, s := range a.Send {
 		f.sent = append(f.sent, s.Message)
+	}
+	if a.Reunited {
+		f.reunions++
 	}
 	f.takeovers = append(f.takeovers, a.Takeovers...)
 	f.verdicts = f.verdicts + len(a.Verdicts)

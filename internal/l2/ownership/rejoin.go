@@ -13,6 +13,7 @@ func (m *Machine) noteSleep(due Time) {
 		m.own.wokeAt = m.now
 		m.changed = true
 		m.out.Rejoin = true
+		m.out.Reunited = true
 		m.askAll()
 		m.beginRejoin()
 	}

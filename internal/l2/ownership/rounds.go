@@ -268,6 +268,7 @@ func (m *Machine) answered(p *path) {
 func (m *Machine) returned(p *path) {
 	p.returnedAt = m.now
 	p.node.outOfTouch = true
+	m.out.Reunited = true
 	m.noteReturn(p)
 	m.changed = true
 	m.note("node answers again", p.node.Name, p.link.Name)

@@ -75,7 +75,9 @@ type results struct {
 	layer2 []ownership.Verdict
 	moves  []takeover
 	status *ownership.Status
-	bgp    []BGPChange
+	// reunited is that of [ownership.Actions].
+	reunited bool
+	bgp      []BGPChange
 	// bgpComplete means that the round has decided about all Services.
 	bgpComplete bool
 }
@@ -185,7 +187,7 @@ func (r *Reporter) AddLayer2(result driver.Result) {
 		}
 	}
 	moves := r.durations.layer2Changed(result)
-	r.add(results{layer2: slices.Clone(result.Verdicts), moves: moves, status: result.Status})
+	r.add(results{layer2: slices.Clone(result.Verdicts), moves: moves, status: result.Status, reunited: result.Reunited})
 	if result.Status != nil && result.Status.Started {
 		r.layer2Started.Store(true)
 	}
@@ -230,6 +232,9 @@ func (r *Reporter) ReportPending(ctx context.Context) {
 	r.pending = nil
 	r.mu.Unlock()
 	for _, result := range pending {
+		if result.reunited {
+			r.layer2Statuses.Reunited()
+		}
 		for i := 0; i < len(result.layer2) && ctx.Err() == nil; i++ {
 			r.reportLayer2(result.layer2[i])
 		}
