@@ -18,7 +18,7 @@ type PodRemoval struct {
 	// Witnesses names the nodes that reported the dead node, and Pods the pods. Long lists are shortened.
 	Witnesses string `json:"witnesses"`
 	Pods      string `json:"pods"`
-	// After is the time since the last answer of the node.
+	// After is the time since the last answer of the node, without the time for which the reports were under way.
 	After metav1.Duration `json:"after"`
 }
 

@@ -55,7 +55,7 @@ type PodRemoval struct {
 	// Witnesses are the nodes that reported the dead node.
 	Witnesses Names `json:"witnesses"`
 	Pods      Names `json:"pods"`
-	// After is the time since the last answer of the node.
+	// After is the time since the last answer of the node, without the time for which the reports were under way.
 	After metav1.Duration `json:"after"`
 }
 
