@@ -49,6 +49,7 @@
 //	self.go      What does this node tell the others about itself?
 //	paths.go     Which nodes and hosts are pinged?
 //	rounds.go    Which of them have stopped answering?
+//	tolerance.go How long may a node or its speaker be silent?
 //	pace.go      How many pings does that need at rest?
 //	arppings.go  How often may a ping be an ARP frame?
 //	speakers.go  Which speakers run?
