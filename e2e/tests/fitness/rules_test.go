@@ -91,6 +91,7 @@ func TestTheAPIServerStops(t *testing.T) {
 	s.must(s.KillComponent(lab.APIServer))
 	time.Sleep(15 * time.Second)
 	s.must(s.StartComponent(s.ctx, lab.APIServer))
+	s.await("the API server", func(ctx context.Context) error { return s.Kubectl(ctx, "get", "--raw", "/readyz").Run() })
 	s.awaitHealthy()
 	s.awaitTold("status", "Herald works")
 	s.awaitServedBy(s.NodeNames()...)
