@@ -104,11 +104,28 @@ func TestPoolsAsValuesWithKubectlApply(t *testing.T) {
 	}
 
 	t.Log("keep the objects, as the page Helm values says")
+	awaitGarbageCollector(ctx, t, i)
 	i.kubectl(ctx, t, "delete", "secret", "herald-configuration", "--namespace", herald.Namespace, "--cascade=orphan")
 	awaitObjects(ctx, t, i, secondObjects)
 	if owners := i.kubectl(ctx, t, "get", "ipaddresspools", "--namespace", herald.Namespace, "--output", "jsonpath={.items[*].metadata.ownerReferences}"); owners != "" {
 		t.Errorf("the pools still have the owners %s", owners)
 	}
+}
+
+// awaitGarbageCollector waits until it has deleted a pool without an owner. It looks for new CRDs every 30 s, and until then orphans none of their objects.
+func awaitGarbageCollector(ctx context.Context, t *testing.T, i *installation) {
+	t.Helper()
+	const garbage = `
+apiVersion: metallb.io/v1beta1
+kind: IPAddressPool
+metadata:
+  name: garbage
+  namespace: metallb-system
+  ownerReferences: [{apiVersion: v1, kind: Secret, name: missing, uid: 00000000-0000-0000-0000-000000000000}]
+spec: {addresses: [203.0.113.99/32]}
+`
+	must.Succeed(t, herald.Await(ctx, "the pool to be accepted", func(ctx context.Context) error { return i.Apply(ctx, garbage) }))
+	awaitObjects(ctx, t, i, secondObjects)
 }
 
 func TestTheCommandForOwnCRDs(t *testing.T) {
