@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os/exec"
 	"strings"
@@ -69,8 +70,16 @@ func (l *Lab) Delete(ctx context.Context, manifests string) error {
 	return runKubectl(l.Kubectl(ctx, "delete", "--ignore-not-found", "-f", "-"), manifests)
 }
 
+// Manifest returns the standard input for kubectl. Version 1.31 would take YAML that begins with a brace for JSON.
+func Manifest(text string) io.Reader {
+	if strings.HasPrefix(strings.TrimSpace(text), "{") {
+		text = "---\n" + text
+	}
+	return strings.NewReader(text)
+}
+
 func runKubectl(command *exec.Cmd, input string) error {
-	command.Stdin = strings.NewReader(input)
+	command.Stdin = Manifest(input)
 	if output, err := command.CombinedOutput(); err != nil {
 		return fmt.Errorf("kubectl %s: %w: %s", strings.Join(command.Args[len(command.Args)-3:], " "), err, strings.TrimSpace(string(output)))
 	}

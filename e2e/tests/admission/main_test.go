@@ -71,7 +71,7 @@ func kubectl(ctx context.Context, object string, args ...string) (string, error)
 }
 
 func run(command *exec.Cmd, input string) (string, error) {
-	command.Stdin = strings.NewReader(input)
+	command.Stdin = lab.Manifest(input)
 	output, err := command.CombinedOutput()
 	return string(output), err
 }
