@@ -73,7 +73,7 @@ func Repeat(log func(format string, args ...any), attempt func() error) (err err
 func AwaitDenial(ctx context.Context, l *lab.Lab, object, message string) error {
 	return Await(ctx, "the webhook to deny the object", func(ctx context.Context) error {
 		create := l.Kubectl(ctx, "create", "--dry-run=server", "--filename", "-")
-		create.Stdin = strings.NewReader(object)
+		create.Stdin = lab.Manifest(object)
 		output, err := create.CombinedOutput()
 		if err == nil || !strings.Contains(string(output), "validationwebhook.metallb.io\" denied the request: ") || !strings.Contains(string(output), message) {
 			return fmt.Errorf("kubectl printed %q", output)
