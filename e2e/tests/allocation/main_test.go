@@ -83,7 +83,7 @@ func convertWithoutWebhook(ctx context.Context) error {
 		"spec": {"myASN": 64500, "peerASN": 64501, "peerAddress": "192.0.2.1"}}`
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
 		command := env.Lab.Kubectl(ctx, "create", "--dry-run=server", "--filename=-")
-		command.Stdin = strings.NewReader(peer)
+		command.Stdin = lab.Manifest(peer)
 		output, err := command.CombinedOutput()
 		if err == nil {
 			return nil

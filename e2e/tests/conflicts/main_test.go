@@ -60,7 +60,7 @@ type world struct{ *lab.Lab }
 func (w world) kubectl(ctx context.Context, t *testing.T, input string, args ...string) string {
 	t.Helper()
 	command := w.Kubectl(ctx, args...)
-	command.Stdin = strings.NewReader(input)
+	command.Stdin = lab.Manifest(input)
 	output, err := command.CombinedOutput()
 	if err != nil {
 		t.Fatalf("kubectl %s: %v: %s", args, err, output)

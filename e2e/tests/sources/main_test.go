@@ -113,7 +113,7 @@ func plugin(line, input string) func(context.Context) string {
 		if err != nil {
 			return err.Error()
 		}
-		command.Stdin = strings.NewReader(input)
+		command.Stdin = lab.Manifest(input)
 		output, _ := command.CombinedOutput()
 		return string(output)
 	}

@@ -197,7 +197,7 @@ func TestCiliumAndALeftoverOfIPVSTakeNoAddress(t *testing.T) {
 	await(ctx, t, get("-n metallb-system ipaddresspool nodes"), "warning: Cilium runs on node2", "!ProxyUsesIPVS")
 	await(ctx, t, func(ctx context.Context) string {
 		command := cluster.Kubectl(ctx, "apply", "--dry-run=server", "-f", "-")
-		command.Stdin = strings.NewReader(pool("more", "nodeAddresses: {}"))
+		command.Stdin = lab.Manifest(pool("more", "nodeAddresses: {}"))
 		output, _ := command.CombinedOutput()
 		return string(output)
 	}, "Warning: IPAddressPool more can cut off the nodes", "created")
