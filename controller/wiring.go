@@ -14,10 +14,12 @@ import (
 
 	"github.com/herald-lb/herald/internal/controller/allocator"
 	"github.com/herald-lb/herald/internal/controller/configstatus"
+	"github.com/herald-lb/herald/internal/controller/contested"
 	"github.com/herald-lb/herald/internal/controller/gossipkey"
 	"github.com/herald-lb/herald/internal/controller/guards"
 	"github.com/herald-lb/herald/internal/controller/leader"
 	"github.com/herald-lb/herald/internal/controller/nodefailure"
+	"github.com/herald-lb/herald/internal/controller/passwordrole"
 	"github.com/herald-lb/herald/internal/controller/probe"
 	"github.com/herald-lb/herald/internal/controller/services"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
@@ -43,9 +45,9 @@ type wiring struct {
 // addLoops creates the control loops, connects them, and gives them to the manager. The elector runs most of them only while this replica leads.
 func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	mgr, o := w.manager, w.options
-	statuses := kube.NewStatusWriter(mgr.GetClient(), w.guard)
+	statuses := contested.NewWriter(mgr.GetClient(), w.guard)
 	state := kube.NewConfigurationState(w.logger, mgr, w.guard, o.Namespace, kube.ControllerReporter(o.PodName))
-	passwords := kube.NewPasswordRole(w.logger, mgr.GetClient(), w.direct, w.guard, o.Namespace, o.passwordRole)
+	passwords := passwordrole.NewKeeper(w.logger, mgr.GetClient(), w.direct, w.guard, o.Namespace, o.passwordRole)
 	policies := w.newPolicies()
 	probes := &probe.Survey{}
 	assignments := allocator.New(allocator.Options{Grace: o.grace, ReuseDelay: o.reuseDelay, Quarantine: o.quarantine, CanProbe: probes.CanProbe})
@@ -53,7 +55,7 @@ func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	serviceWriter := services.NewWriter(services.Options{
 		Logger: w.logger, Cache: mgr.GetClient(), API: w.direct, Statuses: statuses, Events: w.events,
 		Updates: w.updates, Waits: herald.NewAssignments(metrics.Registry),
-		Snapshots: w.snapshots, Allocator: assignments, Announcers: kube.NewAnnouncers(w.logger, w.direct, o.Namespace),
+		Snapshots: w.snapshots, Allocator: assignments, Announcers: services.NewAnnouncerIndex(w.logger, w.direct, o.Namespace),
 		Nodes: detector, Conflicts: probes.Conflicts,
 		Namespace: o.Namespace, Class: o.LoadBalancerClass,
 	})

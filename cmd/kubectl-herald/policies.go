@@ -12,7 +12,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/policy"
 )
 
 func withPolicies(ctx context.Context, r *clusterreader.Reader) error {
@@ -23,10 +23,10 @@ func withPolicies(ctx context.Context, r *clusterreader.Reader) error {
 // tryPolicies sends forbidden requests in the names of Herald's service accounts, as dry runs.
 func tryPolicies(ctx context.Context, r *clusterreader.Reader) (out diagnosis.Policies) {
 	if pod := r.Cluster.PodOf("controller"); pod != nil {
-		out.Controller = confinement(kube.TryPodPolicy(as(ctx, identityOf(pod)), r.WithWatch, pod))
+		out.Controller = confinement(policy.TryPod(as(ctx, identityOf(pod)), r.WithWatch, pod))
 	}
 	if pod := r.Cluster.PodOf("speaker"); pod != nil {
-		out.Speaker = confinement(kube.TryReportPolicy(as(ctx, identityOf(pod)), r.WithWatch, pod.Namespace))
+		out.Speaker = confinement(policy.TryReport(as(ctx, identityOf(pod)), r.WithWatch, pod.Namespace))
 	}
 	return out
 }
@@ -44,7 +44,7 @@ func confinement(result error) diagnosis.Confinement {
 	switch {
 	case result == nil, accountLacksRole:
 		return diagnosis.Confined
-	case errors.Is(result, kube.ErrUnconfined):
+	case errors.Is(result, policy.ErrUnconfined):
 		return diagnosis.Unconfined
 	}
 	return diagnosis.Untested

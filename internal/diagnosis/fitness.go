@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/outlook"

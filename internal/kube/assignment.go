@@ -148,7 +148,7 @@ func foreignIngress(fields []metav1.ManagedFieldsEntry) (foreign []metav1.Manage
 		if e.Manager == status.Manager || e.Manager == severalManager || e.Manager == metalLBManager {
 			return nil
 		}
-		foreign = []metav1.ManagedFieldsEntry{{Manager: intern(e.Manager), FieldsV1: onlyIngress}}
+		foreign = []metav1.ManagedFieldsEntry{{Manager: Intern(e.Manager), FieldsV1: onlyIngress}}
 	}
 	return foreign
 }

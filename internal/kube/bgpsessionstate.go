@@ -1,8 +1,6 @@
 package kube
 
 import (
-	"cmp"
-	"net/netip"
 	"regexp"
 	"strings"
 	"time"
@@ -82,34 +80,6 @@ func (s *BGPSessionStates) status(state lb.SessionState) v1beta1.BGPSessionState
 		out.BFDDetectionTime = int32(bfd.DetectionTime.Milliseconds())
 	}
 	return out
-}
-
-// WhyDown returns why no session of one node with one peer advertises an address. It returns "" if one does, or if the states are unknown.
-// The zero address stands for any address.
-func WhyDown(sessions []v1beta1.BGPSessionStateStatus, address netip.Addr) string {
-	var reasons []string
-	for _, state := range sessions {
-		why := whyDown(state, address)
-		if why == "" {
-			return ""
-		}
-		reasons = append(reasons, why)
-	}
-	return strings.Join(lb.SortedSet(reasons), ", ")
-}
-
-func whyDown(state v1beta1.BGPSessionStateStatus, address netip.Addr) string {
-	family := lb.FamilyOf(address)
-	ofOtherFamily := state.GatewayFamily != "" && state.GatewayFamily != family
-	switch {
-	case state.BGPStatus == "":
-		return ""
-	case state.BGPStatus != string(lb.Established):
-		return cmp.Or(state.Reason, string(lb.Connecting))
-	case address.IsValid() && (state.OmittedFamily == family || ofOtherFamily):
-		return "no " + family + " routes"
-	}
-	return ""
 }
 
 // inSeconds returns the time as the API server stores it: without fractions of a second.

@@ -102,10 +102,10 @@ func strip(obj any) (any, error) {
 		o.ManagedFields = foreignIngress(o.ManagedFields)
 		for i := range o.Status.Conditions {
 			c := &o.Status.Conditions[i]
-			c.Type = intern(c.Type)
-			c.Status = intern(c.Status)
-			c.Reason = intern(c.Reason)
-			c.Message = intern(c.Message)
+			c.Type = Intern(c.Type)
+			c.Status = Intern(c.Status)
+			c.Reason = Intern(c.Reason)
+			c.Message = Intern(c.Message)
 		}
 	case client.Object:
 		o.SetManagedFields(nil)
@@ -113,8 +113,8 @@ func strip(obj any) (any, error) {
 	return obj, nil
 }
 
-// intern returns a string that shares its memory with equal strings.
-func intern[S ~string](text S) S { return unique.Make(text).Value() }
+// Intern returns a string that shares its memory with equal strings.
+func Intern[S ~string](text S) S { return unique.Make(text).Value() }
 
 // stripNode keeps only these parts of a Node: the labels, the pause tolerance, spec.unschedulable, the pod ranges, the addresses, the port of the kubelet, and the type and status of
 // each condition. It drops the heartbeat times.
@@ -168,7 +168,7 @@ func stripService(obj any) (any, error) {
 			return !ours && name != corev1.AnnotationLoadBalancerSourceRangesKey
 		})
 		o.Status.Conditions = recordsOf(o)
-		o.Namespace = intern(o.Namespace)
+		o.Namespace = Intern(o.Namespace)
 		o.OwnerReferences = nil
 		o.Finalizers = nil
 		o.Spec = corev1.ServiceSpec{
@@ -197,7 +197,7 @@ func recordsOf(svc *corev1.Service) (records []metav1.Condition) {
 // stripEndpoints keeps only the ports, and the node, the first address and the conditions of each endpoint.
 func stripEndpoints(obj any) (any, error) {
 	if o, ok := obj.(*discoveryv1.EndpointSlice); ok {
-		o.Namespace = intern(o.Namespace)
+		o.Namespace = Intern(o.Namespace)
 		o.Annotations = nil
 		o.OwnerReferences = nil
 		maps.DeleteFunc(o.Labels, func(name, _ string) bool { return name != discoveryv1.LabelServiceName })

@@ -1,20 +1,23 @@
 package kube
 
 import (
-	"context"
-	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/lb"
 )
+
+// ConditionValid is a condition type of configuration objects. The condition is False while the object has a problem.
+const ConditionValid = "Valid"
+
+// ConditionAddressesFound is a condition type of pools with nodeAddresses or followNetwork.
+const ConditionAddressesFound = "AddressesFound"
 
 // Condition is a desired condition in the status of an object. If Status is empty, SetConditions removes the condition.
 // https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#typical-status-properties
@@ -27,7 +30,7 @@ type Condition struct {
 
 // SetConditions changes the conditions of a Service or of a configuration object. It does not change conditions of other types.
 func SetConditions(o client.Object, want ...Condition) {
-	all := conditionsOf(o)
+	all := ConditionsOf(o)
 	for _, c := range want {
 		if c.Status == "" {
 			meta.RemoveStatusCondition(all, c.Type)
@@ -48,25 +51,8 @@ func RemoveConditions(svc *corev1.Service) bool {
 	return len(svc.Status.Conditions) < before
 }
 
-// RemoveAllConditions removes Herald's conditions and the remembered addresses from all Services of a load balancer class.
-// It uses Update requests, because MetalLB's
-// roles do not permit patches.
-func RemoveAllConditions(ctx context.Context, c client.Client, class string) error {
-	var list corev1.ServiceList
-	if err := c.List(ctx, &list); err != nil {
-		return fmt.Errorf("list Services: %w", err)
-	}
-	failed := make([]error, len(list.Items))
-	workqueue.ParallelizeUntil(ctx, 20, len(list.Items), func(i int) {
-		if svc := &list.Items[i]; Handled(svc, class) && RemoveConditions(svc) {
-			Forget(svc)
-			failed[i] = client.IgnoreNotFound(c.Status().Update(ctx, svc))
-		}
-	})
-	return errors.Join(append(failed, ctx.Err())...)
-}
-
-func conditionsOf(o client.Object) *[]metav1.Condition {
+// ConditionsOf returns the conditions of a Service or of a configuration object.
+func ConditionsOf(o client.Object) *[]metav1.Condition {
 	switch o := o.(type) {
 	case *corev1.Service:
 		return &o.Status.Conditions

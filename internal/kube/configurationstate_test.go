@@ -250,7 +250,7 @@ func TestAProgramThatKeepsChangingAConfigurationStateCausesFewWrites(t *testing.
 			t.Errorf("%d contested objects, want 1", got)
 		}
 		event := `controller: statusContested: another program keeps changing this object; Herald restores it at most once every 30s`
-		if diff := cmp.Diff([]string{event}, c.events.events); diff != "" {
+		if diff := cmp.Diff([]string{event}, c.events.Events); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}
 		time.Sleep(time.Minute)
@@ -306,8 +306,8 @@ func TestALaggingCacheIsNotReportedAsAnotherProgram(t *testing.T) {
 				synctest.Wait()
 			}
 		}
-		if rivals := c.guards["node-a"].Rivals(); len(rivals) > 0 || len(c.events.events) > 0 {
-			t.Errorf("rivals %v, events %q", rivals, c.events.events)
+		if rivals := c.guards["node-a"].Rivals(); len(rivals) > 0 || len(c.events.Events) > 0 {
+			t.Errorf("rivals %v, events %q", rivals, c.events.Events)
 		}
 	})
 }

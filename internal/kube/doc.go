@@ -1,5 +1,6 @@
 // Package kube is the connection to Kubernetes: it converts objects to the types of package lb, and writes statuses and events. It makes no
-// decisions about addresses or announcements.
+// decisions about addresses or announcements. It has what several programs or control loops share, and both the writer and the reader of each
+// record in a Service. A request that only one loop sends is in the package of that loop.
 //
 // Kubernetes is the database. Each write of a status names the version of the object that it is based on, so after a conflict the caller reads
 // the object again and decides again. Only ConfigurationStates are written without a version: like MetalLB, Herald writes them by server-side
@@ -12,24 +13,23 @@
 //   - What becomes of an object? objects.go for the configuration, node.go for a Node, service.go and request.go for a Service
 //   - What about the annotations of other load balancers? foreign.go warns about them.
 //   - Which addresses does the cluster need itself? surroundings.go, apiaddress.go and podaddresses.go
-//   - Who announces a Service? announcers.go
 //   - Where do BGP passwords come from? secrets.go watches each Secret by name, because a single watch would need the permission to list
-//     all Secrets. passwordrole.go lets the speakers read only the Secrets that BGPPeers refer to.
+//     all Secrets.
 //
 // # Writing
 //
 //   - Where is a status written? [WriteStatus] in statuswriter.go. All writers retry through the [Queue] in that file.
 //   - What does the status of a Service say? service_status.go, conditions.go and onnodes.go
-//   - What if another program writes the same object? Package status decides when to write again. [StatusWriter] in contestedstatus.go
-//     names that program in a condition.
+//   - What if another program writes the same object? Package status decides when to write again. statuscontent.go tells it
+//     which fields are Herald's.
 //   - How are the addresses known after another load balancer has overwritten them? assignment.go reads them from the condition
 //     AddressAssigned. An annotation would not do: every user who may edit the Service could change it.
 //   - Where does a speaker report what it announces? servicestatuses.go and bgpsessionstate.go describe the objects. statusobjects.go keeps
 //     them up to date, and statusstore.go sends the requests.
 //   - What if two speakers report the same Service? rivals.go
-//   - What is in a ConfigurationState? configurationstate.go writes it, nodereport.go adds the report of a speaker, and probes.go has the
+//   - What is in a ConfigurationState? configurationstate.go writes it, nodereport.go adds the report of a speaker, and probes.go takes the
 //     requests for probes.
 //   - Where is a problem reported? [ProblemReporter] in problems.go logs it, records the event, and passes it to the ConfigurationState.
-//   - How are the pods of a dead node marked? deadpods.go. deadendpoints.go marks their endpoints.
-//   - Do the admission policies work? policies.go
+//   - How is an EndpointSlice changed? slicepatch.go
+//   - Do the admission policies work? Package policy.
 package kube

@@ -28,7 +28,7 @@ func homes(svc *corev1.Service) (out lb.Homes) {
 		if !valid || node == "" || out.Of(a) != "" || len(out) == maxHomes {
 			return nil
 		}
-		out = append(out, lb.AddressOwner{Address: a, Node: intern(lb.NodeName(node))})
+		out = append(out, lb.AddressOwner{Address: a, Node: Intern(lb.NodeName(node))})
 	}
 	return out
 }

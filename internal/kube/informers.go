@@ -32,13 +32,13 @@ func OnChange(ctx context.Context, informers cache.Informers, kind client.Object
 	_, err = informer.AddEventHandler(toolscache.ResourceEventHandlerFuncs{
 		AddFunc:    func(o any) { changed(nil, o.(client.Object)) },
 		UpdateFunc: func(before, after any) { changed(before.(client.Object), after.(client.Object)) },
-		DeleteFunc: func(o any) { changed(deletedObject(o).(client.Object), nil) },
+		DeleteFunc: func(o any) { changed(DeletedObject(o).(client.Object), nil) },
 	})
 	return err
 }
 
-// deletedObject returns the object that an informer reports as deleted. If the watch missed the deletion, the informer wraps the object.
-func deletedObject(o any) any {
+// DeletedObject returns the object that an informer reports as deleted. If the watch missed the deletion, the informer wraps the object.
+func DeletedObject(o any) any {
 	if missed, ok := o.(toolscache.DeletedFinalStateUnknown); ok {
 		return missed.Obj
 	}

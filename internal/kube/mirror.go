@@ -30,10 +30,11 @@ type Mirror[O client.Object] struct {
 func (m Mirror[O]) Run(ctx context.Context, c client.WithWatch, kind client.ObjectList, options ...client.ListOption) {
 	// After an error, client-go would wait for up to a minute. This waits for up to 8 s, so that all nodes recover from an outage at about the same time.
 	retries := toolscache.ReflectorOptions{Backoff: &wait.Backoff{Duration: time.Second, Factor: 2, Jitter: 1, Steps: 3, Cap: 4 * time.Second}}
-	toolscache.NewReflectorWithOptions(listWatch(c, kind, options...), newLike(*new(O)), mirrorStore[O](m), retries).RunWithContext(ctx)
+	toolscache.NewReflectorWithOptions(ListWatch(c, kind, options...), newLike(*new(O)), mirrorStore[O](m), retries).RunWithContext(ctx)
 }
 
-func listWatch(c client.WithWatch, kind client.ObjectList, options ...client.ListOption) toolscache.ListerWatcher {
+// ListWatch returns the source of an informer or a reflector. Its requests wait for an unreachable API server.
+func ListWatch(c client.WithWatch, kind client.ObjectList, options ...client.ListOption) toolscache.ListerWatcher {
 	with := func(o metav1.ListOptions) []client.ListOption {
 		return append([]client.ListOption{&client.ListOptions{Raw: &o, Limit: o.Limit, Continue: o.Continue}}, options...)
 	}

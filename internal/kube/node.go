@@ -110,7 +110,7 @@ func Endpoints(all []discoveryv1.EndpointSlice) []lb.Endpoint {
 				ep.Target.Address, _ = netip.ParseAddr(e.Addresses[0])
 			}
 			if e.NodeName != nil {
-				ep.Node = intern(lb.NodeName(*e.NodeName))
+				ep.Node = Intern(lb.NodeName(*e.NodeName))
 			}
 			out = append(out, ep)
 		}

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/controller/probe"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/report"
@@ -85,7 +86,7 @@ func TestARequestGetsTheFormThatTheSpeakerCanRead(t *testing.T) {
 		request := lb.ProbeRequest{ID: 7, Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}}
 		err := errors.Join(
 			c.api.Create(t.Context(), state),
-			kube.RequestProbe(t.Context(), c.api, "metallb-system", "node-a", report.Node{Typed: tc.typed}, request),
+			probe.SendRequest(t.Context(), c.api, "metallb-system", "node-a", report.Node{Typed: tc.typed}, request),
 			c.api.Get(t.Context(), client.ObjectKeyFromObject(state), state),
 		)
 		if err != nil {

@@ -2,7 +2,6 @@ package kube
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"reflect"
 	"strings"
@@ -16,11 +15,9 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
-	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
@@ -104,32 +101,7 @@ func List(ctx context.Context, r client.Reader, namespace string, lists ...clien
 	return nil
 }
 
-// PermittedReader returns an empty list for kinds that this process may not watch, or that the cluster does not know. For example, an
-// installation of MetalLB lacks BGPSessionStates.
-type PermittedReader struct{ client.Reader }
-
-// List lists the objects of a kind.
-func (r PermittedReader) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
-	err := r.Reader.List(ctx, list, opts...)
-	if notCached := (*cache.ErrResourceNotCached)(nil); errors.As(err, &notCached) || access.Denied(err) {
-		return nil
-	}
-	return err
-}
-
-// Leftovers returns the names of configuration objects of old MetalLB versions: the ConfigMap that 0.12 and older use, and AddressPools,
-// which 0.13 still accepts. Herald does not use these objects. Leftovers ignores errors: usually the CRD is missing.
-func Leftovers(ctx context.Context, r client.Reader, namespace string) (names []string) {
-	var old corev1.ConfigMap
-	err := r.Get(ctx, types.NamespacedName{Namespace: namespace, Name: "config"}, &old)
-	if err == nil && strings.Contains(old.Data["config"], "address-pools") {
-		names = append(names, "ConfigMap config")
-	}
-	var pools unstructured.UnstructuredList
-	pools.SetGroupVersionKind(v1beta1.GroupVersion.WithKind("AddressPoolList"))
-	_ = r.List(ctx, &pools, client.InNamespace(namespace))
-	for i := range pools.Items {
-		names = append(names, "AddressPool "+pools.Items[i].GetName())
-	}
-	return names
+// FromWatchCache lets the API server answer a list from its memory. That is faster, and works while etcd elects a leader.
+func FromWatchCache() client.ListOption {
+	return &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}
 }

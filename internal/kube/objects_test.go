@@ -2,8 +2,6 @@ package kube_test
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"reflect"
 	"testing"
@@ -11,7 +9,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -191,28 +188,5 @@ func TestTheCacheOfASpeakerKeepsOnlyWhatItsDecisionsNeed(t *testing.T) {
 	status := &v1beta1.ServiceBGPStatus{ObjectMeta: metav1.ObjectMeta{Name: "x", UID: "4711", Labels: map[string]string{"a": "b"}}}
 	if got := transformed(t, o, status); got.GetUID() != "4711" || got.GetLabels() != nil {
 		t.Errorf("status stored as %+v", got)
-	}
-}
-
-// unlistable fails to list objects.
-type unlistable struct {
-	client.Reader
-	err error
-}
-
-func (r unlistable) List(context.Context, client.ObjectList, ...client.ListOption) error {
-	return r.err
-}
-
-func TestKindsThatAnInstallationLacksHaveNoObjects(t *testing.T) {
-	broken := errors.New("broken")
-	for name, tc := range map[string]struct{ err, want error }{
-		"not cached, for lack of permission": {&cache.ErrResourceNotCached{}, nil},
-		"no such CRD":                        {fmt.Errorf("failed to get restmapping: %w", &meta.NoKindMatchError{}), nil},
-		"another error":                      {broken, broken},
-	} {
-		if err := (kube.PermittedReader{Reader: unlistable{err: tc.err}}).List(t.Context(), &v1beta1.BGPSessionStateList{}); !errors.Is(err, tc.want) {
-			t.Errorf("%s: error %v, want %v", name, err, tc.want)
-		}
 	}
 }

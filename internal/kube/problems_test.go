@@ -8,6 +8,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/controller/clustertest"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -17,7 +18,7 @@ func TestAnEventReportsAProblemOnce(t *testing.T) {
 	peer.Name = "tor"
 	objects := config.Objects{Peers: []v1beta2.BGPPeer{peer}}
 	found := []lb.Problem{{Object: lb.ObjectRef{Kind: "BGPPeer", Name: "tor"}, Field: "spec.myASN", Message: "is missing"}}
-	events := &recorder{}
+	events := &clustertest.Recorder{}
 	c := newStatusCluster(t)
 	state := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node1"), c.newGuard("node1"), "metallb-system", kube.ControllerReporter(""))
 	problems := kube.NewProblemReporter(log.NewNopLogger(), events, state)
@@ -25,7 +26,7 @@ func TestAnEventReportsAProblemOnce(t *testing.T) {
 		problems.Report(objects, found, func(lb.ObjectRef) bool { return true })
 	}
 	want := []string{"tor: ConfigurationError: spec.myASN: is missing"}
-	if !slices.Equal(events.events, want) {
-		t.Errorf("events %q, want %q", events.events, want)
+	if !slices.Equal(events.Events, want) {
+		t.Errorf("events %q, want %q", events.Events, want)
 	}
 }

@@ -24,7 +24,7 @@ func request(svc *corev1.Service) lb.Request {
 // ownRequest reads Herald's annotations, and spec.loadBalancerIP.
 func ownRequest(svc *corev1.Service) lb.Request {
 	r := lb.Request{Warnings: unknownAnnotations(svc.Annotations)}
-	if _, _, warning := deadPodsChoice(svc); warning != "" {
+	if _, _, warning := DeadPodsChoice(svc); warning != "" {
 		r.Warnings = append(r.Warnings, warning)
 	}
 	pool, _ := annotation(svc, annotationPool, &r)
@@ -181,4 +181,21 @@ func similarAnnotation(name string) string {
 		return ""
 	}
 	return closest
+}
+
+// annotationDeadPods lets a Service opt in to the removal of dead pods, or out of it.
+const annotationDeadPods = "remove-dead-pods"
+
+// DeadPodsChoice reads the annotation of a Service. An unknown value opts out, and gives a warning.
+func DeadPodsChoice(svc *corev1.Service) (in, out bool, warning string) {
+	value, _ := annotation(svc, annotationDeadPods, &lb.Request{})
+	switch strings.ToLower(lb.TrimBlank(value)) {
+	case "":
+		return false, false, ""
+	case "true":
+		return true, false, ""
+	case "false":
+		return false, true, ""
+	}
+	return false, true, fmt.Sprintf(`%s: %+.40q is read as "false"; write "true" or "false"`, prefix+annotationDeadPods, value)
 }

@@ -29,7 +29,7 @@ const (
 	secretJitter = 0.5
 	// secretTimeout limits one read.
 	secretTimeout = time.Second
-	// grantTime is how long the controller may take to give the speakers access to the Secret of a new BGPPeer: see [PasswordRole]. During
+	// grantTime is how long the controller may take to give the speakers access to the Secret of a new BGPPeer: see package passwordrole. During
 	// this time, an RBAC denial does not count as an error.
 	grantTime = 2 * time.Second
 )

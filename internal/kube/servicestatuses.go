@@ -83,7 +83,7 @@ func secondL2StatusName(key lb.ServiceKey) string { return nameOf("l2-", key.Str
 // AnnouncesSecond reports whether the node of a ServiceL2Status announces only the second address of the Service: another node owns
 // the first one.
 func AnnouncesSecond(o *v1beta1.ServiceL2Status) bool {
-	return o.Name == secondL2StatusName(serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName))
+	return o.Name == secondL2StatusName(lb.ServiceKey{Namespace: o.Status.ServiceNamespace, Name: o.Status.ServiceName})
 }
 
 func unannounced(skipped []lb.SkippedAddress) []v1beta1.UnannouncedAddress {

@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/controller/clustertest"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
@@ -39,7 +40,7 @@ type statusCluster struct {
 	meanwhile atomic.Pointer[func()]
 	// lags hides all objects from the cache.
 	lags   atomic.Bool
-	events recorder
+	events clustertest.Recorder
 	// guards holds the guard of the latest process on each node.
 	guards map[string]*status.Guard
 }

@@ -74,7 +74,7 @@ func networksOf(links report.Links, host lb.Host) (out []lb.Network) {
 func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Reader) (membersRead bool) {
 	const name = "kubernetes"
 	var endpoints discoveryv1.EndpointSliceList
-	if api.List(ctx, &endpoints, fromWatchCache(), client.InNamespace(metav1.NamespaceDefault), client.MatchingLabels{discoveryv1.LabelServiceName: name}) == nil {
+	if api.List(ctx, &endpoints, FromWatchCache(), client.InNamespace(metav1.NamespaceDefault), client.MatchingLabels{discoveryv1.LabelServiceName: name}) == nil {
 		s.APIServers, s.APIServerPorts = nil, nil
 		for _, slice := range endpoints.Items {
 			for _, p := range slice.Ports {
@@ -98,7 +98,7 @@ func AddControlPlane(ctx context.Context, s *config.Surroundings, api client.Rea
 		svc    corev1.Service
 		ranges []netip.Prefix
 	)
-	if api.List(ctx, &cidrs, fromWatchCache()) == nil {
+	if api.List(ctx, &cidrs, FromWatchCache()) == nil {
 		for _, c := range cidrs.Items {
 			ranges = append(ranges, prefixes(c.Spec.CIDRs)...)
 		}

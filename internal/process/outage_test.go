@@ -78,15 +78,15 @@ func TestCachesReflectorsAndWatchesDoNotBackOff(t *testing.T) {
 	}
 }
 
-// The controller repeats these lists itself, much sooner than the transport would.
-func TestTheListsForDeadPodsFailImmediately(t *testing.T) {
+// The controller repeats the lists for dead pods itself, much sooner than the transport would.
+func TestAnUnmarkedListFailsImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		var server refusing
 		c, _ := server.clients(t)
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		_, err := kube.PodsOn(ctx, c, "node-a")
+		err := c.List(ctx, &corev1.PodList{})
 		if err == nil || time.Since(start) > 0 {
 			t.Errorf("error %v after %s and %d requests", err, time.Since(start), server.requests.Load())
 		}

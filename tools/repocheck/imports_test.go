@@ -48,18 +48,18 @@ var rules = map[string]rule{
 	"api/v1beta1": {reason: independent},
 	"api/v1beta2": {reason: independent, mayImport: []string{"api/v1beta1"}},
 
-	"internal/lb":                  {reason: valueTypes, pure: true},
-	"internal/config":              {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, []string{"internal/lb"})},
-	"internal/controller/deadpods": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
-	"internal/fitness":             {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
-	"internal/ipam":                {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness"}},
-	"internal/outlook":             {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/report"}},
-	"internal/plan":                {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/report"}},
-	"internal/report":              {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb", "internal/fitness"}},
+	"internal/lb":       {reason: valueTypes, pure: true},
+	"internal/config":   {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, []string{"internal/lb"})},
+	"internal/deadpods": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/fitness":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/ipam":     {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness"}},
+	"internal/outlook":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/report"}},
+	"internal/plan":     {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/report"}},
+	"internal/report":   {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb", "internal/fitness"}},
 
 	"internal/l2/conflict":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
 	"internal/l2/ownership": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/conflict"}},
-	"internal/l2/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/ownership", "internal/controller/deadpods"}},
+	"internal/l2/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/ownership", "internal/deadpods"}},
 	"internal/l2/driver": {
 		reason:    "it only passes events to internal/l2/ownership and carries out the actions",
 		mayImport: []string{"internal/lb", "internal/l2/ownership", "internal/l2/responder", "internal/net/link", "internal/l2/gossip", "internal/l2/ping", "internal/process/threads"},
@@ -78,14 +78,15 @@ var rules = map[string]rule{
 
 	"internal/plan/scenarios": {reason: "it has only tests"},
 
-	"internal/diagnosis": {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/ipam", "internal/plan", "internal/outlook", "internal/apiaddress", "internal/controller/deadpods"})},
+	"internal/diagnosis": {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/ipam", "internal/plan", "internal/outlook", "internal/apiaddress", "internal/deadpods"})},
 
 	"internal/diagnosis/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/diagnosis", "internal/kube", "internal/kube/access"}},
 	"internal/diagnosis/adoption":      {reason: "it only computes a proposal, with the code of the controller", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/ipam", "internal/kube", "internal/diagnosis", "internal/diagnosis/clusterreader"}},
 	"internal/diagnosis/statuspage":    {reason: "it only shows the results of internal/diagnosis", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/diagnosis/clusterreader"}},
 
-	"internal/kube":               {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/report", "internal/report/event", "internal/controller/deadpods", "internal/kube/access", "internal/kube/status"})},
+	"internal/kube":               {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/report", "internal/report/event", "internal/kube/access", "internal/kube/status"})},
 	"internal/controller/webhook": {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/kube/access", "internal/kube/status"})},
+	"internal/kube/policy":        {reason: ioPackage, mayImport: []string{"api/v1beta1", "internal/kube"}},
 	"internal/kube/status":        {reason: ioPackage, mayImport: []string{"internal/lb"}},
 	"internal/controller/leader":  {reason: ioPackage, mayImport: []string{"internal/kube/access"}},
 	"internal/l2/responder":       {reason: ioPackage, mayImport: []string{"internal/lb"}},
@@ -109,10 +110,10 @@ var rules = map[string]rule{
 	"internal/process":         {reason: processSetup, mayImport: []string{"internal/kube/access", "internal/process/logging", "internal/process/metrics"}},
 
 	"controller": {reason: program, parts: "internal/controller/", mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/ipam", "internal/plan", "internal/outlook", "internal/diagnosis/statuspage"})},
+		[]string{"internal/ipam", "internal/plan", "internal/outlook", "internal/deadpods", "internal/kube/policy", "internal/diagnosis/statuspage"})},
 	"speaker": {reason: program, parts: "internal/speaker/", mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/process/threads"})},
-	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/adoption", "internal/apiaddress"})},
+	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/kube/policy", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/adoption", "internal/apiaddress"})},
 }
 
 // impure lists packages whose results depend on more than their arguments. A pure package must not import them.

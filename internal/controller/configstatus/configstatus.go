@@ -15,6 +15,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/controller/allocator"
+	"github.com/herald-lb/herald/internal/controller/contested"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
@@ -30,7 +31,7 @@ const configStatusPause = time.Second
 // ConfigurationState.
 type Writer struct {
 	logger    log.Logger
-	writer    *kube.StatusWriter
+	writer    *contested.Writer
 	events    *kube.Events
 	state     *kube.ConfigurationState
 	snapshots *snapshot.Source
@@ -43,7 +44,7 @@ type Writer struct {
 // Options are the dependencies of a [Writer].
 type Options struct {
 	Logger   log.Logger
-	Statuses *kube.StatusWriter
+	Statuses *contested.Writer
 	Events   *kube.Events
 	// State is the ConfigurationState of the controller.
 	State     *kube.ConfigurationState

@@ -24,6 +24,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/controller/allocator"
 	"github.com/herald-lb/herald/internal/controller/clustertest"
+	"github.com/herald-lb/herald/internal/controller/contested"
 	"github.com/herald-lb/herald/internal/controller/leader"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
@@ -48,7 +49,7 @@ func newStatusCluster(t *testing.T, objects ...client.Object) *statusCluster {
 		Logger: l, Cache: c.API, API: c.API, Metrics: metrics.NewClient(prometheus.NewRegistry()), Namespace: "metallb-system",
 	})
 	c.reporter = NewWriter(Options{
-		Logger: l, Statuses: kube.NewStatusWriter(c.API, status.NewGuard(c.API, events)), Events: events, State: &kube.ConfigurationState{},
+		Logger: l, Statuses: contested.NewWriter(c.API, status.NewGuard(c.API, events)), Events: events, State: &kube.ConfigurationState{},
 		Snapshots: c.snapshots, Allocator: allocator.New(allocator.Options{}),
 	})
 	c.snapshots.Subscribe(c.reporter.SnapshotTaken)

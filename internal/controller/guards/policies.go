@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/policy"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -46,20 +46,20 @@ func NewPolicies(api client.Client, o Options) *Policies {
 
 // CheckPod returns nil if the policy has just refused a forbidden change of the pod.
 func (p *Policies) CheckPod(ctx context.Context, pod *corev1.Pod) error {
-	err := kube.TryPodPolicy(ctx, p.api, pod)
+	err := policy.TryPod(ctx, p.api, pod)
 	p.record(&p.missingForPods, err)
 	return err
 }
 
 // CheckSlice returns nil if the policy has just refused forbidden changes of the slice.
 func (p *Policies) CheckSlice(ctx context.Context, slice *discoveryv1.EndpointSlice) error {
-	err := kube.TrySlicePolicy(ctx, p.api, slice)
+	err := policy.TrySlice(ctx, p.api, slice)
 	p.record(&p.missingForSlices, err)
 	return err
 }
 
 func (p *Policies) record(last *atomic.Bool, result error) {
-	missing := errors.Is(result, kube.ErrUnconfined)
+	missing := errors.Is(result, policy.ErrUnconfined)
 	conclusive := result == nil || missing || apierrors.IsForbidden(result) // without the role, there is nothing to confine
 	if !conclusive {
 		return
@@ -95,7 +95,7 @@ func (p *Policies) refresh(ctx context.Context) time.Duration {
 // checkSomeSlice prefers a slice of Herald's own namespace, which has the Service of the webhook.
 func (p *Policies) checkSomeSlice(ctx context.Context) error {
 	for _, namespace := range []string{p.options.Pod.Namespace, metav1.NamespaceAll} {
-		slice, err := kube.SliceForTest(ctx, p.api, namespace)
+		slice, err := policy.SliceForTest(ctx, p.api, namespace)
 		if err != nil {
 			return err
 		}
@@ -108,7 +108,7 @@ func (p *Policies) checkSomeSlice(ctx context.Context) error {
 
 // checkWrites tests the policy for all other objects. Only the reports use the result: leaving out these writes would not hinder a stolen token.
 func (p *Policies) checkWrites(ctx context.Context) error {
-	err := kube.TryWritePolicy(ctx, p.api, p.options.Pod.Namespace, p.options.WebhookConfiguration, p.options.CRD)
+	err := policy.TryWrites(ctx, p.api, p.options.Pod.Namespace, p.options.WebhookConfiguration, p.options.CRD)
 	p.record(&p.missingForWrites, err)
 	return err
 }

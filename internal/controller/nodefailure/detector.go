@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/internal/controller/deadpods"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
+	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
@@ -166,14 +166,14 @@ func (d *Detector) Start(ctx context.Context) error {
 }
 
 func (d *Detector) tryReports(ctx context.Context) error {
-	_, err := kube.ConfigurationStates(ctx, d.options.API, d.options.Namespace)
+	_, err := configurationStates(ctx, d.options.API, d.options.Namespace)
 	return err
 }
 
 // admitPods lets the consumer "pods" take verdicts as soon as it has its permissions.
 func (d *Detector) admitPods(ctx context.Context) {
 	try := func(ctx context.Context) error {
-		if _, err := kube.PodsOn(ctx, d.options.API, "-"); err != nil {
+		if _, err := podsOn(ctx, d.options.API, "-"); err != nil {
 			return err
 		}
 		return d.tryReports(ctx)
@@ -288,7 +288,7 @@ func (d *Detector) release(c *consumer, pause time.Duration) {
 
 // judge reads the reports from the API server, and returns the verdict.
 func (d *Detector) judge(ctx context.Context, now time.Time) (deadpods.Verdict, error) {
-	states, statesErr := kube.ConfigurationStates(ctx, d.options.API, d.options.Namespace)
+	states, statesErr := configurationStates(ctx, d.options.API, d.options.Namespace)
 	var nodes corev1.NodeList
 	nodesErr := d.options.Cache.List(ctx, &nodes, client.UnsafeDisableDeepCopy)
 	if err := errors.Join(statesErr, nodesErr); err != nil {

@@ -15,8 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/internal/controller/deadpods"
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -44,8 +43,8 @@ type namespaceView struct {
 
 // takeOut marks the endpoints of the marked pods on a node. "written" are the pods that this replica has just changed.
 func (d *deadEndpoints) takeOut(ctx context.Context, node lb.NodeName, written []*corev1.Pod, suspected []lb.NodeName) error {
-	count, err := d.change(ctx, node, written, func(n namespaceView) []kube.SliceChange {
-		return kube.EndpointsToMark(n.slices, n.services, n.pods, suspected)
+	count, err := d.change(ctx, node, written, func(n namespaceView) []sliceChange {
+		return endpointsToMark(n.slices, n.services, n.pods, suspected)
 	})
 	if count > 0 {
 		level.Info(d.logger).Log("msg", "endpoints of a dead node marked in EndpointSlices", "node", node, "endpoints", count)
@@ -55,9 +54,9 @@ func (d *deadEndpoints) takeOut(ctx context.Context, node lb.NodeName, written [
 
 // putBack undoes takeOut for the pods that are ready again. It reports whether other endpoints still have the mark.
 func (d *deadEndpoints) putBack(ctx context.Context, node lb.NodeName, written []*corev1.Pod) (waiting bool, err error) {
-	count, err := d.change(ctx, node, written, func(n namespaceView) []kube.SliceChange {
-		waiting = waiting || kube.HasWaitingMarks(n.slices, n.pods)
-		return kube.EndpointsToPutBack(n.slices, n.pods)
+	count, err := d.change(ctx, node, written, func(n namespaceView) []sliceChange {
+		waiting = waiting || hasWaitingMarks(n.slices, n.pods)
+		return endpointsToPutBack(n.slices, n.pods)
 	})
 	if count > 0 {
 		level.Info(d.logger).Log("msg", "endpoints put back in EndpointSlices", "node", node, "endpoints", count)
@@ -66,15 +65,15 @@ func (d *deadEndpoints) putBack(ctx context.Context, node lb.NodeName, written [
 }
 
 // change writes what "plan" returns for each namespace, and counts the changed endpoints. Without the permission, it does nothing.
-func (d *deadEndpoints) change(ctx context.Context, node lb.NodeName, written []*corev1.Pod, plan func(namespaceView) []kube.SliceChange) (count int, err error) {
-	pods, err := kube.PodsOn(ctx, d.api, node)
+func (d *deadEndpoints) change(ctx context.Context, node lb.NodeName, written []*corev1.Pod, plan func(namespaceView) []sliceChange) (count int, err error) {
+	pods, err := podsOn(ctx, d.api, node)
 	if err != nil {
 		return 0, err
 	}
 	byNamespace := newestByNamespace(pods, written)
 	for pass := range slicePasses {
 		views, unread := d.read(ctx, byNamespace)
-		var changes []kube.SliceChange
+		var changes []sliceChange
 		for _, n := range views {
 			changes = append(changes, plan(n)...)
 		}
@@ -121,11 +120,11 @@ func (d *deadEndpoints) read(ctx context.Context, byNamespace map[string][]*core
 	requests.SetLimit(concurrentRequests)
 	for namespace, pods := range byNamespace {
 		requests.Go(func() error {
-			services, err := kube.ServicesIn(ctx, d.cache, namespace, d.class)
+			services, err := servicesIn(ctx, d.cache, namespace, d.class)
 			if err != nil || services == nil {
 				return err
 			}
-			all, err := kube.SlicesIn(ctx, d.api, namespace)
+			all, err := slicesIn(ctx, d.api, namespace)
 			if err != nil {
 				return err
 			}
@@ -140,7 +139,7 @@ func (d *deadEndpoints) read(ctx context.Context, byNamespace map[string][]*core
 }
 
 // write returns the number of changed endpoints, and one of the errors.
-func (d *deadEndpoints) write(ctx context.Context, changes []kube.SliceChange) (int, error) {
+func (d *deadEndpoints) write(ctx context.Context, changes []sliceChange) (int, error) {
 	var count atomic.Int64
 	var requests errgroup.Group
 	requests.SetLimit(concurrentRequests)

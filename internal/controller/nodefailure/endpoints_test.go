@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/internal/controller/clustertest"
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/policy"
 )
 
 // No EndpointSlice controller runs in these tests, as after the death of its leader.
@@ -179,7 +179,7 @@ func TestTheLastReadyEndpointStays(t *testing.T) {
 	}{"alone": {[]string{"c"}, "c"}, "with another": {[]string{"a", "c"}, "a"}} {
 		t.Run(name, func(t *testing.T) {
 			c := newThreeNodes(t, "", "ReplicaSet")
-			c.must(kube.TakeOut(t.Context(), c.api, c.podOnC(), ""))
+			c.must(takePodOut(t.Context(), c.api, c.podOnC(), ""))
 			c.changeSlice(func(s *discoveryv1.EndpointSlice) {
 				s.Endpoints = slices.DeleteFunc(s.Endpoints, func(e discoveryv1.Endpoint) bool { return !slices.Contains(tc.kept, *e.NodeName) })
 			})
@@ -206,9 +206,9 @@ func TestASliceThatHasChangedIsReadAgainAtOnce(t *testing.T) {
 
 func TestARefusedSliceMarksNoPodAgain(t *testing.T) {
 	c := newThreeNodes(t, "", "ReplicaSet")
-	c.sliceConfined = func(context.Context, *discoveryv1.EndpointSlice) error { return kube.ErrUnconfined }
+	c.sliceConfined = func(context.Context, *discoveryv1.EndpointSlice) error { return policy.ErrUnconfined }
 	c.report(cIsSilent, "a", "b")
-	c.must(kube.PutBack(t.Context(), c.api, c.podOnC()))
+	c.must(putPodBack(t.Context(), c.api, c.podOnC()))
 	c.report("") // the next attempt
 	c.wantReady(true)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
 )

@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
@@ -64,7 +64,7 @@ type earlyTest struct {
 
 // takeOut takes out the pods of a node that has been silent since the given time. The result is valid even after an error.
 func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.Time, suspected []lb.NodeName, replicas *share) (removal, error) {
-	pods, err := kube.PodsOn(ctx, d.api, loss.Node)
+	pods, err := podsOn(ctx, d.api, loss.Node)
 	if err != nil {
 		return removal{}, err
 	}
@@ -89,7 +89,7 @@ func (d *deadPods) takeOut(ctx context.Context, loss deadpods.Loss, since time.T
 	for ofFirstService < len(pods) && serviceOf(pods[ofFirstService]) == serviceOf(pods[0]) {
 		ofFirstService++
 	}
-	written, err := replicas.write(pods, ofFirstService, func(p *corev1.Pod) error { return kube.TakeOut(ctx, d.api, p, whyDead(loss)) })
+	written, err := replicas.write(pods, ofFirstService, func(p *corev1.Pod) error { return takePodOut(ctx, d.api, p, whyDead(loss)) })
 	after := time.Since(since).Round(time.Millisecond)
 	if len(written) > 0 {
 		level.Info(d.logger).Log("msg", "pods of a dead node taken out of Services", "node", loss.Node, "pods", len(written), "after", after)
@@ -110,7 +110,7 @@ func (d *deadPods) recordEvents(ctx context.Context, r removal) {
 	for _, key := range slices.SortedFunc(maps.Keys(names), lb.ServiceKey.Compare) {
 		svc := new(corev1.Service)
 		err := d.cache.Get(ctx, types.NamespacedName(key), svc)
-		if err != nil || !kube.FollowsPods(svc) {
+		if err != nil || !followsPods(svc) {
 			continue
 		}
 		slices.Sort(names[key])
@@ -133,7 +133,7 @@ func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.P
 	}
 	byNamespace := map[string][]*corev1.Pod{}
 	for i := range pods {
-		if pod := &pods[i]; kube.GetsConnections(pod) {
+		if pod := &pods[i]; getsConnections(pod) {
 			byNamespace[pod.Namespace] = append(byNamespace[pod.Namespace], pod)
 		}
 	}
@@ -158,7 +158,7 @@ func (d *deadPods) choose(ctx context.Context, node lb.NodeName, pods []corev1.P
 func (d *deadPods) chooseIn(
 	ctx context.Context, namespace string, pods []*corev1.Pod, cordoned bool, suspected []lb.NodeName, test *earlyTest,
 ) (map[string][]lb.ServiceKey, error) {
-	known, err := kube.ServicesIn(ctx, d.cache, namespace, d.class)
+	known, err := servicesIn(ctx, d.cache, namespace, d.class)
 	if err != nil || known == nil {
 		return nil, err
 	}
@@ -173,10 +173,10 @@ func (d *deadPods) chooseIn(
 		})
 	})
 	requests.Go(func() (err error) {
-		candidates, err = kube.DeadPods(ctx, d.api, namespace, pods, cordoned)
+		candidates, err = candidatesOf(ctx, d.api, namespace, pods, cordoned)
 		return err
 	})
-	services, err := kube.WithEndpoints(ctx, d.api, namespace, known)
+	services, err := withEndpoints(ctx, d.api, namespace, known)
 	err = errors.Join(err, requests.Wait())
 	for i, p := range candidates {
 		if p.Endangered() && err == nil {
@@ -189,9 +189,9 @@ func (d *deadPods) chooseIn(
 // putBack undoes takeOut, and returns the pods that it has changed. The pods themselves say which of them were taken out,
 // so that also works after a restart.
 func (d *deadPods) putBack(ctx context.Context, node lb.NodeName) ([]*corev1.Pod, error) {
-	pods, err := kube.PodsOn(ctx, d.api, node)
-	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return !kube.IsTakenOut(&p) })
-	written, failure := eachPod(pods, func(p *corev1.Pod) error { return kube.PutBack(ctx, d.api, p) })
+	pods, err := podsOn(ctx, d.api, node)
+	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return !isTakenOut(&p) })
+	written, failure := eachPod(pods, func(p *corev1.Pod) error { return putPodBack(ctx, d.api, p) })
 	for _, p := range written {
 		d.events.Normal(p, lb.PodsPutBack, fmt.Sprintf("node %q answers again: marked as ready", node))
 	}

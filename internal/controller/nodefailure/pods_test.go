@@ -146,7 +146,7 @@ func (c *threeNodes) podOnC() *corev1.Pod {
 
 func (c *threeNodes) wantReady(want bool) {
 	c.t.Helper()
-	if kube.GetsConnections(c.podOnC()) != want {
+	if getsConnections(c.podOnC()) != want {
 		c.t.Fatalf("conditions of the pod %v, want ready: %t", c.podOnC().Status.Conditions, want)
 	}
 }
@@ -175,7 +175,7 @@ func TestARestartedControllerPutsAPodBack(t *testing.T) {
 func TestTheKubeletHasTheLastWord(t *testing.T) {
 	c := newThreeNodes(t, "", "DaemonSet")
 	c.report(cIsSilent, "a", "b")
-	c.must(kube.PutBack(t.Context(), c.api, c.podOnC()))
+	c.must(putPodBack(t.Context(), c.api, c.podOnC()))
 	c.now = c.now.Add(time.Minute)
 	c.report("c is silent for 90ms", "a")
 	c.wantReady(true)
@@ -241,7 +241,7 @@ func TestWithoutItsRoleTheControllerSaysSoOnce(t *testing.T) {
 func TestAnOldReportCountsOnlyOnce(t *testing.T) {
 	c := newThreeNodes(t, "", "ReplicaSet")
 	c.report(cIsSilent, "a", "b")
-	c.must(kube.PutBack(t.Context(), c.api, c.podOnC()))
+	c.must(putPodBack(t.Context(), c.api, c.podOnC()))
 	c.now = c.now.Add(markPause)
 	c.report("a is silent for 1s", "c")
 	c.report("", "c")

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -50,7 +49,7 @@ func (d *Detector) poll(ctx context.Context) {
 }
 
 func (d *Detector) readSilences(ctx context.Context) (silencesByState, error) {
-	states, err := kube.ConfigurationStates(ctx, d.options.API, d.options.Namespace)
+	states, err := configurationStates(ctx, d.options.API, d.options.Namespace)
 	all := silencesByState{}
 	for i := range states {
 		if silences := silencesOf(&states[i]); len(silences) > 0 {

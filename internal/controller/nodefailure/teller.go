@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
@@ -52,7 +52,7 @@ func (t *teller) tell(ctx context.Context, survey outlook.Survey, dead []lb.Node
 	}
 	namespaces := map[string]bool{}
 	for _, node := range dead {
-		pods, err := kube.PodsOn(ctx, t.api, node)
+		pods, err := podsOn(ctx, t.api, node)
 		if access.Denied(err) {
 			return nil
 		}
@@ -85,7 +85,7 @@ func (t *teller) tellIn(ctx context.Context, survey outlook.Survey, namespace st
 	if len(announced) == 0 {
 		return nil
 	}
-	endpoints, err := kube.EndpointsIn(ctx, t.api, namespace)
+	endpoints, err := endpointsIn(ctx, t.api, namespace)
 	if err != nil {
 		return err
 	}

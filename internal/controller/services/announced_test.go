@@ -82,49 +82,49 @@ func TestTheConditionAnnounced(t *testing.T) {
 	up := v1beta1.BGPSessionStateStatus{BGPStatus: "Established"}
 	refused := v1beta1.BGPSessionStateStatus{BGPStatus: "Active", Reason: "connectionRefused"}
 	idle := v1beta1.BGPSessionStateStatus{BGPStatus: "Idle"}
-	toTor := func(node lb.NodeName) kube.Announcer {
-		return kube.Announcer{Node: node, Peers: []lb.PeerName{"tor"}}
+	toTor := func(node lb.NodeName) Announcer {
+		return Announcer{Node: node, Peers: []lb.PeerName{"tor"}}
 	}
 	missing := []lb.SkippedAddress{{Address: netip.MustParseAddr("2001:db8::1"), Message: "no node has IPv6"}}
 	for name, tc := range map[string]struct {
 		sessions map[session]v1beta1.BGPSessionStateStatus
-		by       []kube.Announcer
+		by       []Announcer
 		want     kube.Condition
 	}{
 		"over layer 2": {
-			nil, []kube.Announcer{{Node: "node-a"}}, kube.Condition{Status: "True", Reason: lb.Announced, Message: "layer 2: node-a"},
+			nil, []Announcer{{Node: "node-a"}}, kube.Condition{Status: "True", Reason: lb.Announced, Message: "layer 2: node-a"},
 		},
 		"one of two routers has no session": {
 			map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: up, {"node-a", "spine"}: refused, {"node-b", "tor"}: refused},
-			[]kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"spine", "tor"}}, toTor("node-b")},
+			[]Announcer{{Node: "node-a", Peers: []lb.PeerName{"spine", "tor"}}, toTor("node-b")},
 			kube.Condition{Status: "True", Reason: lb.Announced, Message: "BGP: node-a to tor; no session with spine is established"},
 		},
 		"over BGP, from several nodes to several routers": {
 			map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: up, {"node-b", "tor"}: refused},
-			[]kube.Announcer{toTor("node-a"), {Node: "node-b", Peers: []lb.PeerName{"spine", "tor"}}},
+			[]Announcer{toTor("node-a"), {Node: "node-b", Peers: []lb.PeerName{"spine", "tor"}}},
 			kube.Condition{Status: "True", Reason: lb.Announced, Message: "BGP: node-a, node-b to spine, tor"},
 		},
 		"only one of two addresses is announced over layer 2": {
 			nil,
-			[]kube.Announcer{{Node: "node-a", Unannounced: missing}},
+			[]Announcer{{Node: "node-a", Unannounced: missing}},
 			kube.Condition{Status: "True", Reason: lb.PartlyAnnounced, Message: "layer 2: node-a; 2001:db8::1 is not announced: no node has IPv6"},
 		},
 		"one node skips an address that another node announces": {
 			nil,
-			[]kube.Announcer{{Node: "node-a", Unannounced: missing}, {Node: "node-b"}},
+			[]Announcer{{Node: "node-a", Unannounced: missing}, {Node: "node-b"}},
 			kube.Condition{Status: "True", Reason: lb.Announced, Message: "layer 2: node-a, node-b"},
 		},
 		"over a session that is not reported": {
-			nil, []kube.Announcer{toTor("node-a")}, kube.Condition{Status: "True", Reason: lb.Announced, Message: "BGP: node-a to tor"},
+			nil, []Announcer{toTor("node-a")}, kube.Condition{Status: "True", Reason: lb.Announced, Message: "BGP: node-a to tor"},
 		},
 		"over layer 2, while no session is established": {
 			map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: idle},
-			[]kube.Announcer{{Node: "node-b"}, toTor("node-a")},
+			[]Announcer{{Node: "node-b"}, toTor("node-a")},
 			kube.Condition{Status: "True", Reason: lb.Announced, Message: "layer 2: node-b; no session with tor is established"},
 		},
 		"over sessions that are down": {
 			map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: refused, {"node-b", "tor"}: idle},
-			[]kube.Announcer{toTor("node-a"), toTor("node-b")},
+			[]Announcer{toTor("node-a"), toTor("node-b")},
 			kube.Condition{
 				Status: "False", Reason: lb.SessionsDown,
 				Message: "BGP: node-a, node-b to tor; no session is established: node-a with tor (connectionRefused), node-b with tor (connecting)",
@@ -132,7 +132,7 @@ func TestTheConditionAnnounced(t *testing.T) {
 		},
 		"a node that is NotReady does not count": {
 			map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: refused, {"node-c", "tor"}: up},
-			[]kube.Announcer{toTor("node-a"), toTor("node-c")},
+			[]Announcer{toTor("node-a"), toTor("node-c")},
 			kube.Condition{
 				Status: "False", Reason: lb.SessionsDown,
 				Message: "BGP: node-a to tor; no session is established: node-a with tor (connectionRefused)",
@@ -140,7 +140,7 @@ func TestTheConditionAnnounced(t *testing.T) {
 		},
 		"by nodes that are NotReady or gone": {
 			nil,
-			[]kube.Announcer{{Node: "node-c"}, toTor("node-d")},
+			[]Announcer{{Node: "node-c"}, toTor("node-d")},
 			kube.Condition{
 				Status: "Unknown", Reason: lb.NodeNotReady,
 				Message: "last reported announcers are NotReady: layer 2: node-c; BGP: node-d to tor",
@@ -168,7 +168,7 @@ func TestEachIPFamilyNeedsASession(t *testing.T) {
 		{Name: "tor6", Remote: lb.Remote{Address: netip.MustParseAddr("2001:db8::1")}},
 	}
 	addresses := []netip.Addr{netip.MustParseAddr("198.51.100.1"), netip.MustParseAddr("2001:db8:1::1")}
-	got := announcedBy(s, []kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor4", "tor6"}}}, addresses)
+	got := announcedBy(s, []Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor4", "tor6"}}}, addresses)
 	want := kube.Condition{
 		Type: kube.Announced, Status: "True", Reason: lb.PartlyAnnounced,
 		Message: "BGP: node-a to tor4; no session with tor6 is established; 2001:db8:1::1 is not announced: no session carries its route: node-a with tor6 (noRoute)",
@@ -178,22 +178,22 @@ func TestEachIPFamilyNeedsASession(t *testing.T) {
 	}
 
 	// The two addresses are in different pools, and each pool has its own advertisement.
-	overLayer2 := kube.Announcer{Node: "node-b", Unannounced: []lb.SkippedAddress{{Address: addresses[1], Message: "no L2Advertisement selects it"}}}
-	overBGP := kube.Announcer{Node: "node-a", Peers: []lb.PeerName{"tor6"}, Unannounced: []lb.SkippedAddress{{Address: addresses[0], Message: "no BGPAdvertisement selects it"}}}
-	got = announcedBy(s, []kube.Announcer{overLayer2, overBGP}, addresses)
+	overLayer2 := Announcer{Node: "node-b", Unannounced: []lb.SkippedAddress{{Address: addresses[1], Message: "no L2Advertisement selects it"}}}
+	overBGP := Announcer{Node: "node-a", Peers: []lb.PeerName{"tor6"}, Unannounced: []lb.SkippedAddress{{Address: addresses[0], Message: "no BGPAdvertisement selects it"}}}
+	got = announcedBy(s, []Announcer{overLayer2, overBGP}, addresses)
 	if got.Reason != lb.PartlyAnnounced || !strings.Contains(got.Message, "; 2001:db8:1::1 is not announced: ") || strings.Contains(got.Message, "198.51.100.1") {
 		t.Errorf("condition if only the layer 2 address is announced: %+v", got)
 	}
 
 	up.OmittedFamily = "IPv6"
 	s = snapshotWith(map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: up})
-	got = announcedBy(s, []kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses)
+	got = announcedBy(s, []Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses)
 	want.Message = "BGP: node-a to tor; 2001:db8:1::1 is not announced: no session carries its route: node-a with tor (no IPv6 routes)"
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("condition if the router accepts only IPv4 (-want +got):\n%s", diff)
 	}
 
-	got = announcedBy(s, []kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses[1:])
+	got = announcedBy(s, []Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses[1:])
 	if got.Status != "False" || got.Reason != lb.SessionsDown {
 		t.Errorf("condition of a Service with only an IPv6 address: %+v", got)
 	}
@@ -204,7 +204,7 @@ func TestAnnouncedIsTrueForEachAddress(t *testing.T) {
 	old := outlook.Input{
 		Nodes: []lb.Node{{Name: "node-b"}}, Ready: map[lb.NodeName]bool{"node-b": true}, Reports: map[lb.NodeName]report.Node{"node-b": {Links: &report.Links{}}},
 	}
-	for want, by := range map[string][]kube.Announcer{
+	for want, by := range map[string][]Announcer{
 		"layer 2: node-a for 192.0.2.1, node-a for 192.0.2.2": {{Node: "node-a", Address: a}, {Node: "node-a", Address: b}, {Node: "node-a", Address: c}},
 		"layer 2: node-a for 192.0.2.1; 192.0.2.2 is not announced: no working node reports that it announces this address": {
 			{Node: "node-a", Address: a}, {Node: "node-c", Address: b},

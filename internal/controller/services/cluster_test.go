@@ -19,6 +19,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/allocator"
 	"github.com/herald-lb/herald/internal/controller/clustertest"
 	"github.com/herald-lb/herald/internal/controller/configstatus"
+	"github.com/herald-lb/herald/internal/controller/contested"
 	"github.com/herald-lb/herald/internal/controller/nodefailure"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
@@ -45,7 +46,7 @@ type cluster struct {
 	// lagging holds old versions of Services that the cache still shows.
 	lagging map[types.NamespacedName]*corev1.Service
 	// announced holds the announcers of each Service, by Service name.
-	announced map[string][]kube.Announcer
+	announced map[string][]Announcer
 	// dead replaces the verdict on dead nodes, if it is set.
 	dead atomic.Pointer[map[lb.NodeName]bool]
 	// conflicts holds what the speakers report about other machines.
@@ -60,7 +61,7 @@ func newCluster(t *testing.T, objects ...client.Object) *cluster {
 	t.Helper()
 	c := &cluster{
 		Cluster: clustertest.New(t, objects...),
-		lagging: map[types.NamespacedName]*corev1.Service{}, announced: map[string][]kube.Announcer{},
+		lagging: map[types.NamespacedName]*corev1.Service{}, announced: map[string][]Announcer{},
 	}
 	c.restart()
 	return c
@@ -75,7 +76,7 @@ func (c *cluster) restart() {
 	c.updates = prometheus.NewRegistry()
 	updates := metrics.NewClient(c.updates)
 	c.guard = status.NewGuard(c.API, events)
-	statuses := kube.NewStatusWriter(cached, c.guard)
+	statuses := contested.NewWriter(cached, c.guard)
 	state := &kube.ConfigurationState{}
 	c.snapshots = snapshot.NewSource(snapshot.Options{
 		Logger: l, Cache: cached, API: interceptor.NewClient(c.API, interceptor.Funcs{List: c.listOrFail}), Metrics: updates,
@@ -130,7 +131,7 @@ func (c *cluster) writeStatuses() {
 func (c *cluster) Start(_ context.Context, _ func(lb.ServiceKey), synced func()) { synced() }
 
 // Of returns the announcers that the test has set for a Service.
-func (c *cluster) Of(key lb.ServiceKey) ([]kube.Announcer, bool) { return c.announced[key.Name], true }
+func (c *cluster) Of(key lb.ServiceKey) ([]Announcer, bool) { return c.announced[key.Name], true }
 
 // get reads from the cache, which may be stale.
 func (c *cluster) get(ctx context.Context, api client.WithWatch, key client.ObjectKey, obj client.Object, opts ...client.GetOption) error {

@@ -39,7 +39,7 @@ const (
 // Announcers tracks which nodes announce which Services. The method Of returns false until the reports of all speakers have been read.
 type Announcers interface {
 	Start(ctx context.Context, changed func(lb.ServiceKey), synced func())
-	Of(key lb.ServiceKey) ([]kube.Announcer, bool)
+	Of(key lb.ServiceKey) ([]Announcer, bool)
 }
 
 // conditions is the worker that updates the conditions of Services while this replica leads. It has a separate queue with a limited rate, so it
@@ -144,7 +144,7 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 		delete(s.unannounced, read.Key)
 		return notAnnounced(plan.Unannounced(f)), 0, nil
 	}
-	living := slices.DeleteFunc(slices.Clone(by), func(a kube.Announcer) bool { return survey.Dead[a.Node] })
+	living := slices.DeleteFunc(slices.Clone(by), func(a Announcer) bool { return survey.Dead[a.Node] })
 	switch {
 	case len(living) > 0:
 		now = delivered(latest, survey, service, living)

@@ -37,7 +37,7 @@ func whileLeading(t *testing.T, test func(t *testing.T, c *cluster)) {
 }
 
 // announce makes nodes report that they announce the Service "web".
-func (c *cluster) announce(by ...kube.Announcer) {
+func (c *cluster) announce(by ...Announcer) {
 	synctest.Wait() // after this call, the controller is idle and does not read c.announced
 	c.announced["web"] = by
 	c.controller.enqueueConditions(lb.ServiceKey{Namespace: "default", Name: "web"})
@@ -82,8 +82,8 @@ const (
 )
 
 var (
-	nodeA = kube.Announcer{Node: "node-a"}
-	nodeB = kube.Announcer{Node: "node-b"}
+	nodeA = Announcer{Node: "node-a"}
+	nodeB = Announcer{Node: "node-b"}
 )
 
 func TestANewServiceIsWrittenOnceWithItsAddressAndOnceWhenItIsAnnounced(t *testing.T) {
@@ -281,7 +281,7 @@ func TestTheRateOfConditionsIsLimited(t *testing.T) {
 		for i := range many {
 			name := fmt.Sprintf("web-%d", i)
 			c.Create(clustertest.Service(name, 0, clustertest.Holding(fmt.Sprintf("10.0.0.%d", i), "blue")))
-			c.announced[name] = []kube.Announcer{nodeA}
+			c.announced[name] = []Announcer{nodeA}
 		}
 		c.lookAtPools()
 		time.Sleep(conditionsPause + time.Second/2)

@@ -60,7 +60,7 @@ func (s *Writer) enqueueAffected() {
 }
 
 // delivered returns the condition Announced of a Service that has announcers, some of which live.
-func delivered(s *snapshot.Snapshot, survey outlook.Survey, svc plan.ServiceEndpoints, by []kube.Announcer) kube.Condition {
+func delivered(s *snapshot.Snapshot, survey outlook.Survey, svc plan.ServiceEndpoints, by []Announcer) kube.Condition {
 	addresses := svc.Service.Addresses
 	if survey.IsCalm() {
 		return announcedBy(s, by, addresses)
@@ -79,7 +79,7 @@ func delivered(s *snapshot.Snapshot, survey outlook.Survey, svc plan.ServiceEndp
 		entrances = append(entrances, e)
 	}
 	maps.DeleteFunc(unfit, func(node lb.NodeName, _ string) bool { return used[node] })
-	serving := slices.DeleteFunc(slices.Clone(by), func(a kube.Announcer) bool { return unfit[a.Node] != "" })
+	serving := slices.DeleteFunc(slices.Clone(by), func(a Announcer) bool { return unfit[a.Node] != "" })
 	c := announcedBy(s, serving, addresses)
 	if c.Status == metav1.ConditionFalse {
 		return c
@@ -89,7 +89,7 @@ func delivered(s *snapshot.Snapshot, survey outlook.Survey, svc plan.ServiceEndp
 }
 
 // entranceOf returns the nodes that clients of an address can reach.
-func entranceOf(s *snapshot.Snapshot, by []kube.Announcer, address netip.Addr) outlook.Entrance {
+func entranceOf(s *snapshot.Snapshot, by []Announcer, address netip.Addr) outlook.Entrance {
 	e := outlook.Entrance{Address: address}
 	for i, a := range by {
 		carries := func(peer lb.PeerName) bool { return s.Config.Carries(peer, address) }

@@ -190,7 +190,7 @@ func TestAnnouncedSaysWhetherClientsFail(t *testing.T) {
 		},
 		"an unfit node over BGP": func(c *cluster) {
 			tor := []lb.PeerName{"tor"}
-			by := []kube.Announcer{{Node: "a", Peers: tor}, {Node: "b", Peers: tor}}
+			by := []Announcer{{Node: "a", Peers: tor}, {Node: "b", Peers: tor}}
 			c.reports("b", proxyIs(fitness.Failed))
 			c.pause()
 			c.replacePod()
@@ -225,7 +225,7 @@ func TestAnnouncedSaysWhetherClientsFail(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				web := clustertest.Service("web", 0, clustertest.Holding(address, "blue"))
 				c, _ := newNodeCluster(t, clustertest.Pool("blue", "198.51.100.0/24"), web, podOn("a"))
-				c.announced["web"] = []kube.Announcer{{Node: "b"}}
+				c.announced["web"] = []Announcer{{Node: "b"}}
 				c.allWork()
 				defer c.lead()()
 				time.Sleep(time.Minute)

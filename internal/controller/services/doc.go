@@ -11,6 +11,7 @@
 //   - poolcheck.go: what if a new Service arrives before an older change of a pool?
 //   - nodelists.go: what does a Service show whose pool has nodeAddresses?
 //   - conditions.go: when are conditions written? announced.go and conflicts.go: what do Announced and AddressConflict say?
+//   - announcers.go: which nodes report that they announce a Service?
 //   - homes.go: which node does the condition HomeNodes record for each of several addresses?
 //   - backfill.go: when does a Service that has its address already get the annotation for backups?
 //   - delivery.go: what does Announced say if clients fail? endpoints.go: when are endpoints watched, and which changes break old rules?

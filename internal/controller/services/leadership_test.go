@@ -16,7 +16,6 @@ import (
 	"github.com/herald-lb/herald/internal/controller/allocator"
 	"github.com/herald-lb/herald/internal/controller/clustertest"
 	"github.com/herald-lb/herald/internal/controller/leader"
-	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -103,7 +102,7 @@ func (r slowReader) List(ctx context.Context, list client.ObjectList, opts ...cl
 func TestANewLeaderWithManyServicesUpdatesTheirConditions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, append(clustertest.SpeakerOn("node-a"), clustertest.Pool("blue", "192.0.2.1/32"), clustertest.Service("web", 0, clustertest.Holding("192.0.2.1", "blue")))...)
-		c.controller.stored, c.announced["web"] = slowReader{c.controller.stored}, []kube.Announcer{nodeA}
+		c.controller.stored, c.announced["web"] = slowReader{c.controller.stored}, []Announcer{nodeA}
 		defer c.lead()()
 		c.pause()
 		c.wantConditions("web", fromBlue, onNodeA)

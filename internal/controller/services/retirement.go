@@ -2,11 +2,15 @@ package services
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/controller/leader"
@@ -33,7 +37,7 @@ func Retire(c client.Client, logger log.Logger, pod types.NamespacedName, class 
 	}
 	level.Info(logger).Log("msg", "removing the conditions from Services, because a MetalLB controller replaces this controller", "pod", successor)
 	for {
-		err := kube.RemoveAllConditions(ctx, c, class)
+		err := removeAllConditions(ctx, c, class)
 		if err == nil {
 			return
 		}
@@ -42,4 +46,22 @@ func Retire(c client.Client, logger log.Logger, pod types.NamespacedName, class 
 			return
 		}
 	}
+}
+
+// removeAllConditions removes Herald's conditions and the remembered addresses from all Services of a load balancer class.
+// It uses Update requests, because MetalLB's
+// roles do not permit patches.
+func removeAllConditions(ctx context.Context, c client.Client, class string) error {
+	var list corev1.ServiceList
+	if err := c.List(ctx, &list); err != nil {
+		return fmt.Errorf("list Services: %w", err)
+	}
+	failed := make([]error, len(list.Items))
+	workqueue.ParallelizeUntil(ctx, 20, len(list.Items), func(i int) {
+		if svc := &list.Items[i]; kube.Handled(svc, class) && kube.RemoveConditions(svc) {
+			kube.Forget(svc)
+			failed[i] = client.IgnoreNotFound(c.Status().Update(ctx, svc))
+		}
+	})
+	return errors.Join(append(failed, ctx.Err())...)
 }

@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/controller/allocator"
+	"github.com/herald-lb/herald/internal/controller/contested"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
@@ -51,7 +52,7 @@ type Writer struct {
 	namespace  string
 	reports    *serviceReports
 	class      string
-	writer     *kube.StatusWriter
+	writer     *contested.Writer
 	written    kube.OwnWrites
 	// loaded is the snapshot from which the allocator got its pools. It is nil until all Services are known.
 	loaded    atomic.Pointer[snapshot.Snapshot]
@@ -75,7 +76,7 @@ type Options struct {
 	Cache  client.Reader
 	// API reads from the API server. All writes pass through Statuses.
 	API      client.WithWatch
-	Statuses *kube.StatusWriter
+	Statuses *contested.Writer
 	Events   *kube.Events
 	// Updates counts the processed Services. Waits measures how long they wait for their first address, in seconds.
 	Updates *metrics.Client

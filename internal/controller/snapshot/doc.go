@@ -5,6 +5,7 @@
 //
 //   - snapshot.go: what does a snapshot hold?
 //   - source.go: when is one taken, and which objects does the webhook see?
+//   - reads.go: what if the installation lacks a kind, or still has objects of an old MetalLB?
 //   - surroundings.go: when are the addresses of the control plane read, and how long does a report outlast its speaker?
 //   - membersight.go: when do the pools pause because the address of the API server is unknown?
 //   - formermembers.go: how long does that address stay reserved without its pod?

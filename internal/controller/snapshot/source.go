@@ -233,7 +233,7 @@ func (s *Source) Read(ctx context.Context, complete bool) error {
 		nodes    corev1.NodeList
 		states   v1beta1.ConfigurationStateList
 		sessions v1beta1.BGPSessionStateList
-		reader   = kube.PermittedReader{Reader: s.cache}
+		reader   = permittedReader{Reader: s.cache}
 	)
 	objects, err := kube.Configuration(ctx, reader, s.namespace, "")
 	if err == nil {
@@ -258,7 +258,7 @@ func (s *Source) Read(ctx context.Context, complete bool) error {
 		next.Config, next.Problems = s.keeper.Parse(objects.WithPlaceholderSecrets())
 		next.LastValid = s.keeper.LastValid(objects)
 		if len(objects.Pools) == 0 {
-			next.Leftovers = kube.Leftovers(ctx, s.stored, s.namespace)
+			next.Leftovers = leftovers(ctx, s.stored, s.namespace)
 		}
 	} else {
 		next.Config = latest.Config

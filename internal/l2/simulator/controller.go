@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/deadpods"
 	"github.com/herald-lb/herald/internal/lb"
 )
 

@@ -1,4 +1,6 @@
-package kube
+// Package policy finds out whether the admission policies of Herald work. It sends dry runs of requests that they must refuse. The controller
+// tries its own account, and the plugin impersonates those of controller and speaker.
+package policy
 
 import (
 	"cmp"
@@ -19,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/kube"
 )
 
 // ErrUnconfined means that the API server accepts a request that one of Herald's admission policies must refuse.
@@ -27,30 +30,30 @@ var ErrUnconfined = errors.New("no admission policy confines this service accoun
 // testLabel is a harmless change that the controller's policies forbid.
 var testLabel = client.RawPatch(types.MergePatchType, []byte(`{"metadata": {"labels": {"metallb.io/test-of-the-policy": "dry-run"}}}`))
 
-// TryPodPolicy tests the policy in config/deadpods: it changes a label through the status of a pod, as a dry run. It returns nil if the policy refuses that.
-func TryPodPolicy(ctx context.Context, c client.Client, pod *corev1.Pod) error {
+// TryPod tests the policy in config/deadpods: it changes a label through the status of a pod, as a dry run. It returns nil if the policy refuses that.
+func TryPod(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	err := c.Status().Patch(ctx, pod.DeepCopy(), testLabel, client.DryRunAll)
 	return refusedByPolicy(err, "Herald may ")
 }
 
-// TrySlicePolicy tests each rule of the policy for EndpointSlices in config/deadpods: it changes a label, the ports and an address, in three dry
+// TrySlice tests each rule of the policy for EndpointSlices in config/deadpods: it changes a label, the ports and an address, in three dry
 // runs. It returns nil if the policy refuses them all. The slice must have an endpoint.
-func TrySlicePolicy(ctx context.Context, c client.Client, slice *discoveryv1.EndpointSlice) error {
+func TrySlice(ctx context.Context, c client.Client, slice *discoveryv1.EndpointSlice) error {
 	const name = "test-of-the-policy"
 	address := "192.0.2.255"
 	if slice.AddressType == discoveryv1.AddressTypeIPv6 {
 		address = "2001:db8::ffff"
 	}
-	forbidden := []patchOperation{
-		{"add", "/metadata/labels/metallb.io~1" + name, "dry-run"},
-		{"add", "/ports", []discoveryv1.EndpointPort{{Name: new(name), Port: new(int32(9))}}},
-		{"add", "/endpoints/0/addresses/-", address},
+	forbidden := []kube.PatchOperation{
+		{Op: "add", Path: "/metadata/labels/metallb.io~1" + name, Value: "dry-run"},
+		{Op: "add", Path: "/ports", Value: []discoveryv1.EndpointPort{{Name: new(name), Port: new(int32(9))}}},
+		{Op: "add", Path: "/endpoints/0/addresses/-", Value: address},
 	}
 	results := make([]error, len(forbidden))
 	var requests sync.WaitGroup
 	for i := range forbidden {
 		requests.Go(func() {
-			err := patchSlice(ctx, c, slice, forbidden[i:i+1], client.DryRunAll)
+			err := kube.PatchSlice(ctx, c, slice, forbidden[i:i+1], client.DryRunAll)
 			results[i] = refusedByPolicy(err, "Herald may ")
 		})
 	}
@@ -61,10 +64,10 @@ func TrySlicePolicy(ctx context.Context, c client.Client, slice *discoveryv1.End
 	return cmp.Or(results...)
 }
 
-// SliceForTest returns a slice for [TrySlicePolicy], or nil if it finds none among the first few of a namespace.
+// SliceForTest returns a slice for [TrySlice], or nil if it finds none among the first few of a namespace.
 func SliceForTest(ctx context.Context, api client.Reader, namespace string) (*discoveryv1.EndpointSlice, error) {
 	var list discoveryv1.EndpointSliceList
-	err := api.List(ctx, &list, client.InNamespace(namespace), client.MatchingLabels{discoveryv1.LabelManagedBy: sliceController}, client.Limit(20))
+	err := api.List(ctx, &list, client.InNamespace(namespace), client.MatchingLabels{discoveryv1.LabelManagedBy: kube.SliceController}, client.Limit(20))
 	if err != nil {
 		return nil, fmt.Errorf("list EndpointSlices: %w", err)
 	}
@@ -76,9 +79,9 @@ func SliceForTest(ctx context.Context, api client.Reader, namespace string) (*di
 	return nil, nil
 }
 
-// TryWritePolicy tests the controller's policy in config/rbac: it creates a foreign Secret, and labels the webhook configuration and the CRD, as
+// TryWrites tests the controller's policy in config/rbac: it creates a foreign Secret, and labels the webhook configuration and the CRD, as
 // dry runs. It returns nil if each of them is refused by the policy or by RBAC, or finds no object.
-func TryWritePolicy(ctx context.Context, c client.Client, namespace, webhookConfiguration, crd string) error {
+func TryWrites(ctx context.Context, c client.Client, namespace, webhookConfiguration, crd string) error {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "test-of-the-policy"}}
 	if err := refusedOrImpossible(c.Create(ctx, secret, client.DryRunAll)); err != nil {
 		return err
@@ -101,9 +104,9 @@ func refusedOrImpossible(answer error) error {
 	return refusedByPolicy(answer, "Herald may ")
 }
 
-// TryReportPolicy tests the speakers' policy in config/rbac: it creates the ConfigurationState of a node that does not exist, as a dry run. It returns nil if
+// TryReport tests the speakers' policy in config/rbac: it creates the ConfigurationState of a node that does not exist, as a dry run. It returns nil if
 // the policy refuses that.
-func TryReportPolicy(ctx context.Context, c client.Client, namespace string) error {
+func TryReport(ctx context.Context, c client.Client, namespace string) error {
 	state := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "speaker-test-of-the-policy"}}
 	err := c.Create(ctx, state, client.DryRunAll)
 	return refusedByPolicy(err, "A speaker may ")

@@ -1,4 +1,4 @@
-package kube
+package services
 
 import (
 	"cmp"
@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -38,9 +39,9 @@ func (a Announcer) Skips(address netip.Addr) bool {
 	return slices.ContainsFunc(a.Unannounced, func(s lb.SkippedAddress) bool { return s.Address == address })
 }
 
-// Announcers reads ServiceL2Statuses and ServiceBGPStatuses to learn which nodes announce which Services. There can be one object per node
-// and Service, so Announcers keeps only a few fields of each object.
-type Announcers struct {
+// AnnouncerIndex reads ServiceL2Statuses and ServiceBGPStatuses to learn which nodes announce which Services. There can be one object per node
+// and Service, so the index keeps only a few fields of each object.
+type AnnouncerIndex struct {
 	logger    log.Logger
 	client    client.WithWatch
 	namespace string
@@ -48,14 +49,14 @@ type Announcers struct {
 	claims atomic.Pointer[[]toolscache.Indexer]
 }
 
-// NewAnnouncers returns Announcers that are empty until Start has read the objects.
-func NewAnnouncers(l log.Logger, c client.WithWatch, namespace string) *Announcers {
-	return &Announcers{logger: l, client: c, namespace: namespace}
+// NewAnnouncerIndex returns an index that is empty until Start has read the objects.
+func NewAnnouncerIndex(l log.Logger, c client.WithWatch, namespace string) *AnnouncerIndex {
+	return &AnnouncerIndex{logger: l, client: c, namespace: namespace}
 }
 
 // Of returns the nodes that announce the Service: layer 2 nodes first, then BGP nodes, each group sorted by address and name. It returns false until
 // Start has read all status objects.
-func (a *Announcers) Of(key lb.ServiceKey) ([]Announcer, bool) {
+func (a *AnnouncerIndex) Of(key lb.ServiceKey) ([]Announcer, bool) {
 	claims := a.claims.Load()
 	if claims == nil {
 		return nil, false
@@ -76,8 +77,8 @@ func (a *Announcers) Of(key lb.ServiceKey) ([]Announcer, bool) {
 // Start watches the status objects until ctx ends. It calls changed() when the announcers of a Service may have changed, and synced()
 // when all objects have been read. These callbacks must not block. If RBAC does not permit reading the objects, as with MetalLB's roles, Start waits
 // for the permission.
-func (a *Announcers) Start(ctx context.Context, changed func(lb.ServiceKey), synced func()) {
-	readable := AwaitReadable(ctx, a.client, a.namespace, func() {
+func (a *AnnouncerIndex) Start(ctx context.Context, changed func(lb.ServiceKey), synced func()) {
+	readable := kube.AwaitReadable(ctx, a.client, a.namespace, func() {
 		level.Info(a.logger).Log("msg", "cannot read ServiceL2Statuses and ServiceBGPStatuses (missing CRD or RBAC permission); Services will not list the nodes that announce them")
 	}, &v1beta1.ServiceL2StatusList{}, &v1beta1.ServiceBGPStatusList{})
 	if !readable {
@@ -106,14 +107,14 @@ func (a *Announcers) Start(ctx context.Context, changed func(lb.ServiceKey), syn
 // byService names the index that finds the claims for a Service.
 const byService = "service"
 
-func (a *Announcers) informer(kind client.ObjectList, changed func(lb.ServiceKey)) (toolscache.Indexer, toolscache.Controller) {
+func (a *AnnouncerIndex) informer(kind client.ObjectList, changed func(lb.ServiceKey)) (toolscache.Indexer, toolscache.Controller) {
 	notify := func(o any) {
 		if c, ok := o.(*claim); ok && c.by.Node != "" {
 			changed(c.service)
 		}
 	}
 	store, informer := toolscache.NewInformerWithOptions(toolscache.InformerOptions{
-		ListerWatcher: listWatch(a.client, kind, client.InNamespace(a.namespace)),
+		ListerWatcher: kube.ListWatch(a.client, kind, client.InNamespace(a.namespace)),
 		Transform:     newClaim,
 		Indexers: toolscache.Indexers{byService: func(o any) ([]string, error) {
 			if c := o.(*claim); c.by.Node != "" {
@@ -124,7 +125,7 @@ func (a *Announcers) informer(kind client.ObjectList, changed func(lb.ServiceKey
 		Handler: toolscache.ResourceEventHandlerFuncs{
 			AddFunc:    notify,
 			UpdateFunc: func(before, now any) { notify(before); notify(now) },
-			DeleteFunc: func(o any) { notify(deletedObject(o)) },
+			DeleteFunc: func(o any) { notify(kube.DeletedObject(o)) },
 		},
 	})
 	return store.(toolscache.Indexer), informer
@@ -144,15 +145,15 @@ func (c *claim) GetObjectMeta() metav1.Object { return &metav1.ObjectMeta{Name: 
 func newClaim(o any) (any, error) {
 	switch o := o.(type) {
 	case *v1beta1.ServiceL2Status:
-		by := Announcer{Node: intern(lb.NodeName(o.Status.Node)), Unannounced: skippedOf(o.Status.Unannounced)}
+		by := Announcer{Node: kube.Intern(lb.NodeName(o.Status.Node)), Unannounced: skippedOf(o.Status.Unannounced)}
 		by.Address, _ = lb.ParseAddress(o.Status.Address)
 		return &claim{o.Name, serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName), by}, nil
 	case *v1beta1.ServiceBGPStatus:
 		c := &claim{object: o.Name, service: serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName)}
 		c.by.Unannounced = skippedOf(o.Status.Unannounced)
 		for _, p := range o.Status.Peers {
-			c.by.Node = intern(lb.NodeName(o.Status.Node))
-			c.by.Peers = append(c.by.Peers, intern(lb.PeerName(p)))
+			c.by.Node = kube.Intern(lb.NodeName(o.Status.Node))
+			c.by.Peers = append(c.by.Peers, kube.Intern(lb.PeerName(p)))
 		}
 		return c, nil
 	}
@@ -169,12 +170,8 @@ func skippedOf(addresses []v1beta1.UnannouncedAddress) []lb.SkippedAddress {
 	return out
 }
 
-func serviceKey(namespace, name string) lb.ServiceKey {
-	return lb.ServiceKey{Namespace: intern(namespace), Name: name}
-}
-
-// DescribeAnnouncers returns a text such as "layer 2: node-a; BGP: node-a, node-b to tor".
-func DescribeAnnouncers(by []Announcer) string {
+// describeAnnouncers returns a text such as "layer 2: node-a; BGP: node-a, node-b to tor".
+func describeAnnouncers(by []Announcer) string {
 	var layer2 []string
 	var bgp []lb.NodeName
 	var peers []lb.PeerName
@@ -197,4 +194,8 @@ func DescribeAnnouncers(by []Announcer) string {
 		protocols = append(protocols, "BGP: "+lb.JoinNames(bgp)+" to "+lb.JoinNames(lb.SortedSet(peers)))
 	}
 	return strings.Join(protocols, "; ")
+}
+
+func serviceKey(namespace, name string) lb.ServiceKey {
+	return lb.ServiceKey{Namespace: kube.Intern(namespace), Name: name}
 }

@@ -1,4 +1,4 @@
-package kube_test
+package passwordrole_test
 
 import (
 	"context"
@@ -18,7 +18,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/api/v1beta2"
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/controller/clustertest"
+	"github.com/herald-lb/herald/internal/controller/passwordrole"
 	"github.com/herald-lb/herald/internal/kube/status"
 )
 
@@ -47,8 +48,8 @@ func TestTheSpeakerRoleListsThePasswordSecretsOfAllPeers(t *testing.T) {
 				return c.Patch(ctx, o, p, opts...)
 			},
 		}).Build()
-		var events recorder
-		r := kube.NewPasswordRole(log.NewNopLogger(), c, c, status.NewGuard(c, &events), "metallb-system", "metallb-bgp-passwords")
+		var events clustertest.Recorder
+		r := passwordrole.NewKeeper(log.NewNopLogger(), c, c, status.NewGuard(c, &events), "metallb-system", "metallb-bgp-passwords")
 		go func() { _ = r.Start(ctx) }()
 		check := func(when string, want []rbacv1.PolicyRule, wantWrites int) {
 			t.Helper()
@@ -73,8 +74,8 @@ func TestTheSpeakerRoleListsThePasswordSecretsOfAllPeers(t *testing.T) {
 		check("after somebody has replaced the Role", readable("spine", "tor"), 2)
 		r.SetPeers(peersWithSecrets(""))
 		check("without passwords", nil, 3)
-		if len(events.events) > 0 {
-			t.Errorf("got events %q, want none: another program changed the Role only once", events.events)
+		if len(events.Events) > 0 {
+			t.Errorf("got events %q, want none: another program changed the Role only once", events.Events)
 		}
 		r.SetPeers(peersWithSecrets("tor"))
 		for range 5 {
@@ -88,7 +89,7 @@ func TestTheSpeakerRoleListsThePasswordSecretsOfAllPeers(t *testing.T) {
 			}
 		}
 		event := "metallb-bgp-passwords: statusContested: another program keeps changing this object; Herald restores it at most once every 30s"
-		if diff := cmp.Diff([]string{event}, events.events); diff != "" {
+		if diff := cmp.Diff([]string{event}, events.Events); diff != "" {
 			t.Errorf("events in a contest (-want +got):\n%s", diff)
 		}
 		synctest.Wait()
@@ -115,7 +116,7 @@ func TestAMissingRoleIsLoggedOnceAndUpdatedWhenItAppears(t *testing.T) {
 		defer stop()
 		c := fake.NewClientBuilder().Build()
 		var logged strings.Builder
-		r := kube.NewPasswordRole(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), c, c, status.NewGuard(c, nil), "metallb-system", "metallb-bgp-passwords")
+		r := passwordrole.NewKeeper(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), c, c, status.NewGuard(c, nil), "metallb-system", "metallb-bgp-passwords")
 		r.SetPeers(peersWithSecrets("tor"))
 		go func() {
 			if err := r.Start(ctx); err != nil {

@@ -1,4 +1,4 @@
-package kube
+package nodefailure
 
 import (
 	"context"
@@ -13,22 +13,23 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/deadpods"
+	"github.com/herald-lb/herald/internal/kube"
 )
 
 // labelTemplateGeneration is the label of a DaemonSet's pod that names the version of its template.
 const labelTemplateGeneration = "pod-template-generation"
 
-// DeadPods converts pods of one namespace and one node. It reads DaemonSets and PodDisruptionBudgets only if a pod needs that. The result
+// candidatesOf converts pods of one namespace and one node. It reads DaemonSets and PodDisruptionBudgets only if a pod needs that. The result
 // is valid even after an error: it assumes the worst of what could not be read.
-func DeadPods(ctx context.Context, api client.Reader, namespace string, pods []*corev1.Pod, cordoned bool) ([]deadpods.Pod, error) {
+func candidatesOf(ctx context.Context, api client.Reader, namespace string, pods []*corev1.Pod, cordoned bool) ([]deadpods.Pod, error) {
 	var (
 		sets                appsv1.DaemonSetList
 		budgets             policyv1.PodDisruptionBudgetList
 		setsErr, budgetsErr error
 	)
 	list := func(kind string, into client.ObjectList) error {
-		if err := api.List(ctx, into, fromWatchCache(), client.InNamespace(namespace)); err != nil {
+		if err := api.List(ctx, into, kube.FromWatchCache(), client.InNamespace(namespace)); err != nil {
 			return fmt.Errorf("list the %s of namespace %s: %w", kind, namespace, err)
 		}
 		return nil
@@ -44,7 +45,7 @@ func DeadPods(ctx context.Context, api client.Reader, namespace string, pods []*
 		out[i] = deadpods.Pod{
 			UID: string(pod.UID), Owner: ownerOf(pod),
 			Outdated: setsErr != nil || slices.ContainsFunc(sets.Items, func(set appsv1.DaemonSet) bool { return replaces(&set, pod) }),
-			Guarded:  budgetsErr != nil || slices.ContainsFunc(budgets.Items, func(b policyv1.PodDisruptionBudget) bool { return guards(&b, pod) }),
+			Guarded:  budgetsErr != nil || slices.ContainsFunc(budgets.Items, func(b policyv1.PodDisruptionBudget) bool { return isGuardedBy(pod, &b) }),
 		}
 	}
 	return out, errors.Join(setsErr, budgetsErr)
@@ -75,7 +76,7 @@ func replaces(set *appsv1.DaemonSet, pod *corev1.Pod) bool {
 	return !newest && !allUpdated
 }
 
-func guards(budget *policyv1.PodDisruptionBudget, pod *corev1.Pod) bool {
+func isGuardedBy(pod *corev1.Pod, budget *policyv1.PodDisruptionBudget) bool {
 	selector, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)
 	return err == nil && selector.Matches(labels.Set(pod.Labels)) // evictions ignore a budget with an invalid selector, too
 }

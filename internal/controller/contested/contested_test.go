@@ -1,10 +1,10 @@
-package kube_test
+package contested_test
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,50 +14,26 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/controller/clustertest"
+	"github.com/herald-lb/herald/internal/controller/contested"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/report/event"
 )
-
-// recorder is a kube.Recorder that stores events in memory.
-type recorder struct {
-	mu     sync.Mutex
-	events []string
-}
-
-func (r *recorder) Record(obj runtime.Object, e event.Event) {
-	if e.Type == corev1.EventTypeWarning {
-		r.Warning(obj, e.Reason, e.Message)
-	} else {
-		r.Normal(obj, e.Reason, e.Message)
-	}
-}
-
-func (r *recorder) Normal(o runtime.Object, reason lb.Reason, message string) {
-	r.Warning(o, reason, message)
-}
-
-func (r *recorder) Warning(o runtime.Object, reason lb.Reason, message string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.events = append(r.events, fmt.Sprintf("%s: %s: %s", o.(client.Object).GetName(), reason, message))
-}
 
 // rivalry is an API server on which the program k3s reverts each write of Herald.
 type rivalry struct {
 	t      *testing.T
 	api    client.Client
 	guard  *status.Guard
-	writer *kube.StatusWriter
-	recorder
+	writer *contested.Writer
+	clustertest.Recorder
 	// revert changes an object as the other program would.
 	revert func(client.Object)
 }
@@ -77,8 +53,8 @@ func newRivalry(t *testing.T, revert func(client.Object), o client.Object) *riva
 			return err
 		},
 	})
-	r.guard = status.NewGuard(stored, &r.recorder)
-	r.writer = kube.NewStatusWriter(r.api, r.guard)
+	r.guard = status.NewGuard(stored, &r.Recorder)
+	r.writer = contested.NewWriter(r.api, r.guard)
 	return r
 }
 
@@ -125,10 +101,12 @@ func TestAContestedStatusIsWrittenRarely(t *testing.T) {
 		"another load balancer writes its address": {
 			&corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}},
 			func(o client.Object) {
-				kube.SetAddresses(o.(*corev1.Service), addrs("192.0.2.1"), "blue")
+				kube.SetAddresses(o.(*corev1.Service), []netip.Addr{netip.MustParseAddr("192.0.2.1")}, "blue")
 				kube.SetConditions(o, kube.Condition{Type: kube.AddressAssigned, Status: "True", Reason: lb.IPAllocated, Message: "assigned"})
 			},
-			func(o client.Object) { o.(*corev1.Service).Status.LoadBalancer.Ingress = ingress("203.0.113.9") },
+			func(o client.Object) {
+				o.(*corev1.Service).Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: "203.0.113.9", IPMode: new(corev1.LoadBalancerIPModeVIP)}}
+			},
 			kube.AddressAssigned,
 		},
 		"somebody removes a condition": {
@@ -152,7 +130,7 @@ func TestAContestedStatusIsWrittenRarely(t *testing.T) {
 					t.Errorf("%d writes in 5 minutes, want at most one every 30 s", n)
 				}
 				event := `web: statusContested: the field manager "k3s" keeps changing the status; Herald restores it at most once every 30s`
-				if diff := cmp.Diff([]string{event}, r.events); diff != "" {
+				if diff := cmp.Diff([]string{event}, r.Events); diff != "" {
 					t.Errorf("events (-want +got):\n%s", diff)
 				}
 
@@ -221,11 +199,11 @@ func TestAnObjectThatAnotherProgramKeepsChangingIsRestoredWithPauses(t *testing.
 			t.Errorf("contested objects (-want +got):\n%s", diff)
 		}
 		event := `webhooks: statusContested: the field manager "k3s" keeps changing this object; Herald restores it at most once every 30s`
-		if diff := cmp.Diff([]string{event}, r.events); diff != "" {
+		if diff := cmp.Diff([]string{event}, r.Events); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}
 		restore(360) // 30 minutes: Herald then repeats the event, because the API server deletes events after an hour
-		if diff := cmp.Diff([]string{event, event}, r.events); diff != "" {
+		if diff := cmp.Diff([]string{event, event}, r.Events); diff != "" {
 			t.Errorf("events after half an hour (-want +got):\n%s", diff)
 		}
 	})
@@ -253,7 +231,9 @@ func TestUsersAreNotDelayedDuringAContest(t *testing.T) {
 		svc := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}}
 		r := newRivalry(t, func(o client.Object) { o.(*corev1.Service).Status.LoadBalancer.Ingress = nil }, svc)
 		holds := func(ip string) func(client.Object) {
-			return func(o client.Object) { kube.SetAddresses(o.(*corev1.Service), addrs(ip), "blue") }
+			return func(o client.Object) {
+				kube.SetAddresses(o.(*corev1.Service), []netip.Addr{netip.MustParseAddr(ip)}, "blue")
+			}
 		}
 		r.contend(svc, holds("192.0.2.1"), time.Minute)
 		if !r.write(svc, holds("192.0.2.2")) {

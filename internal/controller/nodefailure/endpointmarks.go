@@ -1,23 +1,19 @@
-package kube
+package nodefailure
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/herald-lb/herald/internal/controller/deadpods"
+	"github.com/herald-lb/herald/internal/deadpods"
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 )
-
-// sliceController is the manager of the EndpointSlices that Kubernetes derives from pods.
-const sliceController = "endpointslice-controller.k8s.io"
 
 // The conditions of an endpoint before and after Herald marks it. The admission policy in config/deadpods names them, too.
 //
@@ -28,16 +24,16 @@ var (
 	markedEndpoint = discoveryv1.EndpointConditions{Ready: new(false), Serving: new(false)}
 )
 
-// SliceChange gives some endpoints of an EndpointSlice other conditions.
-type SliceChange struct {
+// sliceChange gives some endpoints of an EndpointSlice other conditions.
+type sliceChange struct {
 	Slice      *discoveryv1.EndpointSlice
 	Positions  []int
 	conditions discoveryv1.EndpointConditions
 }
 
-// EndpointsToMark returns the changes that take the marked pods out of Herald's Services. The EndpointSlice controller would do the same.
-// "all" are the slices of a namespace, and "known" is the result of [ServicesIn].
-func EndpointsToMark(all []discoveryv1.EndpointSlice, known map[string]deadpods.Service, pods []*corev1.Pod, suspected []lb.NodeName) (changes []SliceChange) {
+// endpointsToMark returns the changes that take the marked pods out of Herald's Services. The EndpointSlice controller would do the same.
+// "all" are the slices of a namespace, and "known" is the result of [servicesIn].
+func endpointsToMark(all []discoveryv1.EndpointSlice, known map[string]deadpods.Service, pods []*corev1.Pod, suspected []lb.NodeName) (changes []sliceChange) {
 	services := map[serviceFamily]deadpods.Service{}
 	for i := range all {
 		family := familyOf(&all[i])
@@ -50,28 +46,28 @@ func EndpointsToMark(all []discoveryv1.EndpointSlice, known map[string]deadpods.
 		if !s.Handled || !s.FollowsPods || !s.Survives(suspected) {
 			continue
 		}
-		positions := endpointsOf(&all[i], readyEndpoint, pods, IsTakenOut)
+		positions := endpointsOf(&all[i], readyEndpoint, pods, isTakenOut)
 		if len(positions) > 0 {
-			changes = append(changes, SliceChange{&all[i], positions, markedEndpoint})
+			changes = append(changes, sliceChange{&all[i], positions, markedEndpoint})
 		}
 	}
 	return changes
 }
 
-// EndpointsToPutBack returns the changes that undo Herald's marks for the pods that are ready again.
-func EndpointsToPutBack(all []discoveryv1.EndpointSlice, pods []*corev1.Pod) (changes []SliceChange) {
+// endpointsToPutBack returns the changes that undo Herald's marks for the pods that are ready again.
+func endpointsToPutBack(all []discoveryv1.EndpointSlice, pods []*corev1.Pod) (changes []sliceChange) {
 	for i := range all {
-		positions := endpointsOf(&all[i], markedEndpoint, pods, GetsConnections)
+		positions := endpointsOf(&all[i], markedEndpoint, pods, getsConnections)
 		if len(positions) > 0 {
-			changes = append(changes, SliceChange{&all[i], positions, readyEndpoint})
+			changes = append(changes, sliceChange{&all[i], positions, readyEndpoint})
 		}
 	}
 	return changes
 }
 
-// HasWaitingMarks reports whether an endpoint has Herald's mark while its pod is not ready.
-func HasWaitingMarks(all []discoveryv1.EndpointSlice, pods []*corev1.Pod) bool {
-	notReady := func(pod *corev1.Pod) bool { return !GetsConnections(pod) }
+// hasWaitingMarks reports whether an endpoint has Herald's mark while its pod is not ready.
+func hasWaitingMarks(all []discoveryv1.EndpointSlice, pods []*corev1.Pod) bool {
+	notReady := func(pod *corev1.Pod) bool { return !getsConnections(pod) }
 	for i := range all {
 		if len(endpointsOf(&all[i], markedEndpoint, pods, notReady)) > 0 {
 			return true
@@ -82,7 +78,7 @@ func HasWaitingMarks(all []discoveryv1.EndpointSlice, pods []*corev1.Pod) bool {
 
 // endpointsOf returns the positions of the endpoints that have the given conditions, and lead to a pod that passes a test.
 func endpointsOf(slice *discoveryv1.EndpointSlice, conditions discoveryv1.EndpointConditions, pods []*corev1.Pod, test func(*corev1.Pod) bool) (positions []int) {
-	if slice.Labels[discoveryv1.LabelManagedBy] != sliceController {
+	if slice.Labels[discoveryv1.LabelManagedBy] != kube.SliceController {
 		return nil
 	}
 	for i := range slice.Endpoints {
@@ -104,31 +100,13 @@ func leadsTo(e *discoveryv1.Endpoint, pod *corev1.Pod) bool {
 }
 
 // Write fails with a conflict if the slice has changed since it was read.
-func (s SliceChange) Write(ctx context.Context, c client.Client) error {
-	operations := []patchOperation{{"replace", "/metadata/resourceVersion", s.Slice.ResourceVersion}}
+func (s sliceChange) Write(ctx context.Context, c client.Client) error {
+	operations := []kube.PatchOperation{{Op: "replace", Path: "/metadata/resourceVersion", Value: s.Slice.ResourceVersion}}
 	for _, i := range s.Positions {
-		operations = append(operations, patchOperation{"replace", fmt.Sprintf("/endpoints/%d/conditions", i), s.conditions})
+		operations = append(operations, kube.PatchOperation{Op: "replace", Path: fmt.Sprintf("/endpoints/%d/conditions", i), Value: s.conditions})
 	}
-	if err := patchSlice(ctx, c, s.Slice, operations); err != nil {
+	if err := kube.PatchSlice(ctx, c, s.Slice, operations); err != nil {
 		return fmt.Errorf("set the conditions of endpoints in EndpointSlice %s/%s: %w", s.Slice.Namespace, s.Slice.Name, err)
 	}
 	return nil
-}
-
-// patchOperation is a part of a JSON patch. Unlike a merge patch, that keeps the fields of an endpoint that this program does not know.
-type patchOperation struct {
-	Op    string `json:"op"`
-	Path  string `json:"path"`
-	Value any    `json:"value"`
-}
-
-func patchSlice(ctx context.Context, c client.Client, slice *discoveryv1.EndpointSlice, operations []patchOperation, options ...client.PatchOption) error {
-	patch, err := json.Marshal(operations)
-	if err != nil {
-		return err
-	}
-	answer := &discoveryv1.EndpointSlice{}
-	answer.Namespace = slice.Namespace
-	answer.Name = slice.Name
-	return c.Patch(ctx, answer, client.RawPatch(types.JSONPatchType, patch), options...)
 }

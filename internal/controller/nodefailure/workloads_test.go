@@ -1,4 +1,4 @@
-package kube_test
+package nodefailure
 
 import (
 	"context"
@@ -57,7 +57,7 @@ func TestEndangeredPods(t *testing.T) {
 			pod := &corev1.Pod{}
 			pod.Labels = map[string]string{"app": tc.app, "pod-template-generation": tc.generation}
 			pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: tc.owner, UID: "owner", Controller: new(true)}}
-			got, err := kube.DeadPods(t.Context(), api.Build(), "default", []*corev1.Pod{pod}, tc.cordoned)
+			got, err := candidatesOf(t.Context(), api.Build(), "default", []*corev1.Pod{pod}, tc.cordoned)
 			if got[0].Endangered() != tc.want || (err != nil) != (tc.forbidden && tc.want) {
 				t.Errorf("got %+v and the error %v, want endangered: %t", got[0], err, tc.want)
 			}

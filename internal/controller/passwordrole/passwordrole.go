@@ -1,4 +1,5 @@
-package kube
+// Package passwordrole keeps the Role up to date with which the speakers read BGP passwords.
+package passwordrole
 
 import (
 	"context"
@@ -23,12 +24,12 @@ import (
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
-// passwordRoleInterval is how often the Role is read if it cannot be watched.
-const passwordRoleInterval = 30 * time.Second
+// readInterval is how often the Role is read if it cannot be watched.
+const readInterval = 30 * time.Second
 
-// PasswordRole permits the speakers to read only the Secrets that BGPPeers refer to in passwordSecret. To do so, it writes the rules of a Role.
+// Keeper permits the speakers to read only the Secrets that BGPPeers refer to in passwordSecret. To do so, it writes the rules of a Role.
 // Herald's manifests contain this Role without rules. MetalLB's manifests lack the Role, and permit the speakers to read all Secrets.
-type PasswordRole struct {
+type Keeper struct {
 	logger  log.Logger
 	client  client.Client
 	api     client.Reader
@@ -39,16 +40,16 @@ type PasswordRole struct {
 	secrets atomic.Pointer[[]string] // nil until the BGPPeers are known
 }
 
-// NewPasswordRole returns a PasswordRole for a Role in Herald's namespace. It writes with the client c. It reads and watches with
+// NewKeeper returns a Keeper for a Role in Herald's namespace. It writes with the client c. It reads and watches with
 // the client api, which must not use a cache.
-func NewPasswordRole(l log.Logger, c client.Client, api client.WithWatch, guard *status.Guard, namespace, name string) *PasswordRole {
+func NewKeeper(l log.Logger, c client.Client, api client.WithWatch, guard *status.Guard, namespace, name string) *Keeper {
 	key := types.NamespacedName{Namespace: namespace, Name: name}
-	return &PasswordRole{logger: l, client: c, api: api, guard: guard, key: key, role: access.Named(api, &rbacv1.RoleList{}, key), changed: wake.New()}
+	return &Keeper{logger: l, client: c, api: api, guard: guard, key: key, role: access.Named(api, &rbacv1.RoleList{}, key), changed: wake.New()}
 }
 
 // SetPeers takes all BGPPeers of the namespace, and permits the speakers to read the Secrets that [config.PasswordSecrets] returns for these peers.
 // It does not wait for the API server.
-func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
+func (r *Keeper) SetPeers(peers []v1beta2.BGPPeer) {
 	secrets := config.PasswordSecrets(peers)
 	last := r.secrets.Swap(&secrets)
 	if last == nil || !slices.Equal(*last, secrets) {
@@ -57,15 +58,15 @@ func (r *PasswordRole) SetPeers(peers []v1beta2.BGPPeer) {
 }
 
 // Start keeps the rules up to date until ctx ends, even if somebody else changes them. The leader elector calls Start again after an error.
-func (r *PasswordRole) Start(ctx context.Context) error {
-	if err := access.Recheck(ctx, passwordRoleInterval, r.changed, r.writeOncePermitted, r.role); err != nil {
+func (r *Keeper) Start(ctx context.Context) error {
+	if err := access.Recheck(ctx, readInterval, r.changed, r.writeOncePermitted, r.role); err != nil {
 		return fmt.Errorf("write Role %s: %w", r.key.Name, err)
 	}
 	return nil
 }
 
 // writeOncePermitted writes the rules. It waits while the Role or the permission to write it is missing.
-func (r *PasswordRole) writeOncePermitted(ctx context.Context) (err error) {
+func (r *Keeper) writeOncePermitted(ctx context.Context) (err error) {
 	access.Await(ctx, func(ctx context.Context) error {
 		err = r.write(ctx)
 		if access.Denied(err) || apierrors.IsNotFound(err) {
@@ -78,7 +79,7 @@ func (r *PasswordRole) writeOncePermitted(ctx context.Context) (err error) {
 	return err
 }
 
-func (r *PasswordRole) write(ctx context.Context) error {
+func (r *Keeper) write(ctx context.Context) error {
 	secrets := r.secrets.Load()
 	if secrets == nil {
 		return nil

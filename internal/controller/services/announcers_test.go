@@ -1,4 +1,4 @@
-package kube_test
+package services
 
 import (
 	"context"
@@ -20,7 +20,6 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -43,58 +42,11 @@ func bgpStatus(name, node string, peers ...string) *v1beta1.ServiceBGPStatus {
 	}
 }
 
-// If one of the two addresses of a dual-stack Service is not announced by any node, the controller learns this from the statuses.
-func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
-	web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-	skipped := lb.SkippedAddress{Address: netip.MustParseAddr("2001:db8::1"), Reason: lb.NoMatchingPeer, Message: "no peer carries IPv6"}
-	for name, tc := range map[string]struct {
-		report func(manager) (start func(context.Context) error)
-		peers  []lb.PeerName
-	}{
-		"layer 2": {func(m manager) func(context.Context) error {
-			s := kube.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
-			s.Announced(web, nil, skipped)
-			s.Decided()
-			return s.Start
-		}, nil},
-		"only the second address over layer 2": {func(m manager) func(context.Context) error {
-			s := kube.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
-			s.AnnouncedSecond(web, nil, skipped)
-			s.Decided()
-			return s.Start
-		}, nil},
-		"BGP": {func(m manager) func(context.Context) error {
-			s := kube.NewServiceBGPStatuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a")
-			s.Advertised(web, []lb.PeerName{"tor"}, skipped)
-			s.Decided()
-			return s.Start
-		}, []lb.PeerName{"tor"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-				start(tc.report(c.manager("node-a")))
-				time.Sleep(time.Second) // the fake API server loses changes between a list and its watch
-				a := kube.NewAnnouncers(log.NewNopLogger(), withoutWatchList{c.api}, "metallb-system")
-				start(func(ctx context.Context) error {
-					a.Start(ctx, func(lb.ServiceKey) {}, func() {})
-					return nil
-				})
-				time.Sleep(time.Second)
-				got, _ := a.Of(web)
-				want := []kube.Announcer{{Node: "node-a", Peers: tc.peers, Unannounced: []lb.SkippedAddress{skipped}}}
-				if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
-					t.Errorf("announcers (-want +got):\n%s", diff)
-				}
-			})
-		})
-	}
-}
-
 func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		scheme := kube.Scheme()
 		api := fake.NewClientBuilder().WithScheme(scheme).WithObjects(bgpStatus("bgp-2", "node-b", "tor"), bgpStatus("bgp-1", "node-a", "spine", "tor")).Build()
-		a := kube.NewAnnouncers(log.NewNopLogger(), withoutWatchList{api}, "metallb-system")
+		a := NewAnnouncerIndex(log.NewNopLogger(), withoutWatchList{api}, "metallb-system")
 		var mu sync.Mutex
 		changed, synced := map[string]bool{}, 0
 		ctx, stop := context.WithCancel(t.Context())
@@ -108,7 +60,7 @@ func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 			changed[key.Name] = true
 		}, func() { synced++ })
 
-		type byService map[string][]kube.Announcer
+		type byService map[string][]Announcer
 		check := func(when string, wantChanged map[string]bool, want byService) {
 			t.Helper()
 			synctest.Wait()
@@ -137,7 +89,7 @@ func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 			}
 		}
 
-		overBGP := []kube.Announcer{{Node: "node-a", Peers: []lb.PeerName{"spine", "tor"}}, {Node: "node-b", Peers: []lb.PeerName{"tor"}}}
+		overBGP := []Announcer{{Node: "node-a", Peers: []lb.PeerName{"spine", "tor"}}, {Node: "node-b", Peers: []lb.PeerName{"tor"}}}
 		time.Sleep(time.Second) // client-go checks every 100 ms whether all objects have been read
 		check("at first", map[string]bool{"web": true}, byService{"web": overBGP})
 
@@ -146,7 +98,7 @@ func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 		check("an object without a status", map[string]bool{}, byService{"web": overBGP})
 		status.Status = l2Status("web", "node-c").Status
 		must(api.Update(ctx, status))
-		check("announced over layer 2 too", map[string]bool{"web": true}, byService{"web": append([]kube.Announcer{{Node: "node-c"}}, overBGP...)})
+		check("announced over layer 2 too", map[string]bool{"web": true}, byService{"web": append([]Announcer{{Node: "node-c"}}, overBGP...)})
 		status.Status = l2Status("api", "node-c").Status
 		must(api.Update(ctx, status))
 		check("the object is about another Service", map[string]bool{"web": true, "api": true}, byService{"web": overBGP, "api": {{Node: "node-c"}}})
@@ -184,7 +136,7 @@ func TestAnnouncersNoticeADeletionThatTheWatchMissed(t *testing.T) {
 		status := l2Status("web", "node-a")
 		api := missingChanges{withoutWatchList{fake.NewClientBuilder().WithScheme(scheme).WithObjects(status).Build()}, make(chan *watch.FakeWatcher, 10)}
 		var changes atomic.Int32
-		go kube.NewAnnouncers(log.NewNopLogger(), api, "metallb-system").Start(t.Context(), func(lb.ServiceKey) { changes.Add(1) }, func() {})
+		go NewAnnouncerIndex(log.NewNopLogger(), api, "metallb-system").Start(t.Context(), func(lb.ServiceKey) { changes.Add(1) }, func() {})
 		time.Sleep(time.Second)
 		before := changes.Load()
 		if err := api.Delete(t.Context(), status); err != nil {
