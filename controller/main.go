@@ -41,6 +41,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis/statuspage"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/status"
+	"github.com/herald-lb/herald/internal/kube/transport"
 	"github.com/herald-lb/herald/internal/process"
 	"github.com/herald-lb/herald/internal/process/logging"
 	herald "github.com/herald-lb/herald/internal/process/metrics"
@@ -72,7 +73,7 @@ func run(ctx context.Context, args []string) error {
 		return fmt.Errorf("--log-level: %w", err)
 	}
 	level.Info(logger).Log("msg", "controller starting", "version", version.String())
-	process.PingOften()
+	transport.PingOften()
 	o.ServerLeft = wake.New()
 	scheme := kube.Scheme()
 	elector := leader.New(logger, leader.Options{Namespace: o.Namespace, Identity: o.PodName, Terms: o.lease}, herald.NewLeaseWrites(metrics.Registry))

@@ -20,6 +20,7 @@ import (
 	"github.com/herald-lb/herald/internal/apiaddress/member"
 	"github.com/herald-lb/herald/internal/bfd"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/transport"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process"
 	"github.com/herald-lb/herald/internal/process/logging"
@@ -63,9 +64,9 @@ func run(args []string) error {
 	if err != nil {
 		return err
 	}
-	process.LogIgnored(logger, unused)
+	logIgnored(logger, unused)
 
-	o.Detour = &process.Detour{}
+	o.Detour = &transport.Detour{}
 	cached := kube.CacheOptions(o.Namespace, kube.SpeakerReporter(o.PodName, o.node))
 	mgr, err := o.Manager(ctx, logger, kube.Scheme(), cached, "127.0.0.1", func(m *ctrl.Options) { m.NewCache = kube.NewCache })
 	if errors.Is(err, context.Canceled) {

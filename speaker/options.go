@@ -172,7 +172,7 @@ func (o *options) check() error {
 
 // unused returns the names of the settings that were set but have no effect.
 func (o *options) unused() ([]string, error) {
-	bgpType, err := process.BGPType()
+	bgpType, err := frrMode()
 	if err != nil {
 		return nil, err
 	}

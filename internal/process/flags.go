@@ -6,9 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/go-kit/log"
-	"github.com/go-kit/log/level"
-
+	"github.com/herald-lb/herald/internal/kube/transport"
 	"github.com/herald-lb/herald/internal/process/logging"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
@@ -31,7 +29,7 @@ type Flags struct {
 	// ServerLeft is no flag. If it is set, it is notified when a client has left a silent API server.
 	ServerLeft wake.Signal
 	// Detour is no flag. If it is set, clients use it.
-	Detour *Detour
+	Detour *transport.Detour
 }
 
 // Register adds the flags to the set. The defaults come from the environment variables in MetalLB's manifests.
@@ -106,24 +104,4 @@ func (f *Flags) Complete() error {
 		f.Namespace = strings.TrimSpace(string(ns))
 	}
 	return f.TLS.check()
-}
-
-// BGPType returns the value of METALLB_BGP_TYPE if it names one of MetalLB's FRR modes. Herald accepts these values, but always uses its own
-// BGP implementation.
-func BGPType() (string, error) {
-	switch t := os.Getenv("METALLB_BGP_TYPE"); t {
-	case "", "native":
-		return "", nil
-	case "frr", "frr-k8s":
-		return t, nil
-	default:
-		return "", fmt.Errorf("METALLB_BGP_TYPE: unknown value %q: want native, frr or frr-k8s", t)
-	}
-}
-
-// LogIgnored logs the names of settings that have no effect.
-func LogIgnored(l log.Logger, settings []string) {
-	if len(settings) > 0 {
-		level.Info(l).Log("msg", "settings ignored: Herald does not use FRR", "settings", strings.Join(settings, " "))
-	}
 }

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/go-kit/log"
-
 	"github.com/herald-lb/herald/internal/process"
 )
 
@@ -77,28 +75,6 @@ func TestErrorsNameTheFlag(t *testing.T) {
 	if _, err := parse("--namespace=x", "--tls-min-version=VersionTLS12",
 		"--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "--tls-curve-preferences=29, 23"); err != nil {
 		t.Errorf("valid TLS flags: %s", err)
-	}
-}
-
-func TestBGPTypesOfMetalLBAreAccepted(t *testing.T) {
-	for value, ok := range map[string]bool{"": true, "native": true, "frr": true, "frr-k8s": true, "bird": false} {
-		t.Setenv("METALLB_BGP_TYPE", value)
-		if _, err := process.BGPType(); (err == nil) != ok {
-			t.Errorf("METALLB_BGP_TYPE=%q: error %v", value, err)
-		}
-	}
-}
-
-func TestIgnoredSettingsAreLoggedInOneLine(t *testing.T) {
-	var out strings.Builder
-	l := log.NewLogfmtLogger(&out)
-	process.LogIgnored(l, nil)
-	if out.Len() > 0 {
-		t.Errorf("no settings ignored, but logged %q", out.String())
-	}
-	process.LogIgnored(l, []string{"METALLB_BGP_TYPE", "--frrk8s-namespace"})
-	if lines := strings.Count(out.String(), "\n"); lines != 1 || !strings.Contains(out.String(), "METALLB_BGP_TYPE --frrk8s-namespace") {
-		t.Errorf("logged %q", out.String())
 	}
 }
 

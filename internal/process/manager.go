@@ -6,23 +6,19 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
-	"net/http"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-kit/log"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
+	"github.com/herald-lb/herald/internal/kube/transport"
 	"github.com/herald-lb/herald/internal/process/logging"
-	"github.com/herald-lb/herald/internal/process/version"
-	"github.com/herald-lb/herald/internal/process/wake"
 )
 
 // shutdownTimeout is how long the manager waits for its runnables to stop.
@@ -41,8 +37,8 @@ func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Schem
 	if err != nil {
 		return nil, fmt.Errorf("find the API server: %w", err)
 	}
-	cfg = clientConfig(cfg, l, f.ServerLeft, cmp.Or(f.Detour, &Detour{}))
-	if err := awaitAPIServer(ctx, l, cfg); err != nil {
+	cfg = transport.Config(cfg, l, f.ServerLeft, cmp.Or(f.Detour, &transport.Detour{}))
+	if err := transport.AwaitAPIServer(ctx, l, cfg); err != nil {
 		return nil, err
 	}
 	o := ctrl.Options{
@@ -57,27 +53,12 @@ func (f *Flags) Manager(ctx context.Context, l log.Logger, scheme *runtime.Schem
 		GracefulShutdownTimeout: new(shutdownTimeout),
 	}
 	set(&o)
-	o.NewCache = withRetries(o.NewCache)
+	o.NewCache = transport.RetryingCache(o.NewCache)
 	mgr, err := ctrl.NewManager(cfg, o)
 	if err != nil {
 		return nil, fmt.Errorf("create the manager: %w", err)
 	}
 	return mgr, mgr.AddHealthzCheck("ping", healthz.Ping)
-}
-
-// clientConfig adds retries for marked requests, and makes clients leave a dead API server soon. It also disables the client's rate limit, because the API server has its own limit.
-func clientConfig(cfg *rest.Config, l log.Logger, left wake.Signal, detour *Detour) *rest.Config {
-	cfg = rest.CopyConfig(cfg)
-	cfg.QPS = -1
-	urgent := new(urgency)
-	cfg.Dial = connector{logger: l, dial: detour.around(dialInParallel(apiDialer.DialContext)), silence: silenceOf, hurried: urgent.doubtsServer, left: left}.connect
-	shortenHealthCheck()
-	cfg.UserAgent = "herald/" + version.Version
-	unreachable := new(atomic.Bool)
-	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper {
-		return retryTransport{urgentTransport{next, urgent}, l, unreachable}
-	})
-	return cfg
 }
 
 // metrics returns the options of the HTTPS metrics endpoint. A client needs the RBAC permission "get" for the path that it requests.

@@ -23,7 +23,7 @@ const (
 	settleTime = 500 * time.Millisecond
 )
 
-// API is a client that notices whether its watches are up to date. It sends no request of its own: internal/process ends a connection whose
+// API is a client that notices whether its watches are up to date. It sends no request of its own: internal/kube/transport ends a connection whose
 // other end has been silent for two seconds at most, and that ends the watches.
 type API struct {
 	client.WithWatch

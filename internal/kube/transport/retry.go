@@ -1,4 +1,4 @@
-package process
+package transport
 
 import (
 	"math/rand/v2"
@@ -64,8 +64,8 @@ func (t retryTransport) logChange(err error) {
 // WrappedRoundTripper lets client-go find the wrapped transport (k8s.io/apimachinery/pkg/util/net).
 func (t retryTransport) WrappedRoundTripper() http.RoundTripper { return t.next }
 
-// withRetries returns a constructor for a cache whose requests are all marked for retries. The cache shares its connections with the other clients.
-func withRetries(newCache cache.NewCacheFunc) cache.NewCacheFunc {
+// RetryingCache returns a constructor for a cache whose requests are all marked for retries. The cache shares its connections with the other clients.
+func RetryingCache(newCache cache.NewCacheFunc) cache.NewCacheFunc {
 	return func(cfg *rest.Config, o cache.Options) (cache.Cache, error) {
 		marking := *o.HTTPClient
 		marking.Transport = markingTransport{marking.Transport}

@@ -1,6 +1,6 @@
 //go:build e2e
 
-package process
+package transport
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package process
+package transport
 
 import (
 	"context"
@@ -39,7 +39,7 @@ func shortenHealthCheck() {
 const pingPauseVariable = "HTTP2_READ_IDLE_TIMEOUT_SECONDS"
 
 // PingOften is for a program that learns of a dead node only from its watches. A connection notices a dead API server soon after it has sent
-// something, so an idle one sends a ping of HTTP/2 each second. Call PingOften before [Flags.Manager].
+// something, so an idle one sends a ping of HTTP/2 each second. Call PingOften before [Config].
 func PingOften() { setDefault(pingPauseVariable, "1") }
 
 func setDefault(variable, value string) {

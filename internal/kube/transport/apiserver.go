@@ -1,4 +1,4 @@
-package process
+package transport
 
 import (
 	"context"
@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	// answerTimeout limits one attempt of awaitAPIServer. Without kube-proxy's rule, the packets go to the default gateway, which may drop them.
+	// answerTimeout limits one attempt of AwaitAPIServer. Without kube-proxy's rule, the packets go to the default gateway, which may drop them.
 	answerTimeout = 5 * time.Second
 	// reminderInterval is the time between two log messages while the API server does not answer.
 	reminderInterval = 30 * time.Second
 )
 
-// awaitAPIServer returns when the API server answers. A pod reaches it through the Service "kubernetes", so after a reboot it has to wait for
+// AwaitAPIServer returns when the API server answers. A pod reaches it through the Service "kubernetes", so after a reboot it has to wait for
 // kube-proxy. If the program exited instead, the kubelet would start it again only after a backoff of up to 5 minutes.
-func awaitAPIServer(ctx context.Context, l log.Logger, cfg *rest.Config) error {
+func AwaitAPIServer(ctx context.Context, l log.Logger, cfg *rest.Config) error {
 	api, err := discovery.NewDiscoveryClientForConfig(cfg)
 	if err != nil {
 		return fmt.Errorf("set up the API client: %w", err)

@@ -1,4 +1,4 @@
-package process
+package transport
 
 import (
 	"bytes"
@@ -40,7 +40,7 @@ func TestAProgramWaitsForKubeProxyAndTheAPIServer(t *testing.T) {
 			began := time.Now()
 			cfg := &rest.Config{Host: "http://127.0.0.1:1", QPS: -1, Transport: startingServer{began, status}}
 
-			err := awaitAPIServer(t.Context(), log.NewLogfmtLogger(&output), cfg)
+			err := AwaitAPIServer(t.Context(), log.NewLogfmtLogger(&output), cfg)
 
 			if waited := time.Since(began); err != nil || waited < 2*time.Minute || waited > 2*time.Minute+time.Second {
 				t.Errorf("status %d: returned %v after %v, want nil after 2m", status, err, waited)
@@ -57,7 +57,7 @@ func TestASignalEndsTheWaitForTheAPIServer(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(10*time.Second, cancel)
 		cfg := &rest.Config{Host: "http://127.0.0.1:1", QPS: -1, Transport: startingServer{time.Now(), http.StatusOK}}
-		if err := awaitAPIServer(ctx, log.NewNopLogger(), cfg); !errors.Is(err, context.Canceled) {
+		if err := AwaitAPIServer(ctx, log.NewNopLogger(), cfg); !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v, want %v", err, context.Canceled)
 		}
 	})

@@ -1,4 +1,4 @@
-package process
+package transport
 
 import (
 	"context"
@@ -31,14 +31,14 @@ func (s *refusing) RoundTrip(*http.Request) (*http.Response, error) {
 // clients returns a client and a cache with the settings of a process. The server replaces the network.
 func (s *refusing) clients(t *testing.T) (client.WithWatch, cache.Cache) {
 	t.Helper()
-	cfg := clientConfig(&rest.Config{Host: "http://api.invalid"}, log.NewNopLogger(), nil, &Detour{})
+	cfg := Config(&rest.Config{Host: "http://api.invalid"}, log.NewNopLogger(), nil, &Detour{})
 	httpClient := &http.Client{Transport: cfg.WrapTransport(s)}
 	mapper := testrestmapper.TestOnlyStaticRESTMapper(scheme.Scheme)
 	api, err := client.NewWithWatch(cfg, client.Options{HTTPClient: httpClient, Mapper: mapper})
 	if err != nil {
 		t.Fatal(err)
 	}
-	informers, err := withRetries(cache.New)(cfg, cache.Options{HTTPClient: httpClient, Mapper: mapper})
+	informers, err := RetryingCache(cache.New)(cfg, cache.Options{HTTPClient: httpClient, Mapper: mapper})
 	if err != nil {
 		t.Fatal(err)
 	}
