@@ -158,6 +158,9 @@ func ruleOf(name string) (rule, bool) {
 // violation returns what is wrong with an import, or "".
 func (r rule) violation(importer, imported string) string {
 	if local, ok := strings.CutPrefix(imported, module+"/"); ok {
+		if violation := upwards(importer, local); violation != "" {
+			return violation
+		}
 		isForAll := local == "internal/process/version" || local == "internal/process/wake" && !r.pure
 		isPart := r.parts != "" && strings.HasPrefix(local, r.parts)
 		if isForAll || isPart || slices.Contains(r.mayImport, local) {
