@@ -328,18 +328,12 @@ func (d *Driver) step() *ownership.Actions {
 	return a
 }
 
-// setResting passes on the beginning and the end of a rest. A failover may follow, and should find all threads ready.
+// setResting notices the end of a rest. A failover may follow, and should find all threads ready.
 func (d *Driver) setResting(resting bool) {
-	if resting == d.resting {
-		return
-	}
-	d.resting = resting
-	if !resting {
+	if d.resting && !resting {
 		threads.Demand()
 	}
-	if d.Members != nil {
-		d.Members.SetResting(resting)
-	}
+	d.resting = resting
 }
 
 func (d *Driver) carryOut(a *ownership.Actions) {

@@ -10,6 +10,9 @@ import (
 
 // A probe of memberlist starts two timers, which wake the process even after the answer has come. A light probe is the same packet without them.
 
+// The first byte of a message of memberlist is its type.
+const pingType, ackType = 0, 2
+
 // lightProbe is a probe that waits for its answer.
 type lightProbe struct {
 	// number is the field with the sequence number, which the answer repeats.

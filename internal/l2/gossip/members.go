@@ -38,7 +38,7 @@ func New(logger log.Logger, cfg Config, discover func(context.Context) ([]string
 		return nil, err
 	}
 	t := newTransport(logger, mc, cfg.SecretKey)
-	r := &ring{logger: logger, config: mc, paths: t.paths, rest: t.rest, joined: wake.New(), lost: wake.New(), members: map[string]Member{}}
+	r := &ring{logger: logger, config: mc, paths: t.paths, joined: wake.New(), lost: wake.New(), members: map[string]Member{}}
 	mc.Events = r
 	mc.Delegate = r
 	mc.Ping = r
@@ -66,9 +66,6 @@ func (m *Members) Publish(metadata []byte) {
 // Rejoin starts a search for missing speakers now. It does not block.
 func (m *Members) Rejoin() { m.rejoin.Notify() }
 
-// SetResting says whether a faster check finds all members well. Gossip then probes less often, and sleeps while it has no news. It does not block.
-func (m *Members) SetResting(resting bool) { m.rest.permit(resting) }
-
 // leaveTimeout limits the wait until the ring learns that this member has changed or left.
 const leaveTimeout = time.Second
 
@@ -89,7 +86,6 @@ func (m *Members) Start(ctx context.Context, h Handler) error {
 		m.running.Go(func() { guard{m, place}.run(ctx) })
 	}
 	(&search{Members: m}).run(ctx)
-	m.rest.end()
 	m.leave(list)
 	return nil
 }
@@ -108,7 +104,6 @@ func (m *Members) publishMetadata(ctx context.Context) {
 		if ctx.Err() != nil || m.isPublished() {
 			continue
 		}
-		m.rest.noteNews()
 		if err := m.list.Load().UpdateNode(leaveTimeout); err != nil {
 			level.Info(m.logger).Log("msg", "cannot update gossip metadata", "error", err)
 		}

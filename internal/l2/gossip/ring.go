@@ -42,12 +42,11 @@ type Handler interface {
 }
 
 // ring lists the members, and is the delegate of memberlist. Memberlist holds its own locks while it calls the delegate, so no method may block or
-// call memberlist. The exceptions are in rest.go.
+// call memberlist.
 type ring struct {
 	logger  log.Logger
 	config  *memberlist.Config
 	paths   *paths
-	rest    *rest
 	handler Handler
 	joined  wake.Signal // a member has joined
 	lost    wake.Signal // a member has left or failed
@@ -96,7 +95,6 @@ func (r *ring) NotifyJoin(n *memberlist.Node) {
 func (r *ring) NotifyUpdate(n *memberlist.Node) { r.update(n, "member changed") }
 
 func (r *ring) update(n *memberlist.Node, what string) {
-	r.rest.noteNews()
 	m := Member{n.Name, addrOf(n), bytes.Clone(n.Meta)}
 	r.mu.Lock()
 	r.members[m.Name] = m
@@ -110,7 +108,6 @@ func (r *ring) update(n *memberlist.Node, what string) {
 
 // NotifyLeave is called when a member has left or failed. n is the local member only if this speaker is stopping.
 func (r *ring) NotifyLeave(n *memberlist.Node) {
-	r.rest.noteNews()
 	if n.Name == r.config.Name {
 		return
 	}
@@ -133,7 +130,6 @@ func addrOf(n *memberlist.Node) netip.AddrPort {
 // NotifyPingComplete is called when a member has answered a probe over UDP.
 func (r *ring) NotifyPingComplete(n *memberlist.Node, _ time.Duration, _ []byte) {
 	r.paths.record(addrOf(n), UDP, true)
-	r.rest.delayProbe()
 }
 
 // silentAfter is a number of unanswered UDP probes. After that many, answers over TCP no longer keep a member alive.
@@ -142,7 +138,6 @@ const silentAfter = 3
 // isSilent is called when a member did not answer a probe over UDP. If the result is true, memberlist skips the fallback probe over TCP.
 // TCP alone must not keep a member alive: without UDP, the member does not learn that others suspect it, and cannot refute the suspicion.
 func (r *ring) isSilent(member string) bool {
-	r.rest.noteDoubt()
 	r.mu.Lock()
 	addr := r.members[member].Addr
 	r.mu.Unlock()
@@ -170,18 +165,10 @@ func (r *ring) isPublished() bool {
 }
 
 // GetBroadcasts returns no data: members gossip only their metadata.
-func (r *ring) GetBroadcasts(_, room int) [][]byte {
-	if room == emptyRoom(r.config) {
-		r.rest.awaitNews()
-	}
-	return nil
-}
+func (r *ring) GetBroadcasts(_, _ int) [][]byte { return nil }
 
-// LocalState returns nothing. It is called when two members compare their lists, which may bring news.
-func (r *ring) LocalState(bool) []byte {
-	r.rest.noteNews()
-	return nil
-}
+// LocalState returns nothing.
+func (r *ring) LocalState(bool) []byte { return nil }
 
 // MergeRemoteState ignores its arguments.
 func (r *ring) MergeRemoteState([]byte, bool) {}

@@ -34,7 +34,6 @@ type transport struct {
 	logger log.Logger
 	config *memberlist.Config
 	paths  *paths
-	rest   *rest
 	// lightProbe is nil unless one waits for its answer.
 	lightProbe atomic.Pointer[lightProbe]
 
@@ -55,7 +54,7 @@ var _ memberlist.NodeAwareTransport = (*transport)(nil)
 
 func newTransport(l log.Logger, mc *memberlist.Config, secret []byte) *transport {
 	t := &transport{
-		keyring: newKeyring(secret), logger: l, config: mc, paths: newPaths(), rest: new(rest),
+		keyring: newKeyring(secret), logger: l, config: mc, paths: newPaths(),
 		packets: make(chan *memberlist.Packet), streams: make(chan net.Conn),
 		strangers: newConnLimit(maxIncoming, maxFromOne), members: newConnLimit(maxFromMembers, maxFromMember),
 	}
@@ -119,7 +118,6 @@ func (t *transport) readPackets() {
 			level.Debug(t.logger).Log("msg", "gossip packet refused", "from", from, "error", err)
 			continue
 		}
-		t.rest.notePacket(message)
 		taken := t.takeLightAnswer(message)
 		if taken {
 			continue
@@ -152,7 +150,6 @@ func (t *transport) WriteTo(message []byte, addr string) (time.Time, error) {
 
 // WriteToAddress sends a packet, encrypted so that the member can read it.
 func (t *transport) WriteToAddress(message []byte, a memberlist.Address) (time.Time, error) {
-	t.rest.notePacket(message)
 	to, err := netip.ParseAddrPort(a.Addr)
 	if err != nil {
 		return time.Time{}, fmt.Errorf("send gossip: %w", err)
