@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -15,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 // reflectedTTL is the TTL with which this process returns a peer's echo packets. FRR sends its echo packets to our address, and expects
@@ -35,8 +35,9 @@ type echoSender struct {
 	peer     *listener // receives the peer's echo packets
 	address  netip.Addr
 	local    netip.Addr
-	to       unix.SockaddrLinklayer // the peer's MAC address
-	resolved time.Time              // when the MAC address was looked up
+	link     int                     // the index of the link to the peer
+	to       *unix.SockaddrLinklayer // the peer's MAC address
+	resolved time.Time               // when the MAC address was looked up
 	packet   [64]byte
 }
 
@@ -62,7 +63,7 @@ func (e *echoSender) openOwn(s lb.BFDSession, bound int) error {
 	if err != nil {
 		return fmt.Errorf("find the link to %s for echo packets: %w", s.Peer, err)
 	}
-	e.local, e.to = local, unix.SockaddrLinklayer{Ifindex: link.Index, Protocol: etherType(e.address.Is6()), Halen: 6}
+	e.local, e.link = local, link.Index
 	e.own, err = e.kernel.listen(listenerKey{kind: returnedEcho, ipv6: e.address.Is6(), device: link.Name}, e.address)
 	return err
 }
@@ -88,7 +89,7 @@ func (e *echoSender) send(payload []byte) error {
 	if err := e.resolve(time.Now()); err != nil {
 		return err
 	}
-	return sendTo(e.own.fd, appendEchoPacket(e.packet[:0], e.local, payload), &e.to)
+	return sendTo(e.own.fd, appendEchoPacket(e.packet[:0], e.local, payload), e.to)
 }
 
 // resolveEvery is the interval between lookups of the peer's MAC address, which may change.
@@ -103,13 +104,13 @@ func (e *echoSender) resolve(now time.Time) error {
 	if e.address.Is6() {
 		family = unix.AF_INET6
 	}
-	neighbors, err := netlink.NeighList(e.to.Ifindex, family)
+	neighbors, err := netlink.NeighList(e.link, family)
 	if err != nil {
 		return fmt.Errorf("list neighbors: %w", err)
 	}
 	for _, n := range neighbors {
 		if addr, ok := netip.AddrFromSlice(n.IP); ok && addr.Unmap() == e.address && len(n.HardwareAddr) == 6 {
-			copy(e.to.Addr[:], n.HardwareAddr)
+			e.to = rawpacket.Address(e.link, etherType(e.address.Is6()), n.HardwareAddr)
 			e.resolved = now
 			return nil
 		}
@@ -152,30 +153,18 @@ func appendEchoPacket(b []byte, own netip.Addr, payload []byte) []byte {
 		b = append(b, 4<<4|ipv4Length/4, internetworkControl)
 		b = append(binary.BigEndian.AppendUint16(b, ipv4Length+length), 0, 0, 0, 0, 255, unix.IPPROTO_UDP, 0, 0)
 	}
-	addresses := len(b)
 	b = append(append(b, own.AsSlice()...), own.AsSlice()...)
 	if own.Is4() {
-		binary.BigEndian.PutUint16(b[10:], checksum(0, b))
+		binary.BigEndian.PutUint16(b[10:], rawpacket.Checksum(b))
 	}
 	udp := len(b)
 	for _, field := range [...]uint16{echoPort, echoPort, length, 0} {
 		b = binary.BigEndian.AppendUint16(b, field)
 	}
 	b = append(b, payload...)
-	binary.BigEndian.PutUint16(b[udp+6:], cmp.Or(checksum(unix.IPPROTO_UDP+uint32(length), b[addresses:]), 0xffff)) // 0 would mean "no checksum"
+	checksum := rawpacket.TransportChecksum(unix.IPPROTO_UDP, own, own, b[udp:])
+	binary.BigEndian.PutUint16(b[udp+6:], cmp.Or(checksum, 0xffff)) // 0 would mean "no checksum"
 	return b
-}
-
-// checksum returns the Internet checksum of b (RFC 1071). The length of b must be even. The parameter "sum" is the initial value: for UDP, it is
-// the protocol number plus the UDP length, which are both part of the pseudo-header.
-func checksum(sum uint32, b []byte) uint16 {
-	for i := 0; i < len(b); i += 2 {
-		sum += uint32(binary.BigEndian.Uint16(b[i:]))
-	}
-	for sum > 0xffff {
-		sum = sum>>16 + sum&0xffff
-	}
-	return ^uint16(sum)
 }
 
 // unwrapEcho removes the headers of a packet that has passed echoFilter.
@@ -222,45 +211,22 @@ func echoFilter(ipv6 bool) []bpf.Instruction {
 	return append(filter, bpf.RetConstant{Val: 1 << 16})
 }
 
-// openEchoReceiver opens a packet socket on a link. The socket receives nothing until it is bound, and the filter is attached
-// before that. So no packet bypasses the filter.
+// openEchoReceiver opens a packet socket on a link.
 func openEchoReceiver(link string, ipv6 bool) (int, error) {
 	ifi, err := net.InterfaceByName(link)
 	if err != nil {
 		return 0, fmt.Errorf("look up link %s for echo packets: %w", link, err)
 	}
-	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	fd, err := rawpacket.Open(unix.SOCK_DGRAM|unix.SOCK_NONBLOCK, ifi.Index, etherType(ipv6), echoFilter(ipv6))
 	if err != nil {
-		return 0, fmt.Errorf("open echo socket on %s: %w", link, os.NewSyscallError("socket", err))
-	}
-	err = errors.Join(
-		attachFilter(fd, echoFilter(ipv6)),
-		os.NewSyscallError("bind", unix.Bind(fd, &unix.SockaddrLinklayer{Ifindex: ifi.Index, Protocol: etherType(ipv6)})))
-	if err != nil {
-		_ = unix.Close(fd)
 		return 0, fmt.Errorf("open echo socket on %s: %w", link, err)
 	}
 	return fd, nil
 }
 
-func attachFilter(fd int, filter []bpf.Instruction) error {
-	program, err := bpf.Assemble(filter)
-	if err != nil {
-		return fmt.Errorf("assemble socket filter: %w", err)
-	}
-	raw := make([]unix.SockFilter, len(program))
-	for i, in := range program {
-		raw[i] = unix.SockFilter{Code: in.Op, Jt: in.Jt, Jf: in.Jf, K: in.K}
-	}
-	err = unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(raw)), Filter: &raw[0]})
-	return os.NewSyscallError("setsockopt", err)
-}
-
-// etherType returns the protocol number of IPv4 or IPv6 for a packet socket, in network byte order.
 func etherType(ipv6 bool) uint16 {
-	protocol := uint16(unix.ETH_P_IP)
 	if ipv6 {
-		protocol = unix.ETH_P_IPV6
+		return unix.ETH_P_IPV6
 	}
-	return binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, protocol))
+	return unix.ETH_P_IP
 }

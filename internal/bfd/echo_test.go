@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"golang.org/x/net/bpf"
+
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 func ownEcho(own string) []byte {
@@ -15,11 +17,11 @@ func ownEcho(own string) []byte {
 func TestEchoPacket(t *testing.T) {
 	for _, own := range []string{"192.0.2.1", "2001:db8::1"} {
 		b, ipv6 := ownEcho(own), netip.MustParseAddr(own).Is6()
-		if !ipv6 && checksum(0, b[:ipv4Length]) != 0 {
+		if !ipv6 && rawpacket.Checksum(b[:ipv4Length]) != 0 {
 			t.Errorf("wrong header checksum: %x", b)
 		}
 		addresses := 2 * netip.MustParseAddr(own).BitLen() / 8
-		if covered := b[ipLength(ipv6)-addresses:]; checksum(17+udpLength+echoLength, covered) != 0 {
+		if covered := b[ipLength(ipv6)-addresses:]; rawpacket.Checksum(append([]byte{0, 17, 0, udpLength + echoLength}, covered...)) != 0 {
 			t.Errorf("wrong UDP checksum: %x", b)
 		}
 		if a := (arrival{payload: b}); !a.unwrapEcho(ipv6) || !bytes.Equal(a.payload, bytes.Repeat([]byte{7}, echoLength)) {

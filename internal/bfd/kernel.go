@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 // The UDP ports of RFC 5881 section 4 and RFC 5883 section 5.
@@ -245,7 +246,7 @@ func (l *listener) updateFilter() error {
 	if l.kind == returnedEcho {
 		return nil // returned echo packets have our own source address
 	}
-	return attachFilter(l.fd, receiveFilter(l.listenerKey, l.routers))
+	return rawpacket.SetFilter(l.fd, receiveFilter(l.listenerKey, l.routers))
 }
 
 // kernelDrops returns how many packets the kernel has dropped, nearly all because of receiveFilter: see SK_MEMINFO_DROPS

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 // openSender opens the socket that sends the control packets of one session. It also returns the index of the session's link, or 0 if the
@@ -111,7 +112,7 @@ func openReceiver(key listenerKey, routers []netip.Addr) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := errors.Join(setOptions(fd, receiverOptions(key.ipv6)), attachFilter(fd, receiveFilter(key, routers))); err != nil {
+	if err := errors.Join(setOptions(fd, receiverOptions(key.ipv6)), rawpacket.SetFilter(fd, receiveFilter(key, routers))); err != nil {
 		_ = unix.Close(fd)
 		return 0, err
 	}

@@ -90,14 +90,14 @@ var rules = map[string]rule{
 	"internal/kube/policy":        {reason: ioPackage, mayImport: []string{"api/v1beta1", "internal/kube"}},
 	"internal/kube/status":        {reason: ioPackage, mayImport: []string{"internal/lb"}},
 	"internal/controller/leader":  {reason: ioPackage, mayImport: []string{"internal/kube/access"}},
-	"internal/l2/responder":       {reason: ioPackage, mayImport: []string{"internal/lb"}},
-	"internal/net/link":           {reason: ioPackage, mayImport: []string{"internal/lb"}},
+	"internal/l2/responder":       {reason: ioPackage, mayImport: []string{"internal/lb", "internal/net/rawpacket"}},
+	"internal/net/link":           {reason: ioPackage, mayImport: []string{"internal/lb", "internal/net/rawpacket"}},
 	"internal/bgp":                {reason: ioPackage, mayImport: []string{"internal/lb"}},
-	"internal/bfd":                {reason: ioPackage, mayImport: []string{"internal/lb"}},
+	"internal/bfd":                {reason: ioPackage, mayImport: []string{"internal/lb", "internal/net/rawpacket"}},
 	"internal/l2/gossip":          {reason: ioPackage, mayImport: []string{"internal/net/datagram"}},
 
-	"internal/l2/ping":             {reason: ioPackage, mayImport: []string{"internal/net/datagram"}},
-	"internal/apiaddress/redirect": {reason: ioPackage},
+	"internal/l2/ping":             {reason: ioPackage, mayImport: []string{"internal/net/datagram", "internal/net/rawpacket"}},
+	"internal/apiaddress/redirect": {reason: ioPackage, mayImport: []string{"internal/net/rawpacket"}},
 	"internal/diagnosis/arpquery":  {reason: ioPackage},
 
 	"internal/kube/access":     {reason: independent},
@@ -107,13 +107,14 @@ var rules = map[string]rule{
 	"internal/process/wake":    {reason: independent},
 	"internal/process/threads": {reason: independent},
 	"internal/net/datagram":    {reason: independent},
+	"internal/net/rawpacket":   {reason: independent},
 	"internal/net/nstest":      {reason: independent},
 	"internal/process":         {reason: processSetup, mayImport: []string{"internal/kube/access", "internal/kube/transport", "internal/process/logging", "internal/process/metrics"}},
 
 	"controller": {reason: program, parts: "internal/controller/", mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/ipam", "internal/plan", "internal/outlook", "internal/deadpods", "internal/kube/policy", "internal/diagnosis/statuspage"})},
 	"speaker": {reason: program, parts: "internal/speaker/", mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/process/threads"})},
+		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/net/rawpacket", "internal/process/threads"})},
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/kube/policy", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/adoption", "internal/apiaddress"})},
 }
 

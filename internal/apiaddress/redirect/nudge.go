@@ -12,6 +12,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 // Nudge makes each connection from this node to the address send one packet, and returns their number. A new owner resets a connection that it
@@ -76,23 +78,10 @@ func (c connection) strayAck() []byte {
 	binary.BigEndian.PutUint64(segment[4:], rand.Uint64()) // the sequence and acknowledgment numbers
 	segment[12] = length / 4 << 4
 	segment[13] = ackFlag
-	pseudoHeader := slices.Concat(addresses, []byte{0, unix.IPPROTO_TCP, 0, length}) // has the same sum in both families
-	binary.BigEndian.PutUint16(segment[16:], checksum(slices.Concat(pseudoHeader, segment)))
+	binary.BigEndian.PutUint16(segment[16:], rawpacket.TransportChecksum(unix.IPPROTO_TCP, c.server.Addr(), c.client.Addr(), segment))
 	header := []byte{0x60, 0, 0, 0, 0, length, unix.IPPROTO_TCP, hops}
 	if c.server.Addr().Is4() {
 		header = []byte{0x45, 0, 0, 0, 0, 0, 0, 0, hops, unix.IPPROTO_TCP, 0, 0}
 	}
 	return slices.Concat(header, addresses, segment)
-}
-
-// checksum is that of RFC 1071, for an even number of bytes.
-func checksum(data []byte) uint16 {
-	var sum uint32
-	for word := range slices.Chunk(data, 2) {
-		sum += uint32(binary.BigEndian.Uint16(word))
-	}
-	for sum > 0xffff {
-		sum = sum>>16 + sum&0xffff
-	}
-	return ^uint16(sum)
 }

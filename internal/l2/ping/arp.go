@@ -1,7 +1,6 @@
 package ping
 
 import (
-	"encoding/binary"
 	"fmt"
 	"net"
 	"net/netip"
@@ -9,6 +8,8 @@ import (
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 // An ARP packet for IPv4 over Ethernet (RFC 826):
@@ -24,9 +25,6 @@ type arpSocket struct {
 	fd   int
 }
 
-// protocolARP is the EtherType in network byte order.
-var protocolARP = binary.NativeEndian.Uint16([]byte{8, 6})
-
 // Probe asks one machine on a link whether it has an IPv4 address. The probe has no sender address, so it changes no cache. It returns an error
 // only if it cannot open its socket.
 func (p *Pinger) Probe(to netip.Addr, link int, from, mac net.HardwareAddr) error {
@@ -34,21 +32,19 @@ func (p *Pinger) Probe(to netip.Addr, link int, from, mac net.HardwareAddr) erro
 		return nil
 	}
 	if p.arp == nil {
-		file, err := openFiltered(unix.AF_PACKET, unix.SOCK_DGRAM, int(protocolARP),
+		fd, err := rawpacket.Open(unix.SOCK_DGRAM, rawpacket.AllLinks, unix.ETH_P_ARP, filterOf(
 			bpf.LoadAbsolute{Off: 6, Size: 2}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: arpReply, SkipFalse: 3},
-			bpf.LoadAbsolute{Off: 24, Size: 4}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: 0, SkipFalse: 1})
+			bpf.LoadAbsolute{Off: 24, Size: 4}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: 0, SkipFalse: 1}))
 		if err != nil {
 			return fmt.Errorf("open ARP socket: %w", err)
 		}
-		p.arp = &arpSocket{file, int(file.Fd())}
-		p.use(file)
+		p.arp = &arpSocket{os.NewFile(uintptr(fd), "ping"), fd}
+		p.use(p.arp.file)
 	}
 	packet := [arpLength]byte{0, 1, 8, 0, 6, 4, 0, arpRequest}
 	copy(packet[8:14], from)
 	copy(packet[24:28], to.AsSlice())
-	receiver := &unix.SockaddrLinklayer{Protocol: protocolARP, Ifindex: link, Halen: 6}
-	copy(receiver.Addr[:6], mac)
-	_ = unix.Sendto(p.arp.fd, packet[:], unix.MSG_DONTWAIT, receiver)
+	_ = unix.Sendto(p.arp.fd, packet[:], unix.MSG_DONTWAIT, rawpacket.Address(link, unix.ETH_P_ARP, mac))
 	return nil
 }
 

@@ -1,7 +1,8 @@
 // Package ping pings other machines. Their kernels answer, even if their processes are busy. The package decides nothing.
 //
 // A ping is an ICMP echo request (RFC 792, RFC 4443), or an ARP probe (RFC 5227 section 2.1.1) on a link without any IP address. Replies wait
-// in the sockets until the caller asks for them, so they wake no thread by themselves.
+// in the sockets until the caller asks for them, so they wake no thread by themselves. The sockets are in blocking mode, because the Go runtime
+// would otherwise poll them.
 package ping
 
 import (
@@ -22,6 +23,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/net/datagram"
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 // maxReplies limits the replies that one call of Receive reads from a socket.
@@ -84,11 +86,16 @@ func openEcho(f echoFamily, id int) (echoSocket, error) {
 	if err != nil {
 		return echoSocket{}, err
 	}
-	file, err := openFiltered(f.domain, unix.SOCK_RAW, f.protocol, f.findMessage,
-		bpf.LoadIndirect{Off: 0, Size: 1}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: f.reply, SkipFalse: 3},
-		bpf.LoadIndirect{Off: 4, Size: 2}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(id), SkipFalse: 1})
+	fd, err := unix.Socket(f.domain, unix.SOCK_RAW|unix.SOCK_CLOEXEC, f.protocol)
 	if err != nil {
-		return echoSocket{}, err
+		return echoSocket{}, os.NewSyscallError("socket", err)
+	}
+	file := os.NewFile(uintptr(fd), "ping")
+	err = rawpacket.SetFilter(fd, filterOf(f.findMessage,
+		bpf.LoadIndirect{Off: 0, Size: 1}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: f.reply, SkipFalse: 3},
+		bpf.LoadIndirect{Off: 4, Size: 2}, bpf.JumpIf{Cond: bpf.JumpEqual, Val: uint32(id), SkipFalse: 1}))
+	if err != nil {
+		return echoSocket{}, errors.Join(err, file.Close())
 	}
 	socket, err := datagram.NewRaw(file.Fd())
 	if err != nil {
@@ -97,26 +104,9 @@ func openEcho(f echoFamily, id int) (echoSocket, error) {
 	return echoSocket{Raw: socket, file: file, ipv4: f.domain == unix.AF_INET, request: request}, nil
 }
 
-// openFiltered opens a socket with a filter. A packet passes if the checks run to their end, and is dropped if they jump one instruction further.
-// The socket is in blocking mode, because the Go runtime would otherwise poll it.
-func openFiltered(family, kind, protocol int, checks ...bpf.Instruction) (*os.File, error) {
-	program, err := bpf.Assemble(append(checks, bpf.RetConstant{Val: 128}, bpf.RetConstant{}))
-	if err != nil {
-		return nil, err
-	}
-	filter := make([]unix.SockFilter, len(program))
-	for i, in := range program {
-		filter[i] = unix.SockFilter{Code: in.Op, Jt: in.Jt, Jf: in.Jf, K: in.K}
-	}
-	fd, err := unix.Socket(family, kind|unix.SOCK_CLOEXEC, protocol)
-	if err != nil {
-		return nil, os.NewSyscallError("socket", err)
-	}
-	file := os.NewFile(uintptr(fd), "ping")
-	if err := unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}); err != nil {
-		return nil, errors.Join(os.NewSyscallError("setsockopt", err), file.Close())
-	}
-	return file, nil
+// filterOf returns a filter that passes a packet if the checks run to their end, and drops it if they jump one instruction further.
+func filterOf(checks ...bpf.Instruction) []bpf.Instruction {
+	return append(checks, bpf.RetConstant{Val: 128}, bpf.RetConstant{})
 }
 
 // Close closes the sockets.

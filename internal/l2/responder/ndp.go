@@ -5,6 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 // A neighbor solicitation or advertisement (RFC 4861 sections 4.3, 4.4) in its frame:
@@ -187,22 +188,8 @@ func putSolicitation(buf *frameBuffer, p *endpoint, target, source netip.Addr) [
 	return frame
 }
 
-// checksum returns the ICMPv6 checksum of a frame, over the pseudo-header and the message (RFC 4443
-// section 2.3). It is zero for a message with a correct checksum.
+// checksum returns the ICMPv6 checksum of a frame (RFC 4443 section 2.3). It is zero for a message with a correct checksum.
 func checksum(frame []byte) uint16 {
-	message := frame[54:]
-	sum := uint32(len(message)) + protocolICMPv6
-	for b := frame[22:54]; len(b) > 0; b = b[2:] {
-		sum += uint32(binary.BigEndian.Uint16(b))
-	}
-	for ; len(message) > 1; message = message[2:] {
-		sum += uint32(binary.BigEndian.Uint16(message))
-	}
-	if len(message) == 1 {
-		sum += uint32(message[0]) << 8
-	}
-	for sum > 0xffff {
-		sum = sum>>16 + sum&0xffff
-	}
-	return ^uint16(sum)
+	from, to := netip.AddrFrom16([16]byte(frame[22:38])), netip.AddrFrom16([16]byte(frame[38:54]))
+	return rawpacket.TransportChecksum(protocolICMPv6, from, to, frame[54:])
 }

@@ -1,7 +1,6 @@
 package responder
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -13,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 // kernel opens packet sockets, which need CAP_NET_RAW. Raw ICMPv6 sockets do not work for NDP, because they receive packets only for addresses
@@ -58,44 +58,17 @@ type packetConn struct {
 }
 
 func openPacket(link lb.Link, etherType uint16, filter func(int, []span) []bpf.Instruction) (*packetConn, error) {
-	// Without a protocol, the socket receives nothing until it is bound. The filter is set before the bind.
-	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	fd, err := rawpacket.Open(unix.SOCK_RAW|unix.SOCK_NONBLOCK, link.Index, etherType, filter(link.Index, allTargets))
 	if err != nil {
-		return nil, os.NewSyscallError("socket", err)
+		return nil, err
 	}
 	groups := &memberships{index: link.Index, joined: map[netip.Addr]int{}}
-	c := &packetConn{File: os.NewFile(uintptr(fd), "packet:"+link.Name), memberships: groups, filter: filter}
-	var protocol [2]byte
-	binary.BigEndian.PutUint16(protocol[:], etherType)
-	to := &unix.SockaddrLinklayer{Protocol: binary.NativeEndian.Uint16(protocol[:]), Ifindex: link.Index}
-	if err := c.SetFilter(allTargets); err != nil {
-		return nil, errors.Join(err, c.Close())
-	}
-	if err := unix.Bind(fd, to); err != nil {
-		return nil, errors.Join(os.NewSyscallError("bind", err), c.Close())
-	}
-	return c, nil
+	return &packetConn{File: os.NewFile(uintptr(fd), "packet:"+link.Name), memberships: groups, filter: filter}, nil
 }
 
 // SetFilter makes the kernel drop requests for other targets.
 func (c *packetConn) SetFilter(targets []span) error {
-	program, err := bpf.Assemble(c.filter(c.index, targets))
-	if err != nil {
-		return fmt.Errorf("assemble socket filter: %w", err)
-	}
-	raw := make([]unix.SockFilter, len(program))
-	for i, in := range program {
-		raw[i] = unix.SockFilter{Code: in.Op, Jt: in.Jt, Jf: in.Jf, K: in.K}
-	}
-	socket, err := c.SyscallConn()
-	if err != nil {
-		return err
-	}
-	var optionErr error
-	err = socket.Control(func(fd uintptr) {
-		optionErr = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(raw)), Filter: &raw[0]})
-	})
-	return errors.Join(err, os.NewSyscallError("setsockopt", optionErr))
+	return rawpacket.SetConnFilter(c.File, c.filter(c.index, targets))
 }
 
 // writeTimeout is how long a frame may wait while the queue of the link is full.

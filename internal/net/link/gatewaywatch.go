@@ -11,9 +11,11 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -60,21 +62,19 @@ func dropOtherRoutes(fd int) error {
 	const (
 		typeOffset   = 4                       // nlmsghdr.nlmsg_type
 		lengthOffset = unix.SizeofNlMsghdr + 1 // rtmsg.rtm_dst_len
-		jumpIfEqual  = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K
 	)
 	asLoaded := func(kind uint16) uint32 { // a filter loads in the byte order of the network, and netlink uses that of the host
 		return uint32(binary.BigEndian.Uint16(binary.NativeEndian.AppendUint16(nil, kind)))
 	}
-	program := []unix.SockFilter{
-		{Code: unix.BPF_LD | unix.BPF_H | unix.BPF_ABS, K: typeOffset},
-		{Code: jumpIfEqual, K: asLoaded(unix.RTM_NEWROUTE), Jt: 1},
-		{Code: jumpIfEqual, K: asLoaded(unix.RTM_DELROUTE), Jf: 2},
-		{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: lengthOffset},
-		{Code: jumpIfEqual, K: 0, Jf: 1},
-		{Code: unix.BPF_RET | unix.BPF_K, K: ^uint32(0)}, // pass
-		{Code: unix.BPF_RET | unix.BPF_K, K: 0},          // drop
-	}
-	return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]})
+	return rawpacket.SetFilter(fd, []bpf.Instruction{
+		bpf.LoadAbsolute{Off: typeOffset, Size: 2},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: asLoaded(unix.RTM_NEWROUTE), SkipTrue: 1},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: asLoaded(unix.RTM_DELROUTE), SkipFalse: 2},
+		bpf.LoadAbsolute{Off: lengthOffset, Size: 1},
+		bpf.JumpIf{Cond: bpf.JumpEqual, Val: 0, SkipFalse: 1},
+		bpf.RetConstant{Val: ^uint32(0)}, // pass
+		bpf.RetConstant{Val: 0},          // drop
+	})
 }
 
 // routeNews collects what the kernel has reported, until the reader of the routes takes it.

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 const (
@@ -54,7 +56,7 @@ func parse4(p []byte) (request, bool) {
 		return request{}, false
 	}
 	r := request{from: netip.AddrFrom4([4]byte(p[12:])), to: netip.AddrFrom4([4]byte(p[16:])), hops: p[8], message: p[header4:length]}
-	return r, p[9] == unix.IPPROTO_ICMP && r.message[0] == request4 && checksum(0, p[:header4]) == 0
+	return r, p[9] == unix.IPPROTO_ICMP && r.message[0] == request4 && rawpacket.Checksum(p[:header4]) == 0
 }
 
 func parse6(p []byte) (request, bool) {
@@ -90,7 +92,7 @@ func (r request) reply() []byte {
 	header = append(header, r.to.AsSlice()...)
 	header = append(header, r.from.AsSlice()...)
 	if r.to.Is4() {
-		binary.BigEndian.PutUint16(header[10:], checksum(0, header))
+		binary.BigEndian.PutUint16(header[10:], rawpacket.Checksum(header))
 	}
 	message := append([]byte{kind, 0, 0, 0}, r.message[4:]...)
 	binary.BigEndian.PutUint16(message[2:], messageChecksum(r.to, r.from, message))
@@ -100,29 +102,9 @@ func (r request) reply() []byte {
 // messageChecksum covers the addresses too for IPv6 (RFC 8200 section 8.1).
 func messageChecksum(from, to netip.Addr, message []byte) uint16 {
 	if from.Is4() {
-		return checksum(0, message)
+		return rawpacket.Checksum(message)
 	}
-	pseudoHeader := sum(from.AsSlice()) + sum(to.AsSlice()) + uint32(len(message)) + unix.IPPROTO_ICMPV6
-	return checksum(pseudoHeader, message)
-}
-
-// checksum is that of RFC 1071. It is 0 for data that contains its correct checksum.
-func checksum(start uint32, data []byte) uint16 {
-	total := start + sum(data)
-	for total > 0xffff {
-		total = total>>16 + total&0xffff
-	}
-	return ^uint16(total)
-}
-
-func sum(data []byte) (total uint32) {
-	for ; len(data) >= 2; data = data[2:] {
-		total += uint32(binary.BigEndian.Uint16(data))
-	}
-	if len(data) == 1 {
-		total += uint32(data[0]) << 8
-	}
-	return total
+	return rawpacket.TransportChecksum(unix.IPPROTO_ICMPV6, from, to, message)
 }
 
 // senderOf returns the source address of an IP packet that need not be valid, or the zero Addr.

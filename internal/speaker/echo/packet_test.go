@@ -10,6 +10,8 @@ import (
 	"golang.org/x/net/icmp"
 	"golang.org/x/net/ipv4"
 	"golang.org/x/net/ipv6"
+
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 var addr = netip.MustParseAddr
@@ -45,7 +47,7 @@ func withHeaderByte(p []byte, at int, value byte) []byte {
 	p = slices.Clone(p)
 	p[at] = value
 	clear(p[10:12])
-	binary.BigEndian.PutUint16(p[10:], checksum(0, p[:header4]))
+	binary.BigEndian.PutUint16(p[10:], rawpacket.Checksum(p[:header4]))
 	return p
 }
 

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -172,7 +173,7 @@ func (l *listener) changeFilter(change func()) error {
 	l.filtering.Lock()
 	defer l.filtering.Unlock()
 	change()
-	return l.socket.setFilter(newFilter(l.targets, l.flooders))
+	return rawpacket.SetConnFilter(l.socket, newFilter(l.targets, l.flooders))
 }
 
 func (l *listener) read(ctx context.Context) {

@@ -11,6 +11,8 @@ import (
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 // socket is one packet socket for all links and protocols.
@@ -23,42 +25,18 @@ type socket struct {
 }
 
 func openSocket(filter []bpf.Instruction) (*socket, error) {
-	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0) // receives nothing until it is bound
+	fd, err := rawpacket.Open(unix.SOCK_DGRAM|unix.SOCK_NONBLOCK, rawpacket.AllLinks, unix.ETH_P_ALL, filter)
 	if err != nil {
-		return nil, os.NewSyscallError("socket", err)
+		return nil, err
 	}
 	// The option saves a copy of each packet that is sent. Before Linux 4.20, the filter drops these copies.
 	_ = unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_IGNORE_OUTGOING, 1)
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, 1<<20) // the default works, too
 	s := &socket{File: os.NewFile(uintptr(fd), "packet:echo")}
-	s.raw, err = s.SyscallConn()
-	if err == nil {
-		err = s.setFilter(filter)
-	}
-	if err == nil {
-		allProtocols := binary.NativeEndian.Uint16([]byte{0, unix.ETH_P_ALL})
-		err = os.NewSyscallError("bind", unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: allProtocols}))
-	}
-	if err != nil {
+	if s.raw, err = s.SyscallConn(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
-}
-
-func (s *socket) setFilter(filter []bpf.Instruction) error {
-	program, err := bpf.Assemble(filter)
-	if err != nil {
-		return fmt.Errorf("assemble socket filter: %w", err)
-	}
-	raw := make([]unix.SockFilter, len(program))
-	for i, in := range program {
-		raw[i] = unix.SockFilter{Code: in.Op, Jt: in.Jt, Jf: in.Jf, K: in.K}
-	}
-	var optionErr error
-	err = s.raw.Control(func(fd uintptr) {
-		optionErr = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(raw)), Filter: &raw[0]})
-	})
-	return errors.Join(err, os.NewSyscallError("setsockopt", optionErr))
 }
 
 // receive waits for an IP packet. It returns the link and the machine that it came from, as send needs them.

@@ -6,6 +6,8 @@ import (
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/herald-lb/herald/internal/net/rawpacket"
 )
 
 const (
@@ -33,32 +35,12 @@ func openSample(addresses []netip.Addr) *sample {
 	if len(addresses) == 0 {
 		return nil
 	}
-	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0) // receives nothing until it is bound
+	filter := sampleFilter(addresses[:min(len(addresses), maxSampled)])
+	fd, err := rawpacket.Open(unix.SOCK_DGRAM, rawpacket.AllLinks, unix.ETH_P_IP, filter)
 	if err != nil {
 		return nil
 	}
-	s := &sample{fd}
-	if err := s.listen(addresses[:min(len(addresses), maxSampled)]); err != nil {
-		s.close()
-		return nil
-	}
-	return s
-}
-
-func (s *sample) listen(addresses []netip.Addr) error {
-	program, err := bpf.Assemble(sampleFilter(addresses))
-	if err != nil {
-		return err
-	}
-	filter := make([]unix.SockFilter, len(program))
-	for i, in := range program {
-		filter[i] = unix.SockFilter{Code: in.Op, Jt: in.Jt, Jf: in.Jf, K: in.K}
-	}
-	if err := unix.SetsockoptSockFprog(s.fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}); err != nil {
-		return err
-	}
-	etherTypeIPv4 := binary.NativeEndian.Uint16([]byte{8, 0})
-	return unix.Bind(s.fd, &unix.SockaddrLinklayer{Protocol: etherTypeIPv4})
+	return &sample{fd}
 }
 
 // sampleFilter passes the IP header of packets for the addresses. Of a TCP connection, it passes only the first packet.
