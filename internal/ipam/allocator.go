@@ -10,29 +10,41 @@ import (
 
 // Allocator records which Service has which addresses. It is not safe for concurrent use.
 //
-// The code consists of layers, and each layer uses only the layers below it. The Allocator decides, the finder looks for
-// addresses, the ledger records the assignments, and the poolSet holds the configured pools.
+// It makes the decisions, and is the only one to connect its parts. Each part has its own state, and uses only parts that stand above it here.
 type Allocator struct {
-	finder
-	handovers
-	waiting waitingServices
-	probes  probes
+	pools      *poolSet
+	quarantine *quarantine
+	ledger     *ledger
+	finder     finder
+	moves      moves
+	waiting    waitingLists
+	handovers  handovers
+	probes     probes
+
+	// newlyAssigned is the next result of NewlyAssigned.
+	newlyAssigned []lb.ServiceKey
 	// loading means that Load has not given each Service its turn yet, so that none gets further addresses.
 	loading bool
 }
 
 // NewAllocator returns an Allocator without pools and assignments.
 func NewAllocator() *Allocator {
-	return &Allocator{finder: finder{newLedger()}, waiting: newWaitingServices(), handovers: newHandovers(), probes: newProbes()}
+	pools := new(poolSet)
+	q := newQuarantine(pools)
+	l := newLedger(pools, q)
+	return &Allocator{
+		pools: pools, quarantine: q, ledger: l, finder: finder{pools, q, l},
+		moves: newMoves(l), waiting: newWaitingLists(), handovers: newHandovers(), probes: newProbes(),
+	}
 }
 
 // Reset removes pools and assignments. It keeps the settings, and the record of recently released addresses.
 func (a *Allocator) Reset() {
 	before := *a
 	*a = *NewAllocator()
-	a.reuse = before.reuse
+	a.ledger.reuse = before.ledger.reuse
 	a.quarantine.length = before.quarantine.length
-	a.disputes.patience = before.disputes.patience
+	a.ledger.disputes.patience = before.ledger.disputes.patience
 	a.probes.possible = before.probes.possible
 }
 
@@ -114,12 +126,13 @@ func Losers(pools []lb.Pool, incomplete bool, holders []lb.Service) (losers []lb
 // Existing assignments stay until the caller assigns each Service again, in the order of [Allocator.Load]. SetPools also empties the list of
 // waiting Services. Otherwise, a waiting Service could take a free address that another Service needs to replace a lost address.
 func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
-	a.incomplete = incomplete || len(pools) == 0
-	a.invalid = incomplete
-	a.pools, a.ranges = newPools(pools)
-	a.waiting = newWaitingServices()
+	a.pools.incomplete = incomplete || len(pools) == 0
+	a.pools.invalid = incomplete
+	a.pools.all, a.pools.ranges = newPools(pools)
+	a.waiting = newWaitingLists()
 	a.forgetUnused()
-	a.countAgain()
+	a.quarantine.countAgain()
+	a.ledger.countAgain()
 }
 
 // Restore records the addresses in the status of each Service, unless the Allocator already knows that Service. After a restart, call Restore
@@ -128,28 +141,28 @@ func (a *Allocator) SetPools(pools []lb.Pool, incomplete bool) {
 func (a *Allocator) Restore(services []lb.Service) {
 	byAge := make([]*lb.Service, len(services))
 	for i := range services {
-		a.cancelMove(services[i].Key)
-		byAge[i] = new(a.withLostAddresses(services[i]))
+		a.moves.cancel(services[i].Key)
+		byAge[i] = new(a.ledger.withLostAddresses(services[i]))
 	}
 	slices.SortFunc(byAge, lb.CompareAge)
 	a.restoreClaims(byAge)
 	for _, svc := range byAge {
-		if known, ok := a.assignments[svc.Key]; ok {
+		if known, ok := a.ledger.assignments[svc.Key]; ok {
 			a.renumberRecorded(*svc, known)
 			continue
 		}
-		if a.isForeign(*svc) || a.withCurrent(*svc).OnNodes {
+		if a.ledger.isForeign(*svc) || a.ledger.withCurrent(*svc).OnNodes {
 			continue
 		}
 		if need, refusal := neededFamilies(*svc); refusal.Reason == "" {
-			moved, _ := a.renumber(*svc)
-			kept, _ := a.keep(moved, need)
-			a.record(moved, kept)
+			moved, _ := a.finder.renumber(*svc)
+			kept, _ := a.finder.keep(moved, need)
+			a.ledger.record(moved, kept)
 			a.confirmShown(*svc)
 		}
 	}
 	for _, svc := range byAge {
-		a.Expect(*svc)
+		a.ledger.recordWishes(*svc)
 	}
 }
 
@@ -161,14 +174,14 @@ func (a *Allocator) Assign(svc lb.Service) lb.Decision { return a.assignShown(sv
 func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision {
 	if a.isRecreated(svc) {
 		a.remove(svc.Key)
-		if a.reuse.delay == 0 {
+		if a.ledger.reuse.delay == 0 {
 			a.serveWaiting()
 		}
 	}
 	d := a.assign(svc)
-	a.setLost(svc.Key, without(shown, d.Addresses), d.ClearMessage)
+	a.wake(a.handovers.setLost(svc.Key, without(shown, d.Addresses), d.ClearMessage)...)
 	if !svc.OnNodes { // the addresses of nodes need no handover
-		d.ClearMessage = a.lost[svc.Key].why
+		d.ClearMessage = a.handovers.whyLost(svc.Key)
 	}
 	a.serveWaiting()
 	return d
@@ -177,33 +190,11 @@ func (a *Allocator) assignShown(svc lb.Service, shown []netip.Addr) lb.Decision 
 // isRecreated reports whether the Service replaces a deleted Service of the same name. With a reuse delay, the new Service gets the
 // addresses of the deleted Service. Without a reuse delay, waiting Services get these addresses first.
 func (a *Allocator) isRecreated(svc lb.Service) bool {
-	if c, ok := a.claims[svc.Key]; ok {
+	if c, ok := a.ledger.ports.claims[svc.Key]; ok {
 		return c.uid != svc.UID
 	}
-	former, ok := a.assignments[svc.Key]
+	former, ok := a.ledger.assignments[svc.Key]
 	return ok && former.uid != svc.UID && len(svc.Addresses) == 0
-}
-
-func (a *Allocator) assign(svc lb.Service) lb.Decision {
-	a.waiting.remove(svc.Key)
-	a.cancelMove(svc.Key)
-	a.dropWishes(svc.Key)
-	a.updateDispute(svc)
-	recorded := a.assignments[svc.Key]
-	before := a.withCurrent(svc)
-	decide := a.decide
-	if a.isForeign(svc) {
-		decide = a.decideForeign
-		before = lb.Service{}
-	}
-	d, missing := decide(svc)
-	a.recordDecision(svc, before, d)
-	a.Expect(svc)
-	a.updateDispute(svc)
-	a.wakeDisputants(svc.Key, recorded)
-	svc.Pool, svc.OtherPools = d.Pool, d.OtherPools
-	a.waiting.add(svc, missing)
-	return a.withDispute(svc, d)
 }
 
 // Showable returns the part of a decision that the status of the Service may show now. If that is not the whole decision,
@@ -214,15 +205,15 @@ func (a *Allocator) Showable(svc lb.Service, d lb.Decision) lb.Decision {
 	if waits {
 		d = a.whileProbing(svc, d)
 	}
-	if hidden := a.hidden(svc, d.Addresses); len(hidden) > 0 {
-		d = a.whileHiding(svc, d, hidden)
+	if hidden := a.ledger.hidden(svc, d.Addresses); len(hidden) > 0 {
+		d = a.ledger.whileHiding(svc, d, hidden)
 	}
-	return a.released(svc, d)
+	return a.handovers.released(svc, d)
 }
 
 // Users returns the Services that have an address.
 func (a *Allocator) Users(addr netip.Addr) (keys []lb.ServiceKey) {
-	for _, u := range a.users[addr] {
+	for _, u := range a.ledger.users[addr] {
 		keys = append(keys, u.key)
 	}
 	return keys
@@ -230,25 +221,13 @@ func (a *Allocator) Users(addr netip.Addr) (keys []lb.ServiceKey) {
 
 // SetShown records which addresses the status of a Service shows after a write.
 func (a *Allocator) SetShown(key lb.ServiceKey, addrs []netip.Addr) {
-	a.setLost(key, without(addrs, a.assignments[key].addresses), "")
+	a.wake(a.handovers.setLost(key, without(addrs, a.ledger.assignments[key].addresses), "")...)
 }
 
 // Release frees the addresses of a Service that is deleted or no longer handled.
 func (a *Allocator) Release(key lb.ServiceKey) {
 	a.remove(key)
 	a.serveWaiting()
-}
-
-func (a *Allocator) remove(key lb.ServiceKey) {
-	a.waiting.remove(key)
-	a.setLost(key, nil, "")
-	recorded := a.assignments[key]
-	a.free(key)
-	a.dropWishes(key)
-	delete(a.disputes.ends, key)
-	a.wakeDisputants(key, recorded)
-	a.dropClaim(key)
-	delete(a.grants, key)
 }
 
 // NewlyAssigned returns the Services that got addresses while waiting. It also returns the Services that can now show an address in their status:
@@ -259,3 +238,6 @@ func (a *Allocator) NewlyAssigned() []lb.ServiceKey {
 	a.newlyAssigned = nil
 	return keys
 }
+
+// wake adds Services to the next result of NewlyAssigned.
+func (a *Allocator) wake(keys ...lb.ServiceKey) { a.newlyAssigned = append(a.newlyAssigned, keys...) }

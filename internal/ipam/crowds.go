@@ -32,21 +32,21 @@ type crowd struct {
 
 // countCrowds records the result of probes for addresses that were not in quarantine.
 func (a *Allocator) countCrowds(probed []netip.Addr, added []lb.Conflict) {
-	maps.DeleteFunc(a.probes.crowds, func(_ lb.PoolName, c crowd) bool { return !a.reuse.now.Before(c.ends) })
+	maps.DeleteFunc(a.probes.crowds, func(_ lb.PoolName, c crowd) bool { return !a.ledger.now().Before(c.ends) })
 	free := map[lb.PoolName]int{}
 	for _, addr := range probed {
-		if p := a.poolOf(addr); p != nil && !a.isQuarantined(addr) {
+		if p := a.pools.poolOf(addr); p != nil && !a.quarantine.has(addr) {
 			free[p.Name]++
 		}
 	}
 	for _, conflict := range added {
-		name := a.poolOf(conflict.Address).Name
+		name := a.pools.poolOf(conflict.Address).Name
 		c, exists := a.probes.crowds[name]
 		if !exists {
 			c = crowd{first: conflict}
 		}
 		c.conflicts++
-		c.ends = a.reuse.now.Add(crowdTime)
+		c.ends = a.ledger.now().Add(crowdTime)
 		a.probes.crowds[name] = c
 	}
 	for name, count := range free {
@@ -58,8 +58,8 @@ func (a *Allocator) countCrowds(probed []netip.Addr, added []lb.Conflict) {
 }
 
 func (a *Allocator) crowdAt(addr netip.Addr) crowd {
-	p := a.poolOf(addr)
-	if p == nil || !a.reuse.now.Before(a.probes.crowds[p.Name].ends) {
+	p := a.pools.poolOf(addr)
+	if p == nil || !a.ledger.now().Before(a.probes.crowds[p.Name].ends) {
 		return crowd{}
 	}
 	return a.probes.crowds[p.Name]
@@ -98,7 +98,7 @@ func (a *Allocator) Request(awaited []netip.Addr) lb.ProbeRequest {
 func (a *Allocator) whileProbing(svc lb.Service, d lb.Decision) lb.Decision {
 	why := a.whySlow(svc, d.Addresses)
 	confirmed := slices.DeleteFunc(slices.Clone(d.Addresses), a.isUnconfirmed)
-	showsPart := svc.Request.AsksForSeveral() && len(confirmed) > 0 && a.assignments[svc.Key].origin == nil
+	showsPart := svc.Request.AsksForSeveral() && len(confirmed) > 0 && !a.moves.has(svc.Key)
 	switch {
 	case why.denies() && showsPart:
 		return lacking(narrowed(d, confirmed), why)
@@ -116,7 +116,7 @@ func (a *Allocator) whySlow(svc lb.Service, addrs []netip.Addr) denial {
 		}
 		c := a.crowdAt(addr)
 		if c.conflicts >= longSearch && !slices.Contains(svc.Addresses, addr) && len(svc.Request.Addresses) == 0 {
-			return deny(slowSearch, a.poolOf(addr).Name, c.first.Machine())
+			return deny(slowSearch, a.pools.poolOf(addr).Name, c.first.Machine())
 		}
 	}
 	return denial{}

@@ -12,13 +12,13 @@ import (
 // decide returns which addresses the Service should have, and what the Service still needs. The caller records the addresses.
 func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 	inStatus := svc
-	svc = a.withCurrent(svc)
+	svc = a.ledger.withCurrent(svc)
 	wanted, refusal := neededFamilies(svc)
 	if refusal.Reason != "" {
 		refusal.ClearMessage = clearMessage(svc, nil, refusal.Message)
 		return refusal, need{}
 	}
-	svc.Request.Addresses = a.withNetworks(svc)
+	svc.Request.Addresses = a.pools.withNetworks(svc)
 	if svc.OnNodes {
 		d, missing := a.decideOnNodes(svc, wanted)
 		if len(d.Addresses) > 0 && svc.Request.AsksForSeveral() { // it leaves the nodes
@@ -29,7 +29,7 @@ func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 		}
 		return a.describeNew(d, inStatus), missing
 	}
-	if why, wait := a.awaitPool(svc); why.denies() && svc.Request.InvalidReason == "" {
+	if why, wait := a.ledger.awaitPool(svc); why.denies() && svc.Request.InvalidReason == "" {
 		d := failure(svc, why)
 		d.ValidFor = wait
 		return d, need{}
@@ -38,8 +38,8 @@ func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 	if lb.HasSeveral(svc.Addresses) { // an address that the status could not show at once comes after the others
 		svc.Addresses = inOrderOf(inStatus.Addresses, svc.Addresses)
 	}
-	moved, whyNotMoved := a.renumber(svc)
-	kept, why := a.keep(moved, wanted)
+	moved, whyNotMoved := a.finder.renumber(svc)
+	kept, why := a.finder.keep(moved, wanted)
 	d, missing, replaced := a.choose(moved, wanted, kept)
 	d.ClearMessage = clearMessage(svc, d.Addresses, cmp.Or(why, whyNotMoved, replaced))
 	if inStatus.OnNodes { // it has got these addresses while it was waiting
@@ -53,7 +53,7 @@ func (a *Allocator) decide(svc lb.Service) (lb.Decision, need) {
 func (a *Allocator) hadBoth(svc lb.Service, inStatus []netip.Addr) bool {
 	both := families{v4: true, v6: true}
 	if len(svc.Addresses) == 0 {
-		return both.match(a.reuse.addressesOf(svc.Key))
+		return both.match(a.ledger.reuse.addressesOf(svc.Key))
 	}
 	return both.match(svc.Addresses) || both.match(inStatus)
 }
@@ -64,9 +64,9 @@ func (a *Allocator) decideForeign(svc lb.Service) (lb.Decision, need) {
 	var d lb.Decision
 	var missing need
 	switch { // do not replace the address yet: it may belong to a pool that is invalid or not created yet
-	case len(a.pools) > 0 && a.incomplete:
+	case len(a.pools.all) > 0 && a.pools.incomplete:
 		d = failure(svc, deny(invalidPool))
-	case len(a.pools) > 0 && a.inGrace:
+	case len(a.pools.all) > 0 && a.pools.inGrace:
 		d = failure(svc, deny(poolsJustChanged))
 	default:
 		d, missing = a.decide(svc)
@@ -98,7 +98,9 @@ func (a *Allocator) describeNew(d lb.Decision, inStatus lb.Service) lb.Decision 
 		return d
 	}
 	added := without(d.Addresses, inStatus.Addresses)
-	replaced := slices.IndexFunc(inStatus.Addresses, func(old netip.Addr) bool { return slices.Contains(added, a.successor(inStatus.RecordedPool(old), old)) })
+	replaced := slices.IndexFunc(inStatus.Addresses, func(old netip.Addr) bool {
+		return slices.Contains(added, a.pools.successor(inStatus.RecordedPool(old), old))
+	})
 	switch {
 	case d.OnNodes && (!inStatus.OnNodes || inStatus.Pool != d.Pool):
 		d.Message = fmt.Sprintf("Assigned the addresses of the nodes of pool %q", d.Pool)
@@ -120,7 +122,7 @@ func (a *Allocator) describeNew(d lb.Decision, inStatus lb.Service) lb.Decision 
 // satisfy the request of the Service, or to give the Service more addresses. If choose replaces them, it also returns the reason.
 func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
 	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
-		return withFailure(a.withPools(svc, lb.Decision{Addresses: kept}), invalid), need{}, ""
+		return withFailure(a.pools.withPools(svc, lb.Decision{Addresses: kept}), invalid), need{}, ""
 	}
 	if svc.Request.AsksForSeveral() || lb.HasSeveral(kept) {
 		return a.chooseSeveral(svc, wanted, kept)
@@ -130,28 +132,28 @@ func (a *Allocator) choose(svc lb.Service, wanted families, kept []netip.Addr) (
 
 // chooseFirst is like choose, for a valid request and at most one address of each family.
 func (a *Allocator) chooseFirst(svc lb.Service, wanted families, kept []netip.Addr) (_ lb.Decision, _ need, why string) {
-	held := lb.Decision{Addresses: kept, Pool: a.poolName(svc, kept), Reason: lb.IPKept}
+	held := lb.Decision{Addresses: kept, Pool: a.pools.poolName(svc, kept), Reason: lb.IPKept}
 	var missing need
-	requested := a.whyNotRequested(svc, kept)
+	requested := a.pools.whyNotRequested(svc, kept)
 	if len(kept) > 0 && requested == "" {
-		held, missing = a.addSecondFamily(svc, wanted, kept)
+		held, missing = a.finder.addSecondFamily(svc, wanted, kept)
 		// With PreferDualStack, a Service moves to another pool to get a lost family back, but not to get a family that it did not have. So does MetalLB.
 		if held.Reason != lb.AdditionalAssignFailed || wanted.oneIsEnough && !wanted.hadBoth {
 			return held, missing, ""
 		}
 	}
 
-	a.free(svc.Key) // the new addresses may include the current ones
+	a.ledger.free(svc.Key) // the new addresses may include the current ones
 	other, n := a.allocate(svc, wanted)
 	if !other.Assigned() && len(n.addresses) > 0 {
 		a.swap(svc, kept)
 		other, n = a.allocate(svc, wanted)
 	}
-	if len(kept) > 0 && other.OnNodes && a.poolNamed(other.Pool).Nodes.Unchecked { // the Service would list no node
+	if len(kept) > 0 && other.OnNodes && a.pools.poolNamed(other.Pool).Nodes.Unchecked { // the Service would list no node
 		other = failure(svc, deny(nodesNotYetChecked, other.Pool))
 	}
 	getsRequested := requested != "" && other.Assigned()
-	getsMoreFamilies := len(other.Addresses) > len(kept) || other.OnNodes && a.poolNamed(other.Pool).hasNodesFor(wanted)
+	getsMoreFamilies := len(other.Addresses) > len(kept) || other.OnNodes && a.pools.poolNamed(other.Pool).hasNodesFor(wanted)
 	switch {
 	case len(kept) == 0, getsRequested, getsMoreFamilies:
 		return other, n, cmp.Or(requested, held.Message)
@@ -181,19 +183,19 @@ func checkRequest(svc lb.Service, wanted families) lb.Decision {
 // first pool with free addresses. allocate also returns what the Service still needs.
 // On success, Reason is IPKept. Later, describeNew changes Reason to IPAllocated if the status does not show the addresses yet.
 func (a *Allocator) allocate(svc lb.Service, wanted families) (lb.Decision, need) {
-	n, why := a.needOf(svc, wanted)
-	if _, holds := a.claims[svc.Key]; holds {
+	n, why := a.pools.needOf(svc, wanted)
+	if _, holds := a.ledger.ports.claims[svc.Key]; holds {
 		n.holder = svc.Key
 	}
 	if !why.denies() {
-		n.regained = a.regainedBy(svc.Key)
-		switch p, addrs := a.find(n); {
+		n.regained = a.ledger.regainedBy(svc.Key)
+		switch p, addrs := a.finder.find(n); {
 		case p != nil && p.Nodes != nil:
 			return lb.Decision{OnNodes: true, Only: n.only, Pool: p.Name, Reason: lb.IPKept}, need{}
 		case p != nil:
-			return lb.Decision{Addresses: addrs, Pool: p.Name, Reason: lb.IPKept}, a.secondFamily(svc, wanted, addrs)
+			return lb.Decision{Addresses: addrs, Pool: p.Name, Reason: lb.IPKept}, a.pools.secondFamily(svc, wanted, addrs)
 		}
-		why = a.whyNotFound(n)
+		why = a.finder.whyNotFound(n)
 	}
 	return failure(svc, why), n
 }

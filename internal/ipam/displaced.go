@@ -15,9 +15,9 @@ const maxDisplaced = 40
 
 // Displaced returns what [lb.Service.Displaced] lists once the Service has the addresses "now". If the Service has got one of the list back,
 // it forgets the addresses of that family that it had in between.
-func (ps *poolSet) Displaced(svc lb.Service, now []netip.Addr) []netip.Addr {
-	lost := without(ps.inCurrentNetworks(svc, svc.Remembered), now)
-	lost = without(lost, ps.allowedFor(svc, lost))
+func (a *Allocator) Displaced(svc lb.Service, now []netip.Addr) []netip.Addr {
+	lost := without(a.pools.inCurrentNetworks(svc, svc.Remembered), now)
+	lost = without(lost, a.pools.allowedFor(svc, lost))
 	all := slices.Concat(lost, without(svc.Displaced, lost))
 	var displaced []netip.Addr
 	for i, addr := range all {
@@ -35,4 +35,6 @@ func (ps *poolSet) allowedFor(svc lb.Service, addrs []netip.Addr) []netip.Addr {
 }
 
 // Regained returns the displaced addresses that the pools let a Service have again.
-func (ps *poolSet) Regained(svc lb.Service) []netip.Addr { return ps.allowedFor(svc, svc.Displaced) }
+func (a *Allocator) Regained(svc lb.Service) []netip.Addr {
+	return a.pools.allowedFor(svc, svc.Displaced)
+}

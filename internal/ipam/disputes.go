@@ -21,7 +21,7 @@ type disputes struct {
 }
 
 // SetPatience sets how long a Service holds a shared address after a change that breaks the rules for sharing. It is 0 at first.
-func (l *ledger) SetPatience(d time.Duration) { l.disputes.patience = d }
+func (a *Allocator) SetPatience(d time.Duration) { a.ledger.disputes.patience = d }
 
 func (l *ledger) isInDispute(key lb.ServiceKey) bool {
 	_, exists := l.disputes.ends[key]
@@ -33,7 +33,7 @@ func (l *ledger) patienceLeft(key lb.ServiceKey) time.Duration {
 	if !l.isInDispute(key) {
 		return 0
 	}
-	return max(0, l.disputes.ends[key].Sub(l.reuse.now))
+	return max(0, l.disputes.ends[key].Sub(l.now()))
 }
 
 // opponent returns a Service with which this one may not keep an address, and the reason.
@@ -68,24 +68,25 @@ func (l *ledger) updateDispute(svc lb.Service) {
 	case !l.whyDisputed(svc).denies():
 		delete(l.disputes.ends, svc.Key)
 	case !l.isInDispute(svc.Key):
-		l.disputes.ends[svc.Key] = l.reuse.now.Add(l.disputes.patience)
+		l.disputes.ends[svc.Key] = l.now().Add(l.disputes.patience)
 	}
 }
 
-// wakeDisputants has the other Services in a dispute decided again if a Service has changed how it shares their addresses, or has left them.
-func (a *Allocator) wakeDisputants(key lb.ServiceKey, before assignment) {
-	now := a.assignments[key]
+// affectedDisputants returns the other Services in a dispute if a Service has changed how it shares their addresses, or has left them.
+func (l *ledger) affectedDisputants(key lb.ServiceKey, before assignment) (keys []lb.ServiceKey) {
+	now := l.assignments[key]
 	isSame := now.sharing.equal(before.sharing) && slices.Equal(now.ports, before.ports) && slices.Equal(now.addresses, before.addresses)
-	if isSame || len(a.disputes.ends) == 0 {
-		return
+	if isSame || len(l.disputes.ends) == 0 {
+		return nil
 	}
 	for _, addr := range before.addresses {
-		for _, u := range a.users[addr] {
-			if u.key != key && a.isInDispute(u.key) {
-				a.newlyAssigned = append(a.newlyAssigned, u.key)
+		for _, u := range l.users[addr] {
+			if u.key != key && l.isInDispute(u.key) {
+				keys = append(keys, u.key)
 			}
 		}
 	}
+	return keys
 }
 
 // withDispute adds to a decision what a Service in a dispute waits for.

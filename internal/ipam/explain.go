@@ -16,40 +16,40 @@ func (a *Allocator) CauseFor(svc lb.Service) lb.Cause {
 	if refusal.Reason != "" {
 		return ""
 	}
-	svc.Request.Addresses = a.withNetworks(svc)
+	svc.Request.Addresses = a.pools.withNetworks(svc)
 	if invalid := checkRequest(svc, wanted); invalid.Reason != "" {
 		return invalid.Cause
 	}
-	if why, _ := a.awaitPool(svc); why.denies() {
+	if why, _ := a.ledger.awaitPool(svc); why.denies() {
 		return why.cause
 	}
 	if why := a.whyNotAll(svc); why.denies() {
 		return why.cause
 	}
-	n, why := a.needOf(svc, wanted)
+	n, why := a.pools.needOf(svc, wanted)
 	if why.denies() {
 		return why.cause
 	}
 	n.holder = svc.Key
 	n.addresses = without(n.addresses, a.Addresses(svc.Key)) // the Service is not in its own way
-	if n.empty() || a.canSatisfy(n) {
+	if n.empty() || a.finder.canSatisfy(n) {
 		return ""
 	}
-	return a.whyNotFound(n).cause
+	return a.finder.whyNotFound(n).cause
 }
 
 // whyNotAll returns why a Service cannot get all addresses of its list, or the further addresses for its count.
 func (a *Allocator) whyNotAll(svc lb.Service) denial {
 	held := a.Addresses(svc.Key)
 	var denials []denial
-	if a.listsSeveral(svc) {
-		n, refusals := a.listedNeed(svc, held)
-		denials = slices.Concat(refusals, a.whyUnavailable(n))
+	if a.pools.listsSeveral(svc) {
+		n, refusals := a.ledger.listedNeed(svc, held)
+		denials = slices.Concat(refusals, a.finder.whyUnavailable(n))
 	}
 	for _, v4 := range []bool{true, false} {
-		n, why := a.furtherNeed(svc, held, v4)
-		if !n.empty() && !a.canAddFurther(n) {
-			why = a.whyNoFurther(n)
+		n, why := a.pools.furtherNeed(svc, held, v4)
+		if !n.empty() && !a.finder.canAddFurther(n) {
+			why = a.finder.whyNoFurther(n)
 		}
 		denials = append(denials, why)
 	}
@@ -57,10 +57,10 @@ func (a *Allocator) whyNotAll(svc lb.Service) denial {
 }
 
 // WhyLosing returns why the pools do not let a Service keep an address in its status, or "". It ignores addresses that follow their network.
-func (l *ledger) WhyLosing(svc lb.Service) string {
+func (a *Allocator) WhyLosing(svc lb.Service) string {
 	for _, addr := range svc.Addresses {
-		why := l.whyNotAllowed(svc, addr)
-		if why != "" && !svc.Foreign && l.successor(svc.RecordedPool(addr), addr) == addr {
+		why := a.pools.whyNotAllowed(svc, addr)
+		if why != "" && !svc.Foreign && a.pools.successor(svc.RecordedPool(addr), addr) == addr {
 			return why
 		}
 	}
@@ -68,13 +68,13 @@ func (l *ledger) WhyLosing(svc lb.Service) string {
 }
 
 // ExplainPools returns a verdict for each pool, in the order in which pools are tried.
-func (f *finder) ExplainPools(svc lb.Service) []lb.PoolVerdict {
+func (a *Allocator) ExplainPools(svc lb.Service) []lb.PoolVerdict {
 	wanted, refusal := neededFamilies(svc)
 	refusal.Message = cmp.Or(refusal.Message, checkRequest(svc, wanted).Message)
-	svc.Request.Addresses = f.withNetworks(svc)
-	out := make([]lb.PoolVerdict, len(f.pools))
-	for i, p := range f.pools {
-		out[i] = lb.PoolVerdict{Pool: p.Name, WhyNot: cmp.Or(refusal.Message, f.whyNotFrom(p, svc, wanted))}
+	svc.Request.Addresses = a.pools.withNetworks(svc)
+	out := make([]lb.PoolVerdict, len(a.pools.all))
+	for i, p := range a.pools.all {
+		out[i] = lb.PoolVerdict{Pool: p.Name, WhyNot: cmp.Or(refusal.Message, a.finder.whyNotFrom(p, svc, wanted))}
 	}
 	return out
 }
@@ -82,8 +82,8 @@ func (f *finder) ExplainPools(svc lb.Service) []lb.PoolVerdict {
 // whyNotFrom returns why a Service gets no address from a pool, or "".
 func (f *finder) whyNotFrom(p *pool, svc lb.Service, wanted families) string {
 	n := need{service: svc.Key, families: wanted, sharing: sharingOf(svc), addresses: svc.Request.Addresses, ports: svc.Ports, holder: svc.Key}
-	elsewhere := func(addr netip.Addr) bool { return f.poolOf(addr) != p && !p.Nodes.Has(addr) }
-	if f.listsSeveral(svc) && slices.ContainsFunc(n.addresses, p.Contains) {
+	elsewhere := func(addr netip.Addr) bool { return f.pools.poolOf(addr) != p && !p.Nodes.Has(addr) }
+	if f.pools.listsSeveral(svc) && slices.ContainsFunc(n.addresses, p.Contains) {
 		n.addresses = slices.DeleteFunc(slices.Clone(n.addresses), elsewhere)
 		n.oneByOne = true
 	}

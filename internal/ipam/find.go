@@ -8,7 +8,11 @@ import (
 )
 
 // finder looks for addresses that a Service can have now. It records nothing.
-type finder struct{ ledger }
+type finder struct {
+	pools      *poolSet
+	quarantine *quarantine
+	ledger     *ledger
+}
 
 // find returns a pool that can satisfy n now, or nil. It also returns the addresses, unless the pool offers those of nodes.
 func (f *finder) find(n need) (*pool, []netip.Addr) {
@@ -17,14 +21,14 @@ func (f *finder) find(n need) (*pool, []netip.Addr) {
 		if len(addrs) == 0 || len(addrs) < len(n.addresses) && !n.oneByOne {
 			return nil, nil
 		}
-		return f.poolOf(addrs[0]), addrs
+		return f.pools.poolOf(addrs[0]), addrs
 	}
 	for _, tolerated := range []demand{unwanted, inMemory, inRequest} {
 		n.tolerated = tolerated
 		if p, addrs := f.search(n); p != nil {
 			return p, addrs
 		}
-		if len(f.wishes.by) == 0 {
+		if len(f.ledger.wishes.by) == 0 {
 			break
 		}
 	}
@@ -36,7 +40,7 @@ func (f *finder) find(n need) (*pool, []netip.Addr) {
 
 // available returns the requested addresses of a need that the Service can get now.
 func (f *finder) available(n need) []netip.Addr {
-	return slices.DeleteFunc(slices.Clone(n.addresses), func(addr netip.Addr) bool { return !f.accepts(addr, n) || f.isPaused(addr) })
+	return slices.DeleteFunc(slices.Clone(n.addresses), func(addr netip.Addr) bool { return !f.ledger.accepts(addr, n) || f.isPaused(addr) })
 }
 
 // search is like find, for a need without requested addresses. It ignores the alternative.
@@ -44,9 +48,9 @@ func (f *finder) search(n need) (*pool, []netip.Addr) {
 	var formerPool [][]*pool // the Service's former pool is tried first, even if other pools now have free addresses
 	if former := f.formerAddresses(n); len(former) > 0 {
 		if n.families.oneIsEnough && n.families.match(former) { // the former addresses may now be in two pools; the search below looks in one at a time
-			return f.poolOf(former[0]), former
+			return f.pools.poolOf(former[0]), former
 		}
-		formerPool = [][]*pool{{f.poolOf(former[0])}}
+		formerPool = [][]*pool{{f.pools.poolOf(former[0])}}
 	}
 	lists := slices.Concat(formerPool, n.pools)
 	if n.families.hadBoth {
@@ -68,7 +72,7 @@ func (f *finder) search(n need) (*pool, []netip.Addr) {
 
 // isPaused reports whether the pool of an address assigns nothing at present.
 func (f *finder) isPaused(addr netip.Addr) bool {
-	p := f.poolOf(addr)
+	p := f.pools.poolOf(addr)
 	return p != nil && p.Paused
 }
 
@@ -78,6 +82,17 @@ func (f *finder) canSatisfy(n need) bool {
 	return p != nil
 }
 
+// canUse reports whether the address could satisfy n, fully or in part.
+func (f *finder) canUse(n need, addr netip.Addr) bool {
+	if !f.ledger.accepts(addr, n) {
+		return false
+	}
+	if len(n.addresses) > 0 {
+		return slices.Contains(n.addresses, addr)
+	}
+	return n.families.contains(addr) && n.allows(f.pools.poolOf(addr)) || n.alternative != nil && f.canUse(*n.alternative, addr)
+}
+
 // whyNotFound returns why find returned nil.
 func (f *finder) whyNotFound(n need) denial {
 	pausedRange := func(p *pool) bool { return p.Paused && p.Nodes == nil }
@@ -85,10 +100,10 @@ func (f *finder) whyNotFound(n need) denial {
 		return deny(apiAddressUnknown)
 	}
 	for _, addr := range n.addresses {
-		if f.isBlockedFor(addr, n) {
-			return f.whyBlocked(addr)
+		if f.ledger.isBlockedFor(addr, n) {
+			return f.ledger.whyBlocked(addr)
 		}
-		if other, why := f.users[addr].conflict(noService, n.sharing); why != "" {
+		if other, why := f.ledger.users[addr].conflict(noService, n.sharing); why != "" {
 			return deny(notShareable, addr, other, why)
 		}
 	}
@@ -99,7 +114,7 @@ func (f *finder) whyNotFound(n need) denial {
 			ranges = append(ranges, p)
 			continue
 		}
-		why := cmp.Or(f.whyNoPorts(p, n), deny(noNodeAddress, n.families))
+		why := cmp.Or(f.ledger.whyNoPorts(p, n), deny(noNodeAddress, n.families))
 		why.text = fmt.Sprintf("pool %q: %s", p.Name, why.text)
 		denials = append(denials, why)
 	}
@@ -123,7 +138,7 @@ func (f *finder) findInFirst(pools []*pool, wanted families, n need) (*pool, []n
 					continue // the Service would go on to take the address that another Service wishes for
 				}
 				addrs := f.findIn(p, wanted, n, resting)
-				fitsOnNodes := p.hasNodesFor(wanted) && !f.whyNoPorts(p, n).denies()
+				fitsOnNodes := p.hasNodesFor(wanted) && !f.ledger.whyNoPorts(p, n).denies()
 				if addrs != nil || fitsOnNodes {
 					return p, addrs
 				}
@@ -169,7 +184,7 @@ func (f *finder) findIn(p *pool, wanted families, n need, resting bool) []netip.
 // findAddress returns an address that the Service has had, if it is available. Otherwise, it returns one that is neither resting nor wished for.
 func (f *finder) findAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	for _, addr := range f.preferred(n) {
-		if addr.Is4() == v4 && f.poolOf(addr) == p {
+		if addr.Is4() == v4 && f.pools.poolOf(addr) == p {
 			return addr, true
 		}
 	}
@@ -179,14 +194,17 @@ func (f *finder) findAddress(p *pool, v4 bool, n need) (netip.Addr, bool) {
 // lowest returns the first address in the pool that is free or can be shared.
 func (f *finder) lowest(p *pool, v4 bool, n need) (netip.Addr, bool) {
 	best, found := f.lowestShared(p, v4, n)
+	if f.quarantine.isFull(p, v4) {
+		return best.addr, found
+	}
 	for _, r := range p.ranges {
-		if r.First.Is4() != v4 || *p.quarantined.of(v4) >= maxQuarantine {
+		if r.First.Is4() != v4 {
 			continue
 		}
 		if found && best.order < r.order {
 			break
 		}
-		if addr, ok := r.lowestFree(f.isTakenOrWanted); ok {
+		if addr, ok := r.lowestFree(f.ledger.isTakenOrWanted); ok {
 			if free := (position{r.order, addr}); !found || free.compare(best) < 0 {
 				best, found = free, true
 			}
@@ -200,14 +218,14 @@ func (f *finder) lowest(p *pool, v4 bool, n need) (netip.Addr, bool) {
 func (f *finder) lowestShared(p *pool, v4 bool, n need) (position, bool) {
 	var best position
 	found := false
-	shared := f.shared[n.sharing.key]
+	shared := f.ledger.shared[n.sharing.key]
 	if shared == nil || shared.full(n.sharing) {
 		return best, false
 	}
 	for addr := range shared.addrs {
-		r := f.rangeOf(addr)
+		r := f.pools.rangeOf(addr)
 		inPool := r != nil && r.pool == p && !p.Excludes(addr)
-		if addr.Is4() != v4 || !inPool || !f.accepts(addr, n) {
+		if addr.Is4() != v4 || !inPool || !f.ledger.accepts(addr, n) {
 			continue
 		}
 		if at := (position{r.order, addr}); !found || at.compare(best) < 0 {

@@ -29,11 +29,11 @@ func (f *finder) whyFull(pools []*pool, n need) denial {
 		}
 		noRange = denial{}
 	}
-	withheld := f.whyWithheld(pools, n)
+	withheld := f.ledger.whyWithheld(pools, n)
 	if withheld.cause == apiAddress { // no setting frees that address, and the Service does not request it
 		withheld.cause = poolsFull
 	}
-	return joinDenials(full, noRange, f.whyNotShared(pools, n), f.whyQuarantined(pools, n.families), withheld)
+	return joinDenials(full, noRange, f.whyNotShared(pools, n), f.quarantine.whyMany(pools, n.families), withheld)
 }
 
 // describeLackingFamily names the first pool that has only one of the two families that a Service needs, or returns "".
@@ -76,18 +76,18 @@ const maxSharedToExplain = 64
 
 // whyNotShared names a Service with the same sharing key whose address the Service could have, if their settings agreed.
 func (f *finder) whyNotShared(pools []*pool, n need) denial {
-	shared := f.shared[n.sharing.key]
+	shared := f.ledger.shared[n.sharing.key]
 	if shared == nil || len(shared.addrs) > maxSharedToExplain {
 		return denial{}
 	}
 	n.tolerated = inRequest
 	for _, addr := range slices.SortedFunc(maps.Keys(shared.addrs), netip.Addr.Compare) {
-		p := f.poolOf(addr)
+		p := f.pools.poolOf(addr)
 		isNeeded := slices.Contains(pools, p) && n.families.contains(addr) && f.findIn(p, onlyFamily(addr.Is4()), n, true) == nil
 		if !isNeeded {
 			continue
 		}
-		other, why := f.users[addr].conflict(n.service, n.sharing)
+		other, why := f.ledger.users[addr].conflict(n.service, n.sharing)
 		if why != "" {
 			return deny(sharingRefused, other, addr, why)
 		}

@@ -2,8 +2,6 @@ package ipam
 
 import (
 	"net/netip"
-	"slices"
-	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -11,32 +9,26 @@ import (
 // The further addresses that a count asks for come from the pool of the Service's first address of that family. They come after everything else:
 // no Service gets one while another Service waits for it, has it in reserve, requests it or remembers it. But once it has one, it keeps it.
 
-// furtherWait is a Service that waits for further addresses, with a need for each family.
-type furtherWait struct {
-	svc   lb.Service
-	needs []need
-}
-
 // addFurther records further addresses for a Service that has these, until it has its count. It returns all addresses, what the Service waits
 // for, and why.
 func (a *Allocator) addFurther(svc lb.Service, addrs []netip.Addr) (_ []netip.Addr, missing []need, denials []denial) {
 	for _, v4 := range []bool{true, false} {
-		n, refusal := a.furtherNeed(svc, addrs, v4)
+		n, refusal := a.pools.furtherNeed(svc, addrs, v4)
 		for !n.empty() && !a.othersComeFirst() {
-			found := a.findFurther(n)
+			found := a.finder.findFurther(n)
 			if found == nil {
 				break
 			}
-			a.extend(svc.Key, found[0])
+			a.ledger.extend(svc.Key, found[0])
 			addrs = append(addrs, found[0])
-			n, refusal = a.furtherNeed(svc, addrs, v4)
+			n, refusal = a.pools.furtherNeed(svc, addrs, v4)
 		}
 		if n.empty() {
 			denials = append(denials, refusal)
 			continue
 		}
 		missing = append(missing, n)
-		denials = append(denials, a.whyNoFurther(n))
+		denials = append(denials, a.finder.whyNoFurther(n))
 	}
 	return addrs, missing, denials
 }
@@ -80,37 +72,8 @@ func (f *finder) whyNoFurther(n need) denial {
 	if p.Paused {
 		return deny(apiAddressUnknown)
 	}
-	return joinDenials(deny(noFurtherAddress, p.Name, n.families), f.whyQuarantined(n.pools[0], n.families))
+	return joinDenials(deny(noFurtherAddress, p.Name, n.families), f.quarantine.whyMany(n.pools[0], n.families))
 }
 
 // othersComeFirst reports whether a Service without an address may be about to get one.
 func (a *Allocator) othersComeFirst() bool { return a.loading || a.nextGroup() != nil }
-
-// serveFurther serves the oldest Service that can get a further address, and reports whether there was one.
-func (a *Allocator) serveFurther() bool {
-	if a.loading {
-		return false
-	}
-	var oldest *furtherWait
-	for _, w := range a.waiting.further {
-		isOlder := oldest == nil || lb.CompareAge(&w.svc, &oldest.svc) < 0
-		if isOlder && slices.ContainsFunc(w.needs, a.canAddFurther) {
-			oldest = w
-		}
-	}
-	if oldest == nil {
-		return false
-	}
-	a.serve(oldest.svc)
-	return true
-}
-
-// SetTime sets the current time. Addresses whose reuse delay has passed become available to all Services again, also as further addresses:
-// see [Allocator.NewlyAssigned].
-func (a *Allocator) SetTime(now time.Time) {
-	resting := len(a.reuse.resting)
-	a.setTime(now)
-	if len(a.reuse.resting) < resting && len(a.waiting.further) > 0 {
-		a.serveWaiting()
-	}
-}

@@ -15,7 +15,6 @@ type handovers struct {
 	lost map[lb.ServiceKey]loss
 	// For each address, shownBy lists the Services that have lost it but may still show it, and awaitedBy lists the Services that wait to show it.
 	shownBy, awaitedBy map[netip.Addr][]lb.ServiceKey
-	newlyAssigned      []lb.ServiceKey
 }
 
 type loss struct {
@@ -28,8 +27,8 @@ func newHandovers() handovers {
 	return handovers{lost: map[lb.ServiceKey]loss{}, shownBy: map[netip.Addr][]lb.ServiceKey{}, awaitedBy: map[netip.Addr][]lb.ServiceKey{}}
 }
 
-// setLost replaces the list of addresses that a Service has lost and may still show.
-func (h *handovers) setLost(key lb.ServiceKey, lost []netip.Addr, why string) {
+// setLost replaces the list of addresses that a Service has lost and may still show. It returns the Services that can then show more.
+func (h *handovers) setLost(key lb.ServiceKey, lost []netip.Addr, why string) (unblocked []lb.ServiceKey) {
 	before := h.lost[key]
 	if len(lost) > 0 {
 		h.lost[key] = loss{lost, cmp.Or(before.why, why)}
@@ -42,17 +41,21 @@ func (h *handovers) setLost(key lb.ServiceKey, lost []netip.Addr, why string) {
 	for _, a := range without(before.addresses, lost) {
 		h.shownBy[a] = slices.DeleteFunc(h.shownBy[a], func(k lb.ServiceKey) bool { return k == key })
 		if len(h.shownBy[a]) == 0 {
-			h.newlyAssigned = append(h.newlyAssigned, h.awaitedBy[a]...)
+			unblocked = append(unblocked, h.awaitedBy[a]...)
 			delete(h.shownBy, a)
 			delete(h.awaitedBy, a)
 		}
 	}
+	return unblocked
 }
+
+// whyLost returns why a Service has lost the addresses that it may still show, or "".
+func (h *handovers) whyLost(key lb.ServiceKey) string { return h.lost[key].why }
 
 // addLost adds addresses that a Service has lost and may still show.
 func (h *handovers) addLost(key lb.ServiceKey, lost []netip.Addr, why string) {
 	known := h.lost[key].addresses
-	h.setLost(key, append(without(lost, known), known...), why)
+	h.setLost(key, append(without(lost, known), known...), why) // the list only grows, so it unblocks nobody
 }
 
 // released returns the part of a decision that no previous Service shows.

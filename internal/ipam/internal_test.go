@@ -57,7 +57,7 @@ func TestFreedAddressesAreForgotten(t *testing.T) {
 	l.SetPools([]lb.Pool{{Name: "p", AutoAssign: true, Ranges: []lb.Range{{First: svc.ClusterIPs[0], Last: svc.ClusterIPs[0]}}}}, false)
 	l.Assign(svc)
 	l.Release(svc.Key)
-	if len(l.freed) > 0 {
-		t.Errorf("no Service waits, but %v are still recorded as freed", l.freed)
+	if len(l.ledger.freed) > 0 {
+		t.Errorf("no Service waits, but %v are still recorded as freed", l.ledger.freed)
 	}
 }

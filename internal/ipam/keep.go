@@ -37,37 +37,37 @@ func (f *finder) keep(svc lb.Service, wanted families) (kept []netip.Addr, why s
 
 // whyLost returns why the Service may not keep an address, or "".
 func (f *finder) whyLost(svc lb.Service, addr netip.Addr) string {
-	if other, why := f.opponent(svc, addr); why != "" && f.patienceLeft(svc.Key) == 0 {
+	if other, why := f.ledger.opponent(svc, addr); why != "" && f.ledger.patienceLeft(svc.Key) == 0 {
 		return fmt.Sprintf("%s also has %s: %s", other, addr, why)
 	}
-	if f.inGrace {
+	if f.pools.inGrace {
 		return ""
 	}
-	return f.whyNotAllowed(svc, addr)
+	return f.pools.whyNotAllowed(svc, addr)
 }
 
 // whyAtRisk returns why a Service keeps its addresses only for now, or "".
 func (f *finder) whyAtRisk(svc lb.Service, kept []netip.Addr) string {
 	switch {
-	case len(f.pools) == 0:
-		return f.whyNoPools().text
-	case f.inGrace:
-		return f.whyLostLater(svc, kept)
+	case len(f.pools.all) == 0:
+		return f.pools.whyNoPools().text
+	case f.pools.inGrace:
+		return f.pools.whyLostLater(svc, kept)
 	}
 	return ""
 }
 
 // addSecondFamily adds a second address to a dual-stack Service that has only one. The second address must be available in the same pool.
 func (f *finder) addSecondFamily(svc lb.Service, wanted families, kept []netip.Addr) (lb.Decision, need) {
-	d := lb.Decision{Addresses: kept, Pool: f.poolName(svc, kept), Reason: lb.IPKept, Message: f.whyAtRisk(svc, kept)}
-	missing := f.secondFamily(svc, wanted, kept)
+	d := lb.Decision{Addresses: kept, Pool: f.pools.poolName(svc, kept), Reason: lb.IPKept, Message: f.whyAtRisk(svc, kept)}
+	missing := f.pools.secondFamily(svc, wanted, kept)
 	if missing.empty() {
 		return d, need{}
 	}
 	_, second := f.find(missing)
 	if second == nil {
 		d.Reason = lb.AdditionalAssignFailed
-		d.Message = fmt.Sprintf("pool %q has no free %s address to add to %s", f.poolOf(kept[0]).Name, missing.families, kept[0])
+		d.Message = fmt.Sprintf("pool %q has no free %s address to add to %s", f.pools.poolOf(kept[0]).Name, missing.families, kept[0])
 		return d, missing
 	}
 	d.Addresses = []netip.Addr{kept[0], second[0]}

@@ -9,37 +9,37 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// ledger records which Service has which addresses.
+// ledger records which Service has which addresses. It only reads the quarantine.
 type ledger struct {
-	poolSet
+	pools      *poolSet
+	quarantine *quarantine
+
 	assignments map[lb.ServiceKey]assignment
 	users       map[netip.Addr]users
 	// shared holds the addresses in use under each sharing key.
-	shared     map[string]*sharedAddresses
-	reuse      reuse
-	quarantine quarantine
-	wishes     wishes
-	disputes   disputes
-	portClaims
+	shared   map[string]*sharedAddresses
+	reuse    reuse
+	wishes   wishes
+	disputes disputes
+	ports    portClaims
 	// freed lists the addresses that may have become available after the last call of serveWaiting. A Service released them, or changed how it shares them.
 	freed []netip.Addr
 }
 
-func newLedger() ledger {
-	return ledger{
+func newLedger(pools *poolSet, q *quarantine) *ledger {
+	return &ledger{
+		pools: pools, quarantine: q,
 		assignments: map[lb.ServiceKey]assignment{}, users: map[netip.Addr]users{}, shared: map[string]*sharedAddresses{},
-		quarantine: quarantine{DefaultQuarantineTime, map[netip.Addr]*quarantined{}},
-		wishes:     newWishes(),
-		disputes:   disputes{ends: map[lb.ServiceKey]time.Time{}},
-		portClaims: portClaims{claims: map[lb.ServiceKey]claim{}, claimants: map[lb.Port][]lb.ServiceKey{}, grants: map[lb.ServiceKey]grant{}},
+		wishes:   newWishes(),
+		disputes: disputes{ends: map[lb.ServiceKey]time.Time{}},
+		ports:    newPortClaims(),
 	}
 }
 
 // countAgain recounts the used and the resting (recently released) addresses after the pools were replaced.
 func (l *ledger) countAgain() {
-	l.countQuarantine()
 	for addr := range l.users {
-		l.count(addr, +1)
+		l.pools.count(addr, +1)
 	}
 	for _, r := range l.reuse.released {
 		if l.reuse.isResting(r) {
@@ -57,16 +57,16 @@ type assignment struct {
 	sharing    sharing
 	// ports also holds those of a Service without a sharing key.
 	ports []lb.Port
-	// origin is set while the Service moves to addresses that are not confirmed yet.
-	origin *origin
 }
 
 // Services returns the Services with recorded addresses.
-func (l *ledger) Services() []lb.ServiceKey { return slices.Collect(maps.Keys(l.assignments)) }
+func (a *Allocator) Services() []lb.ServiceKey {
+	return slices.Collect(maps.Keys(a.ledger.assignments))
+}
 
 // Addresses returns the recorded addresses of a Service.
-func (l *ledger) Addresses(key lb.ServiceKey) []netip.Addr {
-	return slices.Clone(l.assignments[key].addresses)
+func (a *Allocator) Addresses(key lb.ServiceKey) []netip.Addr {
+	return slices.Clone(a.ledger.assignments[key].addresses)
 }
 
 // record replaces the addresses of a Service.
@@ -99,7 +99,7 @@ func (l *ledger) extend(key lb.ServiceKey, addr netip.Addr) {
 
 func (l *ledger) addUser(addr netip.Addr, key lb.ServiceKey, s sharing) {
 	if len(l.users[addr]) == 0 {
-		l.count(addr, +1)
+		l.pools.count(addr, +1)
 		delete(l.reuse.resting, addr)
 	}
 	l.users[addr] = append(l.users[addr], user{key, s})
@@ -112,8 +112,8 @@ func (l *ledger) addUser(addr netip.Addr, key lb.ServiceKey, s sharing) {
 	l.shared[s.key].add(addr, s)
 }
 
+// free releases the addresses of a Service, which must not be moving.
 func (l *ledger) free(key lb.ServiceKey) {
-	l.cancelMove(key)
 	old, ok := l.assignments[key]
 	if !ok {
 		return
@@ -122,7 +122,16 @@ func (l *ledger) free(key lb.ServiceKey) {
 	for _, addr := range old.addresses {
 		l.removeUser(addr, key, old.sharing)
 	}
-	l.Remember(key, old.addresses)
+	l.reserve(key, old.addresses)
+}
+
+// forget is like free, for a Service that is gone.
+func (l *ledger) forget(key lb.ServiceKey) {
+	l.free(key)
+	l.dropWishes(key)
+	delete(l.disputes.ends, key)
+	l.ports.dropClaim(key)
+	delete(l.ports.grants, key)
 }
 
 func (l *ledger) removeUser(addr netip.Addr, key lb.ServiceKey, s sharing) {
@@ -139,11 +148,13 @@ func (l *ledger) removeUser(addr netip.Addr, key lb.ServiceKey, s sharing) {
 		return
 	}
 	delete(l.users, addr)
-	l.count(addr, -1)
+	l.pools.count(addr, -1)
 	if l.reuse.delay == 0 {
 		l.makeAvailable(addr)
 	}
 }
+
+func (l *ledger) isUsed(addr netip.Addr) bool { return len(l.users[addr]) > 0 }
 
 // isTaken reports whether an address is in use, was released recently, or is blocked.
 func (l *ledger) isTaken(addr netip.Addr) bool {
@@ -159,7 +170,7 @@ func (l *ledger) accepts(addr netip.Addr, n need) bool {
 // isForeign reports whether another load balancer serves the Service. An address in a pool always belongs to Herald.
 func (l *ledger) isForeign(svc lb.Service) bool {
 	_, known := l.assignments[svc.Key]
-	return svc.Foreign && !known && !l.withCurrent(svc).OnNodes && !slices.ContainsFunc(svc.Addresses, func(addr netip.Addr) bool { return l.rangeOf(addr) != nil })
+	return svc.Foreign && !known && !l.withCurrent(svc).OnNodes && !slices.ContainsFunc(svc.Addresses, func(addr netip.Addr) bool { return l.pools.rangeOf(addr) != nil })
 }
 
 // withCurrent returns the Service with the addresses and the pool from the ledger, if the ledger has any. The ledger takes precedence,
@@ -168,15 +179,15 @@ func (l *ledger) isForeign(svc lb.Service) bool {
 func (l *ledger) withCurrent(svc lb.Service) lb.Service {
 	recorded := l.assignments[svc.Key]
 	if svc.Request.AsksForSeveral() {
-		recorded.addresses = slices.DeleteFunc(slices.Clone(recorded.addresses), l.isQuarantined)
+		recorded.addresses = slices.DeleteFunc(slices.Clone(recorded.addresses), l.quarantine.has)
 	}
-	if len(recorded.addresses) > 0 && recorded.uid == svc.UID && !slices.ContainsFunc(recorded.addresses, l.isQuarantined) {
+	if len(recorded.addresses) > 0 && recorded.uid == svc.UID && !slices.ContainsFunc(recorded.addresses, l.quarantine.has) {
 		svc.Addresses = recorded.addresses
 		svc.Pool, svc.OtherPools = recorded.pool, recorded.otherPools
 		svc.OnNodes = false
-	} else if c, ok := l.claims[svc.Key]; ok && c.uid == svc.UID {
+	} else if c, ok := l.ports.claims[svc.Key]; ok && c.uid == svc.UID {
 		svc = onNodes(svc, c.pool)
-	} else if p := l.adopting(svc); p != nil {
+	} else if p := l.pools.adopting(svc); p != nil {
 		svc = onNodes(svc, p.Name)
 	}
 	return svc

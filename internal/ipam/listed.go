@@ -22,7 +22,7 @@ func (ps *poolSet) permitted(svc lb.Service, held []netip.Addr) (addrs []netip.A
 	for _, addr := range without(svc.Request.Addresses, held) {
 		p, why := ps.poolForRequest(svc, addr)
 		switch {
-		case len(ps.pools) == 0:
+		case len(ps.all) == 0:
 			refusals = append(refusals, ps.withInvalidPool(ps.whyNoPools()))
 		case why.denies():
 			refusals = append(refusals, ps.withInvalidPool(why))
@@ -37,22 +37,22 @@ func (ps *poolSet) permitted(svc lb.Service, held []netip.Addr) (addrs []netip.A
 
 // listedNeed returns which listed addresses a Service needs beside those that it holds, and why the pools refuse the others.
 func (l *ledger) listedNeed(svc lb.Service, held []netip.Addr) (need, []denial) {
-	addrs, refusals := l.permitted(svc, held)
+	addrs, refusals := l.pools.permitted(svc, held)
 	return need{addresses: addrs, oneByOne: true, sharing: sharingOf(svc), regained: l.regainedBy(svc.Key)}, refusals
 }
 
 // chooseListed returns the listed addresses that a Service has or can get, what it still needs, and why it lacks the others.
 func (a *Allocator) chooseListed(svc lb.Service, kept []netip.Addr) (lb.Decision, need, []denial) {
-	n, refusals := a.listedNeed(svc, kept)
-	gained := a.available(n)
+	n, refusals := a.ledger.listedNeed(svc, kept)
+	gained := a.finder.available(n)
 	hasStandIns := len(without(kept, svc.Request.Addresses)) > 0
 	if hasStandIns && len(refusals) == 0 && len(gained) < len(n.addresses) {
-		a.free(svc.Key)
+		a.ledger.free(svc.Key)
 		a.swap(svc, slices.Concat(kept, gained))
-		gained = a.available(n)
+		gained = a.finder.available(n)
 	}
 	n.addresses = without(n.addresses, gained)
-	denials := append(refusals, a.whyUnavailable(n)...)
+	denials := append(refusals, a.finder.whyUnavailable(n)...)
 	listed := append(within(kept, svc.Request.Addresses), gained...)
 	if len(listed) == 0 {
 		return failure(svc, summarize(denials)), n, denials

@@ -91,7 +91,7 @@ func (ps *poolSet) needOf(svc lb.Service, wanted families) (need, denial) {
 	n := need{service: svc.Key, remembered: ps.rememberedBy(svc), families: wanted, sharing: sharingOf(svc), ports: svc.Ports}
 	var why denial
 	switch {
-	case len(ps.pools) == 0:
+	case len(ps.all) == 0:
 		why = ps.whyNoPools()
 	case len(svc.Request.Addresses) > 0 && len(ps.nodePoolsFor(svc, svc.Request.Addresses)) > 0:
 		n.pools = [][]*pool{ps.nodePoolsFor(svc, svc.Request.Addresses)}
@@ -152,7 +152,7 @@ func (ps *poolSet) poolForRequest(svc lb.Service, addr netip.Addr) (*pool, denia
 		return nil, deny(noDHCP, addr)
 	case r == nil && lb.IsHostPart(addr):
 		return nil, deny(unknownHostPart, addr)
-	case r == nil && slices.ContainsFunc(ps.pools, func(p *pool) bool { return p.Nodes.Has(addr) }):
+	case r == nil && slices.ContainsFunc(ps.all, func(p *pool) bool { return p.Nodes.Has(addr) }):
 		return nil, deny(unusableNode, addr)
 	case r == nil:
 		return nil, deny(outsidePools, addr)
@@ -181,7 +181,7 @@ func (ps *poolSet) requestedPool(svc lb.Service) ([][]*pool, denial) {
 // pools. A reserved pool with one family is preferred to a general pool with both.
 func (ps *poolSet) automaticPools(svc lb.Service) ([][]*pool, denial) {
 	var reserved, general []*pool
-	for _, p := range ps.pools {
+	for _, p := range ps.all {
 		switch {
 		case !p.AutoAssign || !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
 		case p.ServiceAllocation != nil:

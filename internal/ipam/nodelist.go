@@ -72,12 +72,12 @@ type Circumstances struct {
 // ListNodes returns the addresses for a Service whose last decision has OnNodes.
 func (a *Allocator) ListNodes(svc lb.Service, now Circumstances) NodeList {
 	troubles, endpoints := now.Troubles, now.Endpoints
-	c := a.claims[svc.Key]
+	c := a.ledger.ports.claims[svc.Key]
 	listed := svc.Shown()
-	p := a.poolNamed(c.pool)
+	p := a.pools.poolNamed(c.pool)
 	switch {
 	case !p.hasNodes():
-		listed = slices.DeleteFunc(slices.Clone(listed), func(addr netip.Addr) bool { return a.rangeOf(addr) != nil }) // older speakers would announce them
+		listed = slices.DeleteFunc(slices.Clone(listed), func(addr netip.Addr) bool { return a.pools.rangeOf(addr) != nil }) // older speakers would announce them
 		return NodeList{Addresses: listed, Reason: lb.OnNodes, Message: "on its last addresses, because its pool is gone, is invalid, or has no nodes"}
 	case p.Nodes.Refusal != "":
 		return NodeList{Reason: lb.ProxyUsesIPVS, Message: p.Nodes.Refusal}

@@ -11,7 +11,7 @@ import (
 // decideOnNodes is decide for a Service that has its ports on the addresses of nodes. As with other addresses, the Service keeps them until it
 // can get what it requests.
 func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision, need) {
-	held, why := a.keepPorts(svc, wanted, choices)
+	held, why := a.finder.keepPorts(svc, wanted, choices)
 	invalid := checkRequest(svc, wanted)
 	switch {
 	case invalid.Reason != "" && why != "":
@@ -20,8 +20,8 @@ func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision,
 	case invalid.Reason != "":
 		return withFailure(held, invalid), need{}
 	case why == "" && a.satisfies(held, svc):
-		held.Message = a.whyNotAgain(held.Pool, svc.Ports)
-		if p := a.poolNamed(held.Pool); p.hasNodes() && wanted.dual() && !p.hasNodesFor(wanted) {
+		held.Message = a.pools.whyNotAgain(held.Pool, svc.Ports)
+		if p := a.pools.poolNamed(held.Pool); p.hasNodes() && wanted.dual() && !p.hasNodesFor(wanted) {
 			held.Reason = lb.AdditionalAssignFailed
 			held.Message = fmt.Sprintf("pool %q has no node with an %s address", p.Name, onlyFamily(p.capacity.v4 == 0))
 		}
@@ -36,7 +36,7 @@ func (a *Allocator) decideOnNodes(svc lb.Service, wanted families) (lb.Decision,
 	case !other.Assigned():
 		held = withFailure(held, other)
 		if len(held.Only) > 0 && len(svc.Request.Addresses) == 0 && svc.Request.Pool != held.Pool { // it also waits for the other nodes of its pool
-			rest := need{pools: [][]*pool{{a.poolNamed(held.Pool)}}, families: wanted, ports: svc.Ports, holder: svc.Key, alternative: &missing}
+			rest := need{pools: [][]*pool{{a.pools.poolNamed(held.Pool)}}, families: wanted, ports: svc.Ports, holder: svc.Key, alternative: &missing}
 			return held, rest
 		}
 		return held, missing
@@ -67,12 +67,12 @@ func releasedPorts(svc lb.Service, why string) string {
 
 // satisfies reports whether a Service has what it requests. While pools are unknown, the request may refer to one of them.
 func (a *Allocator) satisfies(held lb.Decision, svc lb.Service) bool {
-	p := a.poolNamed(held.Pool)
+	p := a.pools.poolNamed(held.Pool)
 	if !p.hasNodes() {
 		return true
 	}
-	nodeMayReturn := a.inGrace && slices.ContainsFunc(held.Only, func(addr netip.Addr) bool { return !p.Nodes.Has(addr) })
-	poolMayAppear := a.incomplete && a.requestsUnknown(svc.Request) && len(svc.Request.Addresses) == 0
+	nodeMayReturn := a.pools.inGrace && slices.ContainsFunc(held.Only, func(addr netip.Addr) bool { return !p.Nodes.Has(addr) })
+	poolMayAppear := a.pools.incomplete && a.pools.requestsUnknown(svc.Request) && len(svc.Request.Addresses) == 0
 	inRequestedPool := svc.Request.Pool == "" || svc.Request.Pool == held.Pool
 	hasRequested := inRequestedPool && slices.Equal(svc.Request.Addresses, held.Only)
 	return hasRequested || nodeMayReturn || poolMayAppear
@@ -81,32 +81,32 @@ func (a *Allocator) satisfies(held lb.Decision, svc lb.Service) bool {
 // keepPorts returns the claim that a Service may keep, or why it loses it. If its pool is gone, it moves to one with the same addresses. The function
 // "options" returns the values to try for claim.only. A pool's Refusal ends no claim, because it may be a false alarm: the list is empty while it lasts.
 func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, lb.Service, families) [][]netip.Addr) (_ lb.Decision, why string) {
-	held := lb.Decision{OnNodes: true, Pool: svc.Pool, Only: f.claims[svc.Key].only, Reason: lb.IPKept}
-	own := f.poolNamed(svc.Pool)
+	held := lb.Decision{OnNodes: true, Pool: svc.Pool, Only: f.ledger.ports.claims[svc.Key].only, Reason: lb.IPKept}
+	own := f.pools.poolNamed(svc.Pool)
 	p := own
 	if !p.hasNodes() {
 		unrequested := svc
 		unrequested.Request.Pool = ""
-		p = f.poolOfListed(unrequested, svc.NodeAddresses)
+		p = f.pools.poolOfListed(unrequested, svc.NodeAddresses)
 	}
 	switch {
-	case p == nil && (f.invalid && own == nil || f.inGrace):
+	case p == nil && (f.pools.invalid && own == nil || f.pools.inGrace):
 		return held, f.whyNotFrozen(svc)
 	case p == nil:
 		return held, "the pool is gone, or no longer has addresses of nodes"
-	case !f.inGrace && !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
+	case !f.pools.inGrace && !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels):
 		return held, p.notForService().text
 	}
 	held.Pool = p.Name
 	all := options(p, svc, wanted)
-	if len(all) == 0 && f.inGrace && len(svc.Request.Addresses) > 0 && !slices.ContainsFunc(svc.Request.Addresses, p.Nodes.Has) { // its node may register again
+	if len(all) == 0 && f.pools.inGrace && len(svc.Request.Addresses) > 0 && !slices.ContainsFunc(svc.Request.Addresses, p.Nodes.Has) { // its node may register again
 		all = append(all, svc.Request.Addresses)
 	}
 	why = "the request is invalid, or the pool no longer has the requested address"
-	granted, _ := f.grantedTo(svc)
+	granted, _ := f.ledger.ports.grantedTo(svc)
 	for _, only := range all {
 		held.Only = only
-		why = f.whyPortsTaken(p, need{families: wanted, ports: svc.Ports, granted: granted, only: only, holder: svc.Key}).text
+		why = f.ledger.whyPortsTaken(p, need{families: wanted, ports: svc.Ports, granted: granted, only: only, holder: svc.Key}).text
 		if why == "" {
 			break
 		}
@@ -116,7 +116,7 @@ func (f *finder) keepPorts(svc lb.Service, wanted families, options func(*pool, 
 
 // whyNotFrozen returns why a Service may not keep its addresses while its pool is unknown, or "". Only the pool could allow a new port.
 func (f *finder) whyNotFrozen(svc lb.Service) string {
-	granted, known := f.grantedTo(svc)
+	granted, known := f.ledger.ports.grantedTo(svc)
 	if !known {
 		return whyReserved(defaultNodes, svc.Ports, granted).text
 	}
@@ -152,24 +152,24 @@ func onlyListed(p *pool, svc lb.Service, wanted families) [][]netip.Addr {
 func (a *Allocator) restoreClaims(byAge []*lb.Service) {
 	var known, others []lb.Service
 	for _, svc := range byAge {
-		switch current := a.withCurrent(*svc); {
+		switch current := a.ledger.withCurrent(*svc); {
 		case current.OnNodes && a.IsOnNodes(svc.Key):
-			known = append(known, a.claims[svc.Key].narrow(current))
+			known = append(known, a.ledger.ports.claims[svc.Key].narrow(current))
 		case current.OnNodes:
 			others = append(others, current)
 		}
 	}
 	for _, svc := range known {
-		a.dropClaim(svc.Key)
+		a.ledger.ports.dropClaim(svc.Key)
 	}
 	for _, options := range []func(*pool, lb.Service, families) [][]netip.Addr{onlyListed, choices} {
 		for _, svc := range slices.Concat(known, others) {
 			if wanted, refusal := neededFamilies(svc); refusal.Reason == "" {
-				if held, why := a.keepPorts(svc, wanted, options); why == "" {
-					a.recordClaim(svc, held)
+				if held, why := a.finder.keepPorts(svc, wanted, options); why == "" {
+					a.ledger.ports.recordClaim(svc, held)
 				}
 			}
 		}
 	}
-	a.portsFreed = false // no Service waits yet
+	a.ledger.ports.freed = false // no Service waits yet
 }

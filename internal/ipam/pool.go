@@ -12,8 +12,8 @@ import (
 type pool struct {
 	lb.Pool
 	ranges []*addressRange
-	// capacity counts the addresses that the pool can assign. assigned counts the addresses in use, and quarantined those of other machines.
-	capacity, assigned, quarantined familyCount
+	// capacity counts the addresses that the pool can assign. assigned counts the addresses in use.
+	capacity, assigned familyCount
 	// resting lists the recently released addresses by family (true is IPv4), the oldest release first. Some of these addresses may be in use again.
 	resting map[bool][]release
 }

@@ -10,7 +10,8 @@ import (
 
 // poolSet holds the configured pools, and checks what they allow. It does not know which Service has which address.
 type poolSet struct {
-	pools []*pool
+	// all has the pools in the order in which they are tried.
+	all []*pool
 	// ranges are the ranges of all pools, sorted by their first address.
 	ranges []*addressRange
 	// incomplete means that a pool is invalid or not read yet. Any address outside the known pools might belong to that pool.
@@ -35,7 +36,7 @@ func newPools(configured []lb.Pool) (pools []*pool, ranges []*addressRange) {
 // Removes reports whether any address of the old pools is missing from the new pools. The address of a node has to stay in its pool.
 func Removes(before, now []lb.Pool) bool {
 	var after poolSet
-	after.pools, after.ranges = newPools(now)
+	after.all, after.ranges = newPools(now)
 	for _, p := range before {
 		if still := after.poolNamed(p.Name); p.Nodes != nil &&
 			slices.ContainsFunc(p.Nodes.Addresses, func(n lb.NodeAddress) bool { return still == nil || !still.Nodes.Has(n.Address) }) {
@@ -56,11 +57,11 @@ func Removes(before, now []lb.Pool) bool {
 
 // SetGrace begins or ends a grace period, in which Services keep their addresses even if the pools no longer allow them. This lets users
 // rename, split and merge pools in several steps. Assign all Services again afterwards.
-func (ps *poolSet) SetGrace(active bool) { ps.inGrace = active }
+func (a *Allocator) SetGrace(active bool) { a.pools.inGrace = active }
 
 // SetLeftovers sets the names of the configuration objects that another load balancer left behind. While there is no pool,
 // the message of a decision lists these names.
-func (ps *poolSet) SetLeftovers(names []string) { ps.leftovers = names }
+func (a *Allocator) SetLeftovers(names []string) { a.pools.leftovers = names }
 
 // rangeOf returns the range that contains the address, or nil.
 func (ps *poolSet) rangeOf(addr netip.Addr) *addressRange {
@@ -83,13 +84,19 @@ func (ps *poolSet) poolOf(addr netip.Addr) *pool {
 	return r.pool
 }
 
+// detectsConflicts reports whether an address is in a pool that has it probed.
+func (ps *poolSet) detectsConflicts(addr netip.Addr) bool {
+	p := ps.poolOf(addr)
+	return p != nil && p.DetectsConflicts(addr)
+}
+
 // poolNamed returns the pool with that name, or nil.
 func (ps *poolSet) poolNamed(name lb.PoolName) *pool {
-	i := slices.IndexFunc(ps.pools, func(p *pool) bool { return p.Name == name })
+	i := slices.IndexFunc(ps.all, func(p *pool) bool { return p.Name == name })
 	if i < 0 {
 		return nil
 	}
-	return ps.pools[i]
+	return ps.all[i]
 }
 
 // whyNotAllowed returns why the pools do not allow a Service to keep an address, or "". Each address is checked separately, so

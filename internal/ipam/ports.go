@@ -17,8 +17,12 @@ type portClaims struct {
 	claimants map[lb.Port][]lb.ServiceKey
 	// grants outlasts a claim, because the status of a Service may still show a claim that has ended.
 	grants map[lb.ServiceKey]grant
-	// portsFreed means that a claim has ended after the last call of serveWaiting.
-	portsFreed bool
+	// freed means that a claim has ended after the last call of serveWaiting.
+	freed bool
+}
+
+func newPortClaims() portClaims {
+	return portClaims{claims: map[lb.ServiceKey]claim{}, claimants: map[lb.Port][]lb.ServiceKey{}, grants: map[lb.ServiceKey]grant{}}
 }
 
 type claim struct {
@@ -57,11 +61,13 @@ func (c claim) narrow(svc lb.Service) lb.Service {
 }
 
 // OnNodes returns the Services that have ports on the addresses of nodes.
-func (c *portClaims) OnNodes() []lb.ServiceKey { return slices.Collect(maps.Keys(c.claims)) }
+func (a *Allocator) OnNodes() []lb.ServiceKey {
+	return slices.Collect(maps.Keys(a.ledger.ports.claims))
+}
 
 // IsOnNodes reports whether a Service is one of them.
-func (c *portClaims) IsOnNodes(key lb.ServiceKey) bool {
-	_, ok := c.claims[key]
+func (a *Allocator) IsOnNodes(key lb.ServiceKey) bool {
+	_, ok := a.ledger.ports.claims[key]
 	return ok
 }
 
@@ -89,7 +95,7 @@ func (c *portClaims) dropClaim(key lb.ServiceKey) {
 		return
 	}
 	delete(c.claims, key)
-	c.portsFreed = true
+	c.freed = true
 	for _, port := range old.ports {
 		c.claimants[port] = slices.DeleteFunc(c.claimants[port], func(k lb.ServiceKey) bool { return k == key })
 		if len(c.claimants[port]) == 0 {
@@ -163,8 +169,8 @@ func (l *ledger) whyPortsTaken(p *pool, n need) denial {
 	}
 	wanted := claim{pool: p.Name, v4: n.families.v4, v6: n.families.v6, only: n.only}
 	for _, port := range n.ports {
-		for _, other := range l.claimants[port] {
-			if other != n.holder && l.meet(wanted, l.claims[other]) {
+		for _, other := range l.ports.claimants[port] {
+			if other != n.holder && l.pools.meet(wanted, l.ports.claims[other]) {
 				return deny(portInUse, port, other)
 			}
 		}
@@ -203,7 +209,7 @@ func (p *pool) hasNodesFor(wanted families) bool {
 
 // nodePoolsFor returns the pools that have all these addresses of nodes, and that a Service may use.
 func (ps *poolSet) nodePoolsFor(svc lb.Service, addrs []netip.Addr) (out []*pool) {
-	for _, p := range ps.pools {
+	for _, p := range ps.all {
 		hasAll := p.Nodes != nil && !slices.ContainsFunc(addrs, func(a netip.Addr) bool { return !p.Nodes.Has(a) })
 		fitsRequest := svc.Request.Pool == "" || svc.Request.Pool == p.Name
 		if hasAll && fitsRequest && p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels) {

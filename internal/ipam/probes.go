@@ -1,7 +1,6 @@
 package ipam
 
 import (
-	"cmp"
 	"maps"
 	"net/netip"
 	"slices"
@@ -12,17 +11,6 @@ import (
 
 // A Service gets an address in the ledger at once, but shows it only after a probe has found no other machine with that address. If there is one, the
 // address goes into quarantine, and the Service is decided again. An address that some status shows never needs a probe.
-
-const (
-	// A quarantined address gets this many probes within the quarantine time.
-	rechecks = 3
-	// An address that a Service requests needs only this silence, or the quarantine time divided by "impatience" if that is shorter: its user
-	// wants it as soon as the other machine is gone.
-	requestedSilence = 5 * time.Second
-	impatience       = 10
-	// retryPause is the time after which a quarantined address is probed again if no speaker could do that.
-	retryPause = 30 * time.Second
-)
 
 // probes tracks the addresses that Services may not show yet.
 type probes struct {
@@ -51,11 +39,22 @@ func newProbes() probes {
 // SetProbing sets the function that reports whether a speaker can probe an address. Without it, no Service waits for a probe.
 func (a *Allocator) SetProbing(possible func(netip.Addr) bool) { a.probes.possible = possible }
 
+// SetQuarantineTime sets how long another machine must be silent before its address is assigned.
+func (a *Allocator) SetQuarantineTime(d time.Duration) { a.quarantine.length = d }
+
+// RestoreQuarantine restores the quarantine from the statuses of the pools. Call it before the first pools are set.
+func (a *Allocator) RestoreQuarantine(all []lb.Quarantined) {
+	a.quarantine.restore(all, a.ledger.now())
+}
+
+// Quarantine returns the quarantined addresses by pool, sorted.
+func (a *Allocator) Quarantine() map[lb.PoolName][]lb.Quarantined { return a.quarantine.byPool() }
+
 // awaitProbes confirms the addresses that need no probe, and reports whether the Service has to wait for others. If so,
 // [Allocator.NewlyAssigned] returns it later.
 func (a *Allocator) awaitProbes(svc lb.Service, addrs []netip.Addr) (waits bool) {
 	for _, addr := range addrs {
-		if !a.probes.confirmed[addr] && slices.Contains(a.withNetworks(svc), addr) {
+		if !a.probes.confirmed[addr] && slices.Contains(a.pools.withNetworks(svc), addr) {
 			a.probes.requested[addr] = true
 		}
 		switch {
@@ -73,19 +72,18 @@ func (a *Allocator) awaitProbes(svc lb.Service, addrs []netip.Addr) (waits bool)
 }
 
 func (a *Allocator) canProbe(addr netip.Addr) bool {
-	p := a.poolOf(addr)
-	return p != nil && p.DetectsConflicts(addr) && a.probes.possible != nil && a.probes.possible(addr)
+	return a.pools.detectsConflicts(addr) && a.probes.possible != nil && a.probes.possible(addr)
 }
 
 // isUnconfirmed reports whether a probe has refused an address, or may still refuse it.
 func (a *Allocator) isUnconfirmed(addr netip.Addr) bool {
-	return !a.probes.confirmed[addr] && (a.isQuarantined(addr) || a.canProbe(addr))
+	return !a.probes.confirmed[addr] && (a.quarantine.has(addr) || a.canProbe(addr))
 }
 
 // confirm lets the Services with these addresses show them.
 func (a *Allocator) confirm(addrs ...netip.Addr) {
 	for _, addr := range addrs {
-		if len(a.users[addr]) > 0 && !a.isQuarantined(addr) {
+		if len(a.ledger.users[addr]) > 0 && !a.quarantine.has(addr) {
 			a.probes.confirmed[addr] = true
 			a.endWait(addr)
 			a.finishMoves(addr)
@@ -95,27 +93,33 @@ func (a *Allocator) confirm(addrs ...netip.Addr) {
 
 // confirmShown confirms the addresses that a Service has and shows. They leave the quarantine, which may come from an older status of the pool.
 func (a *Allocator) confirmShown(svc lb.Service) {
-	for _, addr := range a.assignments[svc.Key].addresses {
+	for _, addr := range a.ledger.assignments[svc.Key].addresses {
 		if !slices.Contains(svc.Addresses, addr) {
 			continue
 		}
-		if a.isQuarantined(addr) {
+		if a.quarantine.has(addr) {
 			a.endQuarantine(addr)
 		}
 		a.confirm(addr)
 	}
 }
 
+func (a *Allocator) endQuarantine(addr netip.Addr) {
+	a.quarantine.remove(addr)
+	a.ledger.makeAvailable(addr)
+	a.ledger.freed = append(a.ledger.freed, addr)
+}
+
 func (a *Allocator) endWait(addr netip.Addr) {
-	a.newlyAssigned = append(a.newlyAssigned, a.probes.awaited[addr]...)
+	a.wake(a.probes.awaited[addr]...)
 	delete(a.probes.awaited, addr)
 	delete(a.probes.unanswered, addr)
 }
 
 // forgetUnused makes the freed addresses need a probe again, unless another Service has taken them at once.
 func (a *Allocator) forgetUnused() {
-	for _, addr := range a.freed {
-		if len(a.users[addr]) == 0 {
+	for _, addr := range a.ledger.freed {
+		if len(a.ledger.users[addr]) == 0 {
 			delete(a.probes.confirmed, addr)
 			delete(a.probes.awaited, addr)
 			delete(a.probes.requested, addr)
@@ -123,7 +127,7 @@ func (a *Allocator) forgetUnused() {
 			delete(a.probes.unanswered, addr)
 		}
 	}
-	a.freed = a.freed[:0]
+	a.ledger.freed = a.ledger.freed[:0]
 }
 
 // Awaited returns the addresses for whose probe Services wait, sorted. Unanswered ones come last, so that they hold up no other network.
@@ -141,72 +145,23 @@ func (a *Allocator) Awaited() []netip.Addr {
 
 // following returns up to n free addresses that follow an address in its range. The next Services will probably get them.
 func (a *Allocator) following(addr netip.Addr, n int) (out []netip.Addr) {
-	r := a.rangeOf(addr)
+	r := a.pools.rangeOf(addr)
 	for steps := 0; r != nil && len(out) < n && steps < maxQuarantine; steps++ {
 		addr = addr.Next()
 		if !r.Contains(addr) {
 			break
 		}
-		if !a.isTaken(addr) && !r.pool.Excludes(addr) && r.pool.DetectsConflicts(addr) {
+		if !a.ledger.isTaken(addr) && !r.pool.Excludes(addr) && r.pool.DetectsConflicts(addr) {
 			out = append(out, addr)
 		}
 	}
 	return out
 }
 
-// requestedInVain returns the addresses that waiting Services request.
-func (a *Allocator) requestedInVain() map[netip.Addr]bool {
-	inVain := map[netip.Addr]bool{}
-	for _, g := range a.waiting.groups {
-		for _, addr := range g.addresses {
-			inVain[addr] = true
-		}
-	}
-	return inVain
-}
-
-// lengths returns a function that says how long the machine with a quarantined address must be silent.
-func (a *Allocator) lengths() func(netip.Addr) time.Duration {
-	inVain := a.requestedInVain()
-	return func(addr netip.Addr) time.Duration {
-		if inVain[addr] {
-			return min(requestedSilence, a.quarantine.length/impatience)
-		}
-		return a.quarantine.length
-	}
-}
-
-// Recheck returns the quarantined addresses that need a probe, and the time at which the next one does. That time is zero if the quarantine
-// is empty. Requested addresses come first, and then those that have waited longest, because a large quarantine has more than a link may send.
-// While a Service requests a quarantined address, only one of the others is returned at a time, so that no long request holds up its probes.
+// Recheck returns the quarantined addresses that need a probe, the most urgent first, and the time at which the next one does. That time is zero
+// if the quarantine is empty.
 func (a *Allocator) Recheck() (due []netip.Addr, next time.Time) {
-	lengthOf := a.lengths()
-	isUrgent := func(addr netip.Addr) bool { return lengthOf(addr) < a.quarantine.length }
-	hasUrgent := false
-	for addr, q := range a.quarantine.entries {
-		hasUrgent = hasUrgent || isUrgent(addr)
-		probe := q.probed.Add(lengthOf(addr) / rechecks)
-		if end := q.LastSeen.Add(lengthOf(addr)); end.Before(probe) {
-			probe = end
-		}
-		if probe.Before(q.retry) {
-			probe = q.retry
-		}
-		if !a.reuse.now.Before(probe) {
-			due = append(due, addr)
-		}
-		if next.IsZero() || probe.Before(next) {
-			next = probe
-		}
-	}
-	slices.SortFunc(due, func(x, y netip.Addr) int {
-		return cmp.Or(cmp.Compare(lengthOf(x), lengthOf(y)), a.quarantine.entries[x].probed.Compare(a.quarantine.entries[y].probed), x.Compare(y))
-	})
-	firstOther := slices.IndexFunc(due, func(addr netip.Addr) bool { return !isUrgent(addr) })
-	if hasUrgent && firstOther >= 0 {
-		due = due[:firstOther+1]
-	}
-	return due, next
+	return a.quarantine.due(a.ledger.now(), a.waiting.requested())
 }
 
 // NodeWith returns the node that answered for an address when a Service got it, or "".
@@ -215,7 +170,7 @@ func (a *Allocator) NodeWith(addr netip.Addr) lb.NodeName { return a.probes.onNo
 // Unprobed records that the network of these addresses has no speaker that probes. Services get theirs, as they would without probes. But a
 // machine that is known to use an address has not been silent, so the quarantine goes on.
 func (a *Allocator) Unprobed(addrs []netip.Addr) {
-	a.postponeRechecks(addrs)
+	a.quarantine.postpone(addrs, a.ledger.now())
 	a.confirm(addrs...)
 	a.serveWaiting()
 }
@@ -223,63 +178,51 @@ func (a *Allocator) Unprobed(addrs []netip.Addr) {
 // Unanswered records that speakers were asked to probe these addresses, and have not answered. Services go on waiting, and say why: these speakers
 // would not announce them either. Unanswered reports whether that is new for a Service.
 func (a *Allocator) Unanswered(addrs []netip.Addr) (isNew bool) {
-	a.postponeRechecks(addrs)
+	a.quarantine.postpone(addrs, a.ledger.now())
 	for _, addr := range addrs {
 		if waiting := a.probes.awaited[addr]; len(waiting) > 0 && !a.probes.unanswered[addr] {
 			isNew = true
 			a.probes.unanswered[addr] = true
-			a.newlyAssigned = append(a.newlyAssigned, waiting...)
+			a.wake(waiting...)
 		}
 	}
 	return isNew
-}
-
-func (a *Allocator) postponeRechecks(addrs []netip.Addr) {
-	for _, addr := range addrs {
-		if q := a.quarantine.entries[addr]; q != nil {
-			q.retry = a.reuse.now.Add(retryPause)
-		}
-	}
 }
 
 // Probed records the result of a probe. A Service gets a requested address that only a node answers for: its user moves the address from that node
 // to Herald, and kube-proxy forwards its packets on every node. Answers can also arrive late, so "used" may have
 // addresses that were probed earlier. Probed returns those that are new in the quarantine.
 func (a *Allocator) Probed(addrs []netip.Addr, used []lb.Conflict) (added []lb.Conflict) {
-	inVain := a.requestedInVain()
+	inVain := a.waiting.requested()
 	var onNodes []lb.Conflict
 	for _, c := range used {
-		if p := a.poolOf(c.Address); p == nil || !p.DetectsConflicts(c.Address) || a.probes.confirmed[c.Address] {
+		if !a.pools.detectsConflicts(c.Address) || a.probes.confirmed[c.Address] {
 			continue
 		}
 		if c.Node != "" && (a.probes.requested[c.Address] || inVain[c.Address]) {
 			onNodes = append(onNodes, c)
-			if a.isQuarantined(c.Address) {
+			if a.quarantine.has(c.Address) {
 				a.endQuarantine(c.Address)
 			}
 			continue
 		}
-		if !a.isQuarantined(c.Address) {
+		if !a.quarantine.has(c.Address) {
 			added = append(added, c)
+			delete(a.ledger.reuse.resting, c.Address)
 		}
-		a.addToQuarantine(c)
-		for _, u := range a.users[c.Address] { // they need other addresses: see withCurrent
-			a.newlyAssigned = append(a.newlyAssigned, u.key)
-		}
+		a.quarantine.add(c, a.ledger.now())
+		a.wake(a.Users(c.Address)...) // they need other addresses: see withCurrent
 		delete(a.probes.awaited, c.Address)
 	}
 	a.countCrowds(addrs, added)
-	lengthOf := a.lengths()
 	for _, addr := range addrs {
-		if q := a.quarantine.entries[addr]; q != nil && a.reuse.now.Sub(q.LastSeen) >= lengthOf(addr) {
+		if mayEnd := a.quarantine.recordProbe(addr, a.ledger.now(), inVain[addr]); mayEnd {
 			a.endQuarantine(addr)
-		} else if q != nil {
-			q.probed = a.reuse.now
 		}
 	}
 	a.serveWaiting()
 	for _, c := range onNodes {
-		if len(a.users[c.Address]) > 0 {
+		if len(a.ledger.users[c.Address]) > 0 {
 			a.probes.onNode[c.Address] = c.Node
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
@@ -21,11 +20,24 @@ const maxQuarantine = 4096
 // publications limits how often a new LastSeen is written within the quarantine time. A requested address is probed far more often.
 const publications = 30
 
-// quarantine holds the free addresses that other machines use.
+const (
+	// A quarantined address gets this many probes within the quarantine time.
+	rechecks = 3
+	// An address that a Service requests needs only this silence, or the quarantine time divided by "impatience" if that is shorter: its user
+	// wants it as soon as the other machine is gone.
+	requestedSilence = 5 * time.Second
+	impatience       = 10
+	// retryPause is the time after which a quarantined address is probed again if no speaker could do that.
+	retryPause = 30 * time.Second
+)
+
+// quarantine holds the free addresses that other machines use, and knows when each needs a probe. It knows no Service.
 type quarantine struct {
+	pools *poolSet
 	// length is how long the other machine must be silent.
 	length  time.Duration
 	entries map[netip.Addr]*quarantined
+	counts  map[*pool]familyCount
 }
 
 type quarantined struct {
@@ -36,134 +48,167 @@ type quarantined struct {
 	published time.Time
 }
 
-// SetQuarantineTime sets how long another machine must be silent before its address is assigned.
-func (l *ledger) SetQuarantineTime(d time.Duration) { l.quarantine.length = d }
+func newQuarantine(pools *poolSet) *quarantine {
+	return &quarantine{pools: pools, length: DefaultQuarantineTime, entries: map[netip.Addr]*quarantined{}, counts: map[*pool]familyCount{}}
+}
 
-// RestoreQuarantine restores the quarantine from the statuses of the pools. Call it before the first pools are set.
-func (l *ledger) RestoreQuarantine(all []lb.Quarantined) {
-	for _, q := range all {
-		if !l.reuse.now.IsZero() { // like reservations, the entry needs a monotonic time that is not in the future
-			q.LastSeen = l.reuse.now.Add(min(0, q.LastSeen.Sub(l.reuse.now)))
-		}
-		l.quarantine.entries[q.Address] = &quarantined{Quarantined: q, probed: q.LastSeen, published: q.LastSeen}
+func (q *quarantine) has(addr netip.Addr) bool { return q.entries[addr] != nil }
+
+func (q *quarantine) countIn(p *pool) familyCount { return q.counts[p] }
+
+// isFull reports whether a pool has reached maxQuarantine in a family.
+func (q *quarantine) isFull(p *pool, v4 bool) bool {
+	count := q.counts[p]
+	return *count.of(v4) >= maxQuarantine
+}
+
+// add records that another machine has answered for an address of a pool.
+func (q *quarantine) add(c lb.Conflict, now time.Time) {
+	e := q.entries[c.Address]
+	if e == nil {
+		q.entries[c.Address] = &quarantined{Quarantined: lb.Quarantined{Conflict: c, Since: now, LastSeen: now}, probed: now, published: now}
+		q.count(c.Address, +1)
+		return
+	}
+	e.Conflict = c
+	e.LastSeen = now
+	if now.Sub(e.published) >= q.length/publications {
+		e.published = now
 	}
 }
 
-// Quarantine returns the quarantined addresses by pool, sorted.
-func (l *ledger) Quarantine() map[lb.PoolName][]lb.Quarantined {
+// remove takes an address that is in quarantine.
+func (q *quarantine) remove(addr netip.Addr) {
+	delete(q.entries, addr)
+	q.count(addr, -1)
+}
+
+func (q *quarantine) count(addr netip.Addr, n int64) {
+	p := q.pools.poolOf(addr)
+	count := q.counts[p]
+	*count.of(addr.Is4()) += n
+	q.counts[p] = count
+}
+
+// countAgain counts the addresses after the pools were replaced, and forgets those that the new pools do not check.
+func (q *quarantine) countAgain() {
+	clear(q.counts)
+	for addr := range q.entries {
+		if q.pools.detectsConflicts(addr) {
+			q.count(addr, +1)
+		} else {
+			delete(q.entries, addr)
+		}
+	}
+}
+
+// restore adds what the statuses of the pools list. These addresses count from the next call of countAgain.
+func (q *quarantine) restore(all []lb.Quarantined, now time.Time) {
+	for _, e := range all {
+		if !now.IsZero() { // like reservations, the entry needs a monotonic time that is not in the future
+			e.LastSeen = now.Add(min(0, e.LastSeen.Sub(now)))
+		}
+		q.entries[e.Address] = &quarantined{Quarantined: e, probed: e.LastSeen, published: e.LastSeen}
+	}
+}
+
+// byPool returns what the statuses of the pools should list.
+func (q *quarantine) byPool() map[lb.PoolName][]lb.Quarantined {
 	out := map[lb.PoolName][]lb.Quarantined{}
-	for _, a := range slices.SortedFunc(maps.Keys(l.quarantine.entries), netip.Addr.Compare) {
-		if p := l.poolOf(a); p != nil {
-			q := *l.quarantine.entries[a]
-			q.LastSeen = q.published
-			out[p.Name] = append(out[p.Name], q.Quarantined)
+	for _, addr := range slices.SortedFunc(maps.Keys(q.entries), netip.Addr.Compare) {
+		if p := q.pools.poolOf(addr); p != nil {
+			e := *q.entries[addr]
+			e.LastSeen = e.published
+			out[p.Name] = append(out[p.Name], e.Quarantined)
 		}
 	}
 	return out
 }
 
-func (l *ledger) addToQuarantine(c lb.Conflict) {
-	now := l.reuse.now
-	if q := l.quarantine.entries[c.Address]; q != nil {
-		q.Conflict = c
-		q.LastSeen = now
-		if now.Sub(q.published) >= l.quarantine.length/publications {
-			q.published = now
-		}
-	} else {
-		l.quarantine.entries[c.Address] = &quarantined{Quarantined: lb.Quarantined{Conflict: c, Since: now, LastSeen: now}, probed: now, published: now}
-		*l.poolOf(c.Address).quarantined.of(c.Address.Is4())++
-		delete(l.reuse.resting, c.Address)
+// silence returns how long the machine with an address must be silent.
+func (q *quarantine) silence(isRequested bool) time.Duration {
+	if isRequested {
+		return min(requestedSilence, q.length/impatience)
 	}
+	return q.length
 }
 
-func (l *ledger) endQuarantine(a netip.Addr) {
-	delete(l.quarantine.entries, a)
-	*l.poolOf(a).quarantined.of(a.Is4())--
-	l.makeAvailable(a)
-	l.freed = append(l.freed, a)
-}
-
-// countQuarantine counts the quarantined addresses of new pools, and forgets those that these pools do not check.
-func (l *ledger) countQuarantine() {
-	maps.DeleteFunc(l.quarantine.entries, func(a netip.Addr, _ *quarantined) bool {
-		p := l.poolOf(a)
-		if p == nil || !p.DetectsConflicts(a) {
-			return true
+// due returns the addresses that need a probe, and the time at which the next one does. That time is zero if the quarantine
+// is empty. Requested addresses come first, and then those that have waited longest, because a large quarantine has more than a link may send.
+// While one is requested, only one of the others is returned at a time, so that no long request holds up its probes.
+func (q *quarantine) due(now time.Time, requested map[netip.Addr]bool) (due []netip.Addr, next time.Time) {
+	silenceOf := func(addr netip.Addr) time.Duration { return q.silence(requested[addr]) }
+	isUrgent := func(addr netip.Addr) bool { return silenceOf(addr) < q.length }
+	hasUrgent := false
+	for addr, e := range q.entries {
+		hasUrgent = hasUrgent || isUrgent(addr)
+		probe := e.nextProbe(silenceOf(addr))
+		if !now.Before(probe) {
+			due = append(due, addr)
 		}
-		*p.quarantined.of(a.Is4())++
-		return false
+		if next.IsZero() || probe.Before(next) {
+			next = probe
+		}
+	}
+	slices.SortFunc(due, func(x, y netip.Addr) int {
+		return cmp.Or(cmp.Compare(silenceOf(x), silenceOf(y)), q.entries[x].probed.Compare(q.entries[y].probed), x.Compare(y))
 	})
-}
-
-func (l *ledger) isQuarantined(a netip.Addr) bool { return l.quarantine.entries[a] != nil }
-
-// isBlocked reports whether something else than a Service has an address, so that no Service may get it now.
-func (l *ledger) isBlocked(a netip.Addr) bool {
-	p := l.poolOf(a)
-	return l.isQuarantined(a) || p != nil && p.Withholds(a)
-}
-
-// isBlockedFor is like isBlocked, but knows that Services may have the address of a node from another load balancer, or from the time before
-// the node. Such a Service gets it again when it is recreated, and others may share it on ports that the node does not need.
-func (l *ledger) isBlockedFor(a netip.Addr, n need) bool {
-	if !l.isWithheldForNode(a) {
-		return l.isBlocked(a)
+	firstOther := slices.IndexFunc(due, func(addr netip.Addr) bool { return !isUrgent(addr) })
+	if hasUrgent && firstOther >= 0 {
+		due = due[:firstOther+1]
 	}
-	shares := len(l.users[a]) > 0 && !slices.ContainsFunc(n.sharing.ports, isCommonPort)
-	return !shares && !slices.Contains(n.regained, a)
+	return due, next
 }
 
-func (l *ledger) isWithheldForNode(a netip.Addr) bool {
-	p := l.poolOf(a)
-	return p != nil && p.Withholds(a) && strings.HasPrefix(p.ClusterAddresses[a], lb.NodeAddressUse)
-}
-
-// regainedBy returns the withheld addresses of nodes that a Service has had until recently.
-func (l *ledger) regainedBy(key lb.ServiceKey) []netip.Addr {
-	return slices.DeleteFunc(l.reuse.addressesOf(key), func(a netip.Addr) bool { return !l.isWithheldForNode(a) })
-}
-
-// whyBlocked returns the cause of isBlocked, if there is one.
-func (l *ledger) whyBlocked(a netip.Addr) denial {
-	if q := l.quarantine.entries[a]; q != nil {
-		return deny(usedByMachine, a, q.Machine())
+func (e *quarantined) nextProbe(silence time.Duration) time.Time {
+	probe := e.probed.Add(silence / rechecks)
+	if end := e.LastSeen.Add(silence); end.Before(probe) {
+		probe = end
 	}
-	p := l.poolOf(a)
-	switch {
-	case p == nil || !p.Withholds(a):
-		return denial{}
-	case p.ClusterAddresses[a] == lb.APIAddressUse:
-		return deny(apiAddress, a)
+	if probe.Before(e.retry) {
+		return e.retry
 	}
-	return deny(neededByCluster, a, p.ClusterAddresses[a], p.Name)
+	return probe
 }
 
-// ConflictOf returns why an address that a Service has or requests is not meant for it. The reason is empty if nothing is wrong.
-func (l *ledger) ConflictOf(svc lb.Service) (reason lb.Reason, message string) {
-	for _, a := range slices.Concat(svc.Addresses, l.withNetworks(svc)) {
-		why := l.whyBlocked(a)
-		switch {
-		case why.cause == usedByMachine:
-			return lb.AddressInUse, why.text
-		case why.denies():
-			return lb.ClusterAddress, why.text
+// recordProbe records that an address was probed. It reports whether the address is in quarantine, and its machine has been silent for long enough.
+func (q *quarantine) recordProbe(addr netip.Addr, now time.Time, isRequested bool) (mayEnd bool) {
+	e := q.entries[addr]
+	if e == nil {
+		return false
+	}
+	e.probed = now
+	return now.Sub(e.LastSeen) >= q.silence(isRequested)
+}
+
+// postpone records that no speaker could probe these addresses.
+func (q *quarantine) postpone(addrs []netip.Addr, now time.Time) {
+	for _, addr := range addrs {
+		if e := q.entries[addr]; e != nil {
+			e.retry = now.Add(retryPause)
 		}
 	}
-	return "", ""
 }
 
-// whyQuarantined names the machine that uses most of the quarantined addresses of some pools, if any.
-func (l *ledger) whyQuarantined(pools []*pool, wanted families) denial {
-	if !slices.ContainsFunc(pools, func(p *pool) bool { return p.quarantined != familyCount{} }) {
+// whyHeld names the machine that uses an address, if any.
+func (q *quarantine) whyHeld(addr netip.Addr) denial {
+	if e := q.entries[addr]; e != nil {
+		return deny(usedByMachine, addr, e.Machine())
+	}
+	return denial{}
+}
+
+// whyMany names the machine that uses most of the quarantined addresses of some pools, if any.
+func (q *quarantine) whyMany(pools []*pool, wanted families) denial {
+	if !slices.ContainsFunc(pools, func(p *pool) bool { return q.counts[p] != familyCount{} }) {
 		return denial{}
 	}
 	total := 0
 	byMachine := map[string]int{}
-	for a, q := range l.quarantine.entries {
-		if wanted.contains(a) && slices.Contains(pools, l.poolOf(a)) {
+	for addr, e := range q.entries {
+		if wanted.contains(addr) && slices.Contains(pools, q.pools.poolOf(addr)) {
 			total++
-			byMachine[q.Machine()]++
+			byMachine[e.Machine()]++
 		}
 	}
 	if total == 0 {
@@ -171,16 +216,4 @@ func (l *ledger) whyQuarantined(pools []*pool, wanted families) denial {
 	}
 	most := slices.MinFunc(slices.Collect(maps.Keys(byMachine)), func(a, b string) int { return cmp.Or(byMachine[b]-byMachine[a], cmp.Compare(a, b)) })
 	return deny(manyQuarantined, total, most, byMachine[most])
-}
-
-// whyWithheld explains the lowest address of some pools that a Service could have if the cluster did not need it, if any.
-func (l *ledger) whyWithheld(pools []*pool, n need) denial {
-	for _, p := range pools {
-		for _, a := range slices.SortedFunc(maps.Keys(p.ClusterAddresses), netip.Addr.Compare) {
-			if l.isBlockedFor(a, n) && n.families.contains(a) && l.users[a].accept(n.sharing) {
-				return l.whyBlocked(a)
-			}
-		}
-	}
-	return denial{}
 }

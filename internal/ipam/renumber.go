@@ -35,7 +35,7 @@ func (f *finder) renumber(svc lb.Service) (_ lb.Service, why string) {
 	svc.OtherPools = maps.Clone(old.OtherPools)
 	for _, addr := range old.Addresses {
 		name := old.RecordedPool(addr)
-		next := f.successor(name, addr)
+		next := f.pools.successor(name, addr)
 		if name != svc.Pool {
 			svc.OtherPools[next] = name
 		}
@@ -43,8 +43,8 @@ func (f *finder) renumber(svc lb.Service) (_ lb.Service, why string) {
 			svc.Addresses = append(svc.Addresses, addr)
 			continue
 		}
-		_, taken := f.users[next].conflict(svc.Key, sharingOf(svc))
-		if p := f.poolOf(next); p != nil && p.Name == name && taken == "" && !f.isBlocked(next) {
+		_, taken := f.ledger.users[next].conflict(svc.Key, sharingOf(svc))
+		if p := f.pools.poolOf(next); p != nil && p.Name == name && taken == "" && !f.ledger.isBlocked(next) {
 			svc.Addresses = append(svc.Addresses, next)
 		} else {
 			why = fmt.Sprintf("the network has changed, and %s is not available", next)
@@ -54,35 +54,35 @@ func (f *finder) renumber(svc lb.Service) (_ lb.Service, why string) {
 }
 
 // renumberRecorded moves the recorded addresses of a Service at once, before another Service can take their successors.
-func (f *finder) renumberRecorded(svc lb.Service, recorded assignment) {
+func (a *Allocator) renumberRecorded(svc lb.Service, recorded assignment) {
 	svc.Addresses, svc.Pool = recorded.addresses, recorded.pool
 	svc.OtherPools = recorded.otherPools
-	if moved, why := f.renumber(svc); why == "" && recorded.uid == svc.UID && !slices.Equal(moved.Addresses, recorded.addresses) {
-		f.record(moved, moved.Addresses)
+	if moved, why := a.finder.renumber(svc); why == "" && recorded.uid == svc.UID && !slices.Equal(moved.Addresses, recorded.addresses) {
+		a.ledger.record(moved, moved.Addresses)
 	}
 }
 
 // withNetworks returns the addresses that a Service requests, with each host part replaced by its address. If several pools have the host part, the
 // Service stays where it is, or gets the first pool that has all its addresses. In a list with several of a family, each address finds its own pool.
-func (l *ledger) withNetworks(svc lb.Service) (addrs []netip.Addr) {
+func (ps *poolSet) withNetworks(svc lb.Service) (addrs []netip.Addr) {
 	requested := svc.Request.Addresses
 	switch {
 	case !slices.ContainsFunc(requested, lb.IsHostPart):
 		return requested
 	case !lb.HasSeveral(requested):
-		return l.inOnePool(svc, requested, func(p *pool) bool { return p.Name == svc.Pool })
+		return ps.inOnePool(svc, requested, func(p *pool) bool { return p.Name == svc.Pool })
 	}
 	for _, host := range requested {
 		isCurrent := func(p *pool) bool { return slices.Contains(svc.Addresses, p.withNetwork(host)) }
-		addrs = append(addrs, without(l.inOnePool(svc, []netip.Addr{host}, isCurrent), addrs)...)
+		addrs = append(addrs, without(ps.inOnePool(svc, []netip.Addr{host}, isCurrent), addrs)...)
 	}
 	return addrs
 }
 
 // inOnePool replaces host parts by their addresses in the current pool, or else in the first pool that has all the addresses.
-func (l *ledger) inOnePool(svc lb.Service, requested []netip.Addr, isCurrent func(*pool) bool) []netip.Addr {
+func (ps *poolSet) inOnePool(svc lb.Service, requested []netip.Addr, isCurrent func(*pool) bool) []netip.Addr {
 	var first []netip.Addr
-	for _, p := range l.pools {
+	for _, p := range ps.all {
 		if svc.Request.Pool != "" && svc.Request.Pool != p.Name || !p.ServiceAllocation.Allows(svc.Key.Namespace, svc.Labels) {
 			continue
 		}
@@ -90,7 +90,7 @@ func (l *ledger) inOnePool(svc lb.Service, requested []netip.Addr, isCurrent fun
 		for i, addr := range requested {
 			addrs[i] = p.withNetwork(addr)
 		}
-		if !slices.ContainsFunc(addrs, func(addr netip.Addr) bool { return l.poolOf(addr) != p }) && (first == nil || isCurrent(p)) {
+		if !slices.ContainsFunc(addrs, func(addr netip.Addr) bool { return ps.poolOf(addr) != p }) && (first == nil || isCurrent(p)) {
 			first = addrs
 		}
 	}

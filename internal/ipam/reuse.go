@@ -35,9 +35,12 @@ const DefaultReuseDelay = 5 * time.Minute
 
 // SetReuseDelay sets how long a released address is reserved for a Service of the same name. Other Services get the address only if nothing
 // else is free. A delay of 0 turns reservations off. Call SetReuseDelay before the first Assign.
-func (l *ledger) SetReuseDelay(d time.Duration) {
-	l.reuse = reuse{delay: d, resting: map[netip.Addr]release{}, former: map[lb.ServiceKey][]release{}}
+func (a *Allocator) SetReuseDelay(d time.Duration) {
+	a.ledger.reuse = reuse{delay: d, resting: map[netip.Addr]release{}, former: map[lb.ServiceKey][]release{}}
 }
+
+// now returns the time of the last call of setTime.
+func (l *ledger) now() time.Time { return l.reuse.now }
 
 // setTime sets the current time, and ends the reservations whose delay has passed.
 func (l *ledger) setTime(now time.Time) {
@@ -56,7 +59,7 @@ func (l *ledger) endRest(old release) {
 		delete(l.reuse.resting, old.address)
 		l.makeAvailable(old.address)
 	}
-	if p := l.poolOf(old.address); p != nil {
+	if p := l.pools.poolOf(old.address); p != nil {
 		l.reuse.dropUsed(p, old.address.Is4())
 	}
 }
@@ -70,7 +73,7 @@ func (u *reuse) dropUsed(p *pool, v4 bool) {
 
 // makeAvailable returns a free address to its range, so that the range can assign it again.
 func (l *ledger) makeAvailable(addr netip.Addr) {
-	if r := l.rangeOf(addr); r != nil {
+	if r := l.pools.rangeOf(addr); r != nil {
 		r.release(addr)
 	}
 }
@@ -83,16 +86,20 @@ func (u *reuse) isResting(r release) bool {
 
 // Remember records addresses that a Service had until now, as [Allocator.Release] does. The Allocator may not know these addresses,
 // for example on a standby replica. Use Remember when a Service is deleted, or when another program replaces its status.
-func (l *ledger) Remember(service lb.ServiceKey, addrs []netip.Addr) {
+func (a *Allocator) Remember(service lb.ServiceKey, addrs []netip.Addr) {
+	a.ledger.reserve(service, addrs)
+}
+
+func (l *ledger) reserve(service lb.ServiceKey, addrs []netip.Addr) {
 	if l.reuse.delay == 0 || len(addrs) == 0 { // an empty list does not erase the former addresses of the Service
 		return
 	}
 	delete(l.reuse.former, service)
 	for _, addr := range addrs {
-		r := release{service, addr, l.reuse.now}
+		r := release{service, addr, l.now()}
 		l.reuse.released = append(l.reuse.released, r)
 		l.reuse.former[service] = append(l.reuse.former[service], r)
-		if len(l.users[addr]) == 0 && !l.isQuarantined(addr) {
+		if len(l.users[addr]) == 0 && !l.quarantine.has(addr) {
 			l.reuse.resting[addr] = r
 			l.addResting(r)
 		}
@@ -118,7 +125,7 @@ func (u *reuse) addressesOf(service lb.ServiceKey) (addrs []netip.Addr) {
 
 // addResting adds a resting address to its pool.
 func (l *ledger) addResting(r release) {
-	if p := l.poolOf(r.address); p != nil && !p.Withholds(r.address) {
+	if p := l.pools.poolOf(r.address); p != nil && !p.Withholds(r.address) {
 		p.resting[r.address.Is4()] = append(p.resting[r.address.Is4()], r)
 	}
 }
@@ -127,7 +134,7 @@ func (l *ledger) addResting(r release) {
 // not use.
 func (f *finder) formerAddresses(n need) (addrs []netip.Addr) {
 	for _, addr := range f.preferred(n) {
-		p := f.poolOf(addr)
+		p := f.pools.poolOf(addr)
 		hasBetter := slices.ContainsFunc(addrs, onlyFamily(addr.Is4()).contains)
 		if p != nil && n.allows(p) && n.families.contains(addr) && !hasBetter {
 			addrs = append(addrs, addr)
@@ -139,9 +146,9 @@ func (f *finder) formerAddresses(n need) (addrs []netip.Addr) {
 
 // longestResting returns the address in the pool that has been resting for the longest time, and that no Service wishes for.
 func (f *finder) longestResting(p *pool, v4 bool) (netip.Addr, bool) {
-	f.reuse.dropUsed(p, v4)
+	f.ledger.reuse.dropUsed(p, v4)
 	for _, r := range p.resting[v4] {
-		if f.reuse.isResting(r) && f.demandFor(r.address) == unwanted {
+		if f.ledger.reuse.isResting(r) && f.ledger.demandFor(r.address) == unwanted {
 			return r.address, true
 		}
 	}
@@ -149,29 +156,29 @@ func (f *finder) longestResting(p *pool, v4 bool) (netip.Addr, bool) {
 }
 
 // Reservations returns the reserved addresses by pool, the oldest first. It also returns the time when the earliest reservation ends.
-func (l *ledger) Reservations() (_ map[lb.PoolName][]lb.Reservation, until time.Time) {
+func (a *Allocator) Reservations() (_ map[lb.PoolName][]lb.Reservation, until time.Time) {
 	services := map[netip.Addr][]lb.ServiceKey{}
-	for service, former := range l.reuse.former {
+	for service, former := range a.ledger.reuse.former {
 		for _, r := range former {
 			services[r.address] = append(services[r.address], service)
 		}
 	}
 	out := map[lb.PoolName][]lb.Reservation{}
-	for addr, last := range l.reuse.resting {
-		p := l.poolOf(addr)
+	for addr, last := range a.ledger.reuse.resting {
+		p := a.pools.poolOf(addr)
 		if p == nil {
 			continue
 		}
 		slices.SortFunc(services[addr], lb.ServiceKey.Compare)
-		r := lb.Reservation{Address: addr, Services: services[addr], Until: last.at.Add(l.reuse.delay)}
+		r := lb.Reservation{Address: addr, Services: services[addr], Until: last.at.Add(a.ledger.reuse.delay)}
 		out[p.Name] = append(out[p.Name], r)
 		if until.IsZero() || r.Until.Before(until) {
 			until = r.Until
 		}
 	}
 	for _, reserved := range out {
-		slices.SortFunc(reserved, func(a, b lb.Reservation) int {
-			return cmp.Or(a.Until.Compare(b.Until), a.Address.Compare(b.Address))
+		slices.SortFunc(reserved, func(x, y lb.Reservation) int {
+			return cmp.Or(x.Until.Compare(y.Until), x.Address.Compare(y.Address))
 		})
 	}
 	return out, until
@@ -179,17 +186,21 @@ func (l *ledger) Reservations() (_ map[lb.PoolName][]lb.Reservation, until time.
 
 // RestoreReservations restores reservations from the statuses of the pools. The Allocator's own records take precedence.
 // Call it before the pools are set.
-func (l *ledger) RestoreReservations(recorded []lb.Reservation) {
+func (a *Allocator) RestoreReservations(recorded []lb.Reservation) {
+	a.ledger.restoreReservations(recorded)
+}
+
+func (l *ledger) restoreReservations(recorded []lb.Reservation) {
 	known := maps.Clone(l.reuse.former)
 	for _, reserved := range recorded {
-		if l.reuse.delay == 0 || l.isTaken(reserved.Address) || !reserved.Until.After(l.reuse.now) {
+		if l.reuse.delay == 0 || l.isTaken(reserved.Address) || !reserved.Until.After(l.now()) {
 			continue
 		}
 		// Limit the reservation to the delay: the delay may have been reduced, or the previous leader's clock may have been wrong.
-		remaining := min(reserved.Until.Sub(l.reuse.now), l.reuse.delay)
-		// Compute the time from l.reuse.now, which has a monotonic clock reading. Without that reading, a backward jump of the wall clock
+		remaining := min(reserved.Until.Sub(l.now()), l.reuse.delay)
+		// Compute the time from l.now, which has a monotonic clock reading. Without that reading, a backward jump of the wall clock
 		// would delay the end of this reservation, and of all reservations behind it in l.reuse.released.
-		r := release{address: reserved.Address, at: l.reuse.now.Add(remaining - l.reuse.delay)}
+		r := release{address: reserved.Address, at: l.now().Add(remaining - l.reuse.delay)}
 		l.reuse.released = append(l.reuse.released, r)
 		for _, r.service = range reserved.Services {
 			if len(known[r.service]) == 0 {

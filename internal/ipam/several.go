@@ -17,13 +17,13 @@ import (
 
 // chooseSeveral is like chooseFirst, for a Service that has or asks for several addresses of a family. It records the addresses as it goes.
 func (a *Allocator) chooseSeveral(svc lb.Service, wanted families, kept []netip.Addr) (d lb.Decision, missing need, why string) {
-	a.record(svc, kept)
+	a.ledger.record(svc, kept)
 	var denials []denial
 	spare := kept
-	if a.listsSeveral(svc) {
+	if a.pools.listsSeveral(svc) {
 		d, missing, denials = a.chooseListed(svc, kept)
 	} else {
-		first := a.bestOfEachFamily(svc, kept)
+		first := a.pools.bestOfEachFamily(svc, kept)
 		d, missing, why = a.chooseFirst(asHolderOf(svc, first), wanted, first)
 		spare = append(without(kept, first), first...) // if the Service has moved, its user wants to leave these most
 	}
@@ -31,14 +31,14 @@ func (a *Allocator) chooseSeveral(svc lb.Service, wanted families, kept []netip.
 		return d, missing, why
 	}
 	lacksCore := d.Reason == lb.AllocationFailed
-	d.Addresses = inOrderOf(kept, a.withSpare(svc, d.Addresses, spare, lacksCore || len(denials) > 0))
-	a.record(svc, d.Addresses)
+	d.Addresses = inOrderOf(kept, a.finder.withSpare(svc, d.Addresses, spare, lacksCore || len(denials) > 0))
+	a.ledger.record(svc, d.Addresses)
 	if !lacksCore {
 		var whyNoMore []denial
 		d.Addresses, missing.further, whyNoMore = a.addFurther(svc, d.Addresses)
-		d = a.withShortfall(svc, d, append(denials, whyNoMore...))
+		d = a.finder.withShortfall(svc, d, append(denials, whyNoMore...))
 	}
-	return a.withPools(svc, d), missing, cmp.Or(why, "the Service no longer asks for that")
+	return a.pools.withPools(svc, d), missing, cmp.Or(why, "the Service no longer asks for that")
 }
 
 // asHolderOf returns the Service with the pool that it records for the first of some of its addresses.
@@ -70,9 +70,9 @@ func (f *finder) withSpare(svc lb.Service, core, current []netip.Addr, standIn b
 	all := slices.Clone(core)
 	for _, addr := range without(current, core) {
 		isAskedFor := len(lb.OfFamily(all, addr.Is4())) < svc.Request.CountFor(addr.Is4())
-		isWithinLimit := f.countBeside(addr, all) < max(f.limitAt(addr), f.countBeside(addr, current))
+		isWithinLimit := f.pools.countBeside(addr, all) < max(f.pools.limitAt(addr), f.pools.countBeside(addr, current))
 		isStillOwn := f.whyLost(svc, addr) == "" // a swap may have given it away
-		fitsRequest := isAskedFor && (standIn || f.fitsRequestedPool(svc, addr))
+		fitsRequest := isAskedFor && (standIn || f.pools.fitsRequestedPool(svc, addr))
 		if fitsRequest && isWithinLimit && isStillOwn {
 			all = append(all, addr)
 		}

@@ -23,30 +23,28 @@ func (a *Allocator) swapPartners(svc lb.Service, kept []netip.Addr) (partners []
 	offered := without(kept, svc.Request.Addresses)
 	requested := svc.Request.Addresses
 	lacking := without(svc.Request.Addresses, kept)
-	for len(lacking) > 0 && !slices.ContainsFunc(requested, a.isBlocked) && !slices.ContainsFunc(requested, a.isUnconfirmed) {
-		if len(without(lacking, offered)) == 0 && !slices.ContainsFunc(lacking, a.isUsed) {
+	for len(lacking) > 0 && !slices.ContainsFunc(requested, a.ledger.isBlocked) && !slices.ContainsFunc(requested, a.isUnconfirmed) {
+		if len(without(lacking, offered)) == 0 && !slices.ContainsFunc(lacking, a.ledger.isUsed) {
 			slices.Reverse(partners)
 			return partners
 		}
-		next := a.waiting.services[a.onlyUser(lacking)]
-		if next == nil || slices.ContainsFunc(partners, func(p lb.Service) bool { return p.Key == next.svc.Key }) {
+		next, nextLacks, waits := a.waiting.lookUp(a.ledger.onlyUser(lacking))
+		if !waits || slices.ContainsFunc(partners, func(p lb.Service) bool { return p.Key == next.Key }) {
 			return nil
 		}
-		requested = a.withNetworks(next.svc)
+		requested = a.pools.withNetworks(next)
 		if keepsSome := len(without(lacking, requested)) < len(lacking); keepsSome {
 			return nil
 		}
-		partners = append(partners, next.svc)
-		lacking = a.waiting.groups[next.group].addresses
-		needsStandIn := len(lacking) < len(without(requested, a.Addresses(next.svc.Key)))
-		if needsStandIn || next.svc.Request.Count > 1 { // it may keep what it has
+		partners = append(partners, next)
+		lacking = nextLacks
+		needsStandIn := len(lacking) < len(without(requested, a.Addresses(next.Key)))
+		if needsStandIn || next.Request.Count > 1 { // it may keep what it has
 			return nil
 		}
 	}
 	return nil
 }
-
-func (l *ledger) isUsed(addr netip.Addr) bool { return len(l.users[addr]) > 0 }
 
 // onlyUser returns the Service that has all these addresses and shares none of them, or noService.
 func (l *ledger) onlyUser(addrs []netip.Addr) lb.ServiceKey {

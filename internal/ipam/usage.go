@@ -17,20 +17,21 @@ type Usage struct {
 }
 
 // Usage returns the usage of each pool, in the order of the pools.
-func (l *ledger) Usage() []Usage {
-	usage := make([]Usage, len(l.pools))
-	for i, p := range l.pools {
-		blocked := p.quarantined
-		for a := range p.ClusterAddresses {
-			if p.Withholds(a) && len(l.users[a]) == 0 {
-				*blocked.of(a.Is4())++
+func (a *Allocator) Usage() []Usage {
+	usage := make([]Usage, len(a.pools.all))
+	for i, p := range a.pools.all {
+		quarantined := a.quarantine.countIn(p)
+		blocked := quarantined
+		for addr := range p.ClusterAddresses {
+			if p.Withholds(addr) && len(a.ledger.users[addr]) == 0 {
+				*blocked.of(addr.Is4())++
 			}
 		}
 		usage[i] = Usage{
 			Pool:         p.Name,
 			AssignedIPv4: p.assigned.v4, AssignedIPv6: p.assigned.v6,
 			AvailableIPv4: available(p.capacity.v4, p.assigned.v4+blocked.v4), AvailableIPv6: available(p.capacity.v6, p.assigned.v6+blocked.v6),
-			Quarantined: p.quarantined.v4 + p.quarantined.v6,
+			Quarantined: quarantined.v4 + quarantined.v6,
 		}
 	}
 	return usage
@@ -38,16 +39,16 @@ func (l *ledger) Usage() []Usage {
 
 // ServiceCounts returns, for each pool, the number of Services whose first address is in that pool. A Service with several addresses of
 // a family counts in each of its pools. Pools without Services are left out.
-func (l *ledger) ServiceCounts() map[lb.PoolName]int {
+func (a *Allocator) ServiceCounts() map[lb.PoolName]int {
 	counts := map[lb.PoolName]int{}
-	for _, assigned := range l.assignments {
+	for _, assigned := range a.ledger.assignments {
 		counted := assigned.addresses
 		if !lb.HasSeveral(counted) {
 			counted = counted[:1]
 		}
 		var names []lb.PoolName
 		for _, addr := range counted {
-			if r := l.rangeOf(addr); r != nil {
+			if r := a.pools.rangeOf(addr); r != nil {
 				names = append(names, r.pool.Name)
 			}
 		}
@@ -55,7 +56,7 @@ func (l *ledger) ServiceCounts() map[lb.PoolName]int {
 			counts[name]++
 		}
 	}
-	for _, c := range l.claims {
+	for _, c := range a.ledger.ports.claims {
 		counts[c.pool]++
 	}
 	return counts

@@ -9,9 +9,9 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// waitingServices holds the Services that need addresses, grouped by equal needs. Only the oldest Service of a group is tried: if it cannot
-// get an address, the others in the group cannot either.
-type waitingServices struct {
+// waitingLists holds the Services that need addresses, grouped by equal needs. Only the oldest Service of a group is tried: if it cannot
+// get an address, the others in the group cannot either. The lists do not know which addresses are free: the caller says which needs can be met.
+type waitingLists struct {
 	groups   map[string]*waitingGroup
 	services map[lb.ServiceKey]*waitingService
 	// further holds the Services that wait for further addresses. Such a Service may also be in a group.
@@ -19,7 +19,7 @@ type waitingServices struct {
 }
 
 type waitingGroup struct {
-	need
+	need     need
 	services ageHeap
 }
 
@@ -30,12 +30,19 @@ type waitingService struct {
 	index int
 }
 
-func newWaitingServices() waitingServices {
-	return waitingServices{groups: map[string]*waitingGroup{}, services: map[lb.ServiceKey]*waitingService{}, further: map[lb.ServiceKey]*furtherWait{}}
+// furtherWait is a Service that waits for further addresses, with a need for each family.
+type furtherWait struct {
+	svc   lb.Service
+	needs []need
 }
 
-// add records what a Service waits for, if anything.
-func (w *waitingServices) add(svc lb.Service, n need) {
+func newWaitingLists() waitingLists {
+	return waitingLists{groups: map[string]*waitingGroup{}, services: map[lb.ServiceKey]*waitingService{}, further: map[lb.ServiceKey]*furtherWait{}}
+}
+
+// add records what a Service waits for after a decision, if anything.
+func (w *waitingLists) add(svc lb.Service, d lb.Decision, n need) {
+	svc.Pool, svc.OtherPools = d.Pool, d.OtherPools
 	svc.Addresses, svc.OnNodes = nil, false // the addresses come from the status and may become stale; serveWaiting uses the addresses in the ledger
 	if len(n.further) > 0 {
 		w.further[svc.Key] = &furtherWait{svc, n.further}
@@ -52,7 +59,7 @@ func (w *waitingServices) add(svc lb.Service, n need) {
 	w.services[svc.Key] = s
 }
 
-func (w *waitingServices) remove(key lb.ServiceKey) {
+func (w *waitingLists) remove(key lb.ServiceKey) {
 	delete(w.further, key)
 	s := w.services[key]
 	if s == nil {
@@ -66,85 +73,67 @@ func (w *waitingServices) remove(key lb.ServiceKey) {
 	}
 }
 
-// serveWaiting gives the freed addresses to waiting Services: first to those that request them, and then to the oldest. It tries only the groups that can use a freed address,
-// because nothing has changed for the other groups. What is left goes to the Services that wait for further addresses.
-func (a *Allocator) serveWaiting() {
-	for served := true; served; {
-		served = a.serveNext()
+// lookUp returns a Service that is in a group, and the addresses that it requests in vain.
+func (w *waitingLists) lookUp(key lb.ServiceKey) (svc lb.Service, lacking []netip.Addr, waits bool) {
+	s := w.services[key]
+	if s == nil {
+		return lb.Service{}, nil, false
 	}
-	if a.portsFreed { // the Services that still wait may now wait for another Service, and their messages name it
-		for _, group := range a.interestedGroups() {
-			for _, s := range group.services {
-				a.newlyAssigned = append(a.newlyAssigned, s.svc.Key)
-			}
-		}
-		a.portsFreed = false
-	}
-	a.forgetUnused()
+	return s.svc, w.groups[s.group].need.addresses, true
 }
 
-// serveNext serves one waiting Service, and reports whether there was one that could get something.
-func (a *Allocator) serveNext() bool {
-	group := a.nextGroup()
-	if group == nil {
-		return a.serveFurther()
-	}
-	a.serve(group.services[0].svc)
-	return true
-}
-
-// nextGroup returns the first group that can get a freed address or port, or nil.
-func (a *Allocator) nextGroup() *waitingGroup {
-	if len(a.freed) == 0 && !a.portsFreed {
-		return nil
-	}
-	for _, group := range a.interestedGroups() {
-		if a.canSatisfy(group.need) {
-			return group
+// requested returns the addresses that Services request in vain.
+func (w *waitingLists) requested() map[netip.Addr]bool {
+	inVain := map[netip.Addr]bool{}
+	for _, g := range w.groups {
+		for _, addr := range g.need.addresses {
+			inVain[addr] = true
 		}
 	}
-	return nil
+	return inVain
 }
 
-// serve assigns a waiting Service.
-func (a *Allocator) serve(svc lb.Service) {
-	before := a.Addresses(svc.Key)
-	d := a.assign(svc)
-	a.addLost(svc.Key, without(before, d.Addresses), d.ClearMessage)
-	a.newlyAssigned = append(a.newlyAssigned, svc.Key)
-}
-
-// interestedGroups returns the groups that can use a freed address or port. Requests come first, and then the group with the oldest Service.
-func (a *Allocator) interestedGroups() []*waitingGroup {
-	var groups []*waitingGroup
-	for _, g := range a.waiting.groups {
-		if a.portsFreed && g.usesNodes() || slices.ContainsFunc(a.freed, func(addr netip.Addr) bool { return a.canUse(g.need, addr) }) {
+// groupsWith returns the groups whose need matches. Requests come first, and then the group with the oldest Service.
+func (w *waitingLists) groupsWith(matches func(need) bool) (groups []*waitingGroup) {
+	for _, g := range w.groups {
+		if matches(g.need) {
 			groups = append(groups, g)
 		}
 	}
 	slices.SortFunc(groups, func(x, y *waitingGroup) int {
-		return cmp.Or(cmp.Compare(x.turn(), y.turn()), lb.CompareAge(&x.services[0].svc, &y.services[0].svc))
+		return cmp.Or(cmp.Compare(x.turn(), y.turn()), lb.CompareAge(x.oldest(), y.oldest()))
 	})
 	return groups
 }
 
+func (w *waitingLists) hasFurther() bool { return len(w.further) > 0 }
+
+// oldestForFurther returns the oldest Service with a matching need for a further address, or nil.
+func (w *waitingLists) oldestForFurther(matches func(need) bool) (oldest *lb.Service) {
+	for _, f := range w.further {
+		isOlder := oldest == nil || lb.CompareAge(&f.svc, oldest) < 0
+		if isOlder && slices.ContainsFunc(f.needs, matches) {
+			oldest = &f.svc
+		}
+	}
+	return oldest
+}
+
+func (g *waitingGroup) oldest() *lb.Service { return &g.services[0].svc }
+
+func (g *waitingGroup) keys() (keys []lb.ServiceKey) {
+	for _, s := range g.services {
+		keys = append(keys, s.svc.Key)
+	}
+	return keys
+}
+
 // turn is lower for the groups that are served first.
 func (g *waitingGroup) turn() int {
-	if len(g.addresses) > 0 {
+	if len(g.need.addresses) > 0 {
 		return 0
 	}
 	return 1
-}
-
-// canUse reports whether the address could satisfy n, fully or in part.
-func (f *finder) canUse(n need, addr netip.Addr) bool {
-	if !f.accepts(addr, n) {
-		return false
-	}
-	if len(n.addresses) > 0 {
-		return slices.Contains(n.addresses, addr)
-	}
-	return n.families.contains(addr) && n.allows(f.poolOf(addr)) || n.alternative != nil && f.canUse(*n.alternative, addr)
 }
 
 // ageHeap is a container/heap with the oldest Service first.

@@ -40,21 +40,23 @@ func newWishes() wishes {
 
 // Expect records which addresses a Service requests or remembers, so that Services whose turn comes earlier avoid them.
 // The caller must pass the Service to Assign or Release later.
-func (l *ledger) Expect(svc lb.Service) {
+func (a *Allocator) Expect(svc lb.Service) { a.ledger.recordWishes(svc) }
+
+func (l *ledger) recordWishes(svc lb.Service) {
 	l.dropWishes(svc.Key)
 	held := l.assignments[svc.Key].addresses
-	svc.Request.Addresses = l.withNetworks(svc)
+	svc.Request.Addresses = l.pools.withNetworks(svc)
 	requested := without(svc.Request.Addresses, held)
-	if l.listsSeveral(svc) {
-		requested, _ = l.permitted(svc, held)
+	if l.pools.listsSeveral(svc) {
+		requested, _ = l.pools.permitted(svc, held)
 	}
 	l.addWishes(svc, requested, inRequest)
 	if len(svc.Request.Addresses) == 0 || svc.Request.Count > 1 {
-		lasting := l.allowedFor(svc, held)
+		lasting := l.pools.allowedFor(svc, held)
 		hasEnough := func(addr netip.Addr) bool {
 			return len(lb.OfFamily(lasting, addr.Is4())) >= svc.Request.CountFor(addr.Is4())
 		}
-		l.addWishes(svc, slices.DeleteFunc(without(l.rememberedBy(svc), held), hasEnough), inMemory)
+		l.addWishes(svc, slices.DeleteFunc(without(l.pools.rememberedBy(svc), held), hasEnough), inMemory)
 	}
 }
 
@@ -97,7 +99,7 @@ func (ps *poolSet) rememberedBy(svc lb.Service) []netip.Addr {
 func (ps *poolSet) inCurrentNetworks(svc lb.Service, former []netip.Addr) (addrs []netip.Addr) {
 	wanted, _ := neededFamilies(svc)
 	for _, addr := range former {
-		for _, p := range ps.pools {
+		for _, p := range ps.all {
 			if len(p.Followed) > 0 {
 				addr = ps.successor(p.Name, addr)
 			}
@@ -112,15 +114,15 @@ func (ps *poolSet) inCurrentNetworks(svc lb.Service, former []netip.Addr) (addrs
 // preferred returns the addresses that a Service gets back if its pools allow them: first those that it has released recently, and then those
 // that it remembers. A remembered address yields to the reservation and to the request of another Service.
 func (f *finder) preferred(n need) []netip.Addr {
-	addrs := f.reuse.addressesOf(n.service)
+	addrs := f.ledger.reuse.addressesOf(n.service)
 	for _, addr := range n.remembered {
-		isRequested := slices.ContainsFunc(f.wishes.by[addr], func(w wish) bool { return w.demand == inRequest && w.conflict(n.sharing) != "" })
-		isPromised := f.isReservedForOther(addr, n.service) || isRequested && !f.isUsed(addr)
+		isRequested := slices.ContainsFunc(f.ledger.wishes.by[addr], func(w wish) bool { return w.demand == inRequest && w.conflict(n.sharing) != "" })
+		isPromised := f.ledger.isReservedForOther(addr, n.service) || isRequested && !f.ledger.isUsed(addr)
 		if !isPromised {
 			addrs = append(addrs, addr)
 		}
 	}
-	return slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return f.isPaused(addr) || !f.accepts(addr, n) })
+	return slices.DeleteFunc(addrs, func(addr netip.Addr) bool { return f.isPaused(addr) || !f.ledger.accepts(addr, n) })
 }
 
 // isReservedForOther reports whether another Service has released an address recently, and has none in its place.
@@ -132,21 +134,21 @@ func (l *ledger) isReservedForOther(addr netip.Addr, service lb.ServiceKey) bool
 
 // leastWanted returns the free address of a pool that other Services wish for least, unless the demand for it is above n.tolerated.
 func (f *finder) leastWanted(p *pool, v4 bool, n need) (netip.Addr, bool) {
-	if n.tolerated == unwanted || *p.quarantined.of(v4) >= maxQuarantine {
+	if n.tolerated == unwanted || f.quarantine.isFull(p, v4) {
 		return netip.Addr{}, false
 	}
 	var free []position
-	for addr := range f.wishes.by {
-		isFree := addr.Is4() == v4 && !f.isUsed(addr) && f.poolOf(addr) == p && !f.isBlocked(addr)
-		if isFree && f.demandFor(addr) <= n.tolerated {
-			free = append(free, position{f.rangeOf(addr).order, addr})
+	for addr := range f.ledger.wishes.by {
+		isFree := addr.Is4() == v4 && !f.ledger.isUsed(addr) && f.pools.poolOf(addr) == p && !f.ledger.isBlocked(addr)
+		if isFree && f.ledger.demandFor(addr) <= n.tolerated {
+			free = append(free, position{f.pools.rangeOf(addr).order, addr})
 		}
 	}
 	if len(free) == 0 {
 		return netip.Addr{}, false
 	}
 	best := slices.MinFunc(free, func(x, y position) int {
-		return cmp.Or(cmp.Compare(f.demandFor(x.addr), f.demandFor(y.addr)), x.compare(y))
+		return cmp.Or(cmp.Compare(f.ledger.demandFor(x.addr), f.ledger.demandFor(y.addr)), x.compare(y))
 	})
 	return best.addr, true
 }
@@ -154,20 +156,20 @@ func (f *finder) leastWanted(p *pool, v4 bool, n need) (netip.Addr, bool) {
 // awaitPool returns why a Service without an address waits for the pool of an address that it remembers, if it does. A restore may create that
 // pool after the Service, and after other pools. The duration is 0 if the wait ends with the grace period.
 func (l *ledger) awaitPool(svc lb.Service) (denial, time.Duration) {
-	knowsItsPool := l.poolNamed(svc.Pool) != nil || svc.Request.Pool != ""
-	if svc.Holds() || knowsItsPool || len(svc.Request.Addresses) > 0 || len(l.pools) == 0 {
+	knowsItsPool := l.pools.poolNamed(svc.Pool) != nil || svc.Request.Pool != ""
+	if svc.Holds() || knowsItsPool || len(svc.Request.Addresses) > 0 || len(l.pools.all) == 0 {
 		return denial{}, 0
 	}
-	homeless := slices.DeleteFunc(l.inCurrentNetworks(svc, svc.Remembered), func(addr netip.Addr) bool { return l.rangeOf(addr) != nil })
+	homeless := slices.DeleteFunc(l.pools.inCurrentNetworks(svc, svc.Remembered), func(addr netip.Addr) bool { return l.pools.rangeOf(addr) != nil })
 	if len(homeless) == 0 {
 		return denial{}, 0
 	}
 	why := deny(rememberedOutside, lb.JoinAddresses(homeless))
-	age := l.reuse.now.Sub(svc.Created)
+	age := l.now().Sub(svc.Created)
 	switch {
 	case age.Abs() < poolWait: // the clock of the API server may be ahead
 		return why, poolWait - age
-	case l.inGrace:
+	case l.pools.inGrace:
 		return why, 0
 	}
 	return denial{}, 0
