@@ -2,8 +2,6 @@ package diagnosis
 
 import (
 	"cmp"
-	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -37,44 +35,34 @@ func (d *Diagnosis) allocationRemedy(s Service) string {
 	if !s.AllocationFailed() && !s.lacksSome() {
 		return ""
 	}
-	cause := d.recordedCause(s)
+	cause := d.failures[failureKey{types.UID(s.UID), s.Note}]
 	if cause == "" && d.complete {
 		cause = d.allocator.CauseFor(s.Service)
 	}
 	return ipam.Remedy(cmp.Or(cause, ipam.LegacyCause(s.Assigned.Message)))
 }
 
-// recordedFailure is an event about a failed allocation.
-type recordedFailure struct {
+// failureKey names a failed allocation. The event and the condition have the same message, whatever its wording. Events with other messages are
+// about earlier failures.
+type failureKey struct {
+	service types.UID
 	message string
-	cause   lb.Cause
 }
 
-// recordedFailures returns the failures that the events show, by the UID of the Service.
-func recordedFailures(events ...[]corev1.Event) map[types.UID][]recordedFailure {
-	out := map[types.UID][]recordedFailure{}
+// recordedFailures returns the causes that the events show.
+func recordedFailures(events ...[]corev1.Event) map[failureKey]lb.Cause {
+	out := map[failureKey]lb.Cause{}
 	for _, list := range events {
 		for i := range list {
 			e := &list[i]
 			if e.Reason != string(lb.AllocationFailed) && e.Reason != string(lb.AdditionalAssignFailed) {
 				continue
 			}
-			facts := factsOf(e)
-			if facts.AllocationFailure != nil {
-				uid := e.InvolvedObject.UID
-				out[uid] = append(out[uid], recordedFailure{e.Message, facts.AllocationFailure.Cause})
+			if failure := factsOf(e).AllocationFailure; failure != nil {
+				key := failureKey{e.InvolvedObject.UID, e.Message}
+				out[key] = cmp.Or(out[key], failure.Cause)
 			}
 		}
 	}
 	return out
-}
-
-// recordedCause returns the cause in the event whose message the condition of a Service repeats, or "". Other events are about earlier failures.
-func (d *Diagnosis) recordedCause(s Service) lb.Cause {
-	failures := d.failures[types.UID(s.UID)]
-	i := slices.IndexFunc(failures, func(f recordedFailure) bool { return strings.HasSuffix(s.Assigned.Message, f.message) })
-	if i < 0 {
-		return ""
-	}
-	return failures[i].cause
 }

@@ -57,6 +57,8 @@ type Service struct {
 	lb.Service
 	// Assigned, Announced and Conflict are the conditions that Herald's controller writes. MetalLB writes none.
 	Assigned, Announced, Conflict *metav1.Condition
+	// Note is what Assigned says besides the addresses, for example why the Service lacks one.
+	Note string
 	// AwaitsCleanup means that the Service is being deleted, and has the [CleanupFinalizer].
 	AwaitsCleanup bool
 }

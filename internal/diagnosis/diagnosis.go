@@ -20,8 +20,6 @@ package diagnosis
 import (
 	"slices"
 
-	"k8s.io/apimachinery/pkg/types"
-
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/ipam"
@@ -46,7 +44,7 @@ type Diagnosis struct {
 	// nodes says which nodes are dead, and how fit the others are.
 	nodes outlook.Survey
 	// failures is the result of recordedFailures.
-	failures map[types.UID][]recordedFailure
+	failures map[failureKey]lb.Cause
 	// oldConditions is the result of hasOldConditions.
 	oldConditions bool
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -208,7 +207,7 @@ func (d *Diagnosis) whyOtherAddress(s Service) *fault {
 	if s.Assigned == nil {
 		return nil
 	}
-	f := &fault{effect: otherAddress, reason: s.Assigned.Reason, message: ipam.WithoutPrefix(s.Key, noteIn(s.Assigned.Message))}
+	f := &fault{effect: otherAddress, reason: s.Assigned.Reason, message: ipam.WithoutPrefix(s.Key, s.Note)}
 	switch {
 	case s.lacksSome():
 		f.effect = fewerAddresses
@@ -221,15 +220,6 @@ func (d *Diagnosis) whyOtherAddress(s Service) *fault {
 	}
 	f.remedy = d.allocationRemedy(s)
 	return f
-}
-
-// noteIn returns the cause in a message of the condition AddressAssigned. It follows the current address, and the list of all if there are several.
-func noteIn(message string) string {
-	_, note, _ := strings.Cut(message, "; ")
-	if strings.HasPrefix(note, "all addresses: ") {
-		_, note, _ = strings.Cut(note, "; ")
-	}
-	return note
 }
 
 // maxCauses limits the number of Problems with the same effect and reason.

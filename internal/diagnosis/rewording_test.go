@@ -39,6 +39,7 @@ func withFailure(message string) diagnosis.Cluster {
 			ClusterIPs: []netip.Addr{netip.MustParseAddr("10.96.0.1")}, Request: lb.Request{Pool: "none"},
 		},
 		Assigned: &metav1.Condition{Status: metav1.ConditionFalse, Reason: string(lb.AllocationFailed), Message: message},
+		Note:     message,
 	}}
 	return c
 }
@@ -65,6 +66,7 @@ func TestRewordingChangesNoRemedy(t *testing.T) {
 			c := withFailure(`192.0.2.1 from pool "lan"; ` + message)
 			c.Services[0].Addresses = []netip.Addr{netip.MustParseAddr("192.0.2.1")}
 			c.Services[0].Assigned.Status = metav1.ConditionTrue
+			c.Services[0].Note = message
 			wantRemedy(t, c, "unknownPool")
 		})
 		t.Run("the user may not read pools", func(t *testing.T) {
@@ -72,6 +74,11 @@ func TestRewordingChangesNoRemedy(t *testing.T) {
 			c.Unreadable = noPools
 			c.Events = []corev1.Event{failure(message, "unknownPool")}
 			wantRemedy(t, c, "unknownPool")
+		})
+		t.Run("an earlier failure has the same last words", func(t *testing.T) {
+			c := withFailure("first, " + message)
+			c.Failures = []corev1.Event{failure(message, "poolsFull"), failure("first, "+message, "noProbeAnswer")}
+			wantRemedy(t, c, "noProbeAnswer")
 		})
 		t.Run("only the controller knows the cause", func(t *testing.T) {
 			c := withFailure(message)

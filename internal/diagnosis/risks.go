@@ -91,10 +91,10 @@ func (d *Diagnosis) danglingNotes(kinds ...string) (out []Problem) {
 
 // assignmentNotes returns what the controller has added to the condition AddressAssigned of a Service without a fault.
 func assignmentNotes(s Service) []Problem {
-	if s.Assigned == nil || noteIn(s.Assigned.Message) == "" {
+	if s.Note == "" {
 		return nil
 	}
-	return []Problem{{Message: noteIn(s.Assigned.Message)}}
+	return []Problem{{Message: s.Note}}
 }
 
 // pendingNotes counts the Services without an address, for commands that do not explain them.

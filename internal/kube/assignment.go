@@ -27,7 +27,8 @@ import (
 // family, and the Service keeps these after a rollback.
 const (
 	fromPool     = " from pool "
-	allAddresses = "; all addresses: "
+	separator    = "; "
+	allAddresses = "all addresses: "
 	// severalManager is that field manager.
 	severalManager = status.Manager + "-several-addresses"
 )
@@ -40,16 +41,43 @@ func AssignmentMessage(d lb.Decision, note string) string {
 		for _, a := range d.Addresses {
 			all = append(all, fmt.Sprintf("%s (%s)", a, cmp.Or(d.OtherPools[a], d.Pool)))
 		}
-		message += allAddresses + strings.Join(all, ", ")
+		message += separator + allAddresses + strings.Join(all, ", ")
 	}
 	return withNote(message, note)
 }
 
 func withNote(message, note string) string {
 	if note != "" {
-		message += "; " + note
+		message += separator + note
 	}
 	return message
+}
+
+// AssignmentNote returns what the condition AddressAssigned says besides the record: the note of [AssignmentMessage] or [NodeAssignmentMessage], or
+// the whole message if the Service got no address. The note is for people.
+func AssignmentNote(svc *corev1.Service) string {
+	c := meta.FindStatusCondition(svc.Status.Conditions, AddressAssigned)
+	if c == nil {
+		return ""
+	}
+	if c.Status != metav1.ConditionTrue {
+		return c.Message
+	}
+	return splitRecord(c.Message).note
+}
+
+// recordParts are the parts of the message of a condition AddressAssigned that is True. Only the note may contain a semicolon.
+type recordParts struct{ first, all, note string }
+
+func splitRecord(message string) (parts recordParts) {
+	var rest string
+	parts.first, rest, _ = strings.Cut(message, separator)
+	list, hasSeveral := strings.CutPrefix(rest, allAddresses)
+	if hasSeveral {
+		parts.all, rest, _ = strings.Cut(list, separator)
+	}
+	parts.note = rest
+	return parts
 }
 
 // assignmentRecord returns the message with the addresses that Herald assigned last, or "". The Service must also have the pool annotation: when
@@ -67,7 +95,7 @@ func assignment(svc *corev1.Service) []netip.Addr {
 	if all, _ := allAssigned(record); all != nil {
 		return all
 	}
-	first, _, _ := strings.Cut(record, fromPool)
+	first, _, _ := strings.Cut(splitRecord(record).first, fromPool)
 	texts := strings.Split(first, ",")
 	if addrs := parseable(texts); len(addrs) == len(texts) {
 		return addrs
@@ -77,11 +105,10 @@ func assignment(svc *corev1.Service) []netip.Addr {
 
 // allAssigned returns the addresses and their pools from the record of a Service with several addresses of a family. Otherwise, it returns nil.
 func allAssigned(record string) (addrs []netip.Addr, pools []lb.PoolName) {
-	beginning, list, found := strings.Cut(record, allAddresses)
-	if !found || strings.Contains(beginning, ";") { // a note can quote what a user wrote
+	list := splitRecord(record).all
+	if list == "" {
 		return nil, nil
 	}
-	list, _, _ = strings.Cut(list, ";")
 	for item := range strings.SplitSeq(list, ", ") {
 		text, pool, _ := strings.Cut(item, " ")
 		a, valid := lb.ParseAddress(text)

@@ -54,3 +54,26 @@ func TestTheFormatOfNodeAddressesIsFixed(t *testing.T) {
 		t.Errorf("the pool is read as %q", got)
 	}
 }
+
+func TestTheNoteOfAnAssignmentIsRead(t *testing.T) {
+	const several = `192.0.2.1 from pool "blue"; all addresses: 192.0.2.1 (blue), 192.0.2.2 (red)`
+	for _, tc := range []struct {
+		status        metav1.ConditionStatus
+		message, want string
+	}{
+		{"True", `192.0.2.1 from pool "blue"`, ""},
+		{"True", `192.0.2.1 from pool "blue"; one; two`, "one; two"},
+		{"True", `192.0.2.1 from pool "blue"; a user wrote; all addresses: 192.0.2.9 (red)`, "a user wrote; all addresses: 192.0.2.9 (red)"},
+		{"True", several, ""},
+		{"True", several + "; one; two", "one; two"},
+		{"True", `the addresses of the nodes of pool "nodes"; one`, "one"},
+		{"False", "one", "one"},
+		{"False", "one; two", "one; two"},
+	} {
+		svc := &corev1.Service{}
+		svc.Status.Conditions = []metav1.Condition{{Type: "metallb.io/AddressAssigned", Status: tc.status, Message: tc.message}}
+		if got := AssignmentNote(svc); got != tc.want {
+			t.Errorf("%s, %q: the note is %q, want %q", tc.status, tc.message, got, tc.want)
+		}
+	}
+}

@@ -186,6 +186,7 @@ func Service(svc *corev1.Service) diagnosis.Service {
 		Assigned:  meta.FindStatusCondition(svc.Status.Conditions, kube.AddressAssigned),
 		Announced: meta.FindStatusCondition(svc.Status.Conditions, kube.Announced),
 		Conflict:  meta.FindStatusCondition(svc.Status.Conditions, kube.AddressConflict),
+		Note:      kube.AssignmentNote(svc),
 
 		AwaitsCleanup: svc.DeletionTimestamp != nil && slices.Contains(svc.Finalizers, diagnosis.CleanupFinalizer),
 	}
