@@ -72,6 +72,30 @@ type ConfigurationStateStatus struct {
 	//
 	// +optional
 	Node *NodeReport `json:"node,omitempty"`
+
+	// Controller is the report of the controller, for programs. It is present only while a guard is missing. The condition guardMissing repeats
+	// it for people.
+	//
+	// +optional
+	Controller *ControllerReport `json:"controller,omitempty"`
+}
+
+// ControllerReport is what the controller tells "kubectl herald" about itself.
+//
+// +structType=atomic
+type ControllerReport struct {
+	// MissingGuards has a message for each admission policy or permission that the controller lacks.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=1024
+	// +listType=atomic
+	MissingGuards []string `json:"missingGuards,omitempty"`
+
+	// AssignmentPaused means that the controller assigns no new addresses, because it cannot read which address the API server has.
+	//
+	// +optional
+	AssignmentPaused bool `json:"assignmentPaused,omitempty"`
 }
 
 // ConfigurationStateList is a list of ConfigurationStates.

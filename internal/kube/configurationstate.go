@@ -76,10 +76,10 @@ type ConfigurationState struct {
 	mu       sync.Mutex
 	reported bool
 	problems []lb.Problem
-	// node is the report of a speaker, and missingGuards that of the controller.
-	node          report.Node
-	missingGuards []string
-	// fieldsRefused means that the last write has found a CRD without status.node.
+	// node is the report of a speaker, and controller that of the controller.
+	node       report.Node
+	controller report.Controller
+	// fieldsRefused means that the last write has found a CRD without status.node or status.controller.
 	fieldsRefused bool
 }
 

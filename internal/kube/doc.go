@@ -27,7 +27,7 @@
 //   - Where does a speaker report what it announces? servicestatuses.go and bgpsessionstate.go describe the objects. statusobjects.go keeps
 //     them up to date, and statusstore.go sends the requests.
 //   - What if two speakers report the same Service? rivals.go
-//   - What is in a ConfigurationState? configurationstate.go writes it, nodereport.go adds the report of a speaker, and probes.go takes the
+//   - What is in a ConfigurationState? configurationstate.go writes it, nodereport.go adds the report of the process, and probes.go takes the
 //     requests for probes.
 //   - Where is a problem reported? [ProblemReporter] in problems.go logs it, records the event, and passes it to the ConfigurationState.
 //   - How is an EndpointSlice changed? slicepatch.go

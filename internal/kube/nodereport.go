@@ -4,12 +4,10 @@ import (
 	"context"
 	"maps"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/go-kit/log/level"
 	"k8s.io/apimachinery/pkg/api/equality"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/api/v1beta1"
@@ -51,51 +49,38 @@ func (s *ConfigurationState) SetNodeProblems(reason lb.Reason, problems []NodePr
 	})
 }
 
-// SetMissingGuards sets the guards of the controller that do not work. It does not block.
-func (s *ConfigurationState) SetMissingGuards(messages []string) {
+// SetController sets the report of the controller. It does not block.
+func (s *ConfigurationState) SetController(c report.Controller) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !slices.Equal(s.missingGuards, messages) {
-		s.missingGuards = messages
+	if !reflect.DeepEqual(s.controller, c) {
+		s.controller = c
 		s.changed.Notify()
 	}
-}
-
-// MissingGuards returns what the controller has reported with SetMissingGuards, and whether it assigns no addresses for that reason.
-func MissingGuards(states []v1beta1.ConfigurationState) (messages []string, paused bool) {
-	for i := range states {
-		if c := meta.FindStatusCondition(states[i].Status.Conditions, string(lb.GuardMissing)); c != nil {
-			return strings.Split(c.Message, "\n"), strings.Contains(c.Message, lb.APIAddressUnknown)
-		}
-	}
-	return nil, false
 }
 
 // addReport adds what the process reports besides the problems of the configuration.
 func (s *ConfigurationState) addReport(want *v1beta1.ConfigurationStateStatus, stored v1beta1.ConfigurationStateStatus) {
 	s.mu.Lock()
-	node, guards := s.node, s.missingGuards
+	node, controller := s.node, s.controller
 	s.mu.Unlock()
-	conditions := report.Conditions(node)
-	if len(guards) > 0 {
-		conditions = append(conditions, metav1.Condition{
-			Type: string(lb.GuardMissing), Status: metav1.ConditionTrue, Reason: lb.GuardMissing.InCamelCase(), Message: lb.Lines("", guards),
-		})
+	var conditions []metav1.Condition
+	if s.Node != "" {
+		want.Node, conditions = report.Encode(node, s.Pod), report.Conditions(node)
+	} else {
+		want.Controller, conditions = report.EncodeController(controller)
 	}
 	for _, c := range conditions {
 		addCondition(want, stored.Conditions, c)
 	}
-	if s.Node != "" {
-		want.Node = report.Encode(node, s.Pod)
-	}
 }
 
-// isStored reports whether a status needs no write. If the CRD has refused status.node, the lack of that field alone causes none.
+// isStored reports whether a status needs no write. If the CRD has refused the fields of the report, their lack alone causes none.
 func (s *ConfigurationState) isStored(want, stored v1beta1.ConfigurationStateStatus) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.fieldsRefused {
-		want.Node = nil
+		want = withoutFields(want)
 	}
 	return equality.Semantic.DeepEqual(want, stored)
 }
@@ -104,21 +89,31 @@ func (s *ConfigurationState) isStored(want, stored v1beta1.ConfigurationStateSta
 // been upgraded.
 func (s *ConfigurationState) applyStatus(ctx context.Context, want v1beta1.ConfigurationStateStatus) error {
 	stored, err := s.apply(ctx, "status", want)
-	if want.Node != nil && isUnknownField(err) {
-		want.Node = nil
-		stored, err = s.apply(ctx, "status", want)
+	if hasFields(want) && isUnknownField(err) {
+		stored, err = s.apply(ctx, "status", withoutFields(want))
 	}
 	if err != nil {
 		return err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	refused := s.Node != "" && stored.Status.Node == nil
-	if refused && !s.fieldsRefused {
+	refused := hasFields(want) && !hasFields(stored.Status)
+	if refused && !s.fieldsRefused && s.Node != "" { // the condition of the controller has its whole report
 		level.Warn(s.logger).Log("msg", "the CRD of ConfigurationStates lacks status.node, so this speaker reports less: apply the CRDs of this version")
 	}
 	s.fieldsRefused = refused
 	return nil
+}
+
+// hasFields reports whether a status has the fields of a report, which older CRDs lack.
+func hasFields(status v1beta1.ConfigurationStateStatus) bool {
+	return status.Node != nil || status.Controller != nil
+}
+
+func withoutFields(status v1beta1.ConfigurationStateStatus) v1beta1.ConfigurationStateStatus {
+	status.Node = nil
+	status.Controller = nil
+	return status
 }
 
 // isUnknownField recognizes the answer to a server-side apply with a field that the CRD lacks. It has no reason of its own.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -21,7 +22,7 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// withOlderCRD makes the cluster refuse status.node and drop spec, for as long as the result is true.
+// withOlderCRD makes the cluster refuse status.node and status.controller, and drop spec, for as long as the result is true.
 func withOlderCRD(c *statusCluster) *atomic.Bool {
 	older := &atomic.Bool{}
 	older.Store(true)
@@ -37,7 +38,7 @@ func withOlderCRD(c *statusCluster) *atomic.Bool {
 			return api.Patch(ctx, o, p, opts...)
 		},
 		SubResourcePatch: func(ctx context.Context, api client.Client, part string, o client.Object, p client.Patch, opts ...client.SubResourcePatchOption) error {
-			if has(p, `"node":`) {
+			if has(p, `"node":`) || has(p, `"controller":`) {
 				return errors.New("failed to create typed patch object: .status.node: field not declared in schema")
 			}
 			return api.SubResource(part).Patch(ctx, o, p, opts...)
@@ -71,6 +72,35 @@ func TestASpeakerReportsWithAnOlderCRDAndNoticesItsUpgrade(t *testing.T) {
 
 		older.Store(false)
 		answer(2, true)
+	})
+}
+
+func TestTheControllerReportsWithAnOlderCRDAndNoticesItsUpgrade(t *testing.T) {
+	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
+		older := withOlderCRD(c)
+		s := c.controllerState(start)
+		s.Report(nil)
+		lack := func(typed bool, guards ...string) {
+			t.Helper()
+			s.SetController(report.Controller{MissingGuards: guards})
+			state := c.state(t, "controller")
+			got := report.DecodeController([]v1beta1.ConfigurationState{state})
+			if !slices.Equal(got.MissingGuards, guards) || typed != (state.Status.Controller != nil) {
+				t.Errorf("the status for %q is %+v, want status.controller: %t", guards, state.Status, typed)
+			}
+		}
+		lack(false, "a policy")
+
+		before := c.writes.Load()
+		s.Report(nil)
+		time.Sleep(time.Minute)
+		if writes := c.writes.Load() - before; writes > 0 {
+			t.Errorf("%d writes without a change", writes)
+		}
+
+		older.Store(false)
+		lack(true, "a policy", "a role")
+		lack(false)
 	})
 }
 

@@ -2,7 +2,8 @@
 // package looks at these fields or parses these conditions. It is pure: internal/kube reads and writes the objects.
 //
 // A speaker describes its node in status.node of its own ConfigurationState. The controller and the plugin read that as a [Node]. In the other
-// direction, the controller writes a request for a probe into spec.probe, and the speaker answers in its report.
+// direction, the controller writes a request for a probe into spec.probe, and the speaker answers in its report. The controller describes
+// itself in status.controller, which the plugin reads as a [Controller].
 //
 // # Contract
 //
@@ -22,8 +23,9 @@
 //	encode.go      How does a Node become status.node, and what are the limits?
 //	decode.go      How does a status become a Node?
 //	conditions.go  What do the conditions say?
+//	controller.go  What does the controller report?
 //	request.go     How does a request for a probe travel?
-//	legacy.go      How is the text of 3a6cdd68 read? testdata has objects that this commit wrote.
+//	legacy.go      How are the texts of earlier releases read? testdata has objects that 3a6cdd68 wrote.
 //
 // To add a fact, add it to [Node] and to api/v1beta1/nodereport.go, convert it in encode.go and decode.go, and raise [Version].
 package report

@@ -1,7 +1,7 @@
 package report
 
-// This file speaks the text protocol of commit 3a6cdd68. Its texts are spelled out here and not shared with conditions.go, so that a test notices
-// when a condition is reworded. The parsers skip what they cannot read.
+// This file speaks the text protocol of commit 3a6cdd68, and reads the missing guards of 68cd8a84. Its texts are spelled out here and not shared with
+// conditions.go, so that a test notices when a condition is reworded. The parsers skip what they cannot read.
 
 import (
 	"fmt"
@@ -197,4 +197,15 @@ func parseHostLine(h *lb.Host, line string) {
 			h.Ports = append(h.Ports, lb.Port{Protocol: protocol, Number: uint16(number)})
 		}
 	}
+}
+
+// parseMissingGuards reads the report of a controller up to commit 68cd8a84, or of any controller while the CRD lacks status.controller.
+func parseMissingGuards(states []v1beta1.ConfigurationState) Controller {
+	const paused = "cannot read from the pods in kube-system which address the API server has"
+	for i := range states {
+		if c := meta.FindStatusCondition(states[i].Status.Conditions, "guardMissing"); c != nil {
+			return Controller{MissingGuards: strings.Split(c.Message, "\n"), AssignmentPaused: strings.Contains(c.Message, paused)}
+		}
+	}
+	return Controller{}
 }

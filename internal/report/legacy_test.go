@@ -109,3 +109,23 @@ func TestConditionsAloneCarryAllThatTheReleaseKnew(t *testing.T) {
 	want.Probe.Progress = lb.ProbeProgress{}
 	wantReport(t, report.Decode(state), want)
 }
+
+// Commit 68cd8a84 has these messages, and no status.controller.
+func TestReleasedMissingGuardsAreRead(t *testing.T) {
+	const (
+		noPolicy = "the controller marks no pods of dead nodes, because no admission policy confines it: " +
+			"apply the ValidatingAdmissionPolicy whose name ends in dead-pods, and its binding"
+		noRole = "the controller assigns no new addresses, because it cannot read from the pods in kube-system which address the API server has" +
+			": if that lasts, apply the ClusterRole api-server-address and its binding, or set --protect-api-server-address=false"
+	)
+	for message, want := range map[string]report.Controller{
+		noPolicy:                 {MissingGuards: []string{noPolicy}},
+		noPolicy + "\n" + noRole: {MissingGuards: []string{noPolicy, noRole}, AssignmentPaused: true},
+	} {
+		states := make([]v1beta1.ConfigurationState, 1)
+		states[0].Status.Conditions = []metav1.Condition{{Type: "guardMissing", Status: "True", Reason: "GuardMissing", Message: message}}
+		if got := report.DecodeController(states); !reflect.DeepEqual(got, want) {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+}

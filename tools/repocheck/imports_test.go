@@ -80,7 +80,7 @@ var rules = map[string]rule{
 
 	"internal/diagnosis": {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/ipam", "internal/plan", "internal/outlook", "internal/apiaddress", "internal/deadpods"})},
 
-	"internal/diagnosis/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/diagnosis", "internal/kube", "internal/kube/access"}},
+	"internal/diagnosis/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/report", "internal/diagnosis", "internal/kube", "internal/kube/access"}},
 	"internal/diagnosis/adoption":      {reason: "it only computes a proposal, with the code of the controller", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/ipam", "internal/kube", "internal/diagnosis", "internal/diagnosis/clusterreader"}},
 	"internal/diagnosis/statuspage":    {reason: "it only shows the results of internal/diagnosis", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/diagnosis/clusterreader"}},
 

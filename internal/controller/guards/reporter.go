@@ -11,6 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 const (
@@ -36,7 +37,7 @@ type Reporter struct {
 }
 
 // State is the ConfigurationState of the controller.
-type State interface{ SetMissingGuards(messages []string) }
+type State interface{ SetController(report.Controller) }
 
 // NewReporter returns a Reporter. The caller calls SnapshotTaken.
 func NewReporter(l log.Logger, state State, source *snapshot.Source, policies *Policies) *Reporter {
@@ -60,7 +61,8 @@ func (g *Reporter) Start(ctx context.Context) error {
 			nextTest = time.After(policyRetry)
 		case <-g.changed:
 		}
-		missing := g.missing()
+		current := g.report()
+		missing := current.MissingGuards
 		for _, message := range missing {
 			if !slices.Contains(reported, message) {
 				level.Error(g.logger).Log("msg", message, "reason", lb.GuardMissing)
@@ -69,23 +71,24 @@ func (g *Reporter) Start(ctx context.Context) error {
 		if len(missing) == 0 && len(reported) > 0 {
 			level.Info(g.logger).Log("msg", "no guard is missing any more")
 		}
-		g.state.SetMissingGuards(missing)
+		g.state.SetController(current)
 		reported = missing
 	}
 }
 
-func (g *Reporter) missing() (messages []string) {
+func (g *Reporter) report() (out report.Controller) {
 	if g.policies.missingForPods.Load() {
-		messages = append(messages, noPodPolicy)
+		out.MissingGuards = append(out.MissingGuards, noPodPolicy)
 	}
 	if g.policies.missingForSlices.Load() {
-		messages = append(messages, noSlicePolicy)
+		out.MissingGuards = append(out.MissingGuards, noSlicePolicy)
 	}
 	if g.policies.missingForWrites.Load() {
-		messages = append(messages, noWritePolicy)
+		out.MissingGuards = append(out.MissingGuards, noWritePolicy)
 	}
 	if latest := g.snapshots.Latest(); latest != nil && latest.Objects.APIAddressesUnknown {
-		messages = append(messages, noAPIAddress)
+		out.MissingGuards = append(out.MissingGuards, noAPIAddress)
+		out.AssignmentPaused = true
 	}
-	return messages
+	return out
 }

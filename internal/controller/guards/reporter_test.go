@@ -14,13 +14,17 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/controller/clustertest"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 type missingGuards struct{ atomic.Value }
 
-func (m *missingGuards) SetMissingGuards(messages []string) { m.Store(strings.Join(messages, "\n")) }
+func (m *missingGuards) SetController(c report.Controller) {
+	m.Store(strings.Join(c.MissingGuards, "\n"))
+}
 
 func TestAMissingPolicyIsReportedWhileItLasts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -85,5 +89,14 @@ func TestEachUnconfinedWriteIsReported(t *testing.T) {
 		if got := policies.missingForWrites.Load(); got != tc.missing {
 			t.Errorf("%s: the policy counts as missing: %t, want %t", name, got, tc.missing)
 		}
+	}
+}
+
+// Without status.controller, a plugin has only the condition. That is the case for commit 68cd8a84, and with its CRD.
+func TestTheConditionAloneShowsThePause(t *testing.T) {
+	states := make([]v1beta1.ConfigurationState, 1)
+	_, states[0].Status.Conditions = report.EncodeController(report.Controller{MissingGuards: []string{noAPIAddress}, AssignmentPaused: true})
+	if !report.DecodeController(states).AssignmentPaused {
+		t.Errorf("the pause is not recognized in %q", noAPIAddress)
 	}
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // Reader reads objects from the cluster. If the user may not read a kind, the Reader returns an empty list and records the kind in Cluster.Unreadable.
@@ -148,7 +149,9 @@ func (r *Reader) readObjects(ctx context.Context) error {
 	c.States = kube.SpeakerStates(states.Items, nodes.Items)
 	c.Sessions = sessions.Items
 	kube.AddReports(&surroundings, c.States, c.Ready)
-	c.MissingGuards, surroundings.APIAddressesUnknown = kube.MissingGuards(states.Items)
+	controller := report.DecodeController(states.Items)
+	c.MissingGuards = controller.MissingGuards
+	surroundings.APIAddressesUnknown = controller.AssignmentPaused
 	c.Objects.Surroundings = surroundings
 	class, known := c.LoadBalancerClass()
 	r.LoadBalancers = slices.DeleteFunc(services.Items, func(svc corev1.Service) bool { return svc.Spec.Type != corev1.ServiceTypeLoadBalancer })
@@ -241,14 +244,14 @@ func (r *Reader) AddAnnouncements(ctx context.Context, only ...lb.ServiceKey) er
 	r.Cluster.Layer2 = map[lb.ServiceKey][]diagnosis.Layer2Report{}
 	r.Cluster.BGP = map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus{}
 	for i := range layer2.Items {
-		report := diagnosis.Layer2Report{ServiceL2StatusStatus: layer2.Items[i].Status, Second: kube.AnnouncesSecond(&layer2.Items[i])}
-		key := lb.ServiceKey{Namespace: report.ServiceNamespace, Name: report.ServiceName}
-		r.Cluster.Layer2[key] = append(r.Cluster.Layer2[key], report)
+		status := diagnosis.Layer2Report{ServiceL2StatusStatus: layer2.Items[i].Status, Second: kube.AnnouncesSecond(&layer2.Items[i])}
+		key := lb.ServiceKey{Namespace: status.ServiceNamespace, Name: status.ServiceName}
+		r.Cluster.Layer2[key] = append(r.Cluster.Layer2[key], status)
 	}
 	for i := range bgp.Items {
-		report := bgp.Items[i].Status
-		key := lb.ServiceKey{Namespace: report.ServiceNamespace, Name: report.ServiceName}
-		r.Cluster.BGP[key] = append(r.Cluster.BGP[key], report)
+		status := bgp.Items[i].Status
+		key := lb.ServiceKey{Namespace: status.ServiceNamespace, Name: status.ServiceName}
+		r.Cluster.BGP[key] = append(r.Cluster.BGP[key], status)
 	}
 	return nil
 }

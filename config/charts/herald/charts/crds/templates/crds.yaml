@@ -2015,6 +2015,27 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              controller:
+                description: |-
+                  Controller is the report of the controller, for programs. It is present only while a guard is missing. The condition guardMissing repeats
+                  it for people.
+                properties:
+                  assignmentPaused:
+                    description: AssignmentPaused means that the controller assigns
+                      no new addresses, because it cannot read which address the API
+                      server has.
+                    type: boolean
+                  missingGuards:
+                    description: MissingGuards has a message for each admission policy
+                      or permission that the controller lacks.
+                    items:
+                      maxLength: 1024
+                      type: string
+                    maxItems: 128
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
+                x-kubernetes-map-type: atomic
               errorSummary:
                 description: |-
                   ErrorSummary lists the errors in the configuration, one per line. It is empty if the result is Valid. Other problems of a speaker are
