@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"go4.org/netipx"
 
@@ -36,59 +35,53 @@ type Surroundings struct {
 	Voters []lb.NodeName
 }
 
-const networkAddressUse, broadcastAddressUse = "the network address of ", "the broadcast address of "
-
-// isNoHostAddress reports whether a description from [Objects.ClusterAddresses] is that of a network or broadcast address.
-func isNoHostAddress(use string) bool {
-	return strings.HasPrefix(use, networkAddressUse) || strings.HasPrefix(use, broadcastAddressUse)
-}
-
 // InternalRanges returns the networks of pods and of cluster IPs.
 func (o Objects) InternalRanges() []netip.Prefix {
 	return slices.Concat(o.podRanges(), o.ServiceRanges)
 }
 
-// ClusterAddresses returns the addresses that the cluster depends on, each with a description such as "the address of node a".
-func (o Objects) ClusterAddresses(peers []lb.Peer) map[netip.Addr]string {
-	out := map[netip.Addr]string{}
-	add := func(what string, addrs ...netip.Addr) {
+// ClusterAddresses returns the addresses that the cluster depends on, each with its use.
+func (o Objects) ClusterAddresses(peers []lb.Peer) map[netip.Addr]lb.AddressUse {
+	out := map[netip.Addr]lb.AddressUse{}
+	add := func(kind lb.UseKind, of string, addrs ...netip.Addr) {
+		what := lb.AddressUse{Kind: kind, Of: of}
 		for _, a := range addrs {
-			if other, known := out[a]; !known || what < other { // the result must not depend on the order of the objects
+			if other, known := out[a]; !known || what.String() < other.String() { // the result must not depend on the order of the objects
 				out[a] = what
 			}
 		}
 	}
 	for _, n := range o.Nodes {
-		add(lb.NodeAddressUse+string(n.Name), slices.Concat(n.Addresses, n.ExternalAddresses)...)
+		add(lb.UsedByNode, string(n.Name), slices.Concat(n.Addresses, n.ExternalAddresses)...)
 	}
-	add("the address of the API server", o.APIServers...)
-	add("the default gateway of a node", o.Gateways...)
+	add(lb.UsedByAPIServer, "", o.APIServers...)
+	add(lb.UsedByGateway, "", o.Gateways...)
 	for _, p := range peers {
-		add("the address of BGPPeer "+string(p.Name), p.Address)
+		add(lb.UsedByPeer, string(p.Name), p.Address)
 	}
 	for _, n := range o.Networks {
 		if n.Bits() == 0 || n.Bits() >= n.Addr().BitLen()-1 { // RFC 3021 and RFC 6164 let hosts use both addresses of the smallest networks
 			continue
 		}
-		add(networkAddressUse+n.String(), n.Addr())
+		add(lb.UsedForNetwork, n.String(), n.Addr())
 		if n.Addr().Is4() {
-			add(broadcastAddressUse+n.String(), netipx.PrefixLastIP(n))
+			add(lb.UsedForBroadcast, n.String(), netipx.PrefixLastIP(n))
 		}
 	}
 	for _, a := range o.APIAddresses {
-		out[a] = lb.APIAddressUse
+		out[a] = lb.AddressUse{Kind: lb.ProvidedForAPIServer}
 	}
 	return out
 }
 
 // within returns the addresses that are in the ranges of a pool, or nil.
-func within(pool lb.Pool, all map[netip.Addr]string) (out map[netip.Addr]string) {
+func within(pool lb.Pool, all map[netip.Addr]lb.AddressUse) (out map[netip.Addr]lb.AddressUse) {
 	for a, what := range all {
 		if !pool.Contains(a) {
 			continue
 		}
 		if out == nil {
-			out = map[netip.Addr]string{}
+			out = map[netip.Addr]lb.AddressUse{}
 		}
 		out[a] = what
 	}
@@ -99,7 +92,7 @@ func within(pool lb.Pool, all map[netip.Addr]string) (out map[netip.Addr]string)
 func (o Objects) OverlapWarnings(pool lb.Pool) (out []string) {
 	var used []string
 	for _, a := range sortedAddresses(pool.ClusterAddresses) {
-		if pool.ClusterAddresses[a] == lb.APIAddressUse {
+		if pool.ClusterAddresses[a].Kind == lb.ProvidedForAPIServer {
 			out = append(out, fmt.Sprintf("IPAddressPool %s contains %s, %s; no Service gets it", pool.Name, a, lb.APIAddressUse))
 		} else {
 			used = append(used, fmt.Sprintf("%s (%s)", a, pool.ClusterAddresses[a]))

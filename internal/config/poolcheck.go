@@ -149,7 +149,7 @@ func (c *poolCheck) clusterAddresses() {
 		case c.pool.Withholds(a):
 			withheld.Add(a)
 			reasons = append(reasons, text)
-		case isNoHostAddress(use):
+		case use.FitsNoHost():
 			noHosts = append(noHosts, text)
 			noHostRanges = append(noHostRanges, lb.Range{First: a, Last: a})
 		}

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -29,7 +28,7 @@ func (l *ledger) isBlockedFor(a netip.Addr, n need) bool {
 
 func (l *ledger) isWithheldForNode(a netip.Addr) bool {
 	p := l.pools.poolOf(a)
-	return p != nil && p.Withholds(a) && strings.HasPrefix(p.ClusterAddresses[a], lb.NodeAddressUse)
+	return p != nil && p.Withholds(a) && p.ClusterAddresses[a].Kind == lb.UsedByNode
 }
 
 // regainedBy returns the withheld addresses of nodes that a Service has had until recently.
@@ -46,7 +45,7 @@ func (l *ledger) whyBlocked(a netip.Addr) denial {
 	switch {
 	case p == nil || !p.Withholds(a):
 		return denial{}
-	case p.ClusterAddresses[a] == lb.APIAddressUse:
+	case p.ClusterAddresses[a].Kind == lb.ProvidedForAPIServer:
 		return deny(apiAddress, a)
 	}
 	return deny(neededByCluster, a, p.ClusterAddresses[a], p.Name)

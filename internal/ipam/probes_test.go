@@ -137,7 +137,7 @@ func TestShownAddressesNeedNoProbe(t *testing.T) {
 
 func TestAddressesOfTheCluster(t *testing.T) {
 	p := pool("p", "192.0.2.1-192.0.2.3")
-	p.ClusterAddresses = map[netip.Addr]string{addrs("192.0.2.1")[0]: "the default gateway of a node", addrs("192.0.2.2")[0]: "the address of node n"}
+	p.ClusterAddresses = map[netip.Addr]lb.AddressUse{addrs("192.0.2.1")[0]: {Kind: lb.UsedByGateway}, addrs("192.0.2.2")[0]: {Kind: lb.UsedByNode, Of: "n"}}
 	n := newNetwork(p, "192.0.2.1", "192.0.2.2")
 	n.apply(service("a", has("192.0.2.2")))
 	n.apply(service("b"))
@@ -156,7 +156,7 @@ func TestAddressesOfTheCluster(t *testing.T) {
 	n.allocator.SetPools([]lb.Pool{p}, false)
 	n.apply(service("c", requests("192.0.2.1")))
 	want(t, "with the permission", n.pass(0, "c"), "192.0.2.1")
-	p.ClusterAddresses[addrs("192.0.2.2")[0]] = lb.APIAddressUse
+	p.ClusterAddresses[addrs("192.0.2.2")[0]] = lb.AddressUse{Kind: lb.ProvidedForAPIServer}
 	n.allocator.SetPools([]lb.Pool{p}, false)
 	n.apply(service("e", requests("192.0.2.2")))
 	n.pass(0, "e")
@@ -168,7 +168,7 @@ func TestAMigratedPoolWithTheAddressOfANode(t *testing.T) {
 	const node, gateway = "192.0.2.2", "192.0.2.1"
 	for _, request := range []serviceOption{requests(), requests(node)} {
 		p := pool("p", gateway, node)
-		p.ClusterAddresses = map[netip.Addr]string{addrs(gateway)[0]: "the default gateway of a node", addrs(node)[0]: "the address of node n"}
+		p.ClusterAddresses = map[netip.Addr]lb.AddressUse{addrs(gateway)[0]: {Kind: lb.UsedByGateway}, addrs(node)[0]: {Kind: lb.UsedByNode, Of: "n"}}
 		n := newNetwork(p, gateway, node)
 		n.apply(service("web", has(node), request, shares("key", "TCP/80")))
 		n.apply(service("mistake", has(gateway)))

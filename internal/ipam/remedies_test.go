@@ -53,7 +53,8 @@ func newStuckUser(seed int64) *stuckUser {
 	for i := range u.pools {
 		a := s.randomAddress()
 		if u.pools[i].Contains(a) {
-			u.pools[i].ClusterAddresses = map[netip.Addr]string{a: s.oneOf(lb.APIAddressUse, "the default gateway of a node")}
+			kinds := []lb.UseKind{lb.ProvidedForAPIServer, lb.UsedByGateway}
+			u.pools[i].ClusterAddresses = map[netip.Addr]lb.AddressUse{a: {Kind: kinds[s.rng.Intn(len(kinds))]}}
 		}
 	}
 	if s.rng.Intn(4) == 0 {

@@ -53,7 +53,7 @@ func TestAServiceDoesNotMoveToAnAddressOfTheCluster(t *testing.T) {
 	c.apply(service("first", created(1), dual(lb.RequireDualStack)))
 	c.apply(service("second", created(2), ipv6()))
 	next := following("2001:db8:2::/64")
-	next.ClusterAddresses = map[netip.Addr]string{netip.MustParseAddr("2001:db8:2::200"): "a gateway"}
+	next.ClusterAddresses = map[netip.Addr]lb.AddressUse{netip.MustParseAddr("2001:db8:2::200"): {Kind: lb.UsedByGateway}}
 	c.grace = true
 	c.load(next)
 	c.want(t, "first", "192.0.2.1,2001:db8:2::202 home", "the network has changed, and 2001:db8:2::200 is not available")

@@ -57,7 +57,7 @@ func TestARememberedAddressIsOnlyAPreference(t *testing.T) {
 	lan := pool("lan", "192.0.2.1-192.0.2.4")
 	rest := pool("rest", old)
 	withheld := rest
-	withheld.ClusterAddresses = map[netip.Addr]string{addrs(old)[0]: lb.NodeAddressUse + " n"}
+	withheld.ClusterAddresses = map[netip.Addr]lb.AddressUse{addrs(old)[0]: {Kind: lb.UsedByNode, Of: "n"}}
 	paused := rest
 	paused.Paused = true
 	holder := func(n *network) {

@@ -17,7 +17,7 @@ const (
 // APIAddressCommand is the first argument that makes the speaker's program provide the address of the API server.
 const APIAddressCommand = "api-server-address"
 
-// APIAddressUse describes such an address in Pool.ClusterAddresses. No pool may assign it: two nodes would answer for it.
+// APIAddressUse describes such an address in messages.
 const APIAddressUse = "the address that Herald provides for the API server"
 
 // APIAddressUnknown says why the controller assigns no new addresses: any of them could be that of the API server.

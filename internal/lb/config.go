@@ -64,9 +64,9 @@ type Pool struct {
 	AvoidBuggyIPs bool
 	// ServiceAllocation reserves the pool for some Services. Nil allows all Services.
 	ServiceAllocation *ServiceAllocation
-	// ClusterAddresses holds the addresses in the ranges that the cluster depends on, each with a description. No Service gets them, unless
+	// ClusterAddresses holds the addresses in the ranges that the cluster depends on, each with its use. No Service gets them, unless
 	// AllowClusterAddresses is set.
-	ClusterAddresses      map[netip.Addr]string
+	ClusterAddresses      map[netip.Addr]AddressUse
 	AllowClusterAddresses bool
 	// Paused stops the assignment of new addresses from the ranges: see [APIAddressUnknown]. Services keep their addresses.
 	Paused bool
@@ -98,18 +98,15 @@ func (p Pool) Describe() (out []string) {
 	return out
 }
 
-// NodeAddressUse begins the description of a node's address in [Pool.ClusterAddresses]. The name of the node follows.
-const NodeAddressUse = "the address of node "
-
 // Withholds reports whether the pool assigns an address to no Service, although a Service that has it may keep it.
 func (p Pool) Withholds(a netip.Addr) bool {
-	use := p.ClusterAddresses[a]
-	return use == APIAddressUse || use != "" && !p.AllowClusterAddresses
+	use := p.ClusterAddresses[a].Kind
+	return use == ProvidedForAPIServer || use != NotInUse && !p.AllowClusterAddresses
 }
 
 // DetectsConflicts reports whether it is a conflict if another machine uses an address of the pool.
 func (p Pool) DetectsConflicts(a netip.Addr) bool {
-	return !p.IgnoreConflicts && p.ClusterAddresses[a] == ""
+	return !p.IgnoreConflicts && p.ClusterAddresses[a].Kind == NotInUse
 }
 
 // ServiceAllocation selects the Services that a pool is reserved for.
