@@ -24,7 +24,6 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process"
 	"github.com/herald-lb/herald/internal/process/logging"
-	"github.com/herald-lb/herald/internal/process/threads"
 	"github.com/herald-lb/herald/internal/process/version"
 	"github.com/herald-lb/herald/internal/speaker/engines"
 )
@@ -43,7 +42,6 @@ func run(args []string) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	go threads.Spare(ctx)
 	if len(args) > 0 && args[0] == lb.APIAddressCommand {
 		return member.Main(ctx, args[1:])
 	}

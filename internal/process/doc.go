@@ -6,5 +6,4 @@
 //   - What if the API server does not answer? internal/kube/transport
 //   - How is a kind mapped to its resource? mapper.go
 //   - How often does the garbage collector run? gc.go
-//   - How many threads run Go code? Package threads.
 package process

@@ -52,7 +52,7 @@ var variables = table{
 	{"`METALLB_WEBHOOK_CONFIGURATION`, `METALLB_WEBHOOK_SERVICE`, `METALLB_PASSWORD_ROLE`", "names of the ValidatingWebhookConfiguration, of its Service, and of the Role for BGP passwords, if a kustomization changes them"},
 	{"`METALLB_DEPLOYMENT`", "name of the controller's Deployment"},
 	{"`GOGC`", "how much the heap may grow between two garbage collections, in percent; default: 25 for the speaker, 50 for the controller, and up to 100 during a burst of changes"},
-	{"`GOMAXPROCS`", "how many threads run Go code; default: one for each core, but only one while a speaker is at rest"},
+	{"`GOMAXPROCS`", "how many threads run Go code; default: one for each core"},
 	{"`HTTP2_READ_IDLE_TIMEOUT_SECONDS`, `HTTP2_PING_TIMEOUT_SECONDS`", "when an idle connection to the API server sends a ping, and how long it waits for the answer; default: 5 and 5, but the controller pings after 1"},
 	{"`KUBECONFIG`", "kubeconfig file, to run outside of a cluster"},
 	{"`METALLB_BGP_TYPE`, `METALLB_BGP_DEBOUNCE_TIMEOUT`, `FRRK8S_NAMESPACE`, `FRR_LOGGING_LEVEL`, `FRR_CONFIG_FILE`, `FRR_RELOADER_PID_FILE`", "settings for MetalLB's FRR modes; they have no effect in Herald"},

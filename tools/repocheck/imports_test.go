@@ -62,7 +62,7 @@ var rules = map[string]rule{
 	"internal/l2/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/ownership", "internal/deadpods"}},
 	"internal/l2/driver": {
 		reason:    "it only passes events to internal/l2/ownership and carries out the actions",
-		mayImport: []string{"internal/lb", "internal/l2/ownership", "internal/l2/responder", "internal/net/link", "internal/l2/gossip", "internal/l2/ping", "internal/process/threads"},
+		mayImport: []string{"internal/lb", "internal/l2/ownership", "internal/l2/responder", "internal/net/link", "internal/l2/gossip", "internal/l2/ping"},
 	},
 
 	"internal/apiaddress": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/l2/ownership"}},
@@ -105,7 +105,6 @@ var rules = map[string]rule{
 	"internal/process/metrics": {reason: independent},
 	"internal/process/version": {reason: independent},
 	"internal/process/wake":    {reason: independent},
-	"internal/process/threads": {reason: independent},
 	"internal/net/datagram":    {reason: independent},
 	"internal/net/rawpacket":   {reason: independent},
 	"internal/net/nstest":      {reason: independent},
@@ -114,7 +113,7 @@ var rules = map[string]rule{
 	"controller": {reason: program, parts: "internal/controller/", mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/ipam", "internal/plan", "internal/outlook", "internal/deadpods", "internal/kube/policy", "internal/diagnosis/statuspage"})},
 	"speaker": {reason: program, parts: "internal/speaker/", mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/net/rawpacket", "internal/process/threads"})},
+		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/net/rawpacket"})},
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/kube/policy", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/adoption", "internal/apiaddress"})},
 }
 

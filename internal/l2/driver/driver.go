@@ -31,7 +31,6 @@ import (
 	"github.com/herald-lb/herald/internal/l2/ping"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/process/threads"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
 
@@ -94,7 +93,6 @@ type Driver struct {
 	machine  *ownership.Machine
 	pinger   *ping.Pinger // nil until the first ping
 	replies  ownership.Replies
-	resting  bool
 	// slowUntil is the time until which nobody waits for replies.
 	slowUntil ownership.Time
 	// onlyReplies is the memory for the events of a step at rest.
@@ -324,16 +322,7 @@ func (d *Driver) step() *ownership.Actions {
 	d.replies = d.replies[:0]
 	d.due.Store(int64(max(a.Next, now)))
 	d.carryOut(a)
-	d.setResting(a.Resting)
 	return a
-}
-
-// setResting notices the end of a rest. A failover may follow, and should find all threads ready.
-func (d *Driver) setResting(resting bool) {
-	if d.resting && !resting {
-		threads.Demand()
-	}
-	d.resting = resting
 }
 
 func (d *Driver) carryOut(a *ownership.Actions) {
