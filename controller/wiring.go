@@ -25,6 +25,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/controller/webhook"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/kube/status"
 	herald "github.com/herald-lb/herald/internal/process/metrics"
 )
@@ -46,7 +47,7 @@ type wiring struct {
 func (w *wiring) addLoops(ctx context.Context, elector *leader.Elector) error {
 	mgr, o := w.manager, w.options
 	statuses := contested.NewWriter(mgr.GetClient(), w.guard)
-	state := kube.NewConfigurationState(w.logger, mgr, w.guard, o.Namespace, kube.ControllerReporter(o.PodName))
+	state := reporting.NewConfigurationState(w.logger, mgr, w.guard, o.Namespace, kube.ControllerReporter(o.PodName))
 	passwords := passwordrole.NewKeeper(w.logger, mgr.GetClient(), w.direct, w.guard, o.Namespace, o.passwordRole)
 	policies := w.newPolicies()
 	probes := &probe.Survey{}

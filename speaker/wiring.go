@@ -11,12 +11,14 @@ import (
 
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/speaker/engines"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
+	"github.com/herald-lb/herald/internal/speaker/passwords"
 	"github.com/herald-lb/herald/internal/speaker/podnetwork"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/ring"
@@ -109,7 +111,7 @@ func (w *wiring) addInputs(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("set up the API client: %w", err)
 	}
-	secrets := kube.NewSecrets(w.logger, w.direct, w.options.Namespace, w.changes.AddAll)
+	secrets := passwords.NewSecrets(w.logger, w.direct, w.options.Namespace, w.changes.AddAll)
 	w.inputs = rounds.NewInputs(w.logger, w.options.rounds(), mgr.GetClient(), secrets, w.links, w.changes)
 	if err := w.inputs.Watch(ctx, mgr.GetCache()); err != nil {
 		return fmt.Errorf("watch Kubernetes: %w", err)
@@ -150,7 +152,7 @@ func (w *wiring) addNodeCheck() {
 // addSessions adds the part that keeps the BGP sessions, and reports them.
 func (w *wiring) addSessions() *sessions.Sessions {
 	o, e := w.options, w.engines
-	states := kube.NewBGPSessionStates(w.logger, w.mgr, w.reporter.Guard(), o.Namespace, o.PodName, o.node)
+	states := reporting.NewBGPSessionStates(w.logger, w.mgr, w.reporter.Guard(), o.Namespace, o.PodName, o.node)
 	s := sessions.New(w.logger, sessions.Settings{Namespace: o.Namespace, Node: o.node}, sessions.Dependencies{
 		BGP: e.BGP, BFD: e.BFD, Paths: e.Paths, Cache: w.mgr.GetClient(), Events: w.events, States: states,
 		WatchGateways: link.WatchGateways,

@@ -3,8 +3,7 @@
 // record in a Service. A request that only one loop sends is in the package of that loop.
 //
 // Kubernetes is the database. Each write of a status names the version of the object that it is based on, so after a conflict the caller reads
-// the object again and decides again. Only ConfigurationStates are written without a version: like MetalLB, Herald writes them by server-side
-// apply. A type with a method Start talks to the API server in the background, and its other methods do not wait.
+// the object again and decides again.
 //
 // # Reading
 //
@@ -13,8 +12,6 @@
 //   - What becomes of an object? objects.go for the configuration, node.go for a Node, service.go and request.go for a Service
 //   - What about the annotations of other load balancers? foreign.go warns about them.
 //   - Which addresses does the cluster need itself? surroundings.go, apiaddress.go and podaddresses.go
-//   - Where do BGP passwords come from? secrets.go watches each Secret by name, because a single watch would need the permission to list
-//     all Secrets.
 //
 // # Writing
 //
@@ -24,12 +21,7 @@
 //     which fields are Herald's.
 //   - How are the addresses known after another load balancer has overwritten them? assignment.go reads them from the condition
 //     AddressAssigned. An annotation would not do: every user who may edit the Service could change it.
-//   - Where does a speaker report what it announces? servicestatuses.go and bgpsessionstate.go describe the objects. statusobjects.go keeps
-//     them up to date, and statusstore.go sends the requests.
-//   - What if two speakers report the same Service? rivals.go
-//   - What is in a ConfigurationState? configurationstate.go writes it, nodereport.go adds the report of the process, and probes.go takes the
-//     requests for probes.
-//   - Where is a problem reported? [ProblemReporter] in problems.go logs it, records the event, and passes it to the ConfigurationState.
+//   - Where does a process report? Package reporting writes these objects. reporter.go and statusnames.go have their names and labels.
 //   - How is an EndpointSlice changed? slicepatch.go
 //   - Do the admission policies work? Package policy.
 package kube

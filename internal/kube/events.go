@@ -102,3 +102,12 @@ func (e *Events) Warning(obj runtime.Object, reason lb.Reason, message string) {
 func (e *Events) Record(obj runtime.Object, what event.Event) {
 	e.recorder.AnnotatedEventf(obj, event.Encode(what.Facts), what.Type, string(what.Reason), "%s", what.Message)
 }
+
+// Recorder records events on Kubernetes objects. It does not block, and may be called from
+// any goroutine.
+type Recorder interface {
+	Normal(obj runtime.Object, reason lb.Reason, message string)
+	Warning(obj runtime.Object, reason lb.Reason, message string)
+	// Record records an event whose facts other programs read.
+	Record(obj runtime.Object, e event.Event)
+}

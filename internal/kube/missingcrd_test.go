@@ -6,26 +6,20 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/go-kit/log"
-	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
-	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/kube/status"
-	"github.com/herald-lb/herald/internal/lb"
 )
 
 // An API server that has just started does not list its CRDs yet. The cache must still use its selectors when the CRDs appear. Without the
@@ -50,7 +44,7 @@ func TestASpeakerCachesOnlyItsOwnStatusesEvenIfTheCRDsAppearLater(t *testing.T) 
 			served := meta.NewDefaultRESTMapper(nil)
 			served.Add(corev1.SchemeGroupVersion.WithKind("Node"), meta.RESTScopeRoot)
 			o := kube.CacheOptions("metallb-system", kube.SpeakerReporter("", "node-a"))
-			o.Scheme, o.Mapper = newStatusCluster(t).api.Scheme(), served
+			o.Scheme, o.Mapper = kube.Scheme(), served
 			c, err := kube.NewCache(&rest.Config{Host: api.URL}, o)
 			if err != nil {
 				t.Fatal(err)
@@ -67,41 +61,6 @@ func TestASpeakerCachesOnlyItsOwnStatusesEvenIfTheCRDsAppearLater(t *testing.T) 
 			}
 		})
 	}
-}
-
-func TestStatusesAreWrittenOnceTheirCRDsAppear(t *testing.T) {
-	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		var defined atomic.Bool
-		m := c.manager("node-a")
-		m.reader = interceptor.NewClient(c.api, interceptor.Funcs{List: func(ctx context.Context, api client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
-			if !defined.Load() {
-				return &meta.NoKindMatchError{}
-			}
-			return api.List(ctx, list, opts...)
-		}})
-		guard := status.NewGuard(m.reader, nil)
-		statuses := kube.NewServiceL2Statuses(log.NewNopLogger(), m, guard, "metallb-system", "speaker-x", "node-a", splitRing)
-		state := kube.NewConfigurationState(log.NewNopLogger(), m, guard, "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
-		start(statuses.Start)
-		start(state.Start)
-		state.Report(nil)
-		statuses.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, nil)
-		statuses.Announced(lb.ServiceKey{Namespace: "shop", Name: "old"}, nil)
-		statuses.Decided()
-		time.Sleep(time.Hour)
-		statuses.Withdrawn(lb.ServiceKey{Namespace: "shop", Name: "old"})
-		if n := c.writes.Load(); n != 0 {
-			t.Errorf("%d writes while the CRDs are missing", n)
-		}
-
-		defined.Store(true)
-		if diff := cmp.Diff(map[string]string{"shop/web": "node-a"}, c.l2Statuses(t)); diff != "" {
-			t.Errorf("ServiceL2Statuses (-want +got):\n%s", diff)
-		}
-		if got := c.state(t, "speaker-node-a").Status.Result; got != v1beta1.ConfigurationValid {
-			t.Errorf("the ConfigurationState is %q", got)
-		}
-	})
 }
 
 // discoveringInformers looks up each kind in the API server, like the real cache.

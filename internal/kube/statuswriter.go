@@ -43,7 +43,7 @@ func WriteStatus[O client.Object](ctx context.Context, c client.Client, before, 
 		err = c.Status().Update(ctx, stored, managerFor(want))
 	}
 	if err != nil {
-		err = fmt.Errorf("write status of %s %s: %w", kindOf(before), client.ObjectKeyFromObject(before), err)
+		err = fmt.Errorf("write status of %s %s: %w", KindOf(before), client.ObjectKeyFromObject(before), err)
 	}
 	return stored, err
 }
@@ -93,7 +93,8 @@ func CopyStatus(svc *corev1.Service) *corev1.Service {
 	return &out
 }
 
-func kindOf(o client.Object) string { return reflect.TypeOf(o).Elem().Name() }
+// KindOf returns the kind of a typed object.
+func KindOf(o client.Object) string { return reflect.TypeOf(o).Elem().Name() }
 
 func newLike[O client.Object](o O) O {
 	return reflect.New(reflect.TypeOf(o).Elem()).Interface().(O)

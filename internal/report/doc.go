@@ -1,5 +1,5 @@
 // Package report is the protocol between the speakers and the controller. It converts between ConfigurationStates and Go values, and no other
-// package looks at these fields or parses these conditions. It is pure: internal/kube reads and writes the objects.
+// package looks at these fields or parses these conditions. It is pure: internal/kube reads the objects, and its package reporting writes them.
 //
 // A speaker describes its node in status.node of its own ConfigurationState. The controller and the plugin read that as a [Node]. In the other
 // direction, the controller writes a request for a probe into spec.probe, and the speaker answers in its report. The controller describes

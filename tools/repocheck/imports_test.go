@@ -37,7 +37,7 @@ const (
 
 var (
 	apis   = []string{"api/v1beta1", "api/v1beta2"}
-	common = []string{"internal/kube/access", "internal/kube/transport", "internal/kube/status", "internal/kube", "internal/process/logging", "internal/process/metrics", "internal/process", "internal/net/link"}
+	common = []string{"internal/kube/access", "internal/kube/reporting", "internal/kube/transport", "internal/kube/status", "internal/kube", "internal/process/logging", "internal/process/metrics", "internal/process", "internal/net/link"}
 	core   = []string{"internal/lb", "internal/fitness", "internal/config", "internal/report", "internal/report/event"}
 )
 
@@ -87,6 +87,7 @@ var rules = map[string]rule{
 	"internal/kube":               {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/report", "internal/report/event", "internal/kube/access", "internal/kube/status"})},
 	"internal/controller/webhook": {reason: ioPackage, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/kube/access", "internal/kube/status"})},
 	"internal/kube/transport":     {reason: ioPackage, mayImport: []string{"internal/kube/access"}},
+	"internal/kube/reporting":     {reason: ioPackage, mayImport: slices.Concat(core, []string{"api/v1beta1", "internal/kube", "internal/kube/access", "internal/kube/status"})},
 	"internal/kube/policy":        {reason: ioPackage, mayImport: []string{"api/v1beta1", "internal/kube"}},
 	"internal/kube/status":        {reason: ioPackage, mayImport: []string{"internal/lb"}},
 	"internal/controller/leader":  {reason: ioPackage, mayImport: []string{"internal/kube/access"}},

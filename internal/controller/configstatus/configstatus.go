@@ -18,6 +18,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/contested"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
 )
@@ -33,7 +34,7 @@ type Writer struct {
 	logger    log.Logger
 	writer    *contested.Writer
 	events    *kube.Events
-	state     *kube.ConfigurationState
+	state     *reporting.ConfigurationState
 	snapshots *snapshot.Source
 	allocator *allocator.Allocator
 	changed   wake.Signal
@@ -47,7 +48,7 @@ type Options struct {
 	Statuses *contested.Writer
 	Events   *kube.Events
 	// State is the ConfigurationState of the controller.
-	State     *kube.ConfigurationState
+	State     *reporting.ConfigurationState
 	Snapshots *snapshot.Source
 	Allocator *allocator.Allocator
 }
@@ -75,7 +76,7 @@ func (s *Writer) SnapshotTaken() {
 
 // Start writes statuses until ctx ends, that is, until this replica stops leading.
 func (s *Writer) Start(ctx context.Context) error {
-	problems := kube.NewProblemReporter(s.logger, s.events, s.state)
+	problems := reporting.NewProblemReporter(s.logger, s.events, s.state)
 	kube.KeepWritten(ctx, "configuration objects", s.changed, func(ctx context.Context) (_ time.Duration, err error) {
 		if latest := s.snapshots.Latest(); latest != nil {
 			problems.Report(latest.Objects, latest.AllocationProblems(), func(lb.ObjectRef) bool { return true })

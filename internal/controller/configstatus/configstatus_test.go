@@ -27,7 +27,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/contested"
 	"github.com/herald-lb/herald/internal/controller/leader"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
@@ -49,7 +49,7 @@ func newStatusCluster(t *testing.T, objects ...client.Object) *statusCluster {
 		Logger: l, Cache: c.API, API: c.API, Metrics: metrics.NewClient(prometheus.NewRegistry()), Namespace: "metallb-system",
 	})
 	c.reporter = NewWriter(Options{
-		Logger: l, Statuses: contested.NewWriter(c.API, status.NewGuard(c.API, events)), Events: events, State: &kube.ConfigurationState{},
+		Logger: l, Statuses: contested.NewWriter(c.API, status.NewGuard(c.API, events)), Events: events, State: &reporting.ConfigurationState{},
 		Snapshots: c.snapshots, Allocator: allocator.New(allocator.Options{}),
 	})
 	c.snapshots.Subscribe(c.reporter.SnapshotTaken)

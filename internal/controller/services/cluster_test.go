@@ -23,6 +23,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/nodefailure"
 	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
@@ -36,7 +37,7 @@ type cluster struct {
 	allocator  *allocator.Allocator
 	guard      *status.Guard
 	reporter   *configstatus.Writer
-	problems   *kube.ProblemReporter
+	problems   *reporting.ProblemReporter
 	// settings are those of the next controller. "incomplete" gives it the roles of MetalLB.
 	settings          allocator.Options
 	protectAPIAddress bool
@@ -77,7 +78,7 @@ func (c *cluster) restart() {
 	updates := metrics.NewClient(c.updates)
 	c.guard = status.NewGuard(c.API, events)
 	statuses := contested.NewWriter(cached, c.guard)
-	state := &kube.ConfigurationState{}
+	state := &reporting.ConfigurationState{}
 	c.snapshots = snapshot.NewSource(snapshot.Options{
 		Logger: l, Cache: cached, API: interceptor.NewClient(c.API, interceptor.Funcs{List: c.listOrFail}), Metrics: updates,
 		Namespace: "metallb-system", ProtectAPIAddress: c.protectAPIAddress,
@@ -91,7 +92,7 @@ func (c *cluster) restart() {
 		Nodes: surveyed{detector, c}, Conflicts: func() map[netip.Addr]lb.Conflict { return c.conflicts },
 	})
 	c.reporter = configstatus.NewWriter(configstatus.Options{Logger: l, Statuses: statuses, Events: events, State: state, Snapshots: c.snapshots, Allocator: c.allocator})
-	c.problems = kube.NewProblemReporter(l, events, state)
+	c.problems = reporting.NewProblemReporter(l, events, state)
 	c.allocator.OnOutdated(c.controller.Enqueue)
 	detector.OnTroubles(c.controller.Refresh)
 	c.snapshots.BeforePublishing(detector.Observe)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
@@ -105,9 +105,9 @@ func (c *Check) report(links []lb.Link, addresses []serviceAddress) {
 	found := append(notAnswering(c.deps.Layer2.Announcer.Silent()), nodeProblems(settings, links, addresses)...)
 	c.reversePath.update(settings, links, addresses, time.Now())
 	found = append(found, c.reversePath.problems(settings, addresses)...)
-	problems := make([]kube.NodeProblem, len(found))
+	problems := make([]reporting.NodeProblem, len(found))
 	for i, p := range found {
-		problems[i] = kube.NodeProblem{ID: p.setting, Message: p.message, Unforwarded: p.unforwarded}
+		problems[i] = reporting.NodeProblem{ID: p.setting, Message: p.message, Unforwarded: p.unforwarded}
 		if svc := c.deps.Services.Get(p.service); svc != nil {
 			problems[i].Service = reporter.ServiceReference(&svc.Service)
 		}

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/report"
@@ -28,14 +29,14 @@ type HostReport struct {
 	settings HostSettings
 	nodes    client.Reader
 	links    *link.Watcher
-	state    *kube.ConfigurationState
+	state    *reporting.ConfigurationState
 	// mu guards proxy, and keeps an older report from replacing a newer one.
 	mu    sync.Mutex
 	proxy proxyMode
 }
 
 // NewHostReport returns a HostReport that reads the Node from a cache, and reports in "state".
-func NewHostReport(s HostSettings, nodes client.Reader, links *link.Watcher, state *kube.ConfigurationState) *HostReport {
+func NewHostReport(s HostSettings, nodes client.Reader, links *link.Watcher, state *reporting.ConfigurationState) *HostReport {
 	return &HostReport{settings: s, nodes: nodes, links: links, state: state, proxy: proxyMode{url: proxyModeURL}}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/ownership"
@@ -44,10 +45,10 @@ type Reporter struct {
 	node           lb.NodeName
 	events         kube.Recorder
 	guard          *status.Guard
-	state          *kube.ConfigurationState
-	layer2Statuses *kube.ServiceL2Statuses
-	bgpStatuses    *kube.ServiceBGPStatuses
-	problems       *kube.ProblemReporter
+	state          *reporting.ConfigurationState
+	layer2Statuses *reporting.ServiceL2Statuses
+	bgpStatuses    *reporting.ServiceBGPStatuses
+	problems       *reporting.ProblemReporter
 	metrics        *metrics.Client
 	announced      *announcedAddresses
 	durations      *durations
@@ -91,16 +92,16 @@ type Settings struct {
 // New returns a Reporter, and registers the metrics that it updates. hasSpeaker reports whether a speaker runs on a node.
 func New(l log.Logger, s Settings, c cluster.Cluster, events kube.Recorder, registry prometheus.Registerer, hasSpeaker func(lb.NodeName) bool) *Reporter {
 	guard := status.NewGuard(c.GetAPIReader(), nil)
-	state := kube.NewConfigurationState(l, c, guard, s.Namespace, kube.SpeakerReporter(s.PodName, s.Node))
+	state := reporting.NewConfigurationState(l, c, guard, s.Namespace, kube.SpeakerReporter(s.PodName, s.Node))
 	return &Reporter{
 		logger:         l,
 		node:           s.Node,
 		events:         events,
 		guard:          guard,
 		state:          state,
-		layer2Statuses: kube.NewServiceL2Statuses(l, c, guard, s.Namespace, s.PodName, s.Node, hasSpeaker),
-		bgpStatuses:    kube.NewServiceBGPStatuses(l, c, guard, s.Namespace, s.PodName, s.Node),
-		problems:       kube.NewProblemReporter(l, events, state),
+		layer2Statuses: reporting.NewServiceL2Statuses(l, c, guard, s.Namespace, s.PodName, s.Node, hasSpeaker),
+		bgpStatuses:    reporting.NewServiceBGPStatuses(l, c, guard, s.Namespace, s.PodName, s.Node),
+		problems:       reporting.NewProblemReporter(l, events, state),
 		metrics:        metrics.NewClient(registry),
 		announced:      &announcedAddresses{node: s.Node, addresses: map[announcedService][]netip.Addr{}},
 		durations:      newDurations(registry, func(t takeover) { t.report(events, s.Node) }),
@@ -118,7 +119,7 @@ func (r *Reporter) Writers() []manager.Runnable {
 }
 
 // State returns the ConfigurationState of this speaker.
-func (r *Reporter) State() *kube.ConfigurationState { return r.state }
+func (r *Reporter) State() *reporting.ConfigurationState { return r.state }
 
 // Announced returns the addresses that this node announces, for the metrics.
 func (r *Reporter) Announced() []metrics.Announced { return r.announced.metrics() }
@@ -136,7 +137,7 @@ func (r *Reporter) ServiceAdded(svc *corev1.Service) { r.durations.serviceAdded(
 func (r *Reporter) FrameSent(addr netip.Addr) { r.durations.frameSent(addr) }
 
 // ReportNode is like [Reporter.ReportNodeProblems], for problems that have an ID or affect a Service.
-func (r *Reporter) ReportNode(reason lb.Reason, problems []kube.NodeProblem) {
+func (r *Reporter) ReportNode(reason lb.Reason, problems []reporting.NodeProblem) {
 	r.problems.ReportNode(reason, problems)
 }
 
@@ -156,7 +157,7 @@ func (r *Reporter) ReportProblems(o config.Objects, problems []lb.Problem) {
 
 // ReportNodeProblems reports all problems of this node that have the given reason. The events are recorded on the Node object.
 func (r *Reporter) ReportNodeProblems(reason lb.Reason, messages []string) {
-	problems := make([]kube.NodeProblem, len(messages))
+	problems := make([]reporting.NodeProblem, len(messages))
 	for i, m := range messages {
 		problems[i].Message = m
 	}

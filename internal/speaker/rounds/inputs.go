@@ -13,6 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/plan"
+	"github.com/herald-lb/herald/internal/speaker/passwords"
 )
 
 // Settings are the settings that decisions depend on.
@@ -32,7 +33,7 @@ type Inputs struct {
 	logger   log.Logger
 	settings Settings
 	cache    client.Reader
-	secrets  *kube.Secrets
+	secrets  *passwords.Secrets
 	links    *link.Watcher
 	// linksRead is closed when the links are known.
 	linksRead chan struct{}
@@ -47,7 +48,7 @@ type Inputs struct {
 }
 
 // NewInputs returns Inputs that record their changes in c. The caller starts the Secrets and the watcher of the links.
-func NewInputs(l log.Logger, s Settings, cache client.Reader, secrets *kube.Secrets, links *link.Watcher, c *Changes) *Inputs {
+func NewInputs(l log.Logger, s Settings, cache client.Reader, secrets *passwords.Secrets, links *link.Watcher, c *Changes) *Inputs {
 	return &Inputs{
 		logger: l, settings: s, cache: cache, secrets: secrets, links: links, linksRead: make(chan struct{}), changes: c,
 		drain: drain{time: s.BGPDrainTime},

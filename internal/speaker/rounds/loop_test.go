@@ -25,7 +25,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/responder"
@@ -34,6 +34,7 @@ import (
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/speaker/echo"
 	"github.com/herald-lb/herald/internal/speaker/nodecheck"
+	"github.com/herald-lb/herald/internal/speaker/passwords"
 	"github.com/herald-lb/herald/internal/speaker/reporter"
 	"github.com/herald-lb/herald/internal/speaker/ring"
 	"github.com/herald-lb/herald/internal/speaker/servicestore"
@@ -57,7 +58,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	layer2.Post(ownership.Searched{})
 	changes := NewChanges()
 	links := link.New(l, nil)
-	in := NewInputs(l, Settings{Namespace: namespace, Node: node}, c.API, kube.NewSecrets(l, c.API, namespace, changes.AddAll), links, changes)
+	in := NewInputs(l, Settings{Namespace: namespace, Node: node}, c.API, passwords.NewSecrets(l, c.API, namespace, changes.AddAll), links, changes)
 	s.Loop = New(l, in, Dependencies{
 		Services:  servicestore.New(c.API, "", r.ServiceAdded, changes.AddService),
 		Rules:     nodecheck.NewProxyRules(node, netip.Addr{}, c.API, links, changes.AddService),
@@ -67,7 +68,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 		Echo:      echo.New(l, node),
 		Sessions: sessions.New(l, sessions.Settings{Namespace: namespace, Node: node}, sessions.Dependencies{
 			BGP: s.bgp, BFD: &speakertest.BFD{}, Paths: sessions.NewPaths(s.bgp),
-			Cache: c.API, Events: s.events, States: kube.NewBGPSessionStates(l, c, r.Guard(), namespace, "", node),
+			Cache: c.API, Events: s.events, States: reporting.NewBGPSessionStates(l, c, r.Guard(), namespace, "", node),
 		}),
 		Reporter: r,
 	})
@@ -338,7 +339,7 @@ func TestASpeakerIsNotReadyUntilItMayReadItsPasswords(t *testing.T) {
 						return nil
 					},
 				}).Build()
-				secrets := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
+				secrets := passwords.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
 				secrets.Get([]string{"tor"})
 				go func() { _ = secrets.Start(ctx) }()
 				s := &Loop{started: start, inputs: &Inputs{secrets: secrets}, sessions: sessions.New(nil, sessions.Settings{}, sessions.Dependencies{BGP: &speakertest.BGP{}})}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/report/event"
 )
@@ -28,7 +29,7 @@ type sessionReporter struct {
 	namespace string
 	cache     client.Reader
 	events    kube.Recorder
-	objects   *kube.BGPSessionStates
+	objects   *reporting.BGPSessionStates
 	// reported holds the last report about each session.
 	reported map[lb.SessionName]*reportedSession
 }

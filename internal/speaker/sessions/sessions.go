@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -76,7 +77,7 @@ type Dependencies struct {
 	// Cache has the BGPPeers, on which the events are recorded.
 	Cache  client.Reader
 	Events kube.Recorder
-	States *kube.BGPSessionStates
+	States *reporting.BGPSessionStates
 	// WatchGateways reports the default gateways of the node until its context ends. It runs only while a peer needs them.
 	WatchGateways func(ctx context.Context, found func([]lb.Gateway)) error
 }

@@ -19,7 +19,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
@@ -40,7 +40,7 @@ func newTestSessions(funcs interceptor.Funcs, objects ...client.Object) *testSes
 	s := &testSessions{bgp: &speakertest.BGP{}, api: c.API, events: speakertest.Events{}}
 	s.Sessions = New(l, Settings{Namespace: "metallb-system", Node: "node-a"}, Dependencies{
 		BGP: s.bgp, BFD: &speakertest.BFD{}, Paths: NewPaths(s.bgp),
-		Cache: c.API, Events: s.events, States: kube.NewBGPSessionStates(l, c, status.NewGuard(c.API, nil), "metallb-system", "", "node-a"),
+		Cache: c.API, Events: s.events, States: reporting.NewBGPSessionStates(l, c, status.NewGuard(c.API, nil), "metallb-system", "", "node-a"),
 	})
 	return s
 }

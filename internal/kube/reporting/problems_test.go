@@ -1,4 +1,4 @@
-package kube_test
+package reporting_test
 
 import (
 	"slices"
@@ -10,6 +10,7 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/controller/clustertest"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -20,8 +21,8 @@ func TestAnEventReportsAProblemOnce(t *testing.T) {
 	found := []lb.Problem{{Object: lb.ObjectRef{Kind: "BGPPeer", Name: "tor"}, Field: "spec.myASN", Message: "is missing"}}
 	events := &clustertest.Recorder{}
 	c := newStatusCluster(t)
-	state := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node1"), c.newGuard("node1"), "metallb-system", kube.ControllerReporter(""))
-	problems := kube.NewProblemReporter(log.NewNopLogger(), events, state)
+	state := reporting.NewConfigurationState(log.NewNopLogger(), c.manager("node1"), c.newGuard("node1"), "metallb-system", kube.ControllerReporter(""))
+	problems := reporting.NewProblemReporter(log.NewNopLogger(), events, state)
 	for range 2 {
 		problems.Report(objects, found, func(lb.ObjectRef) bool { return true })
 	}

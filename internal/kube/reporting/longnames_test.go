@@ -1,4 +1,4 @@
-package kube_test
+package reporting_test
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -51,9 +52,9 @@ func TestStatusObjectsAreValidWithLongNames(t *testing.T) {
 				c.api = validated(t, c.api)
 				l, m, node := log.NewNopLogger(), c.manager(kube.NodeLabel(lb.NodeName(node))), lb.NodeName(node)
 				guard := c.newGuard(string(node))
-				state := kube.NewConfigurationState(l, m, guard, "metallb-system", kube.SpeakerReporter("speaker-x", node))
-				layer2, bgp := kube.NewServiceL2Statuses(l, m, guard, "metallb-system", "speaker-x", node, splitRing), kube.NewServiceBGPStatuses(l, m, guard, "metallb-system", "speaker-x", node)
-				sessions := kube.NewBGPSessionStates(l, m, guard, "metallb-system", "speaker-x", node)
+				state := reporting.NewConfigurationState(l, m, guard, "metallb-system", kube.SpeakerReporter("speaker-x", node))
+				layer2, bgp := reporting.NewServiceL2Statuses(l, m, guard, "metallb-system", "speaker-x", node, splitRing), reporting.NewServiceBGPStatuses(l, m, guard, "metallb-system", "speaker-x", node)
+				sessions := reporting.NewBGPSessionStates(l, m, guard, "metallb-system", "speaker-x", node)
 				peer, key := lb.PeerName(strings.Repeat("p", 253)), lb.ServiceKey{Namespace: strings.Repeat("s", 63), Name: strings.Repeat("w", 63)}
 				state.Report(nil)
 				layer2.Announced(key, nil)

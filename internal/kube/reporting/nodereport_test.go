@@ -1,4 +1,4 @@
-package kube_test
+package reporting_test
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/controller/probe"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/report"
 )
@@ -50,7 +51,7 @@ func withOlderCRD(c *statusCluster) *atomic.Bool {
 func TestASpeakerReportsWithAnOlderCRDAndNoticesItsUpgrade(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		older := withOlderCRD(c)
-		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		s := reporting.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
 		start(s.Start)
 		s.Report(nil)
 		answer := func(id uint64, typed bool) {

@@ -1,4 +1,4 @@
-package kube
+package reporting
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -27,7 +28,7 @@ type statusStore[S any] struct {
 	node      lb.NodeName
 	pod       string
 	kind      statusKind[S]
-	written   OwnWrites
+	written   kube.OwnWrites
 
 	ownerMu sync.Mutex // guards owner
 	owner   []metav1.OwnerReference
@@ -62,7 +63,7 @@ func (s *statusStore[S]) read(ctx context.Context, name string) (client.Object, 
 // before the cache shows it. The informer then reports nothing, so the caller checks the object again after the delay createRecheck.
 func (s *statusStore[S]) create(ctx context.Context, name string, labels map[string]string, owner []metav1.OwnerReference, existing client.Object) (client.Object, error) {
 	obj := s.named(name)
-	labels[labelNode] = NodeLabel(s.node)
+	labels[kube.LabelNode] = kube.NodeLabel(s.node)
 	obj.SetLabels(labels)
 	obj.SetOwnerReferences(owner)
 	if existing == nil {
@@ -74,8 +75,8 @@ func (s *statusStore[S]) create(ctx context.Context, name string, labels map[str
 			return nil, err
 		}
 	}
-	other := existing.GetLabels()[labelNode]
-	if other == NodeLabel(s.node) {
+	other := existing.GetLabels()[kube.LabelNode]
+	if other == kube.NodeLabel(s.node) {
 		return existing, nil // the cache does not show it yet
 	}
 	level.Debug(s.logger).Log("msg", "replacing the status object of another node", "kind", s.kind.name, "name", name, "node", other)
@@ -106,7 +107,7 @@ func (s *statusStore[S]) adopt(ctx context.Context, stored client.Object, owner 
 func (s *statusStore[S]) writeStatus(ctx context.Context, stored client.Object, status S) error {
 	changed := stored.DeepCopyObject().(client.Object)
 	*s.kind.status(changed) = status
-	changed, err := WriteStatus(ctx, s.client, stored, changed)
+	changed, err := kube.WriteStatus(ctx, s.client, stored, changed)
 	if err == nil {
 		s.written.Add(changed)
 		return nil

@@ -1,4 +1,4 @@
-package kube
+package reporting
 
 import (
 	"net/netip"
@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -33,26 +34,26 @@ func NewServiceL2Statuses(l log.Logger, c cluster.Cluster, guard *status.Guard, 
 // Announced reports that this node announces the Service on the given links, or on all links if the list is empty. The argument "skipped" lists the
 // addresses that no node announces. Announced does not block.
 func (s *ServiceL2Statuses) Announced(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
-	s.set(l2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
-	s.delete(secondL2StatusName(key))
+	s.set(kube.L2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
+	s.delete(kube.SecondL2StatusName(key))
 }
 
 // AnnouncedSecond is like [ServiceL2Statuses.Announced], but for a node that announces only the second address of the Service.
 func (s *ServiceL2Statuses) AnnouncedSecond(key lb.ServiceKey, links []string, skipped ...lb.SkippedAddress) {
-	s.set(secondL2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
-	s.delete(l2StatusName(key))
+	s.set(kube.SecondL2StatusName(key), serviceLabels(key), s.status(key, links, skipped))
+	s.delete(kube.L2StatusName(key))
 }
 
 // AnnouncedAddress is like [ServiceL2Statuses.Announced], but for one of several addresses of a family.
 func (s *ServiceL2Statuses) AnnouncedAddress(key lb.ServiceKey, an lb.Announcement, skipped ...lb.SkippedAddress) {
 	want := s.status(key, an.Links, skipped)
 	want.Address = an.Address.String()
-	s.set(addressStatusName(key, an.Address), serviceLabels(key), want)
+	s.set(kube.AddressStatusName(key, an.Address), serviceLabels(key), want)
 }
 
 // WithdrawnAddress undoes AnnouncedAddress. It does not block.
 func (s *ServiceL2Statuses) WithdrawnAddress(key lb.ServiceKey, a netip.Addr) {
-	s.delete(addressStatusName(key, a))
+	s.delete(kube.AddressStatusName(key, a))
 }
 
 func (s *ServiceL2Statuses) status(key lb.ServiceKey, links []string, skipped []lb.SkippedAddress) v1beta1.ServiceL2StatusStatus {
@@ -67,23 +68,8 @@ func (s *ServiceL2Statuses) status(key lb.ServiceKey, links []string, skipped []
 
 // Withdrawn undoes Announced and AnnouncedSecond. It does not block.
 func (s *ServiceL2Statuses) Withdrawn(key lb.ServiceKey) {
-	s.delete(l2StatusName(key))
-	s.delete(secondL2StatusName(key))
-}
-
-func l2StatusName(key lb.ServiceKey) string { return nameOf("l2-", key.String()) }
-
-func addressStatusName(key lb.ServiceKey, a netip.Addr) string {
-	return nameOf("l2-", key.String()+" "+a.String())
-}
-
-// secondL2StatusName is the object name for a node that owns the second address of a Service, but not the first.
-func secondL2StatusName(key lb.ServiceKey) string { return nameOf("l2-", key.String()+" 2") }
-
-// AnnouncesSecond reports whether the node of a ServiceL2Status announces only the second address of the Service: another node owns
-// the first one.
-func AnnouncesSecond(o *v1beta1.ServiceL2Status) bool {
-	return o.Name == secondL2StatusName(lb.ServiceKey{Namespace: o.Status.ServiceNamespace, Name: o.Status.ServiceName})
+	s.delete(kube.L2StatusName(key))
+	s.delete(kube.SecondL2StatusName(key))
 }
 
 func unannounced(skipped []lb.SkippedAddress) []v1beta1.UnannouncedAddress {
@@ -124,19 +110,9 @@ func (s *ServiceBGPStatuses) Advertised(key lb.ServiceKey, peers []lb.PeerName, 
 func (s *ServiceBGPStatuses) Withdrawn(key lb.ServiceKey) { s.delete(s.nameOf(key)) }
 
 func (s *ServiceBGPStatuses) nameOf(key lb.ServiceKey) string {
-	return nameOf("bgp-", string(s.node)+" "+key.String())
+	return kube.HashedName("bgp-", string(s.node)+" "+key.String())
 }
 
 func serviceLabels(key lb.ServiceKey) func() map[string]string {
-	return func() map[string]string { return StatusLabels(key) }
-}
-
-// StatusLabels returns the labels by which users find the status objects of a Service.
-func StatusLabels(key lb.ServiceKey) map[string]string {
-	return map[string]string{labelServiceName: key.Name, labelServiceNamespace: key.Namespace}
-}
-
-// StatusLabelsOfNode returns the label by which users find the status objects that a node writes.
-func StatusLabelsOfNode(node lb.NodeName) map[string]string {
-	return map[string]string{labelNode: NodeLabel(node)}
+	return func() map[string]string { return kube.StatusLabels(key) }
 }

@@ -1,4 +1,4 @@
-package kube_test
+package reporting_test
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/controller/services"
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -25,19 +25,19 @@ func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
 		peers  []lb.PeerName
 	}{
 		"layer 2": {func(m manager) func(context.Context) error {
-			s := kube.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
+			s := reporting.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
 			s.Announced(web, nil, skipped)
 			s.Decided()
 			return s.Start
 		}, nil},
 		"only the second address over layer 2": {func(m manager) func(context.Context) error {
-			s := kube.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
+			s := reporting.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
 			s.AnnouncedSecond(web, nil, skipped)
 			s.Decided()
 			return s.Start
 		}, nil},
 		"BGP": {func(m manager) func(context.Context) error {
-			s := kube.NewServiceBGPStatuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a")
+			s := reporting.NewServiceBGPStatuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a")
 			s.Advertised(web, []lb.PeerName{"tor"}, skipped)
 			s.Decided()
 			return s.Start

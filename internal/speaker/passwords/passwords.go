@@ -1,4 +1,5 @@
-package kube
+// Package passwords reads the Secrets with the BGP passwords of this node.
+package passwords
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package kube
+package reporting
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -30,7 +31,7 @@ const (
 type statusObjects[S any] struct {
 	*statusStore[S]
 	watch    statusWatch
-	queue    Queue[string]
+	queue    kube.Queue[string]
 	guard    *status.Guard
 	newRival wake.Signal
 	// complete is closed when the node has finished its first full report: see the method Decided.
@@ -71,7 +72,7 @@ func newStatusObjects[S any](l log.Logger, c cluster.Cluster, guard *status.Guar
 			logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, node: node, pod: pod, kind: kind,
 		},
 		watch:    statusWatch{logger: l, cluster: c, namespace: namespace, kind: kind.object()},
-		queue:    NewQueue[string](),
+		queue:    kube.NewQueue[string](),
 		guard:    guard,
 		newRival: wake.New(),
 		complete: make(chan struct{}),
@@ -167,7 +168,7 @@ func (s *statusObjects[S]) write(ctx context.Context, name string) (time.Duratio
 	case want.rival.node != "": // followRivals queues the object again
 		return 0, nil
 	case !missing && s.written.Pending(stored):
-		return MaxLag, nil
+		return kube.MaxLag, nil
 	}
 	owner, err := s.ownerReference(ctx)
 	if err != nil {

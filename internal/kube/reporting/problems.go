@@ -1,4 +1,4 @@
-package kube
+package reporting
 
 import (
 	"cmp"
@@ -9,28 +9,18 @@ import (
 	"github.com/go-kit/log"
 	"github.com/go-kit/log/level"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/report/event"
 )
-
-// Recorder records events on Kubernetes objects. It does not block, and may be called from
-// any goroutine.
-type Recorder interface {
-	Normal(obj runtime.Object, reason lb.Reason, message string)
-	Warning(obj runtime.Object, reason lb.Reason, message string)
-	// Record records an event whose facts other programs read.
-	Record(obj runtime.Object, e event.Event)
-}
 
 // ProblemReporter reports what is wrong with the configuration, or with the node of a speaker. It logs each new problem and records an event.
 // The ConfigurationState of this process shows the problem for as long as it lasts. The methods do not block, and may be called from any goroutine.
 type ProblemReporter struct {
 	logger log.Logger
-	events Recorder
+	events kube.Recorder
 	state  *ConfigurationState
 
 	mu sync.Mutex
@@ -39,7 +29,7 @@ type ProblemReporter struct {
 }
 
 // NewProblemReporter returns a ProblemReporter that has reported nothing yet.
-func NewProblemReporter(l log.Logger, events Recorder, state *ConfigurationState) *ProblemReporter {
+func NewProblemReporter(l log.Logger, events kube.Recorder, state *ConfigurationState) *ProblemReporter {
 	return &ProblemReporter{logger: l, events: events, state: state, reported: map[lb.Reason]map[any]bool{}}
 }
 

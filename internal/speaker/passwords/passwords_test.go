@@ -1,4 +1,4 @@
-package kube_test
+package passwords_test
 
 import (
 	"context"
@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/speaker/passwords"
 )
 
 func basicAuth(name, password string) *corev1.Secret {
@@ -60,7 +60,7 @@ func TestAnEmptyPasswordDiffersFromAMissingOne(t *testing.T) {
 		missing := basicAuth("missing", "")
 		missing.Data = nil
 		c := fake.NewClientBuilder().WithObjects(basicAuth("empty", ""), basicAuth("set", "one"), missing).Build()
-		s, names := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {}), []string{"empty", "missing", "set"}
+		s, names := passwords.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {}), []string{"empty", "missing", "set"}
 		s.Get(names)
 		go func() { _ = s.Start(t.Context()) }()
 		synctest.Wait()
@@ -106,7 +106,7 @@ func TestSecretsAreReadOnceAndThenWatched(t *testing.T) {
 				},
 			}).Build()
 		var changes atomic.Int32
-		s := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() { changes.Add(1) })
+		s := passwords.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() { changes.Add(1) })
 		get := func(names ...string) string {
 			secrets, complete := s.Get(names)
 			if !complete {
@@ -176,7 +176,7 @@ func TestGetDoesNotWaitForTheAPIServer(t *testing.T) {
 			},
 		}).Build()
 		changed := make(chan time.Time, 1)
-		s := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() { changed <- time.Now() })
+		s := passwords.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() { changed <- time.Now() })
 		go func() { _ = s.Start(ctx) }()
 		start := time.Now()
 		if _, complete := s.Get([]string{"tor"}); complete || !time.Now().Equal(start) {
@@ -208,7 +208,7 @@ func TestASecretInUseThatCannotBeReadIsLoggedOnce(t *testing.T) {
 				},
 			}).Build()
 		var logged strings.Builder
-		s := kube.NewSecrets(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), c, "metallb-system", func() {})
+		s := passwords.NewSecrets(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), c, "metallb-system", func() {})
 		s.Get([]string{"tor"})
 		go func() { _ = s.Start(ctx) }()
 		time.Sleep(time.Minute)
@@ -247,7 +247,7 @@ func TestASecretIsReadSoonAfterPermissionIsGranted(t *testing.T) {
 					}}).Build()
 				changed := make(chan struct{}, 10)
 				var logged strings.Builder
-				s := kube.NewSecrets(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), c, "metallb-system", func() { changed <- struct{}{} })
+				s := passwords.NewSecrets(log.NewLogfmtLogger(log.NewSyncWriter(&logged)), c, "metallb-system", func() { changed <- struct{}{} })
 				s.Get([]string{"tor"})
 				go func() { _ = s.Start(ctx) }()
 				for s.Missing() {
@@ -294,7 +294,7 @@ func countReads() (client.WithWatch, func(name string) []time.Time) {
 func TestOnlyNewlyRequestedSecretsAreRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, reads := countReads()
-		s := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
+		s := passwords.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
 		go func() { _ = s.Start(t.Context()) }()
 		for _, names := range [][]string{{"a"}, {"a", "b"}, {"a"}, {"a", "b"}} {
 			s.Get(names)
@@ -317,7 +317,7 @@ func TestSpeakersDoNotKeepReadingASecretAtTheSameTime(t *testing.T) {
 		const speakers = 10
 		c, reads := countReads()
 		for range speakers {
-			s := kube.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
+			s := passwords.NewSecrets(log.NewNopLogger(), c, "metallb-system", func() {})
 			s.Get([]string{"a"})
 			go func() { _ = s.Start(t.Context()) }()
 		}

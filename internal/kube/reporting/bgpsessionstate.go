@@ -1,4 +1,4 @@
-package kube
+package reporting
 
 import (
 	"regexp"
@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -35,11 +36,11 @@ func NewBGPSessionStates(l log.Logger, c cluster.Cluster, guard *status.Guard, n
 func (s *BGPSessionStates) Report(states []lb.SessionState) {
 	now := map[string]bool{}
 	for _, state := range states {
-		name := nameOf("session-", string(s.node)+" "+string(state.SessionName()))
+		name := kube.HashedName("session-", string(s.node)+" "+string(state.SessionName()))
 		now[name] = true
 		want := s.status(state)
 		s.set(name, func() map[string]string {
-			return map[string]string{labelPeer: labelValue(want.Peer), labelVRF: labelValue(want.VRF)}
+			return map[string]string{kube.LabelPeer: labelValue(want.Peer), kube.LabelVRF: labelValue(want.VRF)}
 		}, want)
 	}
 	for name := range s.reported {

@@ -1,4 +1,4 @@
-package kube_test
+package reporting_test
 
 import (
 	"context"
@@ -20,6 +20,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/report"
 )
@@ -38,7 +39,7 @@ var oneProblem = []lb.Problem{{Object: lb.ObjectRef{Kind: "IPAddressPool", Names
 
 func TestAConfigurationStateShowsTheProblems(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		s := reporting.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
 		start(s.Start)
 
 		s.Report(nil)
@@ -70,12 +71,12 @@ func TestAConfigurationStateShowsTheProblems(t *testing.T) {
 
 func TestAConfigurationStateShowsProblemsOfTheNode(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		s := reporting.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
 		start(s.Start)
 		s.Report(nil)
 		valid := metav1.Condition{Type: "configReconcilerValid", Status: metav1.ConditionTrue, Reason: "Reconciled"}
-		s.SetNodeProblems(lb.SpeakersUnreachable, []kube.NodeProblem{{Message: "no answer from b"}, {Message: "no answer from c"}})
-		s.SetNodeProblems(lb.NodeMisconfigured, []kube.NodeProblem{{Message: "no forwarding"}})
+		s.SetNodeProblems(lb.SpeakersUnreachable, []reporting.NodeProblem{{Message: "no answer from b"}, {Message: "no answer from c"}})
+		s.SetNodeProblems(lb.NodeMisconfigured, []reporting.NodeProblem{{Message: "no forwarding"}})
 		reach := "no answer from b\nno answer from c"
 		wantStatus(t, c.state(t, "speaker-node-a").Status, v1beta1.ConfigurationStateStatus{
 			Result: v1beta1.ConfigurationValid,
@@ -94,17 +95,19 @@ func TestAConfigurationStateShowsProblemsOfTheNode(t *testing.T) {
 
 func TestChangingProblemsOfTheNodeAreNoContest(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		s := reporting.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
 		start(s.Start)
 		s.Report(nil)
 		synctest.Wait()
-		wantImmediateWrites(t, c, func(n int) { s.SetNodeProblems(lb.NodeMisconfigured, []kube.NodeProblem{{Message: strconv.Itoa(n)}}) })
+		wantImmediateWrites(t, c, func(n int) {
+			s.SetNodeProblems(lb.NodeMisconfigured, []reporting.NodeProblem{{Message: strconv.Itoa(n)}})
+		})
 	})
 }
 
 func TestAConfigurationStateShowsTheNetworksOfTheNode(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
+		s := reporting.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter("speaker-x", "node-a"))
 		start(s.Start)
 		s.Report(nil)
 		for _, test := range []struct {
@@ -133,7 +136,7 @@ func TestTheNextPodTakesOverTheConfigurationState(t *testing.T) {
 		}
 		var uid types.UID
 		for _, pod := range []string{"speaker-x", "speaker-y"} {
-			s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter(pod, "node-a"))
+			s := reporting.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.SpeakerReporter(pod, "node-a"))
 			start(s.Start)
 			s.Report(nil)
 			got := c.state(t, "speaker-node-a")
@@ -154,7 +157,7 @@ func TestTheSummaryEndsWithTheNumberOfProblemsLeftOut(t *testing.T) {
 		many = append(many, lb.Problem{Object: lb.ObjectRef{Kind: "BGPPeer", Name: fmt.Sprintf("peer-%d", i)}, Field: "spec.bfdProfile", Message: "names no BFDProfile"})
 	}
 	for count := 1; count <= len(many); count += 37 {
-		got := kube.Summary(many[:count])
+		got := reporting.Summary(many[:count])
 		lines := strings.Split(got, "\n")
 		if len(got) > 32768 {
 			t.Fatalf("%d problems take %d characters", count, len(got))
@@ -178,8 +181,8 @@ func wantStatus(t *testing.T, got, want v1beta1.ConfigurationStateStatus) {
 }
 
 // controllerState starts the ConfigurationState of a controller.
-func (c *statusCluster) controllerState(start func(func(context.Context) error)) *kube.ConfigurationState {
-	s := kube.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.ControllerReporter(""))
+func (c *statusCluster) controllerState(start func(func(context.Context) error)) *reporting.ConfigurationState {
+	s := reporting.NewConfigurationState(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", kube.ControllerReporter(""))
 	start(s.Start)
 	return s
 }

@@ -1,4 +1,4 @@
-package kube_test
+package reporting_test
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -22,7 +22,7 @@ var statusReporters = map[string]struct {
 	start  func(*statusCluster, func(func(context.Context) error)) (report func(n int))
 }{
 	"BGPSessionState": {&v1beta1.BGPSessionState{}, func(c *statusCluster, start func(func(context.Context) error)) func(int) {
-		s := kube.NewBGPSessionStates(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a")
+		s := reporting.NewBGPSessionStates(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a")
 		start(s.Start)
 		return func(n int) {
 			s.Report([]lb.SessionState{{Peer: "tor", Remote: lb.Remote{Address: netip.MustParseAddr("192.0.2.1")}, Status: lb.Established, Advertised: n}})

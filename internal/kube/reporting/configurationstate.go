@@ -1,4 +1,4 @@
-package kube
+package reporting
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
@@ -24,43 +25,9 @@ import (
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// LabelNodeName is the label of a speaker's ConfigurationState that names its node.
-const LabelNodeName = "metallb.io/node-name"
-
-// Reporter describes a process that writes a ConfigurationState. Name, Condition and FieldManager have the same values as in MetalLB.
-type Reporter struct {
-	// Name of the ConfigurationState: "controller" or "speaker-NODE".
-	Name string
-	// Component is "controller" or "speaker".
-	Component string
-	// Node is the node of the speaker; empty for the controller.
-	Node string
-	// Condition is the type of the condition. FieldManager is the field manager for server-side apply.
-	Condition    string
-	FieldManager string
-	// Pod is the name of the pod that owns the object. If it is empty, the object has no owner.
-	Pod string
-}
-
-// ControllerReporter returns the Reporter of the controller.
-func ControllerReporter(pod string) Reporter {
-	return Reporter{
-		Name: "controller", Component: "controller", Pod: pod,
-		Condition: "poolReconcilerValid", FieldManager: status.ControllerManager,
-	}
-}
-
-// SpeakerReporter returns the Reporter of the speaker on a node.
-func SpeakerReporter(pod string, node lb.NodeName) Reporter {
-	return Reporter{
-		Name: shortened("speaker-"+string(node), longestName), Component: "speaker", Node: string(node), Pod: pod,
-		Condition: "configReconcilerValid", FieldManager: status.SpeakerManager,
-	}
-}
-
 // ConfigurationState writes the ConfigurationState of one process.
 type ConfigurationState struct {
-	Reporter
+	kube.Reporter
 	logger    log.Logger
 	client    client.Client
 	reader    client.Reader
@@ -84,7 +51,7 @@ type ConfigurationState struct {
 }
 
 // NewConfigurationState returns a ConfigurationState that writes nothing before the first Report.
-func NewConfigurationState(l log.Logger, c cluster.Cluster, guard *status.Guard, namespace string, r Reporter) *ConfigurationState {
+func NewConfigurationState(l log.Logger, c cluster.Cluster, guard *status.Guard, namespace string, r kube.Reporter) *ConfigurationState {
 	return &ConfigurationState{
 		Reporter: r, logger: l, client: c.GetClient(), reader: c.GetAPIReader(), namespace: namespace, changed: wake.New(),
 		watch: statusWatch{logger: l, cluster: c, namespace: namespace, kind: &v1beta1.ConfigurationState{}},
@@ -106,8 +73,8 @@ func (s *ConfigurationState) Start(ctx context.Context) error {
 	return s.watch.run(ctx, func(o client.Object) { s.look(o); s.changed.Notify() }, func() {
 		logger := log.With(s.logger, "kind", "ConfigurationState")
 		var remover sync.WaitGroup
-		remover.Go(func() { KeepWritten(ctx, s.Name, s.annotated, s.removeLegacyRequest, logger) })
-		KeepWritten(ctx, s.Name, s.changed, s.write, logger)
+		remover.Go(func() { kube.KeepWritten(ctx, s.Name, s.annotated, s.removeLegacyRequest, logger) })
+		kube.KeepWritten(ctx, s.Name, s.changed, s.write, logger)
 		remover.Wait()
 	})
 }
@@ -214,7 +181,7 @@ func (s *ConfigurationState) owns(stored *v1beta1.ConfigurationState) bool {
 func (s *ConfigurationState) create(ctx context.Context) (created bool, err error) {
 	labels := map[string]string{"metallb.io/component-type": s.Component}
 	if s.Node != "" {
-		labels[LabelNodeName] = NodeLabel(lb.NodeName(s.Node))
+		labels[kube.LabelNodeName] = kube.NodeLabel(lb.NodeName(s.Node))
 	}
 	owner, err := podOwner(ctx, s.reader, s.namespace, s.Pod)
 	if err != nil {
@@ -225,7 +192,7 @@ func (s *ConfigurationState) create(ctx context.Context) (created bool, err erro
 	return err == nil && len(stored.Status.Conditions) == 0, err
 }
 
-// apply writes one field, "metadata" or "status", by server-side apply, and returns the stored object. This kind does not use [WriteStatus],
+// apply writes one field, "metadata" or "status", by server-side apply, and returns the stored object. This kind does not use [kube.WriteStatus],
 // because tools for MetalLB expect the status to be owned by MetalLB's field managers.
 func (s *ConfigurationState) apply(ctx context.Context, field string, value any) (*v1beta1.ConfigurationState, error) {
 	body, err := json.Marshal(map[string]any{"apiVersion": v1beta1.GroupVersion.String(), "kind": "ConfigurationState", field: value})

@@ -1,4 +1,4 @@
-package kube_test
+package reporting_test
 
 import (
 	"context"
@@ -26,6 +26,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/controller/clustertest"
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -181,8 +182,8 @@ func wantLabels(t *testing.T, o client.Object, want map[string]string) {
 func splitRing(lb.NodeName) bool { return false }
 
 // decided starts the ServiceL2Statuses of a node, and calls the method Decided so that writing begins.
-func (c *statusCluster) decided(start func(func(context.Context) error), node lb.NodeName) *kube.ServiceL2Statuses {
-	s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager(string(node)), c.newGuard(string(node)), "metallb-system", "speaker-x", node, splitRing)
+func (c *statusCluster) decided(start func(func(context.Context) error), node lb.NodeName) *reporting.ServiceL2Statuses {
+	s := reporting.NewServiceL2Statuses(log.NewNopLogger(), c.manager(string(node)), c.newGuard(string(node)), "metallb-system", "speaker-x", node, splitRing)
 	start(s.Start)
 	s.Decided()
 	return s
@@ -202,7 +203,7 @@ func TestAStatusIsWrittenAfterARestoreOfEtcd(t *testing.T) {
 				return err
 			},
 		})
-		s, web := kube.NewServiceL2Statuses(log.NewNopLogger(), m, c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing), lb.ServiceKey{Namespace: "shop", Name: "web"}
+		s, web := reporting.NewServiceL2Statuses(log.NewNopLogger(), m, c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing), lb.ServiceKey{Namespace: "shop", Name: "web"}
 		start(s.Start)
 		s.Decided()
 		s.Announced(web, []string{"eth0"})
@@ -407,11 +408,11 @@ func TestTwoSpeakersThatContendForAStatusWriteItRarely(t *testing.T) {
 func TestASplitRingWritesAFewStatusesAndThenNone(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		const nodes, services = 5, 4
-		var all []*kube.ServiceL2Statuses
+		var all []*reporting.ServiceL2Statuses
 		for i := range nodes {
 			all = append(all, c.decided(start, lb.NodeName(fmt.Sprintf("node-%d", i))))
 		}
-		announce := func(speakers []*kube.ServiceL2Statuses) {
+		announce := func(speakers []*reporting.ServiceL2Statuses) {
 			for _, s := range speakers {
 				for i := range services {
 					s.Announced(lb.ServiceKey{Namespace: "shop", Name: fmt.Sprintf("web-%d", i)}, nil)
@@ -485,7 +486,7 @@ func TestAServiceL2StatusIsRestoredWhenTheNodeOfTheOtherSpeakerFails(t *testing.
 func TestAWithdrawnServiceL2StatusIsNotContested(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		web, m := lb.ServiceKey{Namespace: "shop", Name: "web"}, c.manager("node-a")
-		var a *kube.ServiceL2Statuses
+		var a *reporting.ServiceL2Statuses
 		m.reader = interceptor.NewClient(c.api, interceptor.Funcs{List: func(ctx context.Context, api client.WithWatch, list client.ObjectList, opts ...client.ListOption) error {
 			if len(a.Rivals()) > 0 { // the rival has had the object for some time
 				a.Withdrawn(web)
@@ -493,7 +494,7 @@ func TestAWithdrawnServiceL2StatusIsNotContested(t *testing.T) {
 			}
 			return api.List(ctx, list, opts...)
 		}})
-		a = kube.NewServiceL2Statuses(log.NewNopLogger(), m, c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
+		a = reporting.NewServiceL2Statuses(log.NewNopLogger(), m, c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(a.Start)
 		a.Decided()
 		a.Announced(web, nil)
@@ -528,7 +529,7 @@ func TestAMemberOfTheRingReplacesANewServiceL2StatusAtOnce(t *testing.T) {
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
 		c.decided(start, "node-a").Announced(web, nil)
 		synctest.Wait()
-		b := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-b"), c.newGuard("node-b"), "metallb-system", "speaker-x", "node-b", func(n lb.NodeName) bool { return n == "node-a" })
+		b := reporting.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-b"), c.newGuard("node-b"), "metallb-system", "speaker-x", "node-b", func(n lb.NodeName) bool { return n == "node-a" })
 		start(b.Start)
 		b.Decided()
 		b.Announced(web, nil)
@@ -600,7 +601,7 @@ func TestOnlyUnexplainedDeletionsMakeAServiceL2StatusContested(t *testing.T) {
 
 func TestAServiceL2StatusIsWrittenOnlyOnChanges(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
+		s := reporting.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(s.Start)
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
 		s.Announced(web, []string{"eth0"})
@@ -621,7 +622,7 @@ func TestAServiceL2StatusIsWrittenOnlyOnChanges(t *testing.T) {
 
 func TestStatusesAreWrittenSoonAfterALongOutageOfTheAPIServer(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
+		s := reporting.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(s.Start)
 		c.refuses.Store(true)
 		s.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, nil)
@@ -637,7 +638,7 @@ func TestStatusesAreWrittenSoonAfterALongOutageOfTheAPIServer(t *testing.T) {
 
 func TestAFailedWriteOfAServiceL2StatusIsRetried(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
+		s := reporting.NewServiceL2Statuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a", splitRing)
 		start(s.Start)
 		c.refuses.Store(true)
 		s.Announced(lb.ServiceKey{Namespace: "shop", Name: "web"}, nil)

@@ -1,4 +1,4 @@
-package kube
+package reporting
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -59,8 +60,8 @@ func (s *statusObjects[S]) yield(ctx context.Context, name string, want desired[
 	if err != nil {
 		return nil, 0, err
 	}
-	other := existing.GetLabels()[labelNode]
-	if other == "" || other == NodeLabel(s.node) || !want.created && s.kind.isMember(lb.NodeName(other)) {
+	other := existing.GetLabels()[kube.LabelNode]
+	if other == "" || other == kube.NodeLabel(s.node) || !want.created && s.kind.isMember(lb.NodeName(other)) {
 		return existing, 0, nil
 	}
 	// The other node has just replaced the object, so it is alive.
@@ -151,7 +152,7 @@ func (s *statusObjects[S]) checkRivals(ctx context.Context, rivals map[string]ri
 	}
 	for name, r := range rivals {
 		holder := reporting[name]
-		if holder == "" || holder == NodeLabel(s.node) {
+		if holder == "" || holder == kube.NodeLabel(s.node) {
 			s.guard.Forget(s.named(name))
 			s.update(name, func(d *desired[S]) {
 				d.rival = rival{}
@@ -183,7 +184,7 @@ func (s *statusObjects[S]) reportingNodes(ctx context.Context) (map[string]strin
 	}
 	ready := map[string]bool{}
 	for i := range nodes.Items {
-		ready[NodeLabel(lb.NodeName(nodes.Items[i].Name))] = Ready(&nodes.Items[i])
+		ready[kube.NodeLabel(lb.NodeName(nodes.Items[i].Name))] = kube.Ready(&nodes.Items[i])
 	}
 	objects := metadataList(s.kind.name)
 	err := s.reader.List(access.WithRetries(ctx), objects, client.InNamespace(s.namespace), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}})
@@ -192,7 +193,7 @@ func (s *statusObjects[S]) reportingNodes(ctx context.Context) (map[string]strin
 	}
 	out := map[string]string{}
 	for _, o := range objects.Items {
-		if node := o.Labels[labelNode]; ready[node] {
+		if node := o.Labels[kube.LabelNode]; ready[node] {
 			out[o.Name] = node
 		}
 	}

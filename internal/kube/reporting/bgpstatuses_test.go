@@ -1,4 +1,4 @@
-package kube_test
+package reporting_test
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -37,8 +37,8 @@ func (c *statusCluster) bgpStatuses(t *testing.T) map[string]string {
 
 func TestAServiceBGPStatusShowsThePeersOfOneNode(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		a := kube.NewServiceBGPStatuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a")
-		b := kube.NewServiceBGPStatuses(log.NewNopLogger(), c.manager("node-b"), c.newGuard("node-b"), "metallb-system", "speaker-x", "node-b")
+		a := reporting.NewServiceBGPStatuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a")
+		b := reporting.NewServiceBGPStatuses(log.NewNopLogger(), c.manager("node-b"), c.newGuard("node-b"), "metallb-system", "speaker-x", "node-b")
 		start(a.Start)
 		start(b.Start)
 		a.Decided()
@@ -70,14 +70,14 @@ func TestAServiceBGPStatusShowsThePeersOfOneNode(t *testing.T) {
 func TestTheNextPodTakesOverStatusObjects(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
 		web := lb.ServiceKey{Namespace: "shop", Name: "web"}
-		before := kube.NewServiceBGPStatuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "", "node-a")
+		before := reporting.NewServiceBGPStatuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "", "node-a")
 		start(before.Start)
 		before.Decided()
 		before.Advertised(web, []lb.PeerName{"tor"})
 		synctest.Wait()
 		writes := c.writes.Load()
 
-		now := kube.NewServiceBGPStatuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a")
+		now := reporting.NewServiceBGPStatuses(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a")
 		start(now.Start)
 		now.Decided()
 		now.Advertised(web, []lb.PeerName{"tor"})
@@ -107,7 +107,7 @@ func (c *statusCluster) sessionStates(t *testing.T) map[string]v1beta1.BGPSessio
 
 func TestABGPSessionStateShowsTheSession(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewBGPSessionStates(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a")
+		s := reporting.NewBGPSessionStates(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a")
 		start(s.Start)
 		since := time.Now()
 		tor := lb.SessionState{
@@ -166,7 +166,7 @@ func TestABGPSessionStateShowsTheSession(t *testing.T) {
 
 func TestTheLabelOfAPeerIsValidForAnyAddress(t *testing.T) {
 	running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
-		s := kube.NewBGPSessionStates(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a")
+		s := reporting.NewBGPSessionStates(log.NewNopLogger(), c.manager("node-a"), c.newGuard("node-a"), "metallb-system", "speaker-x", "node-a")
 		start(s.Start)
 		s.Report([]lb.SessionState{{Peer: "tor", Remote: lb.Remote{Address: netip.MustParseAddr("::1")}}})
 		if got := c.sessionStates(t)["tor"].Labels["metallb.io/peer"]; got != "1" {
