@@ -16,10 +16,6 @@ type client struct {
 
 type entry struct {
 	mac lb.MAC // zero if there is no entry
-	// untold means that some speaker may not know that the client uses this node.
-	untold bool
-	// missedBurst means that a node has tried to move the client, and could not know that its frames did not arrive.
-	missedBurst bool
 	// failures counts the unanswered requests.
 	failures int
 	// missedFrame means that the last gratuitous frame was lost. The next one is not: no protocol could help if all were.
@@ -52,6 +48,7 @@ func (w *world) resolve(c *client, s *service) {
 		pause = w.between(3*time.Second, 12*time.Second)
 	} else if e.failures == 6 {
 		e.mac = lb.MAC{}
+		w.measureDarkness()
 	}
 	if c.checks || !answered {
 		w.after(pause, func() { w.resolve(c, s) })
@@ -80,10 +77,9 @@ func (w *world) learn(c *client, s *service, mac lb.MAC, how string) {
 		w.violate(1, "%s is moved to %s, whose kube-proxy does not forward to the new pod yet", c.name, w.nodes[mac[5]].name)
 	}
 	if e.mac != (lb.MAC{}) {
-		w.checkBreak(c, s, w.nodeWith(e.mac), w.nodes[mac[5]])
+		w.recordBreak(c, s, w.nodeWith(e.mac), w.nodes[mac[5]])
 	}
 	e.mac = mac
 	e.failures = 0
-	e.missedBurst = false
-	e.untold = w.now < w.nodes[mac[5]].separatedUntil
+	w.measureDarkness()
 }

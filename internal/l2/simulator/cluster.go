@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"net/netip"
 	"slices"
-	"time"
 
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
@@ -41,18 +40,6 @@ type workload struct {
 	// pods has an entry for each node.
 	pods    []pod
 	version int
-	// brokenIn holds for each node the last version that its earlier rules cannot serve. brokenAt is the last time at which a speaker learned of that.
-	brokenIn [maxNodes]int
-	brokenAt [maxNodes]time.Duration
-}
-
-// breakRules records that the old rules for the pod on a node are wrong from now on.
-func (s *service) breakRules(n *node) {
-	for i := range s.brokenIn {
-		if !s.local || i == n.index {
-			s.brokenIn[i] = s.version
-		}
-	}
 }
 
 type pod struct {
@@ -73,7 +60,6 @@ func (w *world) addCluster() {
 func (w *world) addServices() {
 	for i := range 2 {
 		s := w.addAddress(&workload{id: i, local: i == 1, pods: make([]pod, len(w.nodes)), version: 1}, w.placementOf(i).Host)
-		s.brokenIn = [maxNodes]int{1, 1, 1, 1, 1}
 		s.addresses = []netip.Addr{s.address}
 		for _, n := range w.placementOf(i).Pods {
 			s.pods[n%len(w.nodes)] = pod{id: 1, serving: true}
@@ -88,7 +74,6 @@ func (w *world) addServices() {
 func (w *world) addAddress(of *workload, host int) *service {
 	s := &service{index: len(w.known), address: w.address(w.clientLink(), host), workload: of}
 	w.known = append(w.known, s)
-	w.holders = append(w.holders, holders{givenUntil: make([]time.Duration, len(w.nodes)), drainsSince: make([]time.Duration, len(w.nodes))})
 	return s
 }
 
@@ -132,14 +117,13 @@ func (w *world) syncAPI(s *speaker) {
 		if !w.hasAPI(s.node) {
 			return
 		}
-		started := s.version != 0
 		if s.version != w.version {
 			s.version = w.version
 			w.deliver(s, ownership.Cluster{View: w.view, Tolerance: w.Tolerance})
 		}
 		for _, svc := range w.services {
 			if s.serviceVersions[svc.id] != svc.version {
-				w.deliverService(s, svc, started)
+				w.deliverService(s, svc)
 			}
 		}
 	})
@@ -148,12 +132,7 @@ func (w *world) syncAPI(s *speaker) {
 // The second Service at an address is in another namespace.
 const firstNamespace, secondNamespace = "first", "second"
 
-func (w *world) deliverService(s *speaker, svc *service, isChange bool) {
-	for i, version := range svc.brokenIn {
-		if isChange && version > s.serviceVersions[svc.id] {
-			svc.brokenAt[i] = w.now
-		}
-	}
+func (w *world) deliverService(s *speaker, svc *service) {
 	s.serviceVersions[svc.id] = svc.version
 	w.deliver(s, s.sight(w.serviceEvent(svc, firstNamespace, s.node)))
 	if w.Shared {

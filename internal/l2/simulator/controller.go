@@ -83,21 +83,33 @@ func (w *world) recordSilence() {
 			n.silentUntil = forever
 		}
 	}
+	isCutOff := func(n *node) bool { return !n.off && !w.reachesHosts(n, 0) }
+	pingsFail := w.filtered != nil || slices.ContainsFunc(w.nodes, isCutOff)
+	for _, n := range w.nodes {
+		n.flapped = n.flapped || n.paused || pingsFail
+	}
 }
 
 // forever is later than the end of any scenario.
 const forever = 1000 * time.Hour
 
-// checkRemoval checks that the pods of a node that loses power in a healthy cluster are taken out in time.
-func (w *world) checkRemoval(n *node) {
-	pairWithoutHost := len(w.nodes) == 2 && !w.Gateway
-	if w.Lossy || w.oldSpeakerRuns() || w.failed || pairWithoutHost {
-		return
-	}
-	changedAt := w.changedAt
-	w.after(w.promise(n, Fault{Kind: PowerCut})+400*ms, func() {
-		if w.changedAt == changedAt && !slices.Contains(w.deadNodes, n.name) {
-			w.violate(7, "the pods on %s are still in their Services", n.name)
+// checkRemoval checks that the pods of a node that loses power are taken out in time, if enough other speakers are there to report it.
+func (w *world) checkRemoval(n *node, o failover) {
+	w.tally.PowerCuts++
+	w.ifUnchanged(o.promise+400*ms, func() {
+		witnesses := 0
+		for _, other := range w.nodes {
+			if w.isWhole(other) && w.hasAPI(other) && w.now > other.troubled.ended+steadyTime {
+				witnesses++
+			}
+		}
+		hasWitnesses := witnesses >= 2 || len(w.nodes) == 2 && witnesses == 1 && w.Gateway
+		if !hasWitnesses || o.overlapped {
+			return
+		}
+		w.tally.TimedRemovals++
+		if !slices.Contains(w.deadNodes, n.name) {
+			w.report(finding{kind: lateRemoval, invariant: 7, node: n}, "the pods on %s are still in their Services", n.name)
 		}
 	})
 }

@@ -113,16 +113,16 @@ func (w *world) timeFailover(o failover, s *service) {
 		changed := n.conditionAt > o.at || n.conditionAt == o.at && n != o.from
 		return changed || awaitsChange
 	})
-	if overlapped {
-		w.tally.Overlapped++
-	}
 	for _, c := range w.clients {
-		if e := &c.cache[s.index]; w.nodeWith(e.mac) == o.from {
-			w.tally.Late++
-			late := finding{kind: lateFailover, invariant: 1, service: s, node: o.from, entry: e, overlapped: overlapped}
-			w.report(late, "%s still uses %s for %s after %s", c.name, o.from.name, s.address, o.promise)
-			return
+		if w.nodeWith(c.cache[s.index].mac) != o.from {
+			continue
 		}
+		w.tally.Late++
+		if !overlapped && w.situation() != severalFaults {
+			late := finding{kind: lateFailover, invariant: 1, service: s, node: o.from}
+			w.report(late, "%s still uses %s for %s after %s", c.name, o.from.name, s.address, o.promise)
+		}
+		return
 	}
 	w.tally.Failovers[o.promise]++
 }

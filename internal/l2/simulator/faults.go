@@ -98,36 +98,45 @@ func (k Kind) String() string { return k.describe().name }
 // takesNode reports whether a fault of this kind needs a failover, if its node has clients.
 func (k Kind) takesNode() bool { return k == PowerCut || k == CablePulled || k == PortBlocked }
 
+// isPlanned reports whether an operator or a rollout does this to a working cluster.
+func (k Kind) isPlanned() bool {
+	return k >= SpeakerRestarts && k <= PodAdded || k == AddressToggled
+}
+
+// inject injects a fault of the scenario.
 func (w *world) inject(f Fault) {
-	w.recordUntold()
+	before := w.episode
+	w.recordEpisode(f.Kind)
+	if happened := w.apply(f); !happened {
+		w.episode = before
+	}
+}
+
+// apply carries out a fault, or a part of one. It reports whether that was possible.
+func (w *world) apply(f Fault) bool {
 	simple := w.active == 0 && w.now >= w.changedAt+settleTime
 	n := w.nodes[f.Node%len(w.nodes)]
 	expected := w.expectFailover(n, f)
 	repair := f.Kind.describe().inject(w, n, f)
 	if repair == nil {
-		return
+		return false
 	}
-	w.active = w.active + 1
+	w.active++
 	w.alone = simple
 	w.changed()
 	if f.Kind.takesNode() {
 		w.checkFailover(expected)
 	}
-	if simple && f.Kind == PowerCut {
-		w.checkRemoval(n)
-	}
-	if f.Kind <= Pause || f.Kind == SpeakerHangs || f.Kind == Freeze {
-		w.failed = true
-	}
-	if f.Kind == SwitchFails || f.Kind <= Pause && w.active > 1 { // speakers that cannot talk count holders that never were
-		w.uncertainAt = max(w.uncertainAt, w.now+f.Lasts)
+	if f.Kind == PowerCut {
+		w.checkRemoval(n, expected)
 	}
 	w.after(f.Lasts, func() {
 		repair()
-		w.active = w.active - 1
+		w.active--
 		w.alone = false
 		w.changed()
 	})
+	return true
 }
 
 // then returns a repair that tells what it does.
@@ -186,7 +195,7 @@ func (w *world) pullCable(n *node, f Fault) func() {
 			if w.alone && link == w.clientLink() {
 				w.checkBlockedPort(n)
 			}
-			w.inject(Fault{Kind: PortBlocked, Node: n.index, Other: link, Lasts: w.between(0, 4*time.Second)})
+			w.apply(Fault{Kind: PortBlocked, Node: n.index, Other: link, Lasts: w.between(0, 4*time.Second)})
 		}
 	})
 }
@@ -250,7 +259,6 @@ func (w *world) pause(n *node, f Fault) func() {
 		return nil
 	}
 	w.tell("** %s pauses; its clock stops: %t", n.name, f.Other%2 == 1)
-	w.hit(n, hitPause, f.Lasts)
 	tolerated := f.Lasts <= w.Tolerance-100*ms && !w.oldSpeakerRuns() && w.now >= w.pausedUntil+time.Second
 	if !tolerated {
 		w.hit(n, hitAll, f.Lasts)
@@ -272,11 +280,6 @@ func (w *world) newMAC(n *node, f Fault) func() {
 	w.tell("** %s: %s gets a new MAC address", n.name, linkNames[w.linkOf(f)])
 	w.hit(n, hitAll, 0)
 	n.ports[w.linkOf(f)].mac[3]++
-	n.anyNewMACAt = w.now
-	if w.linkOf(f) == w.clientLink() {
-		n.newMACAt = w.now
-		n.newMACUnheard = !w.reachesHosts(n, w.clientLink())
-	}
 	return func() {}
 }
 
@@ -303,14 +306,14 @@ func (w *world) restart(n *node, f Fault) func() {
 func (w *world) rollingRestart(first *node, f Fault) func() {
 	each := f.Lasts / time.Duration(len(w.nodes))
 	for i := range w.nodes {
-		w.after(time.Duration(i)*(each+700*ms), func() { w.inject(Fault{Kind: SpeakerRestarts, Node: first.index + i, Lasts: each}) })
+		w.after(time.Duration(i)*(each+700*ms), func() { w.apply(Fault{Kind: SpeakerRestarts, Node: first.index + i, Lasts: each}) })
 	}
 	return func() {}
 }
 
 func (w *world) restartAll(_ *node, f Fault) func() {
 	for _, n := range w.nodes {
-		w.after(w.between(0, 30*ms), func() { w.inject(Fault{Kind: SpeakerRestarts, Node: n.index, Lasts: w.between(100*ms, f.Lasts)}) })
+		w.after(w.between(0, 30*ms), func() { w.apply(Fault{Kind: SpeakerRestarts, Node: n.index, Lasts: w.between(100*ms, f.Lasts)}) })
 	}
 	return func() {}
 }

@@ -16,9 +16,8 @@ type programs struct {
 	// apiLost and tunnelBlocked count faults. unrouted means that the pod network has not started since the boot.
 	apiLost, tunnelBlocked int
 	unrouted               bool
-	// blind is the last period in which kube-proxy could not learn of changes, "silent" that without a speaker, and "troubled" that of any fault
-	// of the programs.
-	blind, silent, troubled period
+	// troubled is the last period of any fault of the programs.
+	troubled period
 	// unavailableSince is the time at which the Node last got the condition NetworkUnavailable.
 	unavailableSince time.Duration
 }
@@ -44,8 +43,6 @@ func (w *world) hasAPI(n *node) bool { return w.reachesHosts(n, 0) && n.apiLost 
 // syncRules lets kube-proxy write the rules of a node, if it can.
 func (w *world) syncRules(n *node) {
 	blind := n.proxyStopped || n.frozen || n.paused || !w.hasAPI(n)
-	n.blind.record(blind, w.now)
-	n.silent.record(!n.speaker.runs(), w.now)
 	podNetworkFails := !n.hasPodNetwork() || w.objects[n.index].NetworkUnavailable
 	troubled := blind || podNetworkFails || !n.speaker.runs()
 	n.troubled.record(troubled, w.now)

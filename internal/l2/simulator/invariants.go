@@ -6,18 +6,11 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/fitness"
-	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-const (
-	// settleTime is how long the speakers may take after any mix of faults: gossip, the recovery of a link, and a burst.
-	settleTime = 5500 * ms
-	// evidenceTime is how long they may take to act on a new sign.
-	evidenceTime = 2 * time.Second
-	// afterTime is how long a fault may still move clients after its repair.
-	afterTime = 8 * time.Second
-)
+// afterTime is how long a fault may still move clients after its repair.
+const afterTime = 8 * time.Second
 
 // Violation is a violated invariant.
 type Violation struct {
@@ -34,30 +27,31 @@ func (v *Violation) String() string {
 // checker holds what the invariants need to know about the past.
 type checker struct {
 	violation *Violation
-	tally     *Tally
-	// exempted holds the names of the exemptions that were needed. "recheck" is the end of the last one.
+	// measures means that the scenario goes on after a violation, so that its prices are complete. "hopeless" ends it anyway.
+	measures, hopeless bool
+	tally              *Tally
+	// exempted holds the names of the exemptions that were needed.
 	exempted map[string]bool
-	recheck  recheck
+	episode  episode
+	dark     darkness
+	drains   [maxAddresses]drains
 	// changedAt is the time of the last change of the world, and evidenceAt that of the signs of a speaker.
 	changedAt, evidenceAt time.Duration
-	// oldSpeakers is the last period in which a speaker of the previous release ran.
+	// oldSpeakers is the last period in which an older speaker ran.
 	oldSpeakers period
-	// active counts the faults that are not repaired yet. "failed" means that a node or a network has had a fault, which may have made the
-	// speakers more patient.
+	// active counts the faults that are not repaired yet.
 	active int
-	failed bool
 	// alone means that one fault has hit a healthy cluster, and nothing else has happened since.
 	alone bool
 	// hitUntil holds, for each node, until when a fault of that node may move clients.
 	hitUntil    [][hitKinds]time.Duration
 	pausedUntil time.Duration
-	holders     []holders
-	// uncertainAt is the last time at which the speakers may have lost track of the holders.
-	uncertainAt time.Duration
+	// degraded says for each address and node whether the node was degraded after the last change of the world.
+	degraded [maxAddresses][maxNodes]bool
+	// unowned is the last period for each address in which no speaker was permitted to announce it.
+	unowned [maxAddresses]period
 	// forgotAt is the last time at which a speaker started, and no other could tell it anything.
 	forgotAt time.Duration
-	// startedAt is the last time at which any speaker started.
-	startedAt time.Duration
 	// absentSince holds the time at which each node lost its speaker, by name.
 	absentSince map[lb.NodeName]time.Duration
 }
@@ -73,39 +67,13 @@ const (
 	hitExpired
 	hitFiltered
 	hitUnavailable
-	// hitPause and hitAbsent move no clients themselves.
-	hitPause
+	// hitAbsent moves no clients itself.
 	hitAbsent
 	hitKinds
 )
 
-// holders records whose MAC address was given out for a Service.
-type holders struct {
-	// givenUntil holds the last time for each node, or 0.
-	givenUntil []time.Duration
-	// drainsSince holds the time for each node at which it began to give out its MAC address, or was last the only one to do so.
-	drainsSince []time.Duration
-	// drainedAt holds the last time for each node at which its drain time was over. Other speakers learn of a new move a moment later.
-	drainedAt [maxNodes]time.Duration
-	// givers has a bit for each node whose MAC address is given out now, and "own" for those that do it themselves.
-	// movedAt is the time of its last change.
-	givers, own uint
-	movedAt     time.Duration
-	// movedUncertainAt is the last such time at which the holders were uncertain.
-	movedUncertainAt time.Duration
-	// unownedAt is the last time at which no speaker was permitted to announce the Service.
-	unownedAt time.Duration
-	// cachedSince holds for each node the time since which clients may have its MAC address, or 0. strandedAt is the last time at which that
-	// was true of a node that they had to leave, up to the last gratuitous frame.
-	cachedSince [maxNodes]time.Duration
-	strandedAt  time.Duration
-	// believed holds for each speaker that is out of touch the nodes that it counts as holders. It cannot know which bursts the clients have heard.
-	believed [maxNodes][maxNodes]bool
-	// degraded says for each node whether it was degraded after the last change of the world.
-	degraded [maxNodes]bool
-}
-
 func (w *world) violate(invariant int, format string, args ...any) {
+	w.hopeless = w.hopeless || invariant == 0
 	if w.violation == nil {
 		w.violation = &Violation{invariant, w.now - ready, fmt.Sprintf(format, args...)}
 	}
@@ -123,82 +91,15 @@ func (w *world) speakerEnds(s *speaker) {
 		w.absentSince[s.node.name] = w.now
 	}
 	for _, svc := range w.services {
-		w.recordHolders(svc)
+		w.recordDrains(svc)
 	}
 }
 
 // speakerStarts records whether a new speaker can learn the holders from all other nodes.
 func (w *world) speakerStarts(s *speaker) {
 	knows := func(n *node) bool { return n != s.node && w.talks(s, n) && n.speaker.machine.Status().Started }
-	w.startedAt = w.now
 	if !slices.ContainsFunc(w.nodes, knows) {
 		w.forgotAt = w.now
-	}
-	if w.now > ready && (!slices.ContainsFunc(w.nodes, knows) || w.active > 1) {
-		w.uncertainAt = max(w.uncertainAt, w.now)
-	}
-}
-
-// recordHolders has to be called before and after a speaker changes its answers.
-func (w *world) recordHolders(s *service) {
-	h := &w.holders[s.index]
-	givers, own := w.giversOf(s)
-	w.recordCached(s)
-	for i := range h.givenUntil {
-		bit := uint(1) << i
-		if h.own != bit && w.now >= h.drainsSince[i]+w.drainTime-2*time.Second {
-			h.drainedAt[i] = w.now
-		}
-		onlyGiver := own == bit || h.own == bit
-		beginsItself := own&bit != 0 && h.own&bit == 0
-		newHolder := givers&bit != 0 && h.givenUntil[i] == 0
-		if onlyGiver || beginsItself || newHolder {
-			h.drainsSince[i] = w.now
-		}
-		if (givers|h.givers)&bit != 0 {
-			h.givenUntil[i] = w.now
-		} else if w.now > h.movedAt+w.drainTime+afterTime && !w.hasClients(w.nodes[i], s) {
-			h.givenUntil[i] = 0
-		}
-	}
-	h.own = own
-	if givers != h.givers {
-		if w.now < w.uncertainSince(s)+w.drainTime+lateness(w.drainTime) { // the timer that ends the drain may be late
-			h.movedUncertainAt = w.now
-		}
-		h.givers = givers
-		h.movedAt = w.now
-	}
-}
-
-// giversOf returns the present values for the fields of the same names in holders.
-func (w *world) giversOf(s *service) (givers, own uint) {
-	for _, n := range w.nodes {
-		if !n.speaker.answers() || !answersAll(n.speaker.table[s.index]) {
-			continue
-		}
-		if absent := n.speaker.table[s.index].Absent; absent != "" {
-			givers |= 1 << w.named(absent).index
-			continue
-		}
-		givers |= 1 << n.index
-		if w.now > n.speaker.hungUntil+time.Second { // a speaker that has hung still has its old answers
-			own |= 1 << n.index
-		}
-	}
-	return givers, own
-}
-
-// recordElection counts an elected node as a holder. The speaker cannot know whether that node has begun to answer.
-func (w *world) recordElection(n *node, v ownership.Verdict) {
-	for _, o := range v.Now.Owners {
-		w.recordOffer(n, w.serviceAt(o.Address), o.Node)
-	}
-	for _, o := range slices.Concat(v.Before.Owners, v.Now.Owners) {
-		s := w.serviceAt(o.Address)
-		w.recordHolders(s)
-		w.holders[s.index].givenUntil[w.named(o.Node).index] = w.now
-		w.holders[s.index].movedAt = w.now
 	}
 }
 
@@ -209,7 +110,6 @@ func (w *world) recordFacts() {
 		w.hit(w.filtered[0][1], hitFiltered, 0)
 	}
 	w.oldSpeakers.record(w.oldSpeakerRuns(), w.now)
-	w.uncertainAt = max(w.uncertainAt, min(w.oldSpeakers.ended, w.now)) // old speakers tell no holders
 	for _, n := range w.nodes {
 		since, absent := w.absentSince[n.name]
 		if !absent {
@@ -224,21 +124,16 @@ func (w *world) recordFacts() {
 		}
 	}
 	for _, s := range w.services {
-		w.recordHolders(s)
-		h := &w.holders[s.index]
+		w.recordDrains(s)
 		for _, n := range w.nodes {
 			degraded := w.isDegraded(n, s) && w.now >= ready
-			if degraded || h.degraded[n.index] {
+			if degraded || w.degraded[s.index][n.index] {
 				w.hit(n, s.hitKind(), 0)
 			}
-			h.degraded[n.index] = degraded
+			w.degraded[s.index][n.index] = degraded
 		}
-		mayOwn := func(n *node) bool { return w.isCandidate(n, s) || w.permitted(n, s) && h.givers == 1<<n.index }
-		if slices.ContainsFunc(w.nodes, mayOwn) {
-			h.unownedAt = min(h.unownedAt, w.now)
-		} else {
-			h.unownedAt = ownership.Never
-		}
+		mayOwn := func(n *node) bool { return n.speaker.runs() && w.permitted(n, s) }
+		w.unowned[s.index].record(!slices.ContainsFunc(w.nodes, mayOwn), w.now)
 	}
 }
 
@@ -270,64 +165,17 @@ func (w *world) hasFailed(n *node, s *service) bool {
 	return w.now < max(until[hitAll], until[s.hitKind()])
 }
 
-// checkBreak checks invariants 3, 4 and 10, when the connection of a client through a node breaks.
-func (w *world) checkBreak(c *client, s *service, from, to *node) {
-	w.recordFacts()
-	w.tally.Breaks++
-	if from == nil || !w.forwards(from, s) || w.hasFailed(from, s) { // the client would not have survived
-		return
-	}
-	if drained := w.now < w.holders[s.index].drainedAt[from.index]+200*ms; drained {
-		return
-	}
-	invariant := 3
-	switch {
-	case slices.ContainsFunc(w.nodes, func(n *node) bool { return w.hasFailed(n, s) }):
-		invariant = 4
-	case w.now < from.troubled.ended+afterTime:
-		invariant = 10
-	}
-	broken := finding{kind: brokenConnection, invariant: invariant, service: s, node: from, to: to}
-	w.report(broken, "the connection of %s to %s through %s breaks", c.name, s.address, from.name)
-}
-
-// evidenceChanged has to be called when the signs of a speaker change. They may do so long after their cause.
-func (w *world) evidenceChanged() {
-	w.evidenceAt = w.now
-	if w.now+evidenceTime > w.changedAt+settleTime+w.Tolerance {
-		w.checkAfter(evidenceTime)
-	}
-}
-
-// checkLater checks invariants 1, 2 and 6 if the world stays as it is.
-func (w *world) checkLater() {
-	w.recordFacts()
-	w.recordLimits()
-	w.checkAfter(settleTime + w.Tolerance)
-}
-
-func (w *world) checkAfter(delay time.Duration) {
-	changedAt := w.changedAt
-	w.after(delay, func() {
-		if w.changedAt == changedAt {
-			for _, s := range w.services {
-				w.checkService(s)
-			}
-		}
-	})
-}
-
 // checkConditionIsRefuted checks that a node whose pod network works keeps its clients beyond the grace of the condition NetworkUnavailable, if
 // nothing else happens.
 func (w *world) checkConditionIsRefuted(n *node) {
 	since := w.now
 	w.after(fitness.NetworkGrace-time.Second, func() {
 		served := slices.DeleteFunc(slices.Clone(w.services), func(s *service) bool { return !w.hasClients(n, s) })
-		w.after(time.Second+evidenceTime, func() {
+		w.after(time.Second+noticeTime, func() {
 			undisturbed := w.alone && w.changedAt == since && !w.oldSpeakerRuns() && w.now < since+w.drainTime
 			for _, s := range served {
 				if undisturbed && n.speaker.signs.AnyPodNetwork().IsGood() && !w.hasClients(n, s) {
-					w.violate(10, "clients have left %s for %s, although its pod network works", n.name, s.address)
+					w.violate(4, "clients have left %s for %s, although its pod network works", n.name, s.address)
 				}
 			}
 		})
@@ -368,35 +216,45 @@ func (w *world) mustKnowItIsCutOff(n *node) bool {
 	return lostOnlyClients && hadTime && hasWitnesses && !n.startedWhileCut()
 }
 
-// checkService checks invariants 1, 2 and 6 now.
-func (w *world) checkService(s *service) {
-	w.tally.Checks++
-	if !w.hasCandidate(s) {
+// checkServices checks invariants 1, 2, 6 and 10 now.
+func (w *world) checkServices() {
+	for _, s := range w.services {
+		w.tally.Checks++
+		w.checkOneOwner(s)
 		w.checkStatus(s)
-		return
-	}
-	for _, n := range w.nodes {
-		if w.mustKnowItIsCutOff(n) && n.speaker.announces[s.index] {
-			w.report(finding{kind: wrongStatus, invariant: 6, service: s, node: n}, "%s says that it announces %s", n.name, s.address)
+		if w.hasCandidate(s) {
+			w.checkClients(s)
 		}
 	}
-	works := func(mac lb.MAC) bool {
-		n := w.nodeWith(mac)
-		return n != nil && w.forwards(n, s)
+}
+
+func (w *world) checkOneOwner(s *service) {
+	owns := func(n *node) bool {
+		return n.speaker.runs() && w.reachesHosts(n, w.clientLink()) && answersAll(n.speaker.table[s.index])
 	}
+	for i, n := range w.nodes {
+		for _, o := range w.nodes[i+1:] {
+			if owns(n) && owns(o) && w.talks(n.speaker, o) {
+				w.reportOutage(finding{kind: twoOwners, invariant: 10, service: s}, "%s and %s both answer for %s", n.name, o.name, s.address)
+			}
+		}
+	}
+}
+
+func (w *world) checkClients(s *service) {
 	for _, c := range w.clients {
-		if e := &c.cache[s.index]; e.mac != (lb.MAC{}) && !works(e.mac) {
-			n := w.nodes[e.mac[5]]
-			w.report(finding{kind: wrongEntry, invariant: 1, service: s, node: n, entry: e}, "%s sends its packets for %s to %s in vain", c.name, s.address, n.name)
+		if mac := c.cache[s.index].mac; mac != (lb.MAC{}) && !w.leadsToPod(mac, s) {
+			n := w.nodes[mac[5]]
+			w.reportOutage(finding{kind: wrongEntry, invariant: 1, service: s, node: n}, "%s sends its packets for %s to %s in vain", c.name, s.address, n.name)
 		}
 	}
 	answers := w.askAll(s)
 	if len(answers) == 0 {
-		w.report(finding{kind: noAnswer, invariant: 2, service: s}, "a request for %s gets no answer", s.address)
+		w.reportOutage(finding{kind: noAnswer, invariant: 2, service: s}, "a request for %s gets no answer", s.address)
 	}
 	for _, mac := range answers {
-		if n := w.nodes[mac[5]]; !works(mac) {
-			w.report(finding{kind: wrongAnswer, invariant: 2, service: s, node: n}, "an answer for %s leads to %s in vain", s.address, n.name)
+		if n := w.nodes[mac[5]]; !w.leadsToPod(mac, s) {
+			w.reportOutage(finding{kind: wrongAnswer, invariant: 2, service: s, node: n}, "an answer for %s leads to %s in vain", s.address, n.name)
 		}
 	}
 }
@@ -420,14 +278,15 @@ func (w *world) mustKnowSwitchFailed() bool {
 	return w.switchStuck[link] != 0 && (len(w.nodes) != 2 || hostAnswered)
 }
 
-// checkStatus checks invariant 6 for a Service without candidates.
+// checkStatus checks invariant 6 after one fault.
 func (w *world) checkStatus(s *service) {
-	if !w.mustKnowSwitchFailed() {
+	if w.situation() == severalFaults {
 		return
 	}
 	for _, n := range w.nodes {
-		if n.speaker.runs() && n.speaker.announces[s.index] {
-			w.report(finding{kind: wrongStatus, invariant: 6, service: s, node: n}, "%s says that it announces %s", n.name, s.address)
+		mustKnow := w.mustKnowSwitchFailed() || w.mustKnowItIsCutOff(n)
+		if mustKnow && n.speaker.runs() && n.speaker.announces[s.index] {
+			w.violate(6, "%s says that it announces %s", n.name, s.address)
 		}
 	}
 }
@@ -440,15 +299,12 @@ func (w *world) checkEnd() {
 	defer w.checkSpread()
 	for _, s := range w.services {
 		if w.oldSpeakerRuns() && s.address != s.addresses[0] { // its clients may stay with the node of an old speaker
-			w.checkService(s)
 			continue
 		}
 		first := w.firstRanked(s)
 		for _, c := range w.clients {
-			if e := &c.cache[s.index]; e.mac != first.ports[w.clientLink()].mac {
-				n := w.nodes[e.mac[5]]
-				wrong := finding{kind: wrongEntry, invariant: 5, service: s, node: n, entry: e}
-				w.report(wrong, "%s uses %s for %s, but %s ranks first", c.name, n.name, s.address, first.name)
+			if mac := c.cache[s.index].mac; mac != first.ports[w.clientLink()].mac {
+				w.violate(5, "%s uses %s for %s, but %s ranks first", c.name, w.nodes[mac[5]].name, s.address, first.name)
 			}
 		}
 		for _, n := range w.nodes {

@@ -6,10 +6,9 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/fitness"
-	"github.com/herald-lb/herald/internal/l2/ownership"
 )
 
-// This file has the conditions of the other exemptions, and the facts that they need.
+// This file has the longer conditions of the exemptions, and the facts that they need.
 
 // recordLimits has to be called after each change of the world.
 func (w *world) recordLimits() {
@@ -34,70 +33,23 @@ func (w *world) recordLimits() {
 		if n.cutSince != 0 && w.reachesHosts(n, link) {
 			n.returnedAt = w.now
 		}
-		n.away.record(!w.reachesHosts(n, 0) || !w.reachesHosts(n, link), w.now)
 		n.cutSince = cmp.Or(n.cutSince, w.now)
 		if w.reachesHosts(n, link) {
 			n.cutSince = 0
 		}
-		if w.isSeparated(n) {
-			n.separatedUntil = ownership.Never
-		} else {
-			n.separatedUntil = min(n.separatedUntil, w.now+500*ms)
-		}
 	}
 }
 
-// isSeparated reports whether the speaker of a node cannot tell some other speaker what it does.
-func (w *world) isSeparated(n *node) bool {
-	return slices.ContainsFunc(w.nodes, func(o *node) bool { return o != n && o.speaker != nil && (!w.connected(n, o, 0) || !o.speaker.runs()) })
-}
-
-// cannotNoticeCut reports whether no ping can show a node that it is cut off from the clients.
-func (w *world) cannotNoticeCut(n *node) bool {
-	unchecked := w.oldSpeakerRuns() && !w.hasAddress(w.clientLink())
-	return unchecked || w.hasCompany(n) || w.isAlone(n)
-}
-
-// hasCompany reports whether a node that is cut off from the clients gets answers from another node.
-func (w *world) hasCompany(n *node) bool {
-	return slices.ContainsFunc(w.nodes, func(o *node) bool { return o != n && w.connected(n, o, w.clientLink()) })
-}
-
-// isAlone reports whether no other node has been on since the speaker of a node started. The speaker then has nobody to ping.
-func (w *world) isAlone(n *node) bool {
-	return !slices.ContainsFunc(w.nodes, func(o *node) bool { return o != n && (!o.off || o.stoppedAt > n.speaker.began) })
-}
-
-// wasUntold reports whether a client's node took it while the speakers were separated, and failed before it could tell them.
-func (*world) wasUntold(f finding) bool { return f.entry.untold }
-
-// missedBurst reports whether a client's burst was sent by a node that could not notice that it was cut off.
-func (*world) missedBurst(f finding) bool { return f.entry.missedBurst }
-
-// missedNewMAC reports whether a client's node has a new MAC address, and either all speakers have restarted since, or the node was cut off at
-// that time and some speaker has started since.
-func (w *world) missedNewMAC(f finding) bool {
-	n := f.node
-	forgotten := n.newMACAt < w.forgotAt || n.newMACUnheard && n.newMACAt < w.startedAt
-	return w.nodeWith(f.entry.mac) == nil && forgotten
-}
-
-// recordUntold updates whether all speakers can know of the node that a client uses.
-func (w *world) recordUntold() {
-	for _, c := range w.clients {
-		for _, s := range w.services {
-			e := &c.cache[s.index]
-			n := w.nodeWith(e.mac)
-			if n == nil || !w.forwards(n, s) {
-				continue
-			}
-			hasTold := n.speaker.runs() && w.now > n.separatedUntil && w.now > w.changedAt+500*ms
-			if hasTold {
-				e.untold = false
-			}
-		}
+// lacksWitness reports whether nothing can show the speakers where the fault is.
+func (w *world) lacksWitness(f finding) bool {
+	if f.kind == brokenConnection { // each of two nodes takes the other for dead if only their gossip fails
+		return len(w.nodes) == 2 && w.clientLink() != 0 && w.justHit(f.to, hitAll)
 	}
+	return w.checkLacksWitness(f) || w.hasUnsureCandidates(f) || w.hasMissedChange()
 }
+
+// missedOnset reports whether a speaker that has to notice the fault has started during it. It cannot know what used to work.
+func (w *world) missedOnset(f finding) bool { return w.missedOnsetOfCheck(f) || w.hasUntriedPath() }
 
 // hasUnsureCandidates reports whether nobody has answered the pings of any candidate since its link failed.
 func (w *world) hasUnsureCandidates(f finding) bool {
@@ -106,12 +58,12 @@ func (w *world) hasUnsureCandidates(f finding) bool {
 }
 
 // hasMissedChange reports whether something has changed while gossip worked nowhere, and some node is not back yet.
-func (w *world) hasMissedChange(finding) bool {
+func (w *world) hasMissedChange() bool {
 	return w.clientLink() != 0 && slices.ContainsFunc(w.nodes, func(n *node) bool { return n.missedChange })
 }
 
 // hasUntriedPath reports whether a port drops all frames, and the speakers at the ends of some path have never seen it work. It may have a firewall.
-func (w *world) hasUntriedPath(finding) bool {
+func (w *world) hasUntriedPath() bool {
 	link := w.clientLink()
 	return link != 0 && slices.ContainsFunc(w.nodes, func(n *node) bool {
 		untried := func(o *node) bool { return o != n && !n.met(o, n.cutSince) && !o.met(n, n.cutSince) }
@@ -119,15 +71,12 @@ func (w *world) hasUntriedPath(finding) bool {
 	})
 }
 
-// oldSpeakerCannotSee reports whether an old speaker runs, and the fault or the holder is one that it does not know.
-// All speakers have to elect as it does.
-func (w *world) oldSpeakerCannotSee(f finding) bool {
+// olderSpeakerCannotSee reports whether a fault is one that an older speaker does not know. All speakers have to elect as it does.
+func (w *world) olderSpeakerCannotSee(f finding) bool {
 	isEligible := func(n *node) bool { return w.isCandidate(n, f.service) && !w.objects[n.index].NetworkUnavailable }
 	isCutOff := func(n *node) bool { return !n.off && !w.reachesHosts(n, w.clientLink()) }
 	onPlainLink := !w.hasAddress(w.clientLink()) && slices.ContainsFunc(w.nodes, isCutOff)
-	unknownFault := onPlainLink || w.isAboutPrograms(f) || !slices.ContainsFunc(w.nodes, isEligible)
-	unknownHolder := f.entry != nil && w.hasSeveralHolders(f.service)
-	return w.oldSpeakerRuns() && (unknownFault || unknownHolder)
+	return onPlainLink || w.isAboutPrograms(f) || w.viewsDiffer(f.service) || !slices.ContainsFunc(w.nodes, isEligible)
 }
 
 // isAboutPrograms reports whether clients are sent to a node whose links work, but whose programs fail them, or do not know of its pod's end.
@@ -139,21 +88,9 @@ func (w *world) isAboutPrograms(f finding) bool {
 	return w.isDegraded(n, f.service) || !w.hasAPI(n) && !w.forwards(n, f.service)
 }
 
-// awaitsEvidence reports whether a check has begun to fail, and may still recover. Acting at once would turn each hiccup into broken connections.
-func (w *world) awaitsEvidence(f finding) bool {
-	falters := func(n *node, check func(fitness.Signs) fitness.Evidence) bool {
-		return n.speaker.runs() && check(n.speaker.signs) == fitness.Faltering
-	}
-	isNew := w.now < w.evidenceAt+evidenceTime
-	viewsDiffer := slices.ContainsFunc(w.nodes, func(n *node) bool {
-		return w.hasStaleView(n, f.service) && (isNew || !n.speaker.runs() || !n.speaker.signs.API.IsBad())
-	})
-	if viewsDiffer || !w.isAboutPrograms(f) {
-		return viewsDiffer
-	}
-	return isNew || f.node.frozen || slices.ContainsFunc(w.nodes, func(n *node) bool {
-		return falters(n, proxySign) || falters(n, apiSign) || falters(n, podNetworkSign)
-	})
+// viewsDiffer reports whether some speaker has a stale view of a Service.
+func (w *world) viewsDiffer(svc *service) bool {
+	return slices.ContainsFunc(w.nodes, func(n *node) bool { return w.hasStaleView(n, svc) })
 }
 
 // hasStaleView reports whether the speaker of a node has lost the API server, and has missed a change that concerns a Service.
@@ -177,20 +114,13 @@ func (w *world) culprits(f finding) []*node {
 	return out
 }
 
-// cannotTellSigns reports whether the node with the fault has no speaker that the others hear.
-func (w *world) cannotTellSigns(f finding) bool {
-	isSilent := func(n *node) bool { return !n.speaker.runs() || !w.reachesHosts(n, 0) }
-	return w.isAboutPrograms(f) && slices.ContainsFunc(w.culprits(f), isSilent)
-}
-
-// lacksWitness reports whether a check that fails works steadily on no other node that could take over. The fault may then be a common one.
-func (w *world) lacksWitness(f finding) bool {
+// checkLacksWitness reports whether a check that fails works steadily on no other node that could take over. The fault may then be a common one.
+func (w *world) checkLacksWitness(f finding) bool {
 	witnessed := func(check func(fitness.Signs) fitness.Evidence) bool {
 		return slices.ContainsFunc(w.nodes, func(n *node) bool { return w.isCandidate(n, f.service) && check(n.speaker.signs) == fitness.Works })
 	}
-	someAreStale := slices.ContainsFunc(w.nodes, func(n *node) bool { return w.hasStaleView(n, f.service) })
 	switch {
-	case someAreStale && !witnessed(apiSign):
+	case w.viewsDiffer(f.service) && !witnessed(apiSign):
 		return true
 	case !w.isAboutPrograms(f):
 		return false
@@ -211,9 +141,9 @@ func (w *world) podNetworkWorks() bool {
 	return count > 1
 }
 
-// missedOnset reports whether the speaker of the failing node, or of a candidate, has started during the fault.
+// missedOnsetOfCheck reports whether the speaker of the failing node, or of a candidate, has started during the fault.
 // It cannot know whether the check ever worked, or what has changed since.
-func (w *world) missedOnset(f finding) bool {
+func (w *world) missedOnsetOfCheck(f finding) bool {
 	began := func(culprit *node) bool {
 		return slices.ContainsFunc(w.nodes, func(n *node) bool {
 			decides := n == culprit || w.isCandidate(n, f.service)
@@ -228,41 +158,33 @@ func (w *world) missedOnset(f finding) bool {
 	return w.isAboutPrograms(f) && !isLate && slices.ContainsFunc(w.culprits(f), began)
 }
 
-// lastLookedDead returns the last time at which one of two nodes dropped pings, while its speaker could not refute that it had failed.
-func (w *world) lastLookedDead(f finding) time.Duration {
-	switch {
-	case len(w.nodes) > 2 || !w.Gateway:
-		return 0
-	case w.Lossy && w.filtered != nil:
-		return w.now
+// pingsMislead reports whether pings cannot be trusted to tell a dead node. One of two nodes that drops pings looks dead, unless its speaker can
+// refute that. And the report about a node is delayed if its earlier silence has turned out to be no death.
+func (w *world) pingsMislead(f finding) bool {
+	if f.kind == lateRemoval {
+		return w.Lossy || f.node.flapped
+	}
+	if len(w.nodes) > 2 || !w.Gateway {
+		return false
 	}
 	until := &w.hitUntil[f.node.index]
-	return max(until[hitFiltered], until[hitAll], afterTime) - afterTime
+	return w.Lossy && w.filtered != nil || w.now < max(until[hitFiltered], until[hitAll])
 }
 
-// lastUnidentified returns the last time at which a speaker had not been told the MAC address of some node. NDP cannot show which node has it.
-func (w *world) lastUnidentified(f finding) time.Duration {
+// nodeIsUnidentified reports whether a speaker has not been told the MAC address of some node, or only a moment ago. NDP cannot show which node has it.
+func (w *world) nodeIsUnidentified(f finding) bool {
+	const inquiryTime = 12 * time.Second
 	link := w.clientLink()
-	isUntold := func(n *node) bool { return n != f.node && f.node.speaker.toldMACs[n.index] != n.ports[link].mac }
-	switch {
-	case !w.IPv6 || link == 0:
-		return 0
-	case slices.ContainsFunc(w.nodes, isUntold):
-		return w.now
-	}
-	return f.node.speaker.toldAt
+	s := f.node.speaker
+	isUntold := func(n *node) bool { return n != f.node && s.toldMACs[n.index] != n.ports[link].mac }
+	return w.IPv6 && link != 0 && (slices.ContainsFunc(w.nodes, isUntold) || w.now < s.toldAt+inquiryTime)
 }
 
-// probeInterrupted returns the last time at which the link of a probe dropped frames. A speaker needs a moment to notice that.
-func (w *world) probeInterrupted(f finding) time.Duration {
+// probeWasInterrupted reports whether the link of a probe has dropped frames during it. A speaker needs a moment to notice that.
+func (w *world) probeWasInterrupted(f finding) bool {
 	n := f.node
-	if !w.reachesHosts(n, w.clientLink()) {
-		return w.now
-	}
-	if n.conditionAt >= n.speaker.askedAt {
-		return n.conditionAt
-	}
-	return 0
+	justChanged := n.conditionAt >= n.speaker.askedAt && w.now < n.conditionAt+3*time.Second
+	return justChanged || !w.reachesHosts(n, w.clientLink())
 }
 
 // met reports whether the speaker of a node has run together with a speaker of another node before some time.
@@ -275,12 +197,4 @@ func (n *node) met(o *node, before time.Duration) bool {
 
 func (n *node) startedWhileCut() bool {
 	return n.cutSince != 0 && (n.speaker == nil || n.speaker.began > n.cutSince-time.Second)
-}
-
-// macMayBeUnknown reports whether a node may have to answer for a node whose MAC address it does not know. On a link without addresses, only
-// that node's speaker can tell it. After a restart of all speakers, the same holds for the node's address in a second network.
-func (w *world) macMayBeUnknown(finding) bool {
-	link := w.clientLink()
-	return link != 0 && (!w.hasAddress(link) || w.now < w.forgotAt+restartTime+time.Second) &&
-		slices.ContainsFunc(w.nodes, func(n *node) bool { return !n.off && !n.speaker.runs() })
 }

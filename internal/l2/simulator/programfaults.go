@@ -74,7 +74,7 @@ func (w *world) rebootWithoutPodNetwork(n *node, _ Fault) func() {
 	if n.off || n.paused || n.unrouted {
 		return nil
 	}
-	w.inject(Fault{Kind: PowerCut, Node: n.index, Lasts: rebootTime})
+	w.apply(Fault{Kind: PowerCut, Node: n.index, Lasts: rebootTime})
 	w.tell("** %s: the pod network will start late", n.name)
 	n.unrouted = true
 	return w.then(n, "the pod network starts", func() { n.unrouted = false })
@@ -127,7 +127,6 @@ func (w *world) replacePod(s *service, first *node, f Fault) func() {
 	return w.then(n, "the pod is gone", func() {
 		s.pods[n.index] = pod{}
 		s.version++
-		s.breakRules(n)
 	})
 }
 
@@ -148,7 +147,6 @@ func (w *world) startPod(s *service, n *node) {
 	if !s.local {
 		return
 	}
-	s.breakRules(n)
 	w.after(w.between(0, 400*ms), func() {
 		w.tell("** %s: the new pod is no longer pending", n.name)
 		p.pending = false

@@ -10,7 +10,7 @@ import (
 )
 
 // responder does what package responder does on the link of the clients. The periodic refresh would hide a missing burst, so it comes only
-// at the end of an exemption.
+// at the last promised time.
 type responder struct {
 	// table has an entry for each Service. The address is invalid if the speaker does not answer.
 	table [maxAddresses]lb.Announcement
@@ -59,9 +59,9 @@ func (w *world) setAnswers(s *speaker, a *ownership.Actions) {
 }
 
 func (w *world) setAnswer(s *speaker, svc *service, an lb.Announcement) {
-	w.recordHolders(svc)
+	w.recordDrains(svc)
 	s.table[svc.index] = an
-	w.recordHolders(svc)
+	w.recordDrains(svc)
 }
 
 // reopenSockets starts the bursts that a new socket sends.
@@ -139,16 +139,11 @@ func (w *world) sendGratuitous(s *speaker, svc *service) {
 		}
 		w.show(other, ownership.Sighting{Address: svc.address, MAC: mac, Source: s.node.ports[link].mac, Broadcast: true})
 	}
-	for _, c := range w.clients {
-		e := &c.cache[svc.index]
-		if w.reachesHosts(s.node, link) {
-			w.hearGratuitous(c, svc, mac, s.node)
-		} else if e.mac != mac && w.cannotNoticeCut(s.node) {
-			e.missedBurst = true
-		}
+	if !w.reachesHosts(s.node, link) {
+		return
 	}
-	if w.reachesHosts(s.node, link) {
-		w.recordGratuitous(svc, w.nodes[mac[5]])
+	for _, c := range w.clients {
+		w.hearGratuitous(c, svc, mac, s.node)
 	}
 }
 

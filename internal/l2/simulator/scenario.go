@@ -49,8 +49,9 @@ type Scenario struct {
 	// Several gives one of them more addresses. SpareFirst means that it begins with the spare address in the first place.
 	Several    Several `json:",omitempty"`
 	SpareFirst bool    `json:",omitempty"`
-	// Strict turns off all exemptions.
-	Strict bool
+	// Strict turns off all exemptions. AsOneFault demands what is promised for one fault, even if there are several.
+	Strict     bool
+	AsOneFault bool `json:",omitempty"`
 }
 
 // Placement says where a Service is.
@@ -81,7 +82,7 @@ type Fault struct {
 	Node, Other int
 }
 
-// Generate returns the scenario of a seed. Faults come in groups: those of a group overlap, and the cluster calms down between groups.
+// Generate returns the scenario of a seed. In most, faults come in groups that overlap. The others are for the other rows of the promises.
 func Generate(seed uint64) Scenario {
 	r := rand.New(rand.NewPCG(seed, 0))
 	s := Scenario{Seed: seed, Nodes: 2 + r.IntN(4), Topology: Topology(r.IntN(4) % 3), Gateway: r.IntN(2) == 0, Lossy: r.IntN(16) == 0}
@@ -100,7 +101,48 @@ func Generate(seed uint64) Scenario {
 	for range faultsPerScenario {
 		s.Faults = append(s.Faults, s.nextFault(r))
 	}
+	switch r.IntN(8) {
+	case 0:
+		s.makePlanned(r)
+	case 1:
+		s.separateFaults()
+	case 2:
+		s.prolongLastFaults()
+	}
 	return s
+}
+
+// makePlanned replaces all faults by planned changes.
+func (s *Scenario) makePlanned(r *rand.Rand) {
+	s.Lossy = false
+	for i := range s.Faults {
+		f := &s.Faults[i]
+		f.Kind = SpeakerRestarts + Kind(r.IntN(int(PodAdded-SpeakerRestarts)+1))
+		f.Lasts = between(r, f.Kind.describe().shortest, f.Kind.describe().longest).Round(ms)
+	}
+}
+
+// separateFaults keeps half of the faults, and lets the cluster calm down after each.
+func (s *Scenario) separateFaults() {
+	calm := 30*time.Second + shortDrainTime
+	if s.LongDrain {
+		calm = 30*time.Second + longDrainTime
+	}
+	s.Faults = s.Faults[:faultsPerScenario/2]
+	for i := 1; i < len(s.Faults); i++ {
+		s.Faults[i].At = s.Faults[i-1].At + s.Faults[i-1].Lasts + calm
+	}
+}
+
+// prolongLastFaults keeps half of the faults, and lets the last three outlast all promised times.
+func (s *Scenario) prolongLastFaults() {
+	s.Faults = s.Faults[:faultsPerScenario/2]
+	repairedAt := s.Faults[len(s.Faults)-1].At + longDrainTime + 20*time.Second
+	for i := len(s.Faults) - 3; i < len(s.Faults); i++ {
+		if f := &s.Faults[i]; f.Lasts > 0 && !f.Kind.isPlanned() {
+			f.Lasts = repairedAt - f.At + f.Lasts%time.Second
+		}
+	}
 }
 
 const faultsPerScenario = 16

@@ -49,7 +49,7 @@ func TestEverydaySequences(t *testing.T) {
 		"a node with only one network is cut off, and back": {Faults: []Fault{{0, 10 * second, PortBlocked, a, 0}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			replay(t, s, "shared burst", "blind return", "two absent holders", "upgrade", "unknown holders")
+			replay(t, s, "shared burst", "blind return", "absent speakers", "older speaker")
 		})
 	}
 }
@@ -59,6 +59,7 @@ func replay(t *testing.T, s Scenario, allowed ...string) {
 	t.Helper()
 	var tally Tally
 	s.Nodes = cmp.Or(s.Nodes, 3)
+	s.AsOneFault = true
 	gateway := s.Gateway
 	for s.Seed = range 24 {
 		s.Gateway = gateway || s.Seed%2 == 0
@@ -95,7 +96,7 @@ func TestHarmlessFaultsBreakNoConnection(t *testing.T) {
 				w := newWorld(s, nil)
 				w.runWhile(func() bool { return w.now < ready+50*second })
 				if w.tally.Breaks > 0 {
-					w.violate(10, "%d connections have broken", w.tally.Breaks)
+					w.violate(4, "%d connections have broken", w.tally.Breaks)
 				}
 				if w.violation != nil {
 					t.Fatalf("%s\n%s", w.violation, Story(s))
@@ -120,7 +121,7 @@ func TestClientsLeaveANodeThatFailsThem(t *testing.T) {
 		"the pod network starts late":                    {{3 * second, 29 * second, LatePodNetwork, 0, 0}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			replay(t, Scenario{Faults: faults, LongDrain: true}, "patience", "lasting condition", "long absence")
+			replay(t, Scenario{Faults: faults, LongDrain: true}, "given up")
 		})
 	}
 }

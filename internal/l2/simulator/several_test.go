@@ -36,5 +36,5 @@ func TestOnlyTheAddressesOfAFailedNodeMove(t *testing.T) {
 }
 
 func TestAddressesSpreadAfterAnUpgrade(t *testing.T) {
-	replay(t, Scenario{Several: SeveralForCluster, Old: 3, Faults: []Fault{{0, 9 * second, RollingRestart, 0, 0}}}, "upgrade")
+	replay(t, Scenario{Several: SeveralForCluster, Old: 3, Faults: []Fault{{0, 9 * second, RollingRestart, 0, 0}}}, "older speaker")
 }

@@ -59,7 +59,7 @@ func (w *world) check(s *speaker) {
 		}
 		s.signs = signs
 		w.deliver(s, ownership.Signs(signs))
-		w.evidenceChanged()
+		w.evidenceAt = w.now
 	}
 	next := forever
 	for _, sensor := range [...]*fitness.Sensor{&s.proxy, &s.api, &s.podNetwork} {

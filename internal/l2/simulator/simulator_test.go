@@ -20,8 +20,7 @@ var (
 	first    = flag.Uint64("first", 1, "the first seed of the random scenarios")
 	count    = flag.Uint64("scenarios", 1500, "the number of random scenarios")
 	duration = flag.Duration("for", 0, "run random scenarios for this time instead")
-	stories  = flag.Int("stories", 1, "stop after this many violations; with a budget, go on without their stories")
-	budget   = flag.Float64("budget", 0, "the number of violations in 1,000 scenarios that passes")
+	stories  = flag.Int("stories", 1, "tell the stories of this many violations; further ones get one line")
 	store    = flag.String("store", "", "store each shrunk violation as a scenario file in this directory")
 )
 
@@ -112,18 +111,16 @@ func TestRandomScenarios(t *testing.T) {
 	var tally Tally
 	violations := 0
 	next := *first
-	goesOn := func() bool {
-		hasSeeds := *duration == 0 && next < *first+*count || time.Since(began) < *duration
-		return hasSeeds && (violations < *stories || *budget > 0)
-	}
-	for ; goesOn(); next++ {
+	for ; *duration == 0 && next < *first+*count || time.Since(began) < *duration; next++ {
 		for _, s := range scenariosOf(next) {
-			if tally.Run(s) == nil {
+			v := tally.Run(s)
+			if v == nil {
 				continue
 			}
 			violations++
+			t.Errorf("make simulate SEED=%d SIMULATE=-several=%t: %s", next, s.Several != OneAddressEach, v)
 			if violations <= *stories {
-				t.Logf("replay with: make simulate SEED=%d SIMULATE=-several=%t\n%s", next, s.Several != OneAddressEach, shrunk(t, s))
+				t.Log(shrunk(t, s))
 			}
 		}
 		if done := next + 1 - *first; done%10000 == 0 {
@@ -131,7 +128,4 @@ func TestRandomScenarios(t *testing.T) {
 		}
 	}
 	t.Logf("seeds %d to %d: %d violations in %s\n%s", *first, next-1, violations, time.Since(began).Round(time.Second), &tally)
-	if allowed := int(*budget * float64(next-*first) / 1000); violations > allowed {
-		t.Errorf("%d violations, want at most %d", violations, allowed)
-	}
 }

@@ -151,7 +151,6 @@ func (w *world) step(s *speaker) {
 		if v.Key.Namespace == firstNamespace {
 			w.recordStatus(s, v)
 		}
-		w.recordElection(n, v)
 	}
 	w.setAnswers(s, a)
 	if a.StatusChanged {

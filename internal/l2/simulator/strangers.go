@@ -166,7 +166,7 @@ func (w *world) checkAlarms(s *speaker) {
 	case len(got) > 0:
 		w.report(finding{kind: wrongProbe, invariant: 8, node: s.node}, "the probe of %s finds that %s", s.node.name, got)
 	default:
-		w.report(finding{kind: missedProbe, invariant: 9, node: s.node}, "the probe of %s does not find %s", s.node.name, w.taken())
+		w.report(finding{kind: wrongProbe, invariant: 9, node: s.node}, "the probe of %s does not find %s", s.node.name, w.taken())
 	}
 }
 
@@ -182,6 +182,6 @@ func (w *world) checkConflictIsReported() {
 	}
 	w.runWhile(func() bool { return w.now < limit && missing() })
 	if missing() {
-		w.report(finding{kind: missedConflict, invariant: 9, node: owner.node}, "%s does not report the machine that uses %s", owner.node.name, w.services[0].address)
+		w.report(finding{kind: wrongConflict, invariant: 9, node: owner.node}, "%s does not report the machine that uses %s", owner.node.name, w.services[0].address)
 	}
 }

@@ -10,13 +10,14 @@ import (
 
 // Tally counts what has been checked in some scenarios. The zero value is ready for use.
 type Tally struct {
+	Prices
 	// Checks counts the checks of an address after a change, and Breaks the connections that have broken.
 	Checks, Breaks int
-	// Failovers counts the failovers that kept their promised time, by that time. Late counts the others, which all need an exemption.
+	// Failovers counts the failovers that kept their promised time, by that time. Late counts the others, which all come with further faults or an exemption.
 	Failovers map[time.Duration]int
 	Late      int
-	// Overlapped counts the failovers that may be late, because another failure was close.
-	Overlapped int
+	// TimedRemovals counts the PowerCuts after which enough speakers were there to have the pods taken out.
+	PowerCuts, TimedRemovals int
 	// Exempted counts the scenarios that needed an exemption, by its name.
 	Exempted map[string]int
 }
@@ -29,6 +30,7 @@ func (t *Tally) Run(s Scenario) *Violation {
 	}
 	w := newWorld(s, nil)
 	w.tally = t
+	w.measures = true
 	v := w.run()
 	for name := range w.exempted {
 		t.Exempted[name]++
@@ -42,8 +44,10 @@ func (t *Tally) String() string {
 	for _, count := range t.Failovers {
 		all += count
 	}
-	fmt.Fprintf(&out, "%d checks of an address, %d broken connections\n", t.Checks, t.Breaks)
-	fmt.Fprintf(&out, "%d failovers were timed; %d of them were close to another failure; %d were late\n", all, t.Overlapped, t.Late)
+	fmt.Fprintf(&out, "prices: %d connections broken through a working node, %.0f s of dark clients\n", t.Broken, t.Dark.Seconds())
+	fmt.Fprintf(&out, "%d checks of an address, %d broken connections of any kind\n", t.Checks, t.Breaks)
+	fmt.Fprintf(&out, "%d power cuts; the removal of pods was timed for %d\n", t.PowerCuts, t.TimedRemovals)
+	fmt.Fprintf(&out, "%d failovers were timed; %d were late\n", all, t.Late)
 	for _, limit := range slices.Sorted(maps.Keys(t.Failovers)) {
 		fmt.Fprintf(&out, "%8d within %s\n", t.Failovers[limit], limit)
 	}

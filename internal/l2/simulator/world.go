@@ -75,16 +75,10 @@ type node struct {
 	missedChange bool
 	// cutSince is the time since which that link has dropped all frames, or 0.
 	cutSince time.Duration
-	// returnedAt is the time at which that last ended. "away" is the last period in which any link dropped all frames.
+	// returnedAt is the time at which that last ended.
 	returnedAt time.Duration
-	away       period
-	// anyNewMACAt is the last time at which any link got a new MAC address, and newMACAt is that for the link of the clients.
-	anyNewMACAt time.Duration
-	// separatedUntil is the time from which all other speakers know what this one does.
-	separatedUntil time.Duration
-	// newMACUnheard means that the node was cut off from the clients at the time newMACAt.
-	newMACAt      time.Duration
-	newMACUnheard bool
+	// flapped means that the node has been silent for some speaker without losing power.
+	flapped bool
 	// silentUntil is the last time at which the node was paused or cut off from the API server.
 	silentUntil time.Duration
 	// stoppedAt is the time at which the last speaker ended.
@@ -142,9 +136,8 @@ func (w *world) run() *Violation {
 	for _, f := range w.Faults {
 		last = max(last, ready+f.At)
 	}
-	w.runWhile(func() bool { return w.now <= last || w.active > 0 || w.now < w.calmAt() })
-	w.checkEnd()
-	w.runWhile(func() bool { return w.recheck.changedAt == w.changedAt && w.now <= w.recheck.at })
+	w.runWhile(func() bool { return w.now <= last || w.active > 0 || w.now <= w.calmAt() })
+	w.measureDarkness()
 	w.checkEnd()
 	w.checkConflictIsReported()
 	return w.violation
@@ -152,11 +145,12 @@ func (w *world) run() *Violation {
 
 // calmAt returns the time at which all moves are over, if nothing else happens.
 func (w *world) calmAt() time.Duration {
-	return max(w.changedAt+restartTime, w.evidenceAt, w.homesAt) + w.drainTime + 6*time.Second
+	lastMove := max(w.evidenceAt, w.homesAt)
+	return max(w.changedAt+w.refreshTime()+w.Tolerance, lastMove+w.drainTime+6*time.Second)
 }
 
 func (w *world) runWhile(goesOn func() bool) {
-	for w.violation == nil && goesOn() {
+	for (w.violation == nil || w.measures && !w.hopeless) && goesOn() {
 		next := ownership.Never
 		due := (*speaker)(nil)
 		for _, n := range w.nodes {
@@ -273,5 +267,6 @@ func (w *world) changed() {
 		}
 	}
 	w.syncHomes()
+	w.measureDarkness()
 	w.checkLater()
 }
