@@ -207,7 +207,7 @@ func (s Survey) Unseen(node lb.NodeName, svc lb.Service) (out []lb.SkippedAddres
 // AddTo returns a view that ranks the nodes as the speakers do. They go by gossip, so a node that is not Ready may still take part.
 func (s Survey) AddTo(v plan.View) plan.View {
 	v.Fitness = s.Graded
-	v.Released = s.released
+	v.OneOwner = v.OneOwner || len(s.released) > 0
 	if v.Speakers == nil {
 		return v
 	}

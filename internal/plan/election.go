@@ -75,7 +75,7 @@ func (p *layer2Planner) candidates(s ServiceEndpoints, ads []l2Advertisement, a 
 		penalty = terminatingPenalty
 	}
 	for i, c := range best.nodes {
-		if !p.view.OldRanking && !readyOn(c.node, endpoints) {
+		if !p.view.Older && !readyOn(c.node, endpoints) {
 			best.nodes[i].score -= penalty
 		}
 	}
@@ -152,19 +152,6 @@ func (p *layer2Planner) elect(group []eligibility) map[netip.Addr]owner {
 		slices.SortStableFunc(group, func(a, b eligibility) int { return lb.CompareAge(&a.Service, &b.Service) })
 	}
 	owners := map[netip.Addr]owner{}
-	if len(p.view.Released) > 0 && !p.view.OneOwner { // the addresses that all speakers see must get the owner that all of them elect
-		seen := make([]eligibility, len(group))
-		for i, s := range group {
-			seen[i] = s.asReleased()
-		}
-		p.electMissing(seen, owners)
-	}
-	p.electMissing(group, owners)
-	return owners
-}
-
-// electMissing adds the owners of the addresses that have had no election yet. The oldest Service comes first in the group.
-func (p *layer2Planner) electMissing(group []eligibility, owners map[netip.Addr]owner) {
 	var last ballot
 	for _, s := range group {
 		if p.view.spreads(s.Service) {
@@ -177,6 +164,7 @@ func (p *layer2Planner) electMissing(group []eligibility, owners map[netip.Addr]
 			}
 		}
 	}
+	return owners
 }
 
 // elect returns the first-ranked candidate. The ballot reuses the result of the last election if the key and the candidates are the same,

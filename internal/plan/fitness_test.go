@@ -110,16 +110,16 @@ func TestWhatAFaultDoesToTheFirstRankedNode(t *testing.T) {
 	}
 }
 
-func TestTheElectionFollowsReleasedSpeakers(t *testing.T) {
+func TestTheElectionFollowsOlderSpeakers(t *testing.T) {
 	released := func(fault func(*fitness.Node), nodes ...lb.NodeName) func(*cluster) {
 		return func(c *cluster) {
-			c.view.AsReleased = true
+			c.view.Older = true
 			c.view.Fitness = fitness.Nodes{}
 			c.suffer(fault, nodes...)
 		}
 	}
 	check(t, []rule{
-		{"they know a failed kube-proxy", released(proxyFails, "node-b"), ownedBy("node-a")},
+		{"they know no failed kube-proxy", released(proxyFails, "node-b"), ownedBy("node-b")},
 		{"they know no silent kube-proxy", released(proxySilent, "node-b"), ownedBy("node-b")},
 		{"they know no API server", released(apiLost, "node-b"), ownedBy("node-b")},
 		{"they prefer a failed kube-proxy to NetworkUnavailable", func(c *cluster) {

@@ -43,7 +43,6 @@ func (p *Planner) Homes(group []ServiceEndpoints, i int, isAway func(lb.NodeName
 func (p *Planner) forHomes() *layer2Planner {
 	planner, view := p.layer2Planner, *p.view
 	view.OneOwner = false
-	view.Released = nil
 	planner.view = &view
 	if len(p.metalLB) < len(p.eligible) {
 		planner.eligible = slices.DeleteFunc(slices.Clone(p.eligible), func(n lb.NodeName) bool { return contains(p.metalLB, n) })

@@ -114,7 +114,7 @@ func (p *layer2Planner) eligibility(s ServiceEndpoints) eligibility {
 	e := eligibility{ServiceEndpoints: s, ads: ads, candidates: make([]candidates, len(s.Service.Addresses))}
 	for i, a := range s.Service.Addresses {
 		if own := p.selecting(s.Service, a); !sharesAmbiguously(s.Service, own) {
-			e.candidates[i] = p.plannerFor(s.Service, a).candidates(s, own, a)
+			e.candidates[i] = p.candidates(s, own, a)
 		}
 	}
 	return e

@@ -260,30 +260,3 @@ func TestEachAddressFollowsItsOwnPool(t *testing.T) {
 		t.Errorf("the Service counts as unannounceable, although BGP advertises its second address: %s", why.Message)
 	}
 }
-
-// A speaker of 3a6cdd68 sees only the first address of each family, and knows no homes.
-func TestBesideAReleasedSpeakerEachAddressHasOneOwner(t *testing.T) {
-	for _, old := range abc {
-		for _, local := range []bool{false, true} {
-			w := newWide(t, 3, "10.0.0.1", "10.0.0.2", "10.0.0.3", "2001:db8::1")
-			w.svc.LocalTraffic = local
-			for _, a := range w.svc.Addresses {
-				w.svc.Homes = w.svc.Homes.With(a, old)
-			}
-			w.view.Released = []lb.NodeName{old}
-			group := w.group()
-			group[0].Endpoints = dualStack([]lb.Endpoint{{Node: old, Serving: true}})
-			first := releasedOwner(abc, w.svc.Addresses[0])
-			if local {
-				first = old
-			}
-			owners := plan.New(w.view).Layer2(group)[0].Owners
-			if len(owners) != 4 || owners[0].Node != first || owners[3].Node != first {
-				t.Fatalf("owners %v, want four, and %s for the first of each family", owners, first)
-			}
-			if owners[1].Node == old || owners[2].Node == old {
-				t.Errorf("owners %v, although %s does not see the further addresses", owners, old)
-			}
-		}
-	}
-}

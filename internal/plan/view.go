@@ -21,18 +21,14 @@ type View struct {
 	lb.Roster
 	// Restarting lists the nodes that forward packets while their speakers are gone for a moment.
 	Restarting []lb.NodeName
-	// OldRanking means that some speaker is from MetalLB, or is as old as commit 197dc21. All speakers must elect the same owner, so the election then
-	// ignores Report.Lost, terminating endpoints and trafficDistribution.
-	OldRanking bool
+	// Older means that some speaker is from MetalLB, or publishes no signs. All speakers must elect the same owner, so the election then ignores
+	// Report.Lost, terminating endpoints, trafficDistribution and most signs.
+	Older bool
 	// Reports holds what each speaker reports about its node.
 	Reports map[lb.NodeName]Report
 	// Fitness holds what is known about how well each node delivers traffic.
 	Fitness fitness.Nodes
-	// AsReleased means that some speaker is from MetalLB, or is as old as commit 3a6cdd68. The election then grades the nodes as they do.
-	AsReleased bool
-	// Released lists the speakers that are as old as commit 3a6cdd68, sorted. They see only the first address of each family of a Service.
-	Released []lb.NodeName
-	// OneOwner means that some speaker may see all addresses of a Service, and not spread them. They then all have the same election key.
+	// OneOwner means that some speaker may not spread the addresses of a Service. They then all have the same election key.
 	OneOwner bool
 	// Advice is nil unless this node has lost the API server, and another speaker tells it what has changed.
 	Advice *Advice

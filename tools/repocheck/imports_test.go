@@ -58,7 +58,8 @@ var rules = map[string]rule{
 	"internal/report":   {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb", "internal/fitness"}},
 
 	"internal/l2/conflict":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
-	"internal/l2/ownership": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/conflict"}},
+	"internal/l2/holders":   {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/l2/ownership": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/conflict", "internal/l2/holders"}},
 	"internal/l2/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/ownership", "internal/deadpods"}},
 	"internal/l2/driver": {
 		reason:    "it only passes events to internal/l2/ownership and carries out the actions",

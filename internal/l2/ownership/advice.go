@@ -31,10 +31,9 @@ const (
 type Advice struct {
 	// Seq orders the advice of one run of the sender.
 	Seq uint32 `json:"seq"`
-	// Owned, Kept and Outdated are described in [plan.Advice]. Alone lists the owned and kept addresses that have no other holder.
+	// Owned, Kept and Outdated are described in [plan.Advice].
 	Owned    []netip.Addr `json:"owned,omitempty"`
 	Kept     []netip.Addr `json:"kept,omitempty"`
-	Alone    []netip.Addr `json:"alone,omitempty"`
 	Outdated []netip.Addr `json:"outdated,omitempty"`
 	// Digest is a checksum of the sender's Nodes, Services and endpoints.
 	Digest uint32 `json:"digest"`
@@ -42,7 +41,7 @@ type Advice struct {
 
 func (a *Advice) hasSameAddresses(o *Advice) bool {
 	sameOwner := slices.Equal(a.Owned, o.Owned) && slices.Equal(a.Kept, o.Kept)
-	return sameOwner && slices.Equal(a.Alone, o.Alone) && slices.Equal(a.Outdated, o.Outdated)
+	return sameOwner && slices.Equal(a.Outdated, o.Outdated)
 }
 
 // adviceState is the advice between this speaker and another one.
@@ -55,10 +54,9 @@ type advising struct {
 	next     Time
 	seq      uint32
 
-	// source is the advice that this speaker follows, or nil. "followed" and "alone" hold its lists.
+	// source is the advice that this speaker follows, or nil. "followed" holds its lists.
 	source   *Advice
 	followed *plan.Advice
-	alone    sets.Set[netip.Addr]
 	// catchingUp means that the API server is back, but that this speaker still says the opposite, until the time caughtUp.
 	catchingUp bool
 	caughtUp   Time
@@ -100,35 +98,34 @@ func (n *node) deniesFailedLink() bool {
 	return len(n.standing.serves.Networks) < len(n.report.Networks)
 }
 
-func (m *Machine) isAdviser() bool {
+func (m *Machine) isAdviser() bool { return m.me.canAdvise() && m.isAmongFirst((*node).canAdvise) }
+
+// isAmongFirst reports whether fewer than maxAdvisers of the selected nodes come before this one by name.
+func (m *Machine) isAmongFirst(selected func(*node) bool) bool {
 	earlier := 0
 	for _, n := range m.peers[:m.position(m.me.Name)] {
-		if n.canAdvise() {
+		if selected(n) {
 			earlier++
 		}
 	}
-	return m.me.canAdvise() && earlier < maxAdvisers
+	return earlier < maxAdvisers
 }
 
 func (m *Machine) adviceFor(n *node) *Advice {
 	advice := &Advice{Digest: m.digest()}
 	for _, s := range m.services.list {
 		for _, addr := range s.ServiceEndpoints.Service.Addresses {
-			a := m.addresses.all[addr]
-			owns := a.owner == n
+			owner := m.electionOf(addr).owner
+			owns := owner == n
 			// Kubernetes soon calls the pods of such a node not ready. If no other node can take over, the node goes on as it is.
-			keeps := a.owner == nil && a.front == n
-			othersHold := slices.ContainsFunc(a.holds, func(h hold) bool { return !h.ended && h.node != n })
+			keeps := owner == nil && m.holders.LastHolder(addr) == n.Name
 			if owns {
 				advice.Owned = appendAdvised(advice.Owned, addr)
 			}
 			if keeps {
 				advice.Kept = appendAdvised(advice.Kept, addr)
 			}
-			if (owns || keeps) && !othersHold {
-				advice.Alone = appendAdvised(advice.Alone, addr)
-			}
-			if m.planner.Outdates(n.Name, s.input(), addr) {
+			if m.planner.Outdates(n.Name, *s.ServiceEndpoints, addr) {
 				advice.Outdated = appendAdvised(advice.Outdated, addr)
 			}
 		}
@@ -184,8 +181,7 @@ func (m *Machine) updateCatchUp() {
 	if m.now+stateWait < all.caughtUp && m.digest() == all.source.Digest {
 		all.caughtUp = m.now + stateWait
 		all.current = true
-		m.queueUnsettled() // the holds that have ended meanwhile must not cause a burst later
-		m.askAll()         // they have to tell the holders of the addresses that are new here
+		m.holders.QueueUnsettled()
 	}
 	all.catchingUp = m.now < all.caughtUp
 	if all.catchingUp {
@@ -212,10 +208,8 @@ func (m *Machine) chooseAdvice() (changed bool) {
 	}
 	m.out.Regraded = true
 	all.followed = nil
-	all.alone = nil
 	if chosen != nil {
 		all.followed = &plan.Advice{Owned: sets.New(chosen.Owned...), Kept: sets.New(chosen.Kept...), Outdated: sets.New(chosen.Outdated...)}
-		all.alone = sets.New(chosen.Alone...)
 	}
 	return true
 }
@@ -232,8 +226,6 @@ func (m *Machine) advisedFailure(n *node, a netip.Addr, found lb.Reason) lb.Reas
 	switch {
 	case n == m.me && advice.Outdated.Has(a) && !stays:
 		return lb.APIServerLost
-	case n != m.me && m.advice.alone.Has(a):
-		return lb.NoLocalEndpoints
 	case n != m.me && found == lb.NoLocalEndpoints && m.missesChanges():
 		return ""
 	}

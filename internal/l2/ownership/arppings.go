@@ -42,7 +42,7 @@ func (m *Machine) stirFor(p *path) {
 
 // rationsPings reports whether a link is at rest, as far as its pings by ARP go.
 func (m *Machine) rationsPings(l *link) bool {
-	newlyQuiet := l.quietRounds > 0 && m.now < max(l.quietSince+stirTime, m.addresses.lastBurst+burstTime)
+	newlyQuiet := l.quietRounds > 0 && m.now < max(l.quietSince+stirTime, m.lastBurst+burstTime)
 	if newlyQuiet || m.now < m.own.stirredUntil {
 		return false
 	}

@@ -31,7 +31,7 @@ func (e Sighting) apply(m *Machine) {
 // Linux answers ARP for the addresses of all its links. It answers NDP only for those of the same link.
 func (m *Machine) mayComeFromSpeaker(s Sighting) bool {
 	i := slices.IndexFunc(m.own.links, func(l *link) bool { return l.Name == s.Link })
-	if s.Address.Is4() || m.addresses.all[s.Address] == nil || i < 0 {
+	if s.Address.Is4() || !m.hasService(s.Address) || i < 0 {
 		return false
 	}
 	onThisLink := func(o lb.Neighbor) bool { return o.Link == m.own.links[i].Index }
@@ -62,11 +62,11 @@ type conflictView struct{ m *Machine }
 
 func (v conflictView) Watched() (owned, reserved []netip.Addr) {
 	m := v.m
-	for addr, a := range m.addresses.all {
+	for addr, owner := range m.holders.Owners() {
 		switch {
-		case a.owner == m.me && m.planner.DetectsConflicts(addr):
+		case owner == m.me.Name && m.planner.DetectsConflicts(addr):
 			owned = append(owned, addr)
-		case a.owner == nil && m.planner.DetectsConflicts(addr) && m.isKeeper(addr):
+		case owner == "" && m.planner.DetectsConflicts(addr) && m.isKeeper(addr):
 			reserved = append(reserved, addr)
 		}
 	}
@@ -80,7 +80,9 @@ func (m *Machine) isKeeper(addr netip.Addr) bool {
 	})
 }
 
-func (v conflictView) HasService(a netip.Addr) bool { return v.m.addresses.all[a] != nil }
+func (v conflictView) HasService(a netip.Addr) bool { return v.m.hasService(a) }
+
+func (m *Machine) hasService(a netip.Addr) bool { return len(m.services.index.At(a)) > 0 }
 
 func (v conflictView) Links() (links []lb.Link) {
 	for _, l := range v.m.own.links {

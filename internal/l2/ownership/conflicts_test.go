@@ -44,7 +44,7 @@ func TestAFloodOfMACAddressesIsOneConflict(t *testing.T) {
 		}
 	}
 	f.pass(35 * time.Second)
-	if len(reported) != 1 || f.Status().Conflicts != nil || f.addresses.all[a].answer.Role != lb.Owner {
+	if len(reported) != 1 || f.Status().Conflicts != nil || f.answers[a].Role != lb.Owner {
 		t.Errorf("reported %v, and now %v", reported, f.Status().Conflicts)
 	}
 }

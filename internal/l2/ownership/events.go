@@ -23,7 +23,7 @@ type Cluster struct {
 // Service is a new, changed or deleted Service.
 type Service struct {
 	Key lb.ServiceKey
-	// ServiceEndpoints is nil if the Service was deleted, or Herald does not handle it.
+	// ServiceEndpoints is nil if the Service was deleted, or Herald does not handle it. The caller keeps the history for its Changes.
 	*plan.ServiceEndpoints
 	// Pending means that kube-proxy on this node does not forward to the node's new endpoint yet.
 	Pending bool

@@ -2,6 +2,7 @@ package ownership
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/herald-lb/herald/internal/fitness"
@@ -28,8 +29,8 @@ type grading struct {
 	observed, spare []observation
 	// unavailable has an entry for each Node: its condition NetworkUnavailable.
 	unavailable map[lb.NodeName]bool
-	// asReleased is View.AsReleased. withoutAPI is in Status.
-	asReleased bool
+	// "older" is View.Older. withoutAPI is in Status.
+	older      bool
 	withoutAPI []lb.NodeName
 }
 
@@ -47,15 +48,18 @@ func (m *Machine) Grades() Grades {
 func (m *Machine) updateGrades() (matters bool) {
 	g := &m.grading
 	before := g.nodes
-	wasAsReleased := g.asReleased
+	wasOlder := g.older
 	changed := m.observeNodes()
-	g.asReleased = slices.ContainsFunc(m.peers, m.ranksAsReleased)
+	g.older = slices.ContainsFunc(m.peers, hasOlderSpeaker)
 	m.updateWithoutAPI()
-	if !changed && wasAsReleased == g.asReleased {
+	if !changed && wasOlder == g.older {
 		return false
 	}
 	m.out.Regraded = true
-	if wasAsReleased || g.asReleased { // AsReleased assumes that kube-proxy works on the other nodes
+	if wasOlder != g.older {
+		return true
+	}
+	if g.older { // the election assumes that kube-proxy works on the other nodes
 		return before.HaveSuspect() || g.nodes.HaveSuspect()
 	}
 	return before.MayDiffer() || g.nodes.MayDiffer()
@@ -74,7 +78,6 @@ func (m *Machine) observeNodes() (changed bool) {
 	}
 	withoutFamilies := slices.ContainsFunc(m.peers, m.ranksWithoutFamilies)
 	m.eachNode(func(n *node) {
-		n.updateStaleness(m.now)
 		record := m.recordOf(n.Name)
 		if n != m.me && m.start.done {
 			record.ObserveSilence(!n.standing.speaks || m.deaf(), m.now)
@@ -131,10 +134,7 @@ func (m *Machine) observe(record *fitness.Record, signs fitness.Signs, networkUn
 	return known
 }
 
-// ranksAsReleased reports whether a node has a speaker of 3a6cdd68 or older, or one of MetalLB.
-func (m *Machine) ranksAsReleased(n *node) bool {
-	return m.alive(n) && n.standing.forwards && n.report.Signs == ""
-}
+func hasOlderSpeaker(n *node) bool { return n.standing.old && n.standing.forwards }
 
 // ranksWithoutFamilies reports whether a node has a speaker of 68cd8a84 or older.
 func (m *Machine) ranksWithoutFamilies(n *node) bool {
@@ -154,22 +154,10 @@ func (m *Machine) updateWithoutAPI() {
 	}
 }
 
-// recordChange notes how a Service changes with an event. The Services that a speaker finds at its start have not changed.
-func (m *Machine) recordChange(s *service, after *plan.ServiceEndpoints) {
-	if m.start.done && after != nil {
-		s.changes = after.ChangesSince(s.ServiceEndpoints, s.changes, m.now)
-	}
-}
-
-// input returns a Service as the planner needs it.
-func (s *service) input() plan.ServiceEndpoints {
-	return plan.ServiceEndpoints{Service: s.ServiceEndpoints.Service, Endpoints: s.Endpoints, Changes: s.changes}
-}
-
 // doubtAbout returns why a node that can serve its clients gets no new ones, or "".
-func (m *Machine) doubtAbout(n *node, a *address, e election) lb.Reason {
+func (m *Machine) doubtAbout(n *node, a netip.Addr, e election) lb.Reason {
 	for _, s := range e.services {
-		if v := m.planner.Layer2Fitness(n.Name, s.input(), a.addr); v.Grade != fitness.Fit {
+		if v := m.planner.Layer2Fitness(n.Name, *s.ServiceEndpoints, a); v.Grade != fitness.Fit {
 			return v.Reason
 		}
 	}

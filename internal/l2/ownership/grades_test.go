@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/l2/holders"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -99,23 +100,18 @@ func TestNetworkUnavailableMovesTheClientsOnlyWithoutAWorkingPodNetwork(t *testi
 	f.expectBurst(t, "after the grace", lb.NodeNetworkUnavailable)
 }
 
-func TestTheServicesAtTheStartHaveNotChanged(t *testing.T) {
-	f := newFixture(usual, Links{eth(0, "10.0.0.1/16")}, Signs(allWork), saying("b", noProxy), saying("c", allWork), podsOn(false, "c"))
-	s := f.services.list[0].input()
-	if v := f.planner.Layer2Fitness("b", s, ofB); v.Grade != fitness.Doubtful {
-		t.Errorf("b is %s, want doubtful", v.Grade)
-	}
-}
-
-func TestNewSignsDoNotCountWhileAReleasedSpeakerRuns(t *testing.T) {
+func TestSignsDoNotCountWhileAnOlderSpeakerRuns(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b", "c"))
 	released := saying("c", allWork)
 	released.Report.Signs = ""
+	released.Report.Run = 0
 	f.step(released, saying("b", noTunnel))
 	if len(f.answers) > 0 {
-		t.Errorf("answers %v, although the released speaker elects b", f.answers)
+		t.Errorf("answers %v, although the older speaker elects b", f.answers)
 	}
-	f.step(saying("c", allWork))
+	upgraded := saying("c", allWork)
+	upgraded.Report.Run++
+	f.step(upgraded)
 	f.expectBurst(t, "after the upgrade", lb.PodNetworkFailed)
 }
 
@@ -195,6 +191,12 @@ func TestASpeakerWithoutTheAPIServerGetsAdvice(t *testing.T) {
 	}
 }
 
+// owning returns the statement of an owner of the address ofB.
+func owning(gives lb.NodeName, counted ...lb.NodeName) *holders.Statement {
+	word := holders.Word{Hold: holders.Certain, Gives: gives, Holders: counted}
+	return &holders.Statement{Seq: 1, Words: []holders.Words{{Word: word, Addresses: []netip.Addr{ofB}}}}
+}
+
 func stateOf(name lb.NodeName, s State) Message {
 	s.From = name
 	s.Report = saying(name, allWork).Report
@@ -206,7 +208,7 @@ func TestASpeakerWithoutTheAPIServerFollowsAdviceUntilItHasCaughtUp(t *testing.T
 	digest := healthy(fresh).digest()
 	f := healthy(podsOn(true, "a"))
 	f.step(Signs(noAPI))
-	f.step(stateOf("c", State{Advice: &Advice{Seq: 2, Digest: digest}, Holds: []Holds{{Holders: []lb.NodeName{"a", "c"}, Addresses: []netip.Addr{ofB}}}}))
+	f.step(stateOf("c", State{Advice: &Advice{Seq: 2, Digest: digest}, Says: owning("c", "a", "c")}))
 	f.step(stateOf("c", State{Advice: &Advice{Seq: 1, Owned: []netip.Addr{ofB}}}))
 	f.step(Signs(allWork))
 	f.pass(20 * time.Second)
@@ -224,7 +226,7 @@ func TestAnOutdatedHoldStaysEnded(t *testing.T) {
 	f := healthy(podsOn(true, "a"))
 	f.step(Signs(noAPI))
 	f.step(stateOf("c", State{Advice: &Advice{Seq: 1, Outdated: []netip.Addr{ofB}}}))
-	f.step(stateOf("b", State{Holds: []Holds{{Holders: []lb.NodeName{"a"}, Addresses: []netip.Addr{ofB}}}}))
+	f.step(stateOf("b", State{Says: owning("a", "a")}))
 	f.pass(time.Minute)
 	if len(f.answers) > 0 {
 		t.Errorf("answers %v for a pod that is gone", f.answers)

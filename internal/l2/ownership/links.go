@@ -224,7 +224,7 @@ func (m *Machine) updateUnheard(l *link) {
 	if !unheard {
 		m.out.Refresh = true
 	}
-	m.queueUnsettled()
+	m.holders.QueueUnsettled()
 }
 
 // recheckStateOf asks for an update at the times at which the result of nextState changes by itself.

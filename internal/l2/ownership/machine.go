@@ -8,6 +8,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/l2/conflict"
+	"github.com/herald-lb/herald/internal/l2/holders"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -70,8 +71,11 @@ type Machine struct {
 	// participants is the last argument of Config.Inputs.
 	participants []Participant
 
-	services  services
-	addresses addresses
+	services services
+	holders  *holders.Table
+	// situation is the memory for the argument of Settle. lastBurst is the time at which this node last began a burst.
+	situation holders.Situation
+	lastBurst Time
 	exchanges exchanges
 	detector  *conflict.Detector
 
@@ -82,7 +86,8 @@ type Machine struct {
 
 // New returns a Machine that knows nothing yet.
 func New(c Config) *Machine {
-	m := &Machine{config: c, changed: true, services: newServices(), addresses: addresses{all: map[netip.Addr]*address{}, due: Never}}
+	m := &Machine{config: c, changed: true, services: newServices()}
+	m.holders = holders.New(c.Self.Name, quietPings*m.interval())
 	m.me = &node{Peer: c.Self, report: FirstReport(c.Run)}
 	m.grading.records = map[lb.NodeName]*fitness.Record{}
 	m.own.routed = &link{state: up}
@@ -109,10 +114,12 @@ func (m *Machine) Step(now Time, events ...Event) *Actions {
 	}
 	detectorDue := Never
 	adviceDue := Never
+	holdersDue := Never
 	if m.start.done {
 		m.elect()
-		m.mergeHolds()
+		m.assumeHolders()
 		m.settleAddresses()
+		holdersDue = m.holders.Next()
 		detectorDue = m.detectConflicts()
 		adviceDue = m.advise()
 	}
@@ -122,7 +129,7 @@ func (m *Machine) Step(now Time, events ...Event) *Actions {
 	m.exchange()
 	m.choosePace()
 	m.beginRound()
-	m.out.Next = min(m.recheck, m.round.next, m.addresses.due, m.exchanges.due, detectorDue, adviceDue)
+	m.out.Next = min(m.recheck, m.round.next, holdersDue, m.exchanges.due, detectorDue, adviceDue)
 	return &m.out
 }
 

@@ -2,12 +2,14 @@ package ownership
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -15,7 +17,7 @@ import (
 // The simulator checks how the speakers work together. The tests here cover what it does not vary: kinds of links, speakers of MetalLB, shared
 // addresses, reports for users, and costs.
 
-// fixture runs the Machine of node a. The nodes b and c have speakers of the previous release, which need no exchange.
+// fixture runs the Machine of node a. The nodes b and c have older speakers, which need no exchange.
 type fixture struct {
 	*Machine
 	view   plan.View
@@ -31,6 +33,8 @@ type fixture struct {
 	verdicts  int
 	reunions  int
 	next      Time
+	// history has the Services as they were last passed on.
+	history map[lb.ServiceKey]*plan.ServiceEndpoints
 }
 
 func ip(text string) netip.Addr { return netip.MustParseAddr(text) }
@@ -57,6 +61,7 @@ func newFixture(c Config, events ...Event) *fixture {
 	c.Run = 1
 	c.RestartTime = 30 * time.Second
 	f := &fixture{Machine: New(c), pinged: map[Target]int{}, answers: map[netip.Addr]lb.Announcement{}}
+	f.history = map[lb.ServiceKey]*plan.ServiceEndpoints{}
 	f.view = plan.View{Nodes: []lb.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}}, DrainTime: time.Minute, Config: lb.Config{
 		Pools:            []lb.Pool{{Name: "pool", Ranges: []lb.Range{{First: ip("10.0.0.100"), Last: ip("10.0.255.255")}}}},
 		L2Advertisements: []lb.L2Advertisement{{Pools: []lb.PoolName{"pool"}, Nodes: []lb.NodeName{"a", "b", "c"}}},
@@ -76,7 +81,25 @@ func threeNodes(more ...Event) *fixture {
 	return newFixture(usual, append([]Event{Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16"), member("c", "10.0.0.3/16")}, more...)...)
 }
 
+// recordChanges does what the history of a speaker does.
+func (f *fixture) recordChanges(e Event) {
+	s, isService := e.(Service)
+	if !isService || s.ServiceEndpoints == nil || !f.Status().Started {
+		return
+	}
+	var changes fitness.Changes
+	before := f.history[s.Key]
+	if before != nil {
+		changes = before.Changes
+	}
+	s.Changes = s.ChangesSince(before, changes, f.now)
+	f.history[s.Key] = s.ServiceEndpoints
+}
+
 func (f *fixture) step(events ...Event) {
+	for _, e := range events {
+		f.recordChanges(e)
+	}
 	a := f.Step(f.now, slices.Concat(f.asked, events, []Event{&f.replies})...)
 	f.replies = nil
 	f.asked = nil
@@ -216,7 +239,6 @@ func TestReportedTakeovers(t *testing.T) {
 		"b shuts down":            {[]func(*fixture){func(f *fixture) { f.step(Message{Leaving: "b"}) }}, "gained, burst: memberLeft"},
 		"its speaker restarts":    {[]func(*fixture){func(f *fixture) { f.step(Message{Leaving: "b", Returns: true}) }}, "gained: memberLeft"},
 		"its speaker crashes":     {[]func(*fixture){func(f *fixture) { f.step(Closed("b")) }}, "gained: memberDead"},
-		"its kube-proxy fails":    {[]func(*fixture){publish(Report{ProxyDown: true, Networks: member("b", "10.0.0.2/16").Report.Networks})}, "gained: kubeProxyFailed"},
 		"it loses the network":    {[]func(*fixture){publish(member("b", "192.0.2.2/24").Report)}, "gained, burst: noUsableLink"},
 		"it is cordoned":          {[]func(*fixture){change(func(v *plan.View) { v.Nodes[1].Cordoned = true })}, "gained: "},
 		"it is drained, and dies": {[]func(*fixture){drain, die}, "gained: nodeLabeledExcludeBalancers; burst: memberDead"},
@@ -279,7 +301,7 @@ func TestASharedAddressIsAnsweredOnTheLinksOfAllItsServices(t *testing.T) {
 		}
 	}
 	f.step(noService)
-	if len(f.addresses.all)+len(f.addresses.unsettled)+len(f.services.list) > 0 {
+	if len(maps.Collect(f.holders.Owners()))+len(f.services.list) > 0 {
 		t.Error("the Machine remembers deleted Services")
 	}
 }

@@ -8,19 +8,18 @@ import (
 	"strings"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/holders"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Speakers send these types as JSON. Speakers of commit 197dc21 ignore Run, Seq and State. Speakers of MetalLB publish nothing, and ignore
-// all messages.
+// Speakers send these types as JSON. An older speaker is one of MetalLB, or one of Herald that publishes no signs. It takes part in no exchange
+// of States. Speakers of 68cd8a84 are not older ones in this sense, but like these they make no statements about holders.
 
 // Report is the gossip metadata of a speaker. It lists the networks that a node serves, not the networks that it lacks. The list
 // therefore does not depend on the pools, and is already correct when a user adds a pool.
 type Report struct {
 	Unusable bool      `json:"unusable,omitempty"`
 	Signs    SignsText `json:"signs,omitempty"`
-	// ProxyDown repeats a part of Signs for speakers of 3a6cdd68.
-	ProxyDown bool `json:"proxyDown,omitempty"`
 	// Networks is nil if the speaker is unusable, or its networks are unknown.
 	Networks []lb.Network `json:"networks,omitempty"`
 	Label    Label        `json:"label,omitempty"`
@@ -41,9 +40,7 @@ type Message struct {
 	Check netip.Addr  `json:"check,omitzero"`
 	From  lb.NodeName `json:"from,omitempty"`
 	Works netip.Addr  `json:"works,omitzero"`
-	// Interrupted is a network in which other nodes have taken the addresses of the receiver. Only old speakers send and need it.
-	Interrupted netip.Prefix `json:"interrupted,omitzero"`
-	State       *State       `json:"state,omitempty"`
+	State *State      `json:"state,omitempty"`
 }
 
 // State is everything that a speaker has to tell another speaker.
@@ -56,9 +53,8 @@ type State struct {
 	Details
 	// Broken lists the paths on which the receiver has stopped answering.
 	Broken []LinkPair `json:"broken,omitempty"`
-	// Gone lists the speakers that the sender no longer counts. A receiver that could not hear them itself stops counting them, too.
-	Gone  []lb.NodeName `json:"gone,omitempty"`
-	Holds []Holds       `json:"holds,omitempty"`
+	// Says is nil while the sender starts.
+	Says *holders.Statement `json:"says,omitempty"`
 	// FormerSigns tells a new speaker the last signs of its predecessor, if they were bad.
 	FormerSigns SignsText `json:"formerSigns,omitempty"`
 	Advice      *Advice   `json:"advice,omitempty"`
@@ -91,28 +87,11 @@ type LinkPair struct {
 	Receiver string `json:"receiver"`
 }
 
-// Holds lists addresses with the same holders.
-type Holds struct {
-	// Holders ends with the node that got new clients last.
-	Holders []lb.NodeName `json:"holders"`
-	// Uncertain means that any other node may be a holder, too.
-	Uncertain bool `json:"uncertain,omitempty"`
-	// Stranded means that some clients may still wait for a burst.
-	Stranded bool `json:"stranded,omitempty"`
-	// Age is the time since the last move.
-	Age time.Duration `json:"age,omitempty"`
-	// BurstAge is the time since the sender's last burst, or 0.
-	BurstAge time.Duration `json:"burstAge,omitempty"`
-	// AwaitedAge is the time since clients began to need a burst of the receiver that it may not know of, or 0.
-	AwaitedAge time.Duration `json:"awaitedAge,omitempty"`
-	Addresses  []netip.Addr  `json:"addresses"`
-}
-
 const (
 	// maxReport is the size of memberlist's metadata.
 	maxReport = 512
-	// maxLinks limits the links and networks in Details, and maxHolders the holders of an address.
-	maxLinks, maxHolders = 64, 64
+	// maxLinks limits the links and networks in Details.
+	maxLinks = 64
 	// MaxTolerance is the longest time for which a node can ask the others to wait.
 	MaxTolerance = 30 * time.Second
 	// VirtualTolerance is the pause tolerance of a virtual machine. Snapshots and migrations pause it far more often than it dies.
@@ -133,6 +112,10 @@ func ParseReport(text []byte) (r Report) {
 	if len(text) > maxReport || json.Unmarshal(text, &r) != nil {
 		return Report{}
 	}
+	if r.Signs == "" {
+		r.Run = 0
+		r.Seq = 0
+	}
 	return r
 }
 
@@ -145,18 +128,18 @@ func ParseMessage(text []byte) (m Message, err error) {
 	if s == nil {
 		return m, nil
 	}
-	if max(len(s.Report.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Ports), len(s.Broken), len(s.Gone)) > maxLinks {
+	if max(len(s.Report.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Ports), len(s.Broken)) > maxLinks {
 		return Message{}, fmt.Errorf("state has more than %d links or networks", maxLinks)
 	}
-	if s.Report.Run == 0 || s.Tolerance < 0 || s.Tolerance > MaxTolerance {
-		return Message{}, errors.New("state has an invalid run or tolerance")
+	if s.Report.Run == 0 || s.Report.Signs == "" || s.Tolerance < 0 || s.Tolerance > MaxTolerance {
+		return Message{}, errors.New("state has no run, no signs, or an invalid tolerance")
 	}
-	if a := s.Advice; a != nil && max(len(a.Owned), len(a.Kept), len(a.Alone), len(a.Outdated)) > maxAdvised {
+	if a := s.Advice; a != nil && max(len(a.Owned), len(a.Kept), len(a.Outdated)) > maxAdvised {
 		return Message{}, fmt.Errorf("advice has more than %d addresses in a list", maxAdvised)
 	}
-	for _, h := range s.Holds {
-		if len(h.Holders) > maxHolders || h.Age < 0 {
-			return Message{}, fmt.Errorf("state has more than %d holders of an address, or a negative age", maxHolders)
+	if s.Says != nil {
+		if err := s.Says.Check(); err != nil {
+			return Message{}, err
 		}
 	}
 	return m, nil
@@ -168,8 +151,6 @@ func (message Message) apply(m *Machine) {
 		m.receiveState(message.State)
 	case message.Leaving != "":
 		m.left(message.Leaving, message.Returns)
-	case message.Crashed == m.me.Name, message.Interrupted.IsValid():
-		m.exchanges.oldSpeakers = true
 	case message.Crashed != "":
 		m.stopped(m.peer(message.Crashed), min(max(message.Silent, 0), MaxTolerance))
 	case message.Check.IsValid():

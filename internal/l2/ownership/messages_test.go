@@ -10,31 +10,34 @@ import (
 // These are the formats of commit 197dc21.
 func TestOldSpeakersAndNewOnesReadEachOther(t *testing.T) {
 	for _, text := range []string{
-		`{"leaving":"b","returns":true}`, `{"crashed":"b","silent":400000000}`, `{"check":"10.0.0.2","from":"c"}`, `{"works":"10.0.0.2"}`, `{"interrupted":"10.0.0.0/16"}`,
+		`{"leaving":"b","returns":true}`, `{"crashed":"b","silent":400000000}`, `{"check":"10.0.0.2","from":"c"}`, `{"works":"10.0.0.2"}`,
 	} {
 		m, err := ParseMessage([]byte(text))
 		if again, _ := json.Marshal(m); err != nil || string(again) != text {
 			t.Errorf("%s becomes %s, %v", text, again, err)
 		}
 	}
-	for _, text := range []string{`{"unusable":true}`, `{"proxyDown":true,"networks":["eth0 10.0.0.2/16","eth1 ::/0"]}`} {
+	for _, text := range []string{`{"unusable":true}`, `{"networks":["eth0 10.0.0.2/16","eth1 ::/0"]}`} {
 		if again, _ := json.Marshal(ParseReport([]byte(text))); string(again) != text {
 			t.Errorf("%s becomes %s", text, again)
 		}
 	}
-	if r := ParseReport([]byte("not JSON")); !r.equal(Report{}) {
-		t.Errorf("metadata in another format becomes %+v", r)
+}
+
+func TestAllSpeakersWithoutSignsAreAlike(t *testing.T) {
+	for _, text := range []string{`{"proxyDown":true}`, `{"run":5,"seq":2}`, "", "not JSON"} {
+		if again, _ := json.Marshal(ParseReport([]byte(text))); string(again) != "{}" {
+			t.Errorf("%s becomes %s, want an empty report", text, again)
+		}
 	}
 }
 
-func TestAnOldSpeakerLearnsThatItWasReplaced(t *testing.T) {
-	f := threeNodes()
-	f.failover()
-	f.silent = nil
-	f.sent = nil
-	f.pass(100 * time.Millisecond)
-	if len(f.sent) != 1 || f.sent[0].Interrupted.String() != "10.0.0.0/16" {
-		t.Errorf("sent %+v, want the interrupted network", f.sent)
+// This is a State of commit 68cd8a84.
+func TestTheStateOfThePreviousReleaseCountsWithoutItsHolders(t *testing.T) {
+	m, err := ParseMessage([]byte(`{"state":{"from":"b","ask":1,"report":{"signs":"www","run":5,"seq":2},"tolerance":1000000000,"gone":["c"],` +
+		`"holds":[{"holders":["b"],"age":7,"addresses":["10.0.0.100"]}],"advice":{"seq":1,"alone":["10.0.0.100"],"digest":7}}}`))
+	if err != nil || m.State.Tolerance != time.Second || m.State.Advice.Digest != 7 || m.State.Says != nil {
+		t.Errorf("state %+v, error %v", m.State, err)
 	}
 }
 
@@ -42,11 +45,11 @@ func TestStatesBeyondTheLimitsAreRefused(t *testing.T) {
 	many := func(element string) string { return "[" + strings.Repeat(element+",", maxLinks) + element + "]" }
 	for name, fields := range map[string]string{
 		"no run":           `"report":{}`,
-		"many links":       `"report":{"run":1},"links":` + many(`{"name":"a"}`),
-		"many holders":     `"report":{"run":1},"holds":[{"holders":` + many(`"a"`) + `}]`,
-		"a long tolerance": `"report":{"run":1},"tolerance":31000000000`,
-		"a negative age":   `"report":{"run":1},"holds":[{"age":-1}]`,
-		"an invalid MAC":   `"report":{"run":1},"links":[{"mac":"x"}]`,
+		"many links":       `"report":{"run":1,"signs":"w"},"links":` + many(`{"name":"a"}`),
+		"no signs": `"report":{"run":1}`,
+		"a long tolerance": `"report":{"run":1,"signs":"w"},"tolerance":31000000000`,
+		"an unknown hold": `"report":{"run":1,"signs":"w"},"says":{"words":[{"hold":4}]}`,
+		"an invalid MAC":   `"report":{"run":1,"signs":"w"},"links":[{"mac":"x"}]`,
 	} {
 		if _, err := ParseMessage([]byte(`{"state":{"from":"b",` + fields + `}}`)); err == nil {
 			t.Errorf("%s: no error", name)
@@ -56,8 +59,8 @@ func TestStatesBeyondTheLimitsAreRefused(t *testing.T) {
 
 // No report or message may crash a speaker or keep it from sleeping.
 func FuzzMessages(f *testing.F) {
-	f.Add(`{"run":5,"networks":["eth0 10.0.0.2/16"]}`, `{"state":{"from":"b","ask":1,"report":{"run":5,"seq":2,"networks":["eth0 10.0.0.2/16"]},`+
-		`"lost":["eth1 ::/0"],"links":[{"name":"eth1","mac":"02:00:00:00:00:07"}],"holds":[{"holders":["c","x","b"],"uncertain":true,"age":7,"addresses":["`+ofB.String()+`"]}]}}`)
+	f.Add(`{"run":5,"signs":"www","networks":["eth0 10.0.0.2/16"]}`, `{"state":{"from":"b","ask":1,"report":{"run":5,"seq":2,"signs":"www","networks":["eth0 10.0.0.2/16"]},`+
+		`"lost":["eth1 ::/0"],"links":[{"name":"eth1","mac":"02:00:00:00:00:07"}],"says":{"seq":3,"words":[{"hold":2,"gives":"x","holders":["c","x"],"addresses":["`+ofB.String()+`"]}]}}}`)
 	f.Add(`{}`, `{"crashed":"b","silent":-5}`)
 	f.Add(`{"unusable":true}`, `{"check":"10.0.0.3","from":"b"}`)
 	f.Fuzz(func(t *testing.T, report, text string) {

@@ -45,7 +45,7 @@ func (m *Machine) choosePace() {
 // mayRest reports whether pings would notice a failure, and nothing is in doubt.
 func (m *Machine) mayRest() bool {
 	watches := m.start.done && m.config.Interval > 0 && m.config.Pings != Nobody && len(m.peers) > 0
-	justChanged := m.now < max(m.own.stirredUntil, m.addresses.lastBurst+burstTime)
+	justChanged := m.now < max(m.own.stirredUntil, m.lastBurst+burstTime)
 	if !watches || justChanged || m.own.rejoins {
 		return false
 	}

@@ -284,7 +284,7 @@ func (m *Machine) listNodes() {
 	if !slices.EqualFunc(macs, m.own.macs, same) {
 		m.own.macs = macs
 		m.out.MACs = macs
-		m.queueUnsettled()
+		m.holders.QueueUnsettled()
 	}
 	if !slices.Equal(nodes, m.own.nodes) || m.own.newNeighbor {
 		m.own.nodes = nodes

@@ -50,7 +50,7 @@ func (l *link) lacksMajority() bool {
 
 // awaitsReturn reports whether this node has to learn at once which nodes are back on a link.
 func (m *Machine) awaitsReturn(l *link) bool {
-	bursting := m.now < m.addresses.lastBurst+burstTime
+	bursting := m.now < m.lastBurst+burstTime
 	return m.own.rejoins || bursting && l.lacksMajority()
 }
 
@@ -79,33 +79,5 @@ func (m *Machine) endRejoin() {
 func (m *Machine) queueAllAddresses() {
 	for _, s := range m.services.list {
 		m.services.enqueue(s)
-	}
-}
-
-// reviveHolders takes another speaker's word that a node without a speaker has gone on serving its clients, while this node could not reach it.
-func (m *Machine) reviveHolders(s *State) {
-	if !m.own.rejoins {
-		return
-	}
-	for _, h := range s.Holds {
-		for _, name := range h.Holders {
-			if n := m.peer(name); n != nil && n.dead {
-				n.revive()
-			}
-		}
-	}
-}
-
-func (n *node) revive() {
-	shutsDown := n.leaving && !n.returns
-	if shutsDown || !n.gossipPath.answers() {
-		return
-	}
-	n.dead = false
-	for _, p := range n.paths {
-		if p.failed && p.returnedAt != 0 {
-			p.failed = false
-			p.returnedAt = 0
-		}
 	}
 }

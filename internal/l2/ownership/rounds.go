@@ -277,9 +277,6 @@ func (m *Machine) returned(p *path) {
 		p.node.nodeDoubt.renew(m.now)
 	}
 	m.ask(p.node)
-	if p.node.isOld() && p.network.IsValid() {
-		m.sendTo(p.node, Message{Interrupted: p.network})
-	}
 }
 
 // awaitsAnswer reports whether a ping of this round has no answer yet.
@@ -351,7 +348,7 @@ func (m *Machine) countQuietRound(l *link) {
 		m.changed = true
 	}
 	// This node may be cut off, and may have taken all addresses. It must notice its return before it sends the next frames of its bursts.
-	bursting := m.now < m.addresses.lastBurst+burstTime
+	bursting := m.now < m.lastBurst+burstTime
 	if l.state == up && (!l.quiet() || bursting) {
 		m.round.hurry = true
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -33,7 +32,7 @@ func (m *Machine) updateSelf() bool {
 	}
 	if me.signs != report.Signs.signs() {
 		me.signs = report.Signs.signs()
-		m.queueUnsettled()
+		m.holders.QueueUnsettled()
 	}
 	now := standing{
 		speaks:   !report.Unusable,
@@ -91,7 +90,6 @@ func (m *Machine) describeSelf() (r Report, d Details, omitted []lb.Network) {
 	if m.deaf() { // this node must not leave its addresses to nodes that cannot learn of it
 		r.Signs = m.me.report.Signs
 	}
-	r.ProxyDown = r.Signs.signs().Proxy == fitness.Failed
 	d.Starting = !m.start.done
 	d.Lost = d.Lost[:min(len(d.Lost), maxLinks)]
 	d.Links = d.Links[:min(len(d.Links), maxLinks)]
@@ -138,7 +136,7 @@ func (m *Machine) fitting(networks []lb.Network) (fit, omitted []lb.Network) {
 	}
 	networks = slices.Clone(networks)
 	slices.SortStableFunc(networks, func(a, b lb.Network) int { return cmp.Compare(rank(a), rank(b)) })
-	largest := Report{Signs: m.me.report.Signs, ProxyDown: true, Networks: networks, Label: m.own.label, Run: math.MaxUint32, Seq: math.MaxUint32}
+	largest := Report{Signs: m.me.report.Signs, Networks: networks, Label: m.own.label, Run: math.MaxUint32, Seq: math.MaxUint32}
 	if !largest.equal(m.own.measured) {
 		m.own.measured = largest
 		m.own.measured.Networks = slices.Clone(networks)

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/l2/conflict"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
@@ -25,12 +24,12 @@ type services struct {
 	queue []*service
 	all   bool
 	// others holds the other nodes while gossip is off.
-	others map[lb.NodeName]*node
+	others  map[lb.NodeName]*node
+	scratch []*service
 }
 
 type service struct {
 	Service
-	changes  fitness.Changes
 	verdict  lb.Layer2Verdict
 	position int
 	queued   bool
@@ -60,7 +59,6 @@ func (e Service) apply(m *Machine) {
 		}
 		m.queueAddresses(s)
 	}
-	m.recordChange(s, e.ServiceEndpoints)
 	s.Service = e
 	if e.ServiceEndpoints == nil {
 		all.remove(s)
@@ -121,12 +119,12 @@ func (m *Machine) replan(changed []*node, electAll bool) {
 	for _, s := range affected {
 		all.enqueue(s)
 	}
-	for _, a := range m.addresses.unsettled {
-		if slices.ContainsFunc(a.holds, func(h hold) bool { return slices.Contains(changed, h.node) }) {
-			for _, key := range all.index.At(a.addr) {
-				all.enqueue(all.byKey[key])
-			}
-		}
+	m.holders.QueueUnsettled()
+}
+
+func (m *Machine) queueAddresses(s *service) {
+	for _, addr := range s.ServiceEndpoints.Service.Addresses {
+		m.holders.Queue(addr)
 	}
 }
 
@@ -151,7 +149,7 @@ func (m *Machine) elect() {
 func (all *services) group(keys []lb.ServiceKey) []plan.ServiceEndpoints {
 	group := make([]plan.ServiceEndpoints, len(keys))
 	for i, key := range keys {
-		group[i] = all.byKey[key].input()
+		group[i] = *all.byKey[key].ServiceEndpoints
 	}
 	return group
 }
@@ -211,12 +209,12 @@ type election struct {
 }
 
 // electionOf sums up the verdicts of the Services at an address. The result is valid until the next call.
-func (m *Machine) electionOf(a *address) (e election) {
-	keys := m.services.index.At(a.addr)
-	e.services = m.addresses.scratch[:0]
+func (m *Machine) electionOf(a netip.Addr) (e election) {
+	keys := m.services.index.At(a)
+	e.services = m.services.scratch[:0]
 	for _, key := range keys {
 		s := m.services.byKey[key]
-		owner := s.verdict.Owner(a.addr)
+		owner := s.verdict.Owner(a)
 		if owner == "" {
 			continue
 		}
@@ -225,15 +223,15 @@ func (m *Machine) electionOf(a *address) (e election) {
 		if s.Pending && e.owner == m.me {
 			e.pending = true
 		}
-		e.announceAs(s.verdict.Announcements, a.addr)
-		e.announceAs(s.verdict.Unreachable, a.addr)
+		e.announceAs(s.verdict.Announcements, a)
+		e.announceAs(s.verdict.Unreachable, a)
 	}
 	if e.owner == nil {
 		for _, key := range keys {
 			e.services = append(e.services, m.services.byKey[key])
 		}
 	}
-	m.addresses.scratch = e.services
+	m.services.scratch = e.services
 	return e
 }
 
@@ -268,11 +266,6 @@ func (e *election) announceOn(links []string) {
 
 // localTraffic reports whether the address has externalTrafficPolicy Local.
 func (e election) localTraffic() bool { return e.services[0].ServiceEndpoints.Service.LocalTraffic }
-
-// isSeenByReleased reports whether a speaker of 3a6cdd68 knows the address.
-func (e election) isSeenByReleased(a netip.Addr) bool {
-	return slices.ContainsFunc(e.services, func(s *service) bool { return plan.ReleasedSpeakerSees(s.ServiceEndpoints.Service, a) })
-}
 
 // podTerminates reports whether the clients have to leave a node, because its last pod of some Service terminates.
 func (e election) podTerminates(n *node, a netip.Addr) bool {

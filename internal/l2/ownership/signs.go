@@ -11,7 +11,7 @@ import (
 // firstResultTime is how long a new speaker keeps a bad sign of its predecessor without a result of its own. The check may have been turned off.
 const firstResultTime = 30 * time.Second
 
-// SignsText holds [fitness.Signs] with one letter for each check, because gossip metadata has little room. Speakers of 3a6cdd68 have none.
+// SignsText holds [fitness.Signs] with one letter for each check, because gossip metadata has little room. Older speakers have none.
 type SignsText string
 
 // evidenceLetters has the letter for each element of allEvidence.
@@ -94,9 +94,6 @@ func (n *node) recordSigns() {
 	}
 	n.succeeds = false
 	n.signs = n.report.Signs.signs()
-	if n.report.Signs == "" {
-		n.signs = fitness.ReleasedSigns(n.report.ProxyDown)
-	}
 }
 
 // formerSigns returns what a new speaker has to learn about its predecessor, or "".
@@ -169,3 +166,8 @@ func (m *Machine) stillCounts(check func(*fitness.Signs) *fitness.Evidence) bool
 	worksElsewhere := slices.ContainsFunc(m.peers, func(n *node) bool { return check(&n.signs).IsGood() })
 	return awaitsResult || own == fitness.Silent && worksElsewhere
 }
+
+// viewMayBeStale reports whether the speaker of a node may have missed changes, or is still catching up.
+func (n *node) viewMayBeStale() bool { return n.lacksAPI() || n.signs.API == fitness.Recovered }
+
+func (n *node) lacksAPI() bool { return n.signs.API == fitness.Faltering || n.signs.API.IsBad() }

@@ -54,7 +54,6 @@ type node struct {
 	freeze
 	exchangeState
 	adviceState
-	staleness
 	testimony
 	standing standing
 }
@@ -93,7 +92,7 @@ func (m *Machine) alive(n *node) bool {
 // inGossip reports whether gossip lists the speaker of a node, or may only have failed to find it so far.
 func (m *Machine) inGossip(n *node) bool { return n.member || m.now < n.assumed }
 
-// isOld reports whether the speaker is one that sends no State: a speaker of MetalLB or of commit 197dc21.
+// isOld reports whether the speaker is an older one.
 func (n *node) isOld() bool { return n.report.Run == 0 }
 
 // position returns the index that a node has or would have in m.peers.
@@ -126,7 +125,11 @@ func (m *Machine) forgetDeletedNodes() {
 	before := len(m.peers)
 	m.peers = slices.DeleteFunc(m.peers, func(n *node) bool {
 		inUse := n.member || n.standing.speaks || n.standing.forwards
-		return !inUse && !m.planner.HasNode(n.Name)
+		deleted := !inUse && !m.planner.HasNode(n.Name)
+		if deleted {
+			m.holders.Forget(n.Name)
+		}
+		return deleted
 	})
 	if len(m.peers) < before {
 		m.own.rewire = true
@@ -181,6 +184,7 @@ func (m *Machine) setReport(n *node, r Report) {
 		n.runAt = m.now
 		n.succeeds = true
 		n.received = nil
+		m.holders.Forget(n.Name)
 		m.ask(n)
 	}
 	n.report = r

@@ -15,7 +15,7 @@ type standing struct {
 	// forwards means that the node's kernel forwards packets, in the networks "carries". Nil stands for unknown networks.
 	forwards bool
 	carries  []lb.Network
-	// old means that the speaker ranks the candidates in the old way.
+	// old means that the speaker is an older one.
 	old bool
 }
 
@@ -96,9 +96,6 @@ func (m *Machine) restorePaths(n *node) {
 		p.failed = false
 		p.returnedAt = 0
 		m.out.Refresh = true
-		if n.isOld() {
-			m.exchanges.oldSpeakers = true
-		}
 	}
 }
 
@@ -201,8 +198,8 @@ func (m *Machine) view() plan.View {
 	v.Node = m.me.Name
 	v.Links = m.own.all
 	v.Fitness = m.grading.nodes
-	v.AsReleased = m.grading.asReleased
-	v.OneOwner = !m.gossips() // only gossip shows what the other speakers can do
+	v.Older = m.grading.older
+	v.OneOwner = v.Older || !m.gossips() // only gossip shows what the other speakers can do
 	v.Advice = m.advice.followed
 	if !m.gossips() {
 		return v
@@ -210,13 +207,6 @@ func (m *Machine) view() plan.View {
 	v.Speakers = make([]lb.NodeName, 0, len(m.peers)+1)
 	v.Reports = make(map[lb.NodeName]plan.Report, len(m.peers)+1)
 	m.eachNode(func(n *node) {
-		if n.standing.old && n.standing.forwards {
-			v.OldRanking = true
-		}
-		if n != m.me && m.ranksAsReleased(n) {
-			v.Released = append(v.Released, n.Name)
-			v.OneOwner = v.OneOwner || n.standing.speaks && n.report.Networks == nil // MetalLB
-		}
 		if n.standing.speaks {
 			v.Speakers = append(v.Speakers, n.Name)
 			v.Reports[n.Name] = n.standing.serves

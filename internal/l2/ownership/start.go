@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/holders"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -68,30 +69,36 @@ func (m *Machine) awaitedUntil(n *node) Time {
 	return 0
 }
 
-// assumeHolders fills in the addresses about which no speaker has told anything. Clients may use any node if speakers have run before, but none of
-// them can tell its holders. They most likely use the node that ranks first among all that have a speaker pod and answer pings.
+// assumeHolders gives a new speaker its first holders. Clients may use any node if speakers have run before, but none of them remembers the holders.
+// They most likely use the node that ranks first among all that have a speaker pod and answer pings.
 func (m *Machine) assumeHolders() {
-	told := slices.ContainsFunc(m.peers, func(n *node) bool { return n.toldAt != 0 && !n.details.Starting })
-	untold := slices.ContainsFunc(m.peers, func(n *node) bool { return n.standing.speaks && n.toldAt == 0 })
-	allRestarted := m.start.restarted && !told
-	unknown := untold || allRestarted
-	if !m.gossips() || !unknown {
+	if m.start.merged {
+		return
+	}
+	m.start.merged = true
+	remembered := m.holders.Start(m.now)
+	untold := slices.ContainsFunc(m.peers, func(n *node) bool { return n.standing.speaks && !m.holders.HasHeard(n.Name) })
+	if remembered || !m.gossips() || !untold && !m.start.restarted {
 		return
 	}
 	before := plan.New(m.viewBeforeStart())
 	for _, s := range m.services.list {
 		keys := m.services.index.Group(s.Key)
 		for _, first := range before.Layer2(m.services.group(keys))[slices.Index(keys, s.Key)].Owners {
-			a := m.addresses.all[first.Address]
-			if len(a.holds) > 0 {
+			addr := first.Address
+			if m.holders.HasHolder(addr) {
 				continue
 			}
-			m.giveOut(a, m.named(first.Node))
-			if untold {
-				m.addAll(a, m.electionOf(a), func(n *node) bool { return n != m.me || m.start.restarted })
-			} else { // no speaker has noticed failures, so nodes that cannot serve count, too: their holds end with a burst
-				m.eachNode(func(n *node) { a.add(n, true) })
-			}
+			e := m.electionOf(addr)
+			m.eachNode(func(n *node) {
+				hadSpeaker := n != m.me || m.start.restarted
+				serves := m.canServe(n, addr, e) && !e.podTerminates(n, addr)
+				// If no speaker has noticed failures, nodes that cannot serve count, too: their holds end with a burst.
+				if hadSpeaker && (serves || !untold) && !m.holders.HasHeard(n.Name) {
+					m.holders.Assume(m.now, addr, n.Name, holders.Maybe)
+				}
+			})
+			m.holders.Assume(m.now, addr, first.Node, holders.Certain)
 		}
 	}
 }

@@ -2,28 +2,30 @@ package ownership
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 
+	"github.com/herald-lb/herald/internal/l2/holders"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
 // reportTakeover reports if this node has become the owner, or moves the clients of a failed holder.
-func (m *Machine) reportTakeover(a *address, e election, front, failed *node, why lb.Reason, burst bool) {
-	gained := a.owner != m.me
-	from := failed
-	if gained {
-		from = cmp.Or(a.owner, front)
-	}
-	if !e.announces || from == nil || from == m.me {
+func (m *Machine) reportTakeover(a netip.Addr, e election, r holders.Result) {
+	gained := r.GainedFrom != ""
+	from := m.named(cmp.Or(r.GainedFrom, r.Failed))
+	if from == nil || from == m.me || !gained && !r.Burst {
 		return
 	}
-	t := Takeover{Address: a.addr, From: from.Name, Reason: why, Gained: gained, Burst: burst, Since: m.now}
+	t := Takeover{Address: a, From: from.Name, Reason: m.failure(from, a, e), Gained: gained, Burst: r.Burst, Since: m.now}
 	switch {
-	case from == failed && why == lb.NodeFrozen:
+	case t.Reason == lb.NodeFrozen:
 	case !from.standing.speaks:
 		t.Reason = m.whySilent(from)
-	case from != failed:
-		t.Reason = m.failure(from, a, e)
+	case t.Reason != "" || from.Name != r.Failed:
+	case m.mustLeavePod(from, a, e):
+		t.Reason = lb.NoLocalEndpoints
+	default: // its MAC address has changed
+		t.Reason = lb.NoUsableLink
 	}
 	if t.Reason == "" && m.planner.Excludes(from.Name) {
 		t.Reason = lb.NodeLabeledExcludeBalancers

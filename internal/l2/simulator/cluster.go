@@ -134,9 +134,18 @@ const firstNamespace, secondNamespace = "first", "second"
 
 func (w *world) deliverService(s *speaker, svc *service) {
 	s.serviceVersions[svc.id] = svc.version
-	w.deliver(s, s.sight(w.serviceEvent(svc, firstNamespace, s.node)))
+	e := w.serviceEvent(svc, firstNamespace, s.node)
+	if before := s.services[svc.id]; before != nil {
+		e.Changes = e.ChangesSince(before, before.Changes, w.now-s.node.clockBehind)
+	} else if s.machine.Status().Started {
+		e.Changes = e.ChangesSince(nil, e.Changes, w.now-s.node.clockBehind)
+	}
+	s.services[svc.id] = e.ServiceEndpoints
+	w.deliver(s, e)
 	if w.Shared {
-		w.deliver(s, s.sight(w.serviceEvent(svc, secondNamespace, s.node)))
+		second := w.serviceEvent(svc, secondNamespace, s.node)
+		second.Changes = e.Changes
+		w.deliver(s, second)
 	}
 }
 

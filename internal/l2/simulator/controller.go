@@ -99,11 +99,13 @@ func (w *world) checkRemoval(n *node, o failover) {
 	w.ifUnchanged(o.promise+400*ms, func() {
 		witnesses := 0
 		for _, other := range w.nodes {
-			if w.isWhole(other) && w.hasAPI(other) && w.now > other.troubled.ended+steadyTime {
+			isSteady := w.now > other.troubled.ended+steadyTime && !slices.Contains(w.deadNodes, other.name)
+			if w.isWhole(other) && isSteady {
 				witnesses++
 			}
 		}
-		hasWitnesses := witnesses >= 2 || len(w.nodes) == 2 && witnesses == 1 && w.Gateway
+		isMajority := 2*witnesses > len(w.nodes)
+		hasWitnesses := witnesses >= 2 && isMajority || len(w.nodes) == 2 && witnesses == 1 && w.Gateway
 		if !hasWitnesses || o.overlapped {
 			return
 		}

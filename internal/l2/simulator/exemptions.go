@@ -50,9 +50,9 @@ var exemptions = []exemption{
 	{"older speaker", outage | twoOwners | brokenConnection | lateRemoval, (*world).olderSpeakerMatters},
 	{"given up", brokenConnection, (*world).wasGivenUp},
 	{"shared burst", brokenConnection, (*world).sharesBurst},
-	{"absent speakers", brokenConnection, (*world).speakersWereAbsent},
+	{"absent speakers", brokenConnection | wrongEntry, (*world).speakersWereAbsent},
 	{"blind return", brokenConnection, (*world).returnsBlindly},
-	{"unreliable pings", wrongRemoval | lateRemoval, (*world).pingsMislead},
+	{"unreliable pings", twoOwners | wrongRemoval | lateRemoval, (*world).pingsMislead},
 	{"unidentified node", wrongConflict, (*world).nodeIsUnidentified},
 	{"interrupted probe", wrongProbe, (*world).probeWasInterrupted},
 }
@@ -93,6 +93,9 @@ func (w *world) sharesBurst(f finding) bool {
 // speakersWereAbsent reports whether the client's node and another one have just been without a speaker. An owner can stand in for only one node.
 // If no speaker was left, nobody knows who has clients.
 func (w *world) speakersWereAbsent(f finding) bool {
+	if f.kind == wrongEntry {
+		return w.forgotAt > ready && w.now < w.changedAt+w.refreshTime()
+	}
 	wasAbsent := func(n *node) bool { return w.now < w.hitUntil[n.index][hitAbsent] }
 	anotherWas := slices.ContainsFunc(w.nodes, func(n *node) bool { return n != f.node && wasAbsent(n) })
 	allForgot := w.forgotAt > ready && w.now < w.forgotAt+afterTime

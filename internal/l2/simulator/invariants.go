@@ -139,7 +139,7 @@ func (w *world) recordFacts() {
 
 func (w *world) isCandidate(n *node, s *service) bool {
 	graceEnded := w.objects[n.index].NetworkUnavailable && w.now >= n.unavailableSince+fitness.NetworkGrace
-	speaks := n.speaker.runs() && n.speaker.sees(s) && w.reachesHosts(n, 0)
+	speaks := n.speaker.runs() && w.reachesHosts(n, 0)
 	return speaks && w.forwards(n, s) && w.permitted(n, s) && !graceEnded
 }
 
@@ -228,15 +228,24 @@ func (w *world) checkServices() {
 	}
 }
 
+// handoverTime is how long the previous owner and the next one may both answer, with a late timer. A check can cause a move at any time.
+const handoverTime = 2500 * ms
+
 func (w *world) checkOneOwner(s *service) {
 	owns := func(n *node) bool {
 		return n.speaker.runs() && w.reachesHosts(n, w.clientLink()) && answersAll(n.speaker.table[s.index])
 	}
 	for i, n := range w.nodes {
 		for _, o := range w.nodes[i+1:] {
-			if owns(n) && owns(o) && w.talks(n.speaker, o) {
-				w.reportOutage(finding{kind: twoOwners, invariant: 10, service: s}, "%s and %s both answer for %s", n.name, o.name, s.address)
+			both := func() bool { return owns(n) && owns(o) && w.talks(n.speaker, o) }
+			if !both() {
+				continue
 			}
+			w.ifUnchanged(handoverTime, func() {
+				if both() {
+					w.report(finding{kind: twoOwners, invariant: 10, service: s}, "%s and %s both answer for %s", n.name, o.name, s.address)
+				}
+			})
 		}
 	}
 }
@@ -298,9 +307,6 @@ func (w *world) checkEnd() {
 	}
 	defer w.checkSpread()
 	for _, s := range w.services {
-		if w.oldSpeakerRuns() && s.address != s.addresses[0] { // its clients may stay with the node of an old speaker
-			continue
-		}
 		first := w.firstRanked(s)
 		for _, c := range w.clients {
 			if mac := c.cache[s.index].mac; mac != first.ports[w.clientLink()].mac {

@@ -161,8 +161,11 @@ func (w *world) missedOnsetOfCheck(f finding) bool {
 // pingsMislead reports whether pings cannot be trusted to tell a dead node. One of two nodes that drops pings looks dead, unless its speaker can
 // refute that. And the report about a node is delayed if its earlier silence has turned out to be no death.
 func (w *world) pingsMislead(f finding) bool {
-	if f.kind == lateRemoval {
+	switch f.kind {
+	case lateRemoval:
 		return w.Lossy || f.node.flapped
+	case twoOwners: // each takes the other's link to the clients for dead
+		return w.filtered != nil && w.clientLink() != 0
 	}
 	if len(w.nodes) > 2 || !w.Gateway {
 		return false

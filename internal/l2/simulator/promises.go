@@ -16,7 +16,7 @@ const (
 
 // The times within which clients are served, from the last change of the world. The pause tolerance is added to each.
 const (
-	// settleTime covers gossip, the recovery of a link, and a burst. In any situation, there is one owner after it.
+	// settleTime covers gossip, the recovery of a link, and a burst. In any situation, the check for one owner begins after it.
 	settleTime = 5500 * ms
 	// patienceTime applies if only a check can show the fault. Acting at once would turn each hiccup into broken connections.
 	patienceTime = checkInterval + apiPatience + 3*time.Second
@@ -40,7 +40,7 @@ func (w *world) recordEpisode(k Kind) {
 	} else {
 		w.episode.faults++
 	}
-	hidesChanges := k == ProxyStops || k == APILost
+	hidesChanges := k == ProxyStops || k == APILost || k == UplinkFails || k == SwitchFails
 	if hidesChanges && w.now < ready+afterTime { // the Services have only just been created
 		w.episode.moves++
 	}
@@ -64,8 +64,6 @@ func (w *world) situation() situation {
 func (w *world) promisedTime(f finding) time.Duration {
 	several := w.situation() == severalFaults
 	switch {
-	case f.kind == twoOwners:
-		return settleTime
 	case several && f.kind == wrongEntry:
 		return w.refreshTime()
 	case several:

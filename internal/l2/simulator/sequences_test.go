@@ -150,7 +150,7 @@ func TestASeedReplaysExactly(t *testing.T) {
 // Two nodes that cannot ping each other or a host wait for their switch ports. Only Strict counts that as a violation.
 func TestShrinkKeepsOnlyTheFaultsThatMatter(t *testing.T) {
 	s := Scenario{Nodes: 2, Strict: true, Faults: []Fault{
-		{0, 5 * second, Cordon, 0, 0}, {10 * second, 3 * second, SwitchFails, 0, 0}, {11 * second, 12 * second, PingsDropped, 0, 1}, {50 * second, 0, NewMAC, 1, 0},
+		{0, 5 * second, Cordon, 0, 0}, {10 * second, 3 * second, SwitchFails, 0, 0}, {11 * second, 30 * second, PingsDropped, 0, 1}, {50 * second, 0, NewMAC, 1, 0},
 	}}
 	v := Run(s)
 	if v == nil {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -84,18 +83,6 @@ func (w *world) toggleAddress(*node, Fault) func() {
 	s.version++
 	return func() {}
 }
-
-// sight returns a Service as a speaker sees it. An old one knows only the first address.
-func (s *speaker) sight(e ownership.Service) ownership.Service {
-	if s.old {
-		e.Service.Addresses = e.Service.Addresses[:1]
-		e.Service.Homes = nil
-	}
-	return e
-}
-
-// sees reports whether a speaker knows an address.
-func (s *speaker) sees(svc *service) bool { return !s.old || svc.address == svc.addresses[0] }
 
 // syncHomes lets the controller look at the homes after its pause.
 func (w *world) syncHomes() {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
 )
 
 // speaker is the process of a speaker.
@@ -32,6 +33,7 @@ type speaker struct {
 	links               ownership.Links
 	version             int
 	serviceVersions     [2]int
+	services            [2]*plan.ServiceEndpoints
 	watching, reporting bool
 	// announces holds the status of each address.
 	announces [maxAddresses]bool

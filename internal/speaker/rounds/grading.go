@@ -15,8 +15,7 @@ import (
 // firstResultsTime is how long after its first routes a speaker may still learn that its node was broken from the start.
 const firstResultsTime = 15 * time.Second
 
-// history holds what the grade of this node depends on, besides the signs of the nodes. Layer 2 keeps the same for itself, but in another goroutine:
-// a new route must have its grade before it is advertised.
+// history holds what the grades depend on, besides the signs of the nodes: when each Service has changed. BGP and layer 2 both go by it.
 type history struct {
 	// services holds the Services as they were last seen. It is nil before the first round.
 	services servicestore.Services
@@ -74,12 +73,20 @@ func (h *history) sharers(key lb.ServiceKey) []lb.ServiceKey {
 	return slices.DeleteFunc(slices.Clone(h.sharing.Group(key)), func(other lb.ServiceKey) bool { return other == key })
 }
 
+// withChanges returns a copy of a Service with its changes, or nil if it is gone.
+func (h *history) withChanges(key lb.ServiceKey) *plan.ServiceEndpoints {
+	if h.services[key] == nil {
+		return nil
+	}
+	s := *h.services[key]
+	s.Changes = h.changes[key]
+	return &s
+}
+
 // sharingWith returns the sharers of a Service with their changes.
 func (h *history) sharingWith(key lb.ServiceKey) (out []plan.ServiceEndpoints) {
 	for _, other := range h.sharers(key) {
-		s := *h.services[other]
-		s.Changes = h.changes[other]
-		out = append(out, s)
+		out = append(out, *h.withChanges(other))
 	}
 	return out
 }

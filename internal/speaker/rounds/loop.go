@@ -123,13 +123,13 @@ func (l *Loop) round(ctx context.Context) (err error) {
 		changed.all = l.inputs.parseAgain(ctx, l.services.pools())
 	}
 	services, first := l.services.read(changed)
+	l.decisions.history.record(services, l.layer2.Now())
 	var events []ownership.Event
-	for key, svc := range services {
+	for key := range services {
 		if _, named := changed.services[key]; named || first {
-			events = append(events, ownership.Service{Key: key, ServiceEndpoints: svc, Pending: l.services.rules.IsMissing(key)})
+			events = append(events, ownership.Service{Key: key, ServiceEndpoints: l.decisions.history.withChanges(key), Pending: l.services.rules.IsMissing(key)})
 		}
 	}
-	l.decisions.history.record(services, l.layer2.Now())
 	if changed.regraded || first {
 		l.regrade(services)
 	}

@@ -1,0 +1,349 @@
+package holders
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// The model is a cluster with one address, around the real Table of each node. The nodes rank by name. A speaker notices each change late, but
+// correctly. Messages take any time, and overtake each other. A step of its clock lets all short timers of one speaker expire.
+
+const (
+	maxNodes = 3
+	tick     = 10 * time.Second
+	drain    = time.Hour
+)
+
+var (
+	theAddress = netip.MustParseAddr("192.0.2.1")
+	names      = [maxNodes]lb.NodeName{"a", "b", "c"}
+)
+
+func indexOf(name lb.NodeName) int { return slices.Index(names[:], name) }
+
+// health is the state of a node.
+type health uint8
+
+const (
+	working health = iota
+	restarting
+	// stale: the speaker has lost the API server, and notices no drain.
+	stale
+	unfit
+	cutOff
+	dead
+)
+
+var healthNames = [...]string{"works again", "restarts its speaker", "loses the API server", "becomes unfit", "is cut off", "dies"}
+
+// condition is what there is to notice about a node.
+type condition struct {
+	health  health
+	drained bool
+}
+
+func (c condition) hasSpeaker() bool { return c.health != restarting && c.health != dead }
+func (c condition) reachable() bool  { return c.health < cutOff }
+func (c condition) serves() bool     { return c.health < unfit }
+func (c condition) talks() bool      { return c.hasSpeaker() && c.reachable() }
+
+// machine is a node. Its table is nil while it has no speaker, and is shared between states until one of them changes it.
+type machine struct {
+	condition
+	table *Table
+	now   Time
+	sees  [maxNodes]condition
+	// rejoins means that the node was cut off, and has not noticed all others again.
+	rejoins bool
+}
+
+// world is a state of the model.
+type world struct {
+	*bounds
+	nodes    [maxNodes]machine
+	underWay [maxNodes][maxNodes][]*Statement
+	// cached has a bit for each node whose MAC address some client has. Clients ask all the time.
+	cached uint8
+	// moves and faults count what has happened. "drained" means that a drain time has passed since then.
+	moves, faults int
+	drained       bool
+	// broke means that the last step has taken clients from a node that served them.
+	broke bool
+}
+
+// bounds say what a search covers.
+type bounds struct {
+	// size is the number of nodes, and "events" that of moves and faults.
+	size, events int
+	// inFlight limits the messages from one speaker to another. The oldest one is lost.
+	inFlight int
+	// calmly means that events and repairs wait for a calm state.
+	calmly bool
+	// bug changes each statement on its way. It may be nil.
+	bug func(*Statement)
+}
+
+func newWorld(b *bounds) *world {
+	w := &world{bounds: b}
+	for i := range b.size {
+		w.nodes[i] = machine{table: New(names[i], 150*time.Millisecond), now: time.Hour}
+		w.nodes[i].table.Start(time.Hour)
+		w.settle(i)
+	}
+	for steps := w.reactions(); len(steps) > 0; steps = w.reactions() {
+		steps[0].do(w)
+	}
+	return w
+}
+
+// edit returns a Table of a node that no other state shares.
+func (w *world) edit(i int) *Table {
+	t := *w.nodes[i].table
+	a := *t.all[theAddress]
+	a.entries = slices.Clone(a.entries)
+	t.all = map[netip.Addr]*address{theAddress: &a}
+	t.said = maps.Clone(t.said)
+	t.speakers = maps.Clone(t.speakers)
+	for name, s := range t.speakers {
+		t.speakers[name] = new(*s)
+	}
+	t.queue = nil
+	t.unsettled = nil
+	if a.listed {
+		t.unsettled = []*address{&a}
+	}
+	w.nodes[i].table = &t
+	return &t
+}
+
+// elect returns the first node among the best that a speaker sees.
+func (w *world) elect(i int) lb.NodeName {
+	for _, wanted := range [...]health{working, stale} {
+		for j, c := range w.nodes[i].sees[:w.size] {
+			if c.health == wanted && !c.drained || j == i && c.health == cutOff && !c.drained {
+				return names[j]
+			}
+		}
+	}
+	return ""
+}
+
+func (w *world) situation(i int) *Situation {
+	n := &w.nodes[i]
+	owner := w.elect(i)
+	s := &Situation{Exists: true, Owner: owner, Server: owner, Announces: owner == names[i], DrainTime: drain}
+	s.Unheard = n.health == cutOff || n.rejoins
+	s.Deaf = n.health == cutOff
+	s.Quiet = n.rejoins
+	for j, c := range n.sees[:w.size] {
+		if j == i && c.health == cutOff { // it cannot tell that from the failure of all others
+			c.health = working
+		}
+		d := Node{Name: names[j], Speaks: c.talks(), Reachable: c.reachable(), Serves: c.serves(), Stale: c.health == stale}
+		if c.health == restarting {
+			d.AbsentUntil = Never
+		}
+		s.Nodes = append(s.Nodes, d)
+	}
+	return s
+}
+
+// settle runs the rules on a node, and carries out the result.
+func (w *world) settle(i int) {
+	n := &w.nodes[i]
+	n.table.Queue(theAddress)
+	n.table.Due(n.now)
+	r := n.table.Settle(n.now, theAddress, w.situation(i))
+	if r.Burst {
+		w.sendGratuitous(i)
+	}
+	w.askAll()
+	if n.table.MustTell(n.now) {
+		w.exchange(i)
+	}
+}
+
+func (w *world) answer(i int) lb.Announcement {
+	if t := w.nodes[i].table; t != nil && w.nodes[i].talks() {
+		return t.all[theAddress].answer
+	}
+	return lb.Announcement{}
+}
+
+// given returns the node whose MAC address a node gives to clients that ask all nodes, or -1.
+func (w *world) given(i int) int {
+	switch an := w.answer(i); {
+	case !an.Address.IsValid() || an.Role == lb.PreviousOwner:
+		return -1
+	case an.Absent != "":
+		return indexOf(an.Absent)
+	}
+	return i
+}
+
+func (w *world) askAll() {
+	for i := range w.size {
+		if j := w.given(i); j >= 0 {
+			w.cached |= 1 << j
+		}
+	}
+}
+
+func (w *world) sendGratuitous(i int) {
+	to := w.given(i)
+	if to < 0 {
+		return
+	}
+	for j := range w.size {
+		w.broke = w.broke || j != to && w.cached&(1<<j) != 0 && w.nodes[j].serves()
+	}
+	w.cached = 1 << to
+}
+
+// send leaves out a message that would change nothing.
+func (w *world) send(from, to int) {
+	if from == to || !w.nodes[from].talks() || !w.nodes[to].talks() {
+		return
+	}
+	s := w.statement(from, to)
+	waiting := w.underWay[from][to]
+	if last := len(waiting) - 1; last >= 0 && waiting[last].Seq == s.Seq && waiting[last].Read == s.Read {
+		return
+	}
+	if len(waiting) == w.inFlight {
+		waiting = waiting[1:]
+	}
+	if w.isNews(s, from, to) {
+		w.underWay[from][to] = append(slices.Clip(waiting), s)
+	}
+}
+
+// exchange is what a speaker does after each change of its words or its node.
+func (w *world) exchange(i int) {
+	for j := range w.size {
+		w.send(i, j)
+	}
+}
+
+func (w *world) isNews(s *Statement, from, to int) bool {
+	t := w.nodes[to].table
+	heard := t.speakers[names[from]]
+	confirmsHold := t.said[theAddress].Hold != None && s.Read == t.seq
+	return heard == nil || heard.seq != s.Seq || confirmsHold && heard.read != s.Read
+}
+
+func (w *world) statement(from, to int) *Statement {
+	s := w.nodes[from].table.StatementFor(names[to])
+	if w.nodes[to].health == restarting || w.nodes[to].health == dead {
+		s.Memory = w.nodes[from].table.Memory()
+	}
+	if w.bug != nil {
+		w.bug(s)
+	}
+	return s
+}
+
+// deliver delivers a message, which gets an answer. The Table ignores those that it has overtaken, so they are dropped.
+func (w *world) deliver(from, to, position int) {
+	waiting := w.underWay[from][to]
+	w.underWay[from][to] = waiting[position+1:]
+	w.edit(to).Hear(w.nodes[to].now, names[from], waiting[position])
+	if seen := &w.nodes[to].sees[from]; seen.health == restarting { // the message has the report of the new speaker
+		seen.health = working
+	}
+	w.settle(to)
+	w.send(to, from)
+}
+
+// toNotice returns what a speaker will see of a node.
+func (w *world) toNotice(i, j int) condition {
+	n := &w.nodes[i]
+	c := w.nodes[j].condition
+	if n.health == cutOff && i != j {
+		c.health = dead
+	}
+	if n.health == stale || n.health == cutOff {
+		c.drained = n.sees[j].drained
+	}
+	return c
+}
+
+// notice updates what a speaker sees of a node. One that was unreachable counts again only with its statement.
+func (w *world) notice(i, j int) {
+	n := &w.nodes[i]
+	t := w.edit(i)
+	returns := !n.sees[j].reachable() && w.toNotice(i, j).talks()
+	n.sees[j] = w.toNotice(i, j)
+	for k := range w.size { // one watch brings all drains, in their order
+		n.sees[k].drained = w.toNotice(i, k).drained
+	}
+	if returns {
+		w.underWay[j][i] = nil
+		t.Hear(n.now, names[j], w.statement(j, i))
+	}
+	w.settle(i)
+	if returns {
+		w.send(i, j)
+	}
+}
+
+// change changes a node. It knows its own health at once.
+func (w *world) change(i int, h health) {
+	n := &w.nodes[i]
+	before := n.condition
+	if h == working && !before.hasSpeaker() {
+		w.startSpeaker(i)
+		return
+	}
+	n.health = h
+	n.sees[i].health = h
+	n.rejoins = before.health == cutOff
+	if !n.talks() {
+		for j := range w.size {
+			w.underWay[i][j] = nil
+			w.underWay[j][i] = nil
+		}
+	}
+	if !n.hasSpeaker() {
+		*n = machine{condition: n.condition}
+		return
+	}
+	w.edit(i)
+	w.settle(i)
+	w.exchange(i)
+}
+
+func (w *world) startSpeaker(i int) {
+	n := &w.nodes[i]
+	rebooted := n.health == dead
+	n.table = New(names[i], 150*time.Millisecond)
+	n.now = time.Hour
+	for j := range w.size {
+		n.sees[j] = w.nodes[j].condition
+		if j != i && w.nodes[j].talks() {
+			w.edit(j).Forget(names[i])
+			w.nodes[j].sees[i].health = restarting
+			w.settle(j)
+			n.table.Hear(n.now, names[j], w.statement(j, i))
+		}
+	}
+	n.health = working
+	n.sees[i].health = working
+	if remembered := n.table.Start(n.now); !remembered && !rebooted {
+		for j := range w.size {
+			n.table.Assume(n.now, theAddress, names[j], Maybe)
+		}
+	}
+	w.settle(i)
+	w.exchange(i)
+}
+
+func (w *world) advance(i int, by time.Duration) {
+	w.edit(i)
+	w.nodes[i].now += by
+	w.settle(i)
+}
