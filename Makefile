@@ -32,7 +32,7 @@ BIN := build/bin
 FUZZTIME ?= 30s
 # Packages without goroutines. The race detector would find nothing in them, and would slow down their many random tests.
 # tools/repocheck restricts their imports, but does not check that they start no goroutines.
-PURE := ./internal/apiaddress ./internal/config ./internal/deadpods ./internal/diagnosis ./internal/fitness ./internal/ipam ./internal/lb ./internal/l2/conflict ./internal/l2/holders ./internal/l2/ownership ./internal/l2/simulator ./internal/outlook ./internal/plan ./internal/report ./internal/report/event
+PURE := ./internal/apiaddress ./internal/config ./internal/deadpods ./internal/diagnosis ./internal/fitness ./internal/ipam ./internal/lb ./internal/l2/conflict ./internal/l2/grading ./internal/l2/holders ./internal/l2/liveness ./internal/l2/ownership ./internal/l2/simulator ./internal/outlook ./internal/plan ./internal/report ./internal/report/event
 # Kubernetes versions of the lab (e2e/lab/binaries), besides the one that it usually runs.
 OLDEST_KUBERNETES := 1.31
 NEWEST_KUBERNETES := 1.36
@@ -286,6 +286,10 @@ bench-go: ## Run the Go benchmarks of single packages
 .PHONY: simulate
 simulate: ## Simulate layer 2 with new seeds for 10 minutes; SEED=N prints the story of one scenario; options: SIMULATE="-for 1h -first N -store testdata"
 	cd internal/l2/simulator && go test -count=1 -timeout 0 -v -run '^TestRandomScenarios$$' $(if $(SEED),-seed $(SEED),-for 10m -first $$(date +%s)000000) $(SIMULATE)
+
+.PHONY: search
+search: ## Check the protocol of holders in all states, with wider bounds than "make test"
+	go test -count=1 -timeout 0 -v -run '^TestAllReachableStates$$' ./internal/l2/holders -wide
 
 .PHONY: chaos
 chaos: build ## Inject 1,000 faults while Services change, and check all guarantees; options: CHAOS="-seed N -faults N" (root)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-kit/log"
 
-	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/plan"
@@ -40,7 +40,7 @@ type options struct {
 	frameLimit lb.FrameLimit
 	// watchInterval is the pause between the pings that detect failed nodes. If it is 0, only gossip detects failures.
 	watchInterval time.Duration
-	pings         ownership.Pings
+	pings         liveness.Pings
 	// pauseTolerance is nil if the network cards decide.
 	pauseTolerance *time.Duration
 	// layer2DrainTime is the time for which the previous owner of an address still serves the existing clients.
@@ -111,7 +111,7 @@ func parseOptions(args []string) (options, error) {
 	_, err = os.Stat(memberlistFile)
 	hasCustomGossip := err == nil
 	seemsSlow := o.gossip.wan || hasCustomGossip && !watches // such settings suggest a slow network
-	if seemsSlow || o.pings == ownership.Nobody {
+	if seemsSlow || o.pings == liveness.Nobody {
 		o.watchInterval = 0
 	}
 	return o, errors.Join(o.check(), o.Complete())
@@ -130,7 +130,7 @@ func (o *options) setRefreshSeconds(text string) error {
 }
 
 func (o *options) setPings(text string) error {
-	pings, known := map[string]ownership.Pings{"all": ownership.NodesAndHosts, "nodes": ownership.OnlyNodes, "none": ownership.Nobody}[text]
+	pings, known := map[string]liveness.Pings{"all": liveness.NodesAndHosts, "nodes": liveness.OnlyNodes, "none": liveness.Nobody}[text]
 	if !known {
 		return errors.New("want all, nodes or none")
 	}
@@ -143,7 +143,7 @@ func (o *options) setPauseTolerance(text string) error {
 		o.pauseTolerance = nil
 		return nil
 	}
-	tolerance, err := ownership.ParseTolerance(text)
+	tolerance, err := liveness.ParseTolerance(text)
 	o.pauseTolerance = &tolerance
 	return err
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/process"
 )
 
@@ -48,8 +48,8 @@ func TestOptions(t *testing.T) {
 		},
 		"MetalLB's interval for gratuitous ARP":     {nil, []string{"--gratuitous-arp-interval=30"}, func(o *options) { o.refresh = 30 * time.Second }},
 		"a gratuitous ARP interval of 0 is ignored": {nil, []string{"--gratuitous-arp-interval=0"}, func(*options) {}},
-		"only nodes get pings":                      {nil, []string{"--l2-ping=nodes"}, func(o *options) { o.pings = ownership.OnlyNodes }},
-		"nobody gets pings":                         {nil, []string{"--l2-ping=none"}, func(o *options) { o.pings, o.watchInterval = ownership.Nobody, 0 }},
+		"only nodes get pings":                      {nil, []string{"--l2-ping=nodes"}, func(o *options) { o.pings = liveness.OnlyNodes }},
+		"nobody gets pings":                         {nil, []string{"--l2-ping=none"}, func(o *options) { o.pings, o.watchInterval = liveness.Nobody, 0 }},
 		"a frame limit":                             {nil, []string{"--l2-frame-limit=8"}, func(o *options) { o.frameLimit = 8 }},
 		"a pause tolerance":                         {nil, []string{"--l2-pause-tolerance=2s"}, func(o *options) { o.pauseTolerance = new(2 * time.Second) }},
 		"no pause tolerance":                        {nil, []string{"--l2-pause-tolerance=0"}, func(o *options) { o.pauseTolerance = new(time.Duration) }},

@@ -12,6 +12,7 @@ import (
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/reporting"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
@@ -135,7 +136,7 @@ func (w *wiring) addServicesAndSigns() {
 	})
 	o.Detour.Use(w.services.APIServers)
 	w.run(proxy, api, w.services)
-	if o.pings != ownership.Nobody {
+	if o.pings != liveness.Nobody {
 		cluster := podnetwork.Cluster{Cache: w.mgr.GetClient(), Services: w.services}
 		w.run(podnetwork.New(w.logger, o.node, cluster.Nodes, board.SetPodNetwork))
 	}

@@ -58,19 +58,21 @@ var rules = map[string]rule{
 	"internal/report":   {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb", "internal/fitness"}},
 
 	"internal/l2/conflict":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
+	"internal/l2/liveness":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan"}},
+	"internal/l2/grading":   {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/l2/liveness"}},
 	"internal/l2/holders":   {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
-	"internal/l2/ownership": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/conflict", "internal/l2/holders"}},
-	"internal/l2/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/ownership", "internal/deadpods"}},
+	"internal/l2/ownership": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/conflict", "internal/l2/liveness", "internal/l2/grading", "internal/l2/holders"}},
+	"internal/l2/simulator": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/l2/liveness", "internal/l2/grading", "internal/l2/ownership", "internal/deadpods"}},
 	"internal/l2/driver": {
 		reason:    "it only passes events to internal/l2/ownership and carries out the actions",
-		mayImport: []string{"internal/lb", "internal/l2/ownership", "internal/l2/responder", "internal/net/link", "internal/l2/gossip", "internal/l2/ping"},
+		mayImport: []string{"internal/lb", "internal/l2/liveness", "internal/l2/grading", "internal/l2/ownership", "internal/l2/responder", "internal/net/link", "internal/l2/gossip", "internal/l2/ping"},
 	},
 
 	"internal/apiaddress": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/plan", "internal/l2/ownership"}},
 	"internal/apiaddress/member": {
 		reason: "it provides the address of the API server, so it must work without one",
 		mayImport: []string{
-			"internal/lb", "internal/apiaddress", "internal/l2/ownership", "internal/l2/driver", "internal/l2/responder", "internal/net/link", "internal/l2/gossip",
+			"internal/lb", "internal/apiaddress", "internal/l2/liveness", "internal/l2/ownership", "internal/l2/driver", "internal/l2/responder", "internal/net/link", "internal/l2/gossip",
 			"internal/apiaddress/redirect", "internal/process/logging", "internal/process/metrics", "internal/process",
 		},
 	},
@@ -115,7 +117,7 @@ var rules = map[string]rule{
 	"controller": {reason: program, parts: "internal/controller/", mayImport: slices.Concat(apis, core, common,
 		[]string{"internal/ipam", "internal/plan", "internal/outlook", "internal/deadpods", "internal/kube/policy", "internal/diagnosis/statuspage"})},
 	"speaker": {reason: program, parts: "internal/speaker/", mayImport: slices.Concat(apis, core, common,
-		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/net/rawpacket"})},
+		[]string{"internal/plan", "internal/l2/responder", "internal/bgp", "internal/bfd", "internal/l2/gossip", "internal/l2/liveness", "internal/l2/grading", "internal/l2/ownership", "internal/l2/driver", "internal/l2/ping", "internal/apiaddress/member", "internal/net/rawpacket"})},
 	"cmd/kubectl-herald": {reason: plugin, mayImport: slices.Concat(apis, []string{"internal/lb", "internal/config", "internal/plan", "internal/diagnosis", "internal/diagnosis/clusterreader", "internal/diagnosis/statuspage", "internal/kube", "internal/kube/policy", "internal/controller/webhook", "internal/kube/access", "internal/diagnosis/arpquery", "internal/diagnosis/adoption", "internal/apiaddress"})},
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
@@ -56,9 +57,9 @@ func simulate(ctx context.Context, file string) error {
 			return err
 		}
 		// A speaker pings the next two nodes by name. Only the last two simulated speakers watch real nodes, so the others need not ping.
-		machine := ownership.Config{Self: ownership.Peer{Name: lb.NodeName(name)}, Interval: 50 * time.Millisecond, Pings: ownership.Nobody}
+		machine := ownership.Config{Self: liveness.Peer{Name: lb.NodeName(name)}, Interval: 50 * time.Millisecond, Pings: liveness.Nobody}
 		if i >= simulatedSpeakers-2 {
-			machine.Pings = ownership.OnlyNodes
+			machine.Pings = liveness.OnlyNodes
 		}
 		d := driver.New(log.NewNopLogger(), driver.Config{Machine: machine, Members: m, Announcer: responder.New(log.NewNopLogger(), responder.Config{})})
 		d.SetLinks([]lb.Link{{Name: "eth0", ARP: true, Addrs: []netip.Prefix{netip.PrefixFrom(address, 24)}}})

@@ -17,6 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/apiaddress/redirect"
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
@@ -95,7 +96,7 @@ func (m *member) run(ctx context.Context, key []byte) (err error) {
 	m.watcher = newWatcher(m, announcer)
 	m.driver = driver.New(m.logger, driver.Config{
 		Machine: ownership.Config{
-			Self:     ownership.Peer{Name: lb.NodeName(m.node)},
+			Self:     liveness.Peer{Name: lb.NodeName(m.node)},
 			Interval: pingInterval,
 			HangTime: silenceTime,
 			Inputs:   apiaddress.Inputs(m.address, m.tolerance),

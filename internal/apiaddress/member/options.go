@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/apiaddress"
-	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/process"
@@ -57,11 +57,11 @@ func parseOptions(args []string) (o options, err error) {
 		o.metricsPort = apiaddress.MetricsPort(o.address)
 	}
 	if *tolerance != "" {
-		if o.tolerance, err = ownership.ParseTolerance(*tolerance); err != nil {
+		if o.tolerance, err = liveness.ParseTolerance(*tolerance); err != nil {
 			return o, fmt.Errorf("--pause-tolerance: %w", err)
 		}
 	} else if name, _ := link.Paravirtual("/sys"); name != "" {
-		o.tolerance = ownership.VirtualTolerance
+		o.tolerance = liveness.VirtualTolerance
 	}
 	return o, o.check()
 }

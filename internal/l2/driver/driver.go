@@ -27,6 +27,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/ping"
 	"github.com/herald-lb/herald/internal/l2/responder"
@@ -401,7 +402,7 @@ func merged(list, changed []lb.Announcement, withdrawn []netip.Addr) []lb.Announ
 	return append(out, changed...)
 }
 
-func (d *Driver) ping(to ownership.Target) {
+func (d *Driver) ping(to liveness.Target) {
 	var err error
 	if d.pinger == nil {
 		d.pinger, err = ping.Open()
@@ -421,7 +422,7 @@ func (d *Driver) ping(to ownership.Target) {
 	}
 }
 
-func (d *Driver) publish(r ownership.Report) { d.Members.Publish(encode(r)) }
+func (d *Driver) publish(r liveness.Report) { d.Members.Publish(encode(r)) }
 
 // encode returns the JSON of a report or a message. Their types cannot fail.
 func encode(value any) []byte {

@@ -7,6 +7,7 @@ import (
 	"github.com/go-kit/log/level"
 
 	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -33,12 +34,12 @@ func (g gossipHandler) run(ctx context.Context) error {
 
 // LeaveMessage returns the message with which the speaker of a node says that it stops. "returns" means that it expects a successor.
 func LeaveMessage(node lb.NodeName, returns bool) []byte {
-	return encode(ownership.Message{Leaving: node, Returns: returns})
+	return encode(ownership.Message{Notice: liveness.Notice{Leaving: node, Returns: returns}})
 }
 
 // Found implements [gossip.Handler], like the methods below.
 func (g gossipHandler) Found(m gossip.Member) {
-	g.Post(ownership.Member{Peer: ownership.Peer{Name: lb.NodeName(m.Name), Addr: m.Addr}, Report: ownership.ParseReport(m.Metadata)})
+	g.Post(ownership.Member{Peer: liveness.Peer{Name: lb.NodeName(m.Name), Addr: m.Addr}, Report: liveness.ParseReport(m.Metadata)})
 }
 
 func (g gossipHandler) Lost(name string, silent time.Duration) {
@@ -61,7 +62,7 @@ func (g gossipHandler) Searched() {
 	close(g.searched)
 }
 
-func memberOf(p ownership.Peer) gossip.Member {
+func memberOf(p liveness.Peer) gossip.Member {
 	return gossip.Member{Name: string(p.Name), Addr: p.Addr}
 }
 
@@ -88,7 +89,7 @@ func (g gossipHandler) carryOut(a *ownership.Actions) {
 	}
 }
 
-func (g gossipHandler) probe(p ownership.Peer, lightly bool) {
+func (g gossipHandler) probe(p liveness.Peer, lightly bool) {
 	pong := func() { g.offer(ownership.Pong(p.Name), false) }
 	if lightly {
 		g.Members.ProbeLightly(memberOf(p), pong)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-kit/log/level"
 
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
@@ -21,11 +22,11 @@ const neighborTableInterval = 15 * time.Second
 type neighborTable struct {
 	*Driver
 	requested wake.Signal
-	nodes     atomic.Pointer[[]ownership.NodeAddress]
+	nodes     atomic.Pointer[[]liveness.NodeAddress]
 }
 
 // request starts a read.
-func (t *neighborTable) request(nodes []ownership.NodeAddress) {
+func (t *neighborTable) request(nodes []liveness.NodeAddress) {
 	t.nodes.Store(&nodes)
 	t.requested.Notify()
 }

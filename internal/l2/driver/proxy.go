@@ -8,12 +8,13 @@ import (
 	"os"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/grading"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 )
 
 // askProxy asks the kube-proxy of another node, and posts the answer.
 func (d *Driver) askProxy(q ownership.ProxyQuestion) {
-	d.Post(ownership.ProxyAnswer{Node: q.Node, Hangs: hangs(q.Addr, ownership.ProxyTimeout)})
+	d.Post(ownership.ProxyAnswer{Node: q.Node, Hangs: hangs(q.Addr, grading.ProxyTimeout)})
 }
 
 // hangs reports whether a port accepts a connection, and then sends nothing. The kernel accepts connections for a program that does not run.

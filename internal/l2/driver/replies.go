@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -19,7 +19,7 @@ func (d *Driver) receiveReplies() {
 		return
 	}
 	d.pinger.Receive(func(from netip.Addr, link int, mac net.HardwareAddr) {
-		d.replies = append(d.replies, ownership.Target{Link: link, Addr: from, MAC: lb.MACOf(mac)})
+		d.replies = append(d.replies, liveness.Target{Link: link, Addr: from, MAC: lb.MACOf(mac)})
 	})
 }
 

@@ -20,7 +20,7 @@
 //  7. Start. A new speaker is told which holds the others count for nodes that cannot speak, its own among them. If nobody can tell, it assumes that
 //     every node may be a holder.
 //
-// An older speaker says no words. Its node counts as a holder by rules 1 and 7, and its drains end after the drain time.
+// An older speaker, or one of 68cd8a84, says no words. Its node counts as a holder by rules 1 and 7, and its drains end after the drain time.
 //
 // search_test.go checks these rules in all states that two or three nodes can reach. Package simulator checks them with real times and real detection.
 //

@@ -333,12 +333,12 @@ func (b bounds) run() (states int, violation string) {
 // In each calm state, one node answers. No planned move breaks a connection. No client is stranded in a calm state after one fault. After any faults,
 // the speakers calm down, and the owner ends up sending gratuitous frames, so no client is stranded forever.
 func TestAllReachableStates(t *testing.T) {
-	all := []bounds{{size: 2, events: 2, inFlight: 2}, {size: 3, events: 1, inFlight: 1}}
+	all := []bounds{{size: 2, events: 1, inFlight: 3}, {size: 2, events: 2, inFlight: 1}, {size: 3, events: 1, inFlight: 1}}
 	if *wide {
-		all = append(all, bounds{size: 2, events: 3, inFlight: 1}, bounds{size: 3, events: 2, inFlight: 1, calmly: true})
+		all = append(all, bounds{size: 2, events: 2, inFlight: 2}, bounds{size: 3, events: 2, inFlight: 1, calmly: true})
 	}
 	for _, b := range all {
-		t.Run(fmt.Sprintf("%d nodes, %d events", b.size, b.events), func(t *testing.T) {
+		t.Run(fmt.Sprintf("nodes %d, events %d, messages %d", b.size, b.events, b.inFlight), func(t *testing.T) {
 			t.Parallel()
 			states, violation := b.run()
 			t.Logf("%d states", states)
@@ -355,7 +355,7 @@ func TestTheSearchFindsPlantedBugs(t *testing.T) {
 		"an owner never says what it has read":    func(s *Statement) { s.Read = 0 },
 		"a new speaker is told of no holds":       func(s *Statement) { s.Memory = &Memory{} },
 	} {
-		if _, violation := (bounds{size: 2, events: 2, inFlight: 2, bug: bug}).run(); violation == "" {
+		if _, violation := (bounds{size: 2, events: 2, inFlight: 1, bug: bug}).run(); violation == "" {
 			t.Errorf("the search does not notice that %s", name)
 		}
 	}

@@ -2,8 +2,10 @@ package ownership
 
 import (
 	"net/netip"
+	"slices"
 
 	"github.com/herald-lb/herald/internal/l2/conflict"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -25,22 +27,22 @@ type Actions struct {
 	conflict.Frames
 
 	// Pings need the event [Unsent] if they cannot be sent.
-	Pings []Target
+	Pings []liveness.Target
 	// Probes are the speakers to ping over gossip.
-	Probes []Peer
+	Probes []liveness.Peer
 	// AskProxies need the event [ProxyAnswer].
 	AskProxies []ProxyQuestion
 	// Publish is the new gossip metadata, unless it is nil.
-	Publish *Report
+	Publish *liveness.Report
 	Send    []Send
 	// Reunited means that this speaker has been out of touch with others, which may have acted in its place.
 	Reunited bool
 	// Rejoin asks gossip to look for missing speakers now.
 	Rejoin bool
 	// Nodes replaces the addresses of the other nodes, unless it is nil. It asks for the event [Neighbors].
-	Nodes []NodeAddress
+	Nodes []liveness.NodeAddress
 
-	Notes []Note
+	Notes []liveness.Note
 	// StatusChanged means that [Machine.Status] has changed, apart from Pinged and the counters.
 	StatusChanged bool
 	// Regraded means that [Machine.Grades] has changed.
@@ -59,17 +61,17 @@ func (a *Actions) reset() {
 	clear(a.Send) // messages can be large
 	*a = Actions{
 		Verdicts: a.Verdicts[:0], Takeovers: a.Takeovers[:0], Answer: a.Answer[:0], Withdraw: a.Withdraw[:0],
-		Pings: a.Pings[:0], Probes: a.Probes[:0], Send: a.Send[:0], Notes: a.Notes[:0],
+		Send: a.Send[:0], Notes: a.Notes[:0],
 	}
 }
 
 // maxKept limits the buffers that the next step reuses.
 const maxKept = 256
 
-// NodeAddress is an address of another node.
-type NodeAddress struct {
+// ProxyQuestion asks for an HTTP request to the healthCheckNodePort of a Service on another node.
+type ProxyQuestion struct {
 	Node lb.NodeName
-	Addr netip.Addr
+	Addr netip.AddrPort
 }
 
 // Verdict is a changed decision of this node about a Service.
@@ -95,34 +97,42 @@ type Takeover struct {
 
 // Send is a message with its receivers. A message with a State needs TCP. Other messages may be lost.
 type Send struct {
-	To      []Peer
+	To      []liveness.Peer
 	Message Message
 }
 
-// Note is a line for the log.
-type Note struct {
-	Text string
-	// Node and Link are empty if the note is not about another node or a link.
-	Node lb.NodeName
-	Link string
+// addActions adds the actions of the tracker. Each State gets what the other parts have to tell its receiver.
+func (m *Machine) addActions(a *liveness.Actions) {
+	out := &m.out
+	out.MACs = a.MACs
+	out.Refresh = a.Refresh
+	out.Pings = a.Pings
+	out.Probes = a.Probes
+	out.Publish = a.Publish
+	out.Reunited = a.Reunited
+	out.Rejoin = a.Rejoin
+	out.Nodes = a.Nodes
+	out.Notes = append(out.Notes, a.Notes...)
+	out.StatusChanged = out.StatusChanged || a.StatusChanged
+	out.Next = a.Next
+	for _, s := range a.Send {
+		message := Message{Notice: s.Notice}
+		if s.State != nil {
+			message.State = m.stateFor(m.nodes.Node(s.To[0].Name), s.State)
+		}
+		out.Send = append(out.Send, Send{s.To, message})
+	}
+	out.Resting = a.Resting
 }
 
-func (m *Machine) note(text string, node lb.NodeName, link string) {
-	m.out.Notes = append(m.out.Notes, Note{text, node, link})
-}
-
-// sendTo sends a message to one speaker.
-func (m *Machine) sendTo(n *node, message Message) {
-	m.out.Send = append(m.out.Send, Send{[]Peer{n.Peer}, message})
-}
-
-// broadcast sends a message to all speakers that may run.
-func (m *Machine) broadcast(message Message) {
-	to := make([]Peer, 0, len(m.peers))
-	for _, n := range m.peers {
-		if m.inGossip(n) {
-			to = append(to, n.Peer)
+// askProxy asks at the port of a Service that depends on the pods of a node. If there is no such Service, a freeze changes nothing.
+func (m *Machine) askProxy(n liveness.Peer) {
+	isHere := func(e lb.Endpoint) bool { return e.Serving && e.Node == n.Name }
+	for _, s := range m.services.list {
+		port := s.ServiceEndpoints.Service.HealthCheckPort
+		if port != 0 && slices.ContainsFunc(s.Endpoints, isHere) {
+			m.out.AskProxies = append(m.out.AskProxies, ProxyQuestion{n.Name, netip.AddrPortFrom(n.Addr.Addr(), port)})
+			return
 		}
 	}
-	m.out.Send = append(m.out.Send, Send{to, message})
 }

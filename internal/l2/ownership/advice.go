@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/l2/grading"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -25,6 +27,8 @@ const (
 	advicePause, advicePausePerService = 50 * time.Millisecond, 100 * time.Microsecond
 	// catchUpTime limits how long a speaker waits for its watches after the API server is back. Their backoff is up to one minute.
 	catchUpTime = 70 * time.Second
+	// exchangeTime is how long it then goes on following advice, so that the others can tell it of changes. It is also the pause between two comparisons.
+	exchangeTime = time.Second
 )
 
 // Advice is the part of a State for a speaker that has lost the API server.
@@ -44,11 +48,10 @@ func (a *Advice) hasSameAddresses(o *Advice) bool {
 	return sameOwner && slices.Equal(a.Outdated, o.Outdated)
 }
 
-// adviceState is the advice between this speaker and another one.
-type adviceState struct{ given, received *Advice }
-
 // advising is the state of this speaker as an adviser, and as a speaker without the API server.
 type advising struct {
+	// given and "received" hold the last advice for and from each other speaker.
+	given, received map[lb.NodeName]*Advice
 	// outdated means that the given advice may be wrong. "next" is the earliest time to correct it.
 	outdated bool
 	next     Time
@@ -74,44 +77,39 @@ func (m *Machine) advise() (due Time) {
 		return all.next
 	}
 	all.outdated = false
-	for _, n := range m.peers {
-		if !n.signs.API.IsBad() || !m.alive(n) || !m.isAdviser() {
-			n.given = nil
+	for _, n := range m.nodes.Peers {
+		if !grading.API(n).IsBad() || !n.Alive || !m.isAdviser() {
+			delete(all.given, n.Name)
 			continue
 		}
 		all.next = m.now + advicePause + time.Duration(len(m.services.list))*advicePausePerService
 		advice := m.adviceFor(n)
-		if n.given == nil || !advice.hasSameAddresses(n.given) || advice.Digest != n.given.Digest {
+		if last := all.given[n.Name]; last == nil || !advice.hasSameAddresses(last) || advice.Digest != last.Digest {
 			all.seq++
 			advice.Seq = all.seq
-			n.given = advice
-			m.ask(n)
+			all.given[n.Name] = advice
+			m.tracker.Ask(n.Name)
 		}
 	}
 	return Never
 }
 
-func (n *node) canAdvise() bool { return n.standing.speaks && n.signs.API == fitness.Works }
+func canAdvise(n *liveness.Node) bool { return n.Speaks && grading.API(n) == fitness.Works }
 
-// deniesFailedLink reports whether a speaker counts on a link that has failed as seen from here. One of the two nodes is cut off, and does not know.
-func (n *node) deniesFailedLink() bool {
-	return len(n.standing.serves.Networks) < len(n.report.Networks)
-}
-
-func (m *Machine) isAdviser() bool { return m.me.canAdvise() && m.isAmongFirst((*node).canAdvise) }
+func (m *Machine) isAdviser() bool { return canAdvise(m.nodes.Self) && m.isAmongFirst(canAdvise) }
 
 // isAmongFirst reports whether fewer than maxAdvisers of the selected nodes come before this one by name.
-func (m *Machine) isAmongFirst(selected func(*node) bool) bool {
+func (m *Machine) isAmongFirst(selected func(*liveness.Node) bool) bool {
 	earlier := 0
-	for _, n := range m.peers[:m.position(m.me.Name)] {
-		if selected(n) {
+	for _, n := range m.nodes.Peers {
+		if n.Name < m.nodes.Self.Name && selected(n) {
 			earlier++
 		}
 	}
 	return earlier < maxAdvisers
 }
 
-func (m *Machine) adviceFor(n *node) *Advice {
+func (m *Machine) adviceFor(n *liveness.Node) *Advice {
 	advice := &Advice{Digest: m.digest()}
 	for _, s := range m.services.list {
 		for _, addr := range s.ServiceEndpoints.Service.Addresses {
@@ -159,10 +157,10 @@ func (m *Machine) digest() (sum uint32) {
 	return sum
 }
 
-// receiveAdvice keeps the newest advice of a speaker. States may overtake each other.
-func (n *node) receiveAdvice(a *Advice) {
-	if a != nil && (n.received == nil || a.Seq > n.received.Seq) {
-		n.received = a
+// receive keeps the newest advice of a speaker. States may overtake each other.
+func (all *advising) receive(from lb.NodeName, a *Advice) {
+	if last := all.received[from]; a != nil && (last == nil || a.Seq > last.Seq) {
+		all.received[from] = a
 	}
 }
 
@@ -170,7 +168,7 @@ func (n *node) receiveAdvice(a *Advice) {
 // that it has never heard of.
 func (m *Machine) updateCatchUp() {
 	all := &m.advice
-	if all.source == nil || m.signs.checked.API.IsBad() {
+	if all.source == nil || m.grader.Checked().API.IsBad() {
 		all.catchingUp = false
 		all.current = false
 		return
@@ -178,26 +176,26 @@ func (m *Machine) updateCatchUp() {
 	if !all.catchingUp {
 		all.caughtUp = m.now + catchUpTime
 	}
-	if m.now+stateWait < all.caughtUp && m.digest() == all.source.Digest {
-		all.caughtUp = m.now + stateWait
+	if m.now+exchangeTime < all.caughtUp && m.digest() == all.source.Digest {
+		all.caughtUp = m.now + exchangeTime
 		all.current = true
 		m.holders.QueueUnsettled()
 	}
 	all.catchingUp = m.now < all.caughtUp
 	if all.catchingUp {
-		m.recheckAt(min(all.caughtUp, m.now+stateWait))
+		m.recheckAt(min(all.caughtUp, m.now+exchangeTime))
 	}
 }
 
 // chooseAdvice chooses the advice to follow. It reports whether that has other addresses than before.
 func (m *Machine) chooseAdvice() (changed bool) {
 	var chosen *Advice
-	for _, n := range slices.Backward(m.peers) {
-		if !m.start.done || !m.me.signs.API.IsBad() {
-			n.received = nil
+	for _, n := range slices.Backward(m.nodes.Peers) {
+		if !m.nodes.Started || !grading.API(m.nodes.Self).IsBad() {
+			delete(m.advice.received, n.Name)
 		}
-		if n.received != nil && n.canAdvise() && !n.deniesFailedLink() {
-			chosen = n.received
+		if received := m.advice.received[n.Name]; received != nil && canAdvise(n) && !n.DeniesFailedLink {
+			chosen = received
 		}
 	}
 	all := &m.advice
@@ -220,13 +218,13 @@ func (m *Machine) isAdvised() bool { return m.advice.followed != nil }
 func (m *Machine) missesChanges() bool { return m.isAdvised() && !m.advice.current }
 
 // advisedFailure corrects the reason why a node cannot serve its clients, which a speaker without the API server has found with stale objects.
-func (m *Machine) advisedFailure(n *node, a netip.Addr, found lb.Reason) lb.Reason {
+func (m *Machine) advisedFailure(n *liveness.Node, a netip.Addr, found lb.Reason) lb.Reason {
 	advice := m.advice.followed
 	stays := advice.Owned.Has(a) || advice.Kept.Has(a)
 	switch {
-	case n == m.me && advice.Outdated.Has(a) && !stays:
+	case n == m.nodes.Self && advice.Outdated.Has(a) && !stays:
 		return lb.APIServerLost
-	case n != m.me && found == lb.NoLocalEndpoints && m.missesChanges():
+	case n != m.nodes.Self && found == lb.NoLocalEndpoints && m.missesChanges():
 		return ""
 	}
 	return found

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -23,7 +24,7 @@ func TestTheMACAddressesOfABondAreNoStrangers(t *testing.T) {
 	port := lb.MAC{2, 5: 77}
 	for mac, want := range map[lb.MAC]int{port: 0, {2, 5: 78}: 1} {
 		f, a := watching()
-		f.peers[0].details.Ports = []lb.MAC{port}
+		f.step(stateOf("b", State{State: liveness.State{Details: liveness.Details{Ports: []lb.MAC{port}}}}))
 		f.step(Sighting{Address: a, Link: "eth0", MAC: mac, Source: mac, Broadcast: true})
 		f.pass(time.Second)
 		if len(f.Status().Conflicts) != want {

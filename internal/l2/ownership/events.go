@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -29,72 +30,15 @@ type Service struct {
 	Pending bool
 }
 
-// Links are all links of this node. A link on which the speaker cannot open its sockets must be marked as unusable.
-type Links []lb.Link
-
 // Signs is what the checks of this node show.
 type Signs fitness.Signs
-
-// NotForwarding lists the sysctls that turn the forwarding of packets off.
-type NotForwarding []string
-
-// Peer is the speaker of a node, with its gossip address.
-type Peer struct {
-	Name lb.NodeName
-	Addr netip.AddrPort
-}
 
 // Pods describes the speaker pods at the start of this speaker.
 type Pods struct {
 	// Peers are the nodes with a speaker pod, whether its speaker runs or not.
-	Peers []Peer
+	Peers []liveness.Peer
 	// Restarted means that an earlier speaker has probably run on this node since the node booted.
 	Restarted bool
-}
-
-// Searched means that the first search for the other speakers has ended.
-type Searched struct{}
-
-// Member is a speaker that gossip has found, or whose metadata has changed.
-type Member struct {
-	Peer
-	Report Report
-}
-
-// Gone is a speaker that gossip has lost.
-type Gone struct {
-	Name lb.NodeName
-	// Silent estimates how long the speaker has not answered.
-	Silent time.Duration
-}
-
-// Closed is a speaker that has closed a connection which it keeps open as long as it runs.
-type Closed lb.NodeName
-
-// Pong is a speaker that has answered a probe: see Actions.Probes.
-type Pong lb.NodeName
-
-// Target is a receiver of pings. Its kernel answers.
-type Target struct {
-	// Link is the index of the link to use, or 0 to follow the routes.
-	Link int
-	Addr netip.Addr
-	// MAC is zero for an ICMP echo request. Otherwise, the ping is an ARP probe for Addr to this MAC address.
-	MAC lb.MAC
-}
-
-// Replies are the targets that have answered since the last step. The caller must pass all replies that have arrived, in every step.
-// The event is a pointer, so that the caller can reuse its memory.
-type Replies []Target
-
-// Neighbors is the kernel's neighbor table.
-type Neighbors struct {
-	// Nodes holds the MAC addresses of the nodes in Actions.Nodes.
-	Nodes []lb.Neighbor
-	// Hosts are other machines, default gateways first.
-	Hosts []netip.Addr
-	// Gateways are the default gateways, sorted.
-	Gateways []netip.Addr
 }
 
 // Claim is a gratuitous ARP or unsolicited NA of another machine for an address that this node answers for.
@@ -103,14 +47,81 @@ type Claim struct {
 	MAC     lb.MAC
 }
 
-func (c Cluster) apply(m *Machine) {
-	m.cluster = &c
-	m.recordConditions()
-	m.services.all = true
-	m.changed = true
+// ProxyAnswer is the result of a ProxyQuestion.
+type ProxyAnswer struct {
+	Node lb.NodeName
+	// Hangs means that the kernel has accepted the connection, and that no answer has come. A closed or filtered port shows nothing.
+	Hangs bool
 }
 
-func (n NotForwarding) apply(m *Machine) {
-	m.own.notForwarding = n
-	m.changed = true
+// The Machine passes these events on to its Tracker.
+type (
+	// Links is a [liveness.Links].
+	Links liveness.Links
+	// Replies is a [liveness.Replies].
+	Replies liveness.Replies
+	// NotForwarding is a [liveness.NotForwarding].
+	NotForwarding liveness.NotForwarding
+	// Searched is a [liveness.Searched].
+	Searched liveness.Searched
+	// Member is a [liveness.Member].
+	Member liveness.Member
+	// Gone is a [liveness.Gone].
+	Gone liveness.Gone
+	// Closed is a [liveness.Closed].
+	Closed liveness.Closed
+	// Pong is a [liveness.Pong].
+	Pong liveness.Pong
+	// Unsent is a [liveness.Unsent].
+	Unsent liveness.Unsent
+	// Neighbors is a [liveness.Neighbors].
+	Neighbors liveness.Neighbors
+)
+
+func (e NotForwarding) apply(m *Machine) { m.tracker.Handle(liveness.NotForwarding(e)) }
+func (e Searched) apply(m *Machine)      { m.tracker.Handle(liveness.Searched(e)) }
+func (e Member) apply(m *Machine)        { m.tracker.Handle(liveness.Member(e)) }
+func (e Gone) apply(m *Machine)          { m.tracker.Handle(liveness.Gone(e)) }
+func (e Closed) apply(m *Machine)        { m.tracker.Handle(liveness.Closed(e)) }
+func (e Pong) apply(m *Machine)          { m.tracker.Handle(liveness.Pong(e)) }
+func (e Unsent) apply(m *Machine)        { m.tracker.Handle(liveness.Unsent(e)) }
+func (e Neighbors) apply(m *Machine)     { m.tracker.Handle(liveness.Neighbors(e)) }
+func (e *Replies) apply(m *Machine)      { m.tracker.Handle((*liveness.Replies)(e)) }
+
+func (e Links) apply(m *Machine) {
+	m.tracker.Handle(liveness.Links(e))
+	m.links = e
+	m.services.all = true
+}
+
+func (e Pods) apply(m *Machine) {
+	m.tracker.Handle(liveness.Pods(e.Peers))
+	m.restarted = e.Restarted
+}
+
+func (c Cluster) apply(m *Machine) {
+	m.tracker.Handle(liveness.Cluster{Nodes: c.View.Nodes, Pools: c.View.Config.Pools, Tolerance: c.Tolerance})
+	m.grader.SetNodes(c.View.Nodes, m.nodes)
+	m.cluster = &c
+	m.services.all = true
+}
+
+func (s Signs) apply(m *Machine) {
+	m.grader.SetChecked(fitness.Signs(s))
+	m.recheck = m.now
+}
+
+func (e ProxyAnswer) apply(m *Machine) {
+	if freezes := m.grader.ProxyAnswered(m.now, e.Node, e.Hangs); freezes {
+		m.out.Notes = append(m.out.Notes, liveness.Note{Text: "kube-proxy hangs, too", Node: e.Node})
+	}
+	m.recheck = m.now
+}
+
+// A node that sends a gratuitous frame is a holder. If gossip does not work, the frame is also the only sign that the fault is at this node, and
+// that the others have taken over.
+func (c Claim) apply(m *Machine) {
+	if node := m.tracker.NeighborWith(c.MAC); node != "" {
+		m.holders.Claim(c.Address, node)
+	}
 }

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/l2/grading"
 	"github.com/herald-lb/herald/internal/l2/holders"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -22,7 +24,7 @@ var (
 // saying returns a speaker that publishes signs.
 func saying(name lb.NodeName, s fitness.Signs) Member {
 	m := member(name, addressesOf[name])
-	m.Report.Signs = TextOf(s)
+	m.Report.Signs = grading.TextOf(s)
 	m.Report.Run = 7
 	return m
 }
@@ -118,7 +120,7 @@ func TestSignsDoNotCountWhileAnOlderSpeakerRuns(t *testing.T) {
 func TestAStalledSpeakerLosesItsClientsOnlyIfKubeProxyHangsToo(t *testing.T) {
 	for hangs, want := range map[bool]lb.Reason{false: "", true: lb.NodeFrozen} {
 		f := healthy(podsOn(true, "a", "b"))
-		f.step(Message{Crashed: "b", Silent: 400 * time.Millisecond})
+		f.step(Message{Notice: liveness.Notice{Crashed: "b", Silent: 400 * time.Millisecond}})
 		if len(f.takeovers) != 1 || f.takeovers[0].Reason != lb.NoSpeaker || f.answers[ofB].Absent != "b" {
 			t.Errorf("takeovers %+v and the answer %v, want a stand-in for the reason noSpeaker", f.takeovers, f.answers[ofB])
 		}
@@ -131,7 +133,7 @@ func TestAStalledSpeakerLosesItsClientsOnlyIfKubeProxyHangsToo(t *testing.T) {
 		}
 		for range seconds {
 			f.expectBurst(t, "while the speaker stalls", "")
-			f.pass(ProxyTimeout)
+			f.pass(grading.ProxyTimeout)
 			f.step(ProxyAnswer{Node: "b", Hangs: hangs})
 		}
 		f.expectBurst(t, "at the end", want)
@@ -148,9 +150,9 @@ func TestANodeThatAnswersPingsIsNotCalledDeadIfGossipLosesIt(t *testing.T) {
 
 func TestAFrozenNodeWithTheOnlyPodKeepsItsClients(t *testing.T) {
 	f := healthy(podsOn(true, "b"))
-	f.step(Message{Crashed: "b", Silent: 400 * time.Millisecond})
+	f.step(Message{Notice: liveness.Notice{Crashed: "b", Silent: 400 * time.Millisecond}})
 	for range 10 {
-		f.pass(ProxyTimeout)
+		f.pass(grading.ProxyTimeout)
 		f.step(ProxyAnswer{Node: "b", Hangs: true})
 	}
 	if f.answers[ofB].Absent != "b" {
@@ -166,6 +168,16 @@ func (f *fixture) lastState(has func(*State) bool) *State {
 		}
 	}
 	return &State{Advice: &Advice{}}
+}
+
+func TestASpeakerThatMayHaveMissedServicesGoesOnPinging(t *testing.T) {
+	f := threeNodes()
+	for signs, want := range map[fitness.Signs]bool{allWork: false, noAPI: true} {
+		f.step(Service{Key: unassigned.Key}, Signs(signs))
+		if f.demand.Pings != want {
+			t.Errorf("with the API server %s: pings are needed: %t", signs.API, f.demand.Pings)
+		}
+	}
 }
 
 func TestASpeakerWithoutTheAPIServerGetsAdvice(t *testing.T) {
@@ -236,18 +248,18 @@ func TestAnOutdatedHoldStaysEnded(t *testing.T) {
 func TestARestartOfAnotherSpeakerKeepsItsSigns(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b", "c"))
 	f.step(saying("b", noTunnel))
-	f.step(Member{saying("b", allWork).Peer, FirstReport(8)})
+	f.step(Member{Peer: saying("b", allWork).Peer, Report: FirstReport(8)})
 	if got := f.Grades().Nodes["b"].Signs; got != noTunnel {
 		t.Errorf("signs %v while the new speaker starts", got)
 	}
-	if told := f.lastState(func(s *State) bool { return s.FormerSigns != "" }); told.FormerSigns != TextOf(noTunnel) {
+	if told := f.lastState(func(s *State) bool { return s.FormerSigns != "" }); told.FormerSigns != grading.TextOf(noTunnel) {
 		t.Errorf("the new speaker is told %q", told.FormerSigns)
 	}
 }
 
 func TestANewSpeakerNeedsEvidenceForABetterGrade(t *testing.T) {
 	start := func() *fixture {
-		return newFixture(usual, Links{eth(0, "10.0.0.1/16")}, saying("b", allWork), stateOf("b", State{FormerSigns: TextOf(noTunnel)}))
+		return newFixture(usual, Links{eth(0, "10.0.0.1/16")}, saying("b", allWork), stateOf("b", State{FormerSigns: grading.TextOf(noTunnel)}))
 	}
 	f := start()
 	for _, step := range []struct{ checked, want fitness.Evidence }{
@@ -260,7 +272,7 @@ func TestANewSpeakerNeedsEvidenceForABetterGrade(t *testing.T) {
 		}
 	}
 	f = start()
-	f.pass(firstResultTime)
+	f.pass(30 * time.Second)
 	if got := f.Status().Signs.AnyPodNetwork(); got != fitness.Unchecked {
 		t.Errorf("the check is off: the speaker says %q", got)
 	}
@@ -279,23 +291,4 @@ func TestFamiliesCountUnlessASpeakerKnowsNone(t *testing.T) {
 	f.step(older)
 	f.pass(time.Second)
 	f.expectBurst(t, "beside a speaker that elects without families", lb.PodNetworkFailed)
-}
-
-func TestSignsInGossip(t *testing.T) {
-	for _, e := range allEvidence {
-		if s := (fitness.Signs{Proxy: e, API: fitness.Works, PodNetwork: fitness.Both(e)}); TextOf(s).signs() != s {
-			t.Errorf("%v arrives as %v", s, TextOf(s).signs())
-		}
-	}
-	for _, stalled := range allStalled {
-		s := fitness.Signs{ProxyStalled: stalled, PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Works, IPv6: fitness.Failed}}
-		if text := TextOf(s); text.signs() != s || text[:3] != "--f" {
-			t.Errorf("%v travels as %q, and arrives as %v", s, text, text.signs())
-		}
-	}
-	for text, want := range map[SignsText]fitness.Signs{"wwf": noTunnel, "f": {Proxy: fitness.Failed}, "xw\xffff": {API: fitness.Works}} {
-		if got := text.signs(); got != want {
-			t.Errorf("%q: %v, want %v", text, got, want)
-		}
-	}
 }

@@ -24,44 +24,48 @@ type Participant struct {
 	Unheard bool
 }
 
+// labels is the state of a program without a cluster.
+type labels struct {
+	// inputs is Config.Inputs, and "participants" its last argument.
+	inputs       func([]Participant) []Event
+	participants []Participant
+	own          Label
+}
+
 func (l Label) apply(m *Machine) {
-	m.own.label = l
-	m.changed = true
+	m.labels.own = l
+	m.recheck = m.now
 }
 
 // updateInputs applies the events of Config.Inputs if the participants have changed.
 func (m *Machine) updateInputs() {
-	if m.config.Inputs == nil {
+	if m.labels.inputs == nil {
 		return
 	}
 	var all []Participant
-	m.eachNode(func(n *node) {
-		all = append(all, Participant{n.Name, n.report.Label, n.standing.speaks, m.fallenSilent(n)})
-	})
-	if slices.Equal(all, m.participants) {
+	for n := range m.nodes.All {
+		all = append(all, Participant{n.Name, Label(n.Label), n.Speaks, n.Unheard})
+	}
+	if slices.Equal(all, m.labels.participants) {
 		return
 	}
-	m.participants = all
+	m.labels.participants = all
 	m.out.StatusChanged = true
-	for _, e := range m.config.Inputs(all) {
+	for _, e := range m.labels.inputs(all) {
 		e.apply(m)
 	}
 }
 
-// fallenSilent returns the value for Participant.Unheard.
-func (m *Machine) fallenSilent(n *node) bool {
-	crashed := n.stoppedAt != 0 && !n.hangs
-	stopped := n.leaving || crashed
-	return n != m.me && !m.alive(n) && !stopped && n.gossipPath.answers()
-}
-
 // Participates reports whether a MAC address belongs to this node, or to a participant that answers.
 func (m *Machine) Participates(mac lb.MAC) bool {
-	return m.me.hasMAC(mac) || slices.ContainsFunc(m.peers, func(n *node) bool { return n.standing.speaks && n.hasMAC(mac) })
+	n := m.nodes.Node(m.tracker.NodeWith(mac))
+	return n == m.nodes.Self || n != nil && n.Speaks
 }
 
 // Participants returns this node, followed by the others. It returns nil unless Config.Inputs is set. The caller must not change the result.
-func (m *Machine) Participants() []Participant { return m.participants }
+func (m *Machine) Participants() []Participant { return m.labels.participants }
 
 // Connected reports whether this node has evidence that it is not cut off from the network of an address: other nodes or hosts answer there.
-func (m *Machine) Connected(a netip.Addr) bool { return len(m.peers) > 0 && !m.unheard(a) }
+func (m *Machine) Connected(a netip.Addr) bool {
+	return len(m.nodes.Peers) > 0 && !m.tracker.Unheard(a)
+}

@@ -1,99 +1,85 @@
 package ownership
 
 import (
-	"math"
-	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/l2/conflict"
+	"github.com/herald-lb/herald/internal/l2/grading"
 	"github.com/herald-lb/herald/internal/l2/holders"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
 // Time is a reading of a monotonic clock. It must be positive, because zero stands for "not set".
-type Time = time.Duration
+type Time = liveness.Time
 
 // Never is later than any other Time.
-const Never = Time(math.MaxInt64)
+const Never = liveness.Never
 
-// Config configures a Machine.
+// Config configures a Machine. [liveness.Config] describes the fields that it has, too.
 type Config struct {
-	// Self is this node. Its address is invalid if gossip is off. Every Node then counts as having a speaker.
-	Self Peer
+	Self liveness.Peer
 	// Run identifies this run of the speaker. It must not be zero, and should be random.
-	Run uint32
-	// Interval is the time between two pings to a watched node, unless pace.go permits more. If it is zero, pings decide only about nodes without
-	// a speaker, and about the links of this node.
-	Interval time.Duration
-	Pings    Pings
-	// RestartTime is how long a node without a speaker keeps its clients.
-	RestartTime time.Duration
-	// HangTime is how long the speaker of a working node may be silent, if that is longer than the pause tolerance of the node.
-	HangTime time.Duration
+	Run                             uint32
+	Interval, RestartTime, HangTime time.Duration
+	Pings                           liveness.Pings
 	// Inputs returns the events [Cluster] and [Service] for a program without a cluster. It must be pure, and may be nil.
 	Inputs func([]Participant) []Event
 }
 
-// Pings says whom a speaker pings.
-type Pings uint8
-
-// Hosts are pinged only where they can tell which of two nodes is cut off, or whether a switch port forwards again.
-const (
-	NodesAndHosts Pings = iota
-	OnlyNodes
-	Nobody
-)
-
 // Machine holds what one speaker knows. It is not safe for concurrent use.
 type Machine struct {
-	config Config
-	now    Time
-	out    Actions
-	stats  Stats
+	now Time
+	out Actions
 
-	// cluster is the last event of its type. The planner combines it with the standing of all nodes.
-	cluster *Cluster
-	planner *plan.Planner
-	start   start
-
-	// me is this node. peers are the other nodes that have or had a speaker, sorted by name.
-	me      *node
-	peers   []*node
-	own     ownLinks
-	round   round
-	pace    pace
-	signs   ownSigns
-	grading grading
-	advice  advising
-	// participants is the last argument of Config.Inputs.
-	participants []Participant
-
-	services services
+	tracker  *liveness.Tracker
+	grader   *grading.Grader
 	holders  *holders.Table
-	// situation is the memory for the argument of Settle. lastBurst is the time at which this node last began a burst.
-	situation holders.Situation
-	lastBurst Time
-	exchanges exchanges
-	detector  *conflict.Detector
+	detector *conflict.Detector
+	// nodes is the View of the tracker, and "demand" what it is told.
+	nodes  *liveness.View
+	demand liveness.Demand
+	// newMACs is that of the update in this step.
+	newMACs map[lb.NodeName][]string
+	// runs holds the run of the last speaker of each other node.
+	runs map[lb.NodeName]uint32
 
-	// changed means that the standing of a node may have changed. recheck is the time at which it may change by itself.
-	changed bool
+	// cluster is the last event of its type, and "links" that of Links. The planner combines them with the standing of all nodes.
+	cluster  *Cluster
+	links    []lb.Link
+	planner  *plan.Planner
+	services services
+	advice   advising
+	labels   labels
+	// restarted is Pods.Restarted. hasHolders means that the Table has got its first holders.
+	restarted, hasHolders bool
+	// situation is the memory for the argument of Table.Settle.
+	situation holders.Situation
+
+	// recheck is the time of the next update, unless the tracker needs one earlier.
 	recheck Time
+}
+
+// FirstReport returns the gossip metadata of a speaker before its first step.
+func FirstReport(run uint32) liveness.Report {
+	return liveness.Report{Unusable: true, Run: run, Signs: grading.TextOf(fitness.Signs{})}
 }
 
 // New returns a Machine that knows nothing yet.
 func New(c Config) *Machine {
-	m := &Machine{config: c, changed: true, services: newServices()}
-	m.holders = holders.New(c.Self.Name, quietPings*m.interval())
-	m.me = &node{Peer: c.Self, report: FirstReport(c.Run)}
-	m.grading.records = map[lb.NodeName]*fitness.Record{}
-	m.own.routed = &link{state: up}
-	m.own.removed = map[netip.Addr]Time{}
-	m.exchanges.due = Never
+	m := &Machine{grader: grading.New(c.Inputs != nil), services: newServices(), runs: map[lb.NodeName]uint32{}}
+	m.tracker = liveness.New(liveness.Config{
+		Self: c.Self, FirstReport: FirstReport(c.Run), Interval: c.Interval, Pings: c.Pings, RestartTime: c.RestartTime, HangTime: c.HangTime,
+	})
+	m.nodes = m.tracker.View()
+	m.holders = holders.New(c.Self.Name, m.tracker.NoticeTime())
 	m.detector = conflict.New(conflictView{m})
+	m.advice.given = map[lb.NodeName]*Advice{}
+	m.advice.received = map[lb.NodeName]*Advice{}
+	m.labels.inputs = c.Inputs
 	m.updateInputs()
 	return m
 }
@@ -101,64 +87,88 @@ func New(c Config) *Machine {
 // Step handles the events, and everything that is due at this time. The result is valid until the next call.
 func (m *Machine) Step(now Time, events ...Event) *Actions {
 	m.now = now
-	due := m.out.Next
 	m.out.reset()
-	m.noteSleep(due)
+	m.newMACs = nil
+	m.tracker.Begin(now)
 	for _, e := range events {
 		e.apply(m)
 	}
-	m.endRound()
-	updates := m.changed || now >= m.recheck
-	if updates {
+	if outdated := m.tracker.EndEvents(); outdated || now >= m.recheck {
 		m.update()
 	}
-	detectorDue := Never
-	adviceDue := Never
-	holdersDue := Never
-	if m.start.done {
+	next := m.recheck
+	if m.nodes.Started {
 		m.elect()
 		m.assumeHolders()
 		m.settleAddresses()
-		holdersDue = m.holders.Next()
-		detectorDue = m.detectConflicts()
-		adviceDue = m.advise()
+		detectorDue := m.detectConflicts()
+		adviceDue := m.advise()
+		next = min(next, m.holders.Next(), detectorDue, adviceDue)
 	}
-	if updates {
-		m.eachNode(func(n *node) { n.newMACs = nil })
-	}
-	m.exchange()
-	m.choosePace()
-	m.beginRound()
-	m.out.Next = min(m.recheck, m.round.next, holdersDue, m.exchanges.due, detectorDue, adviceDue)
+	m.updateDemand()
+	m.addActions(m.tracker.Finish(m.demand, next))
 	return &m.out
 }
 
-// update derives the state of the links, the standing of all nodes and the planner from the facts.
+// update passes the nodes from the tracker to the grader, and both results to the planner.
 func (m *Machine) update() {
 	m.recheck = Never
-	m.forgetDeletedNodes()
-	m.connect()
-	m.updateLinks()
-	changedPeers, peerGained := m.updatePeers()
-	m.endRejoin()
-	m.tryToStart()
-	m.updateCatchUp()
-	m.updateSigns()
-	selfChanged := m.updateSelf()
+	m.tracker.UpdatePeers()
+	m.noteRuns()
+	changes := m.updateSelf()
 	m.updateInputs()
 	regraded := m.updateGrades()
 	readvised := m.chooseAdvice()
 	m.advice.outdated = true
-	gradesChanged := regraded || readvised
-	electAll := peerGained || selfChanged || gradesChanged || m.services.all
-	m.updateSilences()
-	m.eachLink(func(l *link) { l.chooseWatched(m.now) })
-	m.changed = false
-	if m.own.rewire {
-		m.recheck = m.now
+	m.newMACs = changes.NewMACs
+	if changes.Links {
+		m.holders.QueueUnsettled()
 	}
-	if m.start.done && (electAll || len(changedPeers) > 0) {
-		m.replan(changedPeers, electAll)
+	if changes.Rejoin {
+		m.services.enqueueAll()
+	}
+	electAll := changes.Gained || regraded || readvised || m.services.all
+	if m.nodes.Started && (electAll || len(changes.Nodes) > 0) {
+		m.replan(changes.Nodes, electAll)
+	}
+}
+
+// updateSelf publishes the signs and the label of this node.
+func (m *Machine) updateSelf() liveness.Changes {
+	m.updateCatchUp()
+	told := m.grader.Told()
+	published := m.nodes.Self.Signs
+	signs := m.grader.OwnSigns(m.now, m.nodes.Peers, m.advice.catchingUp)
+	changes := m.tracker.UpdateSelf(grading.TextOf(signs), string(m.labels.own))
+	if signs != told {
+		m.out.StatusChanged = true
+	}
+	if m.nodes.Self.Signs != published {
+		m.holders.QueueUnsettled()
+	}
+	return changes
+}
+
+// updateGrades reports whether any election may now have another result.
+func (m *Machine) updateGrades() (matters bool) {
+	withoutAPI := m.grader.Grades().WithoutAPI
+	r := m.grader.Update(m.now, m.nodes)
+	m.recheckAt(r.Next)
+	m.out.Regraded = m.out.Regraded || r.Regraded
+	if !slices.Equal(withoutAPI, m.grader.Grades().WithoutAPI) {
+		m.out.StatusChanged = true
+	}
+	for _, n := range r.AskProxies {
+		m.askProxy(n)
+	}
+	return r.Matters
+}
+
+func (m *Machine) updateDemand() {
+	catchesUp := grading.LacksAPI(m.nodes.Self) || grading.API(m.nodes.Self) == fitness.Recovered
+	m.demand.Pings = len(m.services.list) > 0 || catchesUp
+	if len(m.out.Verdicts) > 0 {
+		m.demand.Owners = m.services.owners()
 	}
 }
 
@@ -171,63 +181,30 @@ func (m *Machine) recheckAt(t Time) {
 
 // Status is what a speaker reports about its node.
 type Status struct {
-	// Started means that the speaker has decided about all Services.
-	Started bool
-	plan.Report
+	liveness.Status
 	// Signs are those of this node. WithoutAPI lists the other nodes whose speakers say that they have lost the API server, sorted.
 	Signs      fitness.Signs
 	WithoutAPI []lb.NodeName
-	// Omitted lists the networks for which gossip metadata has no room. All speakers ignore them.
-	Omitted []lb.Network
-	// Silences lists the nodes that this speaker has just lost, or has found again.
-	Silences []lb.Silence
-	// Gateways are the default gateways of this node.
-	Gateways []netip.Addr
 	// Conflicts lists the other machines that use addresses of Services. Probed answers the last event [Probe].
 	Conflicts []lb.Conflict
 	Probed    lb.ProbeResult
-	// Pinged means that some other node answers pings.
-	Pinged bool
-	Stats
-}
-
-// Stats counts events since the start.
-type Stats struct {
-	// Suspicions counts how often this speaker asked the others to check a node.
-	Suspicions uint64
-	// FalseFailures counts how often a failed node answered again within a second, or was still known to gossip.
-	FalseFailures uint64
-	// Late counts the ping rounds that ended late, because this process got no CPU time.
-	Late uint64
-	// Failed, Crashed and Hung count failed nodes, speakers that exited, and speakers that stopped answering.
-	Failed, Crashed, Hung Detections
-}
-
-// Detections counts failures, and the total time for which they went unnoticed.
-type Detections struct {
-	Count uint64
-	Time  time.Duration
-}
-
-func (d *Detections) add(after time.Duration) {
-	d.Count++
-	d.Time += after
 }
 
 // Status returns the current status. The caller must not change it.
 func (m *Machine) Status() Status {
 	found := m.detector.Status()
-	return Status{
-		Started:    m.start.done,
-		Report:     m.me.standing.serves,
-		Signs:      m.signs.told,
-		WithoutAPI: m.grading.withoutAPI,
-		Omitted:    m.own.omitted,
-		Silences:   m.own.silences,
-		Gateways:   m.own.gateways,
-		Conflicts:  found.Conflicts,
-		Probed:     found.Probed,
-		Pinged:     slices.ContainsFunc(m.peers, func(n *node) bool { return n.gossipPath.answers() }),
-		Stats:      m.stats,
-	}
+	return Status{m.tracker.Status(), m.grader.Told(), m.grader.Grades().WithoutAPI, found.Conflicts, found.Probed}
 }
+
+// Grades is what BGP needs to know about the fitness of the nodes. Its times are those of the Machine.
+type Grades struct {
+	grading.Grades
+	// Advice is nil unless this node has lost the API server.
+	Advice *plan.Advice
+}
+
+// Grades returns the present grades. The caller must not change them.
+func (m *Machine) Grades() Grades { return Grades{m.grader.Grades(), m.advice.followed} }
+
+// Tolerance returns how long another node may be silent before it counts as failed.
+func (m *Machine) Tolerance(name lb.NodeName) time.Duration { return m.tracker.Tolerance(name) }

@@ -10,11 +10,12 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
-// The simulator checks how the speakers work together. The tests here cover what it does not vary: kinds of links, speakers of MetalLB, shared
+// The simulator checks how the speakers work together. The tests here cover what it does not vary: speakers of MetalLB, shared
 // addresses, reports for users, and costs.
 
 // fixture runs the Machine of node a. The nodes b and c have older speakers, which need no exchange.
@@ -26,12 +27,10 @@ type fixture struct {
 	replies Replies
 	// asked confirms the last round in the next step.
 	asked     []Event
-	pinged    map[Target]int
 	answers   map[netip.Addr]lb.Announcement
 	takeovers []Takeover
 	sent      []Message
 	verdicts  int
-	reunions  int
 	next      Time
 	// history has the Services as they were last passed on.
 	history map[lb.ServiceKey]*plan.ServiceEndpoints
@@ -49,7 +48,7 @@ func eth(index int, addrs ...string) lb.Link {
 
 // member returns a speaker on the node with this name. The first prefix has its gossip address.
 func member(name lb.NodeName, prefixes ...string) Member {
-	m := Member{Peer: Peer{name, netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
+	m := Member{Peer: liveness.Peer{Name: name, Addr: netip.AddrPortFrom(netip.MustParsePrefix(prefixes[0]).Addr(), 7946)}}
 	for i, p := range prefixes {
 		m.Report.Networks = append(m.Report.Networks, plan.Networks([]lb.Link{eth(i, p)})...)
 	}
@@ -57,10 +56,10 @@ func member(name lb.NodeName, prefixes ...string) Member {
 }
 
 func newFixture(c Config, events ...Event) *fixture {
-	c.Self = Peer{"a", netip.MustParseAddrPort("10.0.0.1:7946")}
+	c.Self = liveness.Peer{Name: "a", Addr: netip.MustParseAddrPort("10.0.0.1:7946")}
 	c.Run = 1
 	c.RestartTime = 30 * time.Second
-	f := &fixture{Machine: New(c), pinged: map[Target]int{}, answers: map[netip.Addr]lb.Announcement{}}
+	f := &fixture{Machine: New(c), answers: map[netip.Addr]lb.Announcement{}}
 	f.history = map[lb.ServiceKey]*plan.ServiceEndpoints{}
 	f.view = plan.View{Nodes: []lb.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}}, DrainTime: time.Minute, Config: lb.Config{
 		Pools:            []lb.Pool{{Name: "pool", Ranges: []lb.Range{{First: ip("10.0.0.100"), Last: ip("10.0.255.255")}}}},
@@ -109,7 +108,6 @@ func (f *fixture) step(events ...Event) {
 		f.next = f.now
 	}
 	for _, to := range a.Pings {
-		f.pinged[to]++
 		if !slices.Contains(f.silent, to.Addr) {
 			f.replies = append(f.replies, to)
 		}
@@ -122,9 +120,6 @@ func (f *fixture) step(events ...Event) {
 	}
 	for _, s := range a.Send {
 		f.sent = append(f.sent, s.Message)
-	}
-	if a.Reunited {
-		f.reunions++
 	}
 	f.takeovers = append(f.takeovers, a.Takeovers...)
 	f.verdicts = f.verdicts + len(a.Verdicts)
@@ -159,65 +154,6 @@ var ofB = func() netip.Addr {
 	}
 }()
 
-// failover returns how long it takes until node a answers for the address of b, after b has become silent.
-func (f *fixture) failover() time.Duration {
-	f.step(web("web", ofB))
-	f.silent = append(f.silent, ip("10.0.0.2"))
-	began := f.now
-	for len(f.answers) == 0 && f.now < began+5*time.Second {
-		f.pass(time.Millisecond)
-	}
-	return f.now - began
-}
-
-func TestTimeOfAFailover(t *testing.T) {
-	const ms = time.Millisecond
-	bond := eth(0, "10.0.0.1/16")
-	bond.Bonded = true
-	metalLB := member("b", "10.0.0.2/16")
-	metalLB.Report = Report{}
-	for name, tc := range map[string]struct {
-		*fixture
-		from, to time.Duration
-	}{
-		"three nodes":            {threeNodes(), 50 * ms, 100 * ms},
-		"a speaker of MetalLB":   {threeNodes(metalLB), 50 * ms, 100 * ms},
-		"a bond":                 {threeNodes(Links{bond}), 240 * ms, 350 * ms},
-		"two nodes":              {newFixture(usual, Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16")), 240 * ms, 350 * ms},
-		"nodes with /32":         {newFixture(usual, Links{eth(0, "10.0.0.1/32")}, member("b", "10.0.0.2/32"), member("c", "10.0.0.3/32")), 240 * ms, 350 * ms},
-		"a link that only b has": {threeNodes(member("b", "10.0.0.2/16", "10.244.0.1/32")), 50 * ms, 100 * ms},
-		"the interval is 0":      {newFixture(Config{}, Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16"), member("c", "10.0.0.3/16")), 5 * time.Second, 5 * time.Second},
-	} {
-		if took := tc.failover(); took < tc.from || took > tc.to {
-			t.Errorf("%s: the failover takes %s, want %s to %s", name, took, tc.from, tc.to)
-		}
-	}
-}
-
-func TestWhoIsPinged(t *testing.T) {
-	pair := []Event{Links{eth(0, "10.0.0.1/16")}, member("b", "10.0.0.2/16"), Neighbors{Hosts: []netip.Addr{ip("10.0.0.254"), ip("192.0.2.1")}}}
-	for name, tc := range map[string]struct {
-		*fixture
-		want string
-	}{
-		"three nodes":      {threeNodes(pair[2]), "10.0.0.2 10.0.0.3"},
-		"two nodes":        {newFixture(usual, pair...), "10.0.0.2 10.0.0.254"},
-		"only nodes":       {newFixture(Config{Pings: OnlyNodes}, pair...), "10.0.0.2"},
-		"nobody":           {newFixture(Config{Pings: Nobody}, pair...), ""},
-		"a single node":    {newFixture(usual, pair[0], pair[2]), ""},
-		"a second network": {threeNodes(Links{eth(0, "10.0.0.1/16"), eth(1, "10.1.0.1/16")}, member("b", "10.0.0.2/16", "10.1.0.2/16")), "10.0.0.2 10.0.0.3 10.1.0.2"},
-	} {
-		var got []string
-		for to := range tc.pinged {
-			got = append(got, to.Addr.String())
-		}
-		slices.Sort(got)
-		if strings.Join(got, " ") != tc.want {
-			t.Errorf("%s: pings to %v, want %s", name, got, tc.want)
-		}
-	}
-}
-
 func TestReportedTakeovers(t *testing.T) {
 	change := func(edit func(*plan.View)) func(*fixture) {
 		return func(f *fixture) {
@@ -228,16 +164,16 @@ func TestReportedTakeovers(t *testing.T) {
 	}
 	drain := change(func(v *plan.View) { v.Nodes[1].Excluded = true })
 	die := func(f *fixture) { f.silent = []netip.Addr{ip("10.0.0.2")} }
-	publish := func(r Report) func(*fixture) {
-		return func(f *fixture) { f.step(Member{member("b", "10.0.0.2/16").Peer, r}) }
+	publish := func(r liveness.Report) func(*fixture) {
+		return func(f *fixture) { f.step(Member{Peer: member("b", "10.0.0.2/16").Peer, Report: r}) }
 	}
 	for name, tc := range map[string]struct {
 		steps []func(*fixture)
 		want  string
 	}{
 		"b dies":                  {[]func(*fixture){die}, "gained, burst: memberDead"},
-		"b shuts down":            {[]func(*fixture){func(f *fixture) { f.step(Message{Leaving: "b"}) }}, "gained, burst: memberLeft"},
-		"its speaker restarts":    {[]func(*fixture){func(f *fixture) { f.step(Message{Leaving: "b", Returns: true}) }}, "gained: memberLeft"},
+		"b shuts down":            {[]func(*fixture){func(f *fixture) { f.step(Message{Notice: liveness.Notice{Leaving: "b"}}) }}, "gained, burst: memberLeft"},
+		"its speaker restarts":    {[]func(*fixture){func(f *fixture) { f.step(Message{Notice: liveness.Notice{Leaving: "b", Returns: true}}) }}, "gained: memberLeft"},
 		"its speaker crashes":     {[]func(*fixture){func(f *fixture) { f.step(Closed("b")) }}, "gained: memberDead"},
 		"it loses the network":    {[]func(*fixture){publish(member("b", "192.0.2.2/24").Report)}, "gained, burst: noUsableLink"},
 		"it is cordoned":          {[]func(*fixture){change(func(v *plan.View) { v.Nodes[1].Cordoned = true })}, "gained: "},
@@ -268,7 +204,7 @@ func TestReportedTakeovers(t *testing.T) {
 
 func TestWithoutGossipAMoveHasNoDrainTime(t *testing.T) {
 	f := threeNodes()
-	f.Machine = New(Config{Self: Peer{Name: "a"}, Run: 1})
+	f.Machine = New(Config{Self: liveness.Peer{Name: "a"}, Run: 1})
 	f.now = time.Hour
 	f.step(Links{eth(0, "10.0.0.1/16")}, Searched{}, Cluster{View: f.view}, web("web", ofB))
 	if len(f.answers) > 0 {
@@ -300,48 +236,9 @@ func TestASharedAddressIsAnsweredOnTheLinksOfAllItsServices(t *testing.T) {
 			t.Errorf("answers %v, want the links %s", f.answers, step.want)
 		}
 	}
-	f.step(noService)
+	f.step(Service{Key: unassigned.Key})
 	if len(maps.Collect(f.holders.Owners()))+len(f.services.list) > 0 {
 		t.Error("the Machine remembers deleted Services")
-	}
-}
-
-func TestALinkKeepsItsNetworkWhileItsAddressIsRenewed(t *testing.T) {
-	management := eth(0, "10.0.0.1/16")
-	f := threeNodes(Links{management, eth(1, "10.1.0.1/16")})
-	for _, step := range []struct {
-		link  lb.Link
-		after time.Duration
-		want  string
-	}{{eth(1), 40 * time.Millisecond, "10.1.0.1/16"}, {eth(1, "10.1.0.1/16"), time.Second, "10.1.0.1/16"}, {eth(1), 60 * time.Millisecond, "0.0.0.0/0"}} {
-		f.step(Links{management, step.link})
-		f.pass(step.after)
-		if f.Status().Networks[1].Addr.String() != step.want {
-			t.Errorf("networks %v, want %s", f.Status().Networks, step.want)
-		}
-	}
-	f.step(Message{Check: ip("10.1.0.1"), From: "b"})
-	if !slices.Contains(f.sent, Message{Works: ip("10.1.0.1")}) {
-		t.Error("the node lets another speaker believe that its link has failed")
-	}
-}
-
-// keepalived may add a lower address, and move it to another node later.
-func TestANodePublishesItsOwnAddress(t *testing.T) {
-	f := threeNodes(Links{eth(0, "10.0.0.0/15", "10.0.0.1/15")})
-	if got := lb.JoinNetworks(f.Status().Networks); got != "eth0 10.0.0.1/15" {
-		t.Errorf("networks %s, want the gossip address", got)
-	}
-}
-
-func TestNetworksWithPoolsFitIntoGossip(t *testing.T) {
-	var links Links
-	for i := range 30 {
-		links = append(links, eth(i, fmt.Sprintf("10.%d.0.1/16", 29-i)))
-	}
-	s := newFixture(usual, links).Status()
-	if len(s.Networks) < 15 || len(s.Networks)+len(s.Omitted) != 30 || s.Networks[0].Addr.String() != "10.0.0.1/16" {
-		t.Errorf("published %v, omitted %v", s.Networks, s.Omitted)
 	}
 }
 
@@ -383,7 +280,7 @@ func BenchmarkFailover(b *testing.B) {
 		b.Run(fmt.Sprint(count, " Services"), func(b *testing.B) {
 			f, _ := manyServices(count)
 			for b.Loop() {
-				f.step(Message{Leaving: "b"})
+				f.step(Message{Notice: liveness.Notice{Leaving: "b"}})
 				b.StopTimer()
 				f.step(member("b", "10.0.0.2/16"))
 				f.pass(2 * time.Minute)

@@ -4,158 +4,105 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/netip"
-	"strings"
-	"time"
 
+	"github.com/herald-lb/herald/internal/l2/grading"
 	"github.com/herald-lb/herald/internal/l2/holders"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Speakers send these types as JSON. An older speaker is one of MetalLB, or one of Herald that publishes no signs. It takes part in no exchange
-// of States. Speakers of 68cd8a84 are not older ones in this sense, but like these they make no statements about holders.
-
-// Report is the gossip metadata of a speaker. It lists the networks that a node serves, not the networks that it lacks. The list
-// therefore does not depend on the pools, and is already correct when a user adds a pool.
-type Report struct {
-	Unusable bool      `json:"unusable,omitempty"`
-	Signs    SignsText `json:"signs,omitempty"`
-	// Networks is nil if the speaker is unusable, or its networks are unknown.
-	Networks []lb.Network `json:"networks,omitempty"`
-	Label    Label        `json:"label,omitempty"`
-	// Run is Config.Run. Seq counts the changes of the Report and the Details in that run.
-	Run uint32 `json:"run,omitempty"`
-	Seq uint32 `json:"seq,omitempty"`
-}
-
-// Message is sent directly to other speakers. It has only one report or request.
+// Message is what speakers send each other directly, as JSON. It has a Notice or a State.
 type Message struct {
-	// Leaving is a speaker that stops. Returns is true if it expects a new speaker to start on its node.
-	Leaving lb.NodeName `json:"leaving,omitempty"`
-	Returns bool        `json:"returns,omitempty"`
-	// Crashed is a speaker that has exited, although its node works. If Silent is set, the speaker has not answered for that time.
-	Crashed lb.NodeName   `json:"crashed,omitempty"`
-	Silent  time.Duration `json:"silent,omitempty"`
-	// Check is an address of a node that does not answer the speaker From. Works is an address that does answer some speaker.
-	Check netip.Addr  `json:"check,omitzero"`
-	From  lb.NodeName `json:"from,omitempty"`
-	Works netip.Addr  `json:"works,omitzero"`
-	State *State      `json:"state,omitempty"`
+	liveness.Notice
+	State *State `json:"state,omitempty"`
 }
 
 // State is everything that a speaker has to tell another speaker.
 type State struct {
-	From lb.NodeName `json:"from"`
-	// Ask requests the receiver's State, unless it is 0. That State repeats the number in Answer.
-	Ask    uint32 `json:"ask,omitempty"`
-	Answer uint32 `json:"answer,omitempty"`
-	Report Report `json:"report"`
-	Details
-	// Broken lists the paths on which the receiver has stopped answering.
-	Broken []LinkPair `json:"broken,omitempty"`
-	// Says is nil while the sender starts.
+	liveness.State
+	// Says is nil while the sender starts. Speakers of 68cd8a84 have none, either.
 	Says *holders.Statement `json:"says,omitempty"`
 	// FormerSigns tells a new speaker the last signs of its predecessor, if they were bad.
-	FormerSigns SignsText `json:"formerSigns,omitempty"`
-	Advice      *Advice   `json:"advice,omitempty"`
-}
-
-// Details are the facts about a node for which gossip metadata has no room.
-type Details struct {
-	// Starting means that the speaker knows no holders yet.
-	Starting bool `json:"starting,omitempty"`
-	// Recovering lists the networks in which the node forwards packets, but is no candidate yet.
-	Recovering []lb.Network  `json:"recovering,omitempty"`
-	Lost       []lb.Network  `json:"lost,omitempty"`
-	Links      []Link        `json:"links,omitempty"`
-	Tolerance  time.Duration `json:"tolerance,omitempty"`
-	// Ports are the MAC addresses of the ports of bonds. Some modes of bonding give them out.
-	Ports []lb.MAC `json:"ports,omitempty"`
-}
-
-// Link is a link of a node.
-type Link struct {
-	Name string `json:"name"`
-	MAC  lb.MAC `json:"mac"`
-	// LinkLocal is set only for a link without another address.
-	LinkLocal netip.Addr `json:"linkLocal,omitzero"`
-}
-
-// LinkPair names the links at both ends of a path.
-type LinkPair struct {
-	Sender   string `json:"sender"`
-	Receiver string `json:"receiver"`
-}
-
-const (
-	// maxReport is the size of memberlist's metadata.
-	maxReport = 512
-	// maxLinks limits the links and networks in Details.
-	maxLinks = 64
-	// MaxTolerance is the longest time for which a node can ask the others to wait.
-	MaxTolerance = 30 * time.Second
-	// VirtualTolerance is the pause tolerance of a virtual machine. Snapshots and migrations pause it far more often than it dies.
-	VirtualTolerance = time.Second
-)
-
-// ParseTolerance parses a pause tolerance that a user has set.
-func ParseTolerance(text string) (time.Duration, error) {
-	tolerance, err := time.ParseDuration(strings.TrimSpace(text))
-	if err != nil || tolerance < 0 || tolerance > MaxTolerance {
-		return 0, fmt.Errorf("%.40q is not a duration from 0s to %s", text, MaxTolerance)
-	}
-	return tolerance, nil
-}
-
-// ParseReport reads gossip metadata. It treats metadata in another format as empty.
-func ParseReport(text []byte) (r Report) {
-	if len(text) > maxReport || json.Unmarshal(text, &r) != nil {
-		return Report{}
-	}
-	if r.Signs == "" {
-		r.Run = 0
-		r.Seq = 0
-	}
-	return r
+	FormerSigns string  `json:"formerSigns,omitempty"`
+	Advice      *Advice `json:"advice,omitempty"`
 }
 
 // ParseMessage reads a message. The transport limits its size.
 func ParseMessage(text []byte) (m Message, err error) {
-	if err := json.Unmarshal(text, &m); err != nil {
+	err = json.Unmarshal(text, &m)
+	if err == nil && m.State != nil {
+		err = m.State.check()
+	}
+	if err != nil {
 		return Message{}, err
-	}
-	s := m.State
-	if s == nil {
-		return m, nil
-	}
-	if max(len(s.Report.Networks), len(s.Recovering), len(s.Lost), len(s.Links), len(s.Ports), len(s.Broken)) > maxLinks {
-		return Message{}, fmt.Errorf("state has more than %d links or networks", maxLinks)
-	}
-	if s.Report.Run == 0 || s.Report.Signs == "" || s.Tolerance < 0 || s.Tolerance > MaxTolerance {
-		return Message{}, errors.New("state has no run, no signs, or an invalid tolerance")
-	}
-	if a := s.Advice; a != nil && max(len(a.Owned), len(a.Kept), len(a.Outdated)) > maxAdvised {
-		return Message{}, fmt.Errorf("advice has more than %d addresses in a list", maxAdvised)
-	}
-	if s.Says != nil {
-		if err := s.Says.Check(); err != nil {
-			return Message{}, err
-		}
 	}
 	return m, nil
 }
 
+func (s *State) check() error {
+	if a := s.Advice; a != nil && max(len(a.Owned), len(a.Kept), len(a.Outdated)) > maxAdvised {
+		return fmt.Errorf("advice has more than %d addresses in a list", maxAdvised)
+	}
+	if s.Says != nil {
+		return errors.Join(s.Check(), s.Says.Check())
+	}
+	return s.Check()
+}
+
 func (message Message) apply(m *Machine) {
-	switch {
-	case message.State != nil:
-		m.receiveState(message.State)
-	case message.Leaving != "":
-		m.left(message.Leaving, message.Returns)
-	case message.Crashed != "":
-		m.stopped(m.peer(message.Crashed), min(max(message.Silent, 0), MaxTolerance))
-	case message.Check.IsValid():
-		m.check(message.Check, m.peer(message.From))
-	case message.Works.IsValid():
-		m.refute(message.Works)
+	s := message.State
+	if s == nil {
+		m.tracker.Handle(message.Notice)
+		return
+	}
+	if current := m.tracker.Receive(&s.State); !current {
+		return
+	}
+	m.noteRun(s.From, s.Report.Run)
+	if s.FormerSigns != "" && !m.nodes.Started {
+		m.grader.Inherit(m.now, s.FormerSigns)
+	}
+	m.advice.receive(s.From, s.Advice)
+	if s.Says != nil {
+		m.holders.Hear(m.now, s.From, s.Says)
+	}
+}
+
+// stateFor completes the State for another speaker. The first few speakers tell a new one which holders they remember.
+func (m *Machine) stateFor(to *liveness.Node, ofNode *liveness.State) *State {
+	s := &State{State: *ofNode, FormerSigns: grading.Legacy(to), Advice: m.advice.given[to.Name]}
+	if !m.nodes.Started {
+		return s
+	}
+	s.Says = m.holders.StatementFor(to.Name)
+	remembers := func(n *liveness.Node) bool { return n.Speaks && m.holders.HasHeard(n.Name) }
+	if to.Starting && m.isAmongFirst(remembers) {
+		s.Says.Memory = m.holders.Memory()
+	}
+	return s
+}
+
+// noteRuns forgets what speakers have said that have a successor, or whose nodes have been deleted.
+func (m *Machine) noteRuns() {
+	for _, n := range m.nodes.Peers {
+		m.noteRun(n.Name, n.Run)
+	}
+	if len(m.runs) == len(m.nodes.Peers) {
+		return
+	}
+	for name := range m.runs {
+		if m.nodes.Node(name) == nil {
+			m.noteRun(name, 0)
+			delete(m.runs, name)
+			delete(m.advice.given, name)
+		}
+	}
+}
+
+func (m *Machine) noteRun(name lb.NodeName, run uint32) {
+	if before, known := m.runs[name]; !known || before != run {
+		m.runs[name] = run
+		m.holders.Forget(name)
+		delete(m.advice.received, name)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/herald-lb/herald/internal/l2/liveness"
 )
 
 // These are the formats of commit 197dc21.
@@ -18,7 +20,7 @@ func TestOldSpeakersAndNewOnesReadEachOther(t *testing.T) {
 		}
 	}
 	for _, text := range []string{`{"unusable":true}`, `{"networks":["eth0 10.0.0.2/16","eth1 ::/0"]}`} {
-		if again, _ := json.Marshal(ParseReport([]byte(text))); string(again) != text {
+		if again, _ := json.Marshal(liveness.ParseReport([]byte(text))); string(again) != text {
 			t.Errorf("%s becomes %s", text, again)
 		}
 	}
@@ -26,7 +28,7 @@ func TestOldSpeakersAndNewOnesReadEachOther(t *testing.T) {
 
 func TestAllSpeakersWithoutSignsAreAlike(t *testing.T) {
 	for _, text := range []string{`{"proxyDown":true}`, `{"run":5,"seq":2}`, "", "not JSON"} {
-		if again, _ := json.Marshal(ParseReport([]byte(text))); string(again) != "{}" {
+		if again, _ := json.Marshal(liveness.ParseReport([]byte(text))); string(again) != "{}" {
 			t.Errorf("%s becomes %s, want an empty report", text, again)
 		}
 	}
@@ -42,13 +44,13 @@ func TestTheStateOfThePreviousReleaseCountsWithoutItsHolders(t *testing.T) {
 }
 
 func TestStatesBeyondTheLimitsAreRefused(t *testing.T) {
-	many := func(element string) string { return "[" + strings.Repeat(element+",", maxLinks) + element + "]" }
+	many := func(element string) string { return "[" + strings.Repeat(element+",", 64) + element + "]" }
 	for name, fields := range map[string]string{
 		"no run":           `"report":{}`,
 		"many links":       `"report":{"run":1,"signs":"w"},"links":` + many(`{"name":"a"}`),
-		"no signs": `"report":{"run":1}`,
+		"no signs":         `"report":{"run":1}`,
 		"a long tolerance": `"report":{"run":1,"signs":"w"},"tolerance":31000000000`,
-		"an unknown hold": `"report":{"run":1,"signs":"w"},"says":{"words":[{"hold":4}]}`,
+		"an unknown hold":  `"report":{"run":1,"signs":"w"},"says":{"words":[{"hold":4}]}`,
 		"an invalid MAC":   `"report":{"run":1,"signs":"w"},"links":[{"mac":"x"}]`,
 	} {
 		if _, err := ParseMessage([]byte(`{"state":{"from":"b",` + fields + `}}`)); err == nil {
@@ -66,7 +68,7 @@ func FuzzMessages(f *testing.F) {
 	f.Fuzz(func(t *testing.T, report, text string) {
 		m, _ := ParseMessage([]byte(text))
 		cluster := threeNodes(web("web", ofB))
-		cluster.step(Member{member("b", "10.0.0.2/16").Peer, ParseReport([]byte(report))})
+		cluster.step(Member{Peer: member("b", "10.0.0.2/16").Peer, Report: liveness.ParseReport([]byte(report))})
 		cluster.step(m)
 		for steps := 0; cluster.next <= cluster.now; steps++ {
 			cluster.step()

@@ -37,38 +37,10 @@ func TestANodeThatWasAloneSendsNoGratuitousFrameWhenTheOthersReturn(t *testing.T
 				t.Errorf("after the first answers, the role is %v, want %v", got, tc.want)
 			}
 
-			f.pass(returnTime)
-			if f.own.rejoins {
-				t.Errorf("the node still keeps quiet after %v", returnTime)
+			f.pass(3 * time.Second)
+			if f.nodes.Rejoins {
+				t.Error("the node still keeps quiet after 3 s")
 			}
 		})
-	}
-}
-
-func TestASpeakerKnowsThatItWasOutOfTouch(t *testing.T) {
-	b, c := ip("10.0.0.2"), ip("10.0.0.3")
-	silence := func(nodes ...netip.Addr) func(*fixture) {
-		return func(f *fixture) {
-			f.silent = nodes
-			f.pass(time.Second)
-			f.silent = nil
-		}
-	}
-	for name, tc := range map[string]struct {
-		fault func(*fixture)
-		want  bool
-	}{
-		"nothing happens":     {silence(), false},
-		"one node was silent": {silence(b), true},
-		"it was cut off":      {silence(b, c), true},
-		"it has slept":        {func(f *fixture) { f.now += 3 * time.Second }, true},
-	} {
-		f := threeNodes(web("web", ofB))
-		f.reunions = 0
-		tc.fault(f)
-		f.pass(5 * time.Second)
-		if got := f.reunions > 0; got != tc.want {
-			t.Errorf("%s: reunited is %t, want %t", name, got, tc.want)
-		}
 	}
 }

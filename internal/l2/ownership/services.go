@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/herald-lb/herald/internal/l2/conflict"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -24,7 +25,7 @@ type services struct {
 	queue []*service
 	all   bool
 	// others holds the other nodes while gossip is off.
-	others  map[lb.NodeName]*node
+	others  map[lb.NodeName]*liveness.Node
 	scratch []*service
 }
 
@@ -38,7 +39,7 @@ type service struct {
 func newServices() services {
 	return services{
 		byKey: map[lb.ServiceKey]*service{}, index: plan.NewAddressIndex(),
-		byOwner: map[lb.NodeName]map[*service]struct{}{}, others: map[lb.NodeName]*node{},
+		byOwner: map[lb.NodeName]map[*service]struct{}{}, others: map[lb.NodeName]*liveness.Node{},
 	}
 }
 
@@ -94,32 +95,57 @@ func (all *services) enqueue(s *service) {
 	}
 }
 
+func (all *services) enqueueAll() {
+	for _, s := range all.list {
+		all.enqueue(s)
+	}
+}
+
+// owners returns the nodes that own an address, in any order.
+func (all *services) owners() (out []lb.NodeName) {
+	for name, owned := range all.byOwner {
+		if name != "" && len(owned) > 0 {
+			out = append(out, name)
+		}
+	}
+	return out
+}
+
 // replan makes a new planner, and queues the Services that it may decide differently. If nodes have only lost something, these are the
 // Services whose addresses they own or hold.
-func (m *Machine) replan(changed []*node, electAll bool) {
+func (m *Machine) replan(changed []lb.NodeName, electAll bool) {
 	all := &m.services
 	before := m.planner
 	m.planner = plan.New(m.view())
 	m.detector.Handle(m.now, conflict.OwnersChanged{})
-	if before == nil || all.all { // which links are in use, and which nodes exist, depends on the planner
+	if before == nil || all.all {
+		m.demand.PlainLinks = m.plainLinks()
 		m.recheck = m.now
 	}
 	all.all = false
 	if electAll || !m.planner.ElectsLike(before) {
-		for _, s := range all.list {
-			all.enqueue(s)
-		}
+		all.enqueueAll()
 		return
 	}
 	affected := slices.Collect(maps.Keys(all.byOwner[""]))
-	for _, n := range changed {
-		affected = slices.AppendSeq(affected, maps.Keys(all.byOwner[n.Name]))
+	for _, name := range changed {
+		affected = slices.AppendSeq(affected, maps.Keys(all.byOwner[name]))
 	}
 	slices.SortFunc(affected, func(a, b *service) int { return a.position - b.position })
 	for _, s := range affected {
 		all.enqueue(s)
 	}
 	m.holders.QueueUnsettled()
+}
+
+// plainLinks returns the value for the field of this name in liveness.Demand.
+func (m *Machine) plainLinks() (names []string) {
+	for _, l := range m.links {
+		if m.planner.UsesPlainLink(l.Name) {
+			names = append(names, l.Name)
+		}
+	}
+	return names
 }
 
 func (m *Machine) queueAddresses(s *service) {
@@ -198,7 +224,7 @@ func (m *Machine) Verdicts() iter.Seq2[*plan.ServiceEndpoints, lb.Layer2Verdict]
 // election is the result of the election for one address.
 type election struct {
 	// owner is nil if there is no candidate.
-	owner *node
+	owner *liveness.Node
 	// services are the Services that the owner serves at the address, or all Services at the address if there is no owner.
 	services []*service
 	// announces means that this node is the owner, and has a link to answer on. "links" is nil for all links.
@@ -220,7 +246,7 @@ func (m *Machine) electionOf(a netip.Addr) (e election) {
 		}
 		e.owner = m.named(owner)
 		e.services = append(e.services, s)
-		if s.Pending && e.owner == m.me {
+		if s.Pending && e.owner == m.nodes.Self {
 			e.pending = true
 		}
 		e.announceAs(s.verdict.Announcements, a)
@@ -268,6 +294,6 @@ func (e *election) announceOn(links []string) {
 func (e election) localTraffic() bool { return e.services[0].ServiceEndpoints.Service.LocalTraffic }
 
 // podTerminates reports whether the clients have to leave a node, because its last pod of some Service terminates.
-func (e election) podTerminates(n *node, a netip.Addr) bool {
+func (e election) podTerminates(n *liveness.Node, a netip.Addr) bool {
 	return slices.ContainsFunc(e.services, func(s *service) bool { return s.Terminates(n.Name, e.ownerName(), a) })
 }

@@ -1,19 +1,19 @@
 package ownership
 
 import (
-	"bytes"
 	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/herald-lb/herald/internal/l2/conflict"
+	"github.com/herald-lb/herald/internal/l2/grading"
 	"github.com/herald-lb/herald/internal/l2/holders"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
 const (
-	burstTime = holders.BurstTime
 	// checkTime is how long after the return of a speaker a client may still ask all nodes, because its last check got no answer.
 	// It includes the time to notice that the speaker has stopped again before the next check.
 	checkTime = 3 * time.Second
@@ -43,7 +43,7 @@ func (m *Machine) settleAddresses() {
 			m.out.Withdraw = append(m.out.Withdraw, addr)
 		}
 		if r.Burst {
-			m.lastBurst = m.now
+			m.demand.LastBurstEnds = m.now + holders.BurstTime
 		}
 		if r.Released {
 			m.detector.Handle(m.now, conflict.Released(addr))
@@ -51,7 +51,7 @@ func (m *Machine) settleAddresses() {
 		m.reportTakeover(addr, e, r)
 	}
 	if m.holders.MustTell(m.now) {
-		m.askAll()
+		m.tracker.AskAll()
 	}
 }
 
@@ -68,40 +68,38 @@ func (m *Machine) situationOf(addr netip.Addr, e election) *holders.Situation {
 	s.Announces = e.announces
 	s.Links = e.links
 	s.Pending = e.pending
-	s.Unheard = m.unheard(addr)
-	s.Quiet = m.own.rejoins
-	s.Deaf = m.mayYield()
+	s.Unheard = m.tracker.Unheard(addr)
+	s.Quiet = m.nodes.Rejoins
+	s.Deaf = m.nodes.Isolated
 	var buffer [16]lb.NodeName
-	names := m.holders.Nodes(append(buffer[:0], m.me.Name, s.Owner, s.Server), addr)
+	names := m.holders.Nodes(append(buffer[:0], m.nodes.Self.Name, s.Owner, s.Server), addr)
 	for i, name := range names {
 		if n := m.named(name); n != nil && !slices.Contains(names[:i], name) {
 			s.Nodes = append(s.Nodes, m.describe(n, addr, e))
 		}
 	}
-	if m.gossips() { // otherwise, no speaker would notice if a holder failed
+	if m.nodes.Gossips { // otherwise, no speaker would notice if a holder failed
 		s.DrainTime = m.drainTime(addr, e)
 	}
 	return s
 }
 
-func (m *Machine) describe(n *node, addr netip.Addr, e election) holders.Node {
+func (m *Machine) describe(n *liveness.Node, addr netip.Addr, e election) holders.Node {
 	why := m.failure(n, addr, e)
 	d := holders.Node{
 		Name:       n.Name,
-		Speaks:     n.standing.speaks,
-		Reachable:  n.standing.forwards && why != lb.NoUsableLink && why != lb.MemberDead,
+		Speaks:     n.Speaks,
+		Reachable:  n.Forwards && why != lb.NoUsableLink && why != lb.MemberDead,
 		Serves:     why == "" && !m.mustLeavePod(n, addr, e),
-		Stale:      n.lacksAPI(),
-		NewMAC:     n.newMACs != nil && n.hasNewMAC(addr),
-		UnknownMAC: !m.knowsMAC(n, addr),
+		Stale:      grading.LacksAPI(n),
+		NewMAC:     m.hasNewMAC(n, addr),
+		UnknownMAC: !m.tracker.KnowsMAC(n.Name, addr),
 	}
 	switch {
 	case m.absent(n, addr, e):
 		d.AbsentUntil = Never
-	case n == m.me:
-		d.AbsentUntil = m.own.wokeAt + checkTime
 	case !d.UnknownMAC:
-		d.AbsentUntil = n.backAt + checkTime
+		d.AbsentUntil = n.BackAt + checkTime
 	}
 	return d
 }
@@ -111,7 +109,7 @@ func (m *Machine) serverOf(addr netip.Addr, e election) lb.NodeName {
 	if e.owner == nil || !e.localTraffic() || m.canServe(e.owner, addr, e) {
 		return e.ownerName()
 	}
-	for _, n := range m.peers {
+	for _, n := range m.nodes.Peers {
 		if m.canServe(n, addr, e) {
 			return n.Name
 		}
@@ -119,39 +117,32 @@ func (m *Machine) serverOf(addr netip.Addr, e election) lb.NodeName {
 	return ""
 }
 
-// A node that sends a gratuitous frame is a holder. If gossip does not work, the frame is also the only sign that the fault is at this node, and
-// that the others have taken over.
-func (c Claim) apply(m *Machine) {
-	if i := slices.IndexFunc(m.own.macs, func(n lb.Neighbor) bool { return bytes.Equal(n.MAC, c.MAC[:]) }); i >= 0 {
-		m.holders.Claim(c.Address, m.own.macs[i].Node)
-	}
-}
-
-// mayYield reports whether other nodes may know better who owns an address, because this node hears nobody on the link of gossip.
-func (m *Machine) mayYield() bool { return m.deaf() || m.own.gossip.quiet() }
-
 // mustLeavePod reports whether the clients of a node have to move, because its last local pod terminates.
-func (m *Machine) mustLeavePod(n *node, addr netip.Addr, e election) bool {
+func (m *Machine) mustLeavePod(n *liveness.Node, addr netip.Addr, e election) bool {
 	return !e.pending && !m.missesChanges() && e.podTerminates(n, addr)
 }
 
 // hasNewMAC reports whether a node has just got a new MAC address on the link in the network of an address. If it has no such link, any link counts.
-func (n *node) hasNewMAC(a netip.Addr) bool {
-	for _, network := range slices.Concat(n.standing.carries, n.standing.serves.Lost) {
+func (m *Machine) hasNewMAC(n *liveness.Node, a netip.Addr) bool {
+	links := m.newMACs[n.Name]
+	if links == nil {
+		return false
+	}
+	for _, network := range slices.Concat(n.Carries, n.Serves.Lost) {
 		if network.Contains(a) {
-			return slices.Contains(n.newMACs, network.Link)
+			return slices.Contains(links, network.Link)
 		}
 	}
 	return true
 }
 
 // failure returns why a node cannot serve the clients that have its MAC address, or "" if it can.
-func (m *Machine) failure(n *node, addr netip.Addr, e election) lb.Reason {
-	if !n.standing.forwards {
-		return m.whySilent(n)
+func (m *Machine) failure(n *liveness.Node, addr netip.Addr, e election) lb.Reason {
+	if !n.Forwards {
+		return n.WhySilent
 	}
 	why := m.plannedFailure(n, addr, e)
-	if why == lb.NodeNetworkUnavailable && m.me.lacksAPI() && !m.grading.older { // the condition may have ended
+	if why == lb.NodeNetworkUnavailable && grading.LacksAPI(m.nodes.Self) && !m.grader.Grades().Older { // the condition may have ended
 		why = ""
 	}
 	if m.isAdvised() {
@@ -161,9 +152,9 @@ func (m *Machine) failure(n *node, addr netip.Addr, e election) lb.Reason {
 }
 
 // plannedFailure returns why a node that forwards packets cannot serve one of the Services at an address, or "".
-func (m *Machine) plannedFailure(n *node, addr netip.Addr, e election) lb.Reason {
-	report := n.standing.serves
-	report.Networks = n.standing.carries
+func (m *Machine) plannedFailure(n *liveness.Node, addr netip.Addr, e election) lb.Reason {
+	report := n.Serves
+	report.Networks = n.Carries
 	for _, s := range e.services {
 		if why := m.planner.Failure(n.Name, report, e.ownerName(), *s.ServiceEndpoints, addr); why != "" {
 			return why
@@ -172,31 +163,17 @@ func (m *Machine) plannedFailure(n *node, addr netip.Addr, e election) lb.Reason
 	return ""
 }
 
-// whySilent returns the reason for users why a node does not forward or answer.
-func (m *Machine) whySilent(n *node) lb.Reason {
-	switch {
-	case n.wasLeaving:
-		return lb.MemberLeft
-	case n == m.me, m.alive(n) && n.report.Unusable && !n.allPathsFailed():
-		return lb.NoUsableLink
-	case m.stalls(n):
-		return lb.NoSpeaker
-	}
-	return lb.MemberDead
-}
-
 // absent reports whether a node that forwards the packets for an address has no speaker that answers for the address.
-func (m *Machine) absent(n *node, addr netip.Addr, e election) bool {
-	s := &n.standing
-	if !s.speaks {
+func (m *Machine) absent(n *liveness.Node, addr netip.Addr, e election) bool {
+	if !n.Speaks {
 		return true
 	}
-	recovering := len(s.carries) > len(s.serves.Networks)
-	return recovering && m.planner.Failure(n.Name, s.serves, e.ownerName(), *e.services[0].ServiceEndpoints, addr) != ""
+	recovering := len(n.Carries) > len(n.Serves.Networks)
+	return recovering && m.planner.Failure(n.Name, n.Serves, e.ownerName(), *e.services[0].ServiceEndpoints, addr) != ""
 }
 
 // canServe reports whether a node can serve the clients that have its MAC address.
-func (m *Machine) canServe(n *node, addr netip.Addr, e election) bool {
+func (m *Machine) canServe(n *liveness.Node, addr netip.Addr, e election) bool {
 	return m.failure(n, addr, e) == ""
 }
 

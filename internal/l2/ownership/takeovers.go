@@ -3,9 +3,10 @@ package ownership
 import (
 	"cmp"
 	"net/netip"
-	"slices"
 
+	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/l2/holders"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -13,14 +14,14 @@ import (
 func (m *Machine) reportTakeover(a netip.Addr, e election, r holders.Result) {
 	gained := r.GainedFrom != ""
 	from := m.named(cmp.Or(r.GainedFrom, r.Failed))
-	if from == nil || from == m.me || !gained && !r.Burst {
+	if from == nil || from == m.nodes.Self || !gained && !r.Burst {
 		return
 	}
 	t := Takeover{Address: a, From: from.Name, Reason: m.failure(from, a, e), Gained: gained, Burst: r.Burst, Since: m.now}
 	switch {
 	case t.Reason == lb.NodeFrozen:
-	case !from.standing.speaks:
-		t.Reason = m.whySilent(from)
+	case !from.Speaks:
+		t.Reason = from.WhySilent
 	case t.Reason != "" || from.Name != r.Failed:
 	case m.mustLeavePod(from, a, e):
 		t.Reason = lb.NoLocalEndpoints
@@ -33,11 +34,11 @@ func (m *Machine) reportTakeover(a netip.Addr, e election, r holders.Result) {
 	if t.Reason == "" {
 		t.Reason = m.doubtAbout(from, a, e)
 	}
-	speakerFailed := (t.Reason == lb.MemberDead || t.Reason == lb.NoSpeaker) && !from.standing.speaks
-	pathFailed := t.Reason == lb.NoUsableLink && from.hasFailedPath()
+	speakerFailed := (t.Reason == lb.MemberDead || t.Reason == lb.NoSpeaker) && !from.Speaks
+	pathFailed := t.Reason == lb.NoUsableLink && from.PathFailed
 	failedEarlier := gained && (speakerFailed || pathFailed) || t.Reason == lb.NodeFrozen
-	if failedEarlier && from.failedSince != 0 {
-		t.Since = from.failedSince
+	if failedEarlier && from.FailedSince != 0 {
+		t.Since = from.FailedSince
 	}
 	for _, s := range e.services {
 		t.Service = &s.ServiceEndpoints.Service
@@ -45,6 +46,12 @@ func (m *Machine) reportTakeover(a netip.Addr, e election, r holders.Result) {
 	}
 }
 
-func (n *node) hasFailedPath() bool {
-	return slices.ContainsFunc(n.paths, func(p *path) bool { return p.failed })
+// doubtAbout returns why a node that can serve its clients gets no new ones, or "".
+func (m *Machine) doubtAbout(n *liveness.Node, a netip.Addr, e election) lb.Reason {
+	for _, s := range e.services {
+		if v := m.planner.Layer2Fitness(n.Name, *s.ServiceEndpoints, a); v.Grade != fitness.Fit {
+			return v.Reason
+		}
+	}
+	return ""
 }

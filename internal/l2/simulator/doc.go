@@ -4,29 +4,30 @@
 //
 // # Invariants
 //
-//  1. If a working candidate is reachable, a client's cached MAC address leads to a node that forwards, within the detection time plus one burst.
-//  2. A broadcast request gets an answer that leads to such a node, except during detection.
-//  3. No planned move breaks a connection within the drain time, except the termination of a local pod. No restart of a speaker, and no pause
-//     within a node's tolerance, changes a cached MAC address.
-//  4. A failure changes a cached MAC address only if it hits a holder of the address, or the holders are uncertain.
+// What is demanded depends on the situation: planned changes, one fault, or several. promises.go has the times.
+//
+//  1. If a working candidate is reachable, a client's cached MAC address leads to a node that forwards. After one fault, each failover is timed.
+//  2. A broadcast request gets an answer that leads to such a node.
+//  3. No planned change breaks a connection through a working node within the drain time.
+//  4. No single fault does.
 //  5. After the faults and the drain time, all clients use the first-ranked node, and only that node says that it announces.
-//  6. A node that no client can reach does not say that it announces an address.
-//  7. The controller takes out the pods of a node that loses power in a healthy cluster, and never those of a node that works.
+//  6. After one fault, a node that no client can reach does not say that it announces an address.
+//  7. The controller takes out the pods of a node that loses power, if enough witnesses are there, and never those of a node that works.
 //  8. Speakers report no conflict with a node or a proxy, find no unused address in use, and defend an address at most once in 10 s.
 //  9. A probe finds the address of another machine, and the owner reports a machine that takes the address of a Service.
-//  10. No fault that a client would have survived breaks its connection within the drain time, unless its node was silent beyond its pause tolerance.
+//  10. Of two speakers that hear each other, only one answers broadcast requests, also while faults last.
 //  11. In the end, no candidate announces two addresses of a Service more than another.
 //
-// Each failover is timed against its promise. A failed check passes only by an entry in the table of exemptions, which has a time limit. A [Tally]
-// counts both.
+// A failed check passes only by an entry in the table of exemptions. After several faults, the invariants permit much. So a [Tally] also sums up
+// the [Prices] that clients pay. Compare them on the same seeds before and after each change of a rule.
 //
 // # What is simulated
 //
 // Switches, packet loss, delays, memberlist, the API server, the rules of kube-proxy, the pod network, the checks of a speaker with the real
 // [fitness.Sensor], other machines, the sockets of package responder, and the clients: a Linux host that checks
 // its cache with unicast requests, and a router that never does. A connection exists only in the connection tracking of one node, so it breaks
-// when its client gets the MAC address of another node. A speaker of the previous release is a Machine that neither sends nor receives a run, signs or
-// a State. The lab tests the real one.
+// when its client gets the MAC address of another node. An older speaker is a Machine that neither sends nor receives a run, signs or a State. The
+// lab tests the real speakers of earlier commits.
 //
 // While nothing has happened for a while, timers fire late, as on a busy machine. That saves most ping rounds.
 //
@@ -46,11 +47,12 @@
 //	cluster.go        What is in the API server?
 //	several.go        What if a Service has several addresses?
 //	clients.go        What do clients have in their caches?
-//	invariants.go     Do invariants 1 to 6 and 10 hold?
+//	promises.go       What is promised in this situation, and within which time?
+//	invariants.go     Do the addresses keep these promises?
+//	prices.go         Which connections break, and how long are clients dark?
 //	failovers.go      Does a failover keep its promised time?
-//	exemptions.go     Which failed checks pass, and for how long?
-//	breaks.go         When may a connection break?
-//	limits.go         When do the other exemptions apply?
+//	exemptions.go     Which failed checks pass?
+//	limits.go         When do the longer exemptions apply?
 //	tally.go          What has been checked?
 //	controller.go     Whose pods are taken out (invariant 7)?
 //	strangers.go      Which other machines answer, and are they found (invariants 8 and 9)?

@@ -3,12 +3,13 @@ package simulator
 import (
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 )
 
 // gossip is what memberlist knows in one speaker.
 type gossip struct {
-	report ownership.Report
+	report liveness.Report
 	// members has an entry for each node.
 	members []member
 	// searching means that the speaker looks for missing speakers right now.
@@ -20,7 +21,7 @@ type gossip struct {
 
 type member struct {
 	listed bool
-	report ownership.Report
+	report liveness.Report
 	// pending is the change that gossip is about to notice. Its timer is void unless it has the number "turn".
 	pending change
 	turn    int
@@ -41,7 +42,7 @@ func (w *world) talks(s *speaker, n *node) bool {
 }
 
 // reportFor returns the metadata of a speaker as another speaker sees it.
-func reportFor(reader, writer *speaker) ownership.Report {
+func reportFor(reader, writer *speaker) liveness.Report {
 	r := writer.report
 	if reader.old || writer.old {
 		r.Run = 0

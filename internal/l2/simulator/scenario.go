@@ -34,7 +34,7 @@ type Scenario struct {
 	Lossy bool
 	// Tolerance is the pause tolerance of all nodes.
 	Tolerance time.Duration
-	// Old is the number of nodes that start with a speaker of the previous release. A restart upgrades them.
+	// Old is the number of nodes that start with an older speaker. A restart upgrades them.
 	Old    int
 	Faults []Fault
 	// Stranger means that a machine outside the cluster has an address of the pool, and later takes that of a Service, too. Proxy means that

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/l2/grading"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 )
 
@@ -105,5 +106,5 @@ func (w *world) askProxy(s *speaker, n *node) {
 		w.after(2*ms, func() { w.deliver(s, ownership.ProxyAnswer{Node: n.name}) })
 		return
 	}
-	w.after(ownership.ProxyTimeout, func() { w.deliver(s, ownership.ProxyAnswer{Node: n.name, Hangs: n.frozen}) })
+	w.after(grading.ProxyTimeout, func() { w.deliver(s, ownership.ProxyAnswer{Node: n.name, Hangs: n.frozen}) })
 }

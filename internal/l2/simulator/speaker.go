@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
@@ -55,8 +56,8 @@ func (s *speaker) answers() bool {
 	return s != nil && s.node.speaker == s && !s.hangs && !s.node.paused
 }
 
-func (w *world) peerOf(n *node) ownership.Peer {
-	return ownership.Peer{Name: n.name, Addr: netip.AddrPortFrom(w.addressOf(n, 0), 7946)}
+func (w *world) peerOf(n *node) liveness.Peer {
+	return liveness.Peer{Name: n.name, Addr: netip.AddrPortFrom(w.addressOf(n, 0), 7946)}
 }
 
 func (w *world) named(name lb.NodeName) *node { return w.nodes[name[0]-'A'] }
@@ -107,7 +108,7 @@ func (w *world) stopSpeaker(n *node, successor time.Duration) {
 // leave stops a speaker in the normal way.
 func (w *world) leave(n *node, returns bool, successor time.Duration) {
 	s := n.speaker
-	w.broadcast(s, ownership.Message{Leaving: n.name, Returns: returns})
+	w.broadcast(s, ownership.Message{Notice: liveness.Notice{Leaving: n.name, Returns: returns}})
 	s.leaving = true
 	w.after(500*ms, func() {
 		if n.speaker == s {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -67,7 +68,7 @@ type node struct {
 	behindUplink bool // the node is on a second switch, whose uplink has failed
 	// speaker is nil while no speaker runs.
 	speaker *speaker
-	// runsOld means that the next speaker is of the previous release. hadSpeaker means that one has run since the boot.
+	// runsOld means that the next speaker is an older one. hadSpeaker means that one has run since the boot.
 	runsOld, hadSpeaker bool
 	// unsure means that the node cannot know whether its link to the clients works again.
 	unsure bool
@@ -214,7 +215,7 @@ func (w *world) connected(a, b *node, link int) bool {
 func (w *world) reachesHosts(n *node, link int) bool { return w.onSwitch(n, link) && !n.behindUplink }
 
 // answersPing reports whether a ping gets an answer, unless a frame is lost.
-func (w *world) answersPing(from *node, to ownership.Target) bool {
+func (w *world) answersPing(from *node, to liveness.Target) bool {
 	link, host := partsOf(to.Addr)
 	if to.Link != 0 {
 		link = to.Link - 1

@@ -17,6 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/l2/driver"
 	"github.com/herald-lb/herald/internal/l2/gossip"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
@@ -40,7 +41,7 @@ type Settings struct {
 	FrameLimit lb.FrameLimit
 	// WatchInterval, Pings and RestartTime are described in [ownership.Config].
 	WatchInterval time.Duration
-	Pings         ownership.Pings
+	Pings         liveness.Pings
 	RestartTime   time.Duration
 }
 
@@ -74,7 +75,7 @@ func New(l log.Logger, s Settings, members *gossip.Members, r *reporter.Reporter
 
 	claimed := func(a netip.Addr, mac net.HardwareAddr) { e.Driver.Claimed(a, mac) }
 	e.layer2 = responder.New(l, responder.Config{Refresh: s.Refresh, Limit: s.FrameLimit, Gained: r.FrameSent, Claimed: claimed})
-	machine := ownership.Config{Self: ownership.Peer{Name: s.Node}, Interval: s.WatchInterval, Pings: s.Pings, RestartTime: s.RestartTime}
+	machine := ownership.Config{Self: liveness.Peer{Name: s.Node}, Interval: s.WatchInterval, Pings: s.Pings, RestartTime: s.RestartTime}
 	e.Echo = echo.New(l, s.Node)
 	e.Driver = driver.New(l, driver.Config{
 		Machine: machine, Members: members, Announcer: e.layer2,

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
 )
@@ -62,8 +62,8 @@ func (e *Engines) bfdMetrics() []metrics.Path {
 func (e *Engines) bfdDrops() map[string]uint64 { return e.BFD.Stats().Drops }
 
 // neighborMetrics returns what this speaker has found out about the other nodes and their speakers.
-func neighborMetrics(s ownership.Stats) metrics.Neighbors {
-	detection := func(d ownership.Detections) metrics.Detection {
+func neighborMetrics(s liveness.Stats) metrics.Neighbors {
+	detection := func(d liveness.Detections) metrics.Detection {
 		return metrics.Detection{Failures: d.Count, Time: d.Time}
 	}
 	return metrics.Neighbors{

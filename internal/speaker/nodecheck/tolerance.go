@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/kube"
-	"github.com/herald-lb/herald/internal/l2/ownership"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/net/link"
 	"github.com/herald-lb/herald/internal/report"
@@ -39,7 +39,7 @@ func NewPauseTolerance(node lb.NodeName, flag *time.Duration, sys string, r *rep
 		p.origin = "set by --l2-pause-tolerance"
 		p.fixed = true
 	case card != "":
-		p.fallback = ownership.VirtualTolerance
+		p.fallback = liveness.VirtualTolerance
 		p.origin = fmt.Sprintf("%s is a paravirtual interface (%s)", card, driver)
 		p.fixed = true
 	}
@@ -72,7 +72,7 @@ func (p *PauseTolerance) Update(nodes []lb.Node, links []lb.Link) time.Duration 
 	tolerance, origin := p.fallback, p.origin
 	var problems []string
 	if i >= 0 && nodes[i].PauseTolerance != nil {
-		if annotated, err := ownership.ParseTolerance(*nodes[i].PauseTolerance); err != nil {
+		if annotated, err := liveness.ParseTolerance(*nodes[i].PauseTolerance); err != nil {
 			problems = []string{fmt.Sprintf("Node %s: annotation %s: %v; the tolerance stays %s", p.node, kube.PauseTolerance, err, tolerance)}
 		} else {
 			tolerance, origin = annotated, "set by the annotation "+kube.PauseTolerance

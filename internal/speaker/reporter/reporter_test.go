@@ -12,6 +12,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
@@ -28,7 +29,7 @@ func newTestReporter(events kube.Recorder) *Reporter {
 func TestNetworksOmittedFromGossipCauseOneEventOnTheNode(t *testing.T) {
 	var events speakertest.NodeEvents
 	r := newTestReporter(&events)
-	machine := ownership.Config{Self: ownership.Peer{Name: "node-a"}}
+	machine := ownership.Config{Self: liveness.Peer{Name: "node-a"}}
 	layer2 := driver.New(log.NewNopLogger(), driver.Config{Machine: machine, Announcer: responder.New(log.NewNopLogger(), responder.Config{}), Observe: r.AddLayer2})
 	layer2.Post(ownership.Searched{}, ownership.Cluster{})
 	var links []lb.Link

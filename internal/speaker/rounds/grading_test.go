@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/l2/grading"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
@@ -42,10 +43,10 @@ func TestWhenAFailedKubeProxyMarksTheRoutes(t *testing.T) {
 			d.decide(services)
 		}
 		round("node-a", time.Hour)
-		d.setGrades(ownership.Grades{Gossips: tc.gossips, Nodes: fitness.Nodes{
+		d.setGrades(ownership.Grades{Grades: grading.Grades{Gossips: tc.gossips, Nodes: fitness.Nodes{
 			"node-a": {Signs: fitness.Signs{Proxy: tc.here}},
 			"node-b": {Signs: fitness.Signs{Proxy: tc.there}},
-		}})
+		}}})
 		round("node-a", time.Hour+tc.after)
 		if tc.replaced {
 			round("node-b", 2*time.Hour)

@@ -27,6 +27,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/l2/driver"
+	"github.com/herald-lb/herald/internal/l2/liveness"
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
@@ -52,7 +53,7 @@ func newTestSpeaker(t *testing.T, funcs interceptor.Funcs, objects ...client.Obj
 	s := &testSpeaker{api: c.API, bgp: &speakertest.BGP{}, events: speakertest.Events{}, registry: prometheus.NewRegistry()}
 	r := reporter.New(l, reporter.Settings{Namespace: namespace, Node: node}, c, s.events, s.registry, ring.HasSpeaker(nil))
 	layer2 := driver.New(l, driver.Config{
-		Machine: ownership.Config{Self: ownership.Peer{Name: node}}, Announcer: responder.New(l, responder.Config{}), Observe: r.AddLayer2,
+		Machine: ownership.Config{Self: liveness.Peer{Name: node}}, Announcer: responder.New(l, responder.Config{}), Observe: r.AddLayer2,
 	})
 	layer2.SetLinks([]lb.Link{})
 	layer2.Post(ownership.Searched{})

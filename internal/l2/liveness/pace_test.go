@@ -1,15 +1,12 @@
-package ownership
+package liveness
 
 import (
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/lb"
 )
-
-var noService = Service{Key: unassigned.Key}
 
 // tolerate sets the pause tolerance of some nodes.
 func (f *fixture) tolerate(tolerance time.Duration, nodes ...lb.NodeName) {
@@ -17,36 +14,33 @@ func (f *fixture) tolerate(tolerance time.Duration, nodes ...lb.NodeName) {
 		if n := f.peer(name); n != nil {
 			n.details.Tolerance = tolerance
 		} else {
-			f.step(Cluster{View: f.view, Tolerance: tolerance})
+			f.step(Cluster{Nodes: pool.Nodes, Pools: pool.Pools, Tolerance: tolerance})
 		}
 	}
 	f.step()
 }
 
 func TestPingsAtRestFollowTheNeed(t *testing.T) {
-	ofC := ofB
-	for f := threeNodes(); len(f.services.byOwner["c"]) == 0; f.step(web("web", ofC)) {
-		ofC = ofC.Next()
-	}
+	noOwner := Demand{Pings: true}
+	ownedByC := Demand{Pings: true, Owners: []lb.NodeName{"c"}}
 	for name, tc := range map[string]struct {
-		events    []Event
+		need      Demand
 		tolerance time.Duration
 		tolerant  []lb.NodeName
 		// toB and toC are the pings in a second. Node a is the first watcher of b, and the second one of c.
 		toB, toC int
 	}{
-		"c owns an address":       {events: []Event{web("web", ofC)}, toB: 20, toC: 20},
-		"no node owns an address": {toB: 20, toC: 4},
-		"a tolerance of 1 s":      {events: []Event{web("web", ofC)}, tolerance: time.Second, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 4, toC: 4},
-		"a tolerance of 30 s":     {events: []Event{web("web", ofC)}, tolerance: MaxTolerance, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 4, toC: 4},
-		"a tolerance of 0.1 s":    {tolerance: time.Second / 10, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 20, toC: 4},
-		"c has no tolerance":      {tolerance: time.Second, tolerant: []lb.NodeName{"a", "b"}, toB: 20, toC: 4},
-		"this node has none":      {tolerance: time.Second, tolerant: []lb.NodeName{"b", "c"}, toB: 20, toC: 4},
-		"no Service":              {events: []Event{noService}},
-		"no Service is known":     {events: []Event{noService, Signs{API: fitness.Failed}}, toB: 20, toC: 4},
+		"c owns an address":       {need: ownedByC, toB: 20, toC: 20},
+		"no node owns an address": {need: noOwner, toB: 20, toC: 4},
+		"a tolerance of 1 s":      {need: ownedByC, tolerance: time.Second, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 4, toC: 4},
+		"a tolerance of 30 s":     {need: ownedByC, tolerance: MaxTolerance, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 4, toC: 4},
+		"a tolerance of 0.1 s":    {need: noOwner, tolerance: time.Second / 10, tolerant: []lb.NodeName{"a", "b", "c"}, toB: 20, toC: 4},
+		"c has no tolerance":      {need: noOwner, tolerance: time.Second, tolerant: []lb.NodeName{"a", "b"}, toB: 20, toC: 4},
+		"this node has none":      {need: noOwner, tolerance: time.Second, tolerant: []lb.NodeName{"b", "c"}, toB: 20, toC: 4},
+		"no Service":              {},
 	} {
 		f := threeNodes()
-		f.step(tc.events...)
+		f.need = tc.need
 		f.tolerate(tc.tolerance, tc.tolerant...)
 		f.pass(10 * time.Second)
 		clear(f.pinged)
@@ -65,9 +59,9 @@ func TestANewNeedAppliesAtOnce(t *testing.T) {
 		before, after func(*fixture)
 		from, to      time.Duration
 	}{
-		"the first Service": {func(f *fixture) { f.step(noService) }, func(*fixture) {}, 50 * ms, 100 * ms},
+		"the first Service": {func(f *fixture) { f.need = Demand{} }, func(*fixture) {}, 50 * ms, 100 * ms},
 		"the node has died before the first Service": {func(f *fixture) {
-			f.step(noService)
+			f.need = Demand{}
 			f.silent = append(f.silent, ip("10.0.0.2"))
 		}, func(*fixture) {}, 45 * ms, 100 * ms},
 		"the tolerance ends":   {func(f *fixture) { f.tolerate(time.Second, "a", "b", "c") }, func(f *fixture) { f.tolerate(0, "b") }, 50 * ms, 100 * ms},
@@ -89,7 +83,7 @@ func TestANewNeedAppliesAtOnce(t *testing.T) {
 // The pause must not count from the lost ping, although no regular one lies between them.
 func TestALostPingDoesNotShortenTheTolerance(t *testing.T) {
 	b := ip("10.0.0.2")
-	f := threeNodes(web("web", ofB))
+	f := threeNodes()
 	f.tolerate(time.Second, "a", "b", "c")
 	f.pass(3 * time.Second)
 	f.silent = append(f.silent, b)
@@ -105,14 +99,14 @@ func TestALostPingDoesNotShortenTheTolerance(t *testing.T) {
 	}
 	f.silent = nil
 	f.pass(3 * time.Second)
-	if len(f.takeovers) > 0 || !f.out.Resting {
-		t.Errorf("takeovers %v, resting: %t; want none, and a new rest", f.takeovers, f.out.Resting)
+	if f.stats.Failed.Count > 0 || !f.out.Resting {
+		t.Errorf("%d failures, resting: %t; want none, and a new rest", f.stats.Failed.Count, f.out.Resting)
 	}
 }
 
 func TestASpeakerWithoutServicesNoticesWhatMatters(t *testing.T) {
 	f := threeNodes()
-	f.step(noService)
+	f.need = Demand{}
 	f.pass(time.Minute)
 	if f.own.wokeAt != 0 || f.stats != (Stats{}) {
 		t.Errorf("the rest counts as a sleep at %s, or as %+v", f.own.wokeAt, f.stats)
@@ -130,7 +124,7 @@ func TestASpeakerWithoutServicesNoticesWhatMatters(t *testing.T) {
 	}
 }
 
-func TestGossipStaysAwakeWherePingsShowNothing(t *testing.T) {
+func TestASpeakerDoesNotRestWherePingsShowNothing(t *testing.T) {
 	blocked := threeNodes()
 	blocked.silent = append(blocked.silent, ip("10.0.0.4"))
 	blocked.step(member("aa", "10.0.0.4/16"))

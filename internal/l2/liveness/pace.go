@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"slices"
@@ -26,30 +26,30 @@ type pace struct {
 }
 
 // choosePace sets the pace. A shorter pause applies at once.
-func (m *Machine) choosePace() {
+func (t *Tracker) choosePace() {
 	switch {
-	case !m.mayRest():
-		m.pace = pace{pause: m.interval()}
-	case len(m.services.list) == 0 && !m.me.viewMayBeStale():
-		m.pace = pace{resting: true, unneeded: true, pause: unneededPause}
+	case !t.mayRest():
+		t.pace = pace{pause: t.interval()}
+	case !t.demand.Pings:
+		t.pace = pace{resting: true, unneeded: true, pause: unneededPause}
 	default:
-		tolerated := min(m.leastTolerance()/pingsInTolerance, tolerantPause)
-		m.pace = pace{resting: true, pause: max(tolerated, m.interval())}
+		tolerated := min(t.leastTolerance()/pingsInTolerance, tolerantPause)
+		t.pace = pace{resting: true, pause: max(tolerated, t.interval())}
 	}
-	m.out.Resting = m.pace.resting
-	if r := &m.round; !r.open {
-		r.next = min(r.next, max(m.now, r.began+m.pace.pause))
+	t.out.Resting = t.pace.resting
+	if r := &t.round; !r.open {
+		r.next = min(r.next, max(t.now, r.began+t.pace.pause))
 	}
 }
 
 // mayRest reports whether pings would notice a failure, and nothing is in doubt.
-func (m *Machine) mayRest() bool {
-	watches := m.start.done && m.config.Interval > 0 && m.config.Pings != Nobody && len(m.peers) > 0
-	justChanged := m.now < max(m.own.stirredUntil, m.lastBurst+burstTime)
-	if !watches || justChanged || m.own.rejoins {
+func (t *Tracker) mayRest() bool {
+	watches := t.start.done && t.config.Interval > 0 && t.config.Pings != Nobody && len(t.peers) > 0
+	justChanged := t.now < max(t.own.stirredUntil, t.demand.LastBurstEnds)
+	if !watches || justChanged || t.own.rejoins {
 		return false
 	}
-	return !m.own.routed.isUnsettled() && !slices.ContainsFunc(m.own.links, (*link).isUnsettled)
+	return !t.own.routed.isUnsettled() && !slices.ContainsFunc(t.own.links, (*link).isUnsettled)
 }
 
 // isUnsettled reports whether a link waits for answers. One without carrier gets none.
@@ -69,13 +69,13 @@ func (p *path) isUnsettled() bool {
 	inDoubt := p.missed > 0 || p.checks > 0 || p.failed
 	neverAnswered := p.watched && !p.known
 	missedProbe := n.unanswered > 1
-	return inDoubt || neverAnswered || missedProbe || !n.standing.speaks
+	return inDoubt || neverAnswered || missedProbe || !n.standing.Speaks
 }
 
 // leastTolerance returns the shortest pause tolerance of this node and of the nodes that it watches.
-func (m *Machine) leastTolerance() time.Duration {
-	least := m.me.details.Tolerance
-	m.eachLink(func(l *link) {
+func (t *Tracker) leastTolerance() time.Duration {
+	least := t.me.details.Tolerance
+	t.eachLink(func(l *link) {
 		for _, p := range l.paths {
 			if p.watched {
 				least = min(least, p.node.details.Tolerance)
@@ -87,19 +87,19 @@ func (m *Machine) leastTolerance() time.Duration {
 
 // spares reports whether a path gets no ping in this round, although it is watched. The second watcher of a node shortens the mean wait for the
 // next ping by a few milliseconds, which counts only if the node owns addresses.
-func (m *Machine) spares(p *path) bool {
+func (t *Tracker) spares(p *path) bool {
 	awaitsAnswer := p.silentSince != 0
-	if !m.pace.resting || !p.second || awaitsAnswer {
+	if !t.pace.resting || !p.second || awaitsAnswer {
 		return false
 	}
-	ownsAddresses := len(m.services.byOwner[p.node.Name]) > 0
-	return !ownsAddresses && m.round.count%spotCheck != 0
+	ownsAddresses := slices.Contains(t.demand.Owners, p.node.Name)
+	return !ownsAddresses && t.round.count%spotCheck != 0
 }
 
 // probeRest returns the time between two probes of a speaker that answers. There is one probe in the pause tolerance of its node.
 // A program with a Config.HangTime has already spent all the time that it can spare.
-func (m *Machine) probeRest(n *node) time.Duration {
-	if !m.pace.resting || m.config.HangTime > 0 {
+func (t *Tracker) probeRest(n *node) time.Duration {
+	if !t.pace.resting || t.config.HangTime > 0 {
 		return probeInterval
 	}
 	return min(max(n.details.Tolerance, probeInterval), 2*probeInterval)

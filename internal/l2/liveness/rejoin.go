@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import "slices"
 
@@ -7,29 +7,29 @@ import "slices"
 // it sends none until the others have told it their state. The same holds for a speaker that has not run for a while: the others may have moved its clients.
 
 // noteSleep begins such a pause if this step comes much later than the speaker has asked for.
-func (m *Machine) noteSleep(due Time) {
-	slept := m.now-aloneTime > due
-	if slept && m.start.done && m.gossips() && len(m.peers) > 0 {
-		m.own.wokeAt = m.now
-		m.changed = true
-		m.out.Rejoin = true
-		m.out.Reunited = true
-		m.askAll()
-		m.beginRejoin()
+func (t *Tracker) noteSleep(due Time) {
+	slept := t.now-aloneTime > due
+	if slept && t.start.done && t.gossips() && len(t.peers) > 0 {
+		t.own.wokeAt = t.now
+		t.changed = true
+		t.out.Rejoin = true
+		t.out.Reunited = true
+		t.AskAll()
+		t.beginRejoin()
 	}
 }
 
-func (m *Machine) beginRejoin() {
-	m.own.rejoins = true
-	m.own.rejoinedAt = m.now
-	m.round.hurry = true
-	m.queueAllAddresses()
+func (t *Tracker) beginRejoin() {
+	t.own.rejoins = true
+	t.own.rejoinedAt = t.now
+	t.round.hurry = true
+	t.changes.Rejoin = true
 }
 
 // noteReturn begins such a pause, if this node was not with the majority on the link of a path that has just returned.
-func (m *Machine) noteReturn(returned *path) {
-	if !m.own.rejoins && returned.link.lacksMajority() {
-		m.beginRejoin()
+func (t *Tracker) noteReturn(returned *path) {
+	if !t.own.rejoins && returned.link.lacksMajority() {
+		t.beginRejoin()
 	}
 }
 
@@ -49,35 +49,29 @@ func (l *link) lacksMajority() bool {
 }
 
 // awaitsReturn reports whether this node has to learn at once which nodes are back on a link.
-func (m *Machine) awaitsReturn(l *link) bool {
-	bursting := m.now < m.lastBurst+burstTime
-	return m.own.rejoins || bursting && l.lacksMajority()
+func (t *Tracker) awaitsReturn(l *link) bool {
+	bursting := t.now < t.demand.LastBurstEnds
+	return t.own.rejoins || bursting && l.lacksMajority()
 }
 
 // endRejoin ends the pause when no returned path waits for the state of its speaker. Not all paths return in the same round.
-func (m *Machine) endRejoin() {
-	if allBack := m.own.rejoinedAt + 2*m.interval(); m.own.rejoins && m.now < allBack {
-		m.recheckAt(allBack)
+func (t *Tracker) endRejoin() {
+	if allBack := t.own.rejoinedAt + 2*t.interval(); t.own.rejoins && t.now < allBack {
+		t.recheckAt(allBack)
 		return
 	}
 	owesState := func(n *node) bool {
 		canTell := !n.hasFailed() && !n.isOld()
-		return canTell && (n.askAt != 0 || n.toldAt < m.own.wokeAt)
+		return canTell && (n.askAt != 0 || n.toldAt < t.own.wokeAt)
 	}
-	if waitEnds := m.own.wokeAt + stateWait; m.own.wokeAt != 0 && m.now < waitEnds && slices.ContainsFunc(m.peers, owesState) {
-		m.recheckAt(waitEnds)
+	if waitEnds := t.own.wokeAt + stateWait; t.own.wokeAt != 0 && t.now < waitEnds && slices.ContainsFunc(t.peers, owesState) {
+		t.recheckAt(waitEnds)
 		return
 	}
 	waits := func(p *path) bool { return p.failed && p.returnedAt != 0 }
 	hasWaitingPath := func(n *node) bool { return slices.ContainsFunc(n.paths, waits) }
-	if m.own.rejoins && !slices.ContainsFunc(m.peers, hasWaitingPath) {
-		m.own.rejoins = false
-		m.queueAllAddresses()
-	}
-}
-
-func (m *Machine) queueAllAddresses() {
-	for _, s := range m.services.list {
-		m.services.enqueue(s)
+	if t.own.rejoins && !slices.ContainsFunc(t.peers, hasWaitingPath) {
+		t.own.rejoins = false
+		t.changes.Rejoin = true
 	}
 }

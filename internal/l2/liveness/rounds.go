@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"cmp"
@@ -96,42 +96,42 @@ func (p *path) canFail() bool { return p.known && !p.failed }
 // isTrusted reports whether missing answers on a path would make its node a suspect.
 func (p *path) isTrusted() bool { return p.canFail() && !p.refuted }
 
-func (m *Machine) interval() time.Duration { return cmp.Or(m.config.Interval, slowInterval) }
+func (t *Tracker) interval() time.Duration { return cmp.Or(t.config.Interval, slowInterval) }
 
 // eachLink calls a function for each link that can have paths.
-func (m *Machine) eachLink(do func(*link)) {
-	for _, l := range m.own.links {
+func (t *Tracker) eachLink(do func(*link)) {
+	for _, l := range t.own.links {
 		do(l)
 	}
-	do(m.own.routed)
+	do(t.own.routed)
 }
 
 // beginRound sends the pings and probes of the next round, if that is due.
-func (m *Machine) beginRound() {
-	r := &m.round
+func (t *Tracker) beginRound() {
+	r := &t.round
 	switch {
-	case len(m.peers) == 0 || m.config.Pings == Nobody:
+	case len(t.peers) == 0 || t.config.Pings == Nobody:
 		r.open = false
 		r.next = Never
 		return
-	case r.open || m.now < r.next && !r.hurry:
+	case r.open || t.now < r.next && !r.hurry:
 		return
 	}
-	if m.now-aloneTime > r.next { // this process has not run, so gossip has not had its time, either
-		m.eachLink(func(l *link) { l.restartClocks() })
+	if t.now-aloneTime > r.next { // this process has not run, so gossip has not had its time, either
+		t.eachLink(func(l *link) { l.restartClocks() })
 	}
-	*r = round{count: r.count + 1, began: m.now, open: true, next: m.now + m.interval()/decisive}
+	*r = round{count: r.count + 1, began: t.now, open: true, next: t.now + t.interval()/decisive}
 	troubled := false
-	m.eachLink(func(l *link) {
+	t.eachLink(func(l *link) {
 		if l.state != down && l.quietRounds > 0 {
 			troubled = true
 		}
 	})
-	m.eachLink(func(l *link) { m.ping(l, troubled) })
-	m.probeSpeakers()
-	if m.pace.resting && !m.awaitsAnswer() {
+	t.eachLink(func(l *link) { t.ping(l, troubled) })
+	t.probeSpeakers()
+	if t.pace.resting && !t.awaitsAnswer() {
 		r.open = false
-		r.next = m.now + m.pace.pause
+		r.next = t.now + t.pace.pause
 	}
 }
 
@@ -142,25 +142,25 @@ func (l *link) restartClocks() {
 }
 
 // ping pings the paths of a link that are due. While some link is quiet, all nodes get pings on all links, to show where the fault is.
-func (m *Machine) ping(l *link, troubled bool) {
+func (t *Tracker) ping(l *link, troubled bool) {
 	l.answered = false
 	if l.state == down || len(l.paths) == 0 {
 		return
 	}
 	suspects := slices.ContainsFunc(l.paths, func(p *path) bool { return p.node != nil && p.isTrusted() && p.missed > 0 })
-	awaitsReturn := m.awaitsReturn(l)
+	awaitsReturn := t.awaitsReturn(l)
 	var turn *path
-	if suspects || m.round.count%spotCheck == 0 { // while a node is suspected, the answer of another node shows that this link works
+	if suspects || t.round.count%spotCheck == 0 { // while a node is suspected, the answer of another node shows that this link works
 		l.turn = (l.turn + 1) % len(l.paths)
 		turn = l.paths[l.turn]
 	}
-	rations := m.rationsPings(l)
+	rations := t.rationsPings(l)
 	var rationed *path
 	if rations {
-		rationed = m.rationedPath(l)
+		rationed = t.rationedPath(l)
 	}
 	if rationed != nil {
-		l.rationedAt = m.now
+		l.rationedAt = t.now
 		l.rations++
 	}
 	for _, p := range l.paths {
@@ -168,23 +168,23 @@ func (m *Machine) ping(l *link, troubled bool) {
 		switch {
 		case !p.tried:
 			due = true
-		case m.pace.unneeded:
+		case t.pace.unneeded:
 		case rations && p.usesARP():
 			due = p == rationed
 		case l.state == blocked:
 			due = true
 		case p.node == nil:
-			due = m.hostIsDue(p, suspects)
+			due = t.hostIsDue(p, suspects)
 		default:
 			mayReturn := awaitsReturn && p.failed
-			regular := p.needsEveryRound() && !m.spares(p)
+			regular := p.needsEveryRound() && !t.spares(p)
 			due = troubled || p == turn || regular || mayReturn
 		}
 		if due {
 			p.tried = true
 			p.asked = true
-			p.askedAt = m.now
-			m.out.Pings = append(m.out.Pings, p.Target)
+			p.askedAt = t.now
+			t.out.Pings = append(t.out.Pings, p.Target)
 		}
 	}
 }
@@ -195,24 +195,24 @@ func (p *path) needsEveryRound() bool {
 }
 
 // hostIsDue reports whether a host gets a ping. Pings are rare, unless the answer of the host would show that the link works.
-func (m *Machine) hostIsDue(p *path, nodeIsSuspected bool) bool {
+func (t *Tracker) hostIsDue(p *path, nodeIsSuspected bool) bool {
 	l := p.link
 	fallsQuiet := l.quietRounds > 0 && !l.quiet()
 	switch {
 	case p.known && (nodeIsSuspected || fallsQuiet):
 		return true
 	case p.known && l.quiet():
-		return m.now >= p.askedAt+hostInterval/5
+		return t.now >= p.askedAt+hostInterval/5
 	}
-	return m.now >= p.askedAt+hostInterval
+	return t.now >= p.askedAt+hostInterval
 }
 
-func (replies *Replies) apply(m *Machine) {
+func (replies *Replies) apply(t *Tracker) {
 	for _, from := range *replies {
-		m.eachLink(func(l *link) {
+		t.eachLink(func(l *link) {
 			for _, p := range l.paths {
 				if p.Target == from && l.state != down {
-					m.answered(p)
+					t.answered(p)
 				}
 			}
 		})
@@ -220,20 +220,20 @@ func (replies *Replies) apply(m *Machine) {
 }
 
 // answered handles an answer on a path.
-func (m *Machine) answered(p *path) {
+func (t *Tracker) answered(p *path) {
 	l, n := p.link, p.node
 	if !p.known && n != nil && (p.Link != 0 || n.isOld()) { // its MAC address is known now
-		m.own.rewire = true
+		t.own.rewire = true
 		if n.isOld() {
-			m.own.newNeighbor = true
+			t.own.newNeighbor = true
 		}
 	}
 	if !p.known || p.missed >= quietPings {
-		m.changed = true
-		m.stirFor(p)
+		t.changed = true
+		t.stirFor(p)
 	}
 	if l.quiet() || l.state == blocked {
-		m.heard(l)
+		t.heard(l)
 	}
 	l.answered = true
 	l.quietRounds = 0
@@ -244,72 +244,72 @@ func (m *Machine) answered(p *path) {
 	if n == nil {
 		return
 	}
-	l.nodeAnswered = m.now
+	l.nodeAnswered = t.now
 	if p == n.gossipPath && p.filtered {
 		n.recallPaths()
 	}
-	p.gotAnswer(m.now, m.alive(n))
+	p.gotAnswer(t.now, t.alive(n))
 	for _, asker := range p.askers {
-		m.sendTo(asker, Message{Works: p.id})
+		t.sendTo(asker, Notice{Works: p.id})
 	}
 	if p.reported && !p.failed {
-		m.broadcast(Message{Works: p.id})
+		t.broadcast(Notice{Works: p.id})
 	}
 	p.checks = 0
 	p.askers = nil
 	p.reported = false
 	p.refuted = false
 	if p.broken() {
-		m.returned(p)
+		t.returned(p)
 	}
 }
 
 // returned handles the first answer on a failed path. Both nodes may have taken each other's clients, and have to learn that.
-func (m *Machine) returned(p *path) {
-	p.returnedAt = m.now
+func (t *Tracker) returned(p *path) {
+	p.returnedAt = t.now
 	p.node.outOfTouch = true
-	m.out.Reunited = true
-	m.noteReturn(p)
-	m.changed = true
-	m.note("node answers again", p.node.Name, p.link.Name)
-	if p.node.member && m.now < p.failedAt+doubtTolerance {
-		m.stats.FalseFailures++
-		p.node.nodeDoubt.renew(m.now)
+	t.out.Reunited = true
+	t.noteReturn(p)
+	t.changed = true
+	t.note("node answers again", p.node.Name, p.link.Name)
+	if p.node.member && t.now < p.failedAt+doubtTolerance {
+		t.stats.FalseFailures++
+		p.node.nodeDoubt.renew(t.now)
 	}
-	m.ask(p.node)
+	t.ask(p.node)
 }
 
 // awaitsAnswer reports whether a ping of this round has no answer yet.
-func (m *Machine) awaitsAnswer() (awaits bool) {
-	m.eachLink(func(l *link) {
+func (t *Tracker) awaitsAnswer() (awaits bool) {
+	t.eachLink(func(l *link) {
 		awaits = awaits || slices.ContainsFunc(l.paths, func(p *path) bool { return p.asked })
 	})
 	return awaits
 }
 
 // endRound counts the missing answers, if the round is over. At rest, it is over as soon as all have answered.
-func (m *Machine) endRound() {
-	r := &m.round
-	endsEarly := m.pace.resting && !m.awaitsAnswer()
-	if !r.open || m.now < r.next && !endsEarly {
+func (t *Tracker) endRound() {
+	r := &t.round
+	endsEarly := t.pace.resting && !t.awaitsAnswer()
+	if !r.open || t.now < r.next && !endsEarly {
 		return
 	}
-	if m.now > r.began+3*(r.next-r.began) {
-		m.stats.Late++
+	if t.now > r.began+3*(r.next-r.began) {
+		t.stats.Late++
 	}
 	r.open = false
-	r.next = r.began + m.pace.pause
-	m.eachLink(m.judge)
+	r.next = r.began + t.pace.pause
+	t.eachLink(t.judge)
 }
 
 // judge counts the missing answers on a link.
-func (m *Machine) judge(l *link) {
+func (t *Tracker) judge(l *link) {
 	expected := false
 	for _, p := range l.paths {
 		if p.asked {
 			p.silentSince = cmp.Or(p.silentSince, p.askedAt)
 		}
-		missing := p.asked && (!p.routed || m.now >= p.silentSince+m.interval()) // a distant node may answer late
+		missing := p.asked && (!p.routed || t.now >= p.silentSince+t.interval()) // a distant node may answer late
 		p.asked = false
 		switch {
 		case !missing:
@@ -322,114 +322,114 @@ func (m *Machine) judge(l *link) {
 			p.silentSince = 0
 			continue
 		}
-		refutedHere := p.refuted && l == m.own.gossip // the refutation has come over this link
+		refutedHere := p.refuted && l == t.own.gossip // the refutation has come over this link
 		if !p.failed && !refutedHere {
 			expected = true
 		}
 		p.missed++
 		if p.node != nil && l.works() {
-			m.judgeNode(p)
+			t.judgeNode(p)
 		}
 	}
 	staysQuiet := l.quietRounds > 0 && !l.unsent
 	l.unsent = false
 	if !l.answered && (expected || staysQuiet) {
-		m.countQuietRound(l)
+		t.countQuietRound(l)
 	}
 }
 
 // countQuietRound records that nobody has answered on a link in this round.
-func (m *Machine) countQuietRound(l *link) {
+func (t *Tracker) countQuietRound(l *link) {
 	l.quietRounds++
 	switch l.quietRounds {
 	case 1:
-		l.quietSince = m.round.began
+		l.quietSince = t.round.began
 	case quietPings:
-		m.changed = true
+		t.changed = true
 	}
 	// This node may be cut off, and may have taken all addresses. It must notice its return before it sends the next frames of its bursts.
-	bursting := m.now < m.lastBurst+burstTime
+	bursting := t.now < t.demand.LastBurstEnds
 	if l.state == up && (!l.quiet() || bursting) {
-		m.round.hurry = true
+		t.round.hurry = true
 	}
 }
 
 // judgeNode handles a missing answer of a node.
-func (m *Machine) judgeNode(p *path) {
+func (t *Tracker) judgeNode(p *path) {
 	n := p.node
 	p.checks = max(0, p.checks-1)
 	if p.missed == quietPings {
-		m.changed = true
-		m.stirFor(p)
+		t.changed = true
+		t.stirFor(p)
 	}
 	if p.refuted {
-		p.missedWrongly(m.now)
+		p.missedWrongly(t.now)
 	}
-	gossipHears := m.alive(n) && n.member
-	if p == n.gossipPath && gossipHears && m.now >= p.silentSince+filteredTime+n.details.Tolerance {
-		m.forgetPaths(n)
+	gossipHears := t.alive(n) && n.member
+	if p == n.gossipPath && gossipHears && t.now >= p.silentSince+filteredTime+n.details.Tolerance {
+		t.forgetPaths(n)
 		return
 	}
-	gossipDecides := p.refuted || n.gossipPath.refuted || m.config.Interval == 0
+	gossipDecides := p.refuted || n.gossipPath.refuted || t.config.Interval == 0
 	if p.covered && !gossipDecides { // the other speakers need their time to refute this path, too
 		p.missed = min(p.missed, quietPings)
 	}
 	p.covered = n.gossipPath.refuted && !p.refuted && !p.failed
-	justRefuted := p.refuted && m.now < p.refutedAt+doubtTolerance // a speaker that has continued may not be known to run yet
+	justRefuted := p.refuted && t.now < p.refutedAt+doubtTolerance // a speaker that has continued may not be known to run yet
 	switch {
 	case p.failed && p.missed >= decisive:
 		p.returnedAt = 0
 	case p.failed, gossipHears && gossipDecides, justRefuted:
 	case p.missed < decisive:
-		m.suspect(p)
-	case m.now-p.silentSince >= m.patience(p):
-		m.fail(p)
+		t.suspect(p)
+	case t.now-p.silentSince >= t.patience(p):
+		t.fail(p)
 	}
 }
 
 // suspect speeds up the rounds, and asks the other speakers to check a path. A second request leaves them enough time to refute the suspicion.
 // If there are few of them, it asks in every second round: a few lost messages would otherwise let a working node fail.
-func (m *Machine) suspect(p *path) {
-	m.round.hurry = true
-	first := m.now >= p.alerted+doubtTolerance
+func (t *Tracker) suspect(p *path) {
+	t.round.hurry = true
+	first := t.now >= p.alerted+doubtTolerance
 	second := p.missed == decisive/2 && p.askers == nil
 	if first || second {
-		p.alerted = m.now
+		p.alerted = t.now
 		p.reported = true
-		m.stats.Suspicions++
+		t.stats.Suspicions++
 	}
-	repeats := p.missed >= quietPings && p.missed%2 == 1 && len(m.peers) <= fewPeers
+	repeats := p.missed >= quietPings && p.missed%2 == 1 && len(t.peers) <= fewPeers
 	if first || second || repeats {
-		m.broadcast(Message{Check: p.id, From: m.me.Name})
+		t.broadcast(Notice{Check: p.id, From: t.me.Name})
 	}
 }
 
 // fail records the failure of a path.
-func (m *Machine) fail(p *path) {
+func (t *Tracker) fail(p *path) {
 	n := p.node
 	p.failed = true
-	p.failedAt = m.now
+	p.failedAt = t.now
 	p.returnedAt = 0
 	p.checks = 0
 	p.askers = nil
-	n.failedSince = p.silentSince - m.interval()/2
-	m.stats.Failed.add(m.now - n.failedSince)
-	m.note("node does not answer", n.Name, p.link.Name)
-	m.changed = true
+	n.failedSince = p.silentSince - t.interval()/2
+	t.stats.Failed.add(t.now - n.failedSince)
+	t.note("node does not answer", n.Name, p.link.Name)
+	t.changed = true
 	if p != n.gossipPath && n.gossipPath.answers() {
-		m.ask(n) // a new speaker there cannot know that the path used to work
+		t.ask(n) // a new speaker there cannot know that the path used to work
 	}
 }
 
 // patience returns how long a path must be silent to fail. That depends on whether anything shows that the fault is not at this node.
-func (m *Machine) patience(p *path) time.Duration {
+func (t *Tracker) patience(p *path) time.Duration {
 	l, n := p.link, p.node
-	wait := m.tolerance(n)
+	wait := t.tolerance(n)
 	if l.Bonded || p.routed {
 		wait = max(wait, shakyTime)
 	}
 	switch {
-	case !m.alive(n), l.nodeAnswered >= m.now-m.interval()/2:
+	case !t.alive(n), l.nodeAnswered >= t.now-t.interval()/2:
 		return wait
 	case !slices.ContainsFunc(l.paths, func(o *path) bool { return o.node != nil && o.node != n && o.canFail() }):
 		return max(wait, shakyTime)
@@ -440,19 +440,19 @@ func (m *Machine) patience(p *path) time.Duration {
 }
 
 // forgetPaths treats the silent paths to a node as if they had never answered.
-func (m *Machine) forgetPaths(n *node) {
+func (t *Tracker) forgetPaths(n *node) {
 	for _, p := range n.paths {
 		if p.failed {
-			m.stats.FalseFailures++
+			t.stats.FalseFailures++
 		}
 		if p.missed > 0 {
 			p.silence = silence{tried: true, filtered: p.known || p.filtered}
 		}
 	}
-	m.note("node drops pings", n.Name, "")
-	m.ask(n)
-	m.own.rewire = true
-	m.changed = true
+	t.note("node drops pings", n.Name, "")
+	t.ask(n)
+	t.own.rewire = true
+	t.changed = true
 }
 
 // recallPaths undoes forgetPaths when the firewall is gone. A path that stays silent has failed in the meantime.
@@ -465,17 +465,17 @@ func (n *node) recallPaths() {
 
 // check checks a path that another speaker suspects. If that path leads to the gossip address of this node, the request itself shows that only
 // pings are lost. If it leads to a former address, the other speaker soon learns the new one.
-func (m *Machine) check(id netip.Addr, asker *node) {
+func (t *Tracker) check(id netip.Addr, asker *node) {
 	if asker == nil {
 		return
 	}
-	if id == m.me.Addr.Addr() || m.now < m.own.removed[id] {
-		m.sendTo(asker, Message{Works: id})
+	if id == t.me.Addr.Addr() || t.now < t.own.removed[id] {
+		t.sendTo(asker, Notice{Works: id})
 	}
-	m.eachPath(id, func(p *path) {
+	t.eachPath(id, func(p *path) {
 		p.checks = decisive
-		p.alerted = m.now
-		m.round.hurry = true
+		p.alerted = t.now
+		t.round.hurry = true
 		if p.refuted { // the node may have failed after the refutation, so this speaker asks the others again
 			p.refuted = false
 			p.askers = nil
@@ -489,28 +489,28 @@ func (m *Machine) check(id netip.Addr, asker *node) {
 
 // refute records that a suspected node answers another speaker. The speaker that has asked for the check tells all others: their pings may be
 // lost, too.
-func (m *Machine) refute(id netip.Addr) {
-	m.eachPath(id, func(p *path) {
+func (t *Tracker) refute(id netip.Addr) {
+	t.eachPath(id, func(p *path) {
 		if p.missed+p.checks > 0 && !p.refuted {
-			if p.link == m.own.gossip { // the message has come over this link
+			if p.link == t.own.gossip { // the message has come over this link
 				p.link.quietRounds = 0
 			}
 			p.refuted = true
-			p.refutedAt = m.now
+			p.refutedAt = t.now
 			p.checks = 0
-			m.changed = true
+			t.changed = true
 			if p.reported {
-				m.broadcast(Message{Works: id})
+				t.broadcast(Notice{Works: id})
 			}
 		}
 	})
 }
 
 // eachPath calls a function for the working paths with this id.
-func (m *Machine) eachPath(id netip.Addr, do func(*path)) {
-	m.eachLink(func(l *link) {
+func (t *Tracker) eachPath(id netip.Addr, do func(*path)) {
+	t.eachLink(func(l *link) {
 		for _, p := range l.paths {
-			if p.id == id && p.canFail() && l.works() && m.config.Interval > 0 {
+			if p.id == id && p.canFail() && l.works() && t.config.Interval > 0 {
 				do(p)
 			}
 		}

@@ -1,11 +1,10 @@
-package ownership
+package liveness
 
 import (
 	"cmp"
 	"slices"
 	"time"
 
-	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -32,9 +31,7 @@ type node struct {
 	gossiped Report
 	runAt    Time
 	// networks are those in which the node last forwarded packets, or nil if they are unknown.
-	networks []lb.Network
-	// newMACs names the links whose MAC address has changed in this step.
-	newMACs   []string
+	networks  []lb.Network
 	neighbors []lb.Neighbor
 	// outOfTouch means that a link or a path has been interrupted since the speaker told its details. The neighbor table may know better.
 	outOfTouch bool
@@ -47,15 +44,14 @@ type node struct {
 	nodeDoubt, speakerDoubt doubt
 
 	// signs are those of the newest report. "succeeds" means that a new speaker starts, and that they are still those of its predecessor.
-	signs    fitness.Signs
+	signs    string
 	succeeds bool
 
 	speaker
-	freeze
 	exchangeState
-	adviceState
 	testimony
-	standing standing
+	standing  Standing
+	described Node
 }
 
 // speaker holds what is known about the speaker of another node.
@@ -85,89 +81,89 @@ type speaker struct {
 }
 
 // alive reports whether the speaker of a node runs.
-func (m *Machine) alive(n *node) bool {
-	return m.inGossip(n) && !n.leaving && n.stoppedAt == 0
+func (t *Tracker) alive(n *node) bool {
+	return t.inGossip(n) && !n.leaving && n.stoppedAt == 0
 }
 
 // inGossip reports whether gossip lists the speaker of a node, or may only have failed to find it so far.
-func (m *Machine) inGossip(n *node) bool { return n.member || m.now < n.assumed }
+func (t *Tracker) inGossip(n *node) bool { return n.member || t.now < n.assumed }
 
 // isOld reports whether the speaker is an older one.
 func (n *node) isOld() bool { return n.report.Run == 0 }
 
-// position returns the index that a node has or would have in m.peers.
-func (m *Machine) position(name lb.NodeName) int {
-	i, _ := slices.BinarySearchFunc(m.peers, name, func(n *node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
+// position returns the index that a node has or would have in t.peers.
+func (t *Tracker) position(name lb.NodeName) int {
+	i, _ := slices.BinarySearchFunc(t.peers, name, func(n *node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
 	return i
 }
 
 // peer returns another node, or nil if it is unknown.
-func (m *Machine) peer(name lb.NodeName) *node {
-	if i := m.position(name); i < len(m.peers) && m.peers[i].Name == name {
-		return m.peers[i]
+func (t *Tracker) peer(name lb.NodeName) *node {
+	if i := t.position(name); i < len(t.peers) && t.peers[i].Name == name {
+		return t.peers[i]
 	}
 	return nil
 }
 
-func (m *Machine) addPeer(p Peer) *node {
+func (t *Tracker) addPeer(p Peer) *node {
 	n := &node{Peer: p}
-	m.peers = slices.Insert(m.peers, m.position(p.Name), n)
-	m.own.rewire = true
-	m.changed = true
+	t.peers = slices.Insert(t.peers, t.position(p.Name), n)
+	t.own.rewire = true
+	t.changed = true
 	return n
 }
 
 // forgetDeletedNodes removes the nodes that have neither a speaker nor a Node object.
-func (m *Machine) forgetDeletedNodes() {
-	if m.planner == nil {
+func (t *Tracker) forgetDeletedNodes() {
+	if !t.start.done {
 		return
 	}
-	before := len(m.peers)
-	m.peers = slices.DeleteFunc(m.peers, func(n *node) bool {
-		inUse := n.member || n.standing.speaks || n.standing.forwards
-		deleted := !inUse && !m.planner.HasNode(n.Name)
-		if deleted {
-			m.holders.Forget(n.Name)
-		}
-		return deleted
+	before := len(t.peers)
+	t.peers = slices.DeleteFunc(t.peers, func(n *node) bool {
+		inUse := n.member || n.standing.Speaks || n.standing.Forwards
+		return !inUse && !t.cluster.hasNode(n.Name)
 	})
-	if len(m.peers) < before {
-		m.own.rewire = true
+	if len(t.peers) < before {
+		t.own.rewire = true
 	}
 }
 
-func (e Member) apply(m *Machine) {
-	if e.Name == m.me.Name {
+func (c *Cluster) hasNode(name lb.NodeName) bool {
+	return slices.ContainsFunc(c.Nodes, func(n lb.Node) bool { return n.Name == name })
+}
+
+func (e Member) apply(t *Tracker) {
+	if e.Name == t.me.Name {
 		return
 	}
-	n := m.peer(e.Name)
+	n := t.peer(e.Name)
 	if n == nil {
-		n = m.addPeer(e.Peer)
+		n = t.addPeer(e.Peer)
 	}
 	if !n.member {
-		m.ask(n)
+		t.ask(n)
 		if n.report.Run == e.Report.Run && !n.leaving { // the speaker has only been silent
 			n.stoppedAt = 0
 			n.hangs = false
 		}
 	}
 	if n.Peer != e.Peer {
-		m.own.rewire = true
+		t.own.rewire = true
 	}
 	n.Peer = e.Peer
 	n.member = true
 	n.assumed = 0
 	n.gossiped = e.Report
-	m.setReport(n, e.Report)
+	t.setReport(n, e.Report)
 	if n.report.Seq != n.detailsOf.Seq && n.askAt == 0 {
-		m.ask(n)
+		t.ask(n)
 	}
 }
 
 // setReport records a report, unless a newer one is known. A new run is a new speaker. An old speaker has no run, so each of its reports may come
 // from a new speaker.
-func (m *Machine) setReport(n *node, r Report) {
-	m.changed = true
+func (t *Tracker) setReport(n *node, r Report) {
+	t.changed = true
 	hasRun := r.Run != 0
 	ofFormerSpeaker := hasRun && r.Run == n.formerRun
 	ofSameSpeaker := hasRun && r.Run == n.report.Run
@@ -181,34 +177,35 @@ func (m *Machine) setReport(n *node, r Report) {
 		n.stoppedAt = 0
 		n.hangs = false
 		n.unanswered = 0
-		n.runAt = m.now
+		n.runAt = t.now
 		n.succeeds = true
-		n.received = nil
-		m.holders.Forget(n.Name)
-		m.ask(n)
+		t.ask(n)
 	}
 	n.report = r
-	n.recordSigns()
-	m.updateNetworksOf(n)
+	if !r.Unusable || !n.succeeds {
+		n.signs = r.Signs
+		n.succeeds = false
+	}
+	t.updateNetworksOf(n)
 }
 
 // confirmRun drops a run that gossip does not confirm. Its State was a replay, which would otherwise hide the real speaker for good.
-func (m *Machine) confirmRun(n *node) {
+func (t *Tracker) confirmRun(n *node) {
 	unconfirmed := n.member && n.gossiped.Run != 0 && n.gossiped.Run != n.report.Run
 	if !unconfirmed {
 		return
 	}
-	if deadline := n.runAt + rejoinTime; m.now < deadline {
-		m.recheckAt(deadline)
+	if deadline := n.runAt + rejoinTime; t.now < deadline {
+		t.recheckAt(deadline)
 		return
 	}
 	n.formerRun = 0
-	m.setReport(n, n.gossiped)
+	t.setReport(n, n.gossiped)
 	n.formerRun = 0 // gossip may only be late
 }
 
 // updateNetworksOf keeps the last networks of a node while its new speaker has not told any.
-func (m *Machine) updateNetworksOf(n *node) {
+func (t *Tracker) updateNetworksOf(n *node) {
 	before := n.networks
 	detailsAreCurrent := !n.isOld() && n.detailsOf.Run == n.report.Run && n.detailsOf.Seq >= n.report.Seq
 	knowsItsLinks := !n.details.Starting || n.details.Recovering != nil
@@ -218,32 +215,32 @@ func (m *Machine) updateNetworksOf(n *node) {
 		n.networks = n.report.Networks
 	}
 	if !slices.Equal(before, n.networks) {
-		m.own.rewire = true
+		t.own.rewire = true
 	}
 }
 
-func (e Gone) apply(m *Machine) {
-	n := m.peer(e.Name)
+func (e Gone) apply(t *Tracker) {
+	n := t.peer(e.Name)
 	if n == nil || !n.member {
 		return
 	}
-	if m.alive(n) && !n.hasFailedPath() {
-		n.failedSince = m.now - e.Silent
+	if t.alive(n) && !n.hasFailedPath() {
+		n.failedSince = t.now - e.Silent
 	}
 	n.member = false
 	n.assumed = 0
-	m.changed = true
-	if m.gossipFails(n) {
+	t.changed = true
+	if t.gossipFails(n) {
 		n.assumed = Never
 	}
 }
 
 // gossipFails reports whether the fault is in the network of gossip, and may be at this node. Perhaps the switch has failed for all nodes.
-func (m *Machine) gossipFails(n *node) bool {
-	if m.deaf() {
+func (t *Tracker) gossipFails(n *node) bool {
+	if t.deaf() {
 		return true
 	}
-	l := m.own.gossip
+	l := t.own.gossip
 	if l == nil || !l.quiet() {
 		return false
 	}
@@ -257,75 +254,75 @@ func (n *node) answersBeside(l *link) bool {
 }
 
 // limitAssumption limits how long a speaker counts as running, as soon as gossip has a chance to find it.
-func (m *Machine) limitAssumption(n *node) {
+func (t *Tracker) limitAssumption(n *node) {
 	switch {
-	case n.member || m.now >= n.assumed:
-	case m.gossipFails(n):
+	case n.member || t.now >= n.assumed:
+	case t.gossipFails(n):
 		n.assumed = Never
-	case n.gossipPath.answers() && !n.isOld() && n.assumed > m.now+rejoinTime:
-		n.assumed = m.now + returnTime // its State prolongs that
-		m.ask(n)
+	case n.gossipPath.answers() && !n.isOld() && n.assumed > t.now+rejoinTime:
+		n.assumed = t.now + returnTime // its State prolongs that
+		t.ask(n)
 	case n.gossipPath.answers():
-		n.assumed = min(n.assumed, m.now+rejoinTime)
+		n.assumed = min(n.assumed, t.now+rejoinTime)
 	default:
-		n.assumed = min(n.assumed, m.now+switchTime)
+		n.assumed = min(n.assumed, t.now+switchTime)
 	}
-	m.recheckAt(n.assumed)
+	t.recheckAt(n.assumed)
 }
 
 // left records that a speaker has said that it stops.
-func (m *Machine) left(name lb.NodeName, returns bool) {
-	if n := m.peer(name); n != nil {
+func (t *Tracker) left(name lb.NodeName, returns bool) {
+	if n := t.peer(name); n != nil {
 		n.leaving = true
 		n.wasLeaving = true
 		n.returns = returns
 		if !returns {
 			n.dead = true
 		}
-		n.failedSince = m.now
-		m.changed = true
+		n.failedSince = t.now
+		t.changed = true
 	}
 }
 
-func (e Closed) apply(m *Machine) {
-	if n := m.peer(lb.NodeName(e)); n != nil && m.alive(n) {
-		m.broadcast(Message{Crashed: n.Name})
-		m.stopped(n, 0)
+func (e Closed) apply(t *Tracker) {
+	if n := t.peer(lb.NodeName(e)); n != nil && t.alive(n) {
+		t.broadcast(Notice{Crashed: n.Name})
+		t.stopped(n, 0)
 	}
 }
 
 // stopped records that a speaker has crashed, or has been silent for some time while its node answers.
-func (m *Machine) stopped(n *node, silent time.Duration) {
-	if n == nil || !m.alive(n) {
+func (t *Tracker) stopped(n *node, silent time.Duration) {
+	if n == nil || !t.alive(n) {
 		return
 	}
-	n.stoppedAt = m.now
+	n.stoppedAt = t.now
 	n.hangs = silent > 0
-	n.failedSince = m.now - silent
-	m.changed = true
+	n.failedSince = t.now - silent
+	t.changed = true
 	if n.hangs {
-		m.stats.Hung.add(silent)
+		t.stats.Hung.add(silent)
 	} else {
-		m.stats.Crashed.add(0)
+		t.stats.Crashed.add(0)
 	}
-	m.note("speaker has crashed or hangs", n.Name, "")
+	t.note("speaker has crashed or hangs", n.Name, "")
 }
 
 // probeSpeakers probes the next speaker by name to notice if it hangs, and silent speakers to notice if they continue.
-func (m *Machine) probeSpeakers() {
-	after := m.position(m.me.Name)
+func (t *Tracker) probeSpeakers() {
+	after := t.position(t.me.Name)
 	found := false
-	for i := range m.peers {
-		n := m.peers[(after+i)%len(m.peers)]
-		isNext := !found && n.standing.speaks && n.networks != nil
-		mayContinue := !m.alive(n) && !n.leaving && (n.member || n.standing.forwards)
+	for i := range t.peers {
+		n := t.peers[(after+i)%len(t.peers)]
+		isNext := !found && n.standing.Speaks && n.networks != nil
+		mayContinue := !t.alive(n) && !n.leaving && (n.member || n.standing.Forwards)
 		switch {
 		case isNext:
 			found = true
-			m.probe(n)
-		case mayContinue && m.now >= n.probedAt+probeInterval:
-			n.probedAt = m.now
-			m.out.Probes = append(m.out.Probes, n.Peer)
+			t.probe(n)
+		case mayContinue && t.now >= n.probedAt+probeInterval:
+			n.probedAt = t.now
+			t.out.Probes = append(t.out.Probes, n.Peer)
 		default:
 			n.unanswered = 0
 		}
@@ -333,54 +330,54 @@ func (m *Machine) probeSpeakers() {
 }
 
 // probe sends the next probe to a speaker if that is due, or decides that the speaker hangs.
-func (m *Machine) probe(n *node) {
+func (t *Tracker) probe(n *node) {
 	if !n.gossipPath.answers() || !n.ponged { // the node is silent, too, or a firewall drops the probes
 		n.unanswered = 0
 	}
-	pause := m.probeRest(n)
+	pause := t.probeRest(n)
 	if n.unanswered > 0 {
 		pause = probePause
 	}
-	silent := m.now - n.probedSince
+	silent := t.now - n.probedSince
 	switch {
-	case m.now < n.probedAt+pause, m.pace.unneeded:
-	case n.unanswered >= decisive && silent >= m.speakerTolerance(n):
-		m.broadcast(Message{Crashed: n.Name, Silent: silent})
-		m.stopped(n, silent)
-		m.recheck = m.now
+	case t.now < n.probedAt+pause, t.pace.unneeded:
+	case n.unanswered >= decisive && silent >= t.speakerTolerance(n):
+		t.broadcast(Notice{Crashed: n.Name, Silent: silent})
+		t.stopped(n, silent)
+		t.recheck = t.now
 	default:
 		n.unanswered++
 		if n.unanswered == 1 {
-			n.probedSince = m.now
+			n.probedSince = t.now
 		}
-		n.probedAt = m.now
-		m.out.Probes = append(m.out.Probes, n.Peer)
+		n.probedAt = t.now
+		t.out.Probes = append(t.out.Probes, n.Peer)
 	}
 }
 
-func (e Pong) apply(m *Machine) {
-	n := m.peer(lb.NodeName(e))
+func (e Pong) apply(t *Tracker) {
+	n := t.peer(lb.NodeName(e))
 	if n == nil {
 		return
 	}
 	n.ponged = true
 	n.unanswered = 0
 	// After a crash, the answer may come from a new speaker, which has not published its report yet.
-	sameSpeaker := n.hangs || m.now >= n.stoppedAt+returnTime
+	sameSpeaker := n.hangs || t.now >= n.stoppedAt+returnTime
 	if n.stoppedAt != 0 && sameSpeaker {
-		m.resumed(n)
+		t.resumed(n)
 	} else if !n.member && n.askAt == 0 {
-		m.ask(n)
+		t.ask(n)
 	}
 }
 
 // resumed records that a stopped speaker runs after all.
-func (m *Machine) resumed(n *node) {
-	if !n.hangs || m.now < n.stoppedAt+doubtTolerance {
-		n.speakerDoubt.renew(m.now)
+func (t *Tracker) resumed(n *node) {
+	if !n.hangs || t.now < n.stoppedAt+doubtTolerance {
+		n.speakerDoubt.renew(t.now)
 	}
 	n.stoppedAt = 0
 	n.hangs = false
-	m.changed = true
-	m.ask(n)
+	t.changed = true
+	t.ask(n)
 }

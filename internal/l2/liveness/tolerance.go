@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"time"
@@ -34,20 +34,20 @@ func (d doubt) tolerance(now Time) time.Duration {
 }
 
 // Tolerance returns how long another node may be silent before it counts as failed. A false alarm raises that for a while.
-func (m *Machine) Tolerance(name lb.NodeName) time.Duration {
-	if n := m.peer(name); n != nil {
-		return m.tolerance(n)
+func (t *Tracker) Tolerance(name lb.NodeName) time.Duration {
+	if n := t.peer(name); n != nil {
+		return t.tolerance(n)
 	}
 	return 0
 }
 
 // tolerance returns how long a node may be silent. A false alarm about its speaker does not count: the kernel answers the pings, also on a
 // node that is too busy to run its programs in time.
-func (m *Machine) tolerance(n *node) time.Duration {
-	return max(n.details.Tolerance, n.nodeDoubt.tolerance(m.now))
+func (t *Tracker) tolerance(n *node) time.Duration {
+	return max(n.details.Tolerance, n.nodeDoubt.tolerance(t.now))
 }
 
 // speakerTolerance returns how long a speaker may be silent while its node answers.
-func (m *Machine) speakerTolerance(n *node) time.Duration {
-	return max(m.tolerance(n), n.speakerDoubt.tolerance(m.now), m.config.HangTime)
+func (t *Tracker) speakerTolerance(n *node) time.Duration {
+	return max(t.tolerance(n), n.speakerDoubt.tolerance(t.now), t.config.HangTime)
 }

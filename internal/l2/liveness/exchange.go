@@ -1,10 +1,9 @@
-package ownership
+package liveness
 
 import (
 	"slices"
 	"time"
 
-	"github.com/herald-lb/herald/internal/l2/holders"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -15,12 +14,6 @@ const (
 	firstRetry = 250 * time.Millisecond
 	lastRetry  = 4 * time.Second
 )
-
-// exchanges is the state of the exchanges with all speakers.
-type exchanges struct {
-	// due is the time at which the next State has to be sent.
-	due Time
-}
 
 // exchangeState is the state of the exchange with one speaker.
 type exchangeState struct {
@@ -36,43 +29,47 @@ type exchangeState struct {
 }
 
 // ask starts an exchange.
-func (m *Machine) ask(n *node) {
+func (t *Tracker) ask(n *node) {
 	n.asked++
-	n.askAt = m.now
-	n.since = m.now
+	n.askAt = t.now
+	n.since = t.now
 	n.retry = firstRetry
-	m.exchanges.due = m.now
+	t.exchangeDue = t.now
 }
 
-func (m *Machine) askAll() {
-	for _, n := range m.peers {
-		m.ask(n)
+// Ask starts an exchange with the speaker of another node.
+func (t *Tracker) Ask(name lb.NodeName) { t.ask(t.peer(name)) }
+
+// AskAll starts an exchange with each other speaker.
+func (t *Tracker) AskAll() {
+	for _, n := range t.peers {
+		t.ask(n)
 	}
 }
 
 // exchange sends the States that are due.
-func (m *Machine) exchange() {
-	if m.now < m.exchanges.due {
+func (t *Tracker) exchange() {
+	if t.now < t.exchangeDue {
 		return
 	}
-	m.exchanges.due = Never
-	for _, n := range m.peers {
-		m.exchangeWith(n)
+	t.exchangeDue = Never
+	for _, n := range t.peers {
+		t.exchangeWith(n)
 		if n.askAt != 0 {
-			m.exchanges.due = min(m.exchanges.due, n.askAt)
+			t.exchangeDue = min(t.exchangeDue, n.askAt)
 		}
 	}
 }
 
 // exchangeWith sends a State to a speaker if this one has a request that is due, or owes an answer.
-func (m *Machine) exchangeWith(n *node) {
-	staysAway := !m.alive(n) && m.now >= n.since+returnTime
+func (t *Tracker) exchangeWith(n *node) {
+	staysAway := !t.alive(n) && t.now >= n.since+returnTime
 	if n.isOld() || n.leaving || staysAway {
 		n.askAt = 0
 	}
-	asks := n.askAt != 0 && m.now >= n.askAt
+	asks := n.askAt != 0 && t.now >= n.askAt
 	if asks {
-		n.askAt = m.now + n.retry
+		n.askAt = t.now + n.retry
 		n.retry = min(2*n.retry, lastRetry)
 	}
 	reachable := n.gossipPath == nil || !n.gossipPath.broken()
@@ -81,21 +78,17 @@ func (m *Machine) exchangeWith(n *node) {
 		return
 	}
 	s := &State{
-		From:    m.me.Name,
+		From:    t.me.Name,
 		Answer:  n.owed,
-		Report:  m.me.report,
-		Details: m.me.details,
+		Report:  t.me.report,
+		Details: t.me.details,
 		Broken:  n.brokenPaths(),
-		Says:    m.statementFor(n),
-
-		FormerSigns: n.formerSigns(),
-		Advice:      n.given,
 	}
 	if asks {
 		s.Ask = n.asked
 	}
 	n.owed = 0
-	m.sendTo(n, Message{State: s})
+	t.out.Send = append(t.out.Send, Send{To: []Peer{n.Peer}, State: s})
 }
 
 // brokenPaths lets a new speaker know that some of its paths have answered before.
@@ -108,60 +101,44 @@ func (n *node) brokenPaths() (out []LinkPair) {
 	return out
 }
 
-// statementFor returns what another speaker has to know about holders. The first few speakers tell a new one what they remember.
-func (m *Machine) statementFor(to *node) *holders.Statement {
-	if !m.start.done {
-		return nil
-	}
-	s := m.holders.StatementFor(to.Name)
-	mayBeStarting := to.details.Starting || to.detailsOf.Run != to.report.Run
-	if mayBeStarting && m.isAmongFirst(func(n *node) bool { return n.standing.speaks && m.holders.HasHeard(n.Name) }) {
-		s.Memory = m.holders.Memory()
-	}
-	return s
-}
-
-// receiveState handles a State. It proves that its speaker runs, even if gossip has not found the speaker again yet.
-func (m *Machine) receiveState(s *State) {
-	n := m.peer(s.From)
+// Receive handles a State, and reports whether that comes from the present speaker of a node. It proves that this speaker runs, even if gossip has
+// not found it again yet.
+func (t *Tracker) Receive(s *State) (current bool) {
+	n := t.peer(s.From)
 	if n == nil || s.Report.Run == n.formerRun {
-		return
+		return false
 	}
-	m.setReport(n, s.Report)
+	t.setReport(n, s.Report)
 	if n.leaving {
-		return
+		return false
 	}
 	if n.stoppedAt != 0 && n.hangs {
-		m.resumed(n)
+		t.resumed(n)
 	}
 	if !n.member {
-		n.assumed = m.now + rejoinTime
-		m.out.Rejoin = true
+		n.assumed = t.now + rejoinTime
+		t.out.Rejoin = true
 	}
 	if s.Answer == n.asked {
 		n.askAt = 0
 	}
 	if s.Ask != 0 {
 		n.owed = s.Ask
-		m.exchanges.due = m.now
+		t.exchangeDue = t.now
 	}
 	if s.Report.Run != n.detailsOf.Run || s.Report.Seq >= n.detailsOf.Seq {
-		m.setDetails(n, s)
+		t.setDetails(n, s)
 	}
-	m.inheritSigns(s.FormerSigns)
-	n.receiveAdvice(s.Advice)
-	n.toldAt = m.now
-	if s.Says != nil {
-		m.holders.Hear(m.now, n.Name, s.Says)
-	}
+	n.toldAt = t.now
+	return true
 }
 
 // setDetails records what a State says about the node that has sent it.
-func (m *Machine) setDetails(n *node, s *State) {
+func (t *Tracker) setDetails(n *node, s *State) {
 	for _, l := range s.Links {
 		i := slices.IndexFunc(n.details.Links, func(o Link) bool { return o.Name == l.Name && o.MAC != l.MAC })
 		if i >= 0 {
-			n.newMACs = append(n.newMACs, l.Name)
+			t.noteNewMAC(n, l.Name)
 			n.neighbors = slices.DeleteFunc(n.neighbors, func(o lb.Neighbor) bool { return lb.MACOf(o.MAC) == n.details.Links[i].MAC })
 		}
 	}
@@ -173,14 +150,14 @@ func (m *Machine) setDetails(n *node, s *State) {
 		}
 	}
 	if s.Broken != nil || !slices.Equal(details.Links, n.details.Links) || !slices.Equal(details.Lost, n.details.Lost) {
-		m.own.rewire = true
+		t.own.rewire = true
 	}
 	if n.outOfTouch && !s.Starting {
 		n.outOfTouch = false
-		m.own.rewire = true
+		t.own.rewire = true
 	}
 	n.details = details
 	n.detailsOf = s.Report
 	n.broken = s.Broken
-	m.updateNetworksOf(n)
+	t.updateNetworksOf(n)
 }

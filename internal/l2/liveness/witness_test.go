@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"fmt"
@@ -58,14 +58,14 @@ func TestAPathThatWasRefutedSupportsNoReport(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := threeNodes()
 			f.silent = []netip.Addr{b}
-			for !slices.ContainsFunc(f.sent, func(m Message) bool { return m.Check == b }) {
+			for !slices.ContainsFunc(f.sent, func(m Notice) bool { return m.Check == b }) {
 				f.pass(time.Millisecond)
 			}
-			f.step(Message{Works: b})
+			f.step(Notice{Works: b})
 			f.pass(tc.limited)
 			f.silent = nil
 			f.pass(100*time.Millisecond + tc.calm)
-			f.step(Message{Leaving: "b", Returns: true})
+			f.step(Notice{Leaving: "b", Returns: true})
 			f.pass(tc.absent)
 			f.silent = []netip.Addr{b}
 			f.pass(time.Second)

@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"bytes"
@@ -35,48 +35,48 @@ type path struct {
 }
 
 // connect finds the paths to all nodes and hosts. A path keeps its state if the addresses at its ends change.
-func (m *Machine) connect() {
-	if !m.own.rewire && !slices.ContainsFunc(m.own.links, func(l *link) bool { return l.renews != 0 }) {
+func (t *Tracker) connect() {
+	if !t.own.rewire && !slices.ContainsFunc(t.own.links, func(l *link) bool { return l.renews != 0 }) {
 		return
 	}
-	m.own.rewire = false
-	m.round.hurry = true
-	for _, l := range m.own.links {
-		m.updateNetworks(l)
+	t.own.rewire = false
+	t.round.hurry = true
+	for _, l := range t.own.links {
+		t.updateNetworks(l)
 	}
-	m.own.gossip = m.findGossipLink()
-	m.eachLink(func(l *link) {
+	t.own.gossip = t.findGossipLink()
+	t.eachLink(func(l *link) {
 		l.hosts = slices.DeleteFunc(l.paths, func(p *path) bool { return p.node != nil })
-		l.paths = make([]*path, 0, len(m.peers)+len(l.hosts))
+		l.paths = make([]*path, 0, len(t.peers)+len(l.hosts))
 	})
-	after := m.position(m.me.Name)
-	for i := range m.peers {
-		m.connectNode(m.peers[(after+i)%len(m.peers)])
+	after := t.position(t.me.Name)
+	for i := range t.peers {
+		t.connectNode(t.peers[(after+i)%len(t.peers)])
 	}
-	m.eachLink(func(l *link) {
-		m.connectHosts(l)
+	t.eachLink(func(l *link) {
+		t.connectHosts(l)
 		if !slices.ContainsFunc(l.paths, func(p *path) bool { return p.known }) && l.state != cutOff {
 			l.quietRounds = 0
 		}
 	})
-	m.listNodes()
+	t.listNodes()
 }
 
 // findGossipLink returns the link of the gossip address. A link stays the gossip link while its address is gone.
-func (m *Machine) findGossipLink() *link {
-	for _, l := range slices.Backward(m.own.links) {
-		if slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == m.me.Addr.Addr() }) {
+func (t *Tracker) findGossipLink() *link {
+	for _, l := range slices.Backward(t.own.links) {
+		if slices.ContainsFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == t.me.Addr.Addr() }) {
 			return l
 		}
 	}
-	if slices.Contains(m.own.links, m.own.gossip) {
-		return m.own.gossip
+	if slices.Contains(t.own.links, t.own.gossip) {
+		return t.own.gossip
 	}
-	return m.own.routed
+	return t.own.routed
 }
 
 // connectNode finds the paths to a node. One of them leads to its gossip address.
-func (m *Machine) connectNode(n *node) {
+func (t *Tracker) connectNode(n *node) {
 	old := n.paths
 	n.paths = nil
 	n.gossipPath = nil
@@ -105,7 +105,7 @@ func (m *Machine) connectNode(n *node) {
 		}
 	}
 	networks := append(slices.Clip(n.networks), n.details.Lost...)
-	for _, l := range m.own.links {
+	for _, l := range t.own.links {
 		if direct, found := l.directPath(n, networks); found {
 			add(direct)
 		}
@@ -117,7 +117,7 @@ func (m *Machine) connectNode(n *node) {
 	}
 	if n.gossipPath == nil {
 		a := n.Addr.Addr()
-		routed := path{Target: Target{Addr: a}, link: m.own.gossip, id: a, routed: true}
+		routed := path{Target: Target{Addr: a}, link: t.own.gossip, id: a, routed: true}
 		if i := slices.IndexFunc(networks, func(o lb.Network) bool { return o.Addr.Addr() == a }); i >= 0 {
 			routed.far = networks[i].Link
 		}
@@ -168,7 +168,7 @@ func (l *link) plainPath(n *node, far Link) path {
 
 // connectHosts adds paths to some hosts if the link leads to only one other node, or is blocked. With more nodes, hosts are not needed. They are
 // weaker evidence: a host may answer although this node is cut off from all clients.
-func (m *Machine) connectHosts(l *link) {
+func (t *Tracker) connectHosts(l *link) {
 	nodes := 0
 	for _, p := range l.paths {
 		if !p.node.dead && !p.farEndIsLost() {
@@ -176,13 +176,13 @@ func (m *Machine) connectHosts(l *link) {
 		}
 	}
 	needsHosts := len(l.paths) > 0 && (nodes <= 1 || l.state == blocked)
-	if m.config.Pings != NodesAndHosts || !needsHosts {
+	if t.config.Pings != NodesAndHosts || !needsHosts {
 		return
 	}
 	hosts := slices.DeleteFunc(l.hosts, func(p *path) bool { // the kernel forgets hosts while they cannot answer
-		return !l.contains(p.Addr) || !l.unheard && !slices.Contains(m.own.hosts, p.Addr)
+		return !l.contains(p.Addr) || !l.unheard && !slices.Contains(t.own.hosts, p.Addr)
 	})
-	for _, a := range m.own.hosts {
+	for _, a := range t.own.hosts {
 		same := func(p *path) bool { return p.Addr == a }
 		if len(hosts) < maxHosts && l.contains(a) && !slices.ContainsFunc(hosts, same) && !slices.ContainsFunc(l.paths, same) {
 			hosts = append(hosts, &path{Target: Target{Addr: a}, link: l})
@@ -209,9 +209,9 @@ func (l *link) chooseWatched(now Time) {
 			p.watched = true
 		case n.dead, !p.known && p.Link != 0:
 			p.watched = false
-		case !n.standing.speaks:
+		case !n.standing.Speaks:
 			neverSeen := !p.known && n.absentSince == n.listed
-			p.watched = n.absentSince == 0 || n.standing.forwards || neverSeen
+			p.watched = n.absentSince == 0 || n.standing.Forwards || neverSeen
 		default:
 			p.watched = *left > 0
 			if n.networks != nil {
@@ -221,43 +221,44 @@ func (l *link) chooseWatched(now Time) {
 	}
 }
 
-// knowsMAC reports whether this node can give the MAC address of a node to the clients of an address. On a link without addresses, only that
+// KnowsMAC reports whether this node can give the MAC address of a node to the clients of an address. On a link without addresses, only that
 // node's speaker can have told it.
-func (m *Machine) knowsMAC(n *node, a netip.Addr) bool {
-	if n == nil || n == m.me || slices.ContainsFunc(m.own.links, func(l *link) bool { return l.contains(a) }) {
+func (t *Tracker) KnowsMAC(name lb.NodeName, a netip.Addr) bool {
+	n := t.peer(name)
+	if n == nil || slices.ContainsFunc(t.own.links, func(l *link) bool { return l.contains(a) }) {
 		return true
 	}
-	return !slices.ContainsFunc(m.own.links, func(l *link) bool { return l.used }) || n.details.Links != nil
+	return !slices.ContainsFunc(t.own.links, func(l *link) bool { return l.used }) || n.details.Links != nil
 }
 
 func hasLink(networks []lb.Network, link string) bool {
 	return slices.ContainsFunc(networks, func(n lb.Network) bool { return n.Link == link })
 }
 
-func (e Neighbors) apply(m *Machine) {
+func (e Neighbors) apply(t *Tracker) {
 	for _, found := range e.Nodes {
-		if n := m.peer(found.Node); n != nil { // old entries stay, because the kernel forgets its neighbors while a link is down
+		if n := t.peer(found.Node); n != nil { // old entries stay, because the kernel forgets its neighbors while a link is down
 			n.neighbors = append(slices.DeleteFunc(n.neighbors, func(o lb.Neighbor) bool { return o.Link == found.Link }), found)
 		}
 	}
-	if !slices.Equal(m.own.gateways, e.Gateways) {
-		m.out.StatusChanged = true
+	if !slices.Equal(t.own.gateways, e.Gateways) {
+		t.out.StatusChanged = true
 	}
-	m.own.hosts = e.Hosts
-	m.own.gateways = e.Gateways
-	m.own.rewire = true
-	m.changed = true
+	t.own.hosts = e.Hosts
+	t.own.gateways = e.Gateways
+	t.own.rewire = true
+	t.changed = true
 }
 
 // needsLookup reports whether clients may get the MAC address of a node whose speaker could not tell a change of it.
-func (n *node) needsLookup() bool { return n.outOfTouch && n.standing.forwards && !n.standing.speaks }
+func (n *node) needsLookup() bool { return n.outOfTouch && n.standing.Forwards && !n.standing.Speaks }
 
 // listNodes passes on the addresses and MAC addresses of the other nodes, if they have changed. A speaker tells its MAC addresses itself. For other
 // nodes, they come from the neighbor table.
-func (m *Machine) listNodes() {
-	macs := make([]lb.Neighbor, 0, len(m.own.macs))
-	nodes := make([]NodeAddress, 0, len(m.own.nodes))
-	for _, n := range m.peers {
+func (t *Tracker) listNodes() {
+	macs := make([]lb.Neighbor, 0, len(t.own.macs))
+	nodes := make([]NodeAddress, 0, len(t.own.nodes))
+	for _, n := range t.peers {
 		first := len(macs)
 		for _, p := range n.paths {
 			i := slices.IndexFunc(n.details.Links, func(l Link) bool { return l.Name == p.far })
@@ -281,14 +282,14 @@ func (m *Machine) listNodes() {
 		}
 	}
 	same := func(a, b lb.Neighbor) bool { return a.Node == b.Node && a.Link == b.Link && bytes.Equal(a.MAC, b.MAC) }
-	if !slices.EqualFunc(macs, m.own.macs, same) {
-		m.own.macs = macs
-		m.out.MACs = macs
-		m.holders.QueueUnsettled()
+	if !slices.EqualFunc(macs, t.own.macs, same) {
+		t.own.macs = macs
+		t.out.MACs = macs
+		t.changes.Links = true
 	}
-	if !slices.Equal(nodes, m.own.nodes) || m.own.newNeighbor {
-		m.own.nodes = nodes
-		m.out.Nodes = nodes
-		m.own.newNeighbor = false
+	if !slices.Equal(nodes, t.own.nodes) || t.own.newNeighbor {
+		t.own.nodes = nodes
+		t.out.Nodes = nodes
+		t.own.newNeighbor = false
 	}
 }

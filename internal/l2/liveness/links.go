@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"cmp"
@@ -76,7 +76,7 @@ type ownLinks struct {
 	nodes       []NodeAddress
 	newNeighbor bool
 
-	label         Label
+	signs, label  string
 	notForwarding []string
 	omitted       []lb.Network
 	// measured is the last report whose size was checked, and "room" the number of its networks that fit.
@@ -131,11 +131,11 @@ func (l *link) contains(a netip.Addr) bool {
 	return slices.ContainsFunc(l.networks, func(n lb.Network) bool { return n.Contains(a) })
 }
 
-func (e Links) apply(m *Machine) {
-	before := m.own.links
-	m.own.known = cmp.Or(m.own.known, m.now)
-	m.own.all = e
-	m.own.links = nil
+func (e Links) apply(t *Tracker) {
+	before := t.own.links
+	t.own.known = cmp.Or(t.own.known, t.now)
+	t.own.all = e
+	t.own.links = nil
 	for _, now := range e {
 		i := slices.IndexFunc(before, func(l *link) bool { return l.Name == now.Name })
 		known := i >= 0
@@ -149,18 +149,17 @@ func (e Links) apply(m *Machine) {
 			l = before[i]
 		}
 		if known && lb.MACOf(l.MAC) != lb.MACOf(now.MAC) {
-			m.me.newMACs = append(m.me.newMACs, now.Name)
+			t.noteNewMAC(t.me, now.Name)
 		}
 		l.Link = now
-		m.own.links = append(m.own.links, l)
+		t.own.links = append(t.own.links, l)
 	}
-	m.own.rewire = true
-	m.services.all = true
-	m.changed = true
+	t.own.rewire = true
+	t.changed = true
 }
 
 // updateNetworks reads the networks of a link. It prefers the gossip address to other addresses of its network, which may move between nodes.
-func (m *Machine) updateNetworks(l *link) {
+func (t *Tracker) updateNetworks(l *link) {
 	if l.Disconnected() && l.networks != nil {
 		return
 	}
@@ -169,23 +168,23 @@ func (m *Machine) updateNetworks(l *link) {
 		hardware.ARP = true
 		hardware.NDP = true
 	}
-	if i := slices.IndexFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == m.me.Addr.Addr() }); i > 0 {
+	if i := slices.IndexFunc(l.Addrs, func(p netip.Prefix) bool { return p.Addr() == t.me.Addr.Addr() }); i > 0 {
 		hardware.Addrs = slices.Concat(l.Addrs[i:i+1], l.Addrs)
 	}
 	now := plan.Networks([]lb.Link{hardware})
-	maps.DeleteFunc(m.own.removed, func(_ netip.Addr, until Time) bool { return m.now >= until })
+	maps.DeleteFunc(t.own.removed, func(_ netip.Addr, until Time) bool { return t.now >= until })
 	loses := false
 	for _, n := range l.networks {
 		if n.Addr.Bits() > 0 && !slices.Contains(now, n) {
 			loses = true
-			m.own.removed[n.Addr.Addr()] = m.now + removedTime
+			t.own.removed[n.Addr.Addr()] = t.now + removedTime
 		}
 	}
 	if loses && l.renews == 0 {
-		l.renews = m.now + renewalTime
+		l.renews = t.now + renewalTime
 	}
-	if loses && m.now < l.renews {
-		m.recheckAt(l.renews)
+	if loses && t.now < l.renews {
+		t.recheckAt(l.renews)
 		return
 	}
 	l.networks = now
@@ -193,82 +192,82 @@ func (m *Machine) updateNetworks(l *link) {
 }
 
 // updateLinks moves each link to its next state.
-func (m *Machine) updateLinks() {
-	for _, l := range m.own.links {
-		m.recheckStateOf(l)
-		if next := m.nextState(l); next != l.state {
-			m.enter(l, next)
+func (t *Tracker) updateLinks() {
+	for _, l := range t.own.links {
+		t.recheckStateOf(l)
+		if next := t.nextState(l); next != l.state {
+			t.enter(l, next)
 		}
-		m.updateUnheard(l)
-		used := l.plain() && m.planner != nil && m.planner.UsesPlainLink(l.Name)
+		t.updateUnheard(l)
+		used := l.plain() && slices.Contains(t.demand.PlainLinks, l.Name)
 		if used != l.used {
 			l.used = used
-			m.own.rewire = true
+			t.own.rewire = true
 		}
 	}
 }
 
 // updateUnheard records whether clients may miss what this node sends on a link. When they no longer do, they get a refresh.
-func (m *Machine) updateUnheard(l *link) {
+func (t *Tracker) updateUnheard(l *link) {
 	healthy := l.state == up && !l.quiet()
 	if healthy {
-		m.recheckAt(l.until)
+		t.recheckAt(l.until)
 	}
-	justRecovered := m.now < l.until
-	neverAnswered := l.nodeAnswered == 0 && len(l.paths) > 0 && m.config.Pings != Nobody
+	justRecovered := t.now < l.until
+	neverAnswered := l.nodeAnswered == 0 && len(l.paths) > 0 && t.config.Pings != Nobody
 	unheard := !healthy || justRecovered || neverAnswered
 	if unheard == l.unheard {
 		return
 	}
 	l.unheard = unheard
 	if !unheard {
-		m.out.Refresh = true
+		t.out.Refresh = true
 	}
-	m.holders.QueueUnsettled()
+	t.changes.Links = true
 }
 
 // recheckStateOf asks for an update at the times at which the result of nextState changes by itself.
-func (m *Machine) recheckStateOf(l *link) {
+func (t *Tracker) recheckStateOf(l *link) {
 	if l.Disconnected() {
 		return
 	}
 	if l.state >= cutOff && l.quiet() {
-		m.recheckAt(l.quietSince + cutOffTime)
+		t.recheckAt(l.quietSince + cutOffTime)
 	}
-	if l.state == blocked || l.state == recovering && !m.isCutOff(l) {
-		m.recheckAt(l.until)
+	if l.state == blocked || l.state == recovering && !t.isCutOff(l) {
+		t.recheckAt(l.until)
 	}
 }
 
-func (m *Machine) nextState(l *link) linkState {
+func (t *Tracker) nextState(l *link) linkState {
 	switch {
 	case l.Disconnected():
 		return down
 	case l.state == down && l.nodeAnswered != 0 && len(l.paths) > 0:
 		return blocked
-	case l.state == blocked && m.now < l.until:
+	case l.state == blocked && t.now < l.until:
 		return blocked
-	case l.state >= cutOff && m.isCutOff(l):
+	case l.state >= cutOff && t.isCutOff(l):
 		return cutOff
-	case l.state == up, l.state == recovering && m.now >= l.until:
+	case l.state == up, l.state == recovering && t.now >= l.until:
 		return up
-	case !m.start.done || !slices.ContainsFunc(m.peers, m.alive):
+	case !t.start.done || !slices.ContainsFunc(t.peers, t.alive):
 		return up // no other node announces, so a pause would only prolong the outage
 	}
 	return recovering
 }
 
 // enter moves a link to another state.
-func (m *Machine) enter(l *link, next linkState) {
-	m.stir()
+func (t *Tracker) enter(l *link, next linkState) {
+	t.stir()
 	if !l.works() && next >= recovering {
 		l.restart()
-		if l == m.own.gossip && m.start.done {
-			m.out.Rejoin = true
+		if l == t.own.gossip && t.start.done {
+			t.out.Rejoin = true
 		}
 	}
 	if next == blocked || l.state == blocked {
-		m.own.rewire = true // hosts are pinged while a link is blocked
+		t.own.rewire = true // hosts are pinged while a link is blocked
 	}
 	l.state = next
 	l.until = 0
@@ -277,30 +276,30 @@ func (m *Machine) enter(l *link, next linkState) {
 	}
 	switch next {
 	case blocked:
-		l.until = m.now + blockedTime
+		l.until = t.now + blockedTime
 	case recovering:
-		l.until = m.now + recoveryTime
+		l.until = t.now + recoveryTime
 	}
-	m.recheckAt(l.until)
-	if m.start.done {
-		m.note(linkNotes[next], "", l.Name)
+	t.recheckAt(l.until)
+	if t.start.done {
+		t.note(linkNotes[next], "", l.Name)
 	}
 }
 
 // heard records that somebody answers on a link again. The others get a new chance: the fault may have been here, and ports do not all return at once.
-func (m *Machine) heard(l *link) {
+func (t *Tracker) heard(l *link) {
 	l.restart()
-	m.out.Reunited = true
+	t.out.Reunited = true
 	if l.state == blocked {
-		l.until = m.now
+		l.until = t.now
 	}
 	if l.state == up {
-		l.until = m.now + recoveryTime
-		if l == m.own.gossip {
-			m.out.Rejoin = true
+		l.until = t.now + recoveryTime
+		if l == t.own.gossip {
+			t.out.Rejoin = true
 		}
 	}
-	m.changed = true
+	t.changed = true
 }
 
 // restart forgets the silence of all paths of a link.
@@ -318,8 +317,8 @@ func (l *link) restart() {
 
 // isCutOff reports whether nobody answers on a link, while some of the silent nodes answer on another link. A single silent node or host is not
 // enough to begin with, because the fault may be there.
-func (m *Machine) isCutOff(l *link) bool {
-	if !l.quiet() || m.now < l.quietSince+cutOffTime {
+func (t *Tracker) isCutOff(l *link) bool {
+	if !l.quiet() || t.now < l.quietSince+cutOffTime {
 		return false
 	}
 	nodes, hosts := 0, 0
@@ -336,12 +335,12 @@ func (m *Machine) isCutOff(l *link) bool {
 }
 
 // deaf reports whether the link of the gossip address does not work. Gossip then says nothing about the other speakers.
-func (m *Machine) deaf() bool { return m.own.gossip != nil && m.own.gossip.state != up }
+func (t *Tracker) deaf() bool { return t.own.gossip != nil && t.own.gossip.state != up }
 
-// unheard reports whether the clients of an address may not receive what this node sends.
-func (m *Machine) unheard(a netip.Addr) bool {
+// Unheard reports whether the clients of an address may not receive what this node sends.
+func (t *Tracker) Unheard(a netip.Addr) bool {
 	some := false
-	for _, l := range m.own.links {
+	for _, l := range t.own.links {
 		if l.contains(a) {
 			return l.unheard
 		}

@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"slices"
@@ -12,8 +12,8 @@ import (
 // Unsent is a ping of the last step that was not sent. It must come in the next step.
 type Unsent Target
 
-func (e Unsent) apply(m *Machine) {
-	m.eachLink(func(l *link) {
+func (e Unsent) apply(t *Tracker) {
+	t.eachLink(func(l *link) {
 		for _, p := range l.paths {
 			if p.asked && p.Target == Target(e) {
 				p.asked = false
@@ -31,34 +31,34 @@ const stirTime = cutOffTime + shakyTime
 
 // stir has to be called when a path falls silent or answers again, or a link changes its state. Decisions compare the paths of all links, and need
 // fresh answers for that.
-func (m *Machine) stir() { m.own.stirredUntil = m.now + stirTime }
+func (t *Tracker) stir() { t.own.stirredUntil = t.now + stirTime }
 
 // stirFor is like stir for a path. It ignores a node that only drops some pings, because that may go on forever.
-func (m *Machine) stirFor(p *path) {
+func (t *Tracker) stirFor(p *path) {
 	if !p.refuted {
-		m.stir()
+		t.stir()
 	}
 }
 
 // rationsPings reports whether a link is at rest, as far as its pings by ARP go.
-func (m *Machine) rationsPings(l *link) bool {
-	newlyQuiet := l.quietRounds > 0 && m.now < max(l.quietSince+stirTime, m.lastBurst+burstTime)
-	if newlyQuiet || m.now < m.own.stirredUntil {
+func (t *Tracker) rationsPings(l *link) bool {
+	newlyQuiet := l.quietRounds > 0 && t.now < max(l.quietSince+stirTime, t.demand.LastBurstEnds)
+	if newlyQuiet || t.now < t.own.stirredUntil {
 		return false
 	}
 	return !slices.ContainsFunc(l.paths, func(p *path) bool {
 		if !p.usesARP() || !p.isTrusted() || !l.works() {
 			return false
 		}
-		undecided := p.missed < decisive || m.now < p.silentSince+m.tolerance(p.node)+stirTime
+		undecided := p.missed < decisive || t.now < p.silentSince+t.tolerance(p.node)+stirTime
 		return p.checks > 0 || p.missed > 0 && undecided
 	})
 }
 
 // rationedPath returns the path that gets the next ping by ARP of a link at rest, or nil if it is too early. That is the path that has waited
 // longest. Every second time, paths that are watched or silent go first.
-func (m *Machine) rationedPath(l *link) (chosen *path) {
-	if m.now < l.rationedAt+lb.ARPPingPause {
+func (t *Tracker) rationedPath(l *link) (chosen *path) {
+	if t.now < l.rationedAt+lb.ARPPingPause {
 		return nil
 	}
 	preferred := func(p *path) bool { return l.rations%2 == 0 && (p.watched || p.missed > 0) && !p.node.dead }

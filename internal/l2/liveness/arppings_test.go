@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"slices"
@@ -18,11 +18,11 @@ func plainLink(t *testing.T) (*fixture, *link) {
 		events = append(events, m)
 	}
 	f := threeNodes(events...)
-	f.view.Config.L2Advertisements = []lb.L2Advertisement{{Pools: []lb.PoolName{"pool"}, Nodes: []lb.NodeName{"a", "b", "c"}, Links: []string{"eth1"}}}
+	f.need.PlainLinks = []string{"eth1"}
 	for i, n := range f.peers {
 		n.details.Links = []Link{{Name: "eth1", MAC: lb.MAC{2, 1, byte(i)}}}
 	}
-	f.step(Cluster{View: f.view})
+	f.step()
 	f.step(Links{eth(0, "10.0.0.1/16"), eth(1)})
 	f.pass(5 * time.Second)
 	l := f.own.links[1]
@@ -44,7 +44,7 @@ func (f *fixture) pingsByARP(d time.Duration, fate func(Target) Event) (count in
 			events = append(events, fate(to))
 			return true
 		})
-		f.now = min(max(f.now, f.next), end)
+		f.now = min(max(f.now, f.out.Next), end)
 		f.step(events...)
 	}
 	return count

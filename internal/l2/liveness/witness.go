@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"slices"
@@ -63,59 +63,59 @@ func (r *reliability) gotAnswer(now Time, speakerRuns bool) {
 }
 
 // updateSilences updates Status.Silences.
-func (m *Machine) updateSilences() {
-	m.updateTrust()
+func (t *Tracker) updateSilences() {
+	t.updateTrust()
 	var all []lb.Silence
-	after := m.position(m.me.Name)
+	after := t.position(t.me.Name)
 	closerWitnesses := 0
-	for i := range m.peers {
-		n := m.peers[(after+i)%len(m.peers)]
-		m.updateTestimony(n, closerWitnesses < witnesses)
-		if m.testifiesAbout(n) {
+	for i := range t.peers {
+		n := t.peers[(after+i)%len(t.peers)]
+		t.updateTestimony(n, closerWitnesses < witnesses)
+		if t.testifiesAbout(n) {
 			all = append(all, n.silence)
-			m.recheckAt(n.reportEnds)
+			t.recheckAt(n.reportEnds)
 		}
-		if n.standing.speaks && !n.isOld() {
+		if n.standing.Speaks && !n.isOld() {
 			closerWitnesses++
 		}
 	}
-	if !slices.Equal(all, m.own.silences) {
-		m.out.StatusChanged = true
+	if !slices.Equal(all, t.own.silences) {
+		t.out.StatusChanged = true
 	}
-	m.own.silences = all
+	t.own.silences = all
 }
 
 // updateTrust records since when the silence of another node says something about that node, and not about this one.
-func (m *Machine) updateTrust() {
-	l := m.own.gossip
+func (t *Tracker) updateTrust() {
+	l := t.own.gossip
 	if l == nil || l.unheard || l.quiet() {
-		m.own.trusted = Never
+		t.own.trusted = Never
 		return
 	}
-	for _, n := range m.peers {
-		if m.justLost(n) {
-			m.recheckAt(n.gossipPath.failedAt + reportTime)
+	for _, n := range t.peers {
+		if t.justLost(n) {
+			t.recheckAt(n.gossipPath.failedAt + reportTime)
 		}
 	}
 	somebodyAnswers := slices.ContainsFunc(l.paths, (*path).answers)
-	if m.lostHalf() || !somebodyAnswers {
-		m.own.trusted = Never
+	if t.lostHalf() || !somebodyAnswers {
+		t.own.trusted = Never
 		return
 	}
-	m.own.trusted = min(m.own.trusted, max(m.now, l.until))
+	t.own.trusted = min(t.own.trusted, max(t.now, l.until))
 }
 
 // justLost reports whether a node has failed within the reportTime, and is still silent.
-func (m *Machine) justLost(n *node) bool {
-	return n.gossipPath.broken() && m.now < n.gossipPath.failedAt+reportTime
+func (t *Tracker) justLost(n *node) bool {
+	return n.gossipPath.broken() && t.now < n.gossipPath.failedAt+reportTime
 }
 
 // lostHalf reports whether so many nodes have just failed that this node may be in the smaller part of a split network.
-func (m *Machine) lostHalf() bool {
+func (t *Tracker) lostHalf() bool {
 	nodes, lost := 1, 0
-	for _, n := range m.peers {
+	for _, n := range t.peers {
 		switch {
-		case m.justLost(n):
+		case t.justLost(n):
 			nodes++
 			lost++
 		case n.gossipPath.canFail():
@@ -126,10 +126,10 @@ func (m *Machine) lostHalf() bool {
 }
 
 // updateTestimony updates what this speaker has to say about a node. Only a witness begins a report.
-func (m *Machine) updateTestimony(n *node, isWitness bool) {
+func (t *Tracker) updateTestimony(n *node, isWitness bool) {
 	p := n.gossipPath
 	if p.broken() && n.lostAt != p.failedAt { // a new failure
-		if m.now >= n.lostAt+calmTime {
+		if t.now >= n.lostAt+calmTime {
 			n.delay = 0
 		}
 		n.lostAt = p.failedAt
@@ -139,50 +139,50 @@ func (m *Machine) updateTestimony(n *node, isWitness bool) {
 	reported := n.silence.Node != ""
 	sameSpeakerIsBack := !p.failed && n.toldAt > n.lostAt && n.report.Run == n.run
 	switch {
-	case !reported && isWitness && m.justLost(n):
-		m.reportSilence(n)
+	case !reported && isWitness && t.justLost(n):
+		t.reportSilence(n)
 	case reported && !n.silence.Over && sameSpeakerIsBack:
 		n.silence = lb.Silence{Node: n.Name, Over: true}
-		n.reportEnds = m.now + reportTime
+		n.reportEnds = t.now + reportTime
 		n.delay = min(max(2*n.delay, firstFlap), lastFlap)
 	}
 }
 
 // reportSilence begins the report about a silent node, if its silence is credible and has lasted long enough.
-func (m *Machine) reportSilence(n *node) {
+func (t *Tracker) reportSilence(n *node) {
 	p := n.gossipPath
-	credible := p.failedAt >= m.own.trusted && !p.unreliable
-	if !credible || !m.cutsPods(n) {
+	credible := p.failedAt >= t.own.trusted && !p.unreliable
+	if !credible || !t.cutsPods(n) {
 		return
 	}
 	begins := p.failedAt + n.delay
 	ends := p.failedAt + reportTime
-	m.recheckAt(begins)
-	m.recheckAt(ends)
-	if m.now >= begins {
-		n.silence = lb.Silence{Node: n.Name, For: m.now - n.failedSince}
+	t.recheckAt(begins)
+	t.recheckAt(ends)
+	if t.now >= begins {
+		n.silence = lb.Silence{Node: n.Name, For: t.now - n.failedSince}
 		n.reportEnds = ends
 		n.run = n.report.Run
 	}
 }
 
 // testifiesAbout reports whether Status.Silences has an entry for a node: it is silent, or its silence is over.
-func (m *Machine) testifiesAbout(n *node) bool {
+func (t *Tracker) testifiesAbout(n *node) bool {
 	switch {
-	case m.now >= n.reportEnds:
+	case t.now >= n.reportEnds:
 		return false
 	case n.gossipPath.broken():
-		return n.gossipPath.failedAt >= m.own.trusted
+		return n.gossipPath.failedAt >= t.own.trusted
 	}
 	return n.silence.Over
 }
 
 // cutsPods reports whether the failure of a node's gossip address cuts off its pods. Gossip may have a network of its own.
-func (m *Machine) cutsPods(n *node) bool {
-	if m.cluster == nil {
+func (t *Tracker) cutsPods(n *node) bool {
+	if t.cluster == nil {
 		return false
 	}
-	return n.allPathsFailed() || slices.ContainsFunc(m.cluster.View.Nodes, func(o lb.Node) bool {
+	return n.allPathsFailed() || slices.ContainsFunc(t.cluster.Nodes, func(o lb.Node) bool {
 		return o.Name == n.Name && slices.Contains(o.Addresses, n.Addr.Addr())
 	})
 }

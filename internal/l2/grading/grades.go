@@ -1,0 +1,166 @@
+// Package grading follows how fit the nodes are. It takes a [liveness.View], and gives package fitness what that needs to compare the nodes, for
+// BGP and for layer 2. It has no goroutines, locks, clocks or sockets.
+//
+//	grades.go  What is known about each node?
+//	signs.go   What does this speaker say about its own node?
+//	text.go    How do signs travel?
+//	freeze.go  Does a node hang, or only its speaker?
+package grading
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/l2/liveness"
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Grades is what is known about the fitness of the nodes.
+type Grades struct {
+	// Nodes has this node, and the other nodes that forward packets. Without gossip, it has all Nodes, but only the signs of this one.
+	// It is replaced as a whole, so readers may keep it.
+	Nodes fitness.Nodes
+	// Gossips means that the signs of the other nodes are known. Older means that some speaker is an older one.
+	Gossips, Older bool
+	// WithoutAPI lists the other nodes whose speakers say that they have lost the API server, sorted.
+	WithoutAPI []lb.NodeName
+}
+
+// Result is the result of an update.
+type Result struct {
+	// Regraded means that the Grades have changed, apart from WithoutAPI. Matters means that an election may now have another result.
+	Regraded, Matters bool
+	// AskProxies are the nodes for which the Grader needs a call of ProxyAnswered.
+	AskProxies []liveness.Peer
+	// Next is the time of the next update, if nothing changes earlier.
+	Next liveness.Time
+}
+
+// Grader holds the history of the nodes. It is not safe for concurrent use.
+type Grader struct {
+	withoutProxies bool
+	now            liveness.Time
+	out            Result
+	grades         Grades
+
+	own     ownSigns
+	records map[lb.NodeName]*fitness.Record
+	freezes map[lb.NodeName]freeze
+	// unavailable has an entry for each Node: its condition NetworkUnavailable.
+	unavailable map[lb.NodeName]bool
+	// spare is the memory for the next value of Grades.Nodes.
+	spare fitness.Nodes
+}
+
+// New returns a Grader. On nodes without kube-proxy, a speaker that hangs is enough for its node to count as frozen.
+func New(withoutProxies bool) *Grader {
+	return &Grader{
+		withoutProxies: withoutProxies, spare: fitness.Nodes{},
+		records: map[lb.NodeName]*fitness.Record{}, freezes: map[lb.NodeName]freeze{},
+	}
+}
+
+// Grades returns the result of the last update. The caller must not change it.
+func (g *Grader) Grades() Grades { return g.grades }
+
+// SetNodes reads the conditions of the Nodes, and forgets the nodes that are gone.
+func (g *Grader) SetNodes(nodes []lb.Node, v *liveness.View) {
+	g.unavailable = make(map[lb.NodeName]bool, len(nodes))
+	for _, n := range nodes {
+		g.unavailable[n.Name] = n.NetworkUnavailable
+	}
+	maps.DeleteFunc(g.records, func(name lb.NodeName, _ *fitness.Record) bool {
+		_, exists := g.unavailable[name]
+		return !exists && v.Node(name) == nil
+	})
+}
+
+// Update follows the signs of all nodes.
+func (g *Grader) Update(now liveness.Time, v *liveness.View) Result {
+	g.now = now
+	g.out = Result{Next: liveness.Never}
+	if g.own.inheritedAt != 0 {
+		g.recheckAt(g.own.inheritedAt + firstResultTime)
+	}
+	before := g.grades
+	g.grades = Grades{Nodes: before.Nodes, Gossips: v.Gossips}
+	for _, n := range v.Peers {
+		g.grades.Older = g.grades.Older || n.Older && n.Forwards
+		if n.Alive && !n.Failed && API(n).IsBad() {
+			g.grades.WithoutAPI = append(g.grades.WithoutAPI, n.Name)
+		}
+	}
+	g.observeAll(v)
+	switch {
+	case before.Older != g.grades.Older:
+		g.out.Matters = true
+	case maps.Equal(g.spare, before.Nodes):
+		return g.out
+	case g.grades.Older: // the election then takes a node that has no signs for working
+		g.out.Matters = before.Nodes.HaveSuspect() || g.spare.HaveSuspect()
+	default:
+		g.out.Matters = before.Nodes.MayDiffer() || g.spare.MayDiffer()
+	}
+	g.out.Regraded = true
+	g.grades.Nodes = g.spare
+	g.spare = fitness.Nodes{}
+	return g.out
+}
+
+// observeAll writes what is known about the nodes now into Grader.spare.
+func (g *Grader) observeAll(v *liveness.View) {
+	clear(g.spare)
+	for name := range g.unavailable {
+		if !v.Gossips && name != v.Self.Name {
+			g.spare[name] = g.observe(name, fitness.Signs{})
+		}
+	}
+	withoutFamilies := slices.ContainsFunc(v.Peers, ranksWithoutFamilies)
+	for n := range v.All {
+		frozen := n != v.Self && g.updateFreeze(n)
+		if n != v.Self && v.Started {
+			g.recordOf(n.Name).ObserveSilence(!n.Speaks || v.Deaf, g.now)
+		}
+		if !n.Forwards {
+			continue
+		}
+		signs := SignsOf(n.Signs)
+		if withoutFamilies {
+			signs = signs.WithoutFamilies()
+		}
+		known := g.observe(n.Name, signs)
+		known.Frozen = frozen
+		g.spare[n.Name] = known
+	}
+}
+
+// ranksWithoutFamilies reports whether a node has a speaker of 68cd8a84, or an older one. All speakers have to elect as it does.
+func ranksWithoutFamilies(n *liveness.Node) bool {
+	return n.Alive && n.Forwards && !n.FormerSigns && !hasFamilies(n.Signs)
+}
+
+func (g *Grader) recordOf(name lb.NodeName) *fitness.Record {
+	record := g.records[name]
+	if record == nil {
+		record = &fitness.Record{}
+		g.records[name] = record
+	}
+	return record
+}
+
+func (g *Grader) observe(name lb.NodeName, signs fitness.Signs) fitness.Node {
+	record := g.recordOf(name)
+	known := record.Observe(signs, g.unavailable[name], g.now)
+	if deadline, exists := record.Deadline(g.now); exists {
+		g.recheckAt(deadline)
+	}
+	return known
+}
+
+// recheckAt asks for an update at a time, if that is still to come.
+func (g *Grader) recheckAt(t liveness.Time) {
+	if g.now < t {
+		g.out.Next = min(g.out.Next, t)
+	}
+}

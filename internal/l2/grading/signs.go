@@ -1,0 +1,93 @@
+package grading
+
+import (
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/l2/liveness"
+)
+
+// firstResultTime is how long a new speaker keeps a bad sign of its predecessor without a result of its own. The check may have been turned off.
+const firstResultTime = 30 * time.Second
+
+// ownSigns holds the signs of this node.
+type ownSigns struct {
+	// checked is what the checks show. "told" is what this speaker says about its node.
+	checked, told fitness.Signs
+	// inherited is what the previous speaker of this node said last, as far as that still counts.
+	inherited   fitness.Signs
+	inheritedAt liveness.Time
+}
+
+// SetChecked records what the checks of this node show.
+func (g *Grader) SetChecked(s fitness.Signs) { g.own.checked = s }
+
+// Checked returns the last argument of SetChecked.
+func (g *Grader) Checked() fitness.Signs { return g.own.checked }
+
+// Told returns the last result of OwnSigns.
+func (g *Grader) Told() fitness.Signs { return g.own.told }
+
+// Legacy returns the signs that the new speaker of a node has to inherit from its predecessor, or "".
+func Legacy(n *liveness.Node) string {
+	signs := SignsOf(n.Signs)
+	if !n.FormerSigns || !(fitness.Node{Signs: signs}).IsSuspect() {
+		return ""
+	}
+	return TextOf(signs)
+}
+
+// Inherit takes the signs of the previous speaker of this node, so that a restart does not improve the node's grade.
+func (g *Grader) Inherit(now liveness.Time, former string) {
+	told := SignsOf(former)
+	for _, check := range heritable {
+		inherited := check(&g.own.inherited)
+		*inherited = worse(*inherited, *check(&told))
+	}
+	g.own.inheritedAt = now
+}
+
+// heritable has the checks whose evidence a speaker inherits.
+var heritable = [...]func(*fitness.Signs) *fitness.Evidence{
+	func(s *fitness.Signs) *fitness.Evidence { return &s.Proxy },
+	func(s *fitness.Signs) *fitness.Evidence { return &s.PodNetwork.IPv4 },
+	func(s *fitness.Signs) *fitness.Evidence { return &s.PodNetwork.IPv6 },
+}
+
+// worse returns the evidence that counts more against a node. Speakers may remember different signs. If the last word counted, each of their
+// States would change this speaker's report, which asks for further States.
+func worse(a, b fitness.Evidence) fitness.Evidence {
+	if a == fitness.Failed || !b.IsBad() {
+		return a
+	}
+	return b
+}
+
+// OwnSigns decides what this speaker says about its node. While it catches up, it goes on saying the same about the API server.
+func (g *Grader) OwnSigns(now liveness.Time, peers []*liveness.Node, catchesUp bool) fitness.Signs {
+	own := &g.own
+	before := own.told
+	own.told = own.checked
+	for _, check := range heritable {
+		inherited := check(&own.inherited)
+		if inherited.IsBad() && own.stillCounts(now, peers, check) {
+			*check(&own.told) = *inherited
+		} else {
+			*inherited = fitness.Unchecked
+		}
+	}
+	if catchesUp {
+		own.told.API = before.API
+	}
+	return own.told
+}
+
+// stillCounts reports whether the inherited evidence of a check is the best that there is. If the check works nowhere, the cluster may have changed
+// so that it cannot work.
+func (own *ownSigns) stillCounts(now liveness.Time, peers []*liveness.Node, check func(*fitness.Signs) *fitness.Evidence) bool {
+	checked := *check(&own.checked)
+	awaitsResult := checked == fitness.Unchecked && now < own.inheritedAt+firstResultTime
+	worksElsewhere := slices.ContainsFunc(peers, func(n *liveness.Node) bool { return check(new(SignsOf(n.Signs))).IsGood() })
+	return awaitsResult || checked == fitness.Silent && worksElsewhere
+}

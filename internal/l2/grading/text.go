@@ -1,0 +1,71 @@
+package grading
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/herald-lb/herald/internal/fitness"
+	"github.com/herald-lb/herald/internal/l2/liveness"
+)
+
+// Signs travel as a text with one letter for each check, because gossip metadata has little room. Older speakers have none.
+
+// evidenceLetters has the letter for each element of allEvidence.
+const evidenceLetters = "-w?frs"
+
+var allEvidence = [...]fitness.Evidence{fitness.Unchecked, fitness.Works, fitness.Faltering, fitness.Failed, fitness.Recovered, fitness.Silent}
+
+// The positions of the letters. Speakers of 68cd8a84 send and read only the first three.
+const (
+	proxyLetter = iota
+	apiLetter
+	anyPodNetworkLetter
+	ipv4PodsLetter
+	ipv6PodsLetter
+	stalledLetter
+	letters
+)
+
+// stalledLetters has the letter for each element of allStalled.
+const stalledLetters = "-46b"
+
+var allStalled = [...]fitness.ByFamily[bool]{{}, {IPv4: true}, {IPv6: true}, {IPv4: true, IPv6: true}}
+
+// TextOf returns the text for signs.
+func TextOf(s fitness.Signs) string {
+	letterOf := func(e fitness.Evidence) byte { return evidenceLetters[max(0, slices.Index(allEvidence[:], e))] }
+	return string([]byte{
+		proxyLetter:         letterOf(s.Proxy),
+		apiLetter:           letterOf(s.API),
+		anyPodNetworkLetter: letterOf(s.AnyPodNetwork()),
+		ipv4PodsLetter:      letterOf(s.PodNetwork.IPv4),
+		ipv6PodsLetter:      letterOf(s.PodNetwork.IPv6),
+		stalledLetter:       stalledLetters[slices.Index(allStalled[:], s.ProxyStalled)],
+	})
+}
+
+// SignsOf reads a text. It ignores letters and checks that this release does not know.
+func SignsOf(text string) fitness.Signs {
+	s := fitness.Signs{Proxy: evidenceAt(text, proxyLetter), API: evidenceAt(text, apiLetter), PodNetwork: fitness.Both(evidenceAt(text, anyPodNetworkLetter))}
+	if hasFamilies(text) {
+		s.PodNetwork.IPv4 = evidenceAt(text, ipv4PodsLetter)
+		s.PodNetwork.IPv6 = evidenceAt(text, ipv6PodsLetter)
+		s.ProxyStalled = allStalled[max(0, strings.IndexByte(stalledLetters, text[stalledLetter]))]
+	}
+	return s
+}
+
+func hasFamilies(text string) bool { return len(text) >= letters }
+
+func evidenceAt(text string, position int) fitness.Evidence {
+	if position >= len(text) {
+		return fitness.Unchecked
+	}
+	return allEvidence[max(0, strings.IndexByte(evidenceLetters, text[position]))]
+}
+
+// API returns what the speaker of a node says about its connection to the API server.
+func API(n *liveness.Node) fitness.Evidence { return evidenceAt(n.Signs, apiLetter) }
+
+// LacksAPI reports whether the speaker of a node may be missing changes.
+func LacksAPI(n *liveness.Node) bool { return API(n) == fitness.Faltering || API(n).IsBad() }

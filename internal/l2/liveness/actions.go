@@ -1,0 +1,83 @@
+package liveness
+
+import (
+	"net/netip"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// Actions is what the caller of [Tracker.Finish] has to do, in the order of the fields. The caller may keep the elements of the slices, but not the slices.
+type Actions struct {
+	// MACs replaces the known MAC addresses of the other nodes, unless it is nil.
+	MACs []lb.Neighbor
+	// Refresh means that clients may have missed a burst.
+	Refresh bool
+	// Pings need the event [Unsent] if they cannot be sent.
+	Pings []Target
+	// Probes are the speakers to ping over gossip.
+	Probes []Peer
+	// Publish is the new gossip metadata, unless it is nil.
+	Publish *Report
+	Send    []Send
+	// Reunited means that this speaker has been out of touch with others, which may have acted in its place.
+	Reunited bool
+	// Rejoin asks gossip to look for missing speakers now.
+	Rejoin bool
+	// Nodes replaces the addresses of the other nodes, unless it is nil. It asks for the event [Neighbors].
+	Nodes []NodeAddress
+
+	Notes []Note
+	// StatusChanged means that [Tracker.Status] has changed, apart from Pinged and the counters.
+	StatusChanged bool
+	// Resting means that all is well, and that this speaker would notice a failure that matters before gossip does. Each step sets it.
+	Resting bool
+	// Next is the time of the next step, if no event comes earlier.
+	Next Time
+}
+
+// reset empties the actions, and keeps the memory of the slices.
+func (a *Actions) reset() {
+	clear(a.Send)
+	*a = Actions{Pings: a.Pings[:0], Probes: a.Probes[:0], Send: a.Send[:0], Notes: a.Notes[:0]}
+}
+
+// NodeAddress is an address of another node.
+type NodeAddress struct {
+	Node lb.NodeName
+	Addr netip.Addr
+}
+
+// Send is a Notice, which may be lost, or a State, which needs TCP and has one receiver.
+type Send struct {
+	To     []Peer
+	Notice Notice
+	State  *State
+}
+
+// Note is a line for the log.
+type Note struct {
+	Text string
+	// Node and Link are empty if the note is not about another node or a link.
+	Node lb.NodeName
+	Link string
+}
+
+func (t *Tracker) note(text string, node lb.NodeName, link string) {
+	t.out.Notes = append(t.out.Notes, Note{text, node, link})
+}
+
+// sendTo sends a notice to one speaker.
+func (t *Tracker) sendTo(n *node, notice Notice) {
+	t.out.Send = append(t.out.Send, Send{To: []Peer{n.Peer}, Notice: notice})
+}
+
+// broadcast sends a notice to all speakers that may run.
+func (t *Tracker) broadcast(notice Notice) {
+	to := make([]Peer, 0, len(t.peers))
+	for _, n := range t.peers {
+		if t.inGossip(n) {
+			to = append(to, n.Peer)
+		}
+	}
+	t.out.Send = append(t.out.Send, Send{To: to, Notice: notice})
+}

@@ -1,0 +1,62 @@
+package liveness
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
+)
+
+// Status is what a speaker reports about the links and nodes.
+type Status struct {
+	// Started means that the speaker takes part in elections.
+	Started bool
+	plan.Report
+	// Omitted lists the networks for which gossip metadata has no room. All speakers ignore them.
+	Omitted []lb.Network
+	// Silences lists the nodes that this speaker has just lost, or has found again.
+	Silences []lb.Silence
+	// Gateways are the default gateways of this node.
+	Gateways []netip.Addr
+	// Pinged means that some other node answers pings.
+	Pinged bool
+	Stats
+}
+
+// Stats counts events since the start.
+type Stats struct {
+	// Suspicions counts how often this speaker asked the others to check a node.
+	Suspicions uint64
+	// FalseFailures counts how often a failed node answered again within a second, or was still known to gossip.
+	FalseFailures uint64
+	// Late counts the ping rounds that ended late, because this process got no CPU time.
+	Late uint64
+	// Failed, Crashed and Hung count failed nodes, speakers that exited, and speakers that stopped answering.
+	Failed, Crashed, Hung Detections
+}
+
+// Detections counts failures, and the total time for which they went unnoticed.
+type Detections struct {
+	Count uint64
+	Time  time.Duration
+}
+
+func (d *Detections) add(after time.Duration) {
+	d.Count++
+	d.Time += after
+}
+
+// Status returns the current status. The caller must not change it.
+func (t *Tracker) Status() Status {
+	return Status{
+		Started:  t.start.done,
+		Report:   t.me.standing.Serves,
+		Omitted:  t.own.omitted,
+		Silences: t.own.silences,
+		Gateways: t.own.gateways,
+		Pinged:   slices.ContainsFunc(t.peers, func(n *node) bool { return n.gossipPath.answers() }),
+		Stats:    t.stats,
+	}
+}
