@@ -142,7 +142,8 @@ func (s *settling) lead() Word {
 	}
 	word := Word{Hold: s.of(self).hold, Gives: target}
 	for _, e := range s.entries {
-		if e.hold != None {
+		willCount := e.unread && e.word.Hold != None // its node must not take that for the end of its hold
+		if e.hold != None || willCount {
 			word.Holders = append(word.Holders, e.node)
 		}
 	}
@@ -233,11 +234,13 @@ func (s *settling) presumeHolder(owner lb.NodeName) {
 
 // endUntoldDrain ends the other holds after the drain time if the owner says nothing, as an older speaker does.
 func (s *settling) endUntoldDrain(owner lb.NodeName) {
-	if s.front == "" || s.of(owner).word.Gives != "" || s.holders() < 2 {
+	othersHold := slices.ContainsFunc(s.entries, func(e entry) bool { return e.hold != None && e.node != s.front })
+	if s.front == "" || s.of(owner).word.Gives != "" || !othersHold {
 		return
 	}
 	s.settleAt(s.moved + s.DrainTime)
 	if s.now >= s.moved+s.DrainTime {
+		s.raise(s.now, s.front, Certain)
 		s.leaveOnly(s.front)
 	}
 }

@@ -43,8 +43,8 @@ type entry struct {
 	hold Hold
 	// word is the last word of the node's speaker. It is zero for this node.
 	word Word
-	// unread means that the hold in the word has not been counted yet. That waits while the node is unreachable.
-	unread bool
+	// unread means that the word is new, and has not been counted yet. That waits while the node is unreachable, which "away" means.
+	unread, away bool
 	// elected means that the node has won an election, and has not said yet that it has noticed that.
 	elected bool
 }
@@ -102,6 +102,7 @@ func (a *address) raise(now Time, node lb.NodeName, hold Hold) {
 func (a *address) leaveOnly(node lb.NodeName) {
 	for i := range a.entries {
 		e := &a.entries[i]
+		e.unread = false
 		if e.node == node {
 			e.hold = min(e.hold, Certain)
 		} else {
@@ -199,8 +200,9 @@ func (s *settling) countWords() {
 	for _, e := range slices.Clone(s.entries) {
 		n := s.node(e.node)
 		ownsInVain := e.word.Gives == e.node && e.word.Hold == Certain && !n.Serves // see countGivenMACs
-		s.find(e.node).unread = !n.Reachable
-		if e.unread && n.Reachable && !ownsInVain {
+		s.find(e.node).unread = e.unread && !n.Reachable && !e.word.Fails
+		s.find(e.node).away = !n.Reachable
+		if (e.unread || e.away) && n.Reachable && !ownsInVain {
 			s.raise(s.now, e.node, e.word.Hold)
 		}
 	}

@@ -227,8 +227,9 @@ func (k *key) table(t *Table, now Time) {
 		}
 	}
 	for _, name := range names {
-		k.word(a.of(name).word)
-		k.flags(a.of(name).unread && a.of(name).word.Hold != None)
+		e := a.of(name)
+		k.word(e.word)
+		k.flags(e.unread && e.word.Hold != None, e.away && e.word.Hold != None)
 	}
 	k.word(t.said[theAddress], string(a.owner), string(a.front), string(a.yieldTo), string(a.answer.Absent))
 	k.flags(a.answer.Address.IsValid(), now < a.overlapEnds, t.tellAt != Never, a.due != Never, now >= a.moved+drain, a.burst.unfinished)

@@ -116,7 +116,7 @@ func (t *Tracker) describeOwnNode() {
 		WhySilent: lb.NoUsableLink, BackAt: t.own.wokeAt, Signs: me.report.Signs, Label: me.report.Label,
 	}
 	t.view.Deaf = t.deaf()
-	t.view.Isolated = t.deaf() || t.own.gossip.quiet()
+	t.view.Isolated = t.deaf() || t.own.gossip != nil && t.own.gossip.quiet()
 	t.view.Rejoins = t.own.rejoins
 }
 

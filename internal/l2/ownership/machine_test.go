@@ -202,6 +202,13 @@ func TestReportedTakeovers(t *testing.T) {
 	}
 }
 
+func TestAStepNeedsNoInput(t *testing.T) {
+	m := New(Config{Self: liveness.Peer{Name: "a", Addr: netip.MustParseAddrPort("10.0.0.1:7946")}, Run: 1})
+	if a := m.Step(time.Hour); m.Status().Started || len(a.Answer) > 0 {
+		t.Errorf("status %+v and answers %v, although the speaker knows nothing", m.Status(), a.Answer)
+	}
+}
+
 func TestWithoutGossipAMoveHasNoDrainTime(t *testing.T) {
 	f := threeNodes()
 	f.Machine = New(Config{Self: liveness.Peer{Name: "a"}, Run: 1})

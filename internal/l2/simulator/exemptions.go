@@ -98,8 +98,8 @@ func (w *world) speakersWereAbsent(f finding) bool {
 	}
 	wasAbsent := func(n *node) bool { return w.now < w.hitUntil[n.index][hitAbsent] }
 	anotherWas := slices.ContainsFunc(w.nodes, func(n *node) bool { return n != f.node && wasAbsent(n) })
-	allForgot := w.forgotAt > ready && w.now < w.forgotAt+afterTime
-	return wasAbsent(f.node) && anotherWas || allForgot
+	forgotWithin := func(d time.Duration) bool { return w.forgotAt > ready && w.now < w.forgotAt+d }
+	return wasAbsent(f.node) && (anotherWas || forgotWithin(w.refreshTime())) || forgotWithin(afterTime)
 }
 
 // returnsBlindly reports whether the frames of the node that takes a client have only just begun to arrive again. It cannot know that until
