@@ -107,14 +107,24 @@ func (w *world) toggleDrain(i int) {
 	}
 }
 
-// count records an event. One that leaves no node to own the address is a fault, even if it was planned.
+// count records an event. One that leaves no known node to own the address is a fault, even if it was planned.
 func (w *world) count(planned bool) {
-	mayOwn := func(n machine) bool { return n.hasSpeaker() && !n.drained }
-	if planned && slices.ContainsFunc(w.nodes[:w.size], mayOwn) {
+	if planned && w.hasKnownCandidate() {
 		w.moves++
 	} else {
 		w.faults++
 	}
+}
+
+// hasKnownCandidate reports whether some node may own the address, and no speaker is unaware that its speaker runs.
+func (w *world) hasKnownCandidate() bool {
+	for i, n := range w.nodes[:w.size] {
+		isUnaware := func(other machine) bool { return other.hasSpeaker() && !other.sees[i].hasSpeaker() }
+		if n.hasSpeaker() && !n.drained && !slices.ContainsFunc(w.nodes[:w.size], isUnaware) {
+			return true
+		}
+	}
+	return false
 }
 
 func (w *world) inject(i int, h health) {

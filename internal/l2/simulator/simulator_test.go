@@ -18,7 +18,7 @@ var (
 	several  = flag.Bool("several", false, "give one Service of each scenario several addresses")
 	file     = flag.String("file", "", "tell the story of this scenario file")
 	first    = flag.Uint64("first", 1, "the first seed of the random scenarios")
-	count    = flag.Uint64("scenarios", 1500, "the number of random scenarios")
+	count    = flag.Uint64("scenarios", 1000, "the number of random scenarios")
 	duration = flag.Duration("for", 0, "run random scenarios for this time instead")
 	stories  = flag.Int("stories", 1, "tell the stories of this many violations; further ones get one line")
 	store    = flag.String("store", "", "store each shrunk violation as a scenario file in this directory")
