@@ -289,7 +289,13 @@ func (s *settling) changeOwner(owner lb.NodeName, leads bool) {
 
 // predecessor returns the other node that had the address last, or "".
 func (s *settling) predecessor() lb.NodeName {
-	last := cmp.Or(s.owner, s.lastHolder())
+	last := s.owner
+	for _, e := range s.entries { // a new speaker has seen no owner itself
+		if s.node(e.node).Speaks {
+			last = cmp.Or(last, e.word.Gives)
+		}
+	}
+	last = cmp.Or(last, s.lastHolder())
 	if last == s.table.self {
 		return ""
 	}
