@@ -184,9 +184,9 @@ func TestAddressesComeAndGoUnderTraffic(t *testing.T) {
 	check()
 }
 
-// Two nodes in turn get a speaker that knows only one address of each family, and then the present one again.
+// Two nodes in turn get a speaker of the previous release, and then the present one again.
 func TestSeveralAddressesBesideReleasedSpeakers(t *testing.T) {
-	released := must.Get(herald.BuildCommit(t.Context(), root, herald.BeforeTypedReports, "binaries"))(t)
+	released := must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t)
 	ctx := herald.Begin(t, cluster)
 	addresses := severalAddresses(157, 158, 159)
 	before := announceSeveral(ctx, t, "mixed", addresses)
@@ -202,7 +202,6 @@ func TestSeveralAddressesBesideReleasedSpeakers(t *testing.T) {
 		must.Succeed(t, cluster.ReplacePrograms(herald.Programs(root)))
 		restartSpeakers(context.Background(), t)
 	})
-	// The router checks its entries with unicast requests, which an old speaker does not answer for the further addresses. It then asks all hosts.
 	stays := func() {
 		t.Helper()
 		onNode(ctx, t, lab.Router, "ip neigh flush dev eth0")
