@@ -180,7 +180,7 @@ screenshots: test-website ## Put new pictures of "kubectl herald ui" into the do
 
 .PHONY: test
 test: ## Build, vet, run the unit tests, and cut the power of a node in one cluster (root)
-	@tools/steps.sh prepare:4:0.2 vet:1:0.1 test-unit:3:2 test-smoke:2:1
+	@tools/steps.sh prepare:5:0.2 vet:2:0.1 test-unit:4:3 test-smoke:2:1
 
 .PHONY: check
 check: test ## Run "make test", lint, the race detector, the tests of chart and website, and one lab test of each capability (root)
