@@ -1,9 +1,14 @@
 package fitness
 
-// AsReleased returns what an older speaker knows about a node. All speakers must elect the same owner, so they all use this while such a speaker
-// runs. It knows no signs, and gives NetworkUnavailable no grace.
+// AsReleased returns what a speaker of 3a6cdd68 or of MetalLB knows about a node.
+// It knows no silent proxy, no API server and no pod network, and gives NetworkUnavailable no grace.
 func (n Node) AsReleased() Node {
-	return Node{Signs: Signs{Proxy: Works}, NetworkUnavailable: n.NetworkUnavailable, NetworkLost: n.NetworkUnavailable, Frozen: n.Frozen}
+	out := Node{Signs: Signs{Proxy: Works}, NetworkUnavailable: n.NetworkUnavailable, NetworkLost: n.NetworkUnavailable, Frozen: n.Frozen}
+	if n.Proxy == Failed {
+		out.Proxy = Failed
+		out.ProxyKnownUntil = n.ProxyKnownUntil
+	}
+	return out
 }
 
 // WithoutFamilies returns the signs that a speaker of 68cd8a84 goes by. All speakers must elect the same owner, so they all use these while such a

@@ -14,7 +14,10 @@ func (v *View) electionFitness() fitness.Nodes {
 	if v.Older {
 		nodes = fitness.Nodes{}
 		for _, n := range v.Nodes {
-			nodes[n.Name] = v.Fitness[n.Name].AsReleased()
+			known := v.Fitness[n.Name].AsReleased()
+			known.Proxy = fitness.Works // gossip does not carry this sign between older speakers and present ones
+			known.ProxyKnownUntil = 0
+			nodes[n.Name] = known
 		}
 	}
 	if !nodes.MayDiffer() {
