@@ -22,7 +22,8 @@
 //
 // An older speaker, or one of 68cd8a84, says no words. Its node counts as a holder by rules 1 and 7, and its drains end after the drain time.
 //
-// search_test.go checks these rules in all states that two or three nodes can reach. Package simulator checks them with real times and real detection.
+// search_test.go checks these rules in all states that two or three nodes can reach with a few moves and faults. Package simulator checks them
+// with real times and real detection.
 //
 // # Files
 //
