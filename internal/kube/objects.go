@@ -3,6 +3,7 @@ package kube
 import (
 	"context"
 	"fmt"
+	"math"
 	"reflect"
 	"strings"
 
@@ -102,6 +103,9 @@ func List(ctx context.Context, r client.Reader, namespace string, lists ...clien
 }
 
 // FromWatchCache lets the API server answer a list from its memory. That is faster, and works while etcd elects a leader.
+//
+// An API server fills that cache only at the first request for a CRD. Meanwhile, it reads a list with a limit and without selectors from etcd,
+// and tells all other clients to come back in a second (KEP-4568). No list reaches this limit.
 func FromWatchCache() client.ListOption {
-	return &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}
+	return &client.ListOptions{Limit: math.MaxInt32, Raw: &metav1.ListOptions{ResourceVersion: "0"}}
 }
