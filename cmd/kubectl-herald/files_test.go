@@ -97,7 +97,7 @@ func repeated(count int, format string) string {
 	return text.String()
 }
 
-func directoryWith(t *testing.T, objects string) string {
+func directoryWith(t testing.TB, objects string) string {
 	t.Helper()
 	directory := t.TempDir()
 	for name, text := range map[string]string{"kustomization.yaml": "resources: [objects.yaml]\nnamePrefix: my-\n", "objects.yaml": objects} {
@@ -150,6 +150,35 @@ func TestManyPoolsGetOneReview(t *testing.T) {
 		got := session(t, newWorld(t, read(t, "testdata/cluster.yaml"), ""), prompt+" plan -f "+file)
 		if !strings.Contains(got, want) {
 			t.Errorf("want %q, got:\n%.2000s", want, got)
+		}
+	}
+}
+
+// The throughput must not fall with the size of the input. The API server is a fake.
+func BenchmarkPlanOfALargeInput(b *testing.B) {
+	b.Setenv("KUBECONFIG", os.DevNull)
+	const (
+		configMap = "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: c%07d}\n"
+		service   = "---\napiVersion: v1\nkind: Service\nmetadata: {name: s%07d}\nspec: {type: LoadBalancer, ports: [{port: 80}]}\n"
+	)
+	for _, shape := range []struct{ name, head, item string }{
+		{"Services", "", service},
+		{"ConfigMaps", "", configMap},
+		{"keys", repeated(1, configMap) + "data:\n", "  k%07d: v\n"},
+	} {
+		for _, size := range []int{1_500_000, 15_000_000} {
+			b.Run(fmt.Sprintf("%s/%d", shape.name, size), func(b *testing.B) {
+				count := size / len(repeated(1, shape.item))
+				file := filepath.Join(directoryWith(b, shape.head+repeated(count, shape.item)), "objects.yaml")
+				world := newWorld(b, read(b, "testdata/cluster.yaml"), "")
+				b.SetBytes(int64(size))
+				for b.Loop() {
+					got := session(b, world, prompt+" plan -f "+file)
+					if strings.Contains(got, "exit status 1") {
+						b.Fatalf("%.2000s", got)
+					}
+				}
+			})
 		}
 	}
 }

@@ -121,7 +121,7 @@ func TestPredictionWithoutAChangeIsEmpty(t *testing.T) {
 	}
 }
 
-func read(t *testing.T, file string) string {
+func read(t testing.TB, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -133,7 +133,7 @@ func read(t *testing.T, file string) string {
 const prompt = "$ kubectl herald"
 
 // session runs the commands of a text file again and returns them with their output.
-func session(t *testing.T, c client.WithWatch, text string) string {
+func session(t testing.TB, c client.WithWatch, text string) string {
 	t.Helper()
 	var out strings.Builder
 	for line := range strings.Lines(text) {
@@ -159,7 +159,7 @@ func session(t *testing.T, c client.WithWatch, text string) string {
 }
 
 // newWorld returns a fake API server with the objects of a healthy cluster and the given changes to these objects.
-func newWorld(t *testing.T, healthy, changes string) client.WithWatch {
+func newWorld(t testing.TB, healthy, changes string) client.WithWatch {
 	t.Helper()
 	scheme := kube.Scheme()
 	decoder := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
