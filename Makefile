@@ -275,7 +275,7 @@ fuzz: ## Run each fuzz target for FUZZTIME (default 30s)
 	tools/fuzz.sh $(FUZZTIME)
 
 .PHONY: bench
-bench: build image-archives ## Measure this commit beside the released one, and update the page Numbers (root); options: BENCH="-only idle,assign"
+bench: build image-archives ## Measure this commit beside an earlier one, and update the page Numbers (root); options: BENCH="-only idle,assign"
 	cd e2e && go run ./cmd/bench $(BENCH)
 
 .PHONY: bench-go
