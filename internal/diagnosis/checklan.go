@@ -78,8 +78,9 @@ func compareAnswers(a Address, machines []string, nodes map[string]lb.NodeName) 
 	if a.Layer2 == "" {
 		fact = "no node announces it over layer 2"
 	}
-	return &Problem{
-		Message: fmt.Sprintf("%s %s for %s, but %s", strings.Join(answering, " and "), verb, a.Address, fact),
-		Remedy:  "Remove the address from the other machine or from the pool. Look for DHCP ranges, and for load balancers of other clusters.",
+	remedy := "Allow port 7946, TCP and UDP, between all nodes. Look for another load balancer on these nodes, and for the address on their interfaces."
+	if slices.ContainsFunc(machines, func(mac string) bool { return nodes[mac] == "" }) {
+		remedy = "Remove the address from the other machine or from the pool. Look for DHCP ranges, and for load balancers of other clusters."
 	}
+	return &Problem{Message: fmt.Sprintf("%s %s for %s, but %s", strings.Join(answering, " and "), verb, a.Address, fact), Remedy: remedy}
 }

@@ -22,6 +22,7 @@ func (d *Diagnosis) risks() []risk {
 	all := []risk{
 		{"a Service of another class has no address", d.unservedNotes()},
 		{"layer 2 has no failover", d.gossipNotes()},
+		{"BFD is down on a BGP session", d.bfdNotes()},
 		{"a pool has no free address", d.fullPoolNotes()},
 		{"the configuration names something that does not exist", d.danglingNotes(harmlessKinds...)},
 		{"it cannot rule out a conflict with another BGP program", d.doubtNotes()},
@@ -54,6 +55,24 @@ func (d *Diagnosis) gossipNotes() []Problem {
 	return []Problem{{
 		Message: "gossip is off, so layer 2 has no failover: the addresses of a failed node move only when its Node object is deleted",
 		Remedy:  "Set the chart value speaker.memberlist.enabled to true, or give the speakers METALLB_ML_BIND_ADDR and METALLB_ML_LABELS.",
+	}}
+}
+
+// bfdNotes is about established sessions only: for the others, BFD is the lesser problem.
+func (d *Diagnosis) bfdNotes() []Problem {
+	var messages []string
+	for _, s := range d.BGPSessions().Sessions {
+		lacksBFD := s.BFD == string(lb.BFDDown) || s.BFD == string(lb.BFDInit)
+		if s.established() && lacksBFD {
+			messages = append(messages, fmt.Sprintf("BFD between %s and %s is not up, so the router notices a failure only when the hold time ends", s.Node, s.Peer))
+		}
+	}
+	if len(messages) == 0 {
+		return nil
+	}
+	return []Problem{{
+		Message: summary(messages[0], len(messages)),
+		Remedy:  "Turn on BFD for the nodes on the router, and allow UDP port 3784, or 4784 for multihop. If the router has no BFD, remove bfdProfile from the BGPPeer.",
 	}}
 }
 

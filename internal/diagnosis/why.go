@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ type Explanation struct {
 	Problem   *Problem  `json:"problem,omitempty"`
 	Unknown   bool      `json:"unknown,omitempty"`
 	Addresses []Address `json:"addresses,omitempty"`
-	// Notes name faults of the pool and of the announcing nodes that are not known to fail any client.
+	// Notes name faults of the pool, the nodes and the BGP sessions that are not known to fail any client.
 	Notes []Problem `json:"notes,omitempty"`
 	// Warnings names unknown annotations, and addresses in an unusual spelling.
 	Warnings []string `json:"warnings,omitempty"`
@@ -74,14 +75,16 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	if !d.lacks("EndpointSlice") {
 		e.Endpoints = readyEndpoints(d.Endpoints[s.Key], s.LocalTraffic)
 	}
-	f := d.faultOf(s)
+	sessions := d.lostSessionsOf(s)
+	f := cmp.Or(d.faultOf(s), whyOnlyLayer2(s, e.Addresses, sessions))
 	if f == nil {
 		e.Verdict, e.Unknown = describeAnnounced(s, e.Addresses)
-		e.Notes = append(assignmentNotes(s), d.notesFor(e.Addresses)...)
+		e.Notes = slices.Concat(assignmentNotes(s), d.notesFor(e.Addresses), d.rivalNotes(e.Addresses))
 	} else {
 		e.Problem = new(f.problem())
 		e.Problem.Command = ""
 	}
+	e.Notes = append(e.Notes, sessions...)
 	poolProblems, poolNotes := splitWarnings(d.poolWarningsFor(s))
 	if e.Problem == nil && len(poolProblems) > 0 {
 		e.Problem = &poolProblems[0]
@@ -102,6 +105,46 @@ func (d *Diagnosis) Why(s Service) Explanation {
 		e.Nodes = d.nodeVerdicts(s, e.Addresses)
 	}
 	return e
+}
+
+// lostSessionsOf returns why BGP sessions that should carry the routes of a Service are down.
+func (d *Diagnosis) lostSessionsOf(s Service) []Problem {
+	needed := map[nodePeer]bool{}
+	for _, r := range d.BGP[s.Key] {
+		for _, peer := range r.Peers {
+			needed[nodePeer{node: lb.NodeName(r.Node), peer: lb.PeerName(peer)}] = true
+		}
+	}
+	var lost []Session
+	for _, session := range d.BGPSessions().Sessions {
+		key := nodePeer{node: session.Node, peer: session.Peer}
+		if needed[key] && d.down[key] != "" {
+			lost = append(lost, session)
+		}
+	}
+	return sessionProblems(lost)
+}
+
+// whyOnlyLayer2 returns a fault if layer 2 hides that no router gets the routes of a Service. Otherwise, it returns nil.
+func whyOnlyLayer2(s Service, addresses []Address, lostSessions []Problem) *fault {
+	hasRoute := slices.ContainsFunc(addresses, func(a Address) bool { return len(a.BGP) > 0 })
+	if hasRoute || len(lostSessions) == 0 || !hasLayer2(addresses) {
+		return nil
+	}
+	const message = "layer 2 announces it, but no established BGP session carries its route"
+	return &fault{service: s.Key, effect: partlyAnnounced, reason: string(lb.SessionsDown), message: message}
+}
+
+// rivalNotes returns the signs that further nodes answer for these addresses. The status of a Service names only one of them.
+func (d *Diagnosis) rivalNotes(addresses []Address) []Problem {
+	if !hasLayer2(addresses) {
+		return nil
+	}
+	return d.nodeProblems(lb.SpeakersUnreachable, lb.StatusContested)
+}
+
+func hasLayer2(addresses []Address) bool {
+	return slices.ContainsFunc(addresses, func(a Address) bool { return a.Layer2 != "" })
 }
 
 // describeAnnounced describes a Service without a fault. The result "unknown" is true if nothing shows whether a node announces the Service.
