@@ -31,7 +31,7 @@ func deploy(ctx context.Context, s settings) error {
 	if err != nil {
 		return err
 	}
-	return c.install(ctx, m)
+	return c.install(ctx, m, s.migrate)
 }
 
 // push pushes the images, and writes the files for Helm, kustomize and kubectl.
@@ -78,7 +78,7 @@ func deployArchives(ctx context.Context, s settings) error {
 	if err != nil {
 		return err
 	}
-	return c.install(ctx, m)
+	return c.install(ctx, m, s.migrate)
 }
 
 // connectForInstall connects to the cluster, and checks that Herald can be installed there. It changes nothing.
@@ -141,7 +141,7 @@ func publish(ctx context.Context, s settings, registry *registry) error {
 }
 
 // install changes the cluster. It replaces no running pod before all nodes have the images.
-func (c *cluster) install(ctx context.Context, m manifest) error {
+func (c *cluster) install(ctx context.Context, m manifest, migrates bool) error {
 	if err := c.apply(ctx, m.ofKind("Namespace")); err != nil {
 		return err
 	}
@@ -161,6 +161,11 @@ func (c *cluster) install(ctx context.Context, m manifest) error {
 	}
 	if err := c.delete(ctx, retired()); err != nil {
 		return err
+	}
+	if migrates {
+		say("\nHerald is ready in context %q. Check that the Services are announced:\n"+
+			"  go install ./cmd/kubectl-herald\n  kubectl herald status --context %[1]q\n%smigrate/_index.md has the next steps.", c.context, docs)
+		return nil
 	}
 	say("\nHerald is ready in context %q. It needs addresses for Services. If it has none yet, these commands propose some:\n"+
 		"  go install ./cmd/kubectl-herald\n  kubectl herald init --context %[1]q\n%sstart/_index.md has the next steps.", c.context, docs)

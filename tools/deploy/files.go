@@ -19,7 +19,8 @@ const (
 
 const describeFiles = `   kubectl    kubectl apply -f ` + writtenManifest + `
    kustomize  add the folder ` + outputDir + ` to your resources
-   Helm       helm install herald config/charts/herald --namespace metallb-system --create-namespace --values ` + outputDir + `/values.yaml`
+   Helm       helm install herald config/charts/herald --namespace metallb-system --create-namespace --values ` + outputDir + `/values.yaml
+If the cluster has MetalLB, follow ` + docs + `migrate/_index.md instead.`
 
 const importRemedy = "Import " + outputDir + "/controller.tar and speaker.tar on every node. " + docs + "start/_index.md has the commands, under \"Without a registry\"."
 
