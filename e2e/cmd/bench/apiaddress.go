@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -92,33 +90,27 @@ func (c apiCluster) awaitHealthy(ctx context.Context) (lab.Host, error) {
 	return herald.AwaitOwner(ctx, c.cluster, apiAddress, herald.AnyHost)
 }
 
-// start measures how long the cluster takes to start from nothing, and after a power cut.
+// start measures how long the cluster takes to start after all nodes have lost power.
 func (c apiCluster) start(ctx context.Context) error {
-	var fromNothing, afterCut []float64
-	timed := func(times *[]float64, do func() error) func() error {
-		return func() error {
-			began := time.Now()
-			if err := do(); err != nil {
-				return err
-			}
-			_, err := c.awaitHealthy(ctx)
-			*times = append(*times, time.Since(began).Seconds())
-			return err
-		}
+	if err := c.create(ctx); err != nil {
+		return err
 	}
+	if _, err := c.awaitHealthy(ctx); err != nil {
+		return err
+	}
+	var times []float64
 	for run := range c.runs {
-		if err := steps(
-			timed(&fromNothing, func() error { return c.create(ctx) }),
-			timed(&afterCut, func() error {
-				return errors.Join(c.restartKeepalived(ctx, c.cluster.NodeNames()...), herald.CutAllPower(ctx, c.cluster))
-			}),
-		); err != nil {
+		began := time.Now()
+		if err := errors.Join(c.restartKeepalived(ctx, c.cluster.NodeNames()...), herald.CutAllPower(ctx, c.cluster)); err != nil {
 			return err
 		}
-		c.progress("%s from nothing: %.0f s, after a power cut: %.0f s", c.program(), fromNothing[run], afterCut[run])
+		if _, err := c.awaitHealthy(ctx); err != nil {
+			return err
+		}
+		times = append(times, time.Since(began).Seconds())
+		c.progress("%s after a power cut: %.0f s", c.program(), times[run])
 	}
-	c.add("from nothing", "s", fromNothing...)
-	c.add("after a power cut", "s", afterCut...)
+	c.add("after a power cut", "s", times...)
 	return nil
 }
 
@@ -137,7 +129,6 @@ func (c apiCluster) failover(ctx context.Context) error {
 		name       string
 		begin, end func(context.Context, lab.Host) error
 	}{
-		{"cable", l.CableOut, l.CableIn},
 		{"hang", signal("STOP"), signal("CONT")},
 		{"kill", signal("KILL"), func(ctx context.Context, n lab.Host) error { return herald.ReplaceAPIServer(ctx, l, n, apiAddress, 0) }}, // without the backoff of the kubelet
 		{"power", l.Kill, func(ctx context.Context, n lab.Host) error {
@@ -178,13 +169,12 @@ func awaitSteady(ctx context.Context, p *probe.Probe) error {
 	})
 }
 
-// restarts counts the connections that fail while the API servers restart in turn, and the moves of the address while etcd has no quorum.
+// restarts counts the connections that fail while the API servers restart in turn.
 func (c apiCluster) restarts(ctx context.Context) error {
-	return steps(func() error { return c.create(ctx) }, func() error { return c.restartInTurn(ctx) }, func() error { return c.loseQuorum(ctx) })
-}
-
-func (c apiCluster) restartInTurn(ctx context.Context) error {
-	var failed, reset, late []float64
+	if err := c.create(ctx); err != nil {
+		return err
+	}
+	var failed, reset []float64
 	for range c.runs {
 		if _, err := c.awaitHealthy(ctx); err != nil {
 			return err
@@ -198,59 +188,11 @@ func (c apiCluster) restartInTurn(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		slow := slices.DeleteFunc(p.Attempts(), func(a probe.Attempt) bool { return a.Err != nil || a.Took < time.Second })
 		failed = append(failed, float64(report.Failed))
 		reset = append(reset, float64(report.Reset))
-		late = append(late, float64(len(slow)))
-		c.progress("%s, %d late; %v", report, len(slow), report.FirstErr)
+		c.progress("%s; %v", report, report.FirstErr)
 	}
 	c.add("failed connections", "", failed...)
 	c.add("reset connections", "", reset...)
-	c.add("late connections", "", late...)
-	return nil
-}
-
-// quorumLoss is how long etcd has no quorum.
-const quorumLoss = 12 * time.Second
-
-// loseQuorum freezes two members of etcd. They include the member of the owner in every other run.
-func (c apiCluster) loseQuorum(ctx context.Context) error {
-	var failed, moves []float64
-	for run := range c.runs {
-		owner, err := c.awaitHealthy(ctx)
-		if err != nil {
-			return err
-		}
-		frozen := slices.DeleteFunc(c.cluster.NodeNames(), herald.Only(owner))
-		if run%2 == 1 {
-			frozen[0] = owner
-		}
-		signal := func(name string) error {
-			return errors.Join(herald.SignalOn(ctx, c.cluster, frozen[0], herald.EtcdProcess, name), herald.SignalOn(ctx, c.cluster, frozen[1], herald.EtcdProcess, name))
-		}
-		p := herald.ProbeAPI(c.cluster, apiAddress, time.Second)
-		var macs []string
-		watch := func(d time.Duration) error {
-			for end := time.Now().Add(d); time.Now().Before(end) && ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
-				entry, err := c.cluster.Exec(ctx, lab.Client, "ip", "-brief", "neighbour", "show", apiAddress.String())
-				if err != nil {
-					return err
-				}
-				if fields := strings.Fields(entry); len(fields) > 2 {
-					macs = append(macs, fields[2])
-				}
-			}
-			return ctx.Err()
-		}
-		err = errors.Join(signal("STOP"), watch(quorumLoss), signal("CONT"), watch(quorumLoss/2))
-		report := p.Stop()
-		if err != nil {
-			return err
-		}
-		failed, moves = append(failed, 100*float64(report.Failed)/float64(report.Attempts)), append(moves, float64(len(slices.Compact(macs))-1))
-		c.progress("no quorum: %s, %.0f moves", report, moves[run])
-	}
-	c.add("failed connections without a quorum", "%", failed...)
-	c.add("moves without a quorum", "", moves...)
 	return nil
 }

@@ -47,9 +47,9 @@ var experiments = []experiment{
 	{name: "bgp-moves", what: "BGP: open connections during planned changes", simulated: lightNodes, runs: 5, measure: bgpMoves},
 	{name: "ping", what: "what a node forwards with and without answerPing, by iperf3", simulated: lightNodes, runs: 20, measure: pingThroughput},
 	{name: "relay", what: "the same for relayPacketTooBig", simulated: lightNodes, runs: 20, measure: relayThroughput},
-	{name: "api-start", what: "address of the API server, beside keepalived: kubeadm creates a cluster, and all nodes lose power", runs: 10, measure: withBothAtOnce(apiCluster.start)},
-	{name: "api-failover", what: "the same: faults of the owner", runs: 10, measure: withBoth(apiCluster.failover)},
-	{name: "api-restarts", what: "the same: the API servers restart in turn, and etcd loses its quorum", runs: 10, measure: withBoth(apiCluster.restarts)},
+	{name: "api-start", what: "address of the API server, beside keepalived: all nodes lose power", runs: 5, measure: withBothAtOnce(apiCluster.start)},
+	{name: "api-failover", what: "the same: faults of the owner", runs: 5, measure: withBoth(apiCluster.failover)},
+	{name: "api-restarts", what: "the same: the API servers restart in turn", runs: 5, measure: withBoth(apiCluster.restarts)},
 }
 
 // choose returns the experiments in a comma-separated list, or the standard ones if it is empty.

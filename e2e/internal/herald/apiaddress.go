@@ -153,7 +153,6 @@ func PIDsOn(ctx context.Context, l *lab.Lab, node lab.Host, pattern string) ([]s
 // Patterns for PIDsOn. Each matches one argument.
 const (
 	APIServerProcess = "^kube-apiserver$"
-	EtcdProcess      = "^etcd$"
 	MemberProcess    = "^api-server-address$"
 )
 
