@@ -17,6 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/l2/ownership"
 	"github.com/herald-lb/herald/internal/l2/responder"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
 )
 
 // simulationVariable makes this program run the simulated speakers. It names a file with a simulation.
@@ -36,6 +37,12 @@ const ringComplete = "the ring is complete"
 const patient = `{"TCPTimeout": "10s", "PushPullInterval": "10s", "ProbeTimeout": "700ms", "ProbeInterval": "1s", "GossipInterval": "200ms",
 	"GossipToTheDeadTime": "30s", "QueueCheckInterval": "30s", "RetransmitMult": 4, "SuspicionMult": 20, "SuspicionMaxTimeoutMult": 2,
 	"AwarenessMaxMultiplier": 8, "GossipNodes": 3, "HandoffQueueDepth": 1024, "UDPBufferSize": 1400}`
+
+// anyService stands for the Services of the cluster. A speaker that knows none sends no pings.
+func anyService() ownership.Service {
+	key := lb.ServiceKey{Namespace: "default", Name: "any"}
+	return ownership.Service{Key: key, ServiceEndpoints: &plan.ServiceEndpoints{Service: lb.Service{Key: key}}}
+}
 
 // simulate runs the gossip and the state machine of each simulated speaker, until ctx ends. They report their networks, so the real speakers elect them.
 func simulate(ctx context.Context, file string) error {
@@ -63,7 +70,7 @@ func simulate(ctx context.Context, file string) error {
 		}
 		d := driver.New(log.NewNopLogger(), driver.Config{Machine: machine, Members: m, Announcer: responder.New(log.NewNopLogger(), responder.Config{})})
 		d.SetLinks([]lb.Link{{Name: "eth0", ARP: true, Addrs: []netip.Prefix{netip.PrefixFrom(address, 24)}}})
-		d.Post(ownership.Cluster{Tolerance: 5 * time.Second})
+		d.Post(ownership.Cluster{Tolerance: 5 * time.Second}, anyService())
 		all = append(all, m)
 		running.Go(func() error { return d.Start(ctx) })
 	}
