@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -75,8 +74,7 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	if !d.lacks("EndpointSlice") {
 		e.Endpoints = readyEndpoints(d.Endpoints[s.Key], s.LocalTraffic)
 	}
-	sessions := d.lostSessionsOf(s)
-	f := cmp.Or(d.faultOf(s), whyOnlyLayer2(s, e.Addresses, sessions))
+	f := d.faultOf(s)
 	if f == nil {
 		e.Verdict, e.Unknown = describeAnnounced(s, e.Addresses)
 		e.Notes = slices.Concat(assignmentNotes(s), d.notesFor(e.Addresses), d.rivalNotes(e.Addresses))
@@ -84,7 +82,7 @@ func (d *Diagnosis) Why(s Service) Explanation {
 		e.Problem = new(f.problem())
 		e.Problem.Command = ""
 	}
-	e.Notes = append(e.Notes, sessions...)
+	e.Notes = append(e.Notes, d.lostSessionsOf(s)...)
 	poolProblems, poolNotes := splitWarnings(d.poolWarningsFor(s))
 	if e.Problem == nil && len(poolProblems) > 0 {
 		e.Problem = &poolProblems[0]
@@ -125,26 +123,13 @@ func (d *Diagnosis) lostSessionsOf(s Service) []Problem {
 	return sessionProblems(lost)
 }
 
-// whyOnlyLayer2 returns a fault if layer 2 hides that no router gets the routes of a Service. Otherwise, it returns nil.
-func whyOnlyLayer2(s Service, addresses []Address, lostSessions []Problem) *fault {
-	hasRoute := slices.ContainsFunc(addresses, func(a Address) bool { return len(a.BGP) > 0 })
-	if hasRoute || len(lostSessions) == 0 || !hasLayer2(addresses) {
-		return nil
-	}
-	const message = "layer 2 announces it, but no established BGP session carries its route"
-	return &fault{service: s.Key, effect: partlyAnnounced, reason: string(lb.SessionsDown), message: message}
-}
-
 // rivalNotes returns the signs that further nodes answer for these addresses. The status of a Service names only one of them.
 func (d *Diagnosis) rivalNotes(addresses []Address) []Problem {
-	if !hasLayer2(addresses) {
+	overLayer2 := slices.ContainsFunc(addresses, func(a Address) bool { return a.Layer2 != "" })
+	if !overLayer2 {
 		return nil
 	}
 	return d.nodeProblems(lb.SpeakersUnreachable, lb.StatusContested)
-}
-
-func hasLayer2(addresses []Address) bool {
-	return slices.ContainsFunc(addresses, func(a Address) bool { return a.Layer2 != "" })
 }
 
 // describeAnnounced describes a Service without a fault. The result "unknown" is true if nothing shows whether a node announces the Service.
