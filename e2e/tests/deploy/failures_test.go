@@ -89,7 +89,9 @@ func TestMetalLBIsInstalled(t *testing.T) {
 		t.Fatalf("the cluster has changed: CRDs %q, containers %q", crds, names)
 	}
 
-	u.run(makeDeploy + " MIGRATE=yes")
+	if output := u.run(makeDeploy + " MIGRATE=yes"); !strings.Contains(output, "kubectl herald status") {
+		t.Errorf("a migration should end with a check of the Services:\n%s", output)
+	}
 	u.wantBuiltImages(workstation.Images)
 	u.serve()
 
