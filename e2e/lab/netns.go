@@ -7,6 +7,8 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -17,6 +19,11 @@ import (
 // inNamespace runs a function on a thread in a network namespace. Sockets that the function opens stay in that namespace,
 // even if other threads use them later. The function must not start goroutines that open sockets.
 func inNamespace(ns string, run func() error) error {
+	return startInNamespace(ns, func(func()) error { return run() })
+}
+
+// startInNamespace is like inNamespace, but the function can leave the namespace early.
+func startInNamespace(ns string, run func(leave func()) error) error {
 	target, err := os.Open(netnsFile(ns))
 	if err != nil {
 		return fmt.Errorf("open network namespace: %w", err)
@@ -29,7 +36,7 @@ func inNamespace(ns string, run func() error) error {
 
 // runInNamespace must run on a new goroutine. If the thread cannot return to its old namespace, the thread stays locked, and the Go
 // runtime ends the thread together with the goroutine.
-func runInNamespace(target *os.File, run func() error) error {
+func runInNamespace(target *os.File, run func(leave func()) error) error {
 	runtime.LockOSThread()
 	original, err := os.Open("/proc/thread-self/ns/net")
 	if err != nil {
@@ -39,11 +46,13 @@ func runInNamespace(target *os.File, run func() error) error {
 	if err := unix.Setns(int(target.Fd()), unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("enter network namespace %s: %w", target.Name(), err)
 	}
-	err = run()
-	if unix.Setns(int(original.Fd()), unix.CLONE_NEWNET) == nil {
-		runtime.UnlockOSThread()
-	}
-	return err
+	leave := sync.OnceFunc(func() {
+		if unix.Setns(int(original.Fd()), unix.CLONE_NEWNET) == nil {
+			runtime.UnlockOSThread()
+		}
+	})
+	defer leave()
+	return run(leave)
 }
 
 // Inside runs a function on a thread in the network namespace of a host, for sockets that Dial and Listen cannot open. The
@@ -55,16 +64,27 @@ func (l *Lab) Inside(host Host, run func() error) error {
 // Dial connects from a host. The address must be an IP address and port: a name lookup could open sockets in another
 // namespace.
 func (l *Lab) Dial(ctx context.Context, host Host, network, address string) (conn net.Conn, err error) {
-	err = inNamespace(namespace(l.Name, host), func() error {
-		d := net.Dialer{Control: reuseAddress}
-		for range 3 { // the source port may be in use by a listening program
-			if network == "tcp" {
-				d.LocalAddr = &net.TCPAddr{Port: nextSourcePort()}
-			}
-			if conn, err = d.DialContext(ctx, network, address); !errors.Is(err, unix.EADDRINUSE) {
-				break
-			}
+	for range 3 { // the source port may be in use by a listening program
+		conn, err = dialOnce(ctx, namespace(l.Name, host), network, address)
+		if !errors.Is(err, unix.EADDRINUSE) {
+			break
 		}
+	}
+	return conn, err
+}
+
+// dialOnce leaves the namespace as soon as the socket exists. A goroutine that waits on a locked thread needs two switches of threads, and
+// a busy machine then cannot keep up with the probes.
+func dialOnce(ctx context.Context, ns, network, address string) (conn net.Conn, err error) {
+	err = startInNamespace(ns, func(leave func()) error {
+		d := net.Dialer{Control: func(_, _ string, socket syscall.RawConn) error {
+			leave()
+			return reuseAddress(socket)
+		}}
+		if strings.HasPrefix(network, "tcp") {
+			d.LocalAddr = &net.TCPAddr{Port: nextSourcePort()} // with a fixed port, the dialer opens no second socket
+		}
+		conn, err = d.DialContext(ctx, network, address)
 		return err
 	})
 	return conn, err
@@ -81,7 +101,7 @@ func init() { sourcePorts.Store(time.Now().UnixMilli() * 2 / 5) }
 func nextSourcePort() int { return 1024 + int(sourcePorts.Add(1)%(65536-1024)) }
 
 // reuseAddress allows connections from one port to several addresses.
-func reuseAddress(_, _ string, socket syscall.RawConn) (err error) {
+func reuseAddress(socket syscall.RawConn) (err error) {
 	failure := socket.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_REUSEADDR, 1) })
 	return errors.Join(failure, err)
 }
