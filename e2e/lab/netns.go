@@ -95,10 +95,15 @@ var sourcePorts atomic.Int64
 
 func init() { sourcePorts.Store(time.Now().UnixMilli() * 2 / 5) }
 
-// nextSourcePort returns the ports above 1023 in turn. With up to 400 connections per second, no port is reused within two minutes. The
+// firstSourcePort is above the ports of Herald and Kubernetes. A test that drops the packets of such a port drops them in both directions.
+const firstSourcePort = 16384
+
+// nextSourcePort returns the source ports in turn. With up to 400 connections per second, no port is reused within two minutes. The
 // kernel would reuse some ports after 20 seconds, and a reused port can make a connection fail. If a connection reaches a node before
 // kube-proxy knows the Service address, conntrack misroutes all connections from that source port to that address for two minutes.
-func nextSourcePort() int { return 1024 + int(sourcePorts.Add(1)%(65536-1024)) }
+func nextSourcePort() int {
+	return firstSourcePort + int(sourcePorts.Add(1)%(65536-firstSourcePort))
+}
 
 // reuseAddress allows connections from one port to several addresses.
 func reuseAddress(socket syscall.RawConn) (err error) {
