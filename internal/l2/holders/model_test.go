@@ -59,6 +59,9 @@ type machine struct {
 	sees  [maxNodes]condition
 	// rejoins means that the node was cut off, and has not noticed all others again.
 	rejoins bool
+	// missedStart marks the nodes whose speakers have started while this node was cut off.
+	// The table still has the words of their predecessors.
+	missedStart [maxNodes]bool
 }
 
 // world is a state of the model.
@@ -83,6 +86,8 @@ type bounds struct {
 	inFlight int
 	// calmly means that events and repairs wait for a calm state.
 	calmly bool
+	// maxStates is the number of states at which the search fails, so that it always ends.
+	maxStates int
 	// bug changes each statement on its way. It may be nil.
 	bug func(*Statement)
 }
@@ -139,6 +144,7 @@ func (w *world) situation(i int) *Situation {
 	s.Unheard = n.health == cutOff || n.rejoins
 	s.Deaf = n.health == cutOff
 	s.Quiet = n.rejoins
+	s.Nodes = make([]Node, 0, w.size)
 	for j, c := range n.sees[:w.size] {
 		if j == i && c.health == cutOff { // it cannot tell that from the failure of all others
 			c.health = working
@@ -230,6 +236,9 @@ func (w *world) exchange(i int) {
 }
 
 func (w *world) isNews(s *Statement, from, to int) bool {
+	if w.nodes[to].missedStart[from] {
+		return true
+	}
 	t := w.nodes[to].table
 	heard := t.speakers[names[from]]
 	confirmsHold := t.said[theAddress].Hold != None && s.Read == t.seq
@@ -247,11 +256,23 @@ func (w *world) statement(from, to int) *Statement {
 	return s
 }
 
+// hear passes a statement to a table that no other state shares. Each message names the run of its
+// speaker, so the receiver first forgets the previous speaker, as in package ownership.
+func (w *world) hear(from, to int, s *Statement) {
+	n := &w.nodes[to]
+	if n.missedStart[from] {
+		n.missedStart[from] = false
+		n.table.Forget(names[from])
+	}
+	n.table.Hear(n.now, names[from], s)
+}
+
 // deliver delivers a message, which gets an answer. The Table ignores those that it has overtaken, so they are dropped.
 func (w *world) deliver(from, to, position int) {
 	waiting := w.underWay[from][to]
 	w.underWay[from][to] = waiting[position+1:]
-	w.edit(to).Hear(w.nodes[to].now, names[from], waiting[position])
+	w.edit(to)
+	w.hear(from, to, waiting[position])
 	if seen := &w.nodes[to].sees[from]; seen.health == restarting { // the message has the report of the new speaker
 		seen.health = working
 	}
@@ -275,7 +296,7 @@ func (w *world) toNotice(i, j int) condition {
 // notice updates what a speaker sees of a node. One that was unreachable counts again only with its statement.
 func (w *world) notice(i, j int) {
 	n := &w.nodes[i]
-	t := w.edit(i)
+	w.edit(i)
 	returns := !n.sees[j].reachable() && w.toNotice(i, j).talks()
 	n.sees[j] = w.toNotice(i, j)
 	for k := range w.size { // one watch brings all drains, in their order
@@ -283,7 +304,7 @@ func (w *world) notice(i, j int) {
 	}
 	if returns {
 		w.underWay[j][i] = nil
-		t.Hear(n.now, names[j], w.statement(j, i))
+		w.hear(j, i, w.statement(j, i))
 	}
 	w.settle(i)
 	if returns {
@@ -324,6 +345,7 @@ func (w *world) startSpeaker(i int) {
 	n.now = time.Hour
 	for j := range w.size {
 		n.sees[j] = w.nodes[j].condition
+		w.nodes[j].missedStart[i] = w.nodes[j].health == cutOff
 		if j != i && w.nodes[j].talks() {
 			w.edit(j).Forget(names[i])
 			w.nodes[j].sees[i].health = restarting

@@ -267,13 +267,14 @@ func (k *key) world(w *world) {
 		for j, other := range w.nodes[:w.size] {
 			*k = append(*k, byte(n.sees[j].health), byte(len(w.underWay[j][i])))
 			heard := n.table.speakers[names[j]]
-			k.flags(n.sees[j].drained, heard != nil)
+			k.flags(n.sees[j].drained, heard != nil, n.missedStart[j])
 			if heard != nil && other.table != nil {
 				k.flags(other.hasLastTerm(n.table.all[theAddress].of(names[j]).word))
 				k.flags(heard.seq == other.table.seq, heard.read == n.table.seq && n.table.said[theAddress].Hold != None)
+				k.flags(heard.read > n.table.seq) // the number was meant for the previous speaker
 			}
 			for _, m := range w.underWay[j][i] {
-				k.flags(m.Seq == other.table.seq, m.Read == n.table.seq)
+				k.flags(m.Seq == other.table.seq, m.Read == n.table.seq, m.Read > n.table.seq)
 				for _, group := range m.Words {
 					k.word(group.Word)
 					k.flags(other.hasLastTerm(group.Word), group.Terms == n.table.all[theAddress].of(names[j]).word.Terms)
@@ -283,8 +284,14 @@ func (k *key) world(w *world) {
 	}
 }
 
+const tooManyStates = "too many states: narrow the bounds, or raise maxStates"
+
+// progressEvery is the number of states between two lines of progress.
+const progressEvery = 100_000
+
 // search visits all states, depth first.
 type search struct {
+	t    *testing.T
 	seed maphash.Seed
 	key  key
 	// onPath has an entry for each state that has been found. It is true while the search is behind that state.
@@ -304,7 +311,13 @@ func (s *search) visit(w *world) string {
 	} else if found {
 		return ""
 	}
+	if len(s.onPath) == w.maxStates {
+		return tooManyStates
+	}
 	s.onPath[hash] = true
+	if len(s.onPath)%progressEvery == 0 {
+		s.t.Logf("%d states so far, the limit is %d", len(s.onPath), w.maxStates)
+	}
 	steps := w.reactions()
 	calm := len(steps) == 0
 	if calm {
@@ -332,31 +345,67 @@ func (s *search) visit(w *world) string {
 	return ""
 }
 
-// run returns the number of states, and the first violation with its steps, or "".
-func (b bounds) run() (states int, violation string) {
-	s := &search{seed: maphash.MakeSeed(), onPath: map[uint64]bool{}}
-	if wrong := s.visit(newWorld(&b)); wrong != "" {
-		violation = fmt.Sprintf("%s, after:\n%q", wrong, s.path)
+// run returns the number of states, and the first violation with its steps, tooManyStates or "".
+func (b bounds) run(t *testing.T) (states int, violation string) {
+	s := &search{t: t, seed: maphash.MakeSeed(), onPath: map[uint64]bool{}}
+	violation = s.visit(newWorld(&b))
+	if violation != "" && violation != tooManyStates {
+		violation = fmt.Sprintf("%s, after:\n%q", violation, s.path)
 	}
 	return len(s.onPath), violation
+}
+
+func (b bounds) name() string {
+	events := "events"
+	if b.calmly {
+		events = "calm events"
+	}
+	return fmt.Sprintf("nodes %d, %s %d, messages %d", b.size, events, b.events, b.inFlight)
+}
+
+// chosenBounds returns the searches for the flags -short and -wide.
+// Each limit is about 1.5 times the number of states that the search needs.
+func chosenBounds() []bounds {
+	all := []bounds{
+		{size: 2, events: 1, inFlight: 3, maxStates: 7_500},
+		{size: 2, events: 3, inFlight: 1, calmly: true, maxStates: 75_000},
+	}
+	if testing.Short() { // the longer search with three nodes includes these states
+		return append(all, bounds{size: 3, events: 1, inFlight: 1, calmly: true, maxStates: 55_000})
+	}
+	all = append(all,
+		bounds{size: 2, events: 2, inFlight: 1, maxStates: 450_000},
+		bounds{size: 3, events: 1, inFlight: 1, maxStates: 600_000},
+	)
+	if !*wide {
+		return all
+	}
+	return append(all,
+		bounds{size: 2, events: 2, inFlight: 3, maxStates: 2_000_000},
+		bounds{size: 2, events: 5, inFlight: 2, calmly: true, maxStates: 2_000_000},
+		bounds{size: 3, events: 2, inFlight: 1, calmly: true, maxStates: 2_400_000},
+	)
 }
 
 // In each calm state, one node answers. No planned move breaks a connection. No client is stranded in a calm state after one fault. After any faults,
 // the speakers calm down, and the owner ends up sending gratuitous frames, so no client is stranded forever.
 func TestAllReachableStates(t *testing.T) {
-	all := []bounds{{size: 2, events: 1, inFlight: 3}, {size: 2, events: 2, inFlight: 1}, {size: 3, events: 1, inFlight: 1}}
-	if *wide {
-		all = append(all, bounds{size: 2, events: 2, inFlight: 2}, bounds{size: 3, events: 2, inFlight: 1, calmly: true})
-	}
-	for _, b := range all {
-		t.Run(fmt.Sprintf("nodes %d, events %d, messages %d", b.size, b.events, b.inFlight), func(t *testing.T) {
+	for _, b := range chosenBounds() {
+		t.Run(b.name(), func(t *testing.T) {
 			t.Parallel()
-			states, violation := b.run()
+			states, violation := b.run(t)
 			t.Logf("%d states", states)
 			if violation != "" {
 				t.Error(violation)
 			}
 		})
+	}
+}
+
+func TestTheSearchFailsAtItsLimit(t *testing.T) {
+	b := bounds{size: 2, events: 1, inFlight: 1, maxStates: 100}
+	if states, violation := b.run(t); states != b.maxStates || violation != tooManyStates {
+		t.Errorf("got %q after %d states, want a failure at %d", violation, states, b.maxStates)
 	}
 }
 
@@ -366,7 +415,8 @@ func TestTheSearchFindsPlantedBugs(t *testing.T) {
 		"an owner never says what it has read":    func(s *Statement) { s.Read = 0 },
 		"a new speaker is told of no holds":       func(s *Statement) { s.Memory = &Memory{} },
 	} {
-		if _, violation := (bounds{size: 2, events: 2, inFlight: 1, bug: bug}).run(); violation == "" {
+		b := bounds{size: 2, events: 2, inFlight: 1, maxStates: 450_000, bug: bug}
+		if _, violation := b.run(t); violation == "" || violation == tooManyStates {
 			t.Errorf("the search does not notice that %s", name)
 		}
 	}
