@@ -96,7 +96,7 @@ func (w *world) viewsDiffer(svc *service) bool {
 // hasStaleView reports whether the speaker of a node has lost the API server, and has missed a change that concerns a Service.
 func (w *world) hasStaleView(n *node, svc *service) bool {
 	s := n.speaker
-	return n.apiLost > 0 && s != nil && (s.version != w.version || s.serviceVersions[svc.index] != svc.version)
+	return n.apiLost > 0 && s != nil && (s.version != w.version || s.serviceVersions[svc.id] != svc.version)
 }
 
 func proxySign(s fitness.Signs) fitness.Evidence      { return s.Proxy }

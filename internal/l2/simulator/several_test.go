@@ -38,3 +38,15 @@ func TestOnlyTheAddressesOfAFailedNodeMove(t *testing.T) {
 func TestAddressesSpreadAfterAnUpgrade(t *testing.T) {
 	replay(t, Scenario{Several: SeveralForCluster, Old: 3, Faults: []Fault{{0, 9 * second, RollingRestart, 0, 0}}}, "older speaker")
 }
+
+func TestAStaleViewConcernsAllAddressesOfAService(t *testing.T) {
+	w := newWorld(Scenario{Nodes: 2, Several: SeveralForLocal}, nil)
+	w.runWhile(func() bool { return w.now < ready })
+	w.nodes[0].apiLost++
+	w.spreadService().version++
+	for _, s := range w.services {
+		if got := w.hasStaleView(w.nodes[0], s); got != s.local {
+			t.Errorf("the view of %s is stale: %t, want %t", s.address, got, s.local)
+		}
+	}
+}
