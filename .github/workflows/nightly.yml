@@ -21,7 +21,8 @@ jobs:
           go-version: 1.26.x
           check-latest: true
           cache-dependency-path: "**/go.sum"
-      # The seeds follow from the time, so each run has new ones. The log shows them, and the story of each violation.
+      # Fails if a price of the fixed seeds has risen, or if too many new seeds violate an invariant.
+      # The new seeds follow from the time. The log shows them, and the stories of the violations.
       - run: make simulate SIMULATE="-for 1h -stories 20"
 
   test-all:

@@ -18,9 +18,23 @@
 //  10. Of two speakers that hear each other, only one answers broadcast requests, also while faults last.
 //  11. In the end, no candidate announces two addresses of a Service more than another.
 //
-// A failed check passes only by an entry in the table of exemptions. After several faults, the invariants permit much. So a [Tally] also sums up
-// the [Prices] that clients pay. Compare them on the same seeds before and after each change of a rule. For the seeds 5,001 to 20,000, commit 67f0fa66
-// has 18,401 broken connections and 73,873 s of dark clients. One core runs about 2,000 scenarios a minute.
+// A failed check passes only by an entry in the table of exemptions. The fixed seeds, 1 to 1,000,
+// may violate an invariant only if knownfailures_test.go lists them. New seeds may do so at the
+// rate that newseeds_test.go states.
+//
+// # Prices
+//
+// After several faults, the invariants permit much. So a [Tally] also sums up the [Prices] that
+// clients pay. testdata/prices.txt records those of the fixed seeds. Without -short, a test fails
+// if one of them rises by a tenth.
+//
+// Other delays alone can move the small prices of planned changes by a tenth. So compare more
+// seeds before and after a change of a rule, and only then record the new prices:
+//
+//	make prices SEEDS=5000
+//	make record-prices
+//
+// One core runs about 3,000 seeds a minute.
 //
 // # What is simulated
 //

@@ -63,7 +63,7 @@ var exemptions = []exemption{
 	{"shared burst", brokenConnection, (*world).sharesBurst},
 	// Two nodes of a moving address have no speaker, and another node can answer for only one of them. If no speaker was left, nobody knows which
 	// nodes have clients. Connections can break for 8 s, and at a further restart within the drain time. Clients of a pod that has ended meanwhile
-	// wait as after several faults.
+	// wait as after several faults, counted from the start of the first speaker.
 	{"absent speakers", brokenConnection | wrongEntry, (*world).speakersWereAbsent},
 	// A node that was cut off takes the others for dead, and learns of its return only from the next ping. Connections can break for 150 ms,
 	// or for 0.7 s on an IPv4 interface without an address.
@@ -114,12 +114,12 @@ func (w *world) sharesBurst(f finding) bool {
 // speakersWereAbsent reports whether the client's node and another one have just been without a speaker. An owner can stand in for only one node.
 // If no speaker was left, nobody knows who has clients.
 func (w *world) speakersWereAbsent(f finding) bool {
+	forgotWithin := func(d time.Duration) bool { return w.forgotAt > ready && w.now < w.forgotAt+d }
 	if f.kind == wrongEntry {
-		return w.forgotAt > ready && w.now < w.changedAt+w.refreshTime()
+		return forgotWithin(w.refreshTime()) && w.now < w.changedAt+w.refreshTime()
 	}
 	wasAbsent := func(n *node) bool { return w.now < w.hitUntil[n.index][hitAbsent] }
 	anotherWas := slices.ContainsFunc(w.nodes, func(n *node) bool { return n != f.node && wasAbsent(n) })
-	forgotWithin := func(d time.Duration) bool { return w.forgotAt > ready && w.now < w.forgotAt+d }
 	return wasAbsent(f.node) && (anotherWas || forgotWithin(w.refreshTime())) || forgotWithin(afterTime)
 }
 

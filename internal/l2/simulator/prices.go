@@ -1,29 +1,47 @@
 package simulator
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// Prices are what the clients have paid. No promise and no exemption changes them, so they can compare two versions of the code.
-type Prices struct {
+// Price is what the clients have paid. No promise and no exemption changes it, so it can compare
+// two versions of the code.
+type Price struct {
 	// Broken counts the connections that have broken through a working node, before the end of the drain time.
 	Broken int
 	// Dark sums up the time for which a client had no service at an address that some node could have served.
 	Dark time.Duration
 }
 
+// Prices has a Price for planned changes, for one fault, and for several. In a sum, the last one
+// would hide the others.
+type Prices [severalFaults + 1]Price
+
+// String returns one line for each situation.
+func (p Prices) String() string {
+	var out strings.Builder
+	for i, price := range p {
+		fmt.Fprintf(&out, "%s: %d broken connections, %.1fs of dark clients\n",
+			situation(i), price.Broken, price.Dark.Seconds())
+	}
+	return out.String()
+}
+
 // darkness says how many clients have been without service since a time. A client counts once for each address.
 type darkness struct {
-	clients int
-	since   time.Duration
+	clients   int
+	since     time.Duration
+	situation situation
 }
 
 // measureDarkness has to be called after each change of the world, and of the cache of a client.
 func (w *world) measureDarkness() {
-	w.tally.Dark += time.Duration(w.dark.clients) * (w.now - w.dark.since)
-	w.dark = darkness{since: w.now}
+	w.tally.Prices[w.dark.situation].Dark += time.Duration(w.dark.clients) * (w.now - w.dark.since)
+	w.dark = darkness{since: w.now, situation: w.situation()}
 	for _, s := range w.services {
 		for _, c := range w.clients {
 			if !w.leadsToPod(c.cache[s.index].mac, s) && w.hasCandidate(s) {
@@ -91,7 +109,7 @@ func (w *world) recordBreak(c *client, s *service, from, to *node) {
 	if drained := w.now < w.drains[s.index].endedAt[from.index]+200*ms; drained {
 		return
 	}
-	w.tally.Broken++
+	w.tally.Prices[w.situation()].Broken++
 	broken := finding{kind: brokenConnection, invariant: 3, service: s, node: from, to: to}
 	switch w.situation() {
 	case severalFaults:

@@ -14,6 +14,10 @@ const (
 	severalFaults
 )
 
+func (s situation) String() string {
+	return [...]string{"planned changes", "one fault", "several faults"}[s]
+}
+
 // The times within which clients are served, from the last change of the world. The pause tolerance is added to each.
 const (
 	// settleTime covers gossip, the recovery of a link, and a burst. In any situation, the check for one owner begins after it.

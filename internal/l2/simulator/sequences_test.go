@@ -59,7 +59,7 @@ func replay(t *testing.T, s Scenario, allowed ...string) {
 	s.Nodes = cmp.Or(s.Nodes, 3)
 	s.AsOneFault = true
 	gateway := s.Gateway
-	for s.Seed = range 24 {
+	for s.Seed = range seeds(24, 8) {
 		s.Gateway = gateway || s.Seed%2 == 0
 		s.IPv6 = s.Seed%3 == 0
 		s.Shared = s.Seed%5 == 0
@@ -90,7 +90,7 @@ func TestHarmlessFaultsBreakNoConnection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s.Nodes = 3
 			s.LongDrain = true
-			for s.Seed = range 24 {
+			for s.Seed = range seeds(24, 8) {
 				w := newWorld(s, nil)
 				w.runWhile(func() bool { return w.now < ready+50*second })
 				if w.tally.Breaks > 0 {
@@ -125,7 +125,7 @@ func TestClientsLeaveANodeThatFailsThem(t *testing.T) {
 }
 
 func TestASeedReplaysExactly(t *testing.T) {
-	for seed := range uint64(50) {
+	for seed := range seeds(50, 5) {
 		if first, again := Story(Generate(seed)), Story(Generate(seed)); first != again {
 			t.Fatalf("seed %d has two stories:\n%s\n%s", seed, first, again)
 		}

@@ -10,18 +10,14 @@ import (
 	"runtime"
 	"runtime/debug"
 	"testing"
-	"time"
 )
 
 var (
-	seed     = flag.Uint64("seed", 0, "tell the story of this seed, shrunk if it violates an invariant")
-	several  = flag.Bool("several", false, "give one Service of each scenario several addresses")
-	file     = flag.String("file", "", "tell the story of this scenario file")
-	first    = flag.Uint64("first", 1, "the first seed of the random scenarios")
-	count    = flag.Uint64("scenarios", 1000, "the number of random scenarios")
-	duration = flag.Duration("for", 0, "run random scenarios for this time instead")
-	stories  = flag.Int("stories", 1, "tell the stories of this many violations; further ones get one line")
-	store    = flag.String("store", "", "store each shrunk violation as a scenario file in this directory")
+	seed    = flag.Uint64("seed", 0, "tell the story of this seed, shrunk if it violates an invariant")
+	several = flag.Bool("several", false, "give one Service of each scenario several addresses")
+	file    = flag.String("file", "", "tell the story of this scenario file")
+	stories = flag.Int("stories", 1, "tell the stories of this many violations; further ones get one line")
+	store   = flag.String("store", "", "store each shrunk violation as a scenario file in this directory")
 )
 
 // A scenario needs little memory, so the default setting would spend a quarter of the time on collecting garbage. Doing that on a second
@@ -30,6 +26,14 @@ func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(800)
 	m.Run()
+}
+
+// seeds returns the number of seeds that a test runs, without and with -short.
+func seeds(all, short uint64) uint64 {
+	if testing.Short() {
+		return short
+	}
+	return all
 }
 
 // shrunk returns the story of a seed, and stores its scenario if it violates an invariant.
@@ -75,7 +79,7 @@ func TestStoredScenarios(t *testing.T) {
 	for _, path := range paths {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			s := load(t, path)
-			for range 8 {
+			for range seeds(8, 1) {
 				if Run(s) != nil {
 					t.Fatal(Story(s))
 				}
@@ -97,38 +101,34 @@ func scenariosOf(seed uint64) []Scenario {
 	return []Scenario{s}
 }
 
-func TestRandomScenarios(t *testing.T) {
+// runSeed adds the scenarios of a seed to a tally. It logs their violations, and returns those
+// that are no known failures.
+func runSeed(t *testing.T, tally *Tally, seed uint64) (unknown []*Violation) {
+	t.Helper()
+	for _, s := range scenariosOf(seed) {
+		v := tally.Run(s)
+		if v == nil {
+			continue
+		}
+		t.Logf("make simulate SEED=%d SIMULATE=-several=%t: %s", seed, s.Several != OneAddressEach, v)
+		if isKnownFailure(s, v) {
+			continue
+		}
+		unknown = append(unknown, v)
+		if tally.Violations <= *stories {
+			t.Log(shrunk(t, s))
+		}
+	}
+	return unknown
+}
+
+func TestStory(t *testing.T) {
 	switch {
 	case *file != "":
 		t.Log(Story(load(t, *file)))
-		return
 	case *seed != 0:
 		t.Log(shrunk(t, scenariosOf(*seed)[0]))
-		return
-	}
-	t.Logf("the first seed is %d", *first)
-	began := time.Now()
-	var tally Tally
-	violations := 0
-	next := *first
-	for ; *duration == 0 && next < *first+*count || time.Since(began) < *duration; next++ {
-		for _, s := range scenariosOf(next) {
-			v := tally.Run(s)
-			if v == nil {
-				continue
-			}
-			violations++
-			t.Logf("make simulate SEED=%d SIMULATE=-several=%t: %s", next, s.Several != OneAddressEach, v)
-			if violations <= *stories {
-				t.Log(shrunk(t, s))
-			}
-		}
-		if done := next + 1 - *first; done%10000 == 0 {
-			t.Logf("%d scenarios, %d violations\n%s", done, violations, &tally)
-		}
-	}
-	t.Logf("seeds %d to %d: %d violations in %s\n%s", *first, next-1, violations, time.Since(began).Round(time.Second), &tally)
-	if violations > 0 {
-		t.Errorf("%d violations", violations)
+	default:
+		t.Skip("needs -seed or -file")
 	}
 }

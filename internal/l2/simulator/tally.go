@@ -10,7 +10,9 @@ import (
 
 // Tally counts what has been checked in some scenarios. The zero value is ready for use.
 type Tally struct {
-	Prices
+	Prices Prices
+	// Violations counts the Scenarios that violated an invariant.
+	Scenarios, Violations int
 	// Checks counts the checks of an address after a change, and Breaks the connections that have broken.
 	Checks, Breaks int
 	// Failovers counts the failovers that kept their promised time, by that time. Late counts the others, which all come with further faults or an exemption.
@@ -32,6 +34,10 @@ func (t *Tally) Run(s Scenario) *Violation {
 	w.tally = t
 	w.measures = true
 	v := w.run()
+	t.Scenarios++
+	if v != nil {
+		t.Violations++
+	}
 	for name := range w.exempted {
 		t.Exempted[name]++
 	}
@@ -44,7 +50,7 @@ func (t *Tally) String() string {
 	for _, count := range t.Failovers {
 		all += count
 	}
-	fmt.Fprintf(&out, "prices: %d connections broken through a working node, %.0f s of dark clients\n", t.Broken, t.Dark.Seconds())
+	fmt.Fprintf(&out, "%d scenarios, %d violations\n%s", t.Scenarios, t.Violations, t.Prices)
 	fmt.Fprintf(&out, "%d checks of an address, %d broken connections of any kind\n", t.Checks, t.Breaks)
 	fmt.Fprintf(&out, "%d power cuts; the removal of pods was timed for %d\n", t.PowerCuts, t.TimedRemovals)
 	fmt.Fprintf(&out, "%d failovers were timed; %d were late\n", all, t.Late)

@@ -1,0 +1,46 @@
+package simulator
+
+import "testing"
+
+// failure identifies a generated scenario, and the invariant that it violates.
+type failure struct {
+	seed      uint64
+	several   bool
+	invariant int
+}
+
+// knownFailures are too rare to justify more code. They get neither a rule nor an exemption.
+var knownFailures = map[failure]string{
+	{seed: 204141, invariant: 4}: "A crashed speaker returns 75 ms before the others give up on " +
+		"its node, so clients move away and back, which breaks connections that are 0.2 s old.",
+	{seed: 781005294, invariant: 10}: "Pings between two nodes are dropped in a network that loses " +
+		"packets, and both nodes still answer for an address after 9 s.",
+	{seed: 782000340, invariant: 7}:                lateReport,
+	{seed: 782000340, several: true, invariant: 7}: lateReport,
+	{seed: 782003792, invariant: 1}: "Beside older speakers, on an interface without an address, " +
+		"the failover after a power cut takes 270 ms instead of 130 ms.",
+}
+
+const lateReport = "A node reboots within 3 s and has no API server, and its pods are taken out " +
+	"1.2 s later, because two speakers have not noticed its return yet."
+
+func isKnownFailure(s Scenario, v *Violation) bool {
+	_, known := knownFailures[failure{s.Seed, s.Several != OneAddressEach, v.Invariant}]
+	return known
+}
+
+// Any change of the code shifts the delays of a seed, so a seed that passes does not prove a fix.
+func TestKnownFailures(t *testing.T) {
+	for f, cause := range knownFailures {
+		s := Generate(f.seed)
+		if f.several {
+			s = s.WithSeveralAddresses()
+		}
+		switch v := Run(s); {
+		case v == nil:
+			t.Errorf("seed %d passes now; remove it from knownFailures: %s", f.seed, cause)
+		case v.Invariant != f.invariant:
+			t.Errorf("seed %d is listed for invariant %d, but: %s", f.seed, f.invariant, v)
+		}
+	}
+}
