@@ -10,7 +10,10 @@ import (
 // The commits that count as released.
 const (
 	// Released is the latest release. Its speakers must work beside those of the working tree.
-	Released = "68cd8a84"
+	Released = "6f22d6bf"
+	// BeforeSignsByFamily is the last release with one set of signs for both IP families, and whose
+	// chart gives its pools an owner.
+	BeforeSignsByFamily = "68cd8a84"
 	// BeforeTypedReports is the last release that reports in conditions, and knows only one address of each IP family for a Service.
 	BeforeTypedReports = "3a6cdd68"
 	// BeforePoolsOfNodes is the last release that knows only pools of ranges.

@@ -67,7 +67,10 @@ func TestUpgradeAndRollbackUnderTraffic(t *testing.T) {
 
 // Users may skip releases.
 func TestObjectsOfOlderReleasesOpen(t *testing.T) {
-	for _, commit := range []string{herald.FirstRelease, herald.BeforePoolsOfNodes, herald.BeforeTypedReports} {
+	older := []string{
+		herald.FirstRelease, herald.BeforePoolsOfNodes, herald.BeforeTypedReports, herald.BeforeSignsByFamily,
+	}
+	for _, commit := range older {
 		t.Run(commit, func(t *testing.T) {
 			ctx, u := begin(t)
 			u.installCommit(commit)

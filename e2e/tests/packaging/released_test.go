@@ -17,7 +17,13 @@ import (
 const releasedImages = "controller.image.repository=released/controller,speaker.image.repository=released/speaker"
 
 func TestUpgradeOfTheReleasedChart(t *testing.T) {
-	released := must.Get(herald.BuildCommit(t.Context(), root, herald.Released, "binaries"))(t)
+	for _, commit := range []string{herald.Released, herald.BeforeSignsByFamily} {
+		t.Run(commit, func(t *testing.T) { upgradeChartOf(t, commit) })
+	}
+}
+
+func upgradeChartOf(t *testing.T, commit string) {
+	released := must.Get(herald.BuildCommit(t.Context(), root, commit, "binaries"))(t)
 	programs := herald.Programs(root)
 	for _, name := range []string{"controller", "speaker"} {
 		programs["released/"+name] = filepath.Join(released, "build", "bin", name)
