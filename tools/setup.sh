@@ -1,13 +1,24 @@
 #!/usr/bin/env bash
-# setup.sh: installs the missing Debian packages that the lab and the tests need. Ubuntu has the same names.
-# setup.sh COMMAND:PACKAGE...: installs each PACKAGE whose COMMAND is missing. A COMMAND may also be the absolute path of a file.
+# Installs the Debian packages that are missing. Ubuntu has the same names. No service of a new
+# package starts, now or at the next boot. Services that the machine has already stay as they are.
+#
+#   setup.sh basic               what "make demo" and "make test" need
+#   setup.sh                     also what the other tests and the benchmark need
+#   setup.sh COMMAND:PACKAGE...  each PACKAGE whose COMMAND (or absolute path) is missing
 set -euo pipefail
 
-[ $# -gt 0 ] || set -- \
-	ip:iproute2 nsenter:util-linux mount:mount nft:nftables iptables:iptables conntrack:conntrack \
-	arping:iputils-arping ping:iputils-ping ndisc6:ndisc6 tcpdump:tcpdump iperf3:iperf3 curl:curl \
-	vtysh:frr bird:bird2 bgpctl:openbgpd exabgp:exabgp keepalived:keepalived radvd:radvd promtool:prometheus \
-	gcc:gcc pkg-config:pkg-config /usr/include/seccomp.h:libseccomp-dev
+basic=(
+	ip:iproute2 nsenter:util-linux mount:mount nft:nftables iptables:iptables conntrack:conntrack
+	arping:iputils-arping ping:iputils-ping ndisc6:ndisc6 curl:curl vtysh:frr
+)
+further=(
+	tcpdump:tcpdump iperf3:iperf3 bird:bird2 bgpctl:openbgpd exabgp:exabgp keepalived:keepalived
+	radvd:radvd promtool:prometheus
+)
+case "$*" in
+basic) set -- "${basic[@]}" ;;
+'') set -- "${basic[@]}" "${further[@]}" ;;
+esac
 
 missing=()
 for pair in "$@"; do
@@ -20,19 +31,53 @@ if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
 	echo "Please install these packages (Debian names): ${missing[*]}" >&2
 	exit 1
 fi
-echo "Installing Debian packages: ${missing[*]}"
+echo "Installing Debian packages, with their services disabled: ${missing[*]}"
 # Tests that run in parallel call this script, and apt-get fails while another apt-get runs.
 exec 9</var/lib/apt
 flock 9
-# Prevents the packages from starting routing daemons on this machine (invoke-rc.d(8)).
+
+installed() {
+	dpkg-query --show --showformat '${db:Status-Status} ${binary:Package}\n' |
+		awk '$1 != "config-files" && $1 != "not-installed" { print $2 }' | sort
+}
+
+# disable PACKAGE removes the links by which the package has enabled its units and init scripts.
+disable() {
+	dpkg-query --listfiles "$1" | while read -r file; do
+		case $file in
+		*/lib/systemd/system/*.* | */lib/systemd/user/*.*)
+			[ ! -d /etc/systemd ] || find /etc/systemd -lname "*/lib/systemd/*/${file##*/}" -delete
+			;;
+		/etc/init.d/*)
+			if compgen -G "/etc/rc[S2-5].d/S??${file##*/}" >/dev/null; then
+				update-rc.d "${file##*/}" disable
+			fi
+			;;
+		esac
+	done
+}
+
+# This file keeps packages from starting or restarting daemons: see invoke-rc.d(8).
 policy=/usr/sbin/policy-rc.d
+own_policy=no
+before=$(installed)
+
+finish() {
+	[ $own_policy = no ] || rm -f $policy
+	for package in $(comm -13 <(echo "$before") <(installed)); do
+		disable "$package"
+	done
+}
+trap finish EXIT
+
 if [ ! -e $policy ]; then
-	trap 'rm -f $policy' EXIT
+	own_policy=yes
 	printf '#!/bin/sh\nexit 101\n' >$policy
 	chmod +x $policy
 fi
 export DEBIAN_FRONTEND=noninteractive
-{ apt-get -q update && apt-get -qy install --no-install-recommends "${missing[@]}"; } >/dev/null || {
+only_add=(--no-install-recommends --no-upgrade --no-remove)
+{ apt-get -q update && apt-get -qy install "${only_add[@]}" "${missing[@]}"; } >/dev/null || {
 	echo "apt-get could not install ${missing[*]}. See its messages above." >&2
 	exit 1
 }

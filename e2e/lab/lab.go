@@ -79,6 +79,10 @@ type Options struct {
 	// NetworkOnly creates the network and its hosts, but no cluster.
 	NetworkOnly bool
 
+	// BasicPackages installs only the Debian packages of the cluster and of FRR, and not the other
+	// routers and tools that the suites use.
+	BasicPackages bool
+
 	Progress io.Writer // receives each step and its duration; may be nil
 }
 
@@ -133,7 +137,11 @@ func Up(ctx context.Context, o Options) (*Lab, error) {
 }
 
 func ensurePrograms(ctx context.Context, o Options, steps *steps) (binaries.Set, error) {
-	if err := binaries.EnsurePackages(ctx); err != nil || o.NetworkOnly {
+	var packages []string
+	if o.BasicPackages {
+		packages = []string{binaries.BasicPackages}
+	}
+	if err := binaries.EnsurePackages(ctx, packages...); err != nil || o.NetworkOnly {
 		return binaries.Set{}, err
 	}
 	set, err := binaries.Ensure(ctx, o.Kubernetes, steps.printf)

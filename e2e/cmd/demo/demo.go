@@ -45,7 +45,7 @@ func (d *demo) run(ctx context.Context) error {
 
 func (d *demo) startCluster(ctx context.Context) (err error) {
 	d.step("A Kubernetes cluster: three nodes with real kubelets, containerd and kube-proxy")
-	d.lab, err = lab.Up(ctx, lab.Options{Name: d.labName, Progress: d.output})
+	d.lab, err = lab.Up(ctx, lab.Options{Name: d.labName, BasicPackages: true, Progress: d.output})
 	if err != nil {
 		return err
 	}

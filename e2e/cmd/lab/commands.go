@@ -20,6 +20,7 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/probe"
 	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/e2e/lab/binaries"
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
@@ -43,6 +44,7 @@ func init() {
 	commands = []command{
 		{"up", "[--nodes N] [--far-nodes N] [--networks 2] [--families IPv6] [--proxy-mode nftables|iptables] [--kubernetes VERSION] [--light] [--routed-pods] [--network-only]", "start the lab; removes an earlier lab with the same name", up},
 		{"down", "", "stop the lab and remove everything that it created", down},
+		{"purge", "", "stop all labs, and remove their files and the cache of programs", purge},
 		{"status", "", "list the hosts and their state", status},
 		{"kill", "NODE", "simulate a power cut: disconnect the cable and kill all processes", onNode((*lab.Lab).Kill)},
 		{"poweroff", "NODE", "shut a node down", onNode((*lab.Lab).PowerOff)},
@@ -145,6 +147,13 @@ func down(ctx context.Context, i invocation) error {
 		return err
 	}
 	return lab.Down(ctx, i.lab)
+}
+
+func purge(ctx context.Context, i invocation) error {
+	if err := i.requireArgs(0); err != nil {
+		return err
+	}
+	return lab.Purge(ctx)
 }
 
 func status(ctx context.Context, i invocation) error {
@@ -341,6 +350,9 @@ func routers(ctx context.Context, i invocation) error {
 	}
 	l, err := i.open(ctx)
 	if err != nil {
+		return err
+	}
+	if err := binaries.EnsurePackages(ctx, "bird:bird2"); err != nil { // the demo runs without it
 		return err
 	}
 	config := router.Config{ASN: uint32(*asn), Neighbours: router.NodeNeighbours(l, router.Neighbour{ASN: uint32(*nodes), DualStack: true})}

@@ -78,7 +78,7 @@ func Ensure(ctx context.Context, kubernetes string, printf func(format string, a
 // EnsureLightKubelet builds the kubelet of light nodes. It runs go build each time, because that kubelet's source changes often.
 func (s Set) EnsureLightKubelet(ctx context.Context) error {
 	file := filepath.Join(s.Cache, "light-kubelet", "light-kubelet")
-	if err := goCommand(ctx, s.source, nil, "build", "-trimpath", "-o", file, "./cmd/light-kubelet"); err != nil {
+	if err := goCommand(ctx, s.source, nil, "build", "-trimpath", "-ldflags", "-s -w", "-o", file, "./cmd/light-kubelet"); err != nil {
 		return fmt.Errorf("build light-kubelet: %w", err)
 	}
 	return nil
@@ -92,6 +92,15 @@ func cacheDir() (string, error) {
 	}
 	dir := filepath.Join(base, "herald-lab")
 	return dir, os.MkdirAll(dir, 0o755)
+}
+
+// RemoveCache removes all programs that this package has downloaded or compiled.
+func RemoveCache() error {
+	cache, err := cacheDir()
+	if err != nil {
+		return err
+	}
+	return os.RemoveAll(cache)
 }
 
 // sourceDir returns the directory of the module e2e. It searches upwards from the working directory, then from the directory
@@ -137,7 +146,8 @@ func buildInto(dir string, build func(staging string) error) error {
 func goCommand(ctx context.Context, dir string, env []string, args ...string) error {
 	command := exec.CommandContext(ctx, "go", args...)
 	command.Dir = dir
-	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off")
+	// The Makefile has the reason for GOGC and GOMEMLIMIT.
+	command.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOGC=800", "GOMEMLIMIT=1500MiB")
 	command.Env = append(command.Env, env...)
 	output, err := command.CombinedOutput()
 	if err != nil {

@@ -132,7 +132,7 @@ func TestARequestedVersionHasNoFallback(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := len(all[len(all)-1].sources); got != want {
+		if got := len(all[0].sources); got != want {
 			t.Errorf("version %q: Kubernetes has %d sources, want %d", version, got, want)
 		}
 	}

@@ -40,7 +40,10 @@ func components(dir, version string) ([]component, error) {
 	// The packages of etcd are too old: with version 3.4, the API server serves lists and watches in another way than in real clusters.
 	etcd := module{name: "etcd"}.source(dir, "1 min")
 	cni := module{name: "cni"}.source(dir, "20 s")
-	runc := module{name: "runc", args: []string{"-tags=seccomp"}, env: []string{"CGO_ENABLED=1"}}.source(dir, "1 min")
+	runc := module{
+		name: "runc", args: []string{"-tags=seccomp"}, env: []string{"CGO_ENABLED=1"},
+		packages: []string{"gcc:gcc", "pkg-config:pkg-config", "/usr/include/seccomp.h:libseccomp-dev"},
+	}.source(dir, "1 min")
 	containerd := module{name: "containerd", args: []string{"-tags=no_btrfs,no_devmapper,no_zfs"}}.source(dir, "3 min")
 	// Without inlining and debugging information, the compiler needs a third less time.
 	kubernetes := []source{module{name: "kubernetes", args: []string{"-gcflags=k8s.io/...=-l -dwarf=false"}}.source(dir, "10 min")}
@@ -57,12 +60,13 @@ func components(dir, version string) ([]component, error) {
 	default:
 		return nil, fmt.Errorf("the lab has no Kubernetes %q: want one of %q", version, Versions)
 	}
+	// The downloads come first. Meanwhile, Herald's build compiles libraries that etcd also needs.
 	return []component{
-		{"etcd", []source{etcd}},
+		{"kubernetes", kubernetes},
 		{"cni", []source{debian("containernetworking-plugins", "bridge", "host-local", "loopback", "ptp"), cni}},
 		{"runc", []source{debian("runc", "runc"), runc}},
 		{"containerd", []source{debian("containerd", "containerd", "containerd-shim-runc-v2", "ctr"), containerd}},
-		{"kubernetes", kubernetes},
+		{"etcd", []source{etcd}},
 	}, nil
 }
 

@@ -47,19 +47,19 @@ func EnsureConformance(ctx context.Context, printf func(string, ...any)) (Confor
 
 	// The specs mostly wait, so optimizing them would only slow down the compilation. The standard library is in Go's cache already.
 	unoptimized := []string{"-gcflags=all=-N -l -dwarf=false", "-gcflags=std="}
-	compile := module{name: "conformance", args: unoptimized, env: []string{"GOGC=300"}}.source(e2e, "7 min")
+	compile := module{name: "conformance", args: unoptimized}.source(e2e, "7 min")
 	// Unlike the other modules, this one has source files.
 	compile.key = func() (string, error) { return hashTree(filepath.Join(e2e, "lab", "bin", "conformance")) }
 	programs, err := component{"conformance", []source{compile}}.ensure(ctx, cache, printf)
 	if err != nil {
 		return Conformance{}, err
 	}
-	image, err := component{"image-agnhost", []source{agnhostImage(e2e, programs)}}.ensure(ctx, cache, printf)
+	image, err := component{"image-agnhost", []source{agnhostImage(programs)}}.ensure(ctx, cache, printf)
 	return Conformance{Specs: filepath.Join(programs, "specs"), Image: filepath.Join(image, "agnhost.tar")}, err
 }
 
 // agnhostImage returns the source of the image. programs is the directory with specs and agnhost.
-func agnhostImage(e2e, programs string) source {
+func agnhostImage(programs string) source {
 	sum := sha256.Sum256(fmt.Append(nil, filepath.Base(programs), agnhostTools))
 	return source{
 		step: "building the image agnhost (a few seconds)",
@@ -69,7 +69,7 @@ func agnhostImage(e2e, programs string) source {
 			if err != nil {
 				return fmt.Errorf("ask the specs for the name of the image: %w", err)
 			}
-			tools, err := agnhostToolFiles(ctx, e2e)
+			tools, err := agnhostToolFiles(ctx)
 			if err != nil {
 				return err
 			}
@@ -79,12 +79,11 @@ func agnhostImage(e2e, programs string) source {
 }
 
 // agnhostToolFiles installs the tools on this machine, and returns them with their libraries.
-func agnhostToolFiles(ctx context.Context, e2e string) ([]entry, error) {
+func agnhostToolFiles(ctx context.Context) ([]entry, error) {
 	files := map[string]string{} // path in the image → path on this machine
 	for _, tool := range agnhostTools {
-		setup := exec.CommandContext(ctx, filepath.Join(e2e, "..", "tools", "setup.sh"), tool.program+":"+tool.debianPackage)
-		if output, err := setup.CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("tools/setup.sh: %w\n%s", err, output)
+		if err := EnsurePackages(ctx, tool.program+":"+tool.debianPackage); err != nil {
+			return nil, err
 		}
 		program, err := exec.LookPath(tool.program)
 		if err != nil {

@@ -16,6 +16,8 @@ type module struct {
 	name string
 	args []string // for go build
 	env  []string
+
+	packages []string // what the C compiler needs; see EnsurePackages
 }
 
 // source returns the source that compiles the module. dir is the directory of the module e2e.
@@ -43,6 +45,11 @@ func (m module) key(source string) (string, error) {
 }
 
 func (m module) build(ctx context.Context, source, staging string) error {
+	if len(m.packages) > 0 {
+		if err := EnsurePackages(ctx, m.packages...); err != nil {
+			return err
+		}
+	}
 	flags := "-s -w"
 	if m.name == "kubernetes" {
 		version, err := requiredVersion(ctx, source, "k8s.io/kubernetes")

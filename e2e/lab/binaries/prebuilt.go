@@ -23,8 +23,11 @@ func conda(release string, programs ...string) source {
 		step: "downloading Kubernetes " + release + " from conda-forge with micromamba (about 15 s)",
 		key:  fixedKey(release),
 		fill: func(ctx context.Context, dir string) error {
-			return unpack(ctx, dir, programs, `micromamba create --yes --quiet --prefix "$PWD/files" --override-channels --channel conda-forge `+
-				`kubernetes-server="$1" kubernetes-node="$1" kubernetes-client="$1"`, release)
+			// With a root of its own, micromamba keeps no second copy of the packages.
+			const script = `micromamba create --yes --quiet --root-prefix "$PWD/root" --prefix "$PWD/files" \
+				--override-channels --channel conda-forge \
+				kubernetes-server="$1" kubernetes-node="$1" kubernetes-client="$1"`
+			return unpack(ctx, dir, programs, script, release)
 		},
 	}
 }

@@ -25,7 +25,7 @@ var cluster *lab.Lab
 
 func TestMain(m *testing.M) {
 	herald.Fixture{
-		Lab:         lab.Options{Name: "smoke"},
+		Lab:         lab.Options{Name: "smoke", BasicPackages: true},
 		SetUp:       setUp,
 		BeforeTests: func(_ context.Context, l *lab.Lab) error { cluster = l; return nil },
 	}.Run(m)
