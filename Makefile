@@ -7,7 +7,12 @@ MAKEFLAGS += --no-print-directory
 
 # Programs, tests and tools are compiled with the same settings, so that each package is compiled only once. The race detector is the exception.
 export CGO_ENABLED := 0
-export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+# The linker drops the information for debuggers anyway, so the compiler need not write it.
+SHARED_FLAGS := -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(filter-out $(SHARED_FLAGS),$(shell go env GOFLAGS)) $(SHARED_FLAGS)
+# Compiler and linker spend much of their time on collecting garbage. These settings are not
+# exported, because the programs in a lab must run with their own.
+GO := GOGC=800 GOMEMLIMIT=1500MiB go
 
 # The version is the image tag in config/default/kustomization.yaml.
 VERSION := $(shell sed -n 's/.*newTag: &version //p' config/default/kustomization.yaml)
@@ -19,7 +24,7 @@ EPOCH   := $(shell git log -1 --format=%ct 2>/dev/null || echo 0)
 IMAGES  := ghcr.io/herald-lb
 PACKAGE := github.com/herald-lb/herald/internal/process/version
 LINK    := -s -w -X $(PACKAGE).Version=$(VERSION) -X $(PACKAGE).Commit=$(COMMIT)
-STATIC  := CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "$(LINK)"
+STATIC  := CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -ldflags "$(LINK)"
 
 # Platforms of released images.
 PLATFORMS := linux/amd64 linux/arm64 linux/arm/v7 linux/ppc64le linux/riscv64 linux/s390x
@@ -55,7 +60,7 @@ undeploy: ## Remove Herald from the current context; PURGE=yes also deletes the 
 DEPLOY_SETTINGS := IMAGES PLATFORMS CONTEXT TIMEOUT INSECURE MIGRATE PURGE
 deploy push archives deploy-archives undeploy:
 	@echo "Building the installer (the first time takes a few minutes)"
-	@cd tools && GOOS= GOARCH= CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w" -o ../build/bin/ ./deploy
+	@cd tools && GOOS= GOARCH= CGO_ENABLED=0 $(GO) build -trimpath -buildvcs=false -ldflags "-s -w" -o ../build/bin/ ./deploy
 	@build/bin/deploy $@ VERSION=$(VERSION) COMMIT=$(COMMIT) EPOCH=$(EPOCH) "LDFLAGS=$(LINK)" \
 		$(foreach name,$(DEPLOY_SETTINGS),$(if $(findstring command line,$(origin $(name))),"$(name)=$($(name))"))
 
@@ -86,7 +91,7 @@ image-archives: binaries
 # $(call write-images,DIR,BINS) writes image archives into DIR. BINS are directories; each contains the programs for one platform.
 define write-images
 	mkdir -p $(1)
-	cd tools && go build -o ../build/bin/ ./ociimage
+	cd tools && $(GO) build -o ../build/bin/ ./ociimage
 	build/bin/ociimage -path /controller -user 65534:65534 -name $(IMAGES)/controller:$(VERSION) \
 		-commit $(COMMIT) -epoch $(EPOCH) -output $(1)/controller.tar $(addsuffix /controller,$(2))
 	build/bin/ociimage -path /speaker -user 0:0 -name $(IMAGES)/speaker:$(VERSION) \
@@ -161,12 +166,17 @@ REFERENCE := website/content/docs
 
 .PHONY: reference
 reference: binaries ## Generate the reference pages of the manual from the code, the manifests and the chart
-	go build -C tools -o ../build/bin/ ./reference
+	$(GO) build -C tools -o ../build/bin/ ./reference
 	build/bin/reference $(BIN)/controller $(BIN)/speaker $(REFERENCE)
 
 .PHONY: clean
 clean: ## Remove build/ and dist/
 	rm -rf build dist
+
+.PHONY: clean-lab
+clean-lab: ## Delete all clusters of the lab, their files, and the programs that lab and checks have cached (root)
+	cd e2e && go run ./cmd/lab purge
+	rm -rf "$${XDG_CACHE_HOME:-$$HOME/.cache}/herald-tools"
 
 .PHONY: website
 website: ## Build the documentation site into build/website; BASE_URL is where it will be served
@@ -179,16 +189,16 @@ screenshots: test-website ## Put new pictures of "kubectl herald ui" into the do
 ##@ Test
 
 .PHONY: test
-test: ## Build, vet, run the unit tests, and cut the power of a node in one cluster (root)
-	@tools/steps.sh prepare:5:0.2 vet:2:0.1 test-unit:4:3 test-smoke:2:1
+test: ## Build, run the unit tests, and cut the power of a node in one cluster (root)
+	@tools/steps.sh prepare:4:0.1 test-unit:3:1 test-smoke:1:0.5
 
 .PHONY: check
-check: test ## Run "make test", lint, the race detector, the tests of chart and website, and one lab test of each capability (root)
+check: test ## Run "make test", lint, the long random tests, the race detector, the tests of chart and website, and one lab test of each capability (root)
 	@$(MAKE) check-rest
 
 .PHONY: check-rest
 check-rest:
-	@tools/steps.sh lint:5:0.5 test-race:8:3 test-tools:4:1 test-website:3:2 test-e2e:5:4
+	@tools/steps.sh lint:5:0.5 test-pure:2:2 test-race:8:3 test-tools:4:1 test-website:3:2 test-e2e:5:4
 
 .PHONY: test-all
 test-all: ## Run "make check" and all long suites; SUITE=NAME runs only one: fuzz, oldest, newest, or one in e2e/suites.txt (root)
@@ -202,38 +212,43 @@ else
 	$(MAKE) test-suites
 endif
 
-# Installing packages mostly waits, so it runs beside the compiler.
+# Downloads mostly wait, so they run beside the compiler.
 .PHONY: prepare
 prepare:
-	@$(MAKE) -j2 packages build image-archives
+	@$(MAKE) -j3 lab-programs build image-archives
 
-# The tests of the alerts require promtool, which only root can install.
+.PHONY: lab-programs
+lab-programs:
+	[ "$$(id -u)" != 0 ] || { tools/setup.sh basic && cd e2e && $(GO) run ./cmd/lab-programs; }
+
+# Only root can install packages. Without promtool, the test of the alerts skips itself.
 .PHONY: packages
 packages:
 	[ "$$(id -u)" != 0 ] || tools/setup.sh
 
-.PHONY: vet
-vet:
-	go vet ./...
-
 .PHONY: test-unit
-test-unit: ## Run the unit tests of controller, speaker and plugin: no root, no network
-	go test -vet=off -timeout 30m ./...
+test-unit: ## Run the unit tests of controller, speaker and plugin, with few random cases: no root, no network
+	$(GO) test -short -vet=off -timeout 30m ./...
+
+# Together, this target and test-race run each unit test in its full form.
+.PHONY: test-pure
+test-pure: ## Run the tests of the pure packages with all random cases, the search, and the prices of the simulator
+	GOGC=400 go test -vet=off -timeout 30m $(PURE)
 
 .PHONY: test-smoke
 test-smoke: prepare
 	cd e2e && go test -tags e2e -vet=off -count=1 -v ./tests/smoke
 
 .PHONY: test-race
-test-race:
-	CGO_ENABLED=1 go test -vet=off -race -timeout 30m $$(go list ./... | grep -vxF "$$(go list $(PURE))")
-	cd e2e && CGO_ENABLED=1 go test -vet=off -race -timeout 30m ./...
+test-race: packages
+	CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 30m $$(go list ./... | grep -vxF "$$(go list $(PURE))")
+	cd e2e && CGO_ENABLED=1 $(GO) test -vet=off -race -timeout 30m ./...
 
 .PHONY: test-tools
 test-tools:
-	cd tools && go test -vet=off -timeout 30m $$(go list ./... | grep -v /repocheck)
-	cd tools/helm && go test -vet=off -timeout 30m ./...
-	cd tools/website && go test -vet=off -timeout 30m ./...
+	cd tools && $(GO) test -vet=off -timeout 30m $$(go list ./... | grep -v /repocheck)
+	cd tools/helm && $(GO) test -vet=off -timeout 30m ./...
+	cd tools/website && $(GO) test -vet=off -timeout 30m ./...
 
 .PHONY: test-website
 test-website: website ## Test the website and the page of the plugin in Chromium; screenshots are in build/screenshots
@@ -244,12 +259,12 @@ test-website: website ## Test the website and the page of the plugin in Chromium
 	@grep -o '10,000 Services: .*' build/screenshots/status.txt
 
 .PHONY: test-e2e
-test-e2e: prepare ## Run one end-to-end test of each capability, in clusters of network namespaces (root)
+test-e2e: prepare packages ## Run one end-to-end test of each capability, in clusters of network namespaces (root)
 	tools/e2e.sh quick
 
 # Debian has User-Mode Linux only for x86, and Ubuntu not at all.
 .PHONY: test-suites
-test-suites: prepare
+test-suites: prepare packages
 	tools/setup.sh modprobe:kmod linux.uml:user-mode-linux || echo "Without User-Mode Linux, the suite bonds skips its tests."
 	tools/e2e.sh full $(SUITE)
 
@@ -283,13 +298,24 @@ bench-go: ## Run the Go benchmarks of single packages
 	go test -run '^$$' -bench . -benchmem ./...
 	cd e2e && go test -run '^$$' -bench . -benchmem ./tests/gobgp
 
+SEEDS ?= 5000
+SIMULATOR = cd internal/l2/simulator && go test -vet=off -count=1 -timeout 0 -v
+
 .PHONY: simulate
-simulate: ## Simulate layer 2 with new seeds for 10 minutes; SEED=N prints the story of one scenario; options: SIMULATE="-for 1h -first N -store testdata"
-	cd internal/l2/simulator && go test -count=1 -timeout 0 -v -run '^TestRandomScenarios$$' $(if $(SEED),-seed $(SEED),-for 10m -first $$(date +%s)000000) $(SIMULATE)
+simulate: ## Check the prices of layer 2, then simulate new seeds for 10 minutes; SEED=N prints the story of one scenario; options: SIMULATE="-for 1h -first N -store testdata"
+	$(SIMULATOR) $(if $(SEED),-run '^TestStory$$' -seed $(SEED),-run '^Test(FixedSeeds|KnownFailures|NewSeeds)$$' -for 10m -first $$(date +%s)000000) $(SIMULATE)
+
+.PHONY: prices
+prices: ## Print the simulator's broken connections and dark time for the seeds 1 to SEEDS
+	$(SIMULATOR) -run '^TestNewSeeds$$' -seeds $(SEEDS) $(SIMULATE)
+
+.PHONY: record-prices
+record-prices: ## Record the prices of the simulator's fixed seeds
+	$(SIMULATOR) -run '^TestFixedSeeds$$' -update
 
 .PHONY: search
-search: ## Check the protocol of holders in all states, with wider bounds than "make test"
-	go test -count=1 -timeout 0 -v -run '^TestAllReachableStates$$' ./internal/l2/holders -wide
+search: ## Check the protocol of holders in all states, with wider bounds than "make check" (about 3 minutes)
+	go test -vet=off -count=1 -timeout 15m -v -run '^TestAllReachableStates$$' ./internal/l2/holders -wide
 
 .PHONY: chaos
 chaos: build ## Inject 1,000 faults while Services change, and check all guarantees; options: CHAOS="-seed N -faults N" (root)
@@ -300,10 +326,10 @@ chaos: build ## Inject 1,000 faults while Services change, and check all guarant
 .PHONY: demo
 demo: ## Create a cluster, install Herald and show a failover; the cluster stays up (root)
 	@[ "$$(id -u)" = 0 ] || { echo "make demo creates network namespaces: run it as root." >&2; exit 1; }
-	@tools/steps.sh prepare:4:0.2 demo-cluster:3:1
+	@tools/steps.sh prepare:4:0.1 demo-cluster:1:1
 
 .PHONY: demo-cluster
-demo-cluster: image-archives
+demo-cluster:
 	cd e2e && go run ./cmd/demo
 
 .PHONY: demo-down

@@ -30,5 +30,5 @@ if [ -n "$prebuilt" ] && command -v micromamba >/dev/null; then
 	echo "Cannot get $name from conda-forge. Compiling it takes a few minutes." >&2
 fi
 # With the flags of Herald's own build, the tools reuse its compiled packages. "go tool" would compile them again.
-CGO_ENABLED=0 go build -C "$module" -trimpath -ldflags '-s -w' -o "$PWD/build/tools/$name" "$package" >&2
+CGO_ENABLED=0 GOGC=800 GOMEMLIMIT=1500MiB go build -C "$module" -trimpath -ldflags '-s -w' -o "$PWD/build/tools/$name" "$package" >&2
 echo "$PWD/build/tools/$name"

@@ -101,7 +101,11 @@ func onceValid(c lb.Config, o config.Objects) lb.Config {
 // labels. A restarted process reads them from status.lastValid, where they are stored only for advertisements that have been valid.
 func TestRestartedProcessDecidesLikeOthers(t *testing.T) {
 	replaced := 0
-	for seed := range uint64(rounds) {
+	runs := rounds
+	if testing.Short() {
+		runs /= 10
+	}
+	for seed := range uint64(runs) {
 		r := rand.New(rand.NewPCG(seed, 5))
 		var controller, running config.Keeper
 		o := randomObjects(r)
@@ -127,7 +131,7 @@ func TestRestartedProcessDecidesLikeOthers(t *testing.T) {
 			}
 		}
 	}
-	if replaced < rounds {
+	if replaced < runs {
 		t.Errorf("last valid versions were in use only %d times", replaced)
 	}
 }

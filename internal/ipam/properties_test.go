@@ -28,7 +28,7 @@ func TestAllocatorAgreesWithTheModel(t *testing.T) {
 		return nil
 	})
 	// The test is meaningful only if it sees many Services with addresses and many waiting Services.
-	if assigned < 20_000 || waiting < 20_000 {
+	if !testing.Short() && (assigned < 20_000 || waiting < 20_000) {
 		t.Errorf("%d Services had addresses and %d waited, want at least 20,000 each", assigned, waiting)
 	}
 }
@@ -229,7 +229,7 @@ func TestServicesKeepTheirAddressesWhilePoolsMove(t *testing.T) {
 		}
 		return nil
 	})
-	if kept < 300 || moved < 300 {
+	if !testing.Short() && (kept < 300 || moved < 300) {
 		t.Errorf("%d Services kept their addresses and %d did not, want at least 300 each", kept, moved)
 	}
 }

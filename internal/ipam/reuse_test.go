@@ -285,7 +285,7 @@ func TestARecreatedServiceGetsItsAddressesBack(t *testing.T) {
 		}
 		return nil
 	})
-	if returned < 300 {
+	if !testing.Short() && returned < 300 {
 		t.Errorf("%d Services were created again, want at least 300", returned)
 	}
 }

@@ -28,7 +28,7 @@ func TestPropertiesOfSeveralAddresses(t *testing.T) {
 			}
 			return errors.Join(s.unstable, s.checkRecords(), s.checkSharing(), s.checkUsage(), s.checkAmounts(), s.checkRest(), s.checkRestart())
 		})
-		if several < 1000 || lacking < 1000 {
+		if !testing.Short() && (several < 1000 || lacking < 1000) {
 			t.Errorf("%d Services had several addresses and %d lacked some, want at least 1000 each", several, lacking)
 		}
 	}

@@ -11,7 +11,7 @@ func TestThePluginKnowsItsVersion(t *testing.T) {
 	commit := u.run("git rev-parse HEAD")
 	version := func(environment, section string) string {
 		bin := t.TempDir()
-		return u.run("export GOBIN=" + bin + " PATH=" + bin + ":$PATH CGO_ENABLED=0 GOFLAGS='-trimpath -modcacherw' " + environment + "\n" +
+		return u.run("export GOBIN=" + bin + " PATH=" + bin + ":$PATH CGO_ENABLED=0 GOFLAGS='-trimpath -gcflags=all=-dwarf=false -modcacherw' " + environment + "\n" +
 			u.commandsOf(pluginPage, section) + "kubectl herald version --client")
 	}
 	u.wantIn(version("", "From a clone"), "kubectl-herald:  v0.", "(commit "+commit+")")
