@@ -186,6 +186,9 @@ func (c *change) add(ctx context.Context, o *unstructured.Unstructured) error {
 		c.refusals = append(c.refusals, fmt.Sprintf("%s: %s", name, shorten(result.refusal)))
 		return nil
 	}
+	if !c.deletes && changesChartValues(result.stored, o) {
+		return fmt.Errorf("%s: %w", name, errChartValues)
+	}
 	return c.set(o, result)
 }
 
@@ -224,16 +227,17 @@ func (c *change) set(o *unstructured.Unstructured, result outcome) error {
 
 // keepsPassword reports whether a Secret of the input has the same password as the stored one, which is nil if it is unknown.
 func keepsPassword(stored, applied *unstructured.Unstructured) bool {
-	return stored != nil && passwordOf(stored) == passwordOf(applied)
+	const key = corev1.BasicAuthPasswordKey
+	return stored != nil && secretValue(stored, key) == secretValue(applied, key)
 }
 
-// passwordOf returns the password of a Secret in base64. As in the API server, stringData takes precedence.
-func passwordOf(secret *unstructured.Unstructured) string {
-	plain, found, _ := unstructured.NestedString(secret.Object, "stringData", corev1.BasicAuthPasswordKey)
+// secretValue returns a value of a Secret in base64. As in the API server, stringData takes precedence.
+func secretValue(secret *unstructured.Unstructured, key string) string {
+	plain, found, _ := unstructured.NestedString(secret.Object, "stringData", key)
 	if found {
 		return base64.StdEncoding.EncodeToString([]byte(plain))
 	}
-	encoded, _, _ := unstructured.NestedString(secret.Object, "data", corev1.BasicAuthPasswordKey)
+	encoded, _, _ := unstructured.NestedString(secret.Object, "data", key)
 	return encoded
 }
 
