@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
@@ -61,14 +60,10 @@ func newClient(flags *genericclioptions.ConfigFlags) (client.WithWatch, error) {
 	if err != nil {
 		return nil, err
 	}
-	scheme := kube.Scheme()
-	if err := authorizationv1.AddToScheme(scheme); err != nil { // for "doctor"
-		return nil, err
-	}
 	cfg.QPS = -1
 	cfg.UserAgent = "kubectl-herald/" + version.Version
 	cfg.Wrap(func(next http.RoundTripper) http.RoundTripper { return impersonator{next} })
-	return client.NewWithWatch(cfg, client.Options{Scheme: scheme})
+	return client.NewWithWatch(cfg, client.Options{Scheme: kube.Scheme()})
 }
 
 func rootCommand(a *app) *cobra.Command {

@@ -48,7 +48,7 @@ var update = flag.Bool("update", false, "write the output of the commands to tes
 //	# unreachable: dial tcp 192.0.2.1:6443: connect: connection refused
 //
 // A comment such as "# denied: nodes secrets" lists resources that Herald's service accounts may not use. "# unconfined: speaker" removes
-// the admission policy of a component.
+// the admission policy of a component. With "# no-rbac:", everybody may do everything.
 //
 // By default, the webhook refuses invalid objects.
 // With "# webhook: failed calling webhook", the API server returns that error instead. With an empty "# webhook:", it accepts invalid objects.
@@ -204,9 +204,6 @@ func newWorld(t testing.TB, healthy, changes string) client.WithWatch {
 		}
 		builder.WithObjects(decoded.(client.Object))
 	}
-	if err := authorizationv1.AddToScheme(scheme); err != nil {
-		t.Fatal(err)
-	}
 	list := limits(changes)
 	return builder.WithInterceptorFuncs(interceptor.Funcs{
 		List: func(ctx context.Context, c client.WithWatch, into client.ObjectList, options ...client.ListOption) error {
@@ -264,7 +261,9 @@ func answerDryRun(changes, verb string) error {
 // answerReview simulates the API server's response when a client creates a SubjectAccessReview or an invalid object.
 func answerReview(changes string, o client.Object) error {
 	if review, ok := o.(*authorizationv1.SubjectAccessReview); ok {
-		review.Status.Allowed = !slices.Contains(commented(changes)["denied"], review.Spec.ResourceAttributes.Resource)
+		_, withoutRBAC := commented(changes)["no-rbac"]
+		hasRoles := withoutRBAC || strings.HasPrefix(review.Spec.User, "system:serviceaccount:")
+		review.Status.Allowed = hasRoles && !slices.Contains(commented(changes)["denied"], review.Spec.ResourceAttributes.Resource)
 		return nil
 	}
 	switch answer, changed := commented(changes)["webhook"]; {
@@ -277,7 +276,7 @@ func answerReview(changes string, o client.Object) error {
 	}
 }
 
-var limit = regexp.MustCompile(`(?m)^# (forbidden|missing|unreachable|denied|webhook|readonly|unconfined):(.*)$`)
+var limit = regexp.MustCompile(`(?m)^# (forbidden|missing|unreachable|denied|webhook|readonly|unconfined|no-rbac):(.*)$`)
 
 // commented parses comments such as "# forbidden: Pod Node". It maps the keyword of each comment to the words after the colon.
 func commented(changes string) map[string][]string {

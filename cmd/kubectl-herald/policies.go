@@ -28,6 +28,7 @@ func tryPolicies(ctx context.Context, r *clusterreader.Reader) (out diagnosis.Po
 	if pod := r.Cluster.PodOf("speaker"); pod != nil {
 		out.Speaker = confinement(policy.TryReport(as(ctx, identityOf(pod)), r.WithWatch, pod.Namespace))
 	}
+	out.WithoutRBAC = policy.LacksRBAC(ctx, r.WithWatch)
 	return out
 }
 

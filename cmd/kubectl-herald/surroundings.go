@@ -46,7 +46,6 @@ func withSurroundings(s *diagnosis.Surroundings) readStep {
 func readSurroundings(ctx context.Context, r *clusterreader.Reader) (diagnosis.Surroundings, error) {
 	var (
 		out       diagnosis.Surroundings
-		proxy     corev1.ConfigMap
 		cilium    corev1.ConfigMap
 		webhook   admissionv1.ValidatingWebhookConfiguration
 		pools     apiextensionsv1.CustomResourceDefinition
@@ -60,7 +59,6 @@ func readSurroundings(ctx context.Context, r *clusterreader.Reader) (diagnosis.S
 		object          client.Object
 		found           func()
 	}{
-		{"kube-system", "kube-proxy", &proxy, func() { out.ProxyConfiguration = &proxy }},
 		{"kube-system", "cilium-config", &cilium, func() { out.CiliumConfiguration = &cilium }},
 		{"", webhookConfiguration, &webhook, func() { out.Webhook = &webhook }},
 		{"", "ipaddresspools." + v1beta1.GroupVersion.Group, &pools, func() { out.PoolCRD = &pools }},

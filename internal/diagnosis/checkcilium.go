@@ -26,8 +26,8 @@ type cilium struct {
 	versions []*version.Version
 }
 
-// checkCilium returns one check if Cilium replaces kube-proxy, and none otherwise.
-func (d *Diagnosis) checkCilium(s Surroundings) []Check {
+// ciliumHints returns what the images and settings of a Cilium that replaces kube-proxy suggest.
+func (d *Diagnosis) ciliumHints(s Surroundings) []Problem {
 	if s.CiliumConfiguration == nil {
 		return nil
 	}
@@ -35,12 +35,7 @@ func (d *Diagnosis) checkCilium(s Surroundings) []Check {
 	if mode := c.settings["kube-proxy-replacement"]; mode != "true" && mode != "strict" {
 		return nil
 	}
-	out := Check{Name: "Cilium supports the settings of pools and Services"}
-	out.Problems = slices.Concat(d.nodePortsAtRisk(c), d.sameNodeIgnored(c))
-	if len(out.Problems) == 0 && len(c.versions) == 0 {
-		out.Skipped = "could not find the version of Cilium's agents"
-	}
-	return []Check{d.needs(out, "IPAddressPool", "Service")}
+	return slices.Concat(d.nodePortsAtRisk(c), d.sameNodeIgnored(c))
 }
 
 func ciliumVersions(pods []corev1.Pod) []*version.Version {
@@ -60,7 +55,7 @@ func ciliumVersions(pods []corev1.Pod) []*version.Version {
 	return out
 }
 
-// nodePortsAtRisk returns a problem for each pool with nodeAddresses, if a Service in such a pool would close all other ports of the nodes.
+// nodePortsAtRisk returns a hint for each pool with nodeAddresses, if a Service in such a pool would close all other ports of the nodes.
 func (d *Diagnosis) nodePortsAtRisk(c cilium) []Problem {
 	class, _ := d.LoadBalancerClass()
 	ipam := c.settings["default-lb-service-ipam"]
@@ -84,7 +79,7 @@ func (d *Diagnosis) nodePortsAtRisk(c cilium) []Problem {
 	return out
 }
 
-// sameNodeIgnored returns a problem if Services rely on PreferSameNode, which Cilium ignores by default.
+// sameNodeIgnored returns a hint if Services rely on PreferSameNode, which Cilium ignores by default.
 func (d *Diagnosis) sameNodeIgnored(c cilium) []Problem {
 	tooOld := slices.ContainsFunc(c.versions, func(v *version.Version) bool { return v.LessThan(ciliumPrefersSameNodeFrom) })
 	if !tooOld && c.settings["enable-service-topology"] == "true" {

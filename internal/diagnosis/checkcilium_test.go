@@ -15,7 +15,7 @@ import (
 )
 
 func TestDoctorKnowsWhatEachCiliumSupports(t *testing.T) {
-	const cutOff, ignored, skipped = "cuts off the nodes", "ignores trafficDistribution", "skipped"
+	const cutOff, ignored = "cuts off the nodes", "ignores trafficDistribution"
 	topology := map[string]string{"enable-service-topology": "true"}
 	c := diagnosis.Cluster{Services: []diagnosis.Service{{Service: lb.Service{Key: lb.ServiceKey{Namespace: "default", Name: "web"}, PrefersSameNode: true}}}}
 	c.Objects.Pools = []v1beta1.IPAddressPool{{ObjectMeta: metav1.ObjectMeta{Name: "nodes"}, Spec: v1beta1.IPAddressPoolSpec{NodeAddresses: &v1beta1.NodeAddresses{}}}}
@@ -32,7 +32,7 @@ func TestDoctorKnowsWhatEachCiliumSupports(t *testing.T) {
 		{"v1.19.5", nil, []string{ignored}},
 		{"v1.20.0", nil, []string{ignored}},
 		{"v1.20.0", topology, nil},
-		{"latest", topology, []string{skipped}},
+		{"latest", topology, nil},
 	} {
 		settings := map[string]string{"kube-proxy-replacement": "true"}
 		maps.Copy(settings, test.settings)
@@ -40,15 +40,9 @@ func TestDoctorKnowsWhatEachCiliumSupports(t *testing.T) {
 		checkup := diagnosis.New(c).Checkup(diagnosis.Surroundings{CiliumConfiguration: &corev1.ConfigMap{Data: settings}, Pods: []corev1.Pod{agent}})
 
 		var got []string
-		for _, check := range checkup.Checks {
-			if !strings.HasPrefix(check.Name, "Cilium") {
-				continue
-			}
-			for _, p := range check.Problems {
-				got = append(got, p.Message)
-			}
-			if check.Skipped != "" {
-				got = append(got, skipped)
+		for _, hint := range checkup.Hints {
+			if strings.Contains(hint.Message, "Cilium") {
+				got = append(got, hint.Message)
 			}
 		}
 		if !slices.EqualFunc(got, test.want, strings.Contains) {

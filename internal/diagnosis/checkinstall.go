@@ -124,7 +124,7 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 	return out
 }
 
-// mixedVersions returns a Problem if Herald's pods run different versions. That is normal only during an update.
+// mixedVersions returns a hint if Herald's pods run different versions. That is normal only during an update.
 func mixedVersions(c Cluster) []Problem {
 	controllers, speakers := c.Components()
 	all := union(controllers.Versions, speakers.Versions)

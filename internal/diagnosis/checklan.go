@@ -12,17 +12,20 @@ import (
 )
 
 // checkLAN checks that only the announcing node answers ARP and NDP requests for each address of a Service.
-func checkLAN(c Cluster, s Surroundings) Check {
+func (d *Diagnosis) checkLAN(s Surroundings) Check {
 	out := Check{Name: "Only the announcing node answers for an address"}
 	if s.LAN == nil {
 		out.Skipped = "needs --from-lan INTERFACE, as root on a machine in the LAN"
 		return out
 	}
-	nodes := nodesByMAC(c, s.LAN)
+	nodes := nodesByMAC(d.Cluster, s.LAN)
 	known := slices.Collect(maps.Values(nodes))
 	out.Skipped = "nothing to check: no other machine announces a Service address in this network"
-	addresses := mergeShared(c.addressesByService())
+	addresses := mergeShared(d.addressesByService())
 	slices.SortFunc(addresses, func(a, b Address) int { return a.Address.Compare(b.Address) })
+	kernelsAnswer := len(d.withoutStrictARP()) > 0
+	isStranger := func(mac string) bool { return nodes[mac] == "" }
+	explained := false
 	for _, a := range addresses {
 		machines, asked := s.LAN[a.Address]
 		// Expect no answer if this machine is the announcing node: a machine does not receive its own requests.
@@ -37,9 +40,17 @@ func checkLAN(c Cluster, s Surroundings) Check {
 		if expected && !slices.Contains(known, a.Layer2) && len(machines) == 1 && nodes[machines[0]] == "" {
 			continue
 		}
-		if p := compareAnswers(a, machines, nodes); p != nil {
+		onlyNodes := len(machines) > 0 && !slices.ContainsFunc(machines, isStranger)
+		switch p := compareAnswers(a, machines, nodes); {
+		case p == nil:
+		case kernelsAnswer && onlyNodes && a.Address.Is4():
+			explained = true
+		default:
 			out.Problems = append(out.Problems, *p)
 		}
+	}
+	if explained && len(out.Problems) == 0 {
+		out.Skipped = "other nodes answer until strictARP is set"
 	}
 	return out
 }

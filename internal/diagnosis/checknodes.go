@@ -7,8 +7,6 @@ import (
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
-	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/yaml"
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
@@ -32,33 +30,6 @@ func checkExcludedNodes(view plan.View) Check {
 			message := fmt.Sprintf("all nodes that L2Advertisement %s selects have %s", ad.Name, label)
 			out.Problems = append(out.Problems, newProblem(string(lb.NodeLabeledExcludeBalancers), message, command))
 		}
-	}
-	return out
-}
-
-// checkProxy checks that kube-proxy does not make every node answer ARP. In IPVS mode, kube-proxy adds Service addresses to an interface of each node.
-// The kernel answers ARP for these addresses unless strictARP is set.
-func checkProxy(c lb.Config, proxy *corev1.ConfigMap) Check {
-	out := Check{Name: "kube-proxy leaves ARP to Herald"}
-	if proxy == nil {
-		out.Skipped = "found no ConfigMap kube-system/kube-proxy"
-		return out
-	}
-	var configuration struct {
-		Mode string
-		IPVS struct{ StrictARP bool }
-	}
-	if err := yaml.Unmarshal([]byte(proxy.Data["config.conf"]), &configuration); err != nil {
-		out.Skipped = "the configuration of kube-proxy is not valid YAML"
-		return out
-	}
-	if configuration.Mode == "ipvs" && !configuration.IPVS.StrictARP && len(c.L2Advertisements) > 0 {
-		out.Problems = []Problem{{
-			Message: "kube-proxy runs in IPVS mode without strictARP, so every node answers ARP for every address",
-			Reason:  string(lb.NodeMisconfigured),
-			Remedy:  "Set ipvs.strictARP to true in the ConfigMap, and restart kube-proxy on all nodes.",
-			Command: "kubectl -n kube-system edit configmap kube-proxy",
-		}}
 	}
 	return out
 }

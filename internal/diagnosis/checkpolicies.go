@@ -13,13 +13,31 @@ const (
 )
 
 // Policies holds the results for Herald's two admission policies.
-type Policies struct{ Controller, Speaker Confinement }
+type Policies struct {
+	Controller, Speaker Confinement
+	// WithoutRBAC means that the API server permits everything to everybody.
+	WithoutRBAC bool
+}
+
+func (p Policies) notes() []Problem {
+	if !p.WithoutRBAC {
+		return nil
+	}
+	return []Problem{{
+		Message: "the cluster has no RBAC, so every pod may do everything, and no admission policy can confine Herald",
+		Remedy:  `Herald works without it. To turn it on in MicroK8s, run "microk8s enable rbac".`,
+	}}
+}
 
 // checkPolicies names the missing guards. The controller knows its own, so users see these even if they may send no dry runs.
 func checkPolicies(c Cluster, p Policies) Check {
 	out := Check{Name: "Admission policies confine Herald's service accounts"}
 	if runsMetalLB(c) {
 		out.Skipped = metalLBRuns
+		return out
+	}
+	if p.WithoutRBAC && len(c.MissingGuards) == 0 {
+		out.Skipped = "the cluster has no RBAC"
 		return out
 	}
 	const command = "kubectl get validatingadmissionpolicies,validatingadmissionpolicybindings"
@@ -35,7 +53,7 @@ func checkPolicies(c Cluster, p Policies) Check {
 			Command: command,
 		})
 	}
-	if p.Speaker == Unconfined {
+	if p.Speaker == Unconfined && !p.WithoutRBAC {
 		out.Problems = append(out.Problems, Problem{
 			Message: "no admission policy confines the speakers: the token of one can forge the reports of all nodes",
 			Remedy:  "Apply the policy speaker-reports and its binding. If you write the roles yourself, give the speakers the verb own-node-only, and no wildcard.",

@@ -8,11 +8,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// otherPrograms lists programs that also assign or announce Service addresses. checkOtherPrograms recognizes these programs by their image names.
+// otherPrograms lists programs that also assign or announce Service addresses. otherProgramHints recognizes these programs by their image names.
 var otherPrograms = []struct{ image, name, remedy string }{
 	{"klipper-lb", "ServiceLB of k3s", "Start k3s with --disable=servicelb."},
 	{"kube-vip", "kube-vip", "Let kube-vip serve only the control plane (svc_enable=false), or give either kube-vip or Herald a loadBalancerClass."},
@@ -22,17 +21,13 @@ var otherPrograms = []struct{ image, name, remedy string }{
 	{"openelb/", "OpenELB", "Remove OpenELB, or give either OpenELB or Herald a loadBalancerClass."},
 }
 
-func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigMap) Check {
-	out := Check{Name: "No other load balancer handles the same Services"}
+// otherProgramHints names the load balancers that may handle the same Services.
+func otherProgramHints(herald string, pods []corev1.Pod, cilium *corev1.ConfigMap) (out []Problem) {
 	if cilium != nil && cilium.Data["enable-l2-announcements"] == "true" {
-		out.Problems = append(out.Problems, Problem{
-			Message: "Cilium also announces Service addresses over layer 2",
+		out = append(out, Problem{
+			Message: "Cilium may also announce Service addresses over layer 2",
 			Remedy:  "Delete the CiliumL2AnnouncementPolicies, and set l2announcements.enabled=false in Cilium's chart.",
 		})
-	}
-	if pods == nil {
-		out.Skipped = "the pods of other namespaces could not be read"
-		return out
 	}
 	unrelated := append(withOtherClass(herald, Installations(pods)), herald)
 	for _, program := range otherPrograms {
@@ -42,7 +37,7 @@ func checkOtherPrograms(herald string, pods []corev1.Pod, cilium *corev1.ConfigM
 			})
 		})
 		if i >= 0 {
-			out.Problems = append(out.Problems, Problem{
+			out = append(out, Problem{
 				Message: fmt.Sprintf("%s is also running: pod %s/%s", program.name, pods[i].Namespace, pods[i].Name),
 				Remedy:  program.remedy,
 			})
@@ -71,41 +66,28 @@ func kubeVIPServesServices(c corev1.Container) bool {
 	})
 }
 
-// checkOtherSpeakers looks for network plugins that speak BGP. They can conflict with Herald, because a router accepts only one session from
-// each node.
-func checkOtherSpeakers(c lb.Config, sessions []v1beta1.BGPSessionState, pods []corev1.Pod, cilium *corev1.ConfigMap) Check {
-	out := Check{Name: "No network plugin has BGP sessions with the same routers"}
-	if len(c.Peers) == 0 {
-		return out
+// checkRivals fails if another program has left its traces on a Service. With mere hints, it
+// neither fails nor passes.
+func (d *Diagnosis) checkRivals(hints []Problem) Check {
+	var faults []fault
+	for _, s := range d.Services {
+		if f := whyContested(s); f != nil {
+			faults = append(faults, *f)
+		}
 	}
-	if pods == nil {
-		out.Skipped = "the pods of other namespaces could not be read"
+	out := Check{Name: "No other load balancer handles the same Services"}
+	out.Problems = append(serviceProblems(faults), d.stuckDeletions()...)
+	if len(out.Problems) == 0 && len(hints) > 0 {
+		out.Skipped = "cannot tell: see the hints"
 	}
-	var found []string
-	if cilium != nil && cilium.Data["enable-bgp-control-plane"] == "true" {
-		found = append(found, "Cilium")
-	}
-	runs := func(condition func(corev1.Container) bool) bool {
-		return slices.ContainsFunc(pods, func(p corev1.Pod) bool { return slices.ContainsFunc(p.Spec.Containers, condition) })
-	}
-	if runs(func(c corev1.Container) bool { return strings.Contains(c.Image, "calico/node") && checksBIRD(c) }) {
-		found = append(found, "Calico")
-	}
-	if runs(func(c corev1.Container) bool { return strings.Contains(c.Image, "kube-router") }) {
-		found = append(found, "kube-router")
-	}
-	isKeptOut := func(s v1beta1.BGPSessionState) bool { return s.Status.Reason == string(lb.ConflictingSession) }
-	if found == nil && slices.ContainsFunc(sessions, isKeptOut) {
-		found = append(found, "another program")
-	}
-	for _, name := range found {
-		out.Problems = append(out.Problems, newProblem(string(lb.ConflictingSession), fmt.Sprintf("%s also runs BGP on the nodes", name), "kubectl herald bgp"))
-		out.Problems[len(out.Problems)-1].Remedy = "If the network plugin and Herald have sessions with the same router, " + lb.ShareRouter
-	}
-	return out
+	return d.needs(out, "Service")
 }
 
-// checksBIRD reports whether the readiness probe of a Calico container checks BIRD, Calico's BGP daemon.
-func checksBIRD(c corev1.Container) bool {
-	return c.ReadinessProbe != nil && c.ReadinessProbe.Exec != nil && slices.Contains(c.ReadinessProbe.Exec.Command, "-bird-ready")
+// checkOtherSpeakers fails if a speaker has found another program's session with its router.
+func (d *Diagnosis) checkOtherSpeakers() Check {
+	keptOut := slices.DeleteFunc(d.BGPSessions().Sessions, func(s Session) bool {
+		return s.Problem == nil || s.Problem.Reason != string(lb.ConflictingSession)
+	})
+	out := Check{Name: "No network plugin has BGP sessions with the same routers", Problems: sessionProblems(keptOut)}
+	return d.needs(out, "BGPSessionState")
 }

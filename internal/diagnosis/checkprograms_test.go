@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-func TestKubeVIPIsAProblemOnlyIfItHandlesServices(t *testing.T) {
+func TestKubeVIPGetsAHintOnlyIfItHandlesServices(t *testing.T) {
 	env := func(value string) corev1.Container {
 		return corev1.Container{Env: []corev1.EnvVar{{Name: "svc_enable", Value: value}}}
 	}

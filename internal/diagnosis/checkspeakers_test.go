@@ -3,19 +3,16 @@ package diagnosis
 import (
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
 // The other program need not run in a pod that doctor knows.
 func TestDoctorNamesAConflictThatASpeakerReports(t *testing.T) {
-	config := lb.Config{Peers: []lb.Peer{{Name: "tor"}}}
 	for reason, want := range map[lb.Reason]int{lb.ConflictingSession: 1, lb.ConnectionRefused: 0} {
 		var session v1beta1.BGPSessionState
 		session.Status.Reason = string(reason)
-		check := checkOtherSpeakers(config, []v1beta1.BGPSessionState{session}, []corev1.Pod{}, nil)
+		check := New(Cluster{Sessions: []v1beta1.BGPSessionState{session}}).checkOtherSpeakers()
 		if len(check.Problems) != want {
 			t.Errorf("%s: got the problems %v, want %d", reason, check.Problems, want)
 		}

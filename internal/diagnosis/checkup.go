@@ -17,8 +17,6 @@ import (
 
 // Surroundings holds data about things that Herald depends on, or that can interfere with Herald. A field is nil if its data could not be read.
 type Surroundings struct {
-	// ProxyConfiguration is the ConfigMap kube-system/kube-proxy.
-	ProxyConfiguration *corev1.ConfigMap
 	// CiliumConfiguration is the ConfigMap kube-system/cilium-config.
 	CiliumConfiguration *corev1.ConfigMap
 	// Pods holds the pods of all namespaces.
@@ -55,6 +53,7 @@ type Checkup struct {
 }
 
 // Check is the result of one check. The check has passed if Problems and Skipped are both empty.
+// A problem needs evidence that something fails or is invalid. A guess belongs in [Checkup.Hints].
 type Check struct {
 	Name     string    `json:"name"`
 	Problems []Problem `json:"problems,omitempty"`
@@ -63,11 +62,10 @@ type Check struct {
 
 // Checkup runs the checks of "kubectl herald doctor". Most of them look for problems outside of Herald's configuration.
 func (d *Diagnosis) Checkup(s Surroundings) Checkup {
-	pods := Check{Name: "Herald's pods are Ready and run the same version", Problems: slices.Concat(d.findings(lb.NodeDead), podProblems(d.Cluster), mixedVersions(d.Cluster))}
+	pods := Check{Name: "Herald's pods are Ready", Problems: slices.Concat(d.findings(lb.NodeDead), podProblems(d.Cluster))}
 	poolProblems, poolHints := splitWarnings(d.PoolWarnings())
 	objects := Check{Name: "Configuration objects are valid", Problems: slices.Concat(d.configProblems(), d.refusedPeers(), poolProblems)}
-	rivals := checkOtherPrograms(d.Namespace, s.Pods, s.CiliumConfiguration)
-	rivals.Problems = append(rivals.Problems, d.stuckDeletions()...)
+	rivals := otherProgramHints(d.Namespace, s.Pods, s.CiliumConfiguration)
 	configuration := append(config.Kinds(), "Node", "Namespace")
 	gossip := d.checkReports("Speakers reach each other on the gossip port", lb.SpeakersUnreachable, lb.StatusContested)
 	if len(gossip.Problems) == 0 && slices.ContainsFunc(d.podsOf(speaker), lacksGossip) {
@@ -85,25 +83,31 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 	signs, hints := d.checkSigns()
 	out.Checks = append(out.Checks, signs...)
 	out.Checks = append(out.Checks,
-		checkProxy(d.view.Config, s.ProxyConfiguration),
 		d.needs(objects, configuration...),
 		d.needs(d.checkOverlaps(), "IPAddressPool", "Node"),
 		checkWebhook(d.Cluster, s),
 		d.needs(checkExcludedNodes(d.view), configuration...),
-		rivals,
-		d.needs(checkOtherSpeakers(d.view.Config, d.Sessions, s.Pods, s.CiliumConfiguration), "BGPPeer"),
+		d.checkRivals(rivals),
+		d.checkOtherSpeakers(),
 		checkClocks(s.Heartbeats),
-		d.needs(checkLAN(d.Cluster, s), "Service", "Node", "ServiceL2Status"),
+		d.needs(d.checkLAN(s), "Service", "Node", "ServiceL2Status"),
 	)
 	out.Checks = append(out.Checks, d.checkFound()...)
-	out.Checks = append(out.Checks, d.checkCilium(s)...)
 	out.Checks = append(out.Checks, d.checkAPIAddresses()...)
 	out.APIAddresses, _ = d.apiAddresses()
-	risks := d.risks()
-	if pending := d.pendingNotes(); len(pending) > 0 {
-		risks = slices.Insert(risks, 0, risk{"a Service has no address", pending})
-	}
-	out.Hints = slices.Concat(poolHints, notesOf(risks), hints, d.firewallHints(s.Addresses), d.replyHints(), d.updateHints())
+	_, nodeNotes := d.nodeFindings()
+	risks := withNotes([]risk{
+		{"a Service has no address", d.pendingNotes()},
+		{"a Service lacks a speaker", d.speakerlessNotes()},
+		{"Cilium may not support a pool or a Service", d.ciliumHints(s)},
+		{"another load balancer may interfere", rivals},
+		{"a node needs attention", nodeNotes},
+	})
+	risks = append(risks, d.risks()...)
+	out.Hints = slices.Concat(
+		poolHints, notesOf(risks), hints, mixedVersions(d.Cluster), d.doubtNotes(), s.Policies.notes(),
+		d.firewallHints(s.Addresses), d.replyHints(), d.updateHints(),
+	)
 	failed, skipped := 0, 0
 	for _, c := range out.Checks {
 		switch {

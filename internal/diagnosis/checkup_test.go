@@ -14,6 +14,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // node1 announces the address of the Service "web". No node announces the address of the Service "dark".
@@ -62,6 +63,25 @@ func TestCheckupComparesAnswersOnTheLAN(t *testing.T) {
 			checks := diagnosis.New(c).Checkup(diagnosis.Surroundings{LAN: lan, ThisNode: test.this}).Checks
 			compare(t, checks[len(checks)-1], test.want, test.skipped)
 		})
+	}
+}
+
+func TestCheckupDoesNotBlameGossipForStrictARP(t *testing.T) {
+	address, node1, node2 := netip.MustParseAddr("192.0.2.200"), netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
+	web := lb.ServiceKey{Namespace: "default", Name: "web"}
+	d := diagnosis.New(diagnosis.Cluster{
+		NodeIPs:  map[netip.Addr]lb.NodeName{node1: "node1", node2: "node2"},
+		Services: []diagnosis.Service{{Service: lb.Service{Key: web, Addresses: []netip.Addr{address}}}},
+		Layer2:   map[lb.ServiceKey][]diagnosis.Layer2Report{web: {{ServiceL2StatusStatus: v1beta1.ServiceL2StatusStatus{Node: "node1"}}}},
+		States:   map[lb.NodeName]report.Node{"node2": {Problems: map[lb.Reason][]string{lb.NodeMisconfigured: {"Set ipvs.strictARP to true"}}}},
+	})
+	for other, want := range map[string][]string{
+		"mac2": nil,
+		"mac9": {"mac9 and node1 answer for 192.0.2.200, but only node1 announces it"},
+	} {
+		lan := map[netip.Addr][]string{node1: {"mac1"}, node2: {"mac2"}, address: {"mac1", other}}
+		checks := d.Checkup(diagnosis.Surroundings{LAN: lan}).Checks
+		compare(t, checks[len(checks)-1], want, want == nil)
 	}
 }
 

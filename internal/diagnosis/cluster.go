@@ -23,6 +23,8 @@ type Cluster struct {
 	Objects       config.Objects
 	// Ready reports for each node whether it is Ready.
 	Ready map[lb.NodeName]bool
+	// Taints holds the taints of each node.
+	Taints map[lb.NodeName][]corev1.Taint
 	// NodeIPs maps each InternalIP to its node.
 	NodeIPs map[netip.Addr]lb.NodeName
 	Pods    []corev1.Pod
@@ -63,6 +65,8 @@ type Service struct {
 	Note string
 	// AwaitsCleanup means that the Service is being deleted, and has the [CleanupFinalizer].
 	AwaitsCleanup bool
+	// WithoutSelector means that Kubernetes writes no EndpointSlices for the Service.
+	WithoutSelector bool
 }
 
 // Layer2Report is a ServiceL2Status.

@@ -29,6 +29,7 @@ type effect int
 
 const (
 	withoutAddress effect = iota
+	contested
 	unannounced
 	failing
 	losingAddress
@@ -44,6 +45,7 @@ const (
 // effectTexts holds the singular and the plural text of each effect.
 var effectTexts = map[effect][2]string{
 	withoutAddress:     {"has no address", "have no address"},
+	contested:          {"is contested", "are contested"},
 	unannounced:        {"is not announced", "are not announced"},
 	failing:            {"fails clients", "fail clients"},
 	losingAddress:      {"is about to lose an address", "are about to lose addresses"},
@@ -85,6 +87,8 @@ func (d *Diagnosis) faultOf(s Service) *fault {
 	switch {
 	case s.AwaitsCleanup:
 		f = whyNotDeleted(s)
+	case rivalOf(s) != "":
+		f = whyContested(s)
 	case len(s.Shown()) == 0:
 		f = d.whyNoAddress(s)
 	case s.OnNodes:
@@ -99,13 +103,24 @@ func (d *Diagnosis) faultOf(s Service) *fault {
 	if f.reason == string(lb.NodeNotReady) { // the node's speaker may still work
 		f.effect = perhapsUnannounced
 	}
-	if lb.Explain(f.reason).Reason == lb.AnnounceFailed && d.isOnlyForBGP(s) {
-		f.remedy = "Read the logs of these speakers, and the status of the BGPPeers."
-	}
+	f.remedy = cmp.Or(d.remedyFor(s, lb.Explain(f.reason).Reason), f.remedy)
 	if outlook.IsFailure(lb.Explain(f.reason).Reason) && f.effect == unannounced {
 		f.effect = failing
 	}
 	return f
+}
+
+// remedyFor returns a remedy that fits a Service better than the default for the reason, or "".
+func (d *Diagnosis) remedyFor(s Service, reason lb.Reason) string {
+	switch {
+	case reason == lb.AnnounceFailed && d.isOnlyForBGP(s):
+		return "Read the logs of these speakers, and the status of the BGPPeers."
+	case reason == lb.NoEndpoints && s.WithoutSelector:
+		return "The Service has no selector. Add one, or create an EndpointSlice with a ready endpoint and the label kubernetes.io/service-name."
+	case reason == lb.NoSpeaker:
+		return d.taintRemedy(s)
+	}
+	return ""
 }
 
 // isOnlyForBGP reports whether no L2Advertisement selects a pool of the Service, so that no interface can be at fault.

@@ -86,6 +86,9 @@ func (d *Diagnosis) nodeFindings() (problems, notes []Problem) {
 		for reason, e := range map[lb.Reason]fitness.Evidence{lb.ProxyFailed: n.Proxy, lb.APIServerLost: n.API, lb.PodNetworkFailed: n.AnyPodNetwork()} {
 			failed[reason] = failed[reason] || e == fitness.Failed
 		}
+		if n.Proxy.IsBad() && n.ProxyStalled.Has(true) {
+			failed[lb.ProxyFailed] = true
+		}
 	}
 	for _, reason := range []lb.Reason{lb.NodeDead, lb.ProxyFailed, lb.APIServerLost, lb.NodeNetworkUnavailable, lb.PodNetworkFailed} {
 		if failed[reason] {
@@ -95,6 +98,31 @@ func (d *Diagnosis) nodeFindings() (problems, notes []Problem) {
 		}
 	}
 	return problems, notes
+}
+
+const openTunnel = "If connections fail, allow the tunnel of the network plugin between all nodes: " +
+	"usually UDP port 8472 or 4789 for VXLAN, or IP protocol 4 for IPIP."
+
+// silentPodNetworkNotes returns a note if the check of the pod network gets no answer on any node.
+// That is no finding of a node, and no problem: a firewall may drop only the check.
+func (d *Diagnosis) silentPodNetworkNotes() []Problem {
+	var silent []lb.NodeName
+	for node, n := range d.nodes.Known {
+		switch evidence := n.AnyPodNetwork(); {
+		case evidence == fitness.Silent:
+			silent = append(silent, node)
+		case evidence != fitness.Unchecked:
+			return nil
+		}
+	}
+	if len(silent) == 0 {
+		return nil
+	}
+	return []Problem{{
+		Message: "no node is known to reach the pods of another node: the check has never worked on " + lb.JoinNames(lb.SortedSet(silent)),
+		Reason:  string(lb.PodNetworkFailed),
+		Remedy:  openTunnel,
+	}}
 }
 
 // whyFailing returns why clients of an announced Service fail, or nil. It does not wait for the controller, which may be on the dead node.
@@ -143,32 +171,38 @@ func (d *Diagnosis) describeFindings(node lb.NodeName) (text string) {
 
 // signCheck is a check of "doctor" that rests on one sign of each node.
 type signCheck struct {
-	name    string
-	reasons []lb.Reason
-	sign    func(fitness.Signs) fitness.Evidence
+	name   string
+	reason lb.Reason
+	sign   func(fitness.Signs) fitness.Evidence
 	// silence says what it means if the check has never worked, and remedy what to do about that.
 	silence, remedy string
 }
 
 var signChecks = []signCheck{
 	{
-		name: "kube-proxy works on all nodes", reasons: []lb.Reason{lb.ProxyFailed}, sign: func(s fitness.Signs) fitness.Evidence { return s.Proxy },
+		name: "kube-proxy works on all nodes", reason: lb.ProxyFailed, sign: func(s fitness.Signs) fitness.Evidence { return s.Proxy },
 		silence: "nothing answers on port 10256, so a failure of the proxy would go unnoticed",
 		remedy:  "Let kube-proxy serve its health check on port 10256 (healthzBindAddress). With Cilium, set its chart value kubeProxyReplacementHealthzBindAddr to 0.0.0.0:10256.",
 	},
 	{
-		name: "Nodes reach the pods of other nodes", reasons: []lb.Reason{lb.PodNetworkFailed, lb.NodeNetworkUnavailable},
+		name: "Nodes reach the pods of other nodes", reason: lb.PodNetworkFailed,
 		sign:    fitness.Signs.AnyPodNetwork,
-		silence: "no ping through the pod network was answered, so its failure would go unnoticed",
-		remedy:  "Allow ICMP echo from the nodes into the pod network. If Services fail, check the network plugin and its tunnel.",
+		silence: "nothing has ever answered through the pod network, so its failure would go unnoticed",
+		remedy:  openTunnel,
 	},
-	{name: "Nodes reach the API server", reasons: []lb.Reason{lb.APIServerLost}, sign: func(s fitness.Signs) fitness.Evidence { return s.API }},
+	{name: "Nodes reach the API server", reason: lb.APIServerLost, sign: func(s fitness.Signs) fitness.Evidence { return s.API }},
 }
 
 // checkSigns passes a check only with current evidence from each node that has a speaker. The hints say how to get evidence that is missing.
 func (d *Diagnosis) checkSigns() (checks []Check, hints []Problem) {
+	problems, notes := d.nodeFindings()
+	notes = append(notes, d.silentPodNetworkNotes()...)
 	for _, c := range signChecks {
-		check := Check{Name: c.name, Problems: d.findings(c.reasons...)}
+		isAbout := func(p Problem) bool { return p.Reason == string(c.reason) }
+		check := Check{Name: c.name}
+		if i := slices.IndexFunc(problems, isAbout); i >= 0 {
+			check.Problems = []Problem{problems[i]}
+		}
 		nodes, why := d.withoutEvidence(c)
 		switch {
 		case len(check.Problems) > 0:
@@ -179,7 +213,7 @@ func (d *Diagnosis) checkSigns() (checks []Check, hints []Problem) {
 			check.Skipped = "not checked: no speaker reports"
 		case len(nodes) > 0:
 			check.Skipped = fmt.Sprintf("not checked on %s: %s", lb.JoinNames(nodes), why)
-			if why == c.silence {
+			if why == c.silence && !slices.ContainsFunc(notes, isAbout) {
 				hints = append(hints, Problem{Message: check.Skipped, Remedy: c.remedy})
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/report"
 )
 
 // Health rates a state for display: good, bad or unknown.
@@ -44,6 +45,7 @@ func (d *Diagnosis) nodeSummaries() []NodeSummary {
 		withoutGossip[lb.NodeName(pod.Spec.NodeName)] = lacksGossip(pod)
 		versions[lb.NodeName(pod.Spec.NodeName)] = versionOf(pod, speaker)
 	}
+	someCannotGossip := len(d.withoutGossipAddress()) > 0
 	out := make([]NodeSummary, len(d.view.Nodes))
 	for i, n := range d.view.Nodes {
 		out[i] = NodeSummary{Node: n.Name, Version: versions[n.Name], OtherSpeakers: "unknown"}
@@ -62,7 +64,7 @@ func (d *Diagnosis) nodeSummaries() []NodeSummary {
 		switch {
 		case withoutGossip[n.Name]:
 			out[i].OtherSpeakers = "gossip is off"
-		case len(r.Problems[lb.SpeakersUnreachable]) > 0:
+		case len(r.Problems[lb.SpeakersUnreachable]) > 0, someCannotGossip:
 			out[i].OtherSpeakers = "some not reached"
 		case r.Links != nil:
 			out[i].OtherSpeakers = "all reached"
@@ -123,24 +125,52 @@ func (n NodeSummary) DescribeNetworks() string {
 	return strings.Join(out, ", ")
 }
 
-// nodeProblems returns one Problem for each given reason that at least one speaker reports. It ignores nodes that are NotReady or dead,
-// because their reports are stale.
-func (d *Diagnosis) nodeProblems(reasons ...lb.Reason) []Problem {
-	c := d.Cluster
-	var out []Problem
+// nodeProblems returns one Problem for each given reason that at least one speaker reports. A lost
+// address for gossip replaces its effects: speakers that miss each other, and claim the same Services.
+func (d *Diagnosis) nodeProblems(reasons ...lb.Reason) (out []Problem) {
+	lost := d.withoutGossipAddress()
 	for _, reason := range reasons {
-		var found []string
-		for _, node := range slices.Sorted(maps.Keys(c.States)) {
-			ready, known := c.Ready[node]
-			if (ready || !known) && !d.nodes.Dead[node] {
-				for _, message := range c.States[node].Problems[reason] {
-					found = append(found, fmt.Sprintf("%s: %s", node, message))
-				}
-			}
+		problems := d.summarizeReports(reason, d.reported(reason, ""))
+		switch {
+		case len(lost) > 0 && reason == lb.SpeakersUnreachable:
+			problems = d.summarizeReports(reason, lost)
+			problems[0].Remedy = "Bring back the link with the node's InternalIP, such as a VPN."
+		case len(lost) > 0 && reason == lb.StatusContested:
+			continue
+		case len(problems) > 0 && reason == lb.StatusContested:
+			problems[0].Remedy = "Let the speakers of these nodes reach each other. If the message names a program, stop it."
 		}
-		if len(found) > 0 {
-			out = append(out, newProblem(string(reason), summary(found[0], len(found)), getCommand(c.Namespace, "configurationstates")))
+		out = append(out, problems...)
+	}
+	return out
+}
+
+func (d *Diagnosis) withoutGossipAddress() []string {
+	return d.reported(lb.SpeakersUnreachable, report.GossipAddressLost)
+}
+
+// reported returns the speakers' messages for a reason that contain a text, each after its node.
+// It ignores nodes that are NotReady or dead, because their reports are stale.
+func (d *Diagnosis) reported(reason lb.Reason, text string) (out []string) {
+	for _, node := range slices.Sorted(maps.Keys(d.States)) {
+		ready, known := d.Ready[node]
+		if known && !ready || d.nodes.Dead[node] {
+			continue
+		}
+		for _, message := range d.States[node].Problems[reason] {
+			if strings.Contains(message, text) {
+				out = append(out, fmt.Sprintf("%s: %s", node, message))
+			}
 		}
 	}
 	return out
+}
+
+// summarizeReports returns one Problem for all messages, or none.
+func (d *Diagnosis) summarizeReports(reason lb.Reason, messages []string) []Problem {
+	if len(messages) == 0 {
+		return nil
+	}
+	command := getCommand(d.Namespace, "configurationstates")
+	return []Problem{newProblem(string(reason), summary(messages[0], len(messages)), command)}
 }

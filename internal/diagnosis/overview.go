@@ -69,6 +69,8 @@ func (d *Diagnosis) Overview() Overview {
 		d.configProblems(), poolProblems, sessionProblems(sessions.Sessions), serviceProblems(faults),
 	)...)
 	o.Verdict = o.verdict(len(poolNotes) > 0, risks)
+	// Healthy clusters have these notes for ever, so they leave the verdict alone.
+	o.Notes = slices.Concat(o.Notes, d.doubtNotes(), d.Policies.notes())
 	return o
 }
 
@@ -138,7 +140,7 @@ func (d *Diagnosis) refusedPeers() (out []Problem) {
 		named[s.BGPPeer] = true
 		cause, _, _ := strings.Cut(s.Problem, "\n")
 		message := fmt.Sprintf("BGPPeer %s is invalid: %s", s.BGPPeer, cause)
-		out = append(out, newProblem(string(lb.ConfigurationError), message, getCommand(d.Namespace, "bgppeer "+s.BGPPeer+" -o yaml")))
+		out = append(out, newProblem(string(lb.ConfigurationError), message, objectCommand(d.Namespace, "BGPPeer", s.BGPPeer)))
 	}
 	return out
 }
@@ -154,7 +156,7 @@ func (d *Diagnosis) invalidObjects() (out []Problem) {
 	for _, problems := range groupBy(d.problems, func(p lb.Problem) lb.ObjectRef { return p.Object }) {
 		object := problems[0].Object
 		message := summary(lb.Unused{Problem: problems[0]}.String(), len(problems))
-		p := newProblem(string(lb.ConfigurationError), message, getCommand(d.Namespace, strings.ToLower(object.Kind)+" "+object.Name+" -o yaml"))
+		p := newProblem(string(lb.ConfigurationError), message, objectCommand(d.Namespace, object.Kind, object.Name))
 		if len(problems) == 1 {
 			p.Remedy = cmp.Or(remedies[object], p.Remedy)
 		}

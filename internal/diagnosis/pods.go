@@ -204,7 +204,7 @@ func missingPods(c Cluster, component string) Problem {
 		p.Remedy = "Check that the Deployment of the controller exists, and has at least one replica."
 		p.Command = getCommand(c.Namespace, "deployments")
 	default:
-		p.Remedy = "Check that the DaemonSet of the speakers exists, and that its nodeSelector selects nodes."
+		p.Remedy = "Check that the DaemonSet of the speakers exists, that its nodeSelector selects nodes, and that it tolerates their taints."
 		p.Command = getCommand(c.Namespace, "daemonsets")
 	}
 	return p

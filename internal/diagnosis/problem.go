@@ -2,7 +2,10 @@ package diagnosis
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
+	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -60,4 +63,14 @@ func Count(n int, one, many string) string {
 // getCommand returns the command that shows the given objects in Herald's namespace.
 func getCommand(namespace, objects string) string {
 	return "kubectl -n " + namespace + " get " + objects
+}
+
+// objectCommand returns the command that shows one object. It names the API group, because other
+// programs have kinds of the same name, such as Calico's BGPPeer.
+func objectCommand(namespace, kind, name string) string {
+	resource := strings.ToLower(kind)
+	if slices.Contains(config.Kinds(), kind) {
+		resource += ".metallb.io"
+	}
+	return getCommand(namespace, resource+" "+name+" -o yaml")
 }

@@ -19,14 +19,18 @@ type risk struct {
 
 // risks returns the kinds that have notes, the most important first.
 func (d *Diagnosis) risks() []risk {
-	all := []risk{
+	return withNotes([]risk{
+		{"the pod network may be blocked", d.silentPodNetworkNotes()},
 		{"a Service of another class has no address", d.unservedNotes()},
 		{"layer 2 has no failover", d.gossipNotes()},
 		{"BFD is down on a BGP session", d.bfdNotes()},
 		{"a pool has no free address", d.fullPoolNotes()},
 		{"the configuration names something that does not exist", d.danglingNotes(harmlessKinds...)},
-		{"it cannot rule out a conflict with another BGP program", d.doubtNotes()},
-	}
+		{"an update would leave a node without a speaker", d.taintNotes()},
+	})
+}
+
+func withNotes(all []risk) []risk {
 	return slices.DeleteFunc(all, func(r risk) bool { return len(r.notes) == 0 })
 }
 

@@ -78,6 +78,9 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	if f == nil {
 		e.Verdict, e.Unknown = describeAnnounced(s, e.Addresses)
 		e.Notes = slices.Concat(assignmentNotes(s), d.notesFor(e.Addresses), d.rivalNotes(e.Addresses))
+		if !s.LocalTraffic {
+			e.Notes = append(e.Notes, d.silentPodNetworkNotes()...)
+		}
 	} else {
 		e.Problem = new(f.problem())
 		e.Problem.Command = ""
@@ -121,15 +124,6 @@ func (d *Diagnosis) lostSessionsOf(s Service) []Problem {
 		}
 	}
 	return sessionProblems(lost)
-}
-
-// rivalNotes returns the signs that further nodes answer for these addresses. The status of a Service names only one of them.
-func (d *Diagnosis) rivalNotes(addresses []Address) []Problem {
-	overLayer2 := slices.ContainsFunc(addresses, func(a Address) bool { return a.Layer2 != "" })
-	if !overLayer2 {
-		return nil
-	}
-	return d.nodeProblems(lb.SpeakersUnreachable, lb.StatusContested)
 }
 
 // describeAnnounced describes a Service without a fault. The result "unknown" is true if nothing shows whether a node announces the Service.

@@ -1,9 +1,4 @@
-# kube-proxy answers ARP, k3s runs its own load balancer, the clock of node2 is wrong, and no controller answers the webhook.
-apiVersion: v1
-kind: ConfigMap
-metadata: {namespace: kube-system, name: kube-proxy}
-data: {config.conf: "kind: KubeProxyConfiguration\nmode: ipvs\nipvs: {strictARP: false}\n"}
----
+# k3s runs its own load balancer, the clock of node2 is wrong, and no controller answers the webhook.
 apiVersion: v1
 kind: Pod
 metadata: {namespace: kube-system, name: svclb-web-x7k2p}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -106,7 +107,10 @@ func AnsweringDryRuns(t *testing.T, answer func() error, objects ...client.Objec
 		SubResourcePatch: func(_ context.Context, _ client.Client, _ string, _ client.Object, _ client.Patch, options ...client.SubResourcePatchOption) error {
 			return answerIf(slices.Contains(options, client.SubResourcePatchOption(client.DryRunAll)))
 		},
-		Create: func(_ context.Context, _ client.WithWatch, _ client.Object, options ...client.CreateOption) error {
+		Create: func(_ context.Context, _ client.WithWatch, o client.Object, options ...client.CreateOption) error {
+			if _, isReview := o.(*authorizationv1.SubjectAccessReview); isReview {
+				return ErrNoRole
+			}
 			return answerIf(slices.Contains(options, client.CreateOption(client.DryRunAll)))
 		},
 		Patch: func(_ context.Context, _ client.WithWatch, _ client.Object, _ client.Patch, options ...client.PatchOption) error {

@@ -109,6 +109,9 @@ func (p *Policies) checkSomeSlice(ctx context.Context) error {
 // checkWrites tests the policy for all other objects. Only the reports use the result: leaving out these writes would not hinder a stolen token.
 func (p *Policies) checkWrites(ctx context.Context) error {
 	err := policy.TryWrites(ctx, p.api, p.options.Pod.Namespace, p.options.WebhookConfiguration, p.options.CRD)
+	if errors.Is(err, policy.ErrUnconfined) && policy.LacksRBAC(ctx, p.api) {
+		err = nil // every token may do everything, so applying the policy would not help
+	}
 	p.record(&p.missingForWrites, err)
 	return err
 }

@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"github.com/go-kit/log"
+	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/controller/clustertest"
@@ -89,6 +91,27 @@ func TestEachUnconfinedWriteIsReported(t *testing.T) {
 		if got := policies.missingForWrites.Load(); got != tc.missing {
 			t.Errorf("%s: the policy counts as missing: %t, want %t", name, got, tc.missing)
 		}
+	}
+}
+
+type withoutRBAC struct{ client.Client }
+
+func (c withoutRBAC) Create(ctx context.Context, o client.Object, options ...client.CreateOption) error {
+	if review, ok := o.(*authorizationv1.SubjectAccessReview); ok {
+		review.Status.Allowed = true
+		return nil
+	}
+	return c.Client.Create(ctx, o, options...)
+}
+
+func TestWithoutRBACOnlyThePoliciesForDeadPodsCount(t *testing.T) {
+	api := withoutRBAC{clustertest.AnsweringDryRuns(t, func() error { return nil })}
+	policies := NewPolicies(api, Options{Pod: types.NamespacedName{Name: "controller"}})
+	if pause := policies.refresh(t.Context()); pause != policyRest || policies.missingForWrites.Load() {
+		t.Errorf("the policy for writes counts as missing; next test in %s", pause)
+	}
+	if policies.CheckPod(t.Context(), &corev1.Pod{}) == nil {
+		t.Error("the controller may mark pods without their policy")
 	}
 }
 

@@ -134,11 +134,13 @@ func (r *Reader) readObjects(ctx context.Context) error {
 		return err
 	}
 	c.Ready = map[lb.NodeName]bool{}
+	c.Taints = map[lb.NodeName][]corev1.Taint{}
 	c.NodeIPs = map[netip.Addr]lb.NodeName{}
 	for i := range nodes.Items {
 		name := lb.NodeName(nodes.Items[i].Name)
 		status := &nodes.Items[i].Status
 		c.Ready[name] = kube.Ready(&nodes.Items[i])
+		c.Taints[name] = nodes.Items[i].Spec.Taints
 		for _, a := range status.Addresses {
 			if ip, err := netip.ParseAddr(a.Address); err == nil && a.Type == corev1.NodeInternalIP {
 				c.NodeIPs[ip] = name
@@ -191,7 +193,8 @@ func Service(svc *corev1.Service) diagnosis.Service {
 		Conflict:  meta.FindStatusCondition(svc.Status.Conditions, kube.AddressConflict),
 		Note:      kube.AssignmentNote(svc),
 
-		AwaitsCleanup: svc.DeletionTimestamp != nil && slices.Contains(svc.Finalizers, diagnosis.CleanupFinalizer),
+		AwaitsCleanup:   svc.DeletionTimestamp != nil && slices.Contains(svc.Finalizers, diagnosis.CleanupFinalizer),
+		WithoutSelector: len(svc.Spec.Selector) == 0,
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -110,6 +111,17 @@ func TryReport(ctx context.Context, c client.Client, namespace string) error {
 	state := &v1beta1.ConfigurationState{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "speaker-test-of-the-policy"}}
 	err := c.Create(ctx, state, client.DryRunAll)
 	return refusedByPolicy(err, "A speaker may ")
+}
+
+// LacksRBAC reports whether the API server permits everything to a user without any role. No policy
+// confines a token there. It returns false if the caller may not ask, which takes an authorizer.
+func LacksRBAC(ctx context.Context, c client.Client) bool {
+	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
+		User:               "herald:user-without-roles",
+		ResourceAttributes: &authorizationv1.ResourceAttributes{Verb: "*", Group: "*", Resource: "*"},
+	}}
+	err := c.Create(ctx, review)
+	return err == nil && review.Status.Allowed
 }
 
 // refusedByPolicy recognizes a policy by the beginning of its messages, because its name depends on the installation.
