@@ -67,7 +67,8 @@ func (c *Check) serviceAddresses(links []lb.Link) (out []serviceAddress) {
 			drops := svc.Service.LocalTraffic && !slices.ContainsFunc(svc.Endpoints, func(e lb.Endpoint) bool { return e.Serving && e.Node == node })
 			answered := slices.Concat(v.Announcements, v.Unreachable)
 			for _, a := range svc.Service.Addresses {
-				h := serviceAddress{service: svc.Service.Key, addr: a, dropped: drops && v.Owner(a) != "" && v.Owner(a) != node}
+				h := serviceAddress{service: svc.Service.Key, addr: a, layer2: v.Owner(a) != ""}
+				h.dropped = drops && h.layer2 && v.Owner(a) != node
 				if i := slices.IndexFunc(answered, func(an lb.Announcement) bool { return an.Address == a }); i >= 0 {
 					h.links = usable(answered[i], links)
 					h.remotePods = remotePods(node, svc.Service, svc.Endpoints, a)

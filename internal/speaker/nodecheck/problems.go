@@ -26,6 +26,8 @@ type nodeProblem struct {
 type serviceAddress struct {
 	service lb.ServiceKey
 	addr    netip.Addr
+	// layer2 means that some node announces the address over layer 2.
+	layer2 bool
 	// links are the links on which this node announces the address.
 	links []string
 	// dropped means that another node announces the address, and kube-proxy on this node drops packets for it.
@@ -64,9 +66,10 @@ func linksByAddress(links []lb.Link) map[netip.Addr]lb.Link {
 
 // answeredByKernel returns the problems of a Service address that is also assigned to a link. The kernel then answers requests for the address, even
 // if another node announces it. For IPv4, the kernel answers on all links unless arp_ignore is set. For IPv6, only the link with the address answers.
+// Without an owner in layer 2, as with BGP alone, these answers compete with none.
 func (s nodeSettings) answeredByKernel(h serviceAddress, links []lb.Link, owners map[netip.Addr]lb.Link) []nodeProblem {
 	owner, ok := owners[h.addr]
-	if !ok {
+	if !ok || !h.layer2 {
 		return nil
 	}
 	cause := s.nonStrictARP(h.addr, links)

@@ -61,7 +61,7 @@ func prefixes(texts ...string) []netip.Prefix {
 
 // holds returns a Service address that this node announces on the given links.
 func holds(name, addr string, links ...string) serviceAddress {
-	return serviceAddress{service: speakertest.Key(name), addr: netip.MustParseAddr(addr), links: links}
+	return serviceAddress{service: speakertest.Key(name), addr: netip.MustParseAddr(addr), layer2: true, links: links}
 }
 
 // dropped returns an address that another node announces. This node drops packets for the address.
@@ -95,6 +95,14 @@ func TestProblemsOfANode(t *testing.T) {
 			},
 			[]serviceAddress{holds("zoo", "192.0.2.200"), holds("web", "192.0.2.200"), holds("api", "192.0.2.201", "eth0")},
 			[]string{"strictARP: default/web: kube-proxy in IPVS mode added it to kube-ipvs0, and net.ipv4.conf.eth1.arp_ignore is 0. Set ipvs.strictARP to true"},
+		},
+		"only BGP, without strictARP": {
+			func(f *nodeSettings, links []lb.Link) {
+				onDummy(links)
+				set(*f, "eth1", func(l *linkSettings) { l.arpIgnore = 0 })
+			},
+			[]serviceAddress{{service: speakertest.Key("web"), addr: netip.MustParseAddr("192.0.2.200")}},
+			nil,
 		},
 		"strictARP with arp_ignore only": {
 			func(f *nodeSettings, links []lb.Link) {
