@@ -68,6 +68,7 @@ func (o Objects) ClusterAddresses(peers []lb.Peer) map[netip.Addr]lb.AddressUse 
 			add(lb.UsedForBroadcast, n.String(), netipx.PrefixLastIP(n))
 		}
 	}
+	o.addRefusals(out)
 	for _, a := range o.APIAddresses {
 		out[a] = lb.AddressUse{Kind: lb.ProvidedForAPIServer}
 	}
@@ -90,13 +91,23 @@ func within(pool lb.Pool, all map[netip.Addr]lb.AddressUse) (out map[netip.Addr]
 
 // OverlapWarnings says which addresses of a pool the cluster uses for something else.
 func (o Objects) OverlapWarnings(pool lb.Pool) (out []string) {
-	var used []string
+	var used, refused []string
+	var refusal string
 	for _, a := range sortedAddresses(pool.ClusterAddresses) {
-		if pool.ClusterAddresses[a].Kind == lb.ProvidedForAPIServer {
+		switch use := pool.ClusterAddresses[a]; {
+		case use.Kind == lb.ProvidedForAPIServer:
 			out = append(out, fmt.Sprintf("IPAddressPool %s contains %s, %s; no Service gets it", pool.Name, a, lb.APIAddressUse))
-		} else {
-			used = append(used, fmt.Sprintf("%s (%s)", a, pool.ClusterAddresses[a]))
+		case use.Refusal != "":
+			refused = append(refused, fmt.Sprintf("%s (%s)", a, use))
+			refusal = use.Refusal
+		default:
+			used = append(used, fmt.Sprintf("%s (%s)", a, use))
 		}
+	}
+	if len(refused) > 0 {
+		out = append(out, fmt.Sprintf("IPAddressPool %s contains addresses that the cluster needs: %s; "+
+			"Herald does not assign them, even with spec.allowClusterAddresses, because %s",
+			pool.Name, lb.JoinNames(refused), refusal))
 	}
 	if len(used) > 0 && !pool.AllowClusterAddresses {
 		out = append(out, fmt.Sprintf("IPAddressPool %s contains addresses that the cluster needs: %s; Herald does not assign them unless spec.allowClusterAddresses is true",

@@ -22,6 +22,7 @@
 //   - Which addresses does the cluster need for itself? clusteraddresses.go and podranges.go. Parse marks them in each pool.
 //   - Why may a valid pool not work? [Objects.CheckPools] in poolcheck.go. poolreach.go compares a pool with the networks of the nodes.
 //   - What does a pool with nodeAddresses contain? nodepool.go builds it from the reports of the speakers.
+//   - Which addresses does the service proxy rule out? See ipvs.go.
 //   - Which network does a pool with followNetwork use? follow.go chooses the network, and followlinks.go its link on each node. The leader
 //     writes the choice into the status of the pool (found.go). All processes read it from there, and get ordinary ranges.
 //   - What else is in the status of a pool? The addresses of deleted Services (reservations.go) and those in quarantine (quarantine.go).

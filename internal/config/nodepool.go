@@ -44,20 +44,6 @@ func (o Objects) parseNodeAddresses(r *objectReport, spec v1beta1.IPAddressPoolS
 	return pool
 }
 
-// whyNoNodeAddresses returns why the cluster cannot use the addresses of nodes for Services, or "". In IPVS mode, kube-proxy adds each address of a
-// Service to a link of its node, unless the node has it already (pkg/proxy/ipvs/proxier.go in Kubernetes). The other modes only match the address,
-// protocol and port of packets. The service proxy of kube-router adds the addresses, too.
-func (o Objects) whyNoNodeAddresses() string {
-	const effect = "it would add the addresses of the other nodes to the link %s, and could no longer reach these nodes"
-	if nodes := o.nodesWhere(func(h lb.Host) bool { return h.KubeRouter }); nodes != "" {
-		return fmt.Sprintf("the service proxy of kube-router runs on %s: "+effect, nodes, "kube-dummy-if")
-	}
-	if nodes := o.nodesWhere(func(h lb.Host) bool { return h.IPVS }); nodes != "" {
-		return fmt.Sprintf("kube-proxy is in IPVS mode on %s: "+effect, nodes, "kube-ipvs0")
-	}
-	return ""
-}
-
 // ciliumWarning is no refusal, because a speaker sees neither the version of Cilium nor its settings.
 func (o Objects) ciliumWarning() string {
 	nodes := o.nodesWhere(func(h lb.Host) bool { return h.Cilium })

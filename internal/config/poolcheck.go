@@ -142,9 +142,13 @@ func (c *poolCheck) clusterAddresses() {
 	var withheld netipx.IPSetBuilder
 	var reasons, noHosts []string
 	var noHostRanges []lb.Range
+	remedy := "Choose free addresses, or use nodeAddresses for those of the nodes. "
 	for _, a := range sortedAddresses(c.pool.ClusterAddresses) {
 		use := c.pool.ClusterAddresses[a]
 		text := fmt.Sprintf("%s is %s", a, use)
+		if use.Refusal != "" {
+			remedy = "Choose free addresses. "
+		}
 		switch {
 		case c.pool.Withholds(a):
 			withheld.Add(a)
@@ -157,7 +161,7 @@ func (c *poolCheck) clusterAddresses() {
 	if len(reasons) > 0 && without(setOf(c.pool.Ranges), build(&withheld)).Equal(setOf(nil)) {
 		c.add(PoolWarning{
 			Message: "has no address that a Service may get: " + lb.JoinNames(reasons),
-			Remedy:  "Choose free addresses, or use nodeAddresses for those of the nodes. " + seeInit,
+			Remedy:  remedy + seeInit,
 		})
 	}
 	if len(noHosts) > 0 {

@@ -1,6 +1,7 @@
 package ipam
 
 import (
+	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -26,9 +27,14 @@ func (l *ledger) isBlockedFor(a netip.Addr, n need) bool {
 	return !shares && !slices.Contains(n.regained, a)
 }
 
+// isWithheldForNode is false if the service proxy rules the address out: that has no exception.
 func (l *ledger) isWithheldForNode(a netip.Addr) bool {
 	p := l.pools.poolOf(a)
-	return p != nil && p.Withholds(a) && p.ClusterAddresses[a].Kind == lb.UsedByNode
+	if p == nil || !p.Withholds(a) {
+		return false
+	}
+	use := p.ClusterAddresses[a]
+	return use.Kind == lb.UsedByNode && use.Refusal == ""
 }
 
 // regainedBy returns the withheld addresses of nodes that a Service has had until recently.
@@ -42,13 +48,17 @@ func (l *ledger) whyBlocked(a netip.Addr) denial {
 		return why
 	}
 	p := l.pools.poolOf(a)
-	switch {
-	case p == nil || !p.Withholds(a):
+	if p == nil || !p.Withholds(a) {
 		return denial{}
-	case p.ClusterAddresses[a].Kind == lb.ProvidedForAPIServer:
-		return deny(apiAddress, a)
 	}
-	return deny(neededByCluster, a, p.ClusterAddresses[a], p.Name)
+	use := p.ClusterAddresses[a]
+	switch {
+	case use.Kind == lb.ProvidedForAPIServer:
+		return deny(apiAddress, a)
+	case use.Refusal != "":
+		return deny(proxyMode, fmt.Sprintf("%s is %s, and %s", a, use, use.Refusal))
+	}
+	return deny(neededByCluster, a, use, p.Name)
 }
 
 // ConflictOf returns why an address that a Service has or requests is not meant for it. The reason is empty if nothing is wrong.

@@ -85,7 +85,7 @@ var causes = []causeInfo{
 		portReserved, "port %s is reserved for %s, and is not in spec.nodeAddresses.allowedPorts",
 		"Give the Service another port. If the nodes do not need the port, add it to nodeAddresses.allowedPorts of the pool.",
 	},
-	{proxyMode, "%s", lb.UseOtherProxyMode}, // the wording is lb.NodePool.Refusal, which the pool's condition shows, too
+	{proxyMode, "%s", lb.UseOtherProxyMode}, // the wording is the Refusal of lb.NodePool or lb.AddressUse
 	{noNodeAddress, "no node has an address for %s", "Read the condition AddressesFound of the pool, and check the IP families of the Service."},
 	{outsidePools, "%q is not allowed in config: it is in no pool", "Request an address that is in a pool, or add the requested address to a pool."},
 	{

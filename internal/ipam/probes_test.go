@@ -163,6 +163,32 @@ func TestAddressesOfTheCluster(t *testing.T) {
 	want(t, "the address of the API server", n.why[key("e")], `Failed to allocate IP for "default/e": 192.0.2.2 is `+lb.APIAddressUse)
 }
 
+func TestNoNewServiceGetsAnAddressThatTheProxyRulesOut(t *testing.T) {
+	const node = "192.0.2.2"
+	for _, allowed := range []bool{false, true} {
+		for _, request := range []serviceOption{requests(), requests(node)} {
+			p := pool("p", node)
+			p.AllowClusterAddresses = allowed
+			use := lb.AddressUse{Kind: lb.UsedByNode, Of: "n", Refusal: "IPVS"}
+			p.ClusterAddresses = map[netip.Addr]lb.AddressUse{addrs(node)[0]: use}
+			n := newNetwork(p, node)
+			n.apply(service("web", has(node), request, shares("key", "TCP/80")))
+			want(t, "a Service that has it", n.pass(0, "web"), node)
+			_, warning := n.allocator.ConflictOf(n.services[key("web")])
+			want(t, "its warning", warning, node+" is the address of node n, and IPVS")
+			n.apply(service("mail", request, shares("key", "TCP/25")))
+			want(t, "a Service that would share it", n.pass(0, "mail"), "")
+
+			n.allocator.Release(key("web"))
+			delete(n.services, key("web"))
+			n.apply(service("web", uid("new"), request))
+			want(t, "the recreated Service", n.pass(0, "web"), "")
+			cause := n.allocator.CauseFor(n.services[key("web")])
+			want(t, "the remedy", ipam.Remedy(cause), lb.UseOtherProxyMode)
+		}
+	}
+}
+
 // MetalLB assigns such an address like any other.
 func TestAMigratedPoolWithTheAddressOfANode(t *testing.T) {
 	const node, gateway = "192.0.2.2", "192.0.2.1"

@@ -5,6 +5,9 @@ type AddressUse struct {
 	Kind UseKind
 	// Of names the node, the BGPPeer or the network, if the kind has one.
 	Of string
+	// Refusal says how the service proxy would cut nodes off if a Service had the address, or is
+	// empty. No setting of a pool overrides it.
+	Refusal string
 }
 
 // UseKind is a purpose of an address in the cluster.

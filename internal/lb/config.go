@@ -64,8 +64,7 @@ type Pool struct {
 	AvoidBuggyIPs bool
 	// ServiceAllocation reserves the pool for some Services. Nil allows all Services.
 	ServiceAllocation *ServiceAllocation
-	// ClusterAddresses holds the addresses in the ranges that the cluster depends on, each with its use. No Service gets them, unless
-	// AllowClusterAddresses is set.
+	// ClusterAddresses holds the addresses in the ranges that the cluster depends on, each with its use. See [Pool.Withholds].
 	ClusterAddresses      map[netip.Addr]AddressUse
 	AllowClusterAddresses bool
 	// Paused stops the assignment of new addresses from the ranges: see [APIAddressUnknown]. Services keep their addresses.
@@ -100,8 +99,11 @@ func (p Pool) Describe() (out []string) {
 
 // Withholds reports whether the pool assigns an address to no Service, although a Service that has it may keep it.
 func (p Pool) Withholds(a netip.Addr) bool {
-	use := p.ClusterAddresses[a].Kind
-	return use == ProvidedForAPIServer || use != NotInUse && !p.AllowClusterAddresses
+	use := p.ClusterAddresses[a]
+	if use.Kind == ProvidedForAPIServer || use.Refusal != "" {
+		return true
+	}
+	return use.Kind != NotInUse && !p.AllowClusterAddresses
 }
 
 // DetectsConflicts reports whether it is a conflict if another machine uses an address of the pool.
