@@ -190,7 +190,7 @@ screenshots: test-website ## Put new pictures of "kubectl herald ui" into the do
 
 .PHONY: test
 test: ## Build, run the unit tests, and cut the power of a node in one cluster (root)
-	@tools/steps.sh prepare:4:0.1 test-unit:3:1 test-smoke:1:0.5
+	@tools/steps.sh prepare:4:0.1 test-unit:3.5:0.2 test-smoke:1:0.5
 
 .PHONY: check
 check: test ## Run "make test", lint, the long random tests, the race detector, the tests of chart and website, and one lab test of each capability (root)

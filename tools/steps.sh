@@ -9,7 +9,7 @@ for step in "$@"; do
 	IFS=: read -r target first later <<<"$step"
 	printf '  %-16s %10s %6s\n' "$target" "$first" "$later"
 done
-command -v micromamba >/dev/null || echo "micromamba is not installed, so the first run also compiles Kubernetes and some tools. That takes about 20 minutes more."
+command -v micromamba >/dev/null || echo "micromamba is not installed, so the first run also compiles Kubernetes (about 10 minutes), and for \"make check\" some tools (10 more)."
 
 clock() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
 for step in "$@"; do

@@ -438,6 +438,7 @@ func (l *Lab) command(ctx context.Context, host Host, args ...string) *exec.Cmd 
 		path, kubeconfig = l.nodePath(), "/etc/kubernetes/admin.kubeconfig"
 	}
 	env := []string{"env", "PATH=" + path, "KUBECONFIG=" + kubeconfig}
+	env = append(env, "KUBECACHEDIR="+filepath.Join(l.dir(), "kubectl-cache"))
 	all := slices.Concat(enter, env, args)
 	return exec.CommandContext(ctx, all[0], all[1:]...)
 }

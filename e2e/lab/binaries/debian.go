@@ -19,7 +19,8 @@ func EnsurePackages(ctx context.Context, wanted ...string) error {
 		return err
 	}
 	script := filepath.Join(source, "..", "tools", "setup.sh")
-	output, err := exec.CommandContext(ctx, script, wanted...).CombinedOutput()
+	// If the script were killed, the new services would stay enabled.
+	output, err := exec.CommandContext(context.WithoutCancel(ctx), script, wanted...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("tools/setup.sh: %w\n%s", err, output)
 	}

@@ -90,6 +90,8 @@ func chown(name, dir string) error {
 
 func (f *FRR) start(ctx context.Context, program string, c Config) error {
 	args := []string{
+		// A daemon that is killed leaves its log buffers in /var/tmp.
+		"unshare", "--mount", "sh", "-c", `mount -t tmpfs none /var/tmp && exec "$@"`, "sh",
 		filepath.Join(frrDir, program), "--log", "stdout", "--log-level", "informational",
 		"--vty_socket", f.dir(""), "--vty_port", "0", "--pid_file", f.dir(program + ".pid"), "--config_file", f.dir("vtysh.conf"),
 	}
