@@ -11,6 +11,7 @@ import (
 //	192.168.20.0/24, fd00:20::/64    behind router: far .2, nodes from .111
 //	192.168.30.0/24, fd00:30::/64    behind router2: far2 .2
 //	192.168.40.0/24, fd00:40::/64    the second LAN, if there is one: client .5, nodes from .11
+//	100.64.0.0/24, fd00:64::/64      the VPN, if there is one: control plane .2, nodes from .11
 //	10.244.N.0/24, fd00:244:0:N::/64 the pods of node N
 //	10.96.0.0/16, fd00:96::/112      cluster IPs of Services
 //

@@ -84,7 +84,7 @@ func (l *Lab) issueCertificates(ca *authority, shared netip.Addr) error {
 		return err
 	}
 	for _, node := range l.NodeNames() {
-		if err := ca.issue(string(node), nodeUser(node).name, nil, []string{string(node)}, AddressesOf(node)); err != nil {
+		if err := ca.issue(string(node), nodeUser(node).name, nil, []string{string(node)}, l.InternalIPsOf(node)); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,8 @@ func (l *Lab) componentArgs(host Host, component string) []string {
 			"--kubelet-client-certificate="+l.pki("kubelet-client.crt"), "--kubelet-client-key="+l.pki("kubelet-client.key"),
 			"--service-account-issuer=https://kubernetes.default.svc",
 			"--service-account-key-file="+l.pki("service-accounts.crt"), "--service-account-signing-key-file="+l.pki("service-accounts.key"),
-			"--authorization-mode=Node,RBAC", "--enable-admission-plugins=NodeRestriction",
+			"--authorization-mode="+l.surroundings.authorizationMode(),
+			"--enable-admission-plugins="+l.surroundings.admissionPlugins(),
 			"--kubelet-preferred-address-types=InternalIP",
 			"--enable-aggregator-routing=true", // call webhooks by pod IP, because this host has no kube-proxy
 			"--allow-privileged=true",

@@ -88,8 +88,7 @@ func runKubectl(command *exec.Cmd, input string) error {
 
 // createNode creates the Node object with its pod CIDRs, because the lab runs no controller that assigns them.
 func (l *Lab) createNode(ctx context.Context, host Host) error {
-	v4, v6 := podRangesOf(host)
-	ranges := l.families.choose(v4.String(), v6.String())
+	ranges := l.podCIDRsOf(host)
 	node := &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{Name: string(host), Labels: map[string]string{
 			corev1.LabelHostname: string(host), corev1.LabelOSStable: "linux",

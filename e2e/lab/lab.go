@@ -59,6 +59,18 @@ type Options struct {
 	// RoutedPods gives the pods a network without a bridge and without a tunnel. The default is a network like flannel's.
 	RoutedPods bool
 
+	// LikeCalico makes the pod network an imitation of Calico.
+	LikeCalico CalicoMode
+
+	// VPN puts the InternalIPs of the nodes on a WireGuard mesh.
+	VPN bool
+
+	// WithoutRBAC makes the API server permit every request, as in MicroK8s.
+	WithoutRBAC bool
+
+	// OwnerPermissions makes the API server enforce permissions for owner references, as in OpenShift.
+	OwnerPermissions bool
+
 	// Stacked runs etcd and the control plane on each node, and not on the host "control".
 	Stacked bool
 
@@ -96,6 +108,7 @@ type Lab struct {
 	light        bool
 	stacked      bool
 	routedPods   bool
+	surroundings surroundings
 	manyServices bool
 	netnsOnly    bool // see NetnsOnly
 	binaries     binaries.Set
@@ -125,6 +138,7 @@ func Up(ctx context.Context, o Options) (*Lab, error) {
 	steps.done("programs are available")
 
 	l := &Lab{Name: o.Name, nodes: nodeNames(o.Nodes, o.FarNodes), networks: o.Networks, families: o.Families, light: o.Light, stacked: o.Stacked, routedPods: o.RoutedPods, binaries: set}
+	l.surroundings = o.surroundings()
 	if o.Kubeadm {
 		if l.kubeadm, err = l.binaries.EnsureKubeadm(ctx, steps.printf); err != nil {
 			return nil, err
@@ -142,6 +156,9 @@ func ensurePrograms(ctx context.Context, o Options, steps *steps) (binaries.Set,
 		packages = []string{binaries.BasicPackages}
 	}
 	if err := binaries.EnsurePackages(ctx, packages...); err != nil || o.NetworkOnly {
+		return binaries.Set{}, err
+	}
+	if err := o.surroundings().ensurePackages(ctx); err != nil {
 		return binaries.Set{}, err
 	}
 	set, err := binaries.Ensure(ctx, o.Kubernetes, steps.printf)
@@ -194,6 +211,9 @@ func (o *Options) setDefaults() error {
 	if err := o.Families.check(); err != nil {
 		return err
 	}
+	if err := o.checkSurroundings(); err != nil {
+		return err
+	}
 	if os.Geteuid() != 0 {
 		return errors.New("creating a lab requires root, because its hosts are network namespaces")
 	}
@@ -238,6 +258,9 @@ func (l *Lab) startCluster(ctx context.Context, o Options, steps *steps) error {
 	if err := l.connect(); err != nil {
 		return err
 	}
+	if err := l.startDaemons(ctx, Control); err != nil {
+		return err
+	}
 	steps.done("network and credentials are created")
 
 	// Start the nodes first, so that their container runtimes start in parallel with the API server.
@@ -269,6 +292,11 @@ func (l *Lab) startCluster(ctx context.Context, o Options, steps *steps) error {
 	if err := l.AwaitNodesReady(ctx); err != nil {
 		return err
 	}
+	if o.LikeCalico != "" {
+		if err := l.installCalico(ctx); err != nil {
+			return err
+		}
+	}
 	steps.done(fmt.Sprintf("%d nodes are Ready", len(l.nodes)))
 	return nil
 }
@@ -288,6 +316,7 @@ func (l *Lab) saveInitialState(o Options) error {
 		*st = state{
 			Name: o.Name, Nodes: o.Nodes, FarNodes: o.FarNodes, Families: o.Families, Networks: o.Networks, ProxyMode: o.ProxyMode, Light: o.Light, RoutedPods: o.RoutedPods,
 			Stacked: o.Stacked, Kubeadm: o.Kubeadm, Kubernetes: o.Kubernetes, NetworkOnly: o.NetworkOnly, Programs: o.Programs, Boot: bootID(), Namespaces: l.namespaces(), Cgroups: groups, Processes: map[string]Process{},
+			Surroundings: o.surroundings(),
 		}
 	})
 }
@@ -308,6 +337,7 @@ func Open(ctx context.Context, name string) (*Lab, error) {
 		return nil, fmt.Errorf("lab %s: %w (its start failed, or the machine was restarted; \"lab down\" removes what is left)", name, ErrDown)
 	}
 	l := &Lab{Name: name, nodes: nodeNames(st.Nodes, st.FarNodes), networks: st.Networks, families: st.Families, light: st.Light, stacked: st.Stacked, routedPods: st.RoutedPods}
+	l.surroundings = st.Surroundings
 	if st.NetworkOnly {
 		return l, nil
 	}

@@ -84,6 +84,9 @@ func (l *Lab) startNode(ctx context.Context, node Host) error {
 	if err != nil {
 		return err
 	}
+	if err := l.startDaemons(ctx, node); err != nil {
+		return err
+	}
 	groups, err := makeNodeGroup(st.Cgroups, node)
 	if err != nil {
 		return err
@@ -161,7 +164,7 @@ func (l *Lab) writeNodeFiles(node Host) error {
 	values := map[string]any{
 		"Node":          node,
 		"MachineID":     fmt.Sprintf("%032x", n),
-		"NodeIPs":       strings.Join(l.families.addresses(AddressesOf(node)), ","),
+		"NodeIPs":       strings.Join(l.families.addresses(l.InternalIPsOf(node)), ","),
 		"PodRanges":     l.families.list(subnet(v4), subnet(v6)),
 		"DefaultRoutes": l.families.list(`{"dst": "0.0.0.0/0"}`, `{"dst": "::/0"}`),
 		"Plugin":        l.cniPlugin(),

@@ -103,6 +103,9 @@ func TestOptions(t *testing.T) {
 	}{
 		{"defaults", Options{}, ""},
 		{"invalid name", Options{Name: "My Lab"}, `"My Lab"`},
+		{"unknown mode of Calico", Options{LikeCalico: "ipip"}, "routed or vxlan"},
+		{"two pod networks", Options{LikeCalico: CalicoVXLAN, RoutedPods: true}, "its own routes"},
+		{"VPN with kubeadm", Options{VPN: true, Kubeadm: true}, "own control plane"},
 		{"too many nodes", Options{Nodes: MaxNodes + 1}, "want 1 to"},
 		{"too many nodes behind router", Options{FarNodes: MaxFarNodes + 1}, "want 0 to"},
 		{"unknown family", Options{Families: "IPv5"}, `"IPv5"`},

@@ -25,12 +25,20 @@ var podNetworkScript string
 // TunnelPort is the UDP port of VXLAN.
 const TunnelPort = 8472
 
-// The names of the links that the pod network creates on a node.
-const (
-	tunnelV4  = "flannel.1"
-	tunnelV6  = "flannel-v6.1"
-	podBridge = "cni0"
-)
+const podBridge = "cni0"
+
+// tunnels has the names of the VXLAN links of a host, and their UDP port.
+type tunnels struct {
+	v4, v6 string
+	port   int
+}
+
+func (l *Lab) tunnels() tunnels {
+	if l.surroundings.LikeCalico != "" {
+		return calicoTunnels
+	}
+	return tunnels{v4: "flannel.1", v6: "flannel-v6.1", port: TunnelPort}
+}
 
 // masquerade has flannel's rules for one IP family: pods leave their network with the address of the node, and the answer of a pod on another
 // node returns through the tunnel.
@@ -46,8 +54,8 @@ table %[1]s flannel {
 	}
 }`
 
-// HasRoutedPods returns Options.RoutedPods.
-func (l *Lab) HasRoutedPods() bool { return l.routedPods }
+// HasRoutedPods reports whether the pod network has no tunnel.
+func (l *Lab) HasRoutedPods() bool { return l.routedPods || l.surroundings.LikeCalico == CalicoRouted }
 
 // podNetworkHosts lists the hosts that have an agent.
 func (l *Lab) podNetworkHosts() []Host { return append(l.NodeNames(), Control) }
@@ -89,8 +97,11 @@ func (l *Lab) writeAgentFiles(host Host) error {
 		return err
 	}
 	f := l.tunnelFiles(host)
-	if l.routedPods {
+	if l.HasRoutedPods() {
 		f = l.routedFiles(host)
+	}
+	if l.surroundings.LikeCalico != "" {
+		f = l.calicoFiles(host, f)
 	}
 	for name, lines := range map[string][]string{"agent.sh": {podNetworkScript}, "tunnels": f.tunnels, "routes": f.routes, "peers": f.peers, "rules": f.rules} {
 		var text strings.Builder
@@ -120,10 +131,11 @@ func podRoutes(nodes []Host) (commands []string) {
 }
 
 func (l *Lab) tunnelFiles(host Host) (f agentFiles) {
-	for _, link := range l.families.choose(tunnelV4, tunnelV6) {
-		own := tunnelEndOf(host, link)
-		settings := fmt.Sprintf("%s address %s type vxlan id 1 dev eth0 dstport %d nolearning", link, own.mac, TunnelPort)
-		if link == tunnelV6 {
+	t := l.tunnels()
+	for _, link := range l.families.choose(t.v4, t.v6) {
+		own := t.endOf(host, link)
+		settings := fmt.Sprintf("%s address %s type vxlan id 1 dev eth0 dstport %d nolearning", link, own.mac, t.port)
+		if link == t.v6 {
 			settings += " local " + own.outer.String()
 			f.rules = append(f.rules, fmt.Sprintf(masquerade, "ip6", PodsV6, own.pods))
 		} else {
@@ -135,7 +147,7 @@ func (l *Lab) tunnelFiles(host Host) (f agentFiles) {
 			if other == host {
 				continue
 			}
-			peer := tunnelEndOf(other, link)
+			peer := t.endOf(other, link)
 			f.routes = append(f.routes,
 				fmt.Sprintf("neighbour replace %s lladdr %s dev %s nud permanent", peer.pods.Addr(), peer.mac, link),
 				fmt.Sprintf("route replace %s via %s dev %s onlink", peer.pods, peer.pods.Addr(), link))
@@ -152,10 +164,10 @@ type tunnelEnd struct {
 	outer     netip.Addr // the address of the host
 }
 
-func tunnelEndOf(host Host, link string) tunnelEnd {
+func (t tunnels) endOf(host Host, link string) tunnelEnd {
 	n, _ := host.nodeNumber()
 	v4, v6 := podRangesOf(host)
-	if link == tunnelV6 {
+	if link == t.v6 {
 		return tunnelEnd{link: link, mac: fmt.Sprintf("02:50:4f:44:06:%02x", n), pods: v6, outer: AddressesOf(host).V6}
 	}
 	return tunnelEnd{link: link, mac: fmt.Sprintf("02:50:4f:44:04:%02x", n), pods: v4, outer: AddressesOf(host).V4}
@@ -168,19 +180,22 @@ func (e tunnelEnd) forwardingEntry() string {
 
 // cniPlugin returns the settings of the CNI plugin, without those for addresses.
 func (l *Lab) cniPlugin() string {
-	if l.routedPods {
+	if l.HasRoutedPods() {
 		return `"type": "ptp"`
 	}
 	mtu := 1430
 	if l.families == IPv4Only {
 		mtu = 1450
 	}
+	if l.surroundings.LikeCalico != "" {
+		return fmt.Sprintf(`"type": "ptp", "mtu": %d`, mtu)
+	}
 	return fmt.Sprintf(`"type": "bridge", "bridge": %q, "isGateway": true, "hairpinMode": true, "mtu": %d`, podBridge, mtu)
 }
 
 // MoveTunnel tells the other hosts that a node has another IPv4 address. A host that boots uses the original address again.
 func (l *Lab) MoveTunnel(ctx context.Context, node Host, to netip.Addr) error {
-	end := tunnelEndOf(node, tunnelV4)
+	end := l.tunnels().endOf(node, l.tunnels().v4)
 	end.outer = to
 	var failures error
 	for _, host := range l.podNetworkHosts() {
@@ -240,6 +255,6 @@ func (l *Lab) removePodRoutes(ctx context.Context, node Host) error {
 	_, err := l.NetnsOnly().Exec(ctx, node, "sh", "-ec", `
 for link in $1; do [ ! -e /sys/class/net/$link ] || ip link delete $link; done
 ip -4 route show root $2 | awk '/ via / { print "route delete", $1 }' | ip -batch -
-ip -6 route show root $3 | awk '/ via / { print "route delete", $1 }' | ip -batch -`, "sh", tunnelV4+" "+tunnelV6, PodsV4, PodsV6)
+ip -6 route show root $3 | awk '/ via / { print "route delete", $1 }' | ip -batch -`, "sh", l.tunnels().v4+" "+l.tunnels().v6, PodsV4, PodsV6)
 	return err
 }

@@ -124,7 +124,7 @@ func (l *Lab) stopNode(node Host) error {
 	if err := process.Signal(syscall.SIGKILL); err != nil {
 		return err
 	}
-	if err := errors.Join(l.stopStacked(node), process.wait()); err != nil {
+	if err := errors.Join(l.stopStacked(node), l.stopDaemons(node), process.wait()); err != nil {
 		return err
 	}
 	for _, top := range st.Cgroups {

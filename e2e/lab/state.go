@@ -33,6 +33,8 @@ type state struct {
 	NetworkOnly bool              `json:"networkOnly,omitempty"`
 	Programs    map[string]string `json:"programs,omitempty"`
 
+	Surroundings surroundings `json:"surroundings,omitzero"`
+
 	Boot       string             `json:"boot"` // boot ID of the machine; a reboot ends all processes and namespaces
 	Namespaces []string           `json:"namespaces"`
 	Cgroups    []string           `json:"cgroups"`   // the lab's root directory in each hierarchy

@@ -52,6 +52,8 @@ func init() {
 		{"cable", "HOST in|out|isolated [eth1]", "connect or disconnect the network cable of a host, or let the switch drop its packets", cable},
 		{"pod-network", "NODE start|stop|fail|late DURATION", "control the agent of the pod network; with stop and late, the node misses it after the next boot", podNetwork},
 		{"proxy", "NODE start|stop", "start kube-proxy, or keep it stopped", proxy},
+		{"calico", "NODE start|stop", "with up --like-calico routed|vxlan: imitate the start or the end of calico-node", calico},
+		{"vpn", "NODE start|stop", "with up --vpn: start or kill the daemon of the VPN", vpn},
 		{"kubectl", "ARGUMENT...", "run kubectl as administrator of the cluster", kubectl},
 		{"exec", "HOST COMMAND...", "run a command on a host, for example: lab exec client curl 192.168.10.200", execute},
 		{"probe", "HOST ADDRESS:PORT", "open a connection every 10 ms until Ctrl-C, then print the outage", probeFrom},
@@ -114,6 +116,10 @@ func up(ctx context.Context, i invocation) error {
 	flags.BoolVar(&options.NetworkOnly, "network-only", false, "create the network and its hosts, but no cluster")
 	flags.BoolVar(&options.Light, "light", false, "use light nodes (no kubelet, no containers) to run many nodes")
 	flags.BoolVar(&options.RoutedPods, "routed-pods", false, "route the traffic of pods over the LAN, without a bridge and without VXLAN")
+	flags.StringVar((*string)(&options.LikeCalico), "like-calico", "", "imitate Calico: routed or vxlan")
+	flags.BoolVar(&options.VPN, "vpn", false, "put the InternalIPs on a WireGuard mesh")
+	flags.BoolVar(&options.WithoutRBAC, "without-rbac", false, "let the API server permit every request, as in MicroK8s")
+	flags.BoolVar(&options.OwnerPermissions, "owner-permissions", false, "enforce permissions for owner references, as in OpenShift")
 	flags.BoolVar(&options.Stacked, "stacked", false, "run etcd and the control plane on each node")
 	flags.StringVar((*string)(&options.Families), "families", string(lab.IPv4First), "IP families of the cluster, the primary one first: IPv4,IPv6 or IPv6,IPv4 or IPv4 or IPv6")
 	if err := flags.Parse(i.args); err != nil {
@@ -261,6 +267,20 @@ func proxy(ctx context.Context, i invocation) error {
 	return i.chooseAction(ctx, map[string]nodeAction{
 		"start": func(l *lab.Lab, _ context.Context, node lab.Host) error { return l.StartProxy(node) },
 		"stop":  (*lab.Lab).StopProxy,
+	})
+}
+
+func calico(ctx context.Context, i invocation) error {
+	return i.chooseAction(ctx, map[string]nodeAction{
+		"start": (*lab.Lab).StartCalico,
+		"stop":  (*lab.Lab).StopCalico,
+	})
+}
+
+func vpn(ctx context.Context, i invocation) error {
+	return i.chooseAction(ctx, map[string]nodeAction{
+		"start": (*lab.Lab).StartVPN,
+		"stop":  func(l *lab.Lab, _ context.Context, node lab.Host) error { return l.StopVPN(node) },
 	})
 }
 

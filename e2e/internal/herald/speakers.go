@@ -15,7 +15,7 @@ import (
 func SpeakerMetric(ctx context.Context, l *lab.Lab, node lab.Host, series string) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	address := netip.AddrPortFrom(lab.AddressesOf(node).V4, 9120).String()
+	address := netip.AddrPortFrom(l.InternalIPsOf(node).V4, 9120).String()
 	status, text, err := GetMetrics(ctx, l.DialFrom(lab.Control), address, l.RESTConfig().BearerToken)
 	if err != nil {
 		return 0, err
