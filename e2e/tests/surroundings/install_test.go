@@ -1,0 +1,86 @@
+//go:build e2e
+
+package surroundings
+
+import (
+	"context"
+	"net/netip"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/herald-lb/herald/e2e/internal/herald"
+	"github.com/herald-lb/herald/e2e/internal/manifests"
+	"github.com/herald-lb/herald/e2e/internal/must"
+	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/e2e/lab/router"
+)
+
+// web is a DaemonSet, like many ingress controllers. A drain leaves its pods alone, so no
+// connection has an excuse to break.
+var web = strings.NewReplacer("Deployment", "DaemonSet", "  replicas: 3\n", "").Replace(manifests.Web)
+
+// community completes the kinds that a backup must have.
+const community = `apiVersion: metallb.io/v1beta1
+kind: Community
+metadata: {name: names, namespace: metallb-system}
+spec: {communities: [{name: internal, value: "64512:100"}]}
+`
+
+// install creates the lab with a router, Herald, and four dual-stack Services: over layer 2 and
+// over BGP, each with both traffic policies.
+func install(t *testing.T, k kind) *story {
+	// All labs have the same address, so kubectl would remember the CRDs of another one.
+	t.Setenv("KUBECACHEDIR", t.TempDir())
+	k.options.Name = *labName
+	k.options.Light = true
+	k.options.Programs = herald.Programs(root)
+	t.Cleanup(func() { must.Succeed(t, lab.Down(context.Background(), *labName)) })
+	l := must.Get(lab.Up(t.Context(), k.options))(t)
+	ctx := herald.Begin(t, l)
+
+	nodes := router.NodeNeighbours(l, router.Neighbour{ASN: 64512, DualStack: true, BFD: &router.BFD{}})
+	must.Succeed(t, router.NewFRR(l, lab.Router).Start(ctx, router.Config{ASN: 64513, Neighbours: nodes}))
+	must.Succeed(t, herald.InstallLight(ctx, l, root))
+	objects := []string{manifests.Pool, manifests.BGP, community, web}
+	must.Succeed(t, l.Apply(ctx, strings.Join(objects, "---\n")))
+	must.Succeed(t, l.AwaitRollout(ctx, "default", "daemonset/web"))
+	must.Succeed(t, herald.AwaitGossip(ctx, l, l.NodeNames()...))
+
+	leader := must.Get(herald.LeadingController(ctx, l))(t)
+	s := &story{kind: k, lab: l, node: lab.Host(leader.Spec.NodeName)}
+	s.createServices(ctx, t)
+	return s
+}
+
+func (s *story) createServices(ctx context.Context, t *testing.T) {
+	v4 := netip.MustParseAddr("192.168.10.200")
+	v6 := netip.MustParseAddr("fd00:10::200")
+	for _, policy := range []corev1.ServiceExternalTrafficPolicy{"Cluster", "Local"} {
+		create := func(svc *corev1.Service) []netip.Addr {
+			svc.Name += "-" + strings.ToLower(string(policy))
+			svc.Spec.ExternalTrafficPolicy = policy
+			svc.Spec.IPFamilyPolicy = new(corev1.IPFamilyPolicyRequireDualStack)
+			must.Get(s.lab.Client().CoreV1().Services("default").Create(ctx, svc, metav1.CreateOptions{}))(t)
+			return must.Get(herald.AwaitAddresses(ctx, s.lab, "default", svc.Name, 2))(t)
+		}
+		v4 = s.nextAddressOfNode(v4)
+		v6 = s.nextAddressOfNode(v6)
+		s.onLAN = append(s.onLAN, create(herald.WebService("lan", v4, v6))...)
+
+		routed := herald.WebService("routed")
+		routed.Annotations["metallb.io/address-pool"] = "routed"
+		s.routed = append(s.routed, create(routed)...)
+	}
+}
+
+// nextAddressOfNode returns the next address for which the story's node wins the election.
+func (s *story) nextAddressOfNode(after netip.Addr) netip.Addr {
+	address := after.Next()
+	for herald.Ranking(address, s.lab.NodeNames())[0] != s.node {
+		address = address.Next()
+	}
+	return address
+}
