@@ -2,13 +2,10 @@ package bgp
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"time"
-
-	"github.com/vishvananda/netlink"
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -17,59 +14,41 @@ import (
 const (
 	// conflictInterval is how often a waiting session looks at the other program.
 	conflictInterval = time.Second
-	// rivalRestartTime is how long another program may be away before the speaker takes its session or its port. Nothing on the node
-	// tells a restart from a removal, so this is also the gap after a removal. Scripts that retire frr-k8s wait for one minute.
-	rivalRestartTime = 45 * time.Second
+	// predecessorOverlap is how long the previous speaker may outlive the start of this one. A pod
+	// that is deleted without a grace period is replaced at once, while its processes still run.
+	predecessorOverlap = 10 * time.Second
 )
 
-// rival is another program on this node that has had a session with the router, such as a network plugin or frr-k8s. A router accepts only
-// one session from each address. It would refuse one of the two, or replace the older one (RFC 4724, section 5). The zero value means none.
-type rival struct {
-	// from is the address of this node in the rival's session.
-	from netip.Addr
-	// user tells the rival's sockets from those of other programs, also after a restart. The speaker cannot see the processes of the node.
-	user uint32
-	// awaySince is zero while there is a sign of the rival.
-	awaySince time.Time
-}
+// mayHavePredecessor reports whether the sockets of another process may be those of the previous
+// speaker. The speaker does not remember what it sees in that time, as if it had started later.
+func (s *Speaker) mayHavePredecessor() bool { return time.Since(s.created) < predecessorOverlap }
 
-// update takes in the result of [kernel.bgpSockets]. It returns why the speaker must not connect, or "" if it may.
-func (r *rival) update(sockets []tcpSocket, err error, now time.Time) string {
-	isSession := func(s tcpSocket) bool { return s.state == netlink.TCP_ESTABLISHED }
-	if i := slices.IndexFunc(sockets, isSession); i >= 0 {
-		*r = rival{from: sockets[i].local.Addr(), user: sockets[i].user}
-		return fmt.Sprintf(`another program on this node has a session with the router, from %s: `+
-			`see "Plugins that speak BGP" or "Retire frr-k8s" in the documentation`, r.from)
-	}
-	if !r.from.IsValid() {
-		return ""
-	}
-	had := fmt.Sprintf("another program on this node had a session with the router, from %s", r.from)
-	stillRuns := slices.ContainsFunc(sockets, func(s tcpSocket) bool { return s.user == r.user })
-	switch {
-	case err != nil:
-		r.awaySince = time.Time{}
-		return fmt.Sprintf("%s, and the speaker cannot tell whether it has gone: %v", had, err)
-	case stillRuns:
-		r.awaySince = time.Time{}
-		return had + ", and seems to wait for the next one: if it has stopped peering with this router, restart the speaker"
-	case r.awaySince.IsZero():
-		r.awaySince = now
-	case now.Sub(r.awaySince) >= rivalRestartTime:
-		*r = rival{}
-		return ""
-	}
-	return fmt.Sprintf("%s, and may be restarting: the speaker connects when it has been away for %s", had, rivalRestartTime)
-}
-
-// checkConflict returns an error if the session with the router belongs to another program.
+// checkConflict returns an error if the session with the router belongs to another program, such as
+// a network plugin or frr-k8s. A router accepts only one session from each address. It would refuse
+// one of the two, or replace the older one (RFC 4724, section 5).
+//
+// The session belongs to that program even after it has ended. Nothing on the node tells a removed
+// program from one that restarts, or that waits minutes for its next attempt.
 func (c *connector) checkConflict(p lb.Peer, router netip.AddrPort) *sessionError {
-	sockets, err := c.session.speaker.kernel.bgpSockets(p, router)
-	why := c.rival.update(sockets, err, time.Now())
-	if why == "" {
+	const see = `see "Plugins that speak BGP" or "Retire frr-k8s" in the documentation`
+	s := c.session
+	from, isOpen := s.speaker.kernel.otherSession(p, router)
+	var text string
+	switch {
+	case isOpen && s.speaker.mayHavePredecessor():
+		text = fmt.Sprintf("the previous speaker or another program on this node "+
+			"is connected to the router, from %s: %s", from, see)
+	case isOpen:
+		s.rivalAddress = from
+		text = fmt.Sprintf("another program on this node has a session with the router, from %s: %s",
+			from, see)
+	case s.rivalAddress.IsValid():
+		text = fmt.Sprintf("another program on this node had a session with the router, from %s: "+
+			"if it no longer peers with this router, restart the speaker", s.rivalAddress)
+	default:
 		return nil
 	}
-	return &sessionError{reason: lb.ConflictingSession, text: why}
+	return &sessionError{reason: lb.ConflictingSession, text: text}
 }
 
 // awaitFreeRouter waits while the session is withheld.
@@ -94,26 +73,27 @@ func (c *connector) giveWay(conflict *sessionError) {
 	wake.Pause(s.ctx, conflictInterval)
 }
 
-// bgpSockets returns the sockets of other programs that listen on the BGP port, or that take the same way to the router as the peer's session.
-func (k kernel) bgpSockets(p lb.Peer, router netip.AddrPort) ([]tcpSocket, error) {
+// otherSession looks for a connection of another process that takes the same way to the router as
+// the peer's session, and returns its local address. Errors count as no connection: the next
+// attempt reports a missing route, and reportDoubts an unreadable list of sockets.
+func (k kernel) otherSession(p lb.Peer, router netip.AddrPort) (from netip.Addr, found bool) {
 	local, err := k.localAddressTo(p, router.Addr())
 	if err != nil {
-		return nil, err
+		return netip.Addr{}, false
 	}
-	outgoing, outgoingErr := k.otherSockets(socketQuery{states: dialing | connected, remotePort: router.Port()})
-	incoming, incomingErr := k.otherSockets(socketQuery{states: listening | connected, localPort: bgpPort})
+	outgoing, outgoingErr := k.otherSockets(socketQuery{states: connected, remotePort: router.Port()})
+	incoming, incomingErr := k.otherSockets(socketQuery{states: connected, localPort: bgpPort})
 	sockets := slices.Concat(outgoing, incoming)
-	if err := errors.Join(outgoingErr, incomingErr); err != nil || len(sockets) == 0 {
-		return nil, err
+	if outgoingErr != nil || incomingErr != nil || len(sockets) == 0 {
+		return netip.Addr{}, false
 	}
 	interfaces, err := k.interfaces()
 	if err != nil {
-		return nil, err
+		return netip.Addr{}, false
 	}
-	return slices.DeleteFunc(sockets, func(s tcpSocket) bool {
-		sameWay := s.joins(local, router) && s.sharesLinks(p, interfaces)
-		return s.state != netlink.TCP_LISTEN && !sameWay
-	}), nil
+	return local, slices.ContainsFunc(sockets, func(s tcpSocket) bool {
+		return s.joins(local, router) && s.sharesLinks(p, interfaces)
+	})
 }
 
 // localAddressTo returns this node's address for a connection to the router: the configured source address, or else the address that
@@ -168,7 +148,7 @@ func (s *Speaker) reportDoubts(ctx context.Context) {
 
 // doubt returns why another program may want a session of this speaker, or "".
 func (k kernel) doubt() string {
-	listeners, err := k.otherListeners()
+	listeners, err := k.otherSockets(socketQuery{states: listening, localPort: bgpPort})
 	switch {
 	case err != nil:
 		return err.Error()
@@ -176,8 +156,4 @@ func (k kernel) doubt() string {
 		return errPortInUse.Error()
 	}
 	return ""
-}
-
-func (k kernel) otherListeners() ([]tcpSocket, error) {
-	return k.otherSockets(socketQuery{states: listening, localPort: bgpPort})
 }

@@ -105,9 +105,9 @@ func TestWhichSocketsAreASessionWithTheRouter(t *testing.T) {
 		"a listener":                             {usual, lb.Remote{}, otherListener, false},
 	} {
 		s, _, _ := besideAnotherProgram(t, c.socket)
-		sockets, err := s.kernel.bgpSockets(lb.Peer{Remote: c.remote}, netip.MustParseAddrPort(c.router))
-		if why := new(rival).update(sockets, err, time.Now()); (why != "") != c.want {
-			t.Errorf("%s: the conflict is %q, want one: %t", name, why, c.want)
+		_, found := s.kernel.otherSession(lb.Peer{Remote: c.remote}, netip.MustParseAddrPort(c.router))
+		if found != c.want {
+			t.Errorf("%s: found a session: %t, want %t", name, found, c.want)
 		}
 	}
 }
@@ -134,7 +134,7 @@ func TestOtherSocketsAreThoseOfOtherProcesses(t *testing.T) {
 		if err != nil || len(got) != 1 {
 			t.Fatalf("with a connection of another process: %+v, %v", got, err)
 		}
-		want.user, want.inode = uint32(os.Geteuid()), got[0].inode
+		want.inode = got[0].inode
 		if got[0] != want {
 			t.Errorf("the socket is %+v, want %+v", got[0], want)
 		}
@@ -158,9 +158,7 @@ func handOver(t *testing.T, conn *net.TCPConn) {
 	t.Cleanup(func() { _ = other.Wait() })
 }
 
-func TestSessionWaitsUntilTheOtherProgramHasGone(t *testing.T) {
-	redial, bystander := dialedByNode, otherListener
-	redial.state, bystander.user = netlink.TCP_SYN_SENT, 100
+func TestASessionStaysWithTheOtherProgramWhileItIsAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, peer, table := besideAnotherProgram(t, dialedByNode)
 		s.Set([]lb.Session{{Peer: peer}})
@@ -168,23 +166,38 @@ func TestSessionWaitsUntilTheOtherProgramHasGone(t *testing.T) {
 		for _, step := range []struct {
 			sockets []tcpSocket
 			err     error
-			lasts   time.Duration
 			want    string
 		}{
-			{[]tcpSocket{dialedByNode}, nil, time.Hour, "has a session with the router, from 192.0.2.1"},
-			{nil, nil, rivalRestartTime - time.Second, "may be restarting"},
-			{[]tcpSocket{otherListener}, nil, time.Hour, "seems to wait for the next one"},
-			{nil, nil, rivalRestartTime - time.Second, "may be restarting"},
-			{[]tcpSocket{redial}, nil, time.Hour, "seems to wait for the next one"},
-			{nil, errors.New("no netlink"), time.Hour, "cannot tell whether it has gone: no netlink"},
-			{[]tcpSocket{dialedByRouter}, nil, time.Minute, "has a session"},
+			{[]tcpSocket{dialedByNode}, nil, "has a session with the router, from 192.0.2.1"},
+			{nil, nil, "restart the speaker"},
+			{[]tcpSocket{dialedByRouter}, nil, "has a session"},
+			{nil, errors.New("no netlink"), "had a session"},
 		} {
 			table.set(step.err, step.sockets...)
-			time.Sleep(step.lasts)
+			time.Sleep(time.Hour)
 			wantWaiting(t, s, step.want)
 		}
-		table.set(nil, bystander)
-		wantSessionAfterTheRestartTime(t, s)
+		table.set(nil)
+		peer.HoldTime += time.Second
+		s.Set([]lb.Session{{Peer: peer}})
+		time.Sleep(time.Minute)
+		wantWaiting(t, s, "had a session")
+
+		peer.SourceAddress = netip.MustParseAddr("192.0.2.8")
+		s.Set([]lb.Session{{Peer: peer}})
+		wantSessionSoon(t, s)
+	})
+}
+
+func TestASpeakerFollowsAPredecessorThatEndsLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, peer, table := besideAnotherProgram(t, dialedByNode)
+		s.Set([]lb.Session{{Peer: peer}})
+		run(t, s)
+		time.Sleep(3 * time.Second)
+		wantWaiting(t, s, "from 192.0.2.1")
+		table.set(nil)
+		wantSessionSoon(t, s)
 	})
 }
 
@@ -225,6 +238,7 @@ func TestAPassiveSessionLeavesTheRoutersConnectionsAlone(t *testing.T) {
 		peer.Passive = true
 		s.Set([]lb.Session{{Peer: peer}})
 		run(t, s)
+		time.Sleep(time.Minute)
 		for range 2 { // while the other program has its session, and while it restarts
 			node, router := net.Pipe()
 			s.session("tor").offer(node)
@@ -236,31 +250,28 @@ func TestAPassiveSessionLeavesTheRoutersConnectionsAlone(t *testing.T) {
 	})
 }
 
-func TestTheListenerLeavesThePortToAProgramThatRestarts(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s, peer, table := besideAnotherProgram(t, otherListener)
-		var taken atomic.Bool
-		s.kernel.listen = func(listenerKey, []caller, []net.Listener) (net.Listener, error) {
-			if others, _ := s.kernel.otherListeners(); len(others) > 0 {
-				return nil, errPortInUse
+func TestTheListenerTakesThePortOnlyFromAPredecessor(t *testing.T) {
+	for inUseFor, want := range map[time.Duration]bool{3 * time.Second: true, time.Minute: false} {
+		synctest.Test(t, func(t *testing.T) {
+			s, peer, _ := besideAnotherProgram(t)
+			start := time.Now()
+			var taken atomic.Bool
+			s.kernel.listen = func(listenerKey, []caller, []net.Listener) (net.Listener, error) {
+				if time.Since(start) < inUseFor {
+					return nil, errPortInUse
+				}
+				taken.Store(true)
+				return nil, errors.New("pipes have no listener")
 			}
-			taken.Store(true)
-			return nil, errors.New("pipes have no listener")
-		}
-		peer.Passive = true
-		s.Set([]lb.Session{{Peer: peer}})
-		run(t, s)
-		time.Sleep(time.Hour - time.Second)
-		table.set(nil)
-		time.Sleep(rivalRestartTime)
-		if taken.Load() {
-			t.Error("the speaker has taken the port during the restart")
-		}
-		time.Sleep(2 * listenRetryInterval)
-		if !taken.Load() {
-			t.Error("the speaker has not taken the port of a program that has gone")
-		}
-	})
+			peer.Passive = true
+			s.Set([]lb.Session{{Peer: peer}})
+			run(t, s)
+			time.Sleep(time.Hour)
+			if taken.Load() != want {
+				t.Errorf("the port was in use for %s; taken: %t, want %t", inUseFor, taken.Load(), want)
+			}
+		})
+	}
 }
 
 // The router's address is not known when the session starts. The speaker must check for a conflict as soon as the router has advertised itself.
@@ -275,7 +286,8 @@ func TestUnnumberedSessionWaitsForAConflictingSession(t *testing.T) {
 		time.Sleep(time.Minute)
 		wantWaiting(t, s, "from fe80::9")
 		table.set(nil)
-		wantSessionAfterTheRestartTime(t, s)
+		time.Sleep(time.Hour)
+		wantWaiting(t, s, "had a session")
 	})
 }
 
@@ -294,12 +306,10 @@ func TestSessionIsWithheldWhileAnotherProgramHasIt(t *testing.T) {
 					t.Error("the session is not withheld")
 				}
 				table.set(nil)
-				time.Sleep(rivalRestartTime + 2*conflictInterval)
-				if st := s.States()[0]; st.Withheld || strict && st.DownReason != lb.BFDSessionDown {
-					t.Errorf("after the other program has gone, the state is %+v", st)
+				time.Sleep(time.Hour)
+				if !s.States()[0].Withheld {
+					t.Error("the session is not withheld while the other program is away")
 				}
-				s.PathUp("tor")
-				wantSessionAfterTheRestartTime(t, s)
 			})
 		})
 	}
@@ -315,10 +325,10 @@ func wantWaiting(t *testing.T, s *Speaker, text string) {
 	}
 }
 
-func wantSessionAfterTheRestartTime(t *testing.T, s *Speaker) {
+func wantSessionSoon(t *testing.T, s *Speaker) {
 	t.Helper()
-	time.Sleep(rivalRestartTime + 2*conflictInterval)
+	time.Sleep(2 * conflictInterval)
 	if st := s.States()[0]; st.Status != lb.Established {
-		t.Errorf("after the other program has gone, the state is %+v", st)
+		t.Errorf("the state is %+v, want an established session", st)
 	}
 }

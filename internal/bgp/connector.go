@@ -19,7 +19,6 @@ type connector struct {
 	session *session
 	cut     net.Conn // the last connection, kept open while its link is down; otherwise nil
 	refused [][]byte // capabilities that the router refused; the next OPEN omits them
-	rival   rival
 }
 
 func newConnector(s *session) *connector { return &connector{session: s} }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -47,15 +48,16 @@ const listenRetryInterval = 10 * time.Second
 type listeners struct {
 	speaker *Speaker
 	open    map[listenerKey]listener
-	// taken holds the time at which another program last had the port of a listener.
-	taken map[listenerKey]time.Time
+	// taken holds the listeners whose port another program has had. It needs the port again after
+	// a restart, which can take any time.
+	taken map[listenerKey]bool
 }
 
 var errPortInUse = fmt.Errorf("another program on the node listens on TCP port %d", bgpPort)
 
 // runListeners accepts connections until ctx ends.
 func runListeners(ctx context.Context, s *Speaker) {
-	l := &listeners{speaker: s, open: map[listenerKey]listener{}, taken: map[listenerKey]time.Time{}}
+	l := &listeners{speaker: s, open: map[listenerKey]listener{}, taken: map[listenerKey]bool{}}
 	for ctx.Err() == nil {
 		var retry <-chan time.Time
 		if !l.update(passiveSessions(s.allSessions())) {
@@ -78,6 +80,7 @@ func (l *listeners) update(sessions map[listenerKey][]*session) (ok bool) {
 			delete(l.open, key)
 		}
 	}
+	maps.DeleteFunc(l.taken, func(key listenerKey, _ bool) bool { return len(sessions[key]) == 0 })
 	ok = true
 	for key, waiting := range sessions {
 		problem := l.listen(key, callers(waiting))
@@ -94,8 +97,8 @@ func (l *listeners) listen(key listenerKey, callers []caller) (problem string) {
 	if _, isOpen := l.open[key]; isOpen {
 		return ""
 	}
-	if l.leavesPort(key) {
-		return errPortInUse.Error()
+	if l.taken[key] {
+		return errPortInUse.Error() + ", or did so: if it has been removed, restart the speaker"
 	}
 	var samePort []net.Listener
 	for other, open := range l.open {
@@ -104,8 +107,8 @@ func (l *listeners) listen(key listenerKey, callers []caller) (problem string) {
 		}
 	}
 	opened, err := l.speaker.kernel.listen(key, callers, samePort)
-	if errors.Is(err, errPortInUse) {
-		l.taken[key] = time.Now()
+	if errors.Is(err, errPortInUse) && !l.speaker.mayHavePredecessor() {
+		l.taken[key] = true
 	}
 	if err != nil {
 		return err.Error()
@@ -113,23 +116,6 @@ func (l *listeners) listen(key listenerKey, callers []caller) (problem string) {
 	l.open[key] = listener{opened, callers}
 	l.speaker.running.Go(func() { l.accept(opened, key.vrf) })
 	return ""
-}
-
-// leavesPort reports whether the port belongs to another program, which needs it again after a restart.
-func (l *listeners) leavesPort(key listenerKey) bool {
-	last, wasTaken := l.taken[key]
-	if !wasTaken {
-		return false
-	}
-	others, _ := l.speaker.kernel.otherListeners() // reportDoubts reports the error
-	switch {
-	case len(others) > 0:
-		l.taken[key] = time.Now()
-	case time.Since(last) >= listenRetryInterval+rivalRestartTime:
-		delete(l.taken, key)
-		return false
-	}
-	return true
 }
 
 // passiveSessions returns the sessions of passive peers, grouped by listener. It leaves out sessions whose router address is unknown.

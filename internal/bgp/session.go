@@ -21,6 +21,9 @@ type session struct {
 	ctx   context.Context
 	stop  context.CancelCauseFunc
 	ended chan struct{} // closed after the last connection has ended
+	// rivalAddress is the address of this node from which another program has had a session with
+	// the router, if any. Until the session has ended, only its connector uses this field.
+	rivalAddress netip.Addr
 
 	updated  wake.Signal      // the field "desired" has changed
 	retryNow wake.Signal      // connect without a pause

@@ -17,7 +17,7 @@ type tcpSocket struct {
 	state         uint8 // such as netlink.TCP_ESTABLISHED
 	local, remote netip.AddrPort
 	link          int // the index of the interface to which the socket is bound, or 0
-	user, inode   uint32
+	inode         uint32
 }
 
 // socketQuery selects sockets in the kernel, because a node may have many thousands. The port 0 matches all ports.
@@ -101,13 +101,12 @@ func decodeSocket(b []byte) tcpSocket {
 	}
 	return tcpSocket{
 		state: b[1], local: end(b[8:], b[4:]), remote: end(b[24:], b[6:]), link: int(binary.NativeEndian.Uint32(b[40:])),
-		user: binary.NativeEndian.Uint32(b[64:]), inode: binary.NativeEndian.Uint32(b[68:]),
+		inode: binary.NativeEndian.Uint32(b[68:]),
 	}
 }
 
 // The states for a socketQuery.
 const (
 	listening = 1 << netlink.TCP_LISTEN
-	dialing   = 1 << netlink.TCP_SYN_SENT
 	connected = 1 << netlink.TCP_ESTABLISHED
 )

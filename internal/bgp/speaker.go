@@ -36,6 +36,7 @@ type Speaker struct {
 	callersChanged   wake.Signal
 	kernel           kernel
 	handshakeTimeout time.Duration
+	created          time.Time
 
 	mu       sync.Mutex
 	sessions map[lb.SessionName]*session
@@ -70,6 +71,7 @@ func New(logger log.Logger, c Config) *Speaker {
 			dial: dial, listen: listen,
 		},
 		handshakeTimeout: handshakeTimeout,
+		created:          time.Now(),
 		sessions:         map[lb.SessionName]*session{},
 	}
 }
@@ -109,6 +111,9 @@ func (s *Speaker) run(session, previous *session) {
 		defer close(session.ended)
 		if previous != nil {
 			<-previous.ended
+			if previous.peer().SameRouter(session.peer()) {
+				session.rivalAddress = previous.rivalAddress
+			}
 		}
 		newConnector(session).run()
 	})

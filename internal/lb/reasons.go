@@ -53,7 +53,7 @@ var addressReasons = ReasonGroup{
 		{NotEnoughClusterIPs, "The Service has ipFamilyPolicy RequireDualStack, but it has a cluster IP of only one family.", "Use PreferDualStack, or enable dual-stack networking in the cluster."},
 		{NoClusterIPFamily, "The Service has no cluster IP, so its IP family is unknown.", "Do not set clusterIP to None for a Service of type LoadBalancer."},
 		{DeprecatedAnnotation, "The Service has an annotation with the old prefix metallb.universe.tf/.", "Write the annotation with the prefix metallb.io/."},
-		{RequestWarning, "The Service has an annotation that Herald does not know or that belongs to another load balancer, or it requests an address in an unusual spelling.", "Write the annotation or the address as the message shows."},
+		{RequestWarning, "The Service has an annotation that Herald does not know or that belongs to another load balancer, requests an address in an unusual spelling, or lists one in spec.externalIPs that it does not have.", "Write the annotation or the address as the message shows."},
 		{StatusContested, "Another program keeps changing what Herald writes, or speakers that cannot reach each other keep overwriting each other's status.", "If the message names another load balancer, stop that program, or give the Service a loadBalancerClass that only one load balancer handles; if the message names a GitOps tool, make the tool ignore the field caBundle; if the message names nodes, allow port 7946, TCP and UDP, between them."},
 	},
 }
@@ -169,8 +169,8 @@ var sessionReasons = ReasonGroup{
 		{ServedByOtherPeer, "Another BGPPeer has the session with this default gateway.", "Nothing, if the BGPAdvertisements also select that BGPPeer; otherwise delete one of the two."},
 		{InvalidNodeASN, "The label or annotation that myASNFrom names is missing on the Node, or is not an AS number.", "Set it to a number from 1 to 4294967295."},
 		{
-			ConflictingSession, "Another program on the node has a BGP session with the same router, or may be about to open it again.",
-			"Unless the program is a leftover frr-k8s, which you can remove, " + ShareRouter,
+			ConflictingSession, "Another program on the node has a BGP session with the same router, or has had one since the speaker started.",
+			"If the program is a leftover, such as frr-k8s, remove it and restart the speaker; otherwise " + ShareRouter,
 		},
 		{SourceAddressMissing, "The node does not have the address in sourceAddress.", "Correct sourceAddress, or select only the nodes that have this address."},
 		{
@@ -208,5 +208,7 @@ var configurationReasons = ReasonGroup{
 const CreatePool = "Create an IPAddressPool with free addresses of your network, and an L2Advertisement or BGPAdvertisement. \"kubectl herald init\" proposes both."
 
 // ShareRouter is the advice for a network plugin that peers with a router of Herald. It completes a sentence. Another address of the router alone
-// does not help: routers know a neighbor by the address from which it connects.
-const ShareRouter = "let Herald connect from another address of the node (sourceAddress, or another network to the router), or turn off BGP in one of the two."
+// does not help: routers know a neighbor by the address from which it connects. A router that dials
+// the other address would reach the plugin, which listens on all addresses.
+const ShareRouter = "let Herald connect from another address of the node (sourceAddress, or another network to the router) " +
+	"and make that neighbor passive on the router, or turn off BGP in one of the two."
