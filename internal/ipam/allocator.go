@@ -225,8 +225,10 @@ func (a *Allocator) SetShown(key lb.ServiceKey, addrs []netip.Addr) {
 }
 
 // Release frees the addresses of a Service that is deleted or no longer handled.
-func (a *Allocator) Release(key lb.ServiceKey) {
+// Other Services go on avoiding the externalIPs that it still has.
+func (a *Allocator) Release(key lb.ServiceKey, externalIPs ...netip.Addr) {
 	a.remove(key)
+	a.Avoid(key, externalIPs)
 	a.serveWaiting()
 }
 

@@ -9,7 +9,8 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// A Service wishes for the addresses that it requests or remembers, but does not have. Other Services get these only if nothing else is free.
+// A Service wishes for the addresses that it requests, remembers or lists in externalIPs, but does
+// not have. Other Services get these only if nothing else is free.
 
 // demand says how much other Services want a free address.
 type demand int
@@ -17,6 +18,7 @@ type demand int
 const (
 	unwanted demand = iota
 	inMemory
+	inExternalIPs
 	inRequest
 )
 
@@ -42,6 +44,13 @@ func newWishes() wishes {
 // The caller must pass the Service to Assign or Release later.
 func (a *Allocator) Expect(svc lb.Service) { a.ledger.recordWishes(svc) }
 
+// Avoid records the externalIPs of a Service that Herald does not handle, until Assign or Release.
+// kube-proxy sends the traffic for these addresses to that Service.
+func (a *Allocator) Avoid(key lb.ServiceKey, externalIPs []netip.Addr) {
+	a.ledger.dropWishes(key)
+	a.ledger.addWishes(lb.Service{Key: key}, externalIPs, inExternalIPs)
+}
+
 func (l *ledger) recordWishes(svc lb.Service) {
 	l.dropWishes(svc.Key)
 	held := l.assignments[svc.Key].addresses
@@ -51,6 +60,7 @@ func (l *ledger) recordWishes(svc lb.Service) {
 		requested, _ = l.pools.permitted(svc, held)
 	}
 	l.addWishes(svc, requested, inRequest)
+	l.addWishes(svc, without(svc.ExternalIPs, held), inExternalIPs)
 	if len(svc.Request.Addresses) == 0 || svc.Request.Count > 1 {
 		lasting := l.pools.allowedFor(svc, held)
 		hasEnough := func(addr netip.Addr) bool {
@@ -90,9 +100,10 @@ func (l *ledger) isTakenOrWanted(addr netip.Addr) bool {
 	return l.isTaken(addr) || l.demandFor(addr) != unwanted
 }
 
-// rememberedBy returns the last addresses of a Service, and then those that changes of pools have taken from it.
+// rememberedBy returns the last addresses of a Service, then those that changes of pools have
+// taken from it, and then its externalIPs.
 func (ps *poolSet) rememberedBy(svc lb.Service) []netip.Addr {
-	return ps.inCurrentNetworks(svc, slices.Concat(svc.Remembered, svc.Displaced))
+	return ps.inCurrentNetworks(svc, slices.Concat(svc.Remembered, svc.Displaced, svc.ExternalIPs))
 }
 
 // inCurrentNetworks returns former addresses of a Service in the current networks of the pools. It omits families that the Service lacks.

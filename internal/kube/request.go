@@ -18,6 +18,7 @@ import (
 func request(svc *corev1.Service) lb.Request {
 	r := ownRequest(svc)
 	r.Warnings = append(r.Warnings, foreignWarnings(svc.Annotations, r)...)
+	r.Warnings = append(r.Warnings, externalIPWarnings(svc, r)...)
 	return r
 }
 

@@ -69,6 +69,7 @@ func Service(svc *corev1.Service) lb.Service {
 		Request:         request(svc),
 		Remembered:      remembered(svc, lb.LastAddressesAnnotation),
 		Displaced:       remembered(svc, lb.DisplacedAddressesAnnotation),
+		ExternalIPs:     ExternalIPs(svc),
 		Addresses:       Held(svc),
 		Pool:            lb.PoolName(svc.Annotations[annotationAllocatedFrom]),
 		Homes:           homes(svc),

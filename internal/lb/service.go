@@ -39,6 +39,8 @@ type Service struct {
 	Remembered []netip.Addr
 	// Displaced lists the addresses that changes of pools have taken from the Service, the latest first. It is a preference, too.
 	Displaced []netip.Addr
+	// ExternalIPs is spec.externalIPs. The Service prefers these addresses, and others avoid them.
+	ExternalIPs []netip.Addr
 
 	// Addresses lists the addresses in the Service's status, in the same order. If another program has overwritten them, this field lists the
 	// addresses that Herald assigned.
@@ -107,7 +109,8 @@ type Request struct {
 	InvalidReason string
 	// Deprecated lists the annotations with the old prefix metallb.universe.tf/, sorted.
 	Deprecated []string
-	// Warnings names unknown annotations, and addresses in an unusual spelling. They do not make the request invalid.
+	// Warnings names unknown annotations, addresses in an unusual spelling, and unannounced externalIPs.
+	// They do not make the request invalid.
 	Warnings []string
 }
 

@@ -178,10 +178,11 @@ func (a *Allocator) Addresses(key lb.ServiceKey) (out []netip.Addr) {
 }
 
 // Remove frees and returns the addresses of a Service that was deleted or is no longer handled.
-func (a *Allocator) Remove(key lb.ServiceKey) (held []netip.Addr) {
+// Other Services go on avoiding the externalIPs that it still has.
+func (a *Allocator) Remove(key lb.ServiceKey, externalIPs ...netip.Addr) (held []netip.Addr) {
 	a.Use(func(assignments *ipam.Allocator) {
 		held = assignments.Addresses(key)
-		assignments.Release(key)
+		assignments.Release(key, externalIPs...)
 		if a.removed != nil {
 			a.removed[key] = true
 		}

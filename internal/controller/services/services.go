@@ -123,13 +123,26 @@ func (s *Writer) ServiceChanged(before, after client.Object) {
 			s.allocator.Use(func(a *ipam.Allocator) { a.Remember(kube.Key(old), kube.Held(old)) })
 		}
 	}
-	if now, ok := after.(*corev1.Service); ok && s.IsLoaded() && kube.Handled(now, s.class) && isNew(now) {
-		s.allocator.Expect(kube.Service(now)) // Services that are ahead of it in the queue must not take its address
+	if now, ok := after.(*corev1.Service); ok && s.IsLoaded() {
+		s.expect(now)
 	}
 	if after != nil {
 		s.poolCheck.newest.Store(new(after.GetResourceVersion()))
 	}
 	s.Enqueue(kube.Key(cmp.Or(after, before)))
+}
+
+// expect keeps the Services that are ahead in the queue from taking the addresses that a Service
+// names. The caller must queue that Service afterwards.
+func (s *Writer) expect(svc *corev1.Service) {
+	isHandled := kube.Handled(svc, s.class)
+	external := kube.ExternalIPs(svc)
+	switch {
+	case isHandled && (isNew(svc) || len(external) > 0):
+		s.allocator.Expect(kube.Service(svc))
+	case len(external) > 0:
+		s.allocator.Change(func(a *ipam.Allocator) { a.Avoid(kube.Key(svc), external) })
+	}
 }
 
 // Enqueue queues one Service or all Services. It does not block. Before the first snapshot, it does nothing, because the first snapshot queues
@@ -295,8 +308,8 @@ func (s *Writer) write(ctx context.Context, svc, want *corev1.Service) (_ *corev
 }
 
 // remove frees the addresses of a Service that is gone, or no longer handled.
-func (s *Writer) remove(key lb.ServiceKey) {
-	held := s.allocator.Remove(key)
+func (s *Writer) remove(key lb.ServiceKey, externalIPs ...netip.Addr) {
+	held := s.allocator.Remove(key, externalIPs...)
 	if len(held) > 0 {
 		level.Info(s.logger).Log("msg", "addresses released", "service", key, "addresses", lb.JoinAddresses(held))
 	}
@@ -322,7 +335,7 @@ func (s *Writer) abandon(ctx context.Context, svc *corev1.Service) (again time.D
 	if stored == nil {
 		return again, err
 	}
-	s.remove(kube.Key(svc))
+	s.remove(kube.Key(svc), kube.ExternalIPs(svc)...)
 	return 0, nil
 }
 
@@ -368,8 +381,10 @@ func (s *Writer) list(ctx context.Context, namespaces map[string]bool) (out []lb
 		for i := range page.Items {
 			svc := &page.Items[i]
 			if !kube.Handled(svc, s.class) {
-				if !isNew(svc) {
-					s.Enqueue(kube.Key(svc)) // its type may have changed while there was no leader
+				wasHandled := !isNew(svc) // its type may have changed while there was no leader
+				if wasHandled || len(kube.ExternalIPs(svc)) > 0 {
+					s.expect(svc)
+					s.Enqueue(kube.Key(svc))
 				}
 				continue
 			}
