@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -84,6 +85,7 @@ func TestImagesAreCheckedOnTheNodesOfSpeakers(t *testing.T) {
 		"": true,
 		"{key: node-role.kubernetes.io/control-plane, effect: NoSchedule}": true,
 		"{key: node.kubernetes.io/unschedulable, effect: NoSchedule}":      true,
+		"{key: CriticalAddonsOnly, value: 'true', effect: NoExecute}": true,
 		"{key: gpu, effect: PreferNoSchedule}":                             true,
 		"{key: gpu, effect: NoSchedule}":                                   false,
 	} {
@@ -91,6 +93,22 @@ func TestImagesAreCheckedOnTheNodesOfSpeakers(t *testing.T) {
 		if got := runsSpeaker(node, m.pod("DaemonSet")); got != want {
 			t.Errorf("taint %s: got %v", taint, got)
 		}
+	}
+}
+
+func TestTheWarningNamesTheNodesThatWouldLoseTheirSpeaker(t *testing.T) {
+	nodes := parse[[]corev1.Node](t, `
+- {metadata: {name: ingress}, spec: {taints: [{key: dedicated, value: ingress, effect: NoSchedule}]}}
+- {metadata: {name: cordoned}, spec: {taints: [{key: node.kubernetes.io/unschedulable, effect: NoSchedule}]}}
+- {metadata: {name: without-speaker}, spec: {taints: [{key: gpu, effect: NoSchedule}]}}`)
+	running := parse[[]corev1.Pod](t, "[{spec: {nodeName: ingress}}, {spec: {nodeName: cordoned}}]")
+	got := lostSpeakersWarning(nodes, running, corev1.PodSpec{})
+	if !strings.Contains(got, "the speaker of ingress (dedicated=ingress:NoSchedule), and") {
+		t.Errorf("the warning is %q", got)
+	}
+	tolerant := parse[corev1.PodSpec](t, "{tolerations: [{key: dedicated, operator: Exists}]}")
+	if got := lostSpeakersWarning(nodes, running, tolerant); got != "" {
+		t.Errorf("with a toleration, the warning is %q", got)
 	}
 }
 

@@ -107,6 +107,9 @@ func connectForInstall(ctx context.Context, s settings) (*cluster, error) {
 		}
 		say("%s; its pods will be replaced node by node if they differ", i)
 		c.warnOfBrokenConnections(ctx)
+		if err := c.warnOfLostSpeakers(ctx, m); err != nil {
+			return nil, err
+		}
 	}
 	return c, nil
 }

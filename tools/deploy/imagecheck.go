@@ -55,15 +55,6 @@ func isReady(node corev1.Node) bool {
 	})
 }
 
-// runsSpeaker reports whether the DaemonSet has a pod on a node that is ready. All DaemonSets tolerate the taints for conditions of nodes:
-// https://kubernetes.io/docs/concepts/workloads/controllers/daemonset/#taints-and-tolerations
-func runsSpeaker(node corev1.Node, speaker corev1.PodSpec) bool {
-	return node.Status.NodeInfo.OperatingSystem == "linux" && !slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool {
-		return taint.Effect != corev1.TaintEffectPreferNoSchedule && !strings.HasPrefix(taint.Key, "node.kubernetes.io/") &&
-			!slices.ContainsFunc(speaker.Tolerations, func(t corev1.Toleration) bool { return t.Key == taint.Key && t.Effect == taint.Effect })
-	})
-}
-
 // imageCheckPod returns a pod in which both programs print their help, without privileges.
 func imageCheckPod(m manifest, node string) *corev1.Pod {
 	controller, speaker := m.pod("Deployment"), m.pod("DaemonSet")
