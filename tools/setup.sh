@@ -13,7 +13,7 @@ basic=(
 )
 further=(
 	tcpdump:tcpdump iperf3:iperf3 bird:bird2 bgpctl:openbgpd exabgp:exabgp keepalived:keepalived
-	radvd:radvd promtool:prometheus
+	radvd:radvd promtool:prometheus gobgpd:gobgpd
 )
 case "$*" in
 basic) set -- "${basic[@]}" ;;

@@ -85,7 +85,7 @@ func TestImagesAreCheckedOnTheNodesOfSpeakers(t *testing.T) {
 		"": true,
 		"{key: node-role.kubernetes.io/control-plane, effect: NoSchedule}": true,
 		"{key: node.kubernetes.io/unschedulable, effect: NoSchedule}":      true,
-		"{key: CriticalAddonsOnly, value: 'true', effect: NoExecute}": true,
+		"{key: CriticalAddonsOnly, value: 'true', effect: NoExecute}":      true,
 		"{key: gpu, effect: PreferNoSchedule}":                             true,
 		"{key: gpu, effect: NoSchedule}":                                   false,
 	} {

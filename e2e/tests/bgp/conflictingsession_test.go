@@ -18,7 +18,7 @@ import (
 )
 
 // TestConflictingSession runs a leftover FRR on node1. This FRR has a session with the router, so Herald reports a conflict, and connects only
-// after the leftover FRR has been away for longer than a restart. The router always has a route through the other nodes.
+// after the leftover FRR has gone and the speaker has restarted. The router always has a route through the other nodes.
 // With graceful restart, the router also keeps the route through node1.
 func TestConflictingSession(t *testing.T) {
 	stop := func(ctx context.Context, f *router.FRR) error { return f.Stop(ctx) }
@@ -37,7 +37,7 @@ func TestConflictingSession(t *testing.T) {
 			create(ctx, t, bgpAdvertisement("conflicting"))
 			create(ctx, t, externalPeer(name, lab.AddressesOf(lab.Router).V4, fmt.Sprintf("enableGracefulRestart: %v", c.graceful)))
 
-			awaitState(ctx, t, "node1", name, isDown("conflictingSession", "another program on this node", node1.V4.String(), "frr-k8s"))
+			awaitState(ctx, t, "node1", name, isDown("conflictingSession", "another program on this node has", node1.V4.String(), "frr-k8s"))
 			awaitEvent(ctx, t, name, "conflictingSession", `node "node1"`, "frr-k8s")
 			awaitState(ctx, t, "node2", name, isEstablished)
 			awaitRoutes(ctx, t, frr, prefix, nodeAddresses(), notStale)
@@ -48,6 +48,8 @@ func TestConflictingSession(t *testing.T) {
 			defer watch.Stop()
 
 			must.Succeed(t, c.end(ctx, leftover))
+			awaitState(ctx, t, "node1", name, isDown("conflictingSession", "restart the speaker"))
+			deleteSpeaker(ctx, t)
 			awaitState(ctx, t, "node1", name, isEstablished)
 			awaitRoutes(ctx, t, frr, prefix, nodeAddresses(), notStale)
 			after := awaitSession(ctx, t, frr, node1.V4, established)
@@ -87,4 +89,30 @@ func startLeftoverFRR(ctx context.Context, t *testing.T, node lab.Host, prefix n
 	}))
 	t.Cleanup(func() { must.Succeed(t, leftover.Kill()) })
 	return leftover
+}
+
+// A pod that is deleted by force is replaced while its process may still have the session.
+func TestASpeakerFollowsItsPredecessor(t *testing.T) {
+	ctx := testContext(t)
+	configure(ctx, t, frr, router.Neighbour{Address: node1.V4, ASN: nodesASN})
+	leftover := startLeftoverFRR(ctx, t, "node1", pluginRange, false)
+	awaitSession(ctx, t, frr, node1.V4, established)
+	create(ctx, t, externalPeer("tor", lab.AddressesOf(lab.Router).V4, onNode("node1")))
+	awaitState(ctx, t, "node1", "tor", isDown("conflictingSession", "has a session"))
+
+	// FRR stands for a container of the old pod that ends late.
+	deleteSpeaker(ctx, t)
+	awaitState(ctx, t, "node1", "tor", isDown("conflictingSession", "the previous speaker"))
+	must.Succeed(t, leftover.Kill())
+	awaitState(ctx, t, "node1", "tor", isEstablished)
+
+	before := awaitSession(ctx, t, frr, node1.V4, established)
+	pod := must.Get(herald.Speaker(ctx, cluster, "node1"))(t)
+	must.Succeed(t, cluster.Kubectl(ctx, "delete", "pod", pod.Name, "--namespace", pod.Namespace, "--force").Run())
+	await(ctx, t, "the session of the next speaker", func(ctx context.Context) error {
+		if awaitSession(ctx, t, frr, node1.V4, established).Ups == before.Ups {
+			return errors.New("the router has the old one")
+		}
+		return nil
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/must"
 	"github.com/herald-lb/herald/e2e/lab"
+	"github.com/herald-lb/herald/e2e/lab/binaries"
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
 
@@ -36,7 +38,7 @@ router id %[1]s;
 protocol device {}
 protocol static { ipv4; route %[2]s blackhole; }
 protocol bgp tor {
-  local %[1]s as %[3]d; neighbor %[4]s as %[5]d; direct;
+  local as %[3]d; neighbor %[4]s as %[5]d; direct;
   connect delay time 1; connect retry time 1; error wait time 1, 2; %[6]s
   ipv4 { import none; export all; };
 }
@@ -81,10 +83,10 @@ func TestNetworkPluginKeepsItsSession(t *testing.T) {
 			create(ctx, t, externalPeer("tor", address, c.peer))
 			plugin.awaitSession(ctx, t, c.router)
 			awaitState(ctx, t, "node2", "tor", isEstablished)
-			awaitStatus(ctx, t, "another program on this node has a session", "sourceAddress", "turn off BGP in one of the two")
+			awaitStatus(ctx, t, "another program on this node has a session", "sourceAddress", "passive on the router", "turn off BGP in one of the two")
 
 			must.Succeed(t, plugin.Kill())
-			awaitState(ctx, t, "node1", "tor", isDown("conflictingSession", "may be restarting"))
+			awaitState(ctx, t, "node1", "tor", isDown("conflictingSession", "had a session", "restart the speaker"))
 			time.Sleep(12 * time.Second) // the speaker tries to open the port of a passive peer every 10 s
 			must.Succeed(t, plugin.Start(ctx, plugin.config))
 			plugin.awaitSession(ctx, t, c.router)
@@ -124,22 +126,49 @@ func TestNetworkPluginKeepsItsSessionWhenASpeakerWithBFDStops(t *testing.T) {
 	}
 }
 
-// The plugin keeps running while the router is away for longer than a restart of the plugin may take.
-func TestNetworkPluginKeepsItsSessionWhileTheRouterIsAway(t *testing.T) {
+// Like Cilium, this plugin does not listen on port 179, and waits long after a failure. So the node
+// shows no sign of it for a minute, while the router would accept the speaker.
+func TestNetworkPluginKeepsItsSessionWhenTheRouterRestarts(t *testing.T) {
 	ctx := testContext(t)
 	address, neighbour := lab.AddressesOf(lab.Router).V4, router.Neighbour{Address: node1.V4, ASN: nodesASN}
 	configure(ctx, t, frr, neighbour)
-	plugin := startNetworkPlugin(ctx, t, address, "")
+	startDialingPlugin(ctx, t, address)
 	awaitRoutes(ctx, t, frr, pluginRange, []netip.Addr{node1.V4}, notStale)
 	create(ctx, t, externalPeer("tor", address, onNode("node1")))
-	plugin.awaitSession(ctx, t, frr)
+	awaitState(ctx, t, "node1", "tor", isDown("conflictingSession", "has a session"))
 
 	must.Succeed(t, frr.Kill())
-	time.Sleep(50 * time.Second)
+	time.Sleep(20 * time.Second) // the plugin's first attempt fails
 	must.Succeed(t, frr.Start(ctx, router.Config{ASN: routerASN}))
-	awaitState(ctx, t, "node1", "tor", isDown("conflictingSession", "seems to wait for the next one"))
 	configure(ctx, t, frr, neighbour)
-	plugin.awaitSession(ctx, t, frr)
+	time.Sleep(50 * time.Second)
+	soon, cancel := context.WithTimeout(ctx, 15*time.Second)
+	defer cancel()
+	awaitState(soon, t, "node1", "tor", isDown("conflictingSession"))
+	awaitRoutes(ctx, t, frr, pluginRange, []netip.Addr{node1.V4}, notStale)
+}
+
+// startDialingPlugin runs GoBGP on node1, without a listener. It advertises pluginRange.
+func startDialingPlugin(ctx context.Context, t *testing.T, neighbour netip.Addr) {
+	t.Helper()
+	must.Succeed(t, binaries.EnsurePackages(ctx, "gobgpd:gobgpd"))
+	file := filepath.Join(t.TempDir(), "gobgpd.yaml")
+	must.Succeed(t, os.WriteFile(file, fmt.Appendf(nil, `
+global: {config: {as: %d, router-id: %s, port: -1}}
+neighbors: [{config: {neighbor-address: %s, peer-as: %d}, timers: {config: {connect-retry: 45}}}]
+`, nodesASN, node1.V4, neighbour, routerASN), 0o600))
+	node := cluster.NetnsOnly()
+	daemon := must.Get(node.Command(ctx, "node1", "gobgpd", "--config-type=yaml", "--config-file="+file,
+		"--api-hosts=127.0.0.1:50051", "--pprof-disable"))(t)
+	must.Succeed(t, daemon.Start())
+	t.Cleanup(func() {
+		_ = daemon.Process.Kill() // the end of the context may have done that
+		_ = daemon.Wait()
+	})
+	await(ctx, t, "GoBGP to take the route", func(ctx context.Context) error {
+		_, err := node.Exec(ctx, "node1", "gobgp", "global", "rib", "add", pluginRange.String())
+		return err
+	})
 }
 
 func TestNetworkPluginThatPeersWithOthers(t *testing.T) {
@@ -154,11 +183,7 @@ func TestNetworkPluginThatPeersWithOthers(t *testing.T) {
 // TestNetworkPluginAndHeraldShareARouter follows the advice of the reason conflictingSession.
 func TestNetworkPluginAndHeraldShareARouter(t *testing.T) {
 	ctx := testContext(t)
-	address, second := lab.AddressesOf(lab.Router).V4, netip.MustParseAddr("192.168.10.131")
-	execIn(ctx, t, "node1", "ip", "address", "add", second.String()+"/24", "dev", "eth0")
-	t.Cleanup(func() {
-		execIn(context.Background(), t, "node1", "ip", "address", "delete", second.String()+"/24", "dev", "eth0")
-	})
+	address, second := lab.AddressesOf(lab.Router).V4, addSecondAddress(ctx, t)
 	configure(ctx, t, frr, router.Neighbour{Address: node1.V4, ASN: nodesASN}, router.Neighbour{Address: second, ASN: nodesASN})
 	plugin := startNetworkPlugin(ctx, t, address, "")
 	awaitRoutes(ctx, t, frr, pluginRange, []netip.Addr{node1.V4}, notStale)
@@ -168,6 +193,37 @@ func TestNetworkPluginAndHeraldShareARouter(t *testing.T) {
 	patch(ctx, t, "BGPPeer", "tor", "spec: {sourceAddress: "+second.String()+"}")
 	awaitSession(ctx, t, frr, second, established)
 	awaitRoutes(ctx, t, frr, pluginRange, []netip.Addr{node1.V4}, notStale)
+}
+
+// Like Calico's BIRD, this plugin accepts its router on all addresses of the node.
+func TestTheSecondNeighbourOfASharedRouterMustBePassive(t *testing.T) {
+	ctx := testContext(t)
+	address, second := lab.AddressesOf(lab.Router).V4, addSecondAddress(ctx, t)
+	neighbours := []router.Neighbour{{Address: node1.V4, ASN: nodesASN}, {Address: second, ASN: nodesASN}}
+	dials := fmt.Sprintf("router bgp %d\n no neighbor %[2]s passive\n neighbor %[2]s timers connect 1\n", routerASN, second)
+	must.Succeed(t, frr.Configure(ctx, router.Config{ASN: routerASN, Neighbours: neighbours, Extra: dials}))
+	plugin := startNetworkPlugin(ctx, t, address, "connect delay time 15;")
+	awaitSession(ctx, t, frr, second, established)
+	create(ctx, t, externalPeer("tor", address, onNode("node1"), "sourceAddress: "+second.String()))
+	awaitStatus(ctx, t, "has a session with the router, from "+second.String(), "passive on the router")
+
+	configure(ctx, t, frr, neighbours...)
+	must.Succeed(t, plugin.Kill())
+	must.Succeed(t, plugin.Start(ctx, plugin.config))
+	deleteSpeaker(ctx, t)
+	awaitState(ctx, t, "node1", "tor", isEstablished)
+	awaitRoutes(ctx, t, frr, pluginRange, []netip.Addr{node1.V4}, notStale)
+}
+
+// addSecondAddress gives node1 another address until the test ends.
+func addSecondAddress(ctx context.Context, t *testing.T) netip.Addr {
+	t.Helper()
+	const second = "192.168.10.131"
+	execIn(ctx, t, "node1", "ip", "address", "add", second+"/24", "dev", "eth0")
+	t.Cleanup(func() {
+		execIn(context.Background(), t, "node1", "ip", "address", "delete", second+"/24", "dev", "eth0")
+	})
+	return netip.MustParseAddr(second)
 }
 
 // awaitStatus waits until "kubectl herald status" prints all texts.

@@ -309,3 +309,28 @@ func TestARequestedAddressOnANode(t *testing.T) {
 	}
 	await(ctx, t, cluster.poolStatus("floating"), "!quarantined")
 }
+
+// Envoy Gateway writes the fixed address of a Gateway into the externalIPs of its Service.
+func TestNoOtherServiceGetsAnExternalIP(t *testing.T) {
+	ctx := herald.Begin(t, cluster.Lab)
+	listing := func(addresses ...string) func(*corev1.Service) {
+		return func(svc *corev1.Service) { svc.Spec.ExternalIPs = addresses }
+	}
+	internal := func(svc *corev1.Service) {
+		svc.Spec.Type = corev1.ServiceTypeClusterIP
+	}
+	cluster.pool(ctx, t, "external", `addresses: [192.168.10.40-192.168.10.44, "fd00:10::e0-fd00:10::e4"]`)
+	cluster.service(ctx, t, "wiki", "external", internal, listing("192.168.10.40", "fd00:10::e0"))
+	cluster.service(ctx, t, "gateway", "external", listing("192.168.10.42", "192.168.10.41"))
+	cluster.wantAddresses(ctx, t, "gateway", "192.168.10.42 fd00:10::e1")
+	must.Get(herald.StartClients(ctx, cluster.Lab, lab.Client, cluster.addresses(ctx, t, "gateway")))(t).Stop()
+	await(ctx, t, cluster.plugin("why", "gateway"), "does not announce 192.168.10.41", "metallb.io/loadBalancerIPs")
+
+	cluster.service(ctx, t, "second", "external")
+	cluster.wantAddresses(ctx, t, "second", "192.168.10.43 fd00:10::e2")
+
+	cluster.kubectl(ctx, t, "", "annotate", "service", "wiki", "metallb.io/loadBalancerIPs=192.168.10.40,fd00:10::e0")
+	cluster.kubectl(ctx, t, "", "patch", "service", "wiki", "--patch", `{"spec": {"type": "LoadBalancer"}}`)
+	cluster.wantAddresses(ctx, t, "wiki", "192.168.10.40 fd00:10::e0")
+	await(ctx, t, cluster.plugin("why", "wiki"), "is announced", "!externalIPs")
+}

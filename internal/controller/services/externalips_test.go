@@ -62,7 +62,7 @@ func TestAServicePrefersItsExternalIPAndIsWarnedOfOthers(t *testing.T) {
 func TestARestoredServiceRegainsAnAddressInTheExternalIPsOfAnother(t *testing.T) {
 	c := newCluster(t, clustertest.Pool("blue", "192.0.2.1-192.0.2.9"),
 		clustertest.Service("guest", 0, externalIPs("192.0.2.5")),
-		clustertest.Service("web", 1, clustertest.Annotated("herald-lb.io/last-addresses", "192.0.2.5")))
+		clustertest.Service("web", 1, clustertest.Annotated("herald-lb.io/last-addresses", "default/web=192.0.2.5")))
 	c.reconcileNamed("guest", "web")
 	c.WantStatuses(map[string]string{"web": "192.0.2.5 blue", "guest": "192.0.2.1 blue"})
 }
