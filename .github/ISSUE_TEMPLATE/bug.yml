@@ -28,4 +28,4 @@ body:
       description: |
         Run `kubectl herald report` and drop the archive here. Look into it first, and remove what you do not want to publish.
         Without the [plugin](https://herald-lb.github.io/herald/docs/reference/kubectl-plugin/), paste the output of
-        `kubectl describe service NAME` and of `kubectl --namespace metallb-system get configurationstates,pods -o wide`.
+        `kubectl describe service NAME` and of `kubectl --namespace metallb-system get configurationstates.metallb.io,pods -o wide`.

@@ -106,7 +106,7 @@ spec:
     - alert: MetalLBStaleConfig
       annotations:
         description: '{{ $labels.pod }} reports an invalid object and uses its last
-          valid version. Find the object with: kubectl get configurationstates -A'
+          valid version. Find the object with: kubectl get configurationstates.metallb.io -A'
         summary: Part of the configuration is invalid
       expr: metallb_k8s_client_config_stale_bool == 1
       for: 1m
@@ -248,7 +248,7 @@ spec:
     - alert: MetalLBBGPSessionDown
       annotations:
         description: '{{ $labels.pod }} has no BGP session with {{ $labels.peer }}.
-          Find the reason with: kubectl get bgpsessionstates -A'
+          Find the reason with: kubectl get bgpsessionstates.metallb.io -A'
         summary: A BGP session is down
       expr: metallb_bgp_session_up == 0
       for: 1m

@@ -32,7 +32,7 @@ tests:
           - exp_labels: {severity: warning, pod: speaker-a, instance: n}
             exp_annotations:
               summary: Part of the configuration is invalid
-              description: 'speaker-a reports an invalid object and uses its last valid version. Find the object with: kubectl get configurationstates -A'
+              description: 'speaker-a reports an invalid object and uses its last valid version. Find the object with: kubectl get configurationstates.metallb.io -A'
 
   - name: a speaker that cannot load its configuration
     interval: 15s
@@ -161,7 +161,7 @@ tests:
           - exp_labels: {severity: critical, vrf: default, peer: '192.0.2.1:179', pod: speaker-a, instance: n}
             exp_annotations:
               summary: A BGP session is down
-              description: 'speaker-a has no BGP session with 192.0.2.1:179. Find the reason with: kubectl get bgpsessionstates -A'
+              description: 'speaker-a has no BGP session with 192.0.2.1:179. Find the reason with: kubectl get bgpsessionstates.metallb.io -A'
 
   - name: a port that a firewall closes on one node, and a member that comes back within a minute
     interval: 15s
@@ -176,7 +176,7 @@ tests:
           - exp_labels: {severity: critical, member: node-b, port: '7946', reason: UDP}
             exp_annotations:
               summary: Speakers cannot reach each other
-              description: 'Gossip with the speaker on node-b fails on port 7946 (UDP), as seen by 2 of the others. Several nodes may answer for the same address. See: kubectl get configurationstates -A'
+              description: 'Gossip with the speaker on node-b fails on port 7946 (UDP), as seen by 2 of the others. Several nodes may answer for the same address. See: kubectl get configurationstates.metallb.io -A'
 
   - name: addresses of the API server with one owner, two, none, and a conflict
     interval: 15s

@@ -113,7 +113,7 @@ func metricsTable() (string, error) {
 
 // remedies says what to do about each alert.
 var remedies = map[string]string{
-	"MetalLBStaleConfig":               "Run `kubectl -n metallb-system get configurationstates`, and correct the field that the output names. The rest of the configuration keeps working.",
+	"MetalLBStaleConfig":               "Run `kubectl -n metallb-system get configurationstates.metallb.io`, and correct the field that the output names. The rest of the configuration keeps working.",
 	"MetalLBConfigNotLoaded":           "Read the log of this pod. Often, the pod cannot reach the API server.",
 	"MetalLBContestedStatus":           "Stop the program that the events name, or give the Service a `loadBalancerClass` that only one of the two programs handles. If the events name a Secret or a `caBundle`, configure your GitOps tool to ignore it. See [statusContested](../troubleshooting/reasons.md#statuscontested).",
 	"MetalLBAddressConflict":           "Find the machine by its MAC address, and give it another address, or take the address out of the pool. See [Conflicts](../concepts/conflicts.md).",

@@ -96,7 +96,7 @@ func (t *trial) compareThroughput(ctx context.Context, objects string, set func(
 
 // setAnswerPing returns when ping shows that the setting is in effect.
 func (t *trial) setAnswerPing(ctx context.Context, on bool) error {
-	err := t.kubectl(ctx, fmt.Sprintf(`patch ipaddresspool lan --namespace metallb-system --type merge --patch {"spec":{"answerPing":%t}}`, on))
+	err := t.kubectl(ctx, fmt.Sprintf(`patch ipaddresspool.metallb.io lan --namespace metallb-system --type merge --patch {"spec":{"answerPing":%t}}`, on))
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (t *trial) setAnswerPing(ctx context.Context, on bool) error {
 
 // setRelay returns when the speakers have opened or closed their sockets.
 func (t *trial) setRelay(ctx context.Context, on bool) error {
-	err := t.kubectl(ctx, fmt.Sprintf(`patch bgpadvertisement all --namespace metallb-system --type merge --patch {"spec":{"relayPacketTooBig":%t}}`, on))
+	err := t.kubectl(ctx, fmt.Sprintf(`patch bgpadvertisement.metallb.io all --namespace metallb-system --type merge --patch {"spec":{"relayPacketTooBig":%t}}`, on))
 	if err != nil {
 		return err
 	}

@@ -72,7 +72,7 @@ func (t *trial) routeBulk(ctx context.Context) error {
 func (t *trial) removeLayer2(ctx context.Context) error {
 	return steps(
 		func() error { return t.freezeSpeakers(ctx) },
-		func() error { return t.kubectl(ctx, "delete l2advertisements --all -n "+herald.Namespace) },
+		func() error { return t.kubectl(ctx, "delete l2advertisements.metallb.io --all -n "+herald.Namespace) },
 		func() error { return t.deleteL2Statuses(ctx) },
 	)
 }

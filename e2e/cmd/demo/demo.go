@@ -284,7 +284,7 @@ func (d *demo) printHints() {
 	d.command("%s kubectl describe service web", command)
 	d.command("%s exec client curl %s", command, url(d.addresses[0]))
 	d.command("%s exec router vtysh -c 'show bgp summary'", command)
-	d.command("%s kubectl get --namespace metallb-system bgpsessionstates", command)
+	d.command("%s kubectl get --namespace metallb-system bgpsessionstates.metallb.io", command)
 	d.command("%s kill %s", command, d.owner)
 	d.command("%s poweron %s", command, d.owner)
 	d.command("%s kubectl logs --namespace metallb-system daemonset/speaker", command)

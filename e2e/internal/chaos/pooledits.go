@@ -55,7 +55,7 @@ func (l poolLayout) changeTo(ctx context.Context, c *cluster, next poolLayout) e
 		case len(remaining) == len(now):
 			return nil
 		case len(remaining) == 0:
-			return c.kubectl(ctx, "delete", "ipaddresspool", "--namespace", herald.Namespace, poolName(pool), "--ignore-not-found")
+			return c.kubectl(ctx, "delete", "ipaddresspool.metallb.io", "--namespace", herald.Namespace, poolName(pool), "--ignore-not-found")
 		}
 		return c.apply(ctx, poolManifest(pool, remaining))
 	})

@@ -13,7 +13,7 @@ import (
 func Begin(t testing.TB, l *lab.Lab) context.Context {
 	return BeginWith(t, func(ctx context.Context) {
 		for _, args := range [][]string{
-			{"get", "nodes,pods,services,servicel2statuses", "--all-namespaces", "--output", "wide"},
+			{"get", "nodes,pods,services,servicel2statuses.metallb.io", "--all-namespaces", "--output", "wide"},
 			{"get", "events", "--all-namespaces", "--sort-by", "lastTimestamp"},
 		} {
 			output, _ := l.Kubectl(ctx, args...).CombinedOutput()

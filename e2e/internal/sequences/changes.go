@@ -70,7 +70,7 @@ func (w *World) moves(ctx context.Context) (Result, error) {
 	awaitStatus := func(node lab.Host) func() error {
 		return func() error {
 			return herald.Await(ctx, fmt.Sprint("the status of ", node), func(ctx context.Context) error {
-				owner, err := w.Kubectl(ctx, "get", "servicel2statuses", "-n", herald.Namespace, "-o", "jsonpath={.items[*].status.node}").Output()
+				owner, err := w.Kubectl(ctx, "get", "servicel2statuses.metallb.io", "-n", herald.Namespace, "-o", "jsonpath={.items[*].status.node}").Output()
 				if err == nil && string(owner) != string(node) {
 					err = fmt.Errorf("the owners are %q", owner)
 				}

@@ -24,7 +24,7 @@ spec:
           for: 1m
           annotations:
             summary: Part of the configuration is invalid
-            description: {{`'{{ $labels.pod }} reports an invalid object and uses its last valid version. Find the object with: kubectl get configurationstates -A'`}}
+            description: {{`'{{ $labels.pod }} reports an invalid object and uses its last valid version. Find the object with: kubectl get configurationstates.metallb.io -A'`}}
           {{- with .staleConfig.labels }}
           labels:
             {{- include "herald.strings" . | nindent 12 }}
@@ -99,7 +99,7 @@ spec:
           for: 1m
           annotations:
             summary: Speakers cannot reach each other
-            description: {{`'Gossip with the speaker on {{ $labels.member }} fails on port {{ $labels.port }} ({{ $labels.reason }}), as seen by {{ $value }} of the others. Several nodes may answer for the same address. See: kubectl get configurationstates -A'`}}
+            description: {{`'Gossip with the speaker on {{ $labels.member }} fails on port {{ $labels.port }} ({{ $labels.reason }}), as seen by {{ $value }} of the others. Several nodes may answer for the same address. See: kubectl get configurationstates.metallb.io -A'`}}
           {{- with .speakersUnreachable.labels }}
           labels:
             {{- include "herald.strings" . | nindent 12 }}
@@ -123,7 +123,7 @@ spec:
           for: 1m
           annotations:
             summary: A BGP session is down
-            description: {{`'{{ $labels.pod }} has no BGP session with {{ $labels.peer }}. Find the reason with: kubectl get bgpsessionstates -A'`}}
+            description: {{`'{{ $labels.pod }} has no BGP session with {{ $labels.peer }}. Find the reason with: kubectl get bgpsessionstates.metallb.io -A'`}}
           {{- with .bgpSessionDown.labels }}
           labels:
             {{- include "herald.strings" . | nindent 12 }}
