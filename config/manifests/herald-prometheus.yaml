@@ -106,7 +106,8 @@ spec:
     - alert: MetalLBStaleConfig
       annotations:
         description: '{{ $labels.pod }} reports an invalid object and uses its last
-          valid version. Find the object with: kubectl get configurationstates.metallb.io -A'
+          valid version. Find the object with: kubectl get configurationstates.metallb.io
+          -A'
         summary: Part of the configuration is invalid
       expr: metallb_k8s_client_config_stale_bool == 1
       for: 1m
@@ -229,7 +230,7 @@ spec:
         description: 'Gossip with the speaker on {{ $labels.member }} fails on port
           {{ $labels.port }} ({{ $labels.reason }}), as seen by {{ $value }} of the
           others. Several nodes may answer for the same address. See: kubectl get
-          configurationstates -A'
+          configurationstates.metallb.io -A'
         summary: Speakers cannot reach each other
       expr: sum by (member, port, reason) (metallb_speaker_members_unreachable) >
         0

@@ -3805,6 +3805,14 @@ rules:
   - update
 - apiGroups:
   - metallb.io
+  resourceNames:
+  - controller
+  resources:
+  - configurationstates
+  verbs:
+  - delete
+- apiGroups:
+  - metallb.io
   resources:
   - configurationstates/status
   verbs:
@@ -4073,6 +4081,12 @@ rules:
   verbs:
   - patch
   - mark-only
+- apiGroups:
+  - discovery.k8s.io
+  resources:
+  - endpointslices/restricted
+  verbs:
+  - create
 - apiGroups:
   - apps
   resources:

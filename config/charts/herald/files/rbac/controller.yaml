@@ -92,6 +92,12 @@ rules:
   - apiGroups: [metallb.io]
     resources: [configurationstates]
     verbs: [get, list, watch, create, patch, update]
+  # A new leader makes its pod the owner of this object. With the admission plugin
+  # OwnerReferencesPermissionEnforcement, as in OpenShift, only those who may delete it can do that.
+  - apiGroups: [metallb.io]
+    resources: [configurationstates]
+    resourceNames: [controller]
+    verbs: [delete]
   - apiGroups: [metallb.io]
     resources: [configurationstates/status]
     verbs: [get, patch, update]

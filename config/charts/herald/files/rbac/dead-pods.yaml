@@ -16,6 +16,11 @@ rules:
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [patch, mark-only]
+  # OpenShift also asks for this before a change of endpoints that have the addresses of pods.
+  # It is no real resource, and lets the controller create nothing.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices/restricted]
+    verbs: [create]
   # These show whether Kubernetes would delete a marked pod.
   - apiGroups: [apps]
     resources: [daemonsets]
