@@ -24,7 +24,7 @@ func conda(release string, programs ...string) source {
 		key:  fixedKey(release),
 		fill: func(ctx context.Context, dir string) error {
 			// With a root of its own, micromamba keeps no second copy of the packages.
-			const script = `MAMBA_REGISTER_ENVS=false micromamba create --yes --quiet \
+			const script = `micromamba create --yes --quiet \
 				--root-prefix "$PWD/root" --prefix "$PWD/files" --override-channels --channel conda-forge \
 				kubernetes-server="$1" kubernetes-node="$1" kubernetes-client="$1"`
 			return unpack(ctx, dir, programs, script, release)
