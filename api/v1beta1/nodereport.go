@@ -132,13 +132,14 @@ type SignsReport struct {
 	// +kubebuilder:validation:MaxLength=253
 	PodNetwork string `json:"podNetwork,omitempty"`
 
-	// PodNetworkIPv4 is the result for IPv4 alone.
+	// PodNetworkIPv4 is the result for IPv4 alone. If nothing has ever answered, it can also be routed or
+	// unrouted: the node has a route to the pods of other nodes, or none.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	PodNetworkIPv4 string `json:"podNetworkIPv4,omitempty"`
 
-	// PodNetworkIPv6 is the result for IPv6 alone.
+	// PodNetworkIPv6 is the same for IPv6.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=253

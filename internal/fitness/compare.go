@@ -53,15 +53,16 @@ func (nodes Nodes) mayDifferIn(ipv6 bool) bool {
 		if n.NetworkUnavailable || n.Frozen {
 			return true
 		}
-		bad.add(n.Signs, ipv6, Evidence.IsBad)
-		works.add(n.Signs, ipv6, isWitness)
+		bad.addBad(n.Signs, ipv6)
+		works.addWorking(n.Signs, ipv6)
 	}
 	rulesDiffer := bad.proxy && works.proxy || bad.api && works.api
-	return rulesDiffer || bad.podNetwork && works.podNetwork
+	pathsDiffer := bad.podNetwork && works.podNetwork || bad.routes && works.routes
+	return rulesDiffer || pathsDiffer
 }
 
 // checks is a set of checks.
-type checks struct{ proxy, api, podNetwork bool }
+type checks struct{ proxy, api, podNetwork, routes bool }
 
 // add adds the checks whose evidence in one IP family matches.
 func (c *checks) add(s Signs, ipv6 bool, matches func(Evidence) bool) {
@@ -70,7 +71,15 @@ func (c *checks) add(s Signs, ipv6 bool, matches func(Evidence) bool) {
 	c.podNetwork = c.podNetwork || matches(s.PodNetwork.of(ipv6))
 }
 
-func isWitness(e Evidence) bool { return e == Works }
+func (c *checks) addBad(s Signs, ipv6 bool) {
+	c.add(s, ipv6, Evidence.IsBad)
+	c.routes = c.routes || s.PodNetwork.of(ipv6) == Unrouted
+}
+
+func (c *checks) addWorking(s Signs, ipv6 bool) {
+	c.add(s, ipv6, func(e Evidence) bool { return e == Works })
+	c.routes = c.routes || c.podNetwork || s.PodNetwork.of(ipv6) == Routed
+}
 
 // OutdatedRules is the verdict of a node without the API server about itself, after another node has seen a change that breaks its rules.
 func OutdatedRules() Verdict { return Verdict{Grade: Unfit, Reason: lb.APIServerLost, Text: apiLost} }
@@ -96,7 +105,8 @@ type Comparison struct {
 	witnessed checks
 	// anyAvailable means that some candidate does not have the condition NetworkUnavailable.
 	anyAvailable bool
-	// fewestMissed is the number of pods that the best candidate cannot reach.
+	// fewestMissed is the number of pods that the best candidate cannot reach. Without a witness
+	// for the pod network, no node misses more.
 	fewestMissed int
 	best         Grade
 }
@@ -106,7 +116,7 @@ func Compare(nodes Nodes, candidates []lb.NodeName, d Demand) Comparison {
 	c := Comparison{nodes: nodes, demand: d, fewestMissed: math.MaxInt, best: Unfit}
 	for _, name := range candidates {
 		n := nodes[name]
-		c.witnessed.add(n.Signs, d.isIPv6(), isWitness)
+		c.witnessed.addWorking(n.Signs, d.isIPv6())
 		c.anyAvailable = c.anyAvailable || !n.NetworkUnavailable
 	}
 	if c.witnessed.podNetwork {
@@ -141,10 +151,12 @@ func (c Comparison) worstSign(name lb.NodeName) (worst Verdict) {
 }
 
 func (c Comparison) byCondition(name lb.NodeName, n Node) Verdict {
+	checkFails := c.podNetworkOf(name) == Failed && c.witnessed.podNetwork
+	confirmed := checkFails || c.lacksRoutes(name) || n.conditionSuffices
 	switch {
 	case !n.NetworkUnavailable || !c.anyAvailable:
 		return Verdict{}
-	case n.NetworkLost && !c.podNetworkOf(name).IsGood():
+	case n.NetworkLost && confirmed:
 		return Verdict{Grade: Unfit, Reason: lb.NodeNetworkUnavailable, Text: networkUnavailable, Ends: true}
 	}
 	return Verdict{Grade: Doubtful, Reason: lb.NodeNetworkUnavailable, Text: networkUnavailable}
@@ -161,7 +173,12 @@ func (c Comparison) byProxy(name lb.NodeName, n Node) Verdict {
 	if !n.proxyIn(c.demand.isIPv6()).IsBad() || !c.witnessed.proxy {
 		return Verdict{}
 	}
-	return Verdict{Grade: c.gradeOfRules(name, n.ProxyKnownUntil), Reason: lb.ProxyFailed, Text: proxyText(n.Signs)}
+	v := Verdict{Grade: Doubtful, Reason: lb.ProxyFailed, Text: proxyText(n.Signs)}
+	// A proxy that has never answered may only lack the health port.
+	if n.Proxy == Failed || n.ProxyStalled.Has(true) {
+		v.Grade = c.gradeOfRules(name, n.ProxyKnownUntil)
+	}
+	return v
 }
 
 func (c Comparison) byAPI(name lb.NodeName, n Node) Verdict {
@@ -182,7 +199,7 @@ func (c Comparison) gradeOfRules(name lb.NodeName, knownUntil Time) Grade {
 // byPodNetwork lets a node lose its clients only if they are better off on another one. The pods of a node that is cut off are out of reach for
 // all other nodes, so that node may well be the best.
 func (c Comparison) byPodNetwork(name lb.NodeName) Verdict {
-	if !c.witnessed.podNetwork {
+	if !c.witnessed.podNetwork && !c.lacksRoutes(name) {
 		return Verdict{}
 	}
 	own := c.podNetworkOf(name)
@@ -200,6 +217,11 @@ func (c Comparison) byPodNetwork(name lb.NodeName) Verdict {
 		return Verdict{}
 	}
 	return v
+}
+
+// lacksRoutes reports whether a node has no route to the pods of other nodes, unlike a candidate.
+func (c Comparison) lacksRoutes(name lb.NodeName) bool {
+	return c.podNetworkOf(name) == Unrouted && c.witnessed.routes
 }
 
 func (c Comparison) podNetworkOf(name lb.NodeName) Evidence {

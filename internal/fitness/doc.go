@@ -11,14 +11,17 @@
 //
 // Grades are relative. A sign counts against a node only if the same check works on another candidate, and the best candidates are always fit.
 // So what all nodes suffer moves nothing, and the last node is never dropped. Only the signs of the address's own IP family count.
+// A check that has no result, or has never had an answer, makes no node unfit.
 //
 // # Signs
 //
 //	sign                              doubtful            unfit
 //	the proxy is gone, or has stalled at once             when the Service changes in a way that breaks its old rules
 //	the API server is lost            at once             the same
+//	the proxy has never answered      at once             -
+//	no route to other nodes' pods     at once             -
 //	the way to other nodes' pods      if it never worked  if it has failed, and another candidate reaches more of the Service's pods
-//	NetworkUnavailable                at once             after [NetworkGrace], unless the way to other nodes' pods works
+//	NetworkUnavailable                at once             after [NetworkGrace], if the way to other nodes' pods has failed or has no route
 //	the node's programs hang          -                   if the Service uses only the node's own pods
 //
 // A restarted speaker learns the bad signs of its node from the others. It cannot know which routes it had, so all routes of a doubtful node

@@ -8,8 +8,9 @@ type Time = time.Duration
 // Evidence is what one check of a node shows. A value that this release does not know counts as Unchecked.
 type Evidence string
 
-// Only Failed and Silent count against a node, and only Works counts against other nodes. The states between them keep a fault of all nodes from
-// moving anything while the nodes notice it, or recover from it, one after another.
+// Failed and Silent count against a node only beside one that has Works. The states between them
+// keep a fault of all nodes from moving anything while the nodes notice it, or recover from it,
+// one after another.
 const (
 	// Unchecked means that there is nothing to check with, or no result yet.
 	Unchecked Evidence = ""
@@ -23,8 +24,30 @@ const (
 	Silent Evidence = "silent"
 )
 
+// Where the pod network has never answered, the routes to the pods of other nodes still show
+// whether the network plugin has started. Some plugins need no such routes, so Unrouted counts
+// against a node only beside one that has Routed or Works.
+const (
+	// Routed is Unchecked, on a node that has such a route.
+	Routed Evidence = "routed"
+	// Unrouted is Silent, on a node that has none.
+	Unrouted Evidence = "unrouted"
+)
+
+// WithoutRoutes returns what the answers alone show.
+func (e Evidence) WithoutRoutes() Evidence {
+	switch e {
+	case Routed:
+		return Unchecked
+	case Unrouted:
+		return Silent
+	default:
+		return e
+	}
+}
+
 // IsBad reports whether the evidence counts against a node.
-func (e Evidence) IsBad() bool { return e == Failed || e == Silent }
+func (e Evidence) IsBad() bool { return e == Failed || e == Silent || e == Unrouted }
 
 // IsGood reports whether the last check has worked.
 func (e Evidence) IsGood() bool { return e == Works || e == Recovered }

@@ -8,6 +8,7 @@ const (
 	frozen             = "neither its speaker nor kube-proxy answers"
 	apiLost            = "it has lost the API server, so its rules may be stale"
 	podsCutOff         = "the pods of the Service are on a node that has lost the pod network"
+	noPodNetworkWorks  = "its check of the pod network fails, and works on no node: the pod network is down, or a firewall drops the check"
 )
 
 func proxyText(s Signs) string {
@@ -21,10 +22,14 @@ func proxyText(s Signs) string {
 }
 
 func podNetworkText(e Evidence) string {
-	if e == Silent {
+	switch e {
+	case Unrouted:
+		return "it has no route to the pods of other nodes"
+	case Silent:
 		return "no other node has ever answered it through the pod network; the cause may be here, or a firewall on all of them"
+	default:
+		return "it does not reach the pods of other nodes"
 	}
-	return "it does not reach the pods of other nodes"
 }
 
 // onlyIn names the IP family of a fault that only one of them has, as the end of a sentence.
@@ -62,16 +67,24 @@ func (nodes Nodes) Findings(name lb.NodeName) (out []Finding) {
 	}
 	shown := ByFamily[bool]{nodes.shows(name, ipv4PodsOf), nodes.shows(name, ipv6PodsOf)}
 	if shown.Has(true) {
-		out = append(out, Finding{lb.PodNetworkFailed, n.podNetworkFinding(shown)})
+		out = append(out, Finding{lb.PodNetworkFailed, nodes.podNetworkFinding(n, shown)})
 	}
 	return out
 }
 
 // podNetworkFinding names the IP family if the other one works.
-func (n Node) podNetworkFinding(shown ByFamily[bool]) string {
-	text := podNetworkText(Silent)
-	if n.PodNetwork.Has(Failed) {
+func (nodes Nodes) podNetworkFinding(n Node, shown ByFamily[bool]) string {
+	isCutOff := func(check func(Signs) Evidence) bool {
+		return check(n.Signs) == Failed && nodes.workAnywhere(check)
+	}
+	var text string
+	switch {
+	case isCutOff(ipv4PodsOf), isCutOff(ipv6PodsOf):
 		text = podNetworkText(Failed)
+	case n.PodNetwork.Has(Failed):
+		text = noPodNetworkWorks
+	default:
+		text = podNetworkText(n.PodNetwork.of(!shown.IPv4))
 	}
 	if n.PodNetwork.IPv4.IsGood() || n.PodNetwork.IPv6.IsGood() {
 		text += onlyIn(shown)
@@ -86,12 +99,18 @@ func ipv6PodsOf(s Signs) Evidence { return s.PodNetwork.IPv6 }
 // shows reports whether one check shows a fault of a node.
 func (nodes Nodes) shows(name lb.NodeName, check func(Signs) Evidence) bool {
 	here := check(nodes[name].Signs)
-	return here == Failed || here == Silent && nodes.workAnywhere(check)
+	isRouted := func(e Evidence) bool { return e == Routed }
+	lacksRoutes := here == Unrouted && nodes.anywhere(check, isRouted)
+	return here == Failed || lacksRoutes || here.IsBad() && nodes.workAnywhere(check)
 }
 
 func (nodes Nodes) workAnywhere(check func(Signs) Evidence) bool {
+	return nodes.anywhere(check, Evidence.IsGood)
+}
+
+func (nodes Nodes) anywhere(check func(Signs) Evidence, matches func(Evidence) bool) bool {
 	for _, n := range nodes {
-		if check(n.Signs).IsGood() {
+		if matches(check(n.Signs)) {
 			return true
 		}
 	}

@@ -60,7 +60,7 @@ func TestGrades(t *testing.T) {
 		{"a lost API server and a change", apiLost, "a", "abc", false, true, "unfit fit fit"},
 		{"no API server anywhere", apiLost, "abc", "abc", false, true, "fit fit fit"},
 		{"a short NetworkUnavailable", unavailable, "a", "abc", false, true, "doubtful fit fit"},
-		{"a long NetworkUnavailable", lost, "a", "abc", false, false, "unfit fit fit"},
+		{"a long NetworkUnavailable", lost, "a", "abc", false, false, "doubtful fit fit"},
 		{"a long NetworkUnavailable while the pod network works", refuted, "a", "abc", false, false, "doubtful fit fit"},
 		{"NetworkUnavailable everywhere", lost, "abc", "abc", false, false, "fit fit fit"},
 		{"a blocked tunnel", tunnelFails, "a", "abc", false, false, "unfit fit fit"},
@@ -92,7 +92,7 @@ func TestGrades(t *testing.T) {
 
 func TestSomeCandidateIsAlwaysFit(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	all := []fitness.Evidence{fitness.Unchecked, fitness.Works, fitness.Faltering, fitness.Failed, fitness.Recovered, fitness.Silent, "from the future"}
+	all := []fitness.Evidence{fitness.Unchecked, fitness.Works, fitness.Faltering, fitness.Failed, fitness.Recovered, fitness.Silent, fitness.Routed, fitness.Unrouted, "from the future"}
 	pick := func() fitness.Evidence { return all[r.IntN(len(all))] }
 	for range 5000 {
 		nodes := fitness.Nodes{}

@@ -15,7 +15,7 @@ type Harm struct {
 const DeadText = "it does not answer the other nodes"
 
 // Harm returns what the clients of a node suffer. The caller says which nodes are dead. A check that has never worked proves no harm, and neither
-// does a health port that answers on no node: it may have moved.
+// does one that works on no node: a health port may have moved, or a firewall may drop the check.
 func (nodes Nodes) Harm(name lb.NodeName, d Demand, dead map[lb.NodeName]bool) Harm {
 	n := nodes[name]
 	harm := nodes.harmOnTheWay(name, d, dead)
@@ -37,9 +37,12 @@ func (nodes Nodes) harmOnTheWay(name lb.NodeName, d Demand, dead map[lb.NodeName
 	c := Comparison{nodes: nodes, demand: d}
 	staysHere := c.staysOn(name)
 	family := " (IPv4)"
+	check := ipv4PodsOf
 	if d.isIPv6() {
 		family = " (IPv6)"
+		check = ipv6PodsOf
 	}
+	witnessed := nodes.workAnywhere(check)
 	cutOff := Finding{lb.PodNetworkFailed, podNetworkText(Failed) + family}
 	reached := false
 	for _, e := range d.Endpoints {
@@ -49,7 +52,7 @@ func (nodes Nodes) harmOnTheWay(name lb.NodeName, d Demand, dead map[lb.NodeName
 			continue
 		case dead[e.Node]:
 			harm = Harm{Finding: Finding{lb.NodeDead, DeadText + ", and has pods of the Service"}, Node: e.Node}
-		case e.Node == name, e.Node == "":
+		case e.Node == name, e.Node == "", !witnessed:
 			reached = true
 		case c.podNetworkOf(name) == Failed:
 			harm = Harm{Finding: cutOff, Node: name}

@@ -4,6 +4,7 @@ package fitness
 // It knows no silent proxy, no API server and no pod network, and gives NetworkUnavailable no grace.
 func (n Node) AsReleased() Node {
 	out := Node{Signs: Signs{Proxy: Works}, NetworkUnavailable: n.NetworkUnavailable, NetworkLost: n.NetworkUnavailable, Frozen: n.Frozen}
+	out.conditionSuffices = true
 	if n.Proxy == Failed {
 		out.Proxy = Failed
 		out.ProxyKnownUntil = n.ProxyKnownUntil
@@ -15,6 +16,13 @@ func (n Node) AsReleased() Node {
 // speaker runs.
 func (s Signs) WithoutFamilies() Signs {
 	return Signs{Proxy: s.Proxy, API: s.API, PodNetwork: Both(s.AnyPodNetwork())}
+}
+
+// WithoutRoutes is like WithoutFamilies, for a speaker of 6f22d6bf.
+func (s Signs) WithoutRoutes() Signs {
+	s.PodNetwork.IPv4 = s.PodNetwork.IPv4.WithoutRoutes()
+	s.PodNetwork.IPv6 = s.PodNetwork.IPv6.WithoutRoutes()
+	return s
 }
 
 // ReleasedSigns returns the signs of a speaker that only says whether its kube-proxy has failed.

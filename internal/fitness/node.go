@@ -3,7 +3,7 @@ package fitness
 import "time"
 
 const (
-	// NetworkGrace is how long a node with the condition NetworkUnavailable keeps its clients if its pod network is not known to work.
+	// NetworkGrace is how long the condition NetworkUnavailable has to last before it confirms a fault.
 	// Calico sets the condition while its agent restarts, and the node goes on forwarding.
 	NetworkGrace = 40 * time.Second
 	// proxyLag and apiLag are how long before its check falters a node may have stopped learning of changes.
@@ -25,6 +25,8 @@ type Node struct {
 	NetworkUnavailable, NetworkLost bool
 	// Frozen means that the node's kernel answers, but neither its speaker nor its proxy does. Its pods then probably hang, too.
 	Frozen bool
+	// conditionSuffices means that NetworkLost needs no second sign. See [Node.AsReleased].
+	conditionSuffices bool
 }
 
 // IsSuspect reports whether anything may count against the node.

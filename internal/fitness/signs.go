@@ -34,7 +34,7 @@ func (b ByFamily[T]) of(ipv6 bool) T {
 // beside one that has.
 func (s Signs) AnyPodNetwork() Evidence {
 	order := []Evidence{Failed, Faltering, Recovered, Works, Silent}
-	if i := slices.IndexFunc(order, s.PodNetwork.Has); i >= 0 {
+	if i := slices.IndexFunc(order, s.WithoutRoutes().PodNetwork.Has); i >= 0 {
 		return order[i]
 	}
 	return Unchecked

@@ -23,7 +23,7 @@ func unavailable(n *fitness.Node) { n.NetworkUnavailable = true }
 func networkLost(n *fitness.Node) {
 	n.NetworkUnavailable = true
 	n.NetworkLost = true
-	n.PodNetwork = fitness.Both(fitness.Unchecked)
+	n.PodNetwork = fitness.Both(fitness.Unrouted)
 }
 
 // suffer gives some nodes a fault. All checks work on the nodes that have none.
@@ -62,7 +62,7 @@ func TestWhatAFaultDoesToTheFirstRankedNode(t *testing.T) {
 		existingRoute, newRoute string
 	}{
 		{"a short NetworkUnavailable", unavailable, b, false, "node-a", "", normal, none},
-		{"a long NetworkUnavailable", networkLost, b, false, "node-a", lb.NodeNetworkUnavailable, none, none},
+		{"a long NetworkUnavailable without routes", networkLost, b, false, "node-a", lb.NodeNetworkUnavailable, none, none},
 		{"NetworkUnavailable everywhere", networkLost, abc, false, "node-b", "", normal, normal},
 		{"kube-proxy stops", proxyFails, b, false, "node-a", "", normal, last},
 		{"kube-proxy stops, and the Service changes", proxyFails, b, true, "node-a", lb.ProxyFailed, last, last},

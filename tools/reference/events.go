@@ -23,7 +23,7 @@ var conditions = table{
 	{"ConfigurationState `speaker-NODE`", "`configReconcilerValid`", "The speaker uses the current configuration."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.Connected)), "The node can announce addresses in the networks that the message lists."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.ProxyFailed)), "The health check of kube-proxy on the node has failed. The condition exists only in this case."},
-	{"ConfigurationState `speaker-NODE`", code(string(lb.PodNetworkFailed)), "The node does not reach the pods of other nodes. The condition exists only in this case."},
+	{"ConfigurationState `speaker-NODE`", code(string(lb.PodNetworkFailed)), "The check of the pod network fails. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.Checks)), "The message has the results of the checks of kube-proxy, the API server and the pod network."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.NodeMisconfigured)), "A setting of the node prevents traffic to an address. The condition exists only in this case."},
 	{"ConfigurationState `speaker-NODE`", code(string(lb.SpeakersUnreachable)), "The speaker cannot reach some other speakers. The condition exists only in this case."},

@@ -57,11 +57,15 @@ func TestAFirewallDropsVXLAN(t *testing.T) {
 }
 
 func TestThePodNetworkStartsLateAfterAReboot(t *testing.T) {
-	const delay = 25 * time.Second
 	s := newSite(t, cluster, "late")
 	s.addPods(s.others...)
 	s.exposeOnAll()
+	s.checkLatePodNetwork()
+}
 
+// checkLatePodNetwork reboots the victim, which must get no clients before its pod network starts.
+func (s *site) checkLatePodNetwork() {
+	const delay = 25 * time.Second
 	s.later(func(ctx context.Context) error {
 		return errors.Join(s.StartPodNetwork(ctx, s.victim), s.PowerOn(ctx, s.victim))
 	})
@@ -77,13 +81,13 @@ func TestThePodNetworkStartsLateAfterAReboot(t *testing.T) {
 
 	booted := time.Now()
 	s.must(s.PowerOn(s.ctx, s.victim))
-	s.awaitTold("status", "!Herald works", string(s.victim)+": ", "pod")
+	s.awaitTold("status", "!Herald works", string(s.victim)+": it has no route to the pods of other nodes")
 	s.awaitServedBy(s.NodeNames()...)
 	c.awaitServed()
 	c.checkNoFailure()
 	for _, l := range c.record.history() {
 		if slices.Contains(l.nodes, s.victim) && l.since.Before(booted.Add(delay)) {
-			t.Errorf("%s was listed %v after its boot", s.victim, l.since.Sub(booted))
+			s.t.Errorf("%s was listed %v after its boot", s.victim, l.since.Sub(booted))
 		}
 	}
 }

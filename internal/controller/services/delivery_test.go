@@ -97,7 +97,10 @@ func TestAListOfNodesFollowsTheirFitness(t *testing.T) {
 			time.Sleep(fitness.NetworkGrace)
 			c.wantListed(allThree, "True", "")
 			c.reports("b", func(r *report.Node) { r.Signs.PodNetwork = fitness.Both(fitness.Unchecked) })
+			c.wantListed(allThree, "True", "")
+			c.reports("b", func(r *report.Node) { r.Signs.PodNetwork = fitness.Both(fitness.Unrouted) })
 			c.wantListed(withoutB, "True", "left out: b (the condition NetworkUnavailable is True)")
+			c.allWork()
 			c.setNetworkUnavailable("b", corev1.ConditionFalse)
 			c.wantListed(allThree, "True", "")
 		},

@@ -116,7 +116,8 @@ func (g *Grader) observeAll(v *liveness.View) {
 			g.spare[name] = g.observe(name, fitness.Signs{})
 		}
 	}
-	withoutFamilies := slices.ContainsFunc(v.Peers, ranksWithoutFamilies)
+	withoutFamilies := anyRanksWithout(v.Peers, hasFamilies)
+	withoutRoutes := anyRanksWithout(v.Peers, hasRoutes)
 	for n := range v.All {
 		frozen := n != v.Self && g.updateFreeze(n)
 		if n != v.Self && v.Started {
@@ -126,6 +127,9 @@ func (g *Grader) observeAll(v *liveness.View) {
 			continue
 		}
 		signs := SignsOf(n.Signs)
+		if withoutRoutes {
+			signs = signs.WithoutRoutes()
+		}
 		if withoutFamilies {
 			signs = signs.WithoutFamilies()
 		}
@@ -135,9 +139,11 @@ func (g *Grader) observeAll(v *liveness.View) {
 	}
 }
 
-// ranksWithoutFamilies reports whether a node has a speaker of 68cd8a84, or an older one. All speakers have to elect as it does.
-func ranksWithoutFamilies(n *liveness.Node) bool {
-	return n.Alive && n.Forwards && !n.FormerSigns && !hasFamilies(n.Signs)
+// anyRanksWithout reports whether a speaker is too old for some signs. All speakers have to elect as it does.
+func anyRanksWithout(peers []*liveness.Node, hasSigns func(text string) bool) bool {
+	return slices.ContainsFunc(peers, func(n *liveness.Node) bool {
+		return n.Alive && n.Forwards && !n.FormerSigns && !hasSigns(n.Signs)
+	})
 }
 
 func (g *Grader) recordOf(name lb.NodeName) *fitness.Record {

@@ -89,5 +89,5 @@ func (own *ownSigns) stillCounts(now liveness.Time, peers []*liveness.Node, chec
 	checked := *check(&own.checked)
 	awaitsResult := checked == fitness.Unchecked && now < own.inheritedAt+firstResultTime
 	worksElsewhere := slices.ContainsFunc(peers, func(n *liveness.Node) bool { return check(new(SignsOf(n.Signs))).IsGood() })
-	return awaitsResult || checked == fitness.Silent && worksElsewhere
+	return awaitsResult || checked.WithoutRoutes() == fitness.Silent && worksElsewhere
 }

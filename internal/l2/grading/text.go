@@ -11,11 +11,15 @@ import (
 // Signs travel as a text with one letter for each check, because gossip metadata has little room. Older speakers have none.
 
 // evidenceLetters has the letter for each element of allEvidence.
-const evidenceLetters = "-w?frs"
+const evidenceLetters = "-w?frs+u"
 
-var allEvidence = [...]fitness.Evidence{fitness.Unchecked, fitness.Works, fitness.Faltering, fitness.Failed, fitness.Recovered, fitness.Silent}
+var allEvidence = [...]fitness.Evidence{
+	fitness.Unchecked, fitness.Works, fitness.Faltering, fitness.Failed, fitness.Recovered, fitness.Silent,
+	fitness.Routed, fitness.Unrouted,
+}
 
-// The positions of the letters. Speakers of 68cd8a84 send and read only the first three.
+// The positions of the letters. Speakers of 68cd8a84 send and read only the first three, and
+// those of 6f22d6bf the first six. Only the later ones can be Routed or Unrouted.
 const (
 	proxyLetter = iota
 	apiLetter
@@ -23,7 +27,8 @@ const (
 	ipv4PodsLetter
 	ipv6PodsLetter
 	stalledLetter
-	letters
+	ipv4RoutesLetter
+	ipv6RoutesLetter
 )
 
 // stalledLetters has the letter for each element of allStalled.
@@ -38,9 +43,11 @@ func TextOf(s fitness.Signs) string {
 		proxyLetter:         letterOf(s.Proxy),
 		apiLetter:           letterOf(s.API),
 		anyPodNetworkLetter: letterOf(s.AnyPodNetwork()),
-		ipv4PodsLetter:      letterOf(s.PodNetwork.IPv4),
-		ipv6PodsLetter:      letterOf(s.PodNetwork.IPv6),
+		ipv4PodsLetter:      letterOf(s.PodNetwork.IPv4.WithoutRoutes()),
+		ipv6PodsLetter:      letterOf(s.PodNetwork.IPv6.WithoutRoutes()),
 		stalledLetter:       stalledLetters[slices.Index(allStalled[:], s.ProxyStalled)],
+		ipv4RoutesLetter:    letterOf(s.PodNetwork.IPv4),
+		ipv6RoutesLetter:    letterOf(s.PodNetwork.IPv6),
 	})
 }
 
@@ -52,10 +59,15 @@ func SignsOf(text string) fitness.Signs {
 		s.PodNetwork.IPv6 = evidenceAt(text, ipv6PodsLetter)
 		s.ProxyStalled = allStalled[max(0, strings.IndexByte(stalledLetters, text[stalledLetter]))]
 	}
+	if hasRoutes(text) {
+		s.PodNetwork.IPv4 = evidenceAt(text, ipv4RoutesLetter)
+		s.PodNetwork.IPv6 = evidenceAt(text, ipv6RoutesLetter)
+	}
 	return s
 }
 
-func hasFamilies(text string) bool { return len(text) >= letters }
+func hasFamilies(text string) bool { return len(text) > stalledLetter }
+func hasRoutes(text string) bool   { return len(text) > ipv6RoutesLetter }
 
 func evidenceAt(text string, position int) fitness.Evidence {
 	if position >= len(text) {

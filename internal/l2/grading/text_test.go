@@ -24,3 +24,10 @@ func TestSignsInGossip(t *testing.T) {
 		}
 	}
 }
+
+func TestOlderSpeakersGetTheLettersThatTheyKnow(t *testing.T) {
+	s := fitness.Signs{PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Unrouted, IPv6: fitness.Routed}}
+	if got := TextOf(s)[:ipv4RoutesLetter]; got != "--ss--" {
+		t.Errorf("the text begins with %q", got)
+	}
+}

@@ -17,6 +17,7 @@ var (
 	allWork     = fitness.Signs{Proxy: fitness.Works, API: fitness.Works, PodNetwork: fitness.Both(fitness.Works)}
 	noProxy     = fitness.Signs{Proxy: fitness.Failed, API: fitness.Works, PodNetwork: fitness.Both(fitness.Works)}
 	noAPI       = fitness.Signs{Proxy: fitness.Works, API: fitness.Failed, PodNetwork: fitness.Both(fitness.Works)}
+	noRoutes    = fitness.Signs{Proxy: fitness.Works, API: fitness.Works, PodNetwork: fitness.Both(fitness.Unrouted)}
 	noTunnel    = fitness.Signs{Proxy: fitness.Works, API: fitness.Works, PodNetwork: fitness.Both(fitness.Failed)}
 	addressesOf = map[lb.NodeName]string{"b": "10.0.0.2/16", "c": "10.0.0.3/16"}
 )
@@ -87,19 +88,39 @@ func TestABlockedTunnelMovesTheClientsAtOnce(t *testing.T) {
 	f.expectBurst(t, "with a blocked tunnel", lb.PodNetworkFailed)
 }
 
-func TestNetworkUnavailableMovesTheClientsOnlyWithoutAWorkingPodNetwork(t *testing.T) {
+func TestNetworkUnavailableMovesTheClientsOnlyWithASecondSign(t *testing.T) {
 	f := healthy(podsOn(false, "a", "b", "c"))
 	f.view.Nodes = []lb.Node{{Name: "a"}, {Name: "b", NetworkUnavailable: true}, {Name: "c"}}
 	f.step(Cluster{View: f.view})
 	unchecked := saying("b", fitness.Signs{Proxy: fitness.Works, API: fitness.Works})
-	f.step(unchecked)
+	f.step(saying("b", noRoutes))
 	f.pass(fitness.NetworkGrace - time.Second)
 	f.expectBurst(t, "within the grace", "")
 	f.step(saying("b", allWork))
 	f.pass(2 * time.Second)
 	f.expectBurst(t, "while the pod network works", "")
 	f.step(unchecked)
+	f.expectBurst(t, "while the pod network is not checked", "")
+	f.step(saying("b", noRoutes))
 	f.expectBurst(t, "after the grace", lb.NodeNetworkUnavailable)
+}
+
+func TestRoutesDoNotCountWhileASpeakerRanksWithoutThem(t *testing.T) {
+	routed := allWork
+	routed.PodNetwork = fitness.Both(fitness.Routed)
+	f := healthy(podsOn(false, "a", "b", "c"))
+	older := saying("c", routed)
+	older.Report.Signs = "ww----"
+	f.step(Signs(routed), older)
+	f.step(saying("b", noRoutes))
+	if _, answers := f.answers[ofB]; answers {
+		t.Error("this node answers, although the older speaker elects b")
+	}
+	f.step(saying("c", routed))
+	if _, answers := f.answers[ofB]; !answers {
+		t.Error("the node without routes keeps the address after the upgrade")
+	}
+	f.expectBurst(t, "without routes", "")
 }
 
 func TestSignsDoNotCountWhileAnOlderSpeakerRuns(t *testing.T) {

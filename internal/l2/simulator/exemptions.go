@@ -55,7 +55,7 @@ var exemptions = []exemption{
 	// All speakers elect as the older one does. It knows no checks and no interface without an address, so these faults move no address.
 	// It does not tell which clients it has, so connections can break until 8 s after the last such speaker.
 	{"older speaker", outage | twoOwners | brokenConnection | lateRemoval, (*world).olderSpeakerMatters},
-	// A node has had no speaker for 30 s, or NetworkUnavailable for 40 s without a working check of its pod network. Or no node was permitted to
+	// A node has had no speaker for 30 s, or NetworkUnavailable for 40 s and a failed check of its pod network. Or no node was permitted to
 	// announce the address. The node's connections break, although it may still forward.
 	{"given up", brokenConnection, (*world).wasGivenUp},
 	// Clients have to leave a terminating pod on one node while others still use another node. A gratuitous ARP moves all clients of an address,

@@ -165,7 +165,7 @@ func (w *world) hasFailed(n *node, s *service) bool {
 	return w.now < max(until[hitAll], until[s.hitKind()])
 }
 
-// checkConditionIsRefuted checks that a node whose pod network works keeps its clients beyond the grace of the condition NetworkUnavailable, if
+// checkConditionIsRefuted checks that a node whose pod network shows no fault keeps its clients beyond the grace of the condition NetworkUnavailable, if
 // nothing else happens.
 func (w *world) checkConditionIsRefuted(n *node) {
 	since := w.now
@@ -174,8 +174,8 @@ func (w *world) checkConditionIsRefuted(n *node) {
 		w.after(time.Second+noticeTime, func() {
 			undisturbed := w.alone && w.changedAt == since && !w.oldSpeakerRuns() && w.now < since+w.drainTime
 			for _, s := range served {
-				if undisturbed && n.speaker.signs.AnyPodNetwork().IsGood() && !w.hasClients(n, s) {
-					w.violate(4, "clients have left %s for %s, although its pod network works", n.name, s.address)
+				if undisturbed && !n.speaker.signs.AnyPodNetwork().IsBad() && !w.hasClients(n, s) {
+					w.violate(4, "clients have left %s for %s, although its pod network shows no fault", n.name, s.address)
 				}
 			}
 		})

@@ -54,6 +54,9 @@ func (w *world) check(s *speaker) {
 	s.api.Record(w.hasAPI(n), now)
 	w.checkPodNetwork(s, now)
 	signs := fitness.Signs{Proxy: s.proxy.Evidence(), API: s.api.Evidence(), PodNetwork: fitness.Both(s.podNetwork.Evidence())}
+	if n.unrouted && signs.PodNetwork.Has(fitness.Silent) {
+		signs.PodNetwork = fitness.Both(fitness.Unrouted)
+	}
 	if signs != s.signs {
 		if s.signs != (fitness.Signs{}) || (fitness.Node{Signs: signs}).IsSuspect() {
 			w.tell("%s: signs %+v", n.name, signs)

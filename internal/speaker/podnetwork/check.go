@@ -40,8 +40,10 @@ func (c *Check) Start(ctx context.Context) error {
 	var knocks knocker
 	defer knocks.running.Wait()
 	knock := func(to netip.Addr) { knocks.knock(ctx, to) }
-	ipv4 := newFamily(surveyor{self: c.node, lookUp: lookUp, runsCilium: runsCilium}, nodes, echo, knock)
-	ipv6 := newFamily(surveyor{self: c.node, lookUp: lookUp, runsCilium: runsCilium, ipv6: true}, nodes, echo, knock)
+	kernel := surveyor{self: c.node, lookUp: lookUp, tunnelEnds: tunnelEnds, runsCilium: runsCilium}
+	ipv4 := newFamily(kernel, nodes, echo, knock)
+	kernel.ipv6 = true
+	ipv6 := newFamily(kernel, nodes, echo, knock)
 	addAnswer := func(from netip.Addr) {
 		ipv4.addAnswer(from)
 		ipv6.addAnswer(from)
@@ -59,7 +61,7 @@ func (c *Check) Start(ctx context.Context) error {
 				f.due += time.Since(started) - now // on a busy node, the pings leave late
 			}
 		}
-		c.report(fitness.ByFamily[fitness.Evidence]{IPv4: ipv4.sensor.Evidence(), IPv6: ipv6.sensor.Evidence()})
+		c.report(fitness.ByFamily[fitness.Evidence]{IPv4: ipv4.evidence(), IPv6: ipv6.evidence()})
 		if !wake.Pause(ctx, min(ipv4.due, ipv6.due)-time.Since(started)) {
 			return nil
 		}

@@ -4,9 +4,10 @@
 // that address takes the way of the pods' packets, but no pod gets it, and no NetworkPolicy applies. One answer of any node proves that this
 // node's end works. A missing answer counts only if the same node answers on its ordinary address, and if a TCP connection through the pod network
 // gets no answer either: a firewall may drop only pings. Each IP family is checked by itself.
+// As long as nothing has answered, the evidence says whether the node has routes to those pods.
 //
 //   - peers.go: which addresses can be pinged?
 //   - family.go: when are they pinged, and what do the answers show?
 //   - check.go: the loop. knock.go: the TCP connections.
-//   - cluster.go and routes.go: where do the nodes and the routes come from?
+//   - cluster.go and routes.go: where do the nodes and the routes and tunnels come from?
 package podnetwork

@@ -62,6 +62,18 @@ func newFamily(s surveyor, nodes func() []Node, ping, knock func(netip.Addr)) *f
 	}
 }
 
+// evidence returns what the answers and the routes show.
+func (f *family) evidence() fitness.Evidence {
+	answers := f.sensor.Evidence()
+	switch {
+	case answers == fitness.Silent && f.found.unrouted:
+		return fitness.Unrouted
+	case answers == fitness.Unchecked && f.found.routed && len(f.found.peers) == 0:
+		return fitness.Routed
+	}
+	return answers
+}
+
 func (f *family) addAnswer(from netip.Addr) {
 	if _, asked := f.answered[from]; asked {
 		f.answered[from] = true

@@ -19,6 +19,7 @@ type world struct {
 	answers map[netip.Addr]bool
 	// refuses has the addresses that answer TCP.
 	refuses []netip.Addr
+	ends    map[netip.Addr]netip.Addr
 	cilium  bool
 	pinged  []netip.Addr
 	family  *family
@@ -64,6 +65,33 @@ func ownBlocks(w *world, n int) {
 	w.answers[end] = true
 }
 
+// hostRoutes also has a route to each far end of the tunnel.
+func hostRoutes(w *world, n int) {
+	ownBlocks(w, n)
+	w.routes = append(w.routes, route{to: netip.PrefixFrom(address("172.16.%d.64", n), 32)})
+}
+
+// unknownPods has nodes whose pods belong to no Service of Herald.
+func unknownPods(w *world, n int) {
+	hostRoutes(w, n)
+	w.ends[ordinary(n)] = address("172.16.%d.64", n)
+	w.nodes[n-1].Pods = nil
+	w.nodes[n-1].PodRanges = nil
+}
+
+// secondBlocks has its pods in another block than the end of the tunnel.
+func secondBlocks(w *world, n int) {
+	unknownPods(w, n)
+	block := address("172.17.%d.0", n)
+	w.nodes[n-1].Pods = []netip.Addr{block.Next()}
+	w.routes = append(w.routes, route{to: netip.PrefixFrom(block, 26), gateway: w.ends[ordinary(n)]})
+}
+
+// onlyRoutes gives the nodes no address in the pod network.
+func onlyRoutes(w *world, n int) {
+	w.routes = append(w.routes, route{to: rangeOf(n), gateway: ordinary(n)})
+}
+
 func unknown(w *world, n int) {
 	gateway := address("10.0.%d.77", 1)
 	w.nodes[n-1].Pods = []netip.Addr{address("10.0.%d.9", n)}
@@ -73,7 +101,7 @@ func unknown(w *world, n int) {
 func notStarted(*world, int) {}
 
 func newWorld(size int, p plugin) *world {
-	w := &world{answers: map[netip.Addr]bool{}}
+	w := &world{answers: map[netip.Addr]bool{}, ends: map[netip.Addr]netip.Addr{}}
 	for n := 1; n <= size; n++ {
 		node := lb.Node{Name: lb.NodeName(fmt.Sprint("node", n)), Addresses: []netip.Addr{ordinary(n)}, PodRanges: []netip.Prefix{rangeOf(n)}}
 		w.nodes = append(w.nodes, Node{Node: node, Ready: true, Pods: []netip.Addr{address("10.244.%d.9", n)}})
@@ -81,6 +109,7 @@ func newWorld(size int, p plugin) *world {
 	}
 	w.start(p)
 	s := surveyor{self: "node1", lookUp: w.lookUp, runsCilium: func() bool { return w.cilium }}
+	s.tunnelEnds = func(bool) map[netip.Addr]netip.Addr { return w.ends }
 	w.family = newFamily(s, func() []Node { return w.nodes }, w.ping, w.knock)
 	return w
 }
@@ -142,7 +171,10 @@ func (w *world) after(t *testing.T, d time.Duration, want ...fitness.Evidence) {
 	}
 }
 
-var checkable = map[string]plugin{"vxlan": vxlan, "wireguard": wireguard, "host-gw": hostGateway, "default route": defaultRoute, "own blocks": ownBlocks}
+var checkable = map[string]plugin{
+	"vxlan": vxlan, "wireguard": wireguard, "host-gw": hostGateway, "default route": defaultRoute, "own blocks": ownBlocks,
+	"host routes": hostRoutes, "unknown pods": unknownPods, "second blocks": secondBlocks,
+}
 
 func TestABlockedNodeFailsInTimeAndRecovers(t *testing.T) {
 	for name, p := range checkable {
@@ -161,7 +193,7 @@ func TestABlockedNodeFailsInTimeAndRecovers(t *testing.T) {
 				w.start(p)
 				w.after(t, 30*time.Second, fitness.Recovered, fitness.Works)
 				for _, n := range w.nodes {
-					if slices.Contains(w.pinged, n.Pods[0]) {
+					if len(n.Pods) > 0 && slices.Contains(w.pinged, n.Pods[0]) {
 						t.Errorf("the pod %s was pinged", n.Pods[0])
 					}
 				}
@@ -292,4 +324,28 @@ func TestARouterOnThisNodeIsNoTunnel(t *testing.T) {
 		w.answers[bridge(1)] = true
 	})
 	w.after(t, time.Hour)
+}
+
+func TestAGatewayOnAnotherLinkIsNoTunnel(t *testing.T) {
+	w := newWorld(2, hostRoutes)
+	w.routes[1].link = 7
+	w.after(t, time.Hour)
+}
+
+func TestRoutesShowWhetherAPluginWithoutATunnelHasStarted(t *testing.T) {
+	w := newWorld(3, notStarted)
+	expect := func(when string, want fitness.Evidence) {
+		t.Helper()
+		if got := w.family.evidence(); got != want {
+			t.Errorf("%s, the evidence is %q, want %q", when, got, want)
+		}
+	}
+	w.after(t, time.Second, fitness.Silent)
+	expect("before the start", fitness.Unrouted)
+	w.start(onlyRoutes)
+	w.after(t, time.Second, fitness.Unchecked)
+	expect("after the start", fitness.Routed)
+	w.routes = []route{{to: netip.MustParsePrefix("10.244.0.0/16")}}
+	w.after(t, time.Second)
+	expect("with pods in an attached network", fitness.Unchecked)
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"os/exec"
 	"sync"
 	"testing"
 	"time"
@@ -56,6 +57,26 @@ func TestATunnelStartsLateAndIsBlocked(t *testing.T) {
 			here("rule delete ipproto udp dport 8472 blackhole")
 			await(fitness.Recovered)
 		})
+	}
+}
+
+func TestTheKernelShowsTheEndsOfTunnels(t *testing.T) {
+	for ipv6, ranges := range map[bool]string{false: "10.244.%d.0/24", true: "fd00:244:%d::/64"} {
+		ip := func(arguments string) { nstest.IP(t, arguments) }
+		startFlannel(ip, ranges, 1, 2)
+		end := netip.MustParsePrefix(fmt.Sprintf(ranges, 2)).Addr()
+		ip(fmt.Sprintf("route add %s dev flannel.1", end))
+		entry := []string{"fdb", "add", "02:00:00:00:00:02", "dev", "flannel.1", "dst", ordinary(2).String()}
+		if output, err := exec.CommandContext(t.Context(), "bridge", entry...).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, output)
+		}
+		if got := tunnelEnds(ipv6); len(got) != 1 || got[ordinary(2)] != end {
+			t.Errorf("the ends are %v, want %s", got, end)
+		}
+		if r := lookUp(end.Next()); !(surveyor{lookUp: lookUp}).isTunnel(r) {
+			t.Errorf("%+v is no tunnel beside the host route %+v", r, lookUp(end))
+		}
+		ip("link delete flannel.1")
 	}
 }
 

@@ -37,6 +37,9 @@ type survey struct {
 	anyReady bool
 	// unrouted means that other nodes have pods, and that only the default route leads there, if any.
 	unrouted bool
+	// routed means that a route with a gateway leads to the pods of another node. A network that this
+	// node is attached to does not show that a plugin sets routes.
+	routed bool
 	// joined means that this node has an address of its own in the pod network.
 	joined bool
 }
@@ -46,20 +49,26 @@ type surveyor struct {
 	self   lb.NodeName
 	ipv6   bool
 	lookUp func(netip.Addr) route
+	// tunnelEnds shows the tunnels to nodes of which no pod is known.
+	tunnelEnds func(ipv6 bool) map[netip.Addr]netip.Addr
 	// Cilium gives the first addresses of a range to any pod.
 	runsCilium func() bool
 }
 
 // place is what one node has in one IP family. Each field may be invalid.
 type place struct {
-	podRange netip.Prefix
-	pod      netip.Addr
+	podRange  netip.Prefix
+	pod       netip.Addr
+	tunnelEnd netip.Addr
 }
 
 // first and second return the addresses that plugins give to the node itself: flannel gives the first one to its tunnel, and the IPAM plugin
 // host-local keeps the second one for the gateway of the pods.
 func (p place) first() netip.Addr  { return p.podRange.Masked().Addr() }
 func (p place) second() netip.Addr { return p.first().Next() }
+
+// isBehind reports whether a route leads into the tunnel to the node.
+func (p place) isBehind(r route) bool { return p.tunnelEnd.IsValid() && r.gateway == p.tunnelEnd }
 
 // survey keeps an earlier peer whose route has gone, so that the loss of a tunnel shows.
 // Without a tunnel, it expects a peer only at the position that this node has in its own range.
@@ -68,25 +77,27 @@ func (s surveyor) survey(nodes []Node, earlier []peer) survey {
 		return survey{joined: true}
 	}
 	out := survey{doors: map[peer][]netip.Addr{}}
+	ends := s.tunnelEnds(s.ipv6)
 	var hasFirst, hasSecond bool
 	for _, n := range nodes {
-		if own := s.placeOf(n); n.Name == s.self && own.podRange.IsValid() {
+		if own := s.placeOf(n, ends); n.Name == s.self && own.podRange.IsValid() {
 			hasFirst = s.lookUp(own.first()).local
 			hasSecond = s.lookUp(own.second()).local
 		}
 	}
 	var anyPod, anyRoute bool
-	for _, n := range s.choose(nodes) {
-		at := s.placeOf(n)
+	for _, n := range s.choose(nodes, ends) {
+		at := s.placeOf(n, ends)
 		r := s.routeTo(at)
 		anyPod = anyPod || at.pod.IsValid()
 		anyRoute = anyRoute || r.exists()
+		out.routed = out.routed || r.gateway.IsValid()
 		p := peer{ordinary: n.Addresses[0]}
 		tunnel := slices.IndexFunc(earlier, func(e peer) bool { return e.isGateway && e.ordinary == p.ordinary })
 		// The gateway of a node's pods exists only while the node has pods.
 		hasPodGateway := at.podRange.Contains(at.pod) && !slices.Contains(n.Pods, at.second())
 		switch {
-		case s.isTunnel(r):
+		case s.isTunnel(r), at.isBehind(r):
 			p.inside = r.gateway
 			p.isGateway = true
 		case !r.exists() && tunnel >= 0:
@@ -101,7 +112,8 @@ func (s surveyor) survey(nodes []Node, earlier []peer) survey {
 		out.peers = append(out.peers, p)
 		out.anyReady = out.anyReady || n.Ready
 		if r.exists() {
-			out.doors[p] = slices.DeleteFunc([]netip.Addr{p.inside, at.pod}, func(a netip.Addr) bool { return !r.to.Contains(a) })
+			isElsewhere := func(a netip.Addr) bool { return !a.IsValid() || !r.to.Contains(a) && a != r.gateway }
+			out.doors[p] = slices.DeleteFunc([]netip.Addr{p.inside, at.pod}, isElsewhere)
 		}
 	}
 	out.unrouted = anyPod && !anyRoute
@@ -109,14 +121,21 @@ func (s surveyor) survey(nodes []Node, earlier []peer) survey {
 	return out
 }
 
-// isTunnel reports whether the gateway of a route lies behind that same route. A gateway with a route of its own is on this node or beside it,
-// like the router of OVN-Kubernetes.
-func (s surveyor) isTunnel(r route) bool { return r.to.Contains(r.gateway) && s.lookUp(r.gateway) == r }
+// isTunnel reports whether the gateway of a route lies behind that same route, or behind a host route
+// on the same link. Any other gateway is on this node or beside it, like the router of OVN-Kubernetes.
+func (s surveyor) isTunnel(r route) bool {
+	if !r.to.Contains(r.gateway) {
+		return false
+	}
+	hostRoute := route{to: netip.PrefixFrom(r.gateway, r.gateway.BitLen()), link: r.link}
+	toGateway := s.lookUp(r.gateway)
+	return toGateway == r || toGateway == hostRoute
+}
 
 // choose prefers nodes that are Ready, and then those with pods. Among equals, each node begins with the name after its own, which spreads the pings.
-func (s surveyor) choose(nodes []Node) []Node {
+func (s surveyor) choose(nodes []Node, ends map[netip.Addr]netip.Addr) []Node {
 	others := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool {
-		return n.Name == s.self || len(n.Addresses) == 0 || s.placeOf(n) == place{}
+		return n.Name == s.self || len(n.Addresses) == 0 || s.placeOf(n, ends) == place{}
 	})
 	slices.SortFunc(others, func(a, b Node) int {
 		return cmp.Or(
@@ -140,7 +159,10 @@ func trueFirst(a, b bool) int {
 }
 
 // placeOf prefers a pod in the node's range. A pod in the node's own network says nothing about the pod network.
-func (s surveyor) placeOf(n Node) (p place) {
+func (s surveyor) placeOf(n Node, ends map[netip.Addr]netip.Addr) (p place) {
+	for _, outer := range n.Addresses {
+		p.tunnelEnd = cmp.Or(p.tunnelEnd, ends[outer])
+	}
 	for _, r := range n.PodRanges {
 		if r.Addr().Is6() == s.ipv6 {
 			p.podRange = r
@@ -164,6 +186,12 @@ func (s surveyor) routeTo(at place) route {
 	}
 	if at.pod.IsValid() {
 		return s.lookUp(at.pod)
+	}
+	// The end of a tunnel lies in a range of the node's pods, but may have a host route.
+	for _, beside := range []netip.Addr{at.tunnelEnd.Next(), at.tunnelEnd.Prev()} {
+		if r := s.lookUp(beside); at.isBehind(r) {
+			return r
+		}
 	}
 	return route{}
 }

@@ -11,6 +11,7 @@ import (
 type route struct {
 	to      netip.Prefix
 	gateway netip.Addr
+	link    int
 	// local means that this node has the address.
 	local bool
 }
@@ -19,6 +20,9 @@ func (r route) exists() bool { return r.to.IsValid() }
 
 // lookUp asks the kernel, which needs no privilege.
 func lookUp(addr netip.Addr) route {
+	if !addr.IsValid() {
+		return route{}
+	}
 	found, err := netlink.RouteGetWithOptions(addr.AsSlice(), &netlink.RouteGetOptions{FIBMatch: true})
 	if err != nil || len(found) == 0 || found[0].Dst == nil {
 		return route{}
@@ -29,7 +33,41 @@ func lookUp(addr netip.Addr) route {
 		return route{}
 	}
 	gateway, _ := netip.AddrFromSlice(r.Gw)
-	return route{to: netip.PrefixFrom(addr, bits).Masked(), gateway: gateway.Unmap(), local: r.Type == unix.RTN_LOCAL}
+	return route{to: netip.PrefixFrom(addr, bits).Masked(), gateway: gateway.Unmap(), link: r.LinkIndex, local: r.Type == unix.RTN_LOCAL}
+}
+
+// tunnelEnds maps the outer addresses of the far ends of VXLAN tunnels to their inner addresses in one
+// IP family. Plugins give each end a permanent neighbor entry, and an entry in the forwarding database.
+func tunnelEnds(ipv6 bool) map[netip.Addr]netip.Addr {
+	type station struct {
+		link int
+		mac  string
+	}
+	family := unix.AF_INET
+	if ipv6 {
+		family = unix.AF_INET6
+	}
+	inner := map[station]netip.Addr{}
+	neighbors, _ := netlink.NeighList(0, family) // without an end, the pods of a node still show its tunnel
+	for _, n := range neighbors {
+		addr, valid := netip.AddrFromSlice(n.IP)
+		if valid && n.State&netlink.NUD_PERMANENT != 0 {
+			inner[station{n.LinkIndex, string(n.HardwareAddr)}] = addr
+		}
+	}
+	if len(inner) == 0 {
+		return nil
+	}
+	ends := map[netip.Addr]netip.Addr{}
+	forwarding, _ := netlink.NeighList(0, unix.AF_BRIDGE)
+	for _, n := range forwarding {
+		outer, valid := netip.AddrFromSlice(n.IP)
+		end := inner[station{n.LinkIndex, string(n.HardwareAddr)}]
+		if valid && end.IsValid() {
+			ends[outer] = end
+		}
+	}
+	return ends
 }
 
 // runsCilium looks for the link that Cilium creates on each node.

@@ -282,7 +282,7 @@ func (r *Reporter) reportNode(s ownership.Status) {
 		n.WithoutAPI = s.WithoutAPI
 	})
 	r.ReportNodeProblems(lb.ProxyFailed, only(s.Signs.Proxy == fitness.Failed, "the health check of kube-proxy fails"))
-	r.ReportNodeProblems(lb.PodNetworkFailed, only(s.Signs.PodNetwork.Has(fitness.Failed), "the node does not reach the pods of other nodes"))
+	r.ReportNodeProblems(lb.PodNetworkFailed, only(s.Signs.PodNetwork.Has(fitness.Failed), "the check of the pod network fails"))
 	r.ReportNodeProblems(lb.NetworksLost, links.DescribeLost())
 	var omitted []string
 	for _, n := range s.Omitted {

@@ -2340,11 +2340,13 @@ spec:
                         maxLength: 253
                         type: string
                       podNetworkIPv4:
-                        description: PodNetworkIPv4 is the result for IPv4 alone.
+                        description: |-
+                          PodNetworkIPv4 is the result for IPv4 alone. If nothing has ever answered, it can also be routed or
+                          unrouted: the node has a route to the pods of other nodes, or none.
                         maxLength: 253
                         type: string
                       podNetworkIPv6:
-                        description: PodNetworkIPv6 is the result for IPv6 alone.
+                        description: PodNetworkIPv6 is the same for IPv6.
                         maxLength: 253
                         type: string
                       proxy:
