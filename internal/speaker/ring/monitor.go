@@ -3,6 +3,7 @@ package ring
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -29,6 +30,8 @@ type Monitor struct {
 	settings Settings
 	members  *gossip.Members // nil if gossip is off
 	nodes    client.Reader
+	// interfaceAddrs lists the addresses of this node.
+	interfaceAddrs func() ([]net.Addr, error)
 	// unreachable holds the unreachable nodes of the last report, for the metrics.
 	unreachable atomic.Pointer[map[gossip.Obstacle][]string]
 }
@@ -38,7 +41,10 @@ var obstacles = []gossip.Obstacle{gossip.TCP, gossip.UDP, gossip.OtherKey}
 
 // NewMonitor returns a Monitor that reads the Nodes from a cache. The members are nil if gossip is off.
 func NewMonitor(l log.Logger, s Settings, m *gossip.Members, nodes client.Reader, r *reporter.Reporter) *Monitor {
-	return &Monitor{logger: l, reporter: r, settings: s, members: m, nodes: nodes}
+	return &Monitor{
+		logger: l, reporter: r, settings: s, members: m, nodes: nodes,
+		interfaceAddrs: net.InterfaceAddrs,
+	}
 }
 
 // checkInterval is the time between two reports of problems.
@@ -56,7 +62,7 @@ func (m *Monitor) Start(ctx context.Context) error {
 	return nil
 }
 
-// report reports the nodes of unreachable speakers.
+// report reports the nodes of unreachable speakers, or that this node has lost its address.
 func (m *Monitor) report(ctx context.Context, unreachable []gossip.Unreachable) {
 	var nodes corev1.NodeList
 	if len(unreachable) > 0 {
@@ -67,7 +73,12 @@ func (m *Monitor) report(ctx context.Context, unreachable []gossip.Unreachable) 
 	}
 	found := unreachableNodes(unreachable, nodes.Items)
 	m.unreachable.Store(&found)
-	m.reporter.ReportNodeProblems(lb.SpeakersUnreachable, reachProblems(found, m.settings.BindPort))
+	problems := reachProblems(found, m.settings.BindPort)
+	if m.lostAddress() {
+		problems = []string{fmt.Sprintf("the node has lost the address %s, which gossip uses: "+
+			"check its interface or its VPN", m.members.Addr().Addr())}
+	}
+	m.reporter.ReportNodeProblems(lb.SpeakersUnreachable, problems)
 }
 
 // unreachableNodes returns the sorted names of the nodes with unreachable speakers, grouped by reason. It leaves out nodes that are not Ready:

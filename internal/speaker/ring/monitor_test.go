@@ -3,6 +3,7 @@ package ring
 import (
 	"context"
 	"maps"
+	"net"
 	"net/netip"
 	"slices"
 	"testing"
@@ -86,6 +87,23 @@ func TestAnUnreachableSpeakerIsOneEventOnTheNode(t *testing.T) {
 	}
 	if got := r.Metrics(); !maps.EqualFunc(got.Unreachable, map[string][]string{"UDP": {"node-b"}}, slices.Equal) || got.Port != 7946 {
 		t.Errorf("metrics are %+v", got)
+	}
+}
+
+func TestALostAddressIsReportedInsteadOfThePort(t *testing.T) {
+	c := speakertest.NewCluster(interceptor.Funcs{}, nodeAt("node-b", "10.0.0.2", corev1.ConditionTrue))
+	var events speakertest.NodeEvents
+	l := log.NewNopLogger()
+	settings := reporter.Settings{Namespace: "metallb-system", Node: "node-a"}
+	reports := reporter.New(l, settings, c, &events, prometheus.NewRegistry(), HasSpeaker(nil))
+	m := NewMonitor(l, Settings{BindPort: 7946}, idleMembers(t, ""), c.API, reports)
+	m.interfaceAddrs = func() ([]net.Addr, error) { return nil, nil }
+	m.report(t.Context(), nil)
+	m.report(t.Context(), []gossip.Unreachable{unreachable("10.0.0.2", gossip.UDP)})
+	want := "node-a speakersUnreachable the node has lost the address 127.0.0.1, which gossip uses: " +
+		"check its interface or its VPN"
+	if diff := gocmp.Diff(speakertest.NodeEvents{want}, events); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 func (m *Monitor) newAddress(ctx context.Context) netip.Addr {
 	var node corev1.Node
 	err := m.nodes.Get(ctx, client.ObjectKey{Name: string(m.settings.Node)}, &node)
-	present, presentErr := net.InterfaceAddrs()
+	present, presentErr := m.interfaceAddrs()
 	if err != nil || presentErr != nil {
 		level.Info(m.logger).Log("msg", "cannot check the address of this node", "error", errors.Join(err, presentErr))
 		return netip.Addr{}
@@ -28,21 +28,28 @@ func (m *Monitor) newAddress(ctx context.Context) netip.Addr {
 // replacement returns the address that replaces old: the node's new InternalIP of the same family, as Kubernetes reports it. The
 // result is invalid while an interface still has the old address, or no interface has the new address yet.
 func replacement(old netip.Addr, reported []corev1.NodeAddress, present []net.Addr) netip.Addr {
-	has := func(a netip.Addr) bool {
-		return slices.ContainsFunc(present, func(p net.Addr) bool {
-			prefix, err := netip.ParsePrefix(p.String())
-			return err == nil && prefix.Addr() == a
-		})
-	}
-	if has(old) {
+	if contains(present, old) {
 		return netip.Addr{}
 	}
 	for _, r := range reported {
 		a, err := netip.ParseAddr(r.Address)
 		isInternalIP := err == nil && r.Type == corev1.NodeInternalIP
-		if isInternalIP && a.Is4() == old.Is4() && has(a) {
+		if isInternalIP && a.Is4() == old.Is4() && contains(present, a) {
 			return a
 		}
 	}
 	return netip.Addr{}
+}
+
+// lostAddress reports whether no interface has the address that gossip uses.
+func (m *Monitor) lostAddress() bool {
+	present, err := m.interfaceAddrs() // newAddress logs the error
+	return err == nil && !contains(present, m.members.Addr().Addr())
+}
+
+func contains(present []net.Addr, a netip.Addr) bool {
+	return slices.ContainsFunc(present, func(p net.Addr) bool {
+		prefix, err := netip.ParsePrefix(p.String())
+		return err == nil && prefix.Addr() == a
+	})
 }
