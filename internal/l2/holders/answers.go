@@ -35,6 +35,7 @@ func (s *settling) chooseOwner() lb.NodeName {
 		s.yieldTo = ""
 	case s.Deaf:
 		s.yieldTo = s.claimant()
+		s.result.TakenBy = s.yieldTo
 	default:
 		s.yieldTo = s.betterOwner()
 	}

@@ -70,6 +70,8 @@ type Result struct {
 	Failed lb.NodeName
 	// GainedFrom is the node that had the address, if this node has just become its owner.
 	GainedFrom lb.NodeName
+	// TakenBy is the node that has taken the address while this one hears no other speaker.
+	TakenBy lb.NodeName
 	// Released means that the last Service has just given up the address.
 	Released bool
 }

@@ -20,6 +20,7 @@
 //	advice.go      What does a speaker do without the API server?
 //	situations.go  Which nodes can serve the clients of an address?
 //	start.go       Which holders does a new speaker assume if nobody remembers them?
+//	verdicts.go    Which Services does it report as announced?
 //	takeovers.go   Which moves does it report, and with which reason?
 //	labels.go      Where do Nodes and Services come from if there is no cluster?
 //	conflicts.go   What does package conflict need to know, to find other machines that use the addresses?

@@ -24,6 +24,8 @@ type services struct {
 	// queue holds the Services that need an election. "all" means that all of them do.
 	queue []*service
 	all   bool
+	// takers holds the nodes that have taken addresses for which this node is elected.
+	takers map[netip.Addr]lb.NodeName
 	// others holds the other nodes while gossip is off.
 	others  map[lb.NodeName]*liveness.Node
 	scratch []*service
@@ -31,14 +33,16 @@ type services struct {
 
 type service struct {
 	Service
-	verdict  lb.Layer2Verdict
-	position int
-	queued   bool
+	// verdict is the result of the election, and "reported" the last one in Actions.Verdicts.
+	verdict, reported lb.Layer2Verdict
+	position          int
+	queued            bool
 }
 
 func newServices() services {
 	return services{
 		byKey: map[lb.ServiceKey]*service{}, index: plan.NewAddressIndex(),
+		takers:  map[netip.Addr]lb.NodeName{},
 		byOwner: map[lb.NodeName]map[*service]struct{}{}, others: map[lb.NodeName]*liveness.Node{},
 	}
 }
@@ -195,12 +199,8 @@ func (m *Machine) setVerdict(s *service, v lb.Layer2Verdict, dependsOnAll bool) 
 	for _, o := range v.Owners {
 		all.addOwner(o.Node, s)
 	}
-	changed := Verdict{Key: s.Key, Before: s.verdict, Now: v}
-	if s.ServiceEndpoints != nil {
-		changed.Service = &s.ServiceEndpoints.Service
-	}
 	s.verdict = v
-	m.out.Verdicts = append(m.out.Verdicts, changed)
+	m.reportVerdict(s)
 }
 
 func (all *services) addOwner(owner lb.NodeName, s *service) {
@@ -210,7 +210,7 @@ func (all *services) addOwner(owner lb.NodeName, s *service) {
 	all.byOwner[owner][s] = struct{}{}
 }
 
-// Verdicts yields all Services with the verdicts of this node. The caller must not change them.
+// Verdicts yields all Services with the results of their elections. The caller must not change them.
 func (m *Machine) Verdicts() iter.Seq2[*plan.ServiceEndpoints, lb.Layer2Verdict] {
 	return func(yield func(*plan.ServiceEndpoints, lb.Layer2Verdict) bool) {
 		for _, s := range m.services.list {

@@ -48,6 +48,7 @@ func (m *Machine) settleAddresses() {
 		if r.Released {
 			m.detector.Handle(m.now, conflict.Released(addr))
 		}
+		m.setTaker(addr, r.TakenBy)
 		m.reportTakeover(addr, e, r)
 	}
 	if m.holders.MustTell(m.now) {

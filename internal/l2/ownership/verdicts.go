@@ -1,0 +1,58 @@
+package ownership
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/herald-lb/herald/internal/lb"
+)
+
+// A node without gossip goes on winning its own elections after another node has taken its
+// addresses. It no longer answers for them, so it must not tell users that it does.
+
+// setTaker records which node has taken an address from this one. "" stands for none.
+func (m *Machine) setTaker(a netip.Addr, taker lb.NodeName) {
+	all := &m.services
+	if all.takers[a] == taker {
+		return
+	}
+	all.takers[a] = taker
+	if taker == "" {
+		delete(all.takers, a)
+	}
+	for _, key := range all.index.At(a) {
+		m.reportVerdict(all.byKey[key])
+	}
+}
+
+// reportVerdict reports what this node does for a Service, if that has changed.
+func (m *Machine) reportVerdict(s *service) {
+	v := s.verdict
+	for i, o := range s.verdict.Owners {
+		if taker := m.services.takers[o.Address]; taker != "" {
+			v = takenBy(v, i, taker)
+		}
+	}
+	if v.Equal(s.reported) {
+		return
+	}
+	changed := Verdict{Key: s.Key, Before: s.reported, Now: v}
+	if s.ServiceEndpoints != nil {
+		changed.Service = &s.ServiceEndpoints.Service
+	}
+	s.reported = v
+	m.out.Verdicts = append(m.out.Verdicts, changed)
+}
+
+// takenBy returns a verdict in which another node has the address of v.Owners[i].
+func takenBy(v lb.Layer2Verdict, i int, taker lb.NodeName) lb.Layer2Verdict {
+	v.Owners = slices.Clone(v.Owners)
+	v.Owners[i].Node = taker
+	isTaken := func(an lb.Announcement) bool { return an.Address == v.Owners[i].Address }
+	v.Announcements = slices.DeleteFunc(slices.Clone(v.Announcements), isTaken)
+	if len(v.Announcements) > 0 {
+		return v
+	}
+	message := "node " + string(taker) + " announces the Service"
+	return lb.Layer2Verdict{Reason: lb.NotOwner, Message: message, Owners: v.Owners}
+}
