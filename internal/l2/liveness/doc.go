@@ -10,7 +10,8 @@
 //
 //   - Pings show whether a node forwards, on each link. A speaker pings the next two nodes by name once in Config.Interval, or less often at rest. If one is silent, it asks
 //     all speakers to ping that node. Ten missed pings are a failure, unless another speaker gets answers, or the node's pause tolerance has not
-//     passed. A path that has never answered cannot fail.
+//     passed. A path that has never answered cannot fail. A path through a tunnel gets Config.RestartTime
+//     while its node answers on Ethernet.
 //   - Gossip shows whether a speaker runs, and in which networks. A leave message, a closed connection and unanswered probes tell the same earlier.
 //     While the link of gossip fails at this node, missing speakers still count, and a gratuitous frame of another node takes the address.
 //   - The node's own links go through down, blocked, recovering, up and cutOff. A link is blocked until somebody answers on it, because a switch

@@ -61,6 +61,7 @@ type ownLinks struct {
 	// links are those that are usable, or only lack a carrier.
 	links []*link
 	// routed stands for the link of the gossip address if that is none of the links above, for example a tunnel.
+	// Only pings show its state, so it is never down or blocked.
 	routed *link
 	// gossip is the link of the gossip address.
 	gossip *link
@@ -193,11 +194,13 @@ func (t *Tracker) updateNetworks(l *link) {
 
 // updateLinks moves each link to its next state.
 func (t *Tracker) updateLinks() {
-	for _, l := range t.own.links {
+	t.eachLink(func(l *link) {
 		t.recheckStateOf(l)
 		if next := t.nextState(l); next != l.state {
 			t.enter(l, next)
 		}
+	})
+	for _, l := range t.own.links {
 		t.updateUnheard(l)
 		used := l.plain() && slices.Contains(t.demand.PlainLinks, l.Name)
 		if used != l.used {

@@ -47,3 +47,26 @@ func TestNetworksWithPoolsFitIntoGossip(t *testing.T) {
 		t.Errorf("published %v, omitted %v", s.Networks, s.Omitted)
 	}
 }
+
+// Some VPNs have an Ethernet link, and delete it when they stop.
+func TestANodeThatLosesTheLinkOfGossipBlamesNobody(t *testing.T) {
+	vpn, lan := eth(0, "10.0.0.1/16"), eth(1, "10.1.0.1/16")
+	b, c := member("b", "10.0.0.2/16", "10.1.0.2/16"), member("c", "10.0.0.3/16", "10.1.0.3/16")
+	f := newFixture(usual, Links{vpn, lan}, b, c)
+	f.silent = append(f.silent, b.Addr.Addr(), c.Addr.Addr())
+	f.step(Links{lan})
+	f.pass(2 * time.Second)
+	f.step(Gone{Name: "b"}, Gone{Name: "c"})
+	f.pass(2 * time.Minute)
+	for _, n := range f.View().Peers {
+		if !n.Speaks {
+			t.Errorf("%s is no candidate, so this node takes its addresses", n.Name)
+		}
+	}
+	f.silent = nil
+	f.step(Links{vpn, lan}, b, c)
+	f.pass(2 * time.Second)
+	if f.View().Isolated {
+		t.Error("the node is still isolated after the return of the link")
+	}
+}

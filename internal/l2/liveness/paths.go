@@ -77,11 +77,16 @@ func (t *Tracker) findGossipLink() *link {
 
 // connectNode finds the paths to a node. One of them leads to its gossip address.
 func (t *Tracker) connectNode(n *node) {
-	old := n.paths
+	old, oldGossip := n.paths, n.gossipPath
 	n.paths = nil
 	n.gossipPath = nil
 	add := func(want path) {
-		same := func(o *path) bool { return o.link == want.link && (o.far == want.far || o.Target == want.Target) }
+		same := func(o *path) bool {
+			if o.link != want.link { // a VPN may delete its link, and create it again
+				return o == oldGossip && o.Target == want.Target
+			}
+			return o.far == want.far || o.Target == want.Target
+		}
 		var p *path
 		if i := slices.IndexFunc(old, same); i >= 0 {
 			p = old[i]

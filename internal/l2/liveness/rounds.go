@@ -428,6 +428,9 @@ func (t *Tracker) patience(p *path) time.Duration {
 	if l.Bonded || p.routed {
 		wait = max(wait, shakyTime)
 	}
+	if p == n.gossipPath && t.lacksOnlyTunnel(n) {
+		wait = max(wait, t.config.RestartTime)
+	}
 	switch {
 	case !t.alive(n), l.nodeAnswered >= t.now-t.interval()/2:
 		return wait

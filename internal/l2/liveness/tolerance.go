@@ -1,6 +1,7 @@
 package liveness
 
 import (
+	"slices"
 	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
@@ -45,6 +46,19 @@ func (t *Tracker) Tolerance(name lb.NodeName) time.Duration {
 // node that is too busy to run its programs in time.
 func (t *Tracker) tolerance(n *node) time.Duration {
 	return max(n.details.Tolerance, n.nodeDoubt.tolerance(t.now))
+}
+
+// lacksOnlyTunnel reports whether a node is silent in the tunnel of gossip, but has not failed on
+// Ethernet. A tunnel belongs to a program, which may restart while the node serves its clients. So
+// it gets the same time as a speaker.
+func (t *Tracker) lacksOnlyTunnel(n *node) bool {
+	tunnel := n.gossipPath
+	if n.dead || tunnel.link != t.own.routed || tunnel.answers() {
+		return false
+	}
+	return slices.ContainsFunc(n.paths, func(p *path) bool {
+		return p != tunnel && p.canFail() && p.link.works()
+	})
 }
 
 // speakerTolerance returns how long a speaker may be silent while its node answers.

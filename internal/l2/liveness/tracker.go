@@ -24,7 +24,7 @@ type Config struct {
 	// a speaker, and about the links of this node.
 	Interval time.Duration
 	Pings    Pings
-	// RestartTime is how long a node without a speaker keeps its clients.
+	// RestartTime is how long a node without a speaker, or without its tunnel, keeps its clients.
 	RestartTime time.Duration
 	// HangTime is how long the speaker of a working node may be silent, if that is longer than the pause tolerance of the node.
 	HangTime time.Duration
@@ -83,7 +83,7 @@ type Demand struct {
 func New(c Config) *Tracker {
 	t := &Tracker{config: c, changed: true, exchangeDue: Never}
 	t.me = &node{Peer: c.Self, report: c.FirstReport}
-	t.own.routed = &link{state: up}
+	t.own.routed = &link{Link: lb.Link{Name: "(gossip)"}, state: up}
 	t.own.removed = map[netip.Addr]Time{}
 	t.view = View{Self: &Node{Peer: c.Self}, Gossips: t.gossips()}
 	return t

@@ -35,7 +35,7 @@ func (w *world) addressOf(n *node, link int) netip.Addr {
 	return w.address(link, firstNodeHost+n.index)
 }
 
-func (w *world) hasAddress(link int) bool { return link == 0 || w.Topology == TwoNetworks }
+func (w *world) hasAddress(link int) bool { return link == 0 || w.Topology != PlainLink }
 
 // prefixesOf returns all addresses of a link of a node.
 func (w *world) prefixesOf(n *node, link int) (out []netip.Prefix) {

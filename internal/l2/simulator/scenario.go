@@ -16,10 +16,15 @@ const (
 	OneNetwork Topology = iota
 	TwoNetworks
 	PlainLink
+	// VPN is like TwoNetworks, but eth0 is a tunnel. Generate does not draw it.
+	VPN
 )
 
 func (t Topology) String() string {
-	return [...]string{"clients on eth0", "clients on eth1", "clients on eth1, which has no address"}[t]
+	return [...]string{
+		"clients on eth0", "clients on eth1", "clients on eth1, which has no address",
+		"clients on eth1, and eth0 is a tunnel",
+	}[t]
 }
 
 // Scenario is a cluster and what happens to it.

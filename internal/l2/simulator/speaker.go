@@ -129,10 +129,18 @@ func (w *world) syncLinks(s *speaker) {
 		if s.links == nil || s.links[link].ARP != w.hasCarrier(s.node, link) || s.hasOldMAC(link) {
 			w.reopenSockets(s)
 			s.links = w.linksOf(s.node)
-			w.deliver(s, s.links)
+			w.deliver(s, w.withoutTunnel(s.links))
 			return
 		}
 	}
+}
+
+// withoutTunnel returns the Ethernet links. A Machine ignores all others, whatever their state.
+func (w *world) withoutTunnel(links ownership.Links) ownership.Links {
+	if w.Topology == VPN {
+		return links[1:]
+	}
+	return links
 }
 
 // hasOldMAC reports whether a link has got a new MAC address since the last event Links.
