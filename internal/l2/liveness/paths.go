@@ -210,7 +210,7 @@ func (l *link) chooseWatched(now Time) {
 		switch {
 		case n == nil:
 			p.watched = false
-		case p == n.gossipPath && now < n.reportEnds && !n.silence.Over: // a report must end as soon as the node answers
+		case p == n.gossipPath && n.reportNeedsPings(now):
 			p.watched = true
 		case n.dead, !p.known && p.Link != 0:
 			p.watched = false

@@ -166,6 +166,14 @@ func (t *Tracker) reportSilence(n *node) {
 	}
 }
 
+// reportNeedsPings reports whether the silence of a node is reported, or will be after its delay.
+// Its first answer has to end the report, or to prevent it.
+func (n *node) reportNeedsPings(now Time) bool {
+	delayed := n.gossipPath.broken() && now < n.gossipPath.failedAt+n.delay
+	reported := now < n.reportEnds && !n.silence.Over
+	return delayed || reported
+}
+
 // testifiesAbout reports whether Status.Silences has an entry for a node: it is silent, or its silence is over.
 func (t *Tracker) testifiesAbout(n *node) bool {
 	switch {
