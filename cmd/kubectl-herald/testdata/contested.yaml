@@ -12,7 +12,6 @@ apiVersion: v1
 kind: Service
 metadata: {namespace: default, name: web}
 status:
-  loadBalancer: {ingress: [{ip: 198.51.100.1}]}
   conditions:
   - {type: metallb.io/AddressAssigned, status: "True", reason: IPAllocated, message: '192.168.10.200 from pool "lan"; the field manager "cloud-controller-manager" keeps changing the status', lastTransitionTime: "2026-07-20T09:00:00Z"}
   - {type: metallb.io/Announced, status: "True", reason: Announced, message: 'layer 2: node2', lastTransitionTime: "2026-07-20T09:00:00Z"}
