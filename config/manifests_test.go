@@ -54,6 +54,23 @@ func TestRolesNameTheSecretsThatTheyGrant(t *testing.T) {
 	}
 }
 
+func TestGitOpsToolsKeepWhatHoldsTheConfiguration(t *testing.T) {
+	holders := []metav1.Object{decoded[*corev1.Namespace](t)[0]}
+	for _, crd := range decoded[*apiextensionsv1.CustomResourceDefinition](t) {
+		holders = append(holders, crd)
+	}
+	for _, o := range holders {
+		for key, want := range map[string]string{
+			"argocd.argoproj.io/sync-options":   "Delete=false,Prune=false",
+			"kustomize.toolkit.fluxcd.io/prune": "disabled",
+		} {
+			if got := o.GetAnnotations()[key]; got != want {
+				t.Errorf("%s has %s: %q, want %q", o.GetName(), key, got, want)
+			}
+		}
+	}
+}
+
 func secretRules(rules []rbacv1.PolicyRule) (found []rbacv1.PolicyRule) {
 	for _, rule := range rules {
 		if slices.ContainsFunc(rule.Resources, func(r string) bool { return r == "secrets" || r == "*" }) {

@@ -13,6 +13,10 @@ resources:
 - bases/metallb.io_l2advertisements.yaml
 - bases/metallb.io_servicebgpstatuses.yaml
 - bases/metallb.io_servicel2statuses.yaml
+# Argo CD and Flux must keep the CRDs: all objects of their kinds would go with them.
+commonAnnotations:
+  argocd.argoproj.io/sync-options: Delete=false,Prune=false
+  kustomize.toolkit.fluxcd.io/prune: disabled
 patches:
 # The fields of both versions of BGPPeer have the same names, so no conversion webhook is necessary. But MetalLB's CRD has one,
 # with a caBundle that its controller has written. Neither server-side apply nor Helm 4 can remove fields of another manager, and
