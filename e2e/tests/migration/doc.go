@@ -1,2 +1,2 @@
-// Package migration tests the migration from MetalLB and back. The program in the directory metallb stands in for MetalLB.
+// Package migration tests the migration from MetalLB and back. Package standin stands in for MetalLB.
 package migration

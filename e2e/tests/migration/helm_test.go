@@ -5,9 +5,6 @@ package migration
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +13,7 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/manifests"
 	"github.com/herald-lb/herald/e2e/internal/must"
+	"github.com/herald-lb/herald/e2e/internal/standin"
 )
 
 // settings are Helm values for a cluster without the Prometheus operator. Frequent readiness probes keep the test short.
@@ -26,12 +24,7 @@ const settings = "prometheus.serviceMonitor.enabled=false,prometheus.prometheusR
 func TestHelmUpgradeAndRollback(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Minute)
 	defer cancel()
-	for _, document := range documents() {
-		// MetalLB's controller creates the gossip Secret, so the chart does not contain that Secret.
-		if strings.Contains(document, "kind: Namespace") || strings.Contains(document, gossipSecret) {
-			must.Succeed(t, cluster.Apply(ctx, document))
-		}
-	}
+	must.Succeed(t, standin.PrepareChart(ctx, cluster))
 	for _, version := range []int{3, 4} {
 		step(t, fmt.Sprintf("Helm %d", version), func(t *testing.T) { upgradeAndRollBack(ctx, t, version) })
 	}
@@ -61,11 +54,12 @@ func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 	}
 	// The test installs a stand-in for MetalLB. Its webhook does not answer, so creating the configuration needs failurePolicy "Ignore".
 	// The first "helm upgrade" below then restores MetalLB's default, "Fail".
-	chart := metallbChart(ctx, t)
+	chart := t.TempDir()
+	must.Succeed(t, standin.WriteChart(ctx, cluster, root, chart))
 	run("install", "metallb", chart, "--set", settings+",crds.validationFailurePolicy=Ignore")
 	must.Succeed(t, cluster.Apply(ctx, strings.Join([]string{manifests.Pool, configuration}, "---\n")))
 	run("upgrade", "metallb", chart, "--reset-values", "--set", settings)
-	must.Succeed(t, writeCABundles(ctx, cluster))
+	must.Succeed(t, standin.WriteCABundles(ctx, cluster))
 	before := installed(ctx, t)
 
 	// Without a flag, values that the user has not set get Herald's defaults. With --reuse-values, they keep MetalLB's defaults.
@@ -79,7 +73,7 @@ func upgradeAndRollBack(ctx context.Context, t *testing.T, helmVersion int) {
 		awaitNoConditions(ctx, t)
 		runDocumentedCleanup(ctx, t)
 		awaitOnly(ctx, t, before)
-		must.Succeed(t, writeCABundles(ctx, cluster))
+		must.Succeed(t, standin.WriteCABundles(ctx, cluster))
 	}
 
 	readAll(ctx, t)
@@ -113,53 +107,4 @@ func installed(ctx context.Context, t *testing.T) []string {
 		"crds,clusterroles,clusterrolebindings,validatingwebhookconfigurations,roles,rolebindings,serviceaccounts,configmaps,secrets,services,"+
 			"deployments,daemonsets,poddisruptionbudgets,networkpolicies,leases,servicel2statuses,configurationstates")
 	return slices.DeleteFunc(strings.Fields(names), func(name string) bool { return strings.HasPrefix(name, "secret/sh.helm.") })
-}
-
-// gossipSecret is a substring that identifies the YAML document of the Secret that holds the gossip key.
-const gossipSecret = "{name: metallb-memberlist, namespace"
-
-func documents() []string { return strings.Split(asChart(installation), "\n---\n") }
-
-// metallbChart writes a chart with the objects and values of MetalLB's chart. It returns the directory of the new chart.
-func metallbChart(ctx context.Context, t *testing.T) string {
-	t.Helper()
-	var templates []string
-	crds, err := metalLBCRDs(ctx, cluster)
-	must.Succeed(t, err)
-	for _, document := range append(documents(), crds) {
-		if !strings.Contains(document, "kind: Namespace") && !strings.Contains(document, gossipSecret) {
-			templates = append(templates, document)
-		}
-	}
-	values, err := os.ReadFile(root + "/tools/helm/testdata/metallb-values.yaml")
-	must.Succeed(t, err)
-	chart := t.TempDir()
-	must.Succeed(t, os.Mkdir(filepath.Join(chart, "templates"), 0o755))
-	for name, text := range map[string]string{
-		"Chart.yaml":             "{apiVersion: v2, name: metallb, version: 0.16.2}",
-		"values.yaml":            string(values),
-		"templates/metallb.yaml": strings.Join(templates, "\n---\n"),
-	} {
-		must.Succeed(t, os.WriteFile(filepath.Join(chart, name), []byte(text), 0o644))
-	}
-	return chart
-}
-
-// asChart replaces the names, labels and settings of MetalLB's manifest with those of MetalLB's chart.
-func asChart(manifest string) string {
-	for _, change := range [][2]string{
-		{`name: (controller|speaker|pod-lister|memberlist)([,}])`, "name: metallb-$1$2"},
-		{`(serviceAccountName|secretName|value): (controller|speaker|memberlist)\b`, "$1: metallb-$2"},
-		{`resourceNames: \[controller]`, "resourceNames: [metallb-controller]"},
-		{`"metallb-system:`, `"metallb:`},
-		{`app: metallb`, "app.kubernetes.io/name: metallb, app.kubernetes.io/instance: metallb"},
-		{`component: (controller|speaker)`, "app.kubernetes.io/component: $1"},
-		{`app=metallb,component=`, "app.kubernetes.io/name=metallb,app.kubernetes.io/instance=metallb,app.kubernetes.io/component="},
-		{`bgppeersvalidationwebhook`, "bgppeervalidationwebhook"},
-		{`failurePolicy: Fail`, "failurePolicy: {{ .Values.crds.validationFailurePolicy }}"},
-		{`terminationGracePeriodSeconds: \d+`, "terminationGracePeriodSeconds: 0"},
-	} {
-		manifest = regexp.MustCompile(change[0]).ReplaceAllString(manifest, change[1])
-	}
-	return manifest
 }

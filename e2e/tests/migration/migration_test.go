@@ -21,6 +21,7 @@ import (
 	"github.com/herald-lb/herald/e2e/internal/herald"
 	"github.com/herald-lb/herald/e2e/internal/manifests"
 	"github.com/herald-lb/herald/e2e/internal/must"
+	"github.com/herald-lb/herald/e2e/internal/standin"
 	"github.com/herald-lb/herald/e2e/lab"
 	"github.com/herald-lb/herald/e2e/lab/router"
 )
@@ -112,17 +113,17 @@ func TestWithTheCRDsOfMetalLB(t *testing.T) {
 // writeMetalLBManifest writes MetalLB's manifest with its CRDs, and returns the name of the file.
 func writeMetalLBManifest(ctx context.Context, t *testing.T) string {
 	t.Helper()
-	crds, err := metalLBCRDs(ctx, cluster)
+	crds, err := standin.CRDs(ctx, cluster, root)
 	must.Succeed(t, err)
 	file := filepath.Join(t.TempDir(), "metallb.yaml")
-	must.Succeed(t, os.WriteFile(file, []byte(crds+"\n---\n"+installation), 0o644))
+	must.Succeed(t, os.WriteFile(file, []byte(crds+"\n---\n"+standin.Manifest), 0o644))
 	return file
 }
 
 // migrate applies Herald's manifest over MetalLB while clients connect. The flags are for "kubectl apply".
 func migrate(ctx context.Context, t *testing.T, flags ...string) {
 	t.Helper()
-	must.Succeed(t, writeCABundles(ctx, cluster))
+	must.Succeed(t, standin.WriteCABundles(ctx, cluster))
 	transition(ctx, t, onLAN, func() {
 		kubectl(ctx, t, append([]string{"apply", "--filename", herald.Manifest(root)}, flags...)...)
 		must.Succeed(t, herald.AwaitReady(ctx, cluster))
@@ -161,7 +162,7 @@ func withHeraldImages(t *testing.T) string {
 	if tag == nil {
 		t.Fatal("the manifest has no image of the controller")
 	}
-	return regexp.MustCompile(`quay\.io/metallb/(\w+):\S+`).ReplaceAllString(installation, "ghcr.io/herald-lb/$1:"+string(tag[1]))
+	return regexp.MustCompile(`quay\.io/metallb/(\w+):\S+`).ReplaceAllString(standin.Manifest, "ghcr.io/herald-lb/$1:"+string(tag[1]))
 }
 
 // These maps give, for each Service, the host that its clients run on.
@@ -372,7 +373,7 @@ func runDocumentedCleanup(ctx context.Context, t *testing.T) {
 func checkNothingIsLeft(ctx context.Context, t *testing.T) {
 	t.Helper()
 	manifest := kubectl(ctx, t, "get", "--filename", herald.Manifest(root), "--ignore-not-found", "--output", "name")
-	expected := kubectl(ctx, t, "get", "--filename", "installation.yaml", "--output", "name")
+	expected := kubectl(ctx, t, "get", "--filename", root+"/e2e/internal/standin/installation.yaml", "--output", "name")
 	for _, name := range strings.Fields(manifest) {
 		if !strings.Contains(expected, name+"\n") && !strings.HasPrefix(name, "customresourcedefinition") {
 			t.Errorf("%s is left", name)

@@ -1,4 +1,4 @@
-// Command metallb stands in for MetalLB 0.16.2 in the migration tests. Towards the other speakers and the LAN it behaves like
+// Command metallb stands in for MetalLB 0.16.2 in the tests. Towards the other speakers and the LAN it behaves like
 // MetalLB's speaker in its default configuration: it uses the same gossip with the same key, chooses the same owner for each
 // address, and answers ARP requests. It handles only IPv4 and no BGP. As the controller, it only reports that it is healthy.
 package main
