@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	homePool = get("-n metallb-system ipaddresspool home")
+	homePool = get("-n metallb-system ipaddresspool lan")
 	blogV4   = netip.MustParseAddr("192.168.10.250")
 	blogHost = netip.MustParseAddr("::2f0")
 )
@@ -62,6 +62,8 @@ func TestThePrefixChanges(t *testing.T) {
 
 func TestAHundredServicesMove(t *testing.T) {
 	ctx := beginWithProvider(t, sources.Prefix(0x10))
+	const wider = `{"spec":{"addresses":["192.168.10.130-192.168.10.250"]}}`
+	kubectl(ctx, t, "patch -n metallb-system ipaddresspool lan --type=merge --patch "+wider)
 	must.Succeed(t, sources.CreateMany(ctx, cluster, 100, func(int32) int32 { return 80 }))
 	kubectl(ctx, t, "delete service many-3 many-50") // the gaps show whether the others keep their host parts
 	before := must.Get(sources.AwaitAll(ctx, cluster, "addresses", func(_ string, has []netip.Addr) bool { return len(has) == 2 }))(t)

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 // codeBlock matches a block of YAML or shell code in Markdown, indented or not. The groups are its indentation, language and text.
@@ -45,6 +46,40 @@ func TestManifestsOfTheWebsiteAreValid(t *testing.T) {
 			_, problems := config.Parse(c.configuration())
 			for _, problem := range problems {
 				t.Error(problem)
+			}
+		})
+	}
+}
+
+// Readers come to a how-to with the pool and the advertisement of the page Start.
+func TestPoolsOfTheHowTosFitThePageStart(t *testing.T) {
+	pages := websitePages(t)
+	testedBy := regexp.MustCompile(` \{tested=.*\}`)
+	for name, page := range pages {
+		if !strings.HasPrefix(name, "docs/how-to/") || !strings.Contains(page, "kind: IPAddressPool") {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t)
+			both := pages["docs/start/_index.md"] + testedBy.ReplaceAllString(page, "")
+			for _, manifest := range manifestsOf(both) {
+				c.apply(manifest)
+			}
+			parsed, problems := config.Parse(c.configuration())
+			for _, problem := range problems {
+				t.Error(problem)
+			}
+			var advertised []lb.PoolName
+			for _, a := range parsed.L2Advertisements {
+				advertised = append(advertised, a.Pools...)
+			}
+			for _, a := range parsed.BGPAdvertisements {
+				advertised = append(advertised, a.Pools...)
+			}
+			for _, pool := range parsed.Pools {
+				if pool.Nodes == nil && !slices.Contains(advertised, pool.Name) {
+					t.Errorf("no advertisement selects the pool %s", pool.Name)
+				}
 			}
 		})
 	}
