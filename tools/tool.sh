@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-name=$1 program=$1 prebuilt=''
+name=$1 program=$1 prebuilt='' module=''
 case $name in
 actionlint) module=tools package=github.com/rhysd/actionlint/cmd/actionlint ;;
 controller-gen) module=tools package=sigs.k8s.io/controller-tools/cmd/controller-gen ;;
@@ -17,6 +17,10 @@ hugo) module=tools/website package=github.com/gohugoio/hugo prebuilt=hugo=0.162.
 # conda-forge has Helm 3 only up to 3.19, which cannot roll a migration back: https://github.com/helm/helm/pull/31412
 helm3) module=tools/helm package=helm.sh/helm/v3/cmd/helm ;;
 helm4) module=tools/helm package=helm.sh/helm/v4/cmd/helm prebuilt=kubernetes-helm=4.2.0 program=helm ;;
+# Argo CD, with the Helm and the Redis that it needs. These are never compiled.
+argocd) prebuilt=argocd-cli=3.4.3 ;;
+argocd-helm) prebuilt=kubernetes-helm=3.19 program=helm ;;
+redis-server) prebuilt=redis-server=8 ;;
 *) echo "tools/tool.sh: there is no tool $name." >&2 && exit 2 ;;
 esac
 
@@ -27,8 +31,9 @@ if [ -n "$prebuilt" ] && command -v micromamba >/dev/null; then
 		echo "$prefix/bin/$program"
 		exit
 	fi
-	echo "Cannot get $name from conda-forge. Compiling it takes a few minutes." >&2
+	[ -z "$module" ] || echo "Cannot get $name from conda-forge. Compiling it takes a few minutes." >&2
 fi
+[ -n "$module" ] || { echo "Cannot get $name: it needs micromamba and conda-forge." >&2 && exit 1; }
 # With the flags of Herald's own build, the tools reuse its compiled packages. "go tool" would compile them again.
 CGO_ENABLED=0 GOGC=800 GOMEMLIMIT=1500MiB go build -C "$module" -trimpath -ldflags '-s -w' -o "$PWD/build/tools/$name" "$package" >&2
 echo "$PWD/build/tools/$name"
