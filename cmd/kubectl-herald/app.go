@@ -19,6 +19,7 @@ import (
 
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
+	"github.com/herald-lb/herald/internal/diagnosis/proposal"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/process/version"
 )
@@ -35,7 +36,7 @@ type app struct {
 	// addresses returns the addresses of this machine.
 	addresses func() []netip.Prefix
 	// askNetwork finds out which addresses answer this machine.
-	askNetwork func(ctx context.Context, network netip.Prefix, nodes, addresses []netip.Addr) diagnosis.Answers
+	askNetwork func(ctx context.Context, network netip.Prefix, nodes, addresses []netip.Addr) proposal.Answers
 
 	// connect returns a client with the permissions of the user.
 	connect func() (client.WithWatch, error)

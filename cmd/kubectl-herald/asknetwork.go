@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/diagnosis/arpquery"
+	"github.com/herald-lb/herald/internal/diagnosis/proposal"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 var askedPorts = []uint16{22, 80, 443}
 
 // askNetwork finds out which addresses answer this machine, in the best way that its place and its privileges allow.
-func askNetwork(ctx context.Context, network netip.Prefix, nodes, addresses []netip.Addr) diagnosis.Answers {
+func askNetwork(ctx context.Context, network netip.Prefix, nodes, addresses []netip.Addr) proposal.Answers {
 	answers, asked := askOnLink(network, addresses)
 	if asked {
 		return answers
@@ -34,7 +34,7 @@ func askNetwork(ctx context.Context, network netip.Prefix, nodes, addresses []ne
 }
 
 // askOnLink returns false if this machine is in another network, or may not open raw sockets.
-func askOnLink(network netip.Prefix, addresses []netip.Addr) (diagnosis.Answers, bool) {
+func askOnLink(network netip.Prefix, addresses []netip.Addr) (proposal.Answers, bool) {
 	links, _ := net.Interfaces()
 	for _, link := range links {
 		networks, _ := arpquery.Networks(link.Name)
@@ -50,19 +50,19 @@ func askOnLink(network netip.Prefix, addresses []netip.Addr) (diagnosis.Answers,
 			protocol = "ARP"
 		}
 		used := slices.DeleteFunc(slices.Clone(addresses), func(a netip.Addr) bool { return len(machines[a]) == 0 })
-		return diagnosis.Answers{Used: used, Method: protocol + " on " + link.Name}, true
+		return proposal.Answers{Used: used, Method: protocol + " on " + link.Name}, true
 	}
-	return diagnosis.Answers{}, false
+	return proposal.Answers{}, false
 }
 
 // askWithTCP also asks some nodes. If nothing answers, silence says nothing about an address.
-func askWithTCP(nodes, addresses []netip.Addr, answering func([]netip.Addr) []netip.Addr) diagnosis.Answers {
+func askWithTCP(nodes, addresses []netip.Addr, answering func([]netip.Addr) []netip.Addr) proposal.Answers {
 	nodes = nodes[:min(len(nodes), askedNodes)]
 	used := answering(slices.Concat(nodes, addresses))
 	if len(used) == 0 {
-		return diagnosis.Answers{Obstacle: "nothing in that network answers this machine; to check, run init as root on a machine in it"}
+		return proposal.Answers{Obstacle: "nothing in that network answers this machine; to check, run init as root on a machine in it"}
 	}
-	return diagnosis.Answers{
+	return proposal.Answers{
 		Used:   slices.DeleteFunc(used, func(a netip.Addr) bool { return slices.Contains(nodes, a) }),
 		Method: "TCP connections. That misses machines with a firewall; to find them, run init as root on a machine in that network",
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/webhook"
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
+	"github.com/herald-lb/herald/internal/diagnosis/prediction"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -106,9 +107,9 @@ func newChange(r *clusterreader.Reader, server *dryRun) *change {
 }
 
 // predict returns the effects of all added objects.
-func (c *change) predict(ctx context.Context) diagnosis.Prediction {
+func (c *change) predict(ctx context.Context) prediction.Prediction {
 	c.after.Services = c.servicesAfter()
-	p := diagnosis.Predict(c.reader.Cluster, c.after)
+	p := prediction.Predict(c.reader.Cluster, c.after)
 	p.Denials = slices.Concat(c.refusals, c.denials)
 	before, after := diagnosis.New(c.reader.Cluster).PoolWarnings(), diagnosis.New(c.after).PoolWarnings()
 	p.Warnings = slices.Concat(c.warnings, c.dangling(), c.missingSecrets(ctx), p.Warnings, config.PoolWarningsAfter(before, after, c.pools...))

@@ -13,6 +13,7 @@ import (
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/diagnosis/arpquery"
 	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
+	"github.com/herald-lb/herald/internal/diagnosis/doctor"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -21,14 +22,14 @@ func doctorCommand(a *app) *cobra.Command {
 	command := &cobra.Command{
 		Use: "doctor", Short: "Look for problems in Herald's environment: kube-proxy, other load balancers, permissions, clocks, the webhook", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			var surroundings diagnosis.Surroundings
+			var surroundings doctor.Surroundings
 			d, err := a.diagnose(cmd.Context(), withSurroundings(&surroundings), withLAN(link, &surroundings), a.withAPIMembers)
 			if err != nil {
 				return err
 			}
 			surroundings.Addresses = a.addresses()
-			checkup := d.Checkup(surroundings)
-			problem := slices.ContainsFunc(checkup.Checks, func(c diagnosis.Check) bool { return len(c.Problems) > 0 })
+			checkup := doctor.Examine(d, surroundings)
+			problem := slices.ContainsFunc(checkup.Checks, func(c doctor.Check) bool { return len(c.Problems) > 0 })
 			return printAnswer(a, checkup, printCheckup, problem)
 		},
 	}
@@ -37,7 +38,7 @@ func doctorCommand(a *app) *cobra.Command {
 }
 
 // withLAN adds to s who answers for the addresses on a local interface. It does nothing if link is empty.
-func withLAN(link string, s *diagnosis.Surroundings) readStep {
+func withLAN(link string, s *doctor.Surroundings) readStep {
 	return func(ctx context.Context, r *clusterreader.Reader) (err error) {
 		if link == "" {
 			return nil
@@ -88,7 +89,7 @@ func machineAddresses() (out []netip.Prefix) {
 	return out
 }
 
-func printCheckup(p printer, c diagnosis.Checkup) {
+func printCheckup(p printer, c doctor.Checkup) {
 	p.verdict(c.Verdict)
 	var rows [][]string
 	var problems []diagnosis.Problem

@@ -15,6 +15,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
+	"github.com/herald-lb/herald/internal/diagnosis/prediction"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/wake"
@@ -41,11 +42,11 @@ func drainCommand(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			prediction, err := predictDrain(r.Cluster, node)
+			predicted, err := predictDrain(r.Cluster, node)
 			if err != nil {
 				return err
 			}
-			err = printAnswer(a, prediction, printPrediction, prediction.Lost)
+			err = printAnswer(a, predicted, printPrediction, predicted.Lost)
 			switch harmful := errors.Is(err, errProblem); {
 			case harmful && wait && force:
 				err = nil
@@ -90,23 +91,23 @@ func whenSafe(now time.Time, drainTime time.Duration) string {
 }
 
 // predictDrain returns what happens when a node gets the exclude label.
-func predictDrain(c diagnosis.Cluster, node lb.NodeName) (diagnosis.Prediction, error) {
-	if err := c.CheckPredictable(); err != nil {
-		return diagnosis.Prediction{}, err
+func predictDrain(c diagnosis.Cluster, node lb.NodeName) (prediction.Prediction, error) {
+	if err := prediction.CheckPredictable(c); err != nil {
+		return prediction.Prediction{}, err
 	}
 	i := slices.IndexFunc(c.Objects.Nodes, func(n lb.Node) bool { return n.Name == node })
 	if i < 0 {
-		return diagnosis.Prediction{}, fmt.Errorf("node %s does not exist, or you have no permission to read it", node)
+		return prediction.Prediction{}, fmt.Errorf("node %s does not exist, or you have no permission to read it", node)
 	}
 	if c.IgnoresExcludeLabel() {
-		return diagnosis.Prediction{}, fmt.Errorf("the speakers run with --ignore-exclude-lb, so the label %s has no effect", corev1.LabelNodeExcludeBalancers)
+		return prediction.Prediction{}, fmt.Errorf("the speakers run with --ignore-exclude-lb, so the label %s has no effect", corev1.LabelNodeExcludeBalancers)
 	}
 	after := c
 	after.Objects.Nodes = slices.Clone(c.Objects.Nodes)
 	after.Objects.Nodes[i].Excluded = true
-	prediction := diagnosis.Predict(c, after)
-	prediction.Summarize()
-	return prediction, nil
+	predicted := prediction.Predict(c, after)
+	predicted.Summarize()
+	return predicted, nil
 }
 
 // drain sets the exclude label on a node, and waits until the node no longer announces any Service.

@@ -33,7 +33,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	"sigs.k8s.io/yaml"
 
-	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/prediction"
 	"github.com/herald-lb/herald/internal/kube"
 )
 
@@ -113,7 +113,7 @@ func TestPredictionWithoutAChangeIsEmpty(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			p := diagnosis.Predict(r.Cluster, r.Cluster)
+			p := prediction.Predict(r.Cluster, r.Cluster)
 			if p.Lost || len(p.Services)+len(p.Owners)+len(p.Routes) > 0 {
 				t.Errorf("got prediction %+v, want an empty prediction", p)
 			}

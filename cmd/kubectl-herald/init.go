@@ -15,12 +15,13 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/proposal"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
 // initOptions holds the flags of "init".
 type initOptions struct {
-	wish     diagnosis.Wish
+	wish     proposal.Wish
 	networks []string
 	probe    bool
 	wait     time.Duration
@@ -59,26 +60,26 @@ func propose(ctx context.Context, a *app, o initOptions) error {
 	if err != nil {
 		return err
 	}
-	proposal, err := d.Propose(wish)
+	proposed, err := proposal.Propose(d, wish)
 	if ctx.Err() != nil { // the answers are incomplete
 		return ctx.Err()
 	}
-	for _, note := range proposal.Notes {
+	for _, note := range proposed.Notes {
 		fmt.Fprintln(a.ErrOut, "#", note)
 	}
 	if err != nil {
 		return err
 	}
-	if len(proposal.Pools) > 0 {
-		return printObjects(a, proposedObjects(proposal, d.Namespace))
+	if len(proposed.Pools) > 0 {
+		return printObjects(a, proposedObjects(proposed, d.Namespace))
 	}
 	// "kubectl apply" fails without an object, and "init > pool.yaml" would empty the file.
-	present, err := presentObjects(ctx, a, proposal.Present)
+	present, err := presentObjects(ctx, a, proposed.Present)
 	if err != nil {
 		return err
 	}
 	verdict := "Nothing is missing."
-	if proposal.Warned {
+	if proposed.Warned {
 		verdict = "See the warnings."
 	}
 	fmt.Fprintln(a.ErrOut, "#", verdict, "The output has the objects as they are, so applying it changes no setting.")
@@ -127,10 +128,10 @@ func neutralManifest(stored *unstructured.Unstructured) map[string]any {
 	return manifest.Object
 }
 
-func (o initOptions) wishOf(ctx context.Context, a *app) (diagnosis.Wish, error) {
+func (o initOptions) wishOf(ctx context.Context, a *app) (proposal.Wish, error) {
 	wish := o.wish
-	if wish.Size < 0 || wish.Size > diagnosis.MaxProposed {
-		return wish, fmt.Errorf("--size: %d is not between 1 and %d", wish.Size, diagnosis.MaxProposed)
+	if wish.Size < 0 || wish.Size > proposal.MaxProposed {
+		return wish, fmt.Errorf("--size: %d is not between 1 and %d", wish.Size, proposal.MaxProposed)
 	}
 	for _, text := range o.networks {
 		network, err := netip.ParsePrefix(text)
@@ -140,9 +141,9 @@ func (o initOptions) wishOf(ctx context.Context, a *app) (diagnosis.Wish, error)
 		wish.Networks = append(wish.Networks, network)
 	}
 	wish.Own = a.addresses()
-	wish.Ask = func(network netip.Prefix, nodes, addresses []netip.Addr) diagnosis.Answers {
+	wish.Ask = func(network netip.Prefix, nodes, addresses []netip.Addr) proposal.Answers {
 		if !o.probe {
-			return diagnosis.Answers{Obstacle: "--probe is false"}
+			return proposal.Answers{Obstacle: "--probe is false"}
 		}
 		return a.askNetwork(ctx, network, nodes, addresses)
 	}
@@ -157,10 +158,10 @@ func awaitSpeakers(ctx context.Context, a *app, limit time.Duration) (*diagnosis
 		if err != nil {
 			return nil, err
 		}
-		if err := r.Cluster.CheckProposable(); err != nil {
+		if err := proposal.CheckProposable(r.Cluster); err != nil {
 			return nil, err
 		}
-		awaited := r.Cluster.AwaitedSpeakers()
+		awaited := proposal.AwaitedSpeakers(r.Cluster)
 		if len(awaited) == 0 || !time.Now().Before(end) {
 			return diagnosis.New(r.Cluster), nil
 		}
@@ -176,12 +177,12 @@ func awaitSpeakers(ctx context.Context, a *app, limit time.Duration) (*diagnosis
 }
 
 // proposedObjects returns maps, because the types of the API would print empty fields and a status.
-func proposedObjects(proposal diagnosis.Proposal, namespace string) (out []map[string]any) {
+func proposedObjects(proposed proposal.Proposal, namespace string) (out []map[string]any) {
 	add := func(kind, name string, spec map[string]any) {
 		metadata := map[string]any{"name": name, "namespace": namespace}
 		out = append(out, map[string]any{"apiVersion": v1beta1.GroupVersion.String(), "kind": kind, "metadata": metadata, "spec": spec})
 	}
-	for _, pool := range proposal.Pools {
+	for _, pool := range proposed.Pools {
 		if pool.NodeAddresses {
 			add("IPAddressPool", pool.Name, map[string]any{"nodeAddresses": struct{}{}})
 		}

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/cli-runtime/pkg/resource"
 
-	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/prediction"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -36,7 +36,7 @@ func planCommand(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := r.Cluster.CheckPredictable(); err != nil {
+			if err := prediction.CheckPredictable(r.Cluster); err != nil {
 				return err
 			}
 			edit := newChange(r, newDryRun(r, metav1.NewTime(a.now())))
@@ -51,8 +51,8 @@ func planCommand(a *app) *cobra.Command {
 			if err := edit.reviewDeferred(); err != nil {
 				return err
 			}
-			prediction := edit.predict(cmd.Context())
-			return printAnswer(a, prediction, printPrediction, prediction.Lost)
+			predicted := edit.predict(cmd.Context())
+			return printAnswer(a, predicted, printPrediction, predicted.Lost)
 		},
 	}
 	command.Flags().StringSliceVarP(&files.Filenames, "filename", "f", nil, "file, directory or URL with objects; - is the standard input")
@@ -63,7 +63,7 @@ func planCommand(a *app) *cobra.Command {
 	return command
 }
 
-func printPrediction(p printer, all diagnosis.Prediction) {
+func printPrediction(p printer, all prediction.Prediction) {
 	p.verdict(all.Verdict)
 	for _, text := range all.Denials {
 		fmt.Fprintf(p.out, "\nDenied: %s\n", text)
@@ -95,7 +95,7 @@ func printPrediction(p printer, all diagnosis.Prediction) {
 	p.unreadable(all.Unreadable)
 }
 
-func printSessionChanges(p printer, all []diagnosis.SessionChange) {
+func printSessionChanges(p printer, all []prediction.SessionChange) {
 	var rows [][]string
 	for _, s := range all {
 		effect := "new"
@@ -112,7 +112,7 @@ func printSessionChanges(p printer, all []diagnosis.SessionChange) {
 	p.table([]string{"SESSION", "PEER", "NODE", "NODE AS", "ROUTER", "WHY"}, rows)
 }
 
-func printOwners(p printer, all diagnosis.Prediction) {
+func printOwners(p printer, all prediction.Prediction) {
 	var rows [][]string
 	for _, o := range all.Owners {
 		rows = append(rows, []string{o.Address.String(), o.Service, cmp.Or(string(o.Before), "none"), cmp.Or(string(o.After), "none")})

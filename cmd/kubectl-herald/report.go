@@ -19,8 +19,8 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
-	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
+	"github.com/herald-lb/herald/internal/diagnosis/doctor"
 	"github.com/herald-lb/herald/internal/process/version"
 )
 
@@ -63,13 +63,13 @@ func reportFiles(ctx context.Context, a *app) ([]reportFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	var surroundings diagnosis.Surroundings
+	var surroundings doctor.Surroundings
 	d, err := diagnoseWith(ctx, r, withNeededReports, withSurroundings(&surroundings), a.withAPIMembers)
 	if err != nil {
 		return nil, err
 	}
 	files := []reportFile{{"version.txt", version.String() + "\n"}}
-	for name, answer := range map[string]any{"status": d.Overview(), "doctor": d.Checkup(surroundings), "pools": d.IPAddressPools(), "bgp": d.BGPSessions()} {
+	for name, answer := range map[string]any{"status": d.Overview(), "doctor": doctor.Examine(d, surroundings), "pools": d.IPAddressPools(), "bgp": d.BGPSessions()} {
 		text, err := json.MarshalIndent(answer, "", "  ")
 		if err != nil {
 			return nil, err

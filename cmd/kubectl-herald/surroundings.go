@@ -21,6 +21,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/diagnosis/clusterreader"
+	"github.com/herald-lb/herald/internal/diagnosis/doctor"
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -35,7 +36,7 @@ func webhookNames(c diagnosis.Cluster) (configuration, service string) {
 }
 
 // withSurroundings stores the result of readSurroundings in s.
-func withSurroundings(s *diagnosis.Surroundings) readStep {
+func withSurroundings(s *doctor.Surroundings) readStep {
 	return func(ctx context.Context, r *clusterreader.Reader) (err error) {
 		*s, err = readSurroundings(ctx, r)
 		return err
@@ -43,9 +44,9 @@ func withSurroundings(s *diagnosis.Surroundings) readStep {
 }
 
 // readSurroundings reads the objects that the command "doctor" checks. If the user may not read an object, its field in the result stays nil.
-func readSurroundings(ctx context.Context, r *clusterreader.Reader) (diagnosis.Surroundings, error) {
+func readSurroundings(ctx context.Context, r *clusterreader.Reader) (doctor.Surroundings, error) {
 	var (
-		out       diagnosis.Surroundings
+		out       doctor.Surroundings
 		cilium    corev1.ConfigMap
 		webhook   admissionv1.ValidatingWebhookConfiguration
 		pools     apiextensionsv1.CustomResourceDefinition

@@ -101,7 +101,7 @@ func (c Cluster) addressesOf(s Service, down downSessions) []Address {
 		if a.Announced() {
 			a.reason, a.Unannounced = "", ""
 		}
-		a.Unknown = !a.Announced() && (a.reason == lb.NodeNotReady || c.lacks("ServiceL2Status", "ServiceBGPStatus"))
+		a.Unknown = !a.Announced() && (a.reason == lb.NodeNotReady || c.Lacks("ServiceL2Status", "ServiceBGPStatus"))
 		out[i] = a
 	}
 	return out
@@ -209,6 +209,17 @@ func (r Layer2Report) isAbout(addr netip.Addr, i int, all []Layer2Report) bool {
 	return i != 1 || !slices.ContainsFunc(all, func(o Layer2Report) bool { return o.Second })
 }
 
+// Addresses returns each address of a Service once, with the nodes that announce it.
+func (c Cluster) Addresses() []Address { return mergeShared(c.addressesByService()) }
+
+// AddressesOf returns the addresses of one Service, with the nodes that announce them.
+func (d *Diagnosis) AddressesOf(s Service) []Address { return d.addressesOf(s, d.down) }
+
+// IsSessionDown reports whether the BGP session between a node and a peer is known to be down.
+func (d *Diagnosis) IsSessionDown(node lb.NodeName, peer lb.PeerName) bool {
+	return d.down[nodePeer{node: node, peer: peer}] != ""
+}
+
 // addressesByService returns the addresses of all Services. An address appears once for each Service that has it.
 func (c Cluster) addressesByService() []Address {
 	out := make([]Address, 0, len(c.Services))
@@ -293,7 +304,7 @@ func (c Cluster) Who() Announcements {
 		out.Verdict += fmt.Sprintf(", %d unknown", unknown)
 	}
 	out.Verdict += "."
-	if c.lacks("ServiceL2Status", "ServiceBGPStatus") {
+	if c.Lacks("ServiceL2Status", "ServiceBGPStatus") {
 		out.Verdict = "It is unknown which nodes announce the addresses."
 	}
 	return out
@@ -324,7 +335,7 @@ func (c Cluster) WhoHas(addr netip.Addr) Announcements {
 	out := c.announcements(func(a Address) bool { return a.Address == addr })
 	found := mergeShared(out.Addresses)
 	switch {
-	case len(found) == 0 && c.lacks("Service"):
+	case len(found) == 0 && c.Lacks("Service"):
 		out.Verdict = fmt.Sprintf("It is unknown whether a Service has the address %s.", addr)
 	case len(found) == 0:
 		out.Verdict = fmt.Sprintf("No Service has the address %s.", addr)
@@ -343,8 +354,8 @@ func (c Cluster) AnnouncedBy(node lb.NodeName) (_ Announcements, exists bool) {
 	out := c.announcements(func(a Address) bool { return a.Layer2 == node || slices.Contains(a.BGP, node) })
 	_, exists = c.Ready[node]
 	out.Verdict = fmt.Sprintf("%s announces %s.", node, Count(len(mergeShared(out.Addresses)), "address", "addresses"))
-	if c.lacks("Service", "ServiceL2Status", "ServiceBGPStatus") {
+	if c.Lacks("Service", "ServiceL2Status", "ServiceBGPStatus") {
 		out.Verdict = fmt.Sprintf("It is unknown which addresses %s announces.", node)
 	}
-	return out, exists || c.lacks("Node")
+	return out, exists || c.Lacks("Node")
 }

@@ -43,8 +43,8 @@ func (a APIAddress) String() string {
 	return fmt.Sprintf("%s is on %s; %d/%d API servers are ready", a.Address, lb.JoinNames(a.Owners), a.Ready, a.Nodes)
 }
 
-// apiAddresses returns the addresses of the API server, and their problems.
-func (c Cluster) apiAddresses() (out []APIAddress, problems []Problem) {
+// APIAddresses returns the addresses of the API server, and their problems.
+func (c Cluster) APIAddresses() (out []APIAddress, problems []Problem) {
 	sorted := slices.SortedFunc(slices.Values(c.APIMembers), func(a, b APIMember) int {
 		return cmp.Or(a.Address.Compare(b.Address), cmp.Compare(a.Node, b.Node))
 	})
@@ -127,46 +127,6 @@ func (m APIMember) problems(all []APIMember) (out []Problem) {
 	}
 	if len(conflicts) > 0 {
 		add("Find the machine by its MAC address, and give it another address.", "the machine %s also answers for this address", lb.JoinNames(conflicts))
-	}
-	return out
-}
-
-// checkAPIAddresses returns no check if Herald provides no address for the API server.
-func (c Cluster) checkAPIAddresses() []Check {
-	addresses, problems := c.apiAddresses()
-	if len(addresses) == 0 {
-		return nil
-	}
-	check := Check{Name: "The address of the API server can fail over", Problems: problems}
-	for _, s := range c.Services {
-		check.Problems = append(check.Problems, c.takenMemberPorts(s)...)
-		for _, a := range addresses {
-			if slices.Contains(s.Addresses, a.Address) {
-				check.Problems = append(check.Problems, Problem{
-					Message: fmt.Sprintf("Service %s also has the API server address %s", s.Key, a.Address), Remedy: "Give the Service another address.",
-				})
-			}
-		}
-	}
-	if len(check.Problems) == 0 && slices.ContainsFunc(addresses, func(a APIAddress) bool { return a.Unknown }) {
-		check.Skipped = "could not read pods/proxy"
-	}
-	return []Check{check}
-}
-
-// takenMemberPorts reports the ports of members that a Service has on their nodes. A pool reserves these ports, unless it allows them by name.
-func (c Cluster) takenMemberPorts(s Service) (out []Problem) {
-	onMember := slices.ContainsFunc(c.Objects.Nodes, func(n lb.Node) bool {
-		listed := slices.ContainsFunc(n.Addresses, func(a netip.Addr) bool { return slices.Contains(s.NodeAddresses, a) })
-		return listed && slices.Contains(c.Objects.APIMemberNodes, n.Name)
-	})
-	for _, port := range s.Ports {
-		if onMember && slices.Contains(c.Objects.APIMemberPorts, port) {
-			out = append(out, Problem{
-				Message: fmt.Sprintf("Service %s has port %s on the control-plane nodes, and can lock out the clients of the API server", s.Key, port),
-				Remedy:  "Give the Service another port, or remove the port from spec.nodeAddresses.allowedPorts of its pool.",
-			})
-		}
 	}
 	return out
 }

@@ -85,13 +85,13 @@ type Unreadable struct {
 // MissingCRD is the Unreadable.Reason for a kind that the cluster does not know.
 const MissingCRD = "the cluster lacks the CRD"
 
-// lacks reports whether at least one of the given kinds is unreadable for the user.
-func (c Cluster) lacks(kinds ...string) bool {
+// Lacks reports whether at least one of the given kinds is unreadable for the user.
+func (c Cluster) Lacks(kinds ...string) bool {
 	return slices.ContainsFunc(c.Unreadable, func(u Unreadable) bool { return slices.Contains(kinds, u.Kind) })
 }
 
-// withEndpoints returns the Services with their endpoints.
-func (c Cluster) withEndpoints() []plan.ServiceEndpoints {
+// WithEndpoints returns the Services with their endpoints.
+func (c Cluster) WithEndpoints() []plan.ServiceEndpoints {
 	out := make([]plan.ServiceEndpoints, len(c.Services))
 	for i, s := range c.Services {
 		out[i] = plan.ServiceEndpoints{Service: s.Service, Endpoints: c.Endpoints[s.Key]}

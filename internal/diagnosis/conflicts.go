@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -21,23 +20,6 @@ func whyConflict(s Service) *fault {
 		return &fault{effect: inConflict, reason: c.Reason, message: c.Message}
 	}
 	return nil
-}
-
-// checkOverlaps checks that the pools contain no addresses that the cluster or other machines use.
-func (d *Diagnosis) checkOverlaps() Check {
-	out := Check{Name: "Pools contain only unused addresses"}
-	for _, p := range d.view.Config.Pools {
-		for _, text := range d.Objects.OverlapWarnings(p) {
-			out.Problems = append(out.Problems, Problem{Message: text, Reason: string(lb.ClusterAddress), Remedy: "Remove these addresses from the pool."})
-		}
-	}
-	for i := range d.Objects.Pools {
-		if used := config.Quarantine(d.Objects.Pools[i : i+1]); len(used) > 0 {
-			message := "IPAddressPool " + d.Objects.Pools[i].Name + " contains addresses of other machines: " + lb.JoinNames(used)
-			out.Problems = append(out.Problems, newProblem(string(lb.Quarantine), message, "kubectl herald pools"))
-		}
-	}
-	return out
 }
 
 // quarantineFor returns the quarantined addresses that a Service requests. For a Service that requests none and has none, it returns those of all pools.

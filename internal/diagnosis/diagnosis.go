@@ -5,14 +5,16 @@
 // these objects. If the controller has already written a reason into a condition, that reason takes precedence over the computed reason.
 // Each question has its own method. The method and its result type are in the same file:
 //
-//   - Does Herald work? overview.go, with the notes in risks.go. Is it installed correctly? checkup.go, with the checks in check*.go.
+//   - Does Herald work? overview.go, with the notes in risks.go.
 //   - Why can clients not reach a Service? why.go. faults.go finds the fault, and causes.go the remedy for a failed allocation.
 //   - What do the checks of the nodes show, and do clients fail? fitness.go.
-//   - Which pool would fit? proposal.go, with lans.go and freerange.go. Why may a pool not work? poolwarnings.go.
+//   - Why may a pool not work? poolwarnings.go.
 //   - Which node announces an address? addresses.go.
 //   - What has failed over? moves.go, losses.go and podremovals.go. They read the facts of events, never their wording.
 //   - In which namespace is Herald, and which pods are its own? installations.go.
-//   - What would a change do? predict.go.
+//
+// Three packages build on a Diagnosis: doctor checks the installation, prediction says what a change
+// would do, and proposal finds pools that fit. topics.go has the problems and notes that they share.
 //
 // The package is pure. Package clusterreader fills a Cluster, and cmd/kubectl-herald and package statuspage show the answers.
 package diagnosis
@@ -35,14 +37,14 @@ type Diagnosis struct {
 	complete bool
 	// problems lists the errors in the configuration, sorted by object.
 	problems []lb.Problem
-	// view is the input of the speakers' decisions. planner explains decisions about all nodes. For the decisions of one node, use plannerOf.
-	view    plan.View
-	planner *plan.Planner
+	// View is the input of the speakers' decisions. Planner explains decisions about all nodes. For the decisions of one node, use PlannerOf.
+	View    plan.View
+	Planner *plan.Planner
 	// allocator makes the same decisions as the controller.
 	allocator *ipam.Allocator
 	down      downSessions
-	// nodes says which nodes are dead, and how fit the others are.
-	nodes outlook.Survey
+	// Survey says which nodes are dead, and how fit the others are.
+	Survey outlook.Survey
 	// failures is the result of recordedFailures.
 	failures map[failureKey]lb.Cause
 	// oldConditions is the result of hasOldConditions.
@@ -57,6 +59,10 @@ func New(c Cluster) *Diagnosis {
 	}
 	return newDiagnosis(c, sessions)
 }
+
+// NewPlanned is like New, for a state that does not exist yet. It ignores which peers the speakers
+// reject, because a change may repair them.
+func NewPlanned(c Cluster) *Diagnosis { return newDiagnosis(c, nil) }
 
 // newDiagnosis is like New. Peers count as invalid if these sessions say so.
 func newDiagnosis(c Cluster, sessions []v1beta1.BGPSessionStateStatus) *Diagnosis {
@@ -80,24 +86,24 @@ func newDiagnosis(c Cluster, sessions []v1beta1.BGPSessionStateStatus) *Diagnosi
 	view := plan.NewView(configuration, c.Objects.Nodes, c.States)
 	view.Speakers = readySpeakers(c)
 	view.IgnoreExcludeLabel = c.IgnoresExcludeLabel()
-	view.DrainTime = c.durationFlag(speaker, "l2-drain-time", view.DrainTime)
+	view.DrainTime = c.DurationFlag(Speaker, "l2-drain-time", view.DrainTime)
 	nodes := c.survey()
 	view = nodes.AddTo(view)
 	return &Diagnosis{
-		Cluster: c, complete: !c.lacks(append(config.Kinds(), "Node", "Namespace")...), problems: problems,
-		view: view, planner: plan.New(view), allocator: allocator, down: c.downSessions(nodes.Dead), oldConditions: c.hasOldConditions(),
-		nodes: nodes, failures: recordedFailures(c.Failures, c.Events),
+		Cluster: c, complete: !c.Lacks(append(config.Kinds(), "Node", "Namespace")...), problems: problems,
+		View: view, Planner: plan.New(view), allocator: allocator, down: c.downSessions(nodes.Dead), oldConditions: c.hasOldConditions(),
+		Survey: nodes, failures: recordedFailures(c.Failures, c.Events),
 	}
 }
 
 // readySpeakers returns the Ready nodes with a Ready speaker, sorted. It returns nil if the user cannot read Pods.
 func readySpeakers(c Cluster) []lb.NodeName {
-	if c.lacks("Pod") {
+	if c.Lacks("Pod") {
 		return nil
 	}
 	out := []lb.NodeName{}
-	for _, pod := range c.podsOf(speaker) {
-		if node := lb.NodeName(pod.Spec.NodeName); isReady(pod) && (c.Ready[node] || c.lacks("Node")) {
+	for _, pod := range c.PodsOf(Speaker) {
+		if node := lb.NodeName(pod.Spec.NodeName); isReady(pod) && (c.Ready[node] || c.Lacks("Node")) {
 			out = append(out, node)
 		}
 	}
@@ -105,14 +111,14 @@ func readySpeakers(c Cluster) []lb.NodeName {
 	return out
 }
 
-// plannerOf returns a Planner that decides for one node.
-func plannerOf(node lb.NodeName, view plan.View) *plan.Planner {
+// PlannerOf returns a Planner that decides for one node.
+func PlannerOf(node lb.NodeName, view plan.View) *plan.Planner {
 	view.Node = node
 	return plan.New(view)
 }
 
-// advertisementsOf returns the advertisements that select a pool, such as "L2Advertisement lan".
-func advertisementsOf(pool lb.PoolName, c lb.Config) (layer2, bgp []string) {
+// AdvertisementsOf returns the advertisements that select a pool, such as "L2Advertisement lan".
+func AdvertisementsOf(pool lb.PoolName, c lb.Config) (layer2, bgp []string) {
 	for _, ad := range c.L2Advertisements {
 		if slices.Contains(ad.Pools, pool) {
 			layer2 = append(layer2, "L2Advertisement "+ad.Name)

@@ -10,7 +10,7 @@ import (
 // DrainTime returns how long a node can still serve open connections after other nodes have taken over its addresses. If the node is already excluded,
 // or the events cannot be read, DrainTime assumes that the node served all Services until now.
 func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
-	uncertain := d.lacks("Event") || slices.ContainsFunc(d.view.Nodes, func(n lb.Node) bool { return n.Name == node && d.view.Excludes(n) })
+	uncertain := d.Lacks("Event") || slices.ContainsFunc(d.View.Nodes, func(n lb.Node) bool { return n.Name == node && d.View.Excludes(n) })
 	lost := map[string]time.Time{} // for each Service, the last time that it moved away from the node
 	for _, m := range slices.Backward(movesIn(d.Events)) {
 		if m.From == node {
@@ -18,10 +18,10 @@ func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 		}
 	}
 	var longest time.Duration
-	for _, s := range d.withEndpoints() {
+	for _, s := range d.WithEndpoints() {
 		var left time.Duration
 		for _, a := range s.Service.Addresses {
-			left = max(left, d.planner.DrainTime(a, s))
+			left = max(left, d.Planner.DrainTime(a, s))
 		}
 		if !uncertain && !slices.ContainsFunc(d.Layer2[s.Service.Key], func(r Layer2Report) bool { return r.Node == string(node) }) {
 			left -= now.Sub(lost[s.Service.Key.String()])

@@ -63,7 +63,7 @@ func (f fault) problem() Problem {
 }
 
 func (f fault) problemWith(message string) Problem {
-	p := newProblem(f.reason, message, fmt.Sprintf("kubectl herald why %s -n %s", f.service.Name, f.service.Namespace))
+	p := NewProblem(f.reason, message, fmt.Sprintf("kubectl herald why %s -n %s", f.service.Name, f.service.Namespace))
 	p.Remedy = cmp.Or(f.remedy, p.Remedy)
 	return p
 }
@@ -126,7 +126,7 @@ func (d *Diagnosis) remedyFor(s Service, reason lb.Reason) string {
 // isOnlyForBGP reports whether no L2Advertisement selects a pool of the Service, so that no interface can be at fault.
 func (d *Diagnosis) isOnlyForBGP(s Service) bool {
 	return d.complete && !slices.ContainsFunc(s.Addresses, func(a netip.Addr) bool {
-		layer2, _ := advertisementsOf(d.view.PoolOf(s.Service, a), d.view.Config)
+		layer2, _ := AdvertisementsOf(d.View.PoolOf(s.Service, a), d.View.Config)
 		return len(layer2) > 0
 	})
 }
@@ -156,8 +156,7 @@ func (d *Diagnosis) whyNoAddress(s Service) *fault {
 	if !d.complete {
 		return waiting
 	}
-	decision := d.allocator.Assign(s.Service)
-	d.allocator.Release(s.Key)
+	decision := d.allocator.Preview(s.Service)
 	if decision.Assigned() {
 		return waiting
 	}
@@ -177,18 +176,18 @@ func (c Cluster) NeedsReports() bool {
 // hasOldConditions reports whether the conditions of the Services may be stale, because no controller pod is Ready.
 func (c Cluster) hasOldConditions() bool {
 	controllers, _ := c.Components()
-	return controllers.Ready == 0 && !c.lacks("Pod")
+	return controllers.Ready == 0 && !c.Lacks("Pod")
 }
 
 // whyUnannounced returns why some or all addresses of a Service are not announced.
 func (d *Diagnosis) whyUnannounced(s Service) *fault {
-	reported := d.Layer2 != nil && !d.lacks("ServiceL2Status", "ServiceBGPStatus")
+	reported := d.Layer2 != nil && !d.Lacks("ServiceL2Status", "ServiceBGPStatus")
 	if c := s.Announced; c != nil && (!reported || !d.oldConditions) {
 		switch {
 		case c.Status != metav1.ConditionTrue:
 			f := &fault{effect: unannounced, reason: c.Reason, message: c.Message}
 			if d.complete && lb.Explain(c.Reason).Reason == lb.AnnounceFailed { // unlike the controller, the planner knows the nodes' interfaces
-				if why := d.planner.ExplainUnannounceable(s.Service); why.Reason == lb.AnnounceFailed {
+				if why := d.Planner.ExplainUnannounceable(s.Service); why.Reason == lb.AnnounceFailed {
 					f.message = cmp.Or(why.Message, c.Message)
 				}
 			}
@@ -209,9 +208,9 @@ func (d *Diagnosis) whyUnannounced(s Service) *fault {
 	}
 	var why plan.Unannounced
 	if d.complete {
-		why = d.planner.ExplainUnannounceable(s.Service)
-		if why.Reason == "" && !d.lacks("EndpointSlice") {
-			why = d.planner.ExplainUnannounced(s.Service, d.Endpoints[s.Key])
+		why = d.Planner.ExplainUnannounceable(s.Service)
+		if why.Reason == "" && !d.Lacks("EndpointSlice") {
+			why = d.Planner.ExplainUnannounced(s.Service, d.Endpoints[s.Key])
 		}
 	}
 	return &fault{effect: unannounced, reason: string(why.Reason), message: cmp.Or(why.Message, "no node reports that it announces the Service")}

@@ -51,7 +51,7 @@ func componentOf(pod *corev1.Pod) string {
 // labelledComponent tries both labels, because a kustomization may use the other one for its own purposes.
 func labelledComponent(pod *corev1.Pod) string {
 	for _, label := range []string{"app.kubernetes.io/component", "component"} {
-		if value := pod.Labels[label]; value == controller || value == speaker {
+		if value := pod.Labels[label]; value == Controller || value == Speaker {
 			return value
 		}
 	}
@@ -89,7 +89,7 @@ func (c Cluster) adviseOnMissingHerald(p *Problem) {
 	for _, other := range c.Installations {
 		if other.Namespace != c.Namespace && other.Selector != "" {
 			p.Remedy = "Herald runs in namespace " + other.Namespace + ". Correct --herald-namespace, or leave it out."
-			p.Command = getCommand(other.Namespace, "pods --selector '"+other.Selector+"'")
+			p.Command = GetCommand(other.Namespace, "pods --selector '"+other.Selector+"'")
 			return
 		}
 	}

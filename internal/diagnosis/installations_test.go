@@ -11,8 +11,8 @@ func TestPodsAreFoundAfterAKustomizationHasSetLabels(t *testing.T) {
 		labels map[string]string
 		want   string
 	}{
-		"manifest": {map[string]string{"app": "edge", "component": speaker, "app.kubernetes.io/component": "network"}, speaker},
-		"chart":    {map[string]string{"app": "edge", "component": "network", "app.kubernetes.io/component": controller}, controller},
+		"manifest": {map[string]string{"app": "edge", "component": Speaker, "app.kubernetes.io/component": "network"}, Speaker},
+		"chart":    {map[string]string{"app": "edge", "component": "network", "app.kubernetes.io/component": Controller}, Controller},
 		"neither":  {map[string]string{"app": "edge", "component": "network"}, ""},
 	} {
 		pod := corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Env: []corev1.EnvVar{{Name: "METALLB_NODE_NAME"}}}}}}

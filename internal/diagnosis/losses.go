@@ -32,7 +32,7 @@ func (d *Diagnosis) sessionLosses() []SessionLoss {
 		case facts.SessionLoss != nil:
 			loss := SessionLoss{Time: lastSeen(e), Node: facts.SessionLoss.Node, Peer: peer, Reason: e.Reason}
 			session := nodePeer{node: loss.Node, peer: peer}
-			reportsItself := d.Ready[loss.Node] && !d.nodes.Dead[loss.Node]
+			reportsItself := d.Ready[loss.Node] && !d.Survey.Dead[loss.Node]
 			if d.down[session] != "" && reportsItself && loss.Time.After(down[session].Time.Time) {
 				down[session] = loss
 			}

@@ -60,19 +60,19 @@ func DescribeOutage(outage *metav1.Duration, ifNil string) string {
 func (d *Diagnosis) Moves() Moves {
 	out := Moves{Moves: movesIn(d.Events), Sessions: d.sessionLosses(), Removals: podRemovalsIn(d.Events)}
 	out.Unreadable = slices.Concat(d.Unreadable, undecodable(d.Events))
-	if d.complete && !d.lacks("EndpointSlice") {
+	if d.complete && !d.Lacks("EndpointSlice") {
 		services := map[string]Service{}
 		for _, s := range d.Services {
 			services[s.Key.String()] = s
 		}
 		for i, m := range out.Moves {
 			if s := services[m.Service]; len(s.Addresses) > 0 {
-				out.Moves[i].Why = d.planner.ExplainNode(m.From, plan.ServiceEndpoints{Service: s.Service, Endpoints: d.Endpoints[s.Key]}).Message
+				out.Moves[i].Why = d.Planner.ExplainNode(m.From, plan.ServiceEndpoints{Service: s.Service, Endpoints: d.Endpoints[s.Key]}).Message
 			}
 		}
 	}
 	switch {
-	case d.lacks("Event"):
+	case d.Lacks("Event"):
 		out.Verdict = "It is unknown which Services have moved."
 	case len(out.Moves) == 0:
 		out.Verdict = "No Service has moved to another node recently."

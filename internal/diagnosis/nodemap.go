@@ -48,8 +48,8 @@ func (d *Diagnosis) NodeMap() NodeMap {
 	addresses := mergeShared(d.addressesByService())
 	sessions := d.BGPSessions().Sessions
 	out := NodeMap{
-		Networks: networksIn(d.view.Reports, addresses), Nodes: make([]NodeState, len(d.view.Nodes)),
-		Layer2Unknown: d.lacks("ServiceL2Status"), BGPUnknown: d.lacks("ServiceBGPStatus"), SessionsUnknown: d.lacks("BGPSessionState"),
+		Networks: networksIn(d.View.Reports, addresses), Nodes: make([]NodeState, len(d.View.Nodes)),
+		Layer2Unknown: d.Lacks("ServiceL2Status"), BGPUnknown: d.Lacks("ServiceBGPStatus"), SessionsUnknown: d.Lacks("BGPSessionState"),
 	}
 	out.Totals = make([]int, len(out.Networks))
 	for _, s := range sessions {

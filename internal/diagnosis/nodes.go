@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/report"
 )
 
@@ -41,16 +42,16 @@ type NodeSummary struct {
 func (d *Diagnosis) nodeSummaries() []NodeSummary {
 	versions := map[lb.NodeName]string{}
 	withoutGossip := map[lb.NodeName]bool{}
-	for _, pod := range d.podsOf(speaker) {
+	for _, pod := range d.PodsOf(Speaker) {
 		withoutGossip[lb.NodeName(pod.Spec.NodeName)] = lacksGossip(pod)
-		versions[lb.NodeName(pod.Spec.NodeName)] = versionOf(pod, speaker)
+		versions[lb.NodeName(pod.Spec.NodeName)] = versionOf(pod, Speaker)
 	}
 	someCannotGossip := len(d.withoutGossipAddress()) > 0
-	out := make([]NodeSummary, len(d.view.Nodes))
-	for i, n := range d.view.Nodes {
+	out := make([]NodeSummary, len(d.View.Nodes))
+	for i, n := range d.View.Nodes {
 		out[i] = NodeSummary{Node: n.Name, Version: versions[n.Name], OtherSpeakers: "unknown"}
 		out[i].State, out[i].Health = d.nodeState(n)
-		if out[i].Health == Bad || d.nodes.WithoutAPI[n.Name] {
+		if out[i].Health == Bad || d.Survey.WithoutAPI[n.Name] {
 			continue // the last report of the speaker is stale
 		}
 		r := d.States[n.Name]
@@ -74,19 +75,19 @@ func (d *Diagnosis) nodeSummaries() []NodeSummary {
 }
 
 func (d *Diagnosis) nodeState(n lb.Node) (string, Health) {
-	findings := d.nodes.Known.Findings(n.Name)
+	findings := d.Survey.Known.Findings(n.Name)
 	switch {
-	case d.nodes.Dead[n.Name]:
+	case d.Survey.Dead[n.Name]:
 		return "does not answer", Bad
 	case !d.Ready[n.Name]:
 		return "NotReady", Bad
-	case d.view.Excludes(n):
+	case d.View.Excludes(n):
 		return "excluded by its label", Unknown
-	case !d.view.HasSpeaker(n.Name):
+	case !d.View.HasSpeaker(n.Name):
 		return "no ready speaker", Bad
 	case len(findings) > 0:
 		return findingStates[findings[0].Reason], Unknown
-	case d.view.Speakers == nil:
+	case d.View.Speakers == nil:
 		return "Ready, speaker unknown", Unknown
 	}
 	return "Ready", Good
@@ -125,9 +126,9 @@ func (n NodeSummary) DescribeNetworks() string {
 	return strings.Join(out, ", ")
 }
 
-// nodeProblems returns one Problem for each given reason that at least one speaker reports. A lost
+// ReportedProblems returns one Problem for each given reason that at least one speaker reports. A lost
 // address for gossip replaces its effects: speakers that miss each other, and claim the same Services.
-func (d *Diagnosis) nodeProblems(reasons ...lb.Reason) (out []Problem) {
+func (d *Diagnosis) ReportedProblems(reasons ...lb.Reason) (out []Problem) {
 	lost := d.withoutGossipAddress()
 	for _, reason := range reasons {
 		problems := d.summarizeReports(reason, d.reported(reason, ""))
@@ -154,7 +155,7 @@ func (d *Diagnosis) withoutGossipAddress() []string {
 func (d *Diagnosis) reported(reason lb.Reason, text string) (out []string) {
 	for _, node := range slices.Sorted(maps.Keys(d.States)) {
 		ready, known := d.Ready[node]
-		if known && !ready || d.nodes.Dead[node] {
+		if known && !ready || d.Survey.Dead[node] {
 			continue
 		}
 		for _, message := range d.States[node].Problems[reason] {
@@ -171,6 +172,27 @@ func (d *Diagnosis) summarizeReports(reason lb.Reason, messages []string) []Prob
 	if len(messages) == 0 {
 		return nil
 	}
-	command := getCommand(d.Namespace, "configurationstates")
-	return []Problem{newProblem(string(reason), summary(messages[0], len(messages)), command)}
+	command := GetCommand(d.Namespace, "configurationstates")
+	return []Problem{NewProblem(string(reason), FirstOf(messages[0], len(messages)), command)}
+}
+
+// exclusionProblems reports a label that leaves no node to announce addresses.
+func exclusionProblems(view plan.View) (out []Problem) {
+	const label, command = "the label node.kubernetes.io/exclude-from-external-load-balancers", "kubectl get nodes --show-labels"
+	excluded := map[lb.NodeName]bool{}
+	for _, n := range view.Nodes {
+		if view.Excludes(n) {
+			excluded[n.Name] = true
+		}
+	}
+	if len(excluded) > 0 && len(excluded) == len(view.Nodes) {
+		return []Problem{NewProblem(string(lb.NodeLabeledExcludeBalancers), "all nodes have "+label, command)}
+	}
+	for _, ad := range view.Config.L2Advertisements {
+		if len(ad.Nodes) > 0 && !slices.ContainsFunc(ad.Nodes, func(n lb.NodeName) bool { return !excluded[n] }) {
+			message := fmt.Sprintf("all nodes that L2Advertisement %s selects have %s", ad.Name, label)
+			out = append(out, NewProblem(string(lb.NodeLabeledExcludeBalancers), message, command))
+		}
+	}
+	return out
 }

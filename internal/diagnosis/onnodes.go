@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/internal/config"
-	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -35,7 +34,7 @@ func (c Cluster) portsIn(pool lb.PoolName) (out []PortUse) {
 
 // found says where a pool gets its addresses from. If the user cannot read what that depends on, the condition of the pool tells.
 func (d *Diagnosis) found(pool lb.Pool) config.Found {
-	if !d.lacks("Node", "ConfigurationState") {
+	if !d.Lacks("Node", "ConfigurationState") {
 		return d.Objects.Find(pool)
 	}
 	for i := range d.Objects.Pools {
@@ -87,34 +86,4 @@ func describeOnNodes(s Service) string {
 		return fmt.Sprintf("%s is on the addresses of nodes", s.Key)
 	}
 	return fmt.Sprintf("%s is %s", s.Key, s.Announced.Message)
-}
-
-// listNodes sets the addresses of the Services that have their ports on nodes, as the controller does. It adds the
-// reason for a Service that loses some of them.
-func (d *Diagnosis) listNodes(a *ipam.Allocator, services []Service, why map[lb.ServiceKey]string) {
-	troubles := map[lb.NodeName]ipam.Trouble{}
-	for _, n := range d.Objects.Nodes {
-		roster := d.Objects.Roster()
-		ready, exists := d.Ready[n.Name]
-		if !exists { // a planned node will be ready, and get a speaker
-			ready = true
-			roster.Speakers = nil
-		}
-		troubles[n.Name] = ipam.TroubleOf(n, roster, ipam.NodeState{
-			Ready: ready, SettingsUnknown: !d.Objects.KnowsSpeakerSettings(),
-			SpeakerMayReturn: true, // only the controller knows for how long it has been missing
-		})
-	}
-	for i, s := range services {
-		if !s.OnNodes {
-			services[i].NodeAddresses = nil
-			continue
-		}
-		list := a.ListNodes(s.Service, ipam.Circumstances{Troubles: troubles, Fitness: d.nodes.Graded, Endpoints: d.Endpoints[s.Key]})
-		services[i].NodeAddresses = list.Addresses
-		why[s.Key] = list.Message
-		if list.Reason == lb.OnNodes {
-			why[s.Key] = "it is then " + list.Message
-		}
-	}
 }

@@ -45,10 +45,10 @@ type ServiceCounts struct {
 // Overview returns what works and what does not, the most important problems first.
 func (d *Diagnosis) Overview() Overview {
 	sessions := d.BGPSessions()
-	o := Overview{Problems: []Problem{}, Nodes: []NodeSummary{}, Pools: len(d.view.Config.Pools), Sessions: sessions.SessionCount, Unreadable: d.Unreadable}
+	o := Overview{Problems: []Problem{}, Nodes: []NodeSummary{}, Pools: len(d.View.Config.Pools), Sessions: sessions.SessionCount, Unreadable: d.Unreadable}
 	o.Controllers, o.Speakers = d.Components()
 	var apiProblems []Problem
-	o.APIAddresses, apiProblems = d.apiAddresses()
+	o.APIAddresses, apiProblems = d.APIAddresses()
 	if len(d.Pods) == 0 && slices.Contains(d.Unreadable, Unreadable{"IPAddressPool", MissingCRD}) {
 		o.Verdict = "Herald is not installed."
 		o.Problems = append([]Problem{{
@@ -62,19 +62,19 @@ func (d *Diagnosis) Overview() Overview {
 	o.Services = counts
 	findings, notes := d.nodeFindings()
 	poolProblems, poolNotes := splitWarnings(d.PoolWarnings())
-	risks := d.risks()
-	o.Notes = slices.Concat(notes, poolNotes, notesOf(risks))
+	risks := d.Risks()
+	o.Notes = slices.Concat(notes, poolNotes, NotesOf(risks))
 	o.Problems = append(o.Problems, slices.Concat(
-		apiProblems, findings, podProblems(d.Cluster), d.nodeProblems(speakerReasons...), checkPolicies(d.Cluster, d.Policies).Problems,
-		d.configProblems(), poolProblems, sessionProblems(sessions.Sessions), serviceProblems(faults),
+		apiProblems, findings, podProblems(d.Cluster), d.ReportedProblems(speakerReasons...), d.Policies.Problems(d.Cluster),
+		d.configProblems(), poolProblems, SessionProblems(sessions.Sessions), serviceProblems(faults),
 	)...)
 	o.Verdict = o.verdict(len(poolNotes) > 0, risks)
 	// Healthy clusters have these notes for ever, so they leave the verdict alone.
-	o.Notes = slices.Concat(o.Notes, d.doubtNotes(), d.Policies.notes())
+	o.Notes = slices.Concat(o.Notes, d.doubtNotes(), d.Policies.Notes())
 	return o
 }
 
-func (o Overview) verdict(doubtsPool bool, risks []risk) string {
+func (o Overview) verdict(doubtsPool bool, risks []Risk) string {
 	switch {
 	case len(o.Problems) == 1:
 		return "Herald has a problem."
@@ -85,7 +85,7 @@ func (o Overview) verdict(doubtsPool bool, risks []risk) string {
 	case doubtsPool:
 		return "Herald runs, but a pool may not work as intended."
 	case len(risks) > 0:
-		return "Herald runs, but " + risks[0].summary + "."
+		return "Herald runs, but " + risks[0].Summary + "."
 	case len(o.Notes) > 0:
 		return "No client is known to fail, but a node needs attention."
 	case o.Services.Total == 0:
@@ -106,22 +106,22 @@ func (d *Diagnosis) configProblems() []Problem {
 			Remedy:  lb.CreatePool,
 		})
 	}
-	for _, p := range d.view.Config.Pools {
+	for _, p := range d.View.Config.Pools {
 		if found := d.found(p); found.Reason != "" && found.Reason != lb.AddressesFound {
 			message := fmt.Sprintf("IPAddressPool %s lacks addresses: %s", p.Name, found.Message)
-			out = append(out, newProblem(string(found.Reason), message, "kubectl herald pools"))
+			out = append(out, NewProblem(string(found.Reason), message, "kubectl herald pools"))
 		}
-		if layer2, bgp := advertisementsOf(p.Name, d.view.Config); len(layer2)+len(bgp) == 0 && p.Nodes == nil && !d.hasInvalidAdvertisement(p.Name) {
+		if layer2, bgp := AdvertisementsOf(p.Name, d.View.Config); len(layer2)+len(bgp) == 0 && p.Nodes == nil && !d.HasInvalidAdvertisement(p.Name) {
 			message := fmt.Sprintf("no advertisement selects IPAddressPool %s, so no node announces its addresses", p.Name)
-			out = append(out, newProblem(string(lb.NoMatchingAdvertisement), message, getCommand(d.Namespace, "l2advertisements,bgpadvertisements")))
+			out = append(out, NewProblem(string(lb.NoMatchingAdvertisement), message, GetCommand(d.Namespace, "l2advertisements,bgpadvertisements")))
 		}
 	}
 	return out
 }
 
-// hasInvalidAdvertisement reports whether an advertisement would select a pool if it were valid.
-func (d *Diagnosis) hasInvalidAdvertisement(pool lb.PoolName) bool {
-	return slices.ContainsFunc(d.view.Config.UnusedAdvertisements, func(ad lb.Unused) bool { return slices.Contains(ad.Pools, pool) })
+// HasInvalidAdvertisement reports whether an advertisement would select a pool if it were valid.
+func (d *Diagnosis) HasInvalidAdvertisement(pool lb.PoolName) bool {
+	return slices.ContainsFunc(d.View.Config.UnusedAdvertisements, func(ad lb.Unused) bool { return slices.Contains(ad.Pools, pool) })
 }
 
 // refusedPeers returns the BGPPeers that only the speakers find invalid, because only they can read Secrets.
@@ -140,7 +140,7 @@ func (d *Diagnosis) refusedPeers() (out []Problem) {
 		named[s.BGPPeer] = true
 		cause, _, _ := strings.Cut(s.Problem, "\n")
 		message := fmt.Sprintf("BGPPeer %s is invalid: %s", s.BGPPeer, cause)
-		out = append(out, newProblem(string(lb.ConfigurationError), message, objectCommand(d.Namespace, "BGPPeer", s.BGPPeer)))
+		out = append(out, NewProblem(string(lb.ConfigurationError), message, objectCommand(d.Namespace, "BGPPeer", s.BGPPeer)))
 	}
 	return out
 }
@@ -155,8 +155,8 @@ func (d *Diagnosis) invalidObjects() (out []Problem) {
 	}
 	for _, problems := range groupBy(d.problems, func(p lb.Problem) lb.ObjectRef { return p.Object }) {
 		object := problems[0].Object
-		message := summary(lb.Unused{Problem: problems[0]}.String(), len(problems))
-		p := newProblem(string(lb.ConfigurationError), message, objectCommand(d.Namespace, object.Kind, object.Name))
+		message := FirstOf(lb.Unused{Problem: problems[0]}.String(), len(problems))
+		p := NewProblem(string(lb.ConfigurationError), message, objectCommand(d.Namespace, object.Kind, object.Name))
 		if len(problems) == 1 {
 			p.Remedy = cmp.Or(remedies[object], p.Remedy)
 		}

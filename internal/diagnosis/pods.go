@@ -15,8 +15,8 @@ import (
 
 // The names of Herald's components, as they appear in Pod labels.
 const (
-	controller = "controller"
-	speaker    = "speaker"
+	Controller = "controller"
+	Speaker    = "speaker"
 )
 
 // Pods summarizes the Pods of one component.
@@ -29,7 +29,7 @@ type Pods struct {
 
 // Components returns summaries of the controller Pods and of the speaker Pods.
 func (c Cluster) Components() (controllers, speakers Pods) {
-	return countPods(c.podsOf(controller), controller), countPods(c.podsOf(speaker), speaker)
+	return countPods(c.PodsOf(Controller), Controller), countPods(c.PodsOf(Speaker), Speaker)
 }
 
 func countPods(pods []*corev1.Pod, component string) Pods {
@@ -44,8 +44,8 @@ func countPods(pods []*corev1.Pod, component string) Pods {
 	return out
 }
 
-// podsOf returns the Pods of a component.
-func (c Cluster) podsOf(component string) []*corev1.Pod {
+// PodsOf returns the Pods of a component.
+func (c Cluster) PodsOf(component string) []*corev1.Pod {
 	var out []*corev1.Pod
 	for i := range c.Pods {
 		if componentOf(&c.Pods[i]) == component {
@@ -57,7 +57,7 @@ func (c Cluster) podsOf(component string) []*corev1.Pod {
 
 // ServiceAccount returns the service account of a component, or "" if the component has no pod.
 func (c Cluster) ServiceAccount(component string) string {
-	if pods := c.podsOf(component); len(pods) > 0 {
+	if pods := c.PodsOf(component); len(pods) > 0 {
 		return pods[0].Spec.ServiceAccountName
 	}
 	return ""
@@ -65,7 +65,7 @@ func (c Cluster) ServiceAccount(component string) string {
 
 // PodOf returns a pod of a component that has a node, or nil.
 func (c Cluster) PodOf(component string) *corev1.Pod {
-	for _, pod := range c.podsOf(component) {
+	for _, pod := range c.PodsOf(component) {
 		if pod.Spec.NodeName != "" && pod.DeletionTimestamp == nil {
 			return pod
 		}
@@ -75,14 +75,14 @@ func (c Cluster) PodOf(component string) *corev1.Pod {
 
 // ProtectsAPIAddress reports whether the controller needs to watch the pods that provide the address of the API server.
 func (c Cluster) ProtectsAPIAddress() bool {
-	protects, err := strconv.ParseBool(flagOf(c.podsOf(controller), "protect-api-server-address"))
+	protects, err := strconv.ParseBool(flagOf(c.PodsOf(Controller), "protect-api-server-address"))
 	return protects || err != nil
 }
 
 // LoadBalancerClass returns the class of the Services that the controller handles, or "" if it handles Services without a class. The result "known"
 // is false if no controller pod was found.
 func (c Cluster) LoadBalancerClass() (class string, known bool) {
-	pods := c.podsOf(controller)
+	pods := c.PodsOf(Controller)
 	return flagOf(pods, "lb-class"), len(pods) > 0
 }
 
@@ -92,7 +92,7 @@ func (c Cluster) IgnoresExcludeLabel() bool {
 	if c.Objects.KnowsSpeakerSettings() {
 		return c.Objects.Roster().IgnoreExcludeLabel
 	}
-	args := argsFrom(c.podsOf(speaker), "ignore-exclude-lb")
+	args := argsFrom(c.PodsOf(Speaker), "ignore-exclude-lb")
 	if len(args) == 0 {
 		return false
 	}
@@ -128,13 +128,13 @@ func argsFrom(pods []*corev1.Pod, name string) []string {
 	return nil
 }
 
-// durationFlag returns the value of a component's flag, or byDefault if the flag is missing or invalid. It returns 0 for MetalLB,
+// DurationFlag returns the value of a component's flag, or byDefault if the flag is missing or invalid. It returns 0 for MetalLB,
 // which has neither a drain time nor a reuse delay.
-func (c Cluster) durationFlag(component, name string, byDefault time.Duration) time.Duration {
-	if runsMetalLB(c) {
+func (c Cluster) DurationFlag(component, name string, byDefault time.Duration) time.Duration {
+	if c.RunsMetalLB() {
 		return 0
 	}
-	if d, err := time.ParseDuration(flagOf(c.podsOf(component), name)); err == nil {
+	if d, err := time.ParseDuration(flagOf(c.PodsOf(component), name)); err == nil {
 		return d
 	}
 	return byDefault
@@ -168,12 +168,12 @@ func versionOf(pod *corev1.Pod, component string) string {
 
 // podProblems reports Pods that are missing or not Ready.
 func podProblems(c Cluster) []Problem {
-	if c.lacks("Pod") {
+	if c.Lacks("Pod") {
 		return nil
 	}
 	var out []Problem
-	for _, component := range []string{controller, speaker} {
-		pods := c.podsOf(component)
+	for _, component := range []string{Controller, Speaker} {
+		pods := c.PodsOf(component)
 		failed := slices.DeleteFunc(slices.Clone(pods), isReady)
 		switch {
 		case len(pods) == 0:
@@ -185,7 +185,7 @@ func podProblems(c Cluster) []Problem {
 				name += " on " + first.Spec.NodeName
 			}
 			out = append(out, Problem{
-				Message: summary(fmt.Sprintf("%s pod %s is not Ready: %s", component, name, whyNotReady(first, c.Ready)), len(failed)),
+				Message: FirstOf(fmt.Sprintf("%s pod %s is not Ready: %s", component, name, whyNotReady(first, c.Ready)), len(failed)),
 				Remedy:  "Read the events and the log of the pod.",
 				Command: fmt.Sprintf("kubectl -n %s describe pod %s", c.Namespace, first.Name),
 			})
@@ -198,14 +198,14 @@ func podProblems(c Cluster) []Problem {
 func missingPods(c Cluster, component string) Problem {
 	p := Problem{Message: fmt.Sprintf("there is no %s pod in namespace %s", component, c.Namespace)}
 	switch {
-	case len(c.podsOf(controller))+len(c.podsOf(speaker)) == 0:
+	case len(c.PodsOf(Controller))+len(c.PodsOf(Speaker)) == 0:
 		c.adviseOnMissingHerald(&p)
-	case component == controller:
+	case component == Controller:
 		p.Remedy = "Check that the Deployment of the controller exists, and has at least one replica."
-		p.Command = getCommand(c.Namespace, "deployments")
+		p.Command = GetCommand(c.Namespace, "deployments")
 	default:
 		p.Remedy = "Check that the DaemonSet of the speakers exists, that its nodeSelector selects nodes, and that it tolerates their taints."
-		p.Command = getCommand(c.Namespace, "daemonsets")
+		p.Command = GetCommand(c.Namespace, "daemonsets")
 	}
 	return p
 }
@@ -227,3 +227,12 @@ func whyNotReady(pod *corev1.Pod, nodes map[lb.NodeName]bool) string {
 	}
 	return cmp.Or(string(pod.Status.Phase), "it has no status")
 }
+
+// RunsMetalLB reports whether the speaker pods run MetalLB.
+func (c Cluster) RunsMetalLB() bool {
+	_, speakers := c.Components()
+	return slices.ContainsFunc(speakers.Versions, func(v string) bool { return strings.HasPrefix(v, metalLBVersion) })
+}
+
+// Flag returns the value of a flag of a component, or "".
+func (c Cluster) Flag(component, name string) string { return flagOf(c.PodsOf(component), name) }

@@ -46,8 +46,8 @@ type Pool struct {
 	Invalid string `json:"invalid,omitempty"`
 }
 
-// fullFamilies returns the IP families of which Services or other machines have all addresses.
-func (p Pool) fullFamilies() (out []string) {
+// FullFamilies returns the IP families of which Services or other machines have all addresses.
+func (p Pool) FullFamilies() (out []string) {
 	if p.OnNodes {
 		return nil
 	}
@@ -68,15 +68,15 @@ func (p Pool) fullFamilies() (out []string) {
 
 // hasFree reports whether the pool has a free address of each of its families.
 func (p Pool) hasFree() bool {
-	return max(p.AvailableIPv4, p.AvailableIPv6) > 0 && len(p.fullFamilies()) == 0
+	return max(p.AvailableIPv4, p.AvailableIPv6) > 0 && len(p.FullFamilies()) == 0
 }
 
 // IPAddressPools returns the pools in the order in which the controller tries them, followed by the invalid pools.
 func (d *Diagnosis) IPAddressPools() Pools {
 	out := Pools{Pools: []Pool{}, Unreadable: d.Unreadable}
 	usage := d.allocator.Usage()
-	for i, p := range d.view.Config.Pools {
-		layer2, bgp := advertisementsOf(p.Name, d.view.Config)
+	for i, p := range d.View.Config.Pools {
+		layer2, bgp := AdvertisementsOf(p.Name, d.View.Config)
 		row := Pool{
 			Name: p.Name, For: usersOf(p), Advertisements: slices.Concat(layer2, bgp), Invalid: whyInvalid(p.Name, d.problems),
 			AssignedIPv4: usage[i].AssignedIPv4, AvailableIPv4: usage[i].AvailableIPv4,
@@ -98,16 +98,16 @@ func (d *Diagnosis) IPAddressPools() Pools {
 			i = len(out.Pools)
 			out.Pools = append(out.Pools, Pool{Name: name, Addresses: p.Spec.Addresses, Invalid: whyInvalid(name, d.problems)})
 		}
-		out.Pools[i].AdvertisementsUnknown = d.lacks("L2Advertisement", "BGPAdvertisement")
+		out.Pools[i].AdvertisementsUnknown = d.Lacks("L2Advertisement", "BGPAdvertisement")
 		out.Pools[i].ReservedIPv4, out.Pools[i].ReservedIPv6 = p.Status.ReservedIPv4, p.Status.ReservedIPv6
 		out.Pools[i].QuarantinedAddresses, out.Pools[i].Quarantined = p.Status.QuarantinedAddresses, p.Status.Quarantined
-		if d.lacks("Service") || int(p.Status.QuarantinedAddresses) > len(p.Status.Quarantined) { // only the controller can count
+		if d.Lacks("Service") || int(p.Status.QuarantinedAddresses) > len(p.Status.Quarantined) { // only the controller can count
 			out.Pools[i].AssignedIPv4, out.Pools[i].AvailableIPv4 = p.Status.AssignedIPv4, p.Status.AvailableIPv4
 			out.Pools[i].AssignedIPv6, out.Pools[i].AvailableIPv6 = p.Status.AssignedIPv6, p.Status.AvailableIPv6
 		}
 	}
 	switch {
-	case d.lacks("IPAddressPool"):
+	case d.Lacks("IPAddressPool"):
 		out.Verdict = "The pools are unknown."
 	case len(out.Pools) == 0:
 		out.Verdict = `There is no IPAddressPool. "kubectl herald init" proposes one.`
@@ -123,7 +123,7 @@ func (d *Diagnosis) NamedPools(names []lb.PoolName) (_ Pools, exists bool) {
 	out := d.IPAddressPools()
 	out.Pools = slices.DeleteFunc(out.Pools, func(p Pool) bool { return !slices.Contains(names, p.Name) })
 	if len(out.Pools) == 0 {
-		return out, d.lacks("IPAddressPool")
+		return out, d.Lacks("IPAddressPool")
 	}
 	var verdicts []string
 	for _, name := range names {
@@ -143,7 +143,7 @@ func poolVerdict(name lb.PoolName, pools []Pool) string {
 	case pools[i].hasFree():
 		return fmt.Sprintf("Pool %s has free addresses.", name)
 	case max(pools[i].AvailableIPv4, pools[i].AvailableIPv6) > 0:
-		return fmt.Sprintf("Pool %s has no free %s address.", name, pools[i].fullFamilies()[0])
+		return fmt.Sprintf("Pool %s has no free %s address.", name, pools[i].FullFamilies()[0])
 	}
 	return fmt.Sprintf("Pool %s has no free address.", name)
 }
@@ -199,7 +199,7 @@ func (d *Diagnosis) Find(a netip.Addr) Found {
 		}
 	}
 	excluded, ofNode := false, false
-	for _, p := range d.view.Config.Pools {
+	for _, p := range d.View.Config.Pools {
 		if slices.ContainsFunc(p.Ranges, func(r lb.Range) bool { return r.Contains(a) }) {
 			out.Pool = p.Name
 			excluded = !p.Contains(a)
@@ -210,7 +210,7 @@ func (d *Diagnosis) Find(a netip.Addr) Found {
 	}
 	_, blocked := d.allocator.ConflictOf(lb.Service{Addresses: []netip.Addr{a}})
 	switch {
-	case d.lacks("IPAddressPool"):
+	case d.Lacks("IPAddressPool"):
 		out.Verdict = fmt.Sprintf("It is unknown which pool %s is in.", a)
 	case len(out.Services) > 0 && out.Pool == "":
 		out.Verdict = fmt.Sprintf("%s is in no pool, but is assigned to %s.", a, lb.JoinNames(out.Services))
@@ -224,7 +224,7 @@ func (d *Diagnosis) Find(a netip.Addr) Found {
 		out.Verdict = fmt.Sprintf("%s is in pool %s, which never assigns it because of avoidBuggyIPs.", a, out.Pool)
 	case blocked != "":
 		out.Verdict = fmt.Sprintf("Pool %s does not assign this address: %s.", out.Pool, blocked)
-	case d.lacks("Service"):
+	case d.Lacks("Service"):
 		out.Verdict = fmt.Sprintf("%s is in pool %s; it is unknown whether a Service has it.", a, out.Pool)
 	default:
 		out.Verdict = fmt.Sprintf("%s is free, in pool %s.", a, out.Pool)

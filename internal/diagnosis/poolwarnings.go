@@ -12,7 +12,7 @@ func (d *Diagnosis) PoolWarnings() []config.PoolWarning {
 	if !d.complete {
 		return nil
 	}
-	return d.Objects.CheckPools(d.view.Config)
+	return d.Objects.CheckPools(d.View.Config)
 }
 
 // splitWarnings returns the certain warnings as problems. The others are notes: the user may know of a route that Herald cannot see.

@@ -20,8 +20,8 @@ type Problem struct {
 	Command string `json:"command,omitempty"`
 }
 
-// newProblem returns a Problem with the remedy for its reason.
-func newProblem(reason, message, command string) Problem {
+// NewProblem returns a Problem with the remedy for its reason.
+func NewProblem(reason, message, command string) Problem {
 	info := lb.Explain(reason)
 	if info.Reason != "" {
 		reason = string(info.Reason)
@@ -44,8 +44,8 @@ func groupBy[T any, K comparable](all []T, key func(T) K) [][]T {
 	return out
 }
 
-// summary describes the first of several objects with the same problem, and counts the rest: "node2: no answer (and 3 more)".
-func summary(first string, count int) string {
+// FirstOf describes the first of several objects with the same problem, and counts the rest: "node2: no answer (and 3 more)".
+func FirstOf(first string, count int) string {
 	if count > 1 {
 		return fmt.Sprintf("%s (and %d more)", first, count-1)
 	}
@@ -60,8 +60,8 @@ func Count(n int, one, many string) string {
 	return fmt.Sprintf("%d %s", n, many)
 }
 
-// getCommand returns the command that shows the given objects in Herald's namespace.
-func getCommand(namespace, objects string) string {
+// GetCommand returns the command that shows the given objects in Herald's namespace.
+func GetCommand(namespace, objects string) string {
 	return "kubectl -n " + namespace + " get " + objects
 }
 
@@ -72,5 +72,5 @@ func objectCommand(namespace, kind, name string) string {
 	if slices.Contains(config.Kinds(), kind) {
 		resource += ".metallb.io"
 	}
-	return getCommand(namespace, resource+" "+name+" -o yaml")
+	return GetCommand(namespace, resource+" "+name+" -o yaml")
 }

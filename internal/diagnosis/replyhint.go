@@ -12,7 +12,7 @@ import (
 // replyHints returns a hint for each pool whose clients arrive on a link that no default route uses. The replies to clients in other networks
 // leave on another link, and a router that checks sources drops them. Herald sees neither that check nor policy routing, so this is not a problem.
 func (d *Diagnosis) replyHints() (out []Problem) {
-	for _, pool := range d.view.Config.Pools {
+	for _, pool := range d.View.Config.Pools {
 		var addresses []netip.Addr
 		for _, r := range pool.Ranges {
 			addresses = append(addresses, r.First)
@@ -25,7 +25,7 @@ func (d *Diagnosis) replyHints() (out []Problem) {
 // replyHintsFor is like replyHints, for the addresses of one Service.
 func (d *Diagnosis) replyHintsFor(s Service) []Problem {
 	for _, a := range s.Addresses {
-		if hint := d.replyHint(d.view.PoolOf(s.Service, a), a); hint != nil {
+		if hint := d.replyHint(d.View.PoolOf(s.Service, a), a); hint != nil {
 			return hint
 		}
 	}
@@ -58,7 +58,7 @@ func (d *Diagnosis) replyHint(pool lb.PoolName, addresses ...netip.Addr) []Probl
 
 // arrivalLinks returns the links on which a node gets the packets for an address of a pool. It leaves out those that it cannot name.
 func (d *Diagnosis) arrivalLinks(node lb.NodeName, pool lb.PoolName, a netip.Addr) (links []string) {
-	c := d.view.Config
+	c := d.View.Config
 	for _, ad := range c.L2Advertisements {
 		if !slices.Contains(ad.Pools, pool) || !slices.Contains(ad.Nodes, node) {
 			continue

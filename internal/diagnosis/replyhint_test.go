@@ -11,6 +11,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/doctor"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/report"
 )
@@ -50,7 +51,7 @@ func TestAPoolOnALinkWithoutADefaultRouteGetsAHint(t *testing.T) {
 			isHint := func(p diagnosis.Problem) bool {
 				return strings.HasPrefix(p.Message, "IPAddressPool dmz is announced on eth1, which no default route of node1 uses")
 			}
-			if hints := d.Checkup(diagnosis.Surroundings{}).Hints; slices.ContainsFunc(hints, isHint) != c.want {
+			if hints := doctor.Examine(d, doctor.Surroundings{}).Hints; slices.ContainsFunc(hints, isHint) != c.want {
 				t.Errorf("doctor has the hints %+v", hints)
 			}
 			service := diagnosis.Service{Service: lb.Service{Pool: "dmz", Addresses: []netip.Addr{address}}}

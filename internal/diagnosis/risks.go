@@ -10,16 +10,16 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
-// risk holds notes of one kind: no client of Herald is known to fail, but not all is well.
-type risk struct {
-	// summary completes the sentence "Herald runs, but …".
-	summary string
-	notes   []Problem
+// Risk holds notes of one kind: no client of Herald is known to fail, but not all is well.
+type Risk struct {
+	// Summary completes the sentence "Herald runs, but …".
+	Summary string
+	Notes   []Problem
 }
 
-// risks returns the kinds that have notes, the most important first.
-func (d *Diagnosis) risks() []risk {
-	return withNotes([]risk{
+// Risks returns the kinds that have notes: first those of the caller, then the others by importance.
+func (d *Diagnosis) Risks(first ...Risk) []Risk {
+	all := slices.Concat(first, []Risk{
 		{"the pod network may be blocked", d.silentPodNetworkNotes()},
 		{"a Service of another class has no address", d.unservedNotes()},
 		{"layer 2 has no failover", d.gossipNotes()},
@@ -28,15 +28,13 @@ func (d *Diagnosis) risks() []risk {
 		{"the configuration names something that does not exist", d.danglingNotes(harmlessKinds...)},
 		{"an update would leave a node without a speaker", d.taintNotes()},
 	})
+	return slices.DeleteFunc(all, func(r Risk) bool { return len(r.Notes) == 0 })
 }
 
-func withNotes(all []risk) []risk {
-	return slices.DeleteFunc(all, func(r risk) bool { return len(r.notes) == 0 })
-}
-
-func notesOf(risks []risk) (out []Problem) {
+// NotesOf returns the notes of all risks.
+func NotesOf(risks []Risk) (out []Problem) {
 	for _, r := range risks {
-		out = append(out, r.notes...)
+		out = append(out, r.Notes...)
 	}
 	return out
 }
@@ -47,13 +45,13 @@ func (d *Diagnosis) unservedNotes() []Problem {
 	}
 	first := slices.MinFunc(slices.Collect(maps.Keys(d.Unserved)), lb.ServiceKey.Compare)
 	message := fmt.Sprintf("%s has no address, and Herald does not handle it: %s", first, d.Unserved[first])
-	return []Problem{newProblem(string(lb.NotLoadBalancer), summary(message, len(d.Unserved)), "")}
+	return []Problem{NewProblem(string(lb.NotLoadBalancer), FirstOf(message, len(d.Unserved)), "")}
 }
 
 // gossipNotes is silent about a single node, and about BGP, where the routers notice a failure.
 func (d *Diagnosis) gossipNotes() []Problem {
-	hasStandby := slices.ContainsFunc(d.view.Config.L2Advertisements, func(ad lb.L2Advertisement) bool { return len(ad.Nodes) > 1 })
-	if !hasStandby || !slices.ContainsFunc(d.podsOf(speaker), lacksGossip) {
+	hasStandby := slices.ContainsFunc(d.View.Config.L2Advertisements, func(ad lb.L2Advertisement) bool { return len(ad.Nodes) > 1 })
+	if !hasStandby || !d.LacksGossip() {
 		return nil
 	}
 	return []Problem{{
@@ -75,7 +73,7 @@ func (d *Diagnosis) bfdNotes() []Problem {
 		return nil
 	}
 	return []Problem{{
-		Message: summary(messages[0], len(messages)),
+		Message: FirstOf(messages[0], len(messages)),
 		Remedy:  "Turn on BFD for the nodes on the router, and allow UDP port 3784, or 4784 for multihop. If the router has no BFD, remove bfdProfile from the BGPPeer.",
 	}}
 }
@@ -85,15 +83,16 @@ func (d *Diagnosis) fullPoolNotes() (out []Problem) {
 	if !d.complete {
 		return nil
 	}
-	for i, pool := range d.IPAddressPools().Pools[:len(d.view.Config.Pools)] {
-		if full := pool.fullFamilies(); len(full) > 0 && d.view.Config.Pools[i].AutoAssign {
-			out = append(out, Problem{Message: describeFull(pool.Name, full), Remedy: ipam.RemedyForFullPool, Command: "kubectl herald pools"})
+	for i, pool := range d.IPAddressPools().Pools[:len(d.View.Config.Pools)] {
+		if full := pool.FullFamilies(); len(full) > 0 && d.View.Config.Pools[i].AutoAssign {
+			out = append(out, Problem{Message: DescribeFull(pool.Name, full), Remedy: ipam.RemedyForFullPool, Command: "kubectl herald pools"})
 		}
 	}
 	return out
 }
 
-func describeFull(pool lb.PoolName, families []string) string {
+// DescribeFull says that a pool has no free address in some IP families.
+func DescribeFull(pool lb.PoolName, families []string) string {
 	return fmt.Sprintf("IPAddressPool %s has no free %s address for another Service", pool, strings.Join(families, " or "))
 }
 
@@ -110,7 +109,7 @@ func (d *Diagnosis) doubtNotes() []Problem {
 		return nil
 	}
 	return []Problem{{
-		Message: summary(slices.Min(messages), len(messages)),
+		Message: FirstOf(slices.Min(messages), len(messages)),
 		Remedy:  "Nothing, unless a network plugin peers with the same router. Then " + lb.ShareRouter,
 	}}
 }

@@ -42,7 +42,7 @@ func (d *Diagnosis) rivalNotes(addresses []Address) []Problem {
 	if !slices.ContainsFunc(addresses, func(a Address) bool { return a.Layer2 != "" }) {
 		return nil
 	}
-	notes := d.nodeProblems(lb.SpeakersUnreachable, lb.StatusContested)
+	notes := d.ReportedProblems(lb.SpeakersUnreachable, lb.StatusContested)
 	if slices.ContainsFunc(addresses, func(a Address) bool { return a.Address.Is4() }) {
 		notes = append(notes, d.summarizeReports(lb.NodeMisconfigured, d.withoutStrictARP())...)
 	}
@@ -53,3 +53,17 @@ func (d *Diagnosis) rivalNotes(addresses []Address) []Problem {
 func (d *Diagnosis) withoutStrictARP() []string {
 	return d.reported(lb.NodeMisconfigured, "ipvs.strictARP")
 }
+
+// rivalProblems returns the traces that other load balancers have left on Services.
+func (d *Diagnosis) rivalProblems() []Problem {
+	var faults []fault
+	for _, s := range d.Services {
+		if f := whyContested(s); f != nil {
+			faults = append(faults, *f)
+		}
+	}
+	return append(serviceProblems(faults), d.stuckDeletions()...)
+}
+
+// LacksStrictARP reports whether the kernel of some node answers for all IPv4 addresses of Services.
+func (d *Diagnosis) LacksStrictARP() bool { return len(d.withoutStrictARP()) > 0 }

@@ -33,21 +33,21 @@ type Routes struct {
 // Routes returns the routes that the speakers compute from the configuration, sorted by peer and prefix.
 func (d *Diagnosis) Routes() Routes {
 	out := Routes{Unreadable: d.Unreadable}
-	out.Routes, _ = computeRoutes(d.view, d.withEndpoints())
+	out.Routes, _ = ComputeRoutes(d.View, d.WithEndpoints())
 	sent, all := len(out.Routes), Count(len(out.Routes), "route", "routes")
-	if !d.lacks("BGPSessionState") {
+	if !d.Lacks("BGPSessionState") {
 		down := maps.Clone(d.down)
 		for _, s := range d.BGPSessions().Sessions {
-			if s.State == "Unknown" && !runsMetalLB(d.Cluster) { // MetalLB's speakers do not report their sessions
+			if s.State == "Unknown" && !d.RunsMetalLB() { // MetalLB's speakers do not report their sessions
 				down[nodePeer{node: s.Node, peer: s.Peer}] = s.State
 			}
 		}
 		sent = removeUnsent(out.Routes, down)
 	}
 	switch {
-	case !d.complete || d.lacks("Service", "EndpointSlice"):
+	case !d.complete || d.Lacks("Service", "EndpointSlice"):
 		out.Verdict = "It is unknown which routes the routers get."
-	case d.lacks("BGPSessionState"):
+	case d.Lacks("BGPSessionState"):
 		out.Verdict = fmt.Sprintf("The nodes advertise %s, but it is unknown whether their sessions are established.", all)
 	case sent < len(out.Routes):
 		out.Verdict = fmt.Sprintf("The routers get %d of %s.", sent, all)
@@ -79,26 +79,26 @@ func removeUnsent(routes []Route, down downSessions) (sent int) {
 	return sent
 }
 
-// computeRoutes returns the routes of all nodes, and the set of addresses that have a route.
-func computeRoutes(view plan.View, services []plan.ServiceEndpoints) ([]Route, map[serviceAddress]bool) {
+// ComputeRoutes returns the routes of all nodes, and the set of addresses that have a route.
+func ComputeRoutes(view plan.View, services []plan.ServiceEndpoints) ([]Route, map[ServiceAddress]bool) {
 	type route struct {
 		peer       lb.PeerName
 		prefix     netip.Prefix
 		attributes string
 	}
 	nodes := map[route][]lb.NodeName{}
-	advertised := map[serviceAddress]bool{}
+	advertised := map[ServiceAddress]bool{}
 	for _, n := range view.Nodes {
 		if len(view.Config.Peers) == 0 || !view.HasSpeaker(n.Name) {
 			continue
 		}
-		planner, merged := plannerOf(n.Name, view), plan.NewRoutes()
+		planner, merged := PlannerOf(n.Name, view), plan.NewRoutes()
 		for _, s := range services {
 			verdict := planner.BGP(s.Service, s.Endpoints)
 			merged.Set(s.Service.Key, verdict.Routes)
 			for _, a := range s.Service.Addresses {
 				if verdict.Advertises() && !slices.ContainsFunc(verdict.Skipped, func(skipped lb.SkippedAddress) bool { return skipped.Address == a }) {
-					advertised[serviceAddress{s.Service.Key, a}] = true
+					advertised[ServiceAddress{Service: s.Service.Key, Address: a}] = true
 				}
 			}
 		}
@@ -140,4 +140,10 @@ func describeAttributes(a lb.Attributes) string {
 		out = append(out, fmt.Sprintf("community large:%d:%d:%d", c.Global, c.Local1, c.Local2))
 	}
 	return strings.Join(out, ", ")
+}
+
+// ServiceAddress identifies one address of one Service. Several Services can share an address.
+type ServiceAddress struct {
+	Service lb.ServiceKey
+	Address netip.Addr
 }

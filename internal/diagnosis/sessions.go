@@ -60,14 +60,14 @@ func (d *Diagnosis) BGPSessions() Sessions {
 	for i := range d.Sessions {
 		out.Sessions = append(out.Sessions, d.reportedSession(d.Sessions[i].Status))
 	}
-	if d.complete && !d.lacks("BGPSessionState") {
-		out.Sessions = append(out.Sessions, unreportedSessions(d.view, out.Sessions)...)
+	if d.complete && !d.Lacks("BGPSessionState") {
+		out.Sessions = append(out.Sessions, unreportedSessions(d.View, out.Sessions)...)
 	}
 	slices.SortFunc(out.Sessions, func(a, b Session) int {
 		return cmp.Or(cmp.Compare(a.Peer, b.Peer), cmp.Compare(a.Node, b.Node), cmp.Compare(a.Router, b.Router))
 	})
 	peers := map[lb.PeerName]lb.Peer{}
-	for _, p := range d.view.Config.Peers {
+	for _, p := range d.View.Config.Peers {
 		peers[p.Name] = p
 	}
 	for i, s := range out.Sessions {
@@ -83,7 +83,7 @@ func (d *Diagnosis) BGPSessions() Sessions {
 		}
 	}
 	switch {
-	case d.lacks("BGPSessionState"), out.Total == 0 && d.lacks("BGPPeer", "Node", "Pod"):
+	case d.Lacks("BGPSessionState"), out.Total == 0 && d.Lacks("BGPPeer", "Node", "Pod"):
 		out.Verdict = "The state of the BGP sessions is unknown."
 	case out.Total == 0:
 		out.Verdict = "There is no BGP session, because no BGPPeer selects a node with a speaker."
@@ -106,7 +106,7 @@ func (d *Diagnosis) reportedSession(s v1beta1.BGPSessionStateStatus) Session {
 	case known && !ready:
 		out.State = "Unknown"
 		out.Problem = sessionDown(out, string(lb.NodeNotReady), "the node is NotReady")
-	case d.nodes.Dead[out.Node]:
+	case d.Survey.Dead[out.Node]:
 		out.State = "Unknown"
 		out.Problem = sessionDown(out, string(lb.NodeDead), "the node does not answer the other nodes")
 	case !out.established():
@@ -123,11 +123,11 @@ func (d *Diagnosis) reportedSession(s v1beta1.BGPSessionStateStatus) Session {
 
 // keptASN returns a problem if a session runs with an AS number that its Node no longer has, and otherwise nil.
 func (d *Diagnosis) keptASN(s Session, p lb.Peer) *Problem {
-	i, found := slices.BinarySearchFunc(d.view.Nodes, s.Node, func(n lb.Node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
+	i, found := slices.BinarySearchFunc(d.View.Nodes, s.Node, func(n lb.Node, name lb.NodeName) int { return cmp.Compare(n.Name, name) })
 	if !found || s.NodeASN == 0 || !p.MyASNFrom.IsSet() {
 		return nil
 	}
-	_, err := p.MyASNFrom.Of(d.view.Nodes[i])
+	_, err := p.MyASNFrom.Of(d.View.Nodes[i])
 	if err == nil {
 		return nil
 	}
@@ -141,7 +141,7 @@ func unreportedSessions(view plan.View, reported []Session) []Session {
 		for _, node := range view.Speakers {
 			isReported := slices.ContainsFunc(reported, func(s Session) bool { return s.Peer == p.Name && s.Node == node })
 			if slices.Contains(p.Nodes, node) && !isReported {
-				s := Session{Node: node, Peer: p.Name, Router: routerOf(p.Remote), State: "Unknown"}
+				s := Session{Node: node, Peer: p.Name, Router: RouterOf(p.Remote), State: "Unknown"}
 				s.Problem = sessionDown(s, string(lb.SessionNotReported), "the speaker has not reported this session yet")
 				out = append(out, s)
 			}
@@ -155,7 +155,7 @@ func sessionDown(s Session, reason, message string) *Problem {
 }
 
 func sessionProblem(reason, message string) *Problem {
-	return new(newProblem(reason, strings.ReplaceAll(message, "\n", "; "), "kubectl herald bgp"))
+	return new(NewProblem(reason, strings.ReplaceAll(message, "\n", "; "), "kubectl herald bgp"))
 }
 
 // familiesOf returns which IP families the session with a router of a peer carries.
@@ -174,8 +174,8 @@ func familiesOf(p lb.Peer, router string) string {
 	return strings.Join(out, ", ")
 }
 
-// sessionProblems returns one Problem for each group of sessions with the same peer and reason.
-func sessionProblems(sessions []Session) []Problem {
+// SessionProblems returns one Problem for each group of sessions with the same peer and reason.
+func SessionProblems(sessions []Session) []Problem {
 	type kind struct {
 		peer   lb.PeerName
 		reason string
@@ -184,8 +184,19 @@ func sessionProblems(sessions []Session) []Problem {
 	var out []Problem
 	for _, same := range groupBy(failed, func(s Session) kind { return kind{s.Peer, s.Problem.Reason} }) {
 		p := *same[0].Problem
-		p.Message = summary(p.Message, len(same))
+		p.Message = FirstOf(p.Message, len(same))
 		out = append(out, p)
 	}
 	return out
 }
+
+// RouterOf returns the address of a router, or else the interface that leads to it. The result is empty if the node has to find the router.
+func RouterOf(r lb.Remote) string {
+	if r.Address.IsValid() {
+		return r.Address.String()
+	}
+	return r.Interface
+}
+
+// DependsOnNode reports whether each node finds the router or the AS number of a peer for itself.
+func DependsOnNode(p lb.Peer) bool { return p.Gateways != nil || p.MyASNFrom.IsSet() }

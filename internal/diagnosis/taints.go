@@ -24,7 +24,7 @@ type taintedNode struct {
 
 // taintedNodes takes the tolerations of the DaemonSet from its newest pod, which more users may read.
 func (c Cluster) taintedNodes() (out []taintedNode) {
-	pods := c.podsOf(speaker)
+	pods := c.PodsOf(Speaker)
 	if len(pods) == 0 {
 		return nil
 	}

@@ -27,11 +27,11 @@ const maxParts = 256
 // UsageMap returns the map for one IP family of a pool. The map is empty if the pool is invalid, if it has no address of that family, or if
 // the user may not read all Services.
 func (d *Diagnosis) UsageMap(name lb.PoolName, ipv4 bool) UsageMap {
-	i := slices.IndexFunc(d.view.Config.Pools, func(p lb.Pool) bool { return p.Name == name })
-	if i < 0 || d.lacks("Service") {
+	i := slices.IndexFunc(d.View.Config.Pools, func(p lb.Pool) bool { return p.Name == name })
+	if i < 0 || d.Lacks("Service") {
 		return UsageMap{}
 	}
-	pool := d.view.Config.Pools[i]
+	pool := d.View.Config.Pools[i]
 	ranges := slices.DeleteFunc(slices.Clone(pool.Ranges), func(r lb.Range) bool { return r.First.Is4() != ipv4 })
 	starts := make([]float64, len(ranges))
 	total := 0.

@@ -62,7 +62,7 @@ type Event struct {
 
 // Ignored explains why Herald does not handle a Service.
 func Ignored(key lb.ServiceKey, why string) Explanation {
-	p := newProblem(string(lb.NotLoadBalancer), fmt.Sprintf("Herald does not handle %s: %s", key, why), fmt.Sprintf("kubectl -n %s get service %s -o yaml", key.Namespace, key.Name))
+	p := NewProblem(string(lb.NotLoadBalancer), fmt.Sprintf("Herald does not handle %s: %s", key, why), fmt.Sprintf("kubectl -n %s get service %s -o yaml", key.Namespace, key.Name))
 	return Explanation{Service: key.String(), Verdict: p.Message, Problem: &p}
 }
 
@@ -71,7 +71,7 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	e := Explanation{Service: s.Key.String(), Addresses: d.addressesOf(s, d.down), Events: newestEvents(d.Events, s.UID), Unreadable: d.Unreadable}
 	e.Warnings = s.Request.Warnings
 	e.Quarantined = d.quarantineFor(s)
-	if !d.lacks("EndpointSlice") {
+	if !d.Lacks("EndpointSlice") {
 		e.Endpoints = readyEndpoints(d.Endpoints[s.Key], s.LocalTraffic)
 	}
 	f := d.faultOf(s)
@@ -123,7 +123,7 @@ func (d *Diagnosis) lostSessionsOf(s Service) []Problem {
 			lost = append(lost, session)
 		}
 	}
-	return sessionProblems(lost)
+	return SessionProblems(lost)
 }
 
 // describeAnnounced describes a Service without a fault. The result "unknown" is true if nothing shows whether a node announces the Service.
@@ -150,25 +150,25 @@ func describeAnnounced(s Service, addresses []Address) (text string, unknown boo
 func (d *Diagnosis) nodeVerdicts(s Service, addresses []Address) []NodeVerdict {
 	var layer2, bgp []string
 	for _, a := range addresses {
-		overLayer2, overBGP := advertisementsOf(d.view.PoolOf(s.Service, a.Address), d.view.Config)
+		overLayer2, overBGP := AdvertisementsOf(d.View.PoolOf(s.Service, a.Address), d.View.Config)
 		layer2, bgp = append(layer2, overLayer2...), append(bgp, overBGP...)
 	}
 	if len(layer2)+len(bgp) == 0 {
 		return nil
 	}
 	service := plan.ServiceEndpoints{Service: s.Service, Endpoints: d.Endpoints[s.Key]}
-	out := make([]NodeVerdict, len(d.view.Nodes))
-	for i, n := range d.view.Nodes {
+	out := make([]NodeVerdict, len(d.View.Nodes))
+	for i, n := range d.View.Nodes {
 		out[i].Node = n.Name
-		if d.nodes.Dead[n.Name] {
+		if d.Survey.Dead[n.Name] {
 			out[i] = deadNodeVerdict(n.Name, len(layer2) > 0, len(bgp) > 0)
 			continue
 		}
 		if len(layer2) > 0 {
-			out[i].Layer2 = describeLayer2(n.Name, addresses, d.planner.ExplainNode(n.Name, service))
+			out[i].Layer2 = describeLayer2(n.Name, addresses, d.Planner.ExplainNode(n.Name, service))
 		}
 		if len(bgp) > 0 {
-			out[i].BGP = describeBGP(n.Name, d.down, plannerOf(n.Name, d.view).ExplainNodeOverBGP(service))
+			out[i].BGP = describeBGP(n.Name, d.down, PlannerOf(n.Name, d.View).ExplainNodeOverBGP(service))
 			out[i].BGP += d.describeFindings(n.Name)
 		}
 	}

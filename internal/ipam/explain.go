@@ -9,6 +9,12 @@ import (
 	"github.com/herald-lb/herald/internal/lb"
 )
 
+// Preview returns what Assign would decide for a Service without addresses. It records nothing.
+func (a *Allocator) Preview(svc lb.Service) lb.Decision {
+	d, _ := a.decide(svc)
+	return d
+}
+
 // CauseFor returns why a Service cannot get the addresses that it needs or requests. It returns "" if the pools and the assignments show no cause.
 // Unlike Assign, it records nothing.
 func (a *Allocator) CauseFor(svc lb.Service) lb.Cause {

@@ -14,6 +14,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/controller/clustertest"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/prediction"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -28,13 +29,13 @@ func TestThePlanIsWhatTheControllerDoes(t *testing.T) {
 			for range changes {
 				before, history := w.read(), w.Statuses()
 				change := w.change()
-				prediction := diagnosis.Predict(before, w.read())
+				predicted := prediction.Predict(before, w.read())
 				w.settleAll()
 				want := map[string][]netip.Addr{}
 				for _, s := range before.Services {
 					want[s.Key.String()] = s.Addresses
 				}
-				for _, s := range prediction.Services {
+				for _, s := range predicted.Services {
 					want[s.Service] = s.After
 				}
 				for _, s := range w.read().Services {

@@ -17,6 +17,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/prediction"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/speaker/speakertest"
@@ -31,9 +32,9 @@ func TestKubectlPlanPredictsOwnersAndRoutes(t *testing.T) {
 			for range changes {
 				before, owners, routes := w.read(), w.owners(), w.routes()
 				change := w.change()
-				prediction := diagnosis.Predict(before, w.read())
+				predicted := prediction.Predict(before, w.read())
 				w.mustRound(t)
-				for _, o := range prediction.Owners {
+				for _, o := range predicted.Owners {
 					owners[o.Address] = o.After
 					if o.After == "" {
 						delete(owners, o.Address)
@@ -42,7 +43,7 @@ func TestKubectlPlanPredictsOwnersAndRoutes(t *testing.T) {
 				if diff := gocmp.Diff(owners, w.owners()); diff != "" {
 					t.Fatalf("%s: owners (-plan +speaker):\n%s", change, diff)
 				}
-				for _, r := range prediction.Routes {
+				for _, r := range predicted.Routes {
 					if slices.Contains(r.Nodes, "node-a") {
 						routes[fmt.Sprint(r.Peer, " ", r.Prefix)] = !r.Withdrawn // the new version of a changed route comes last
 					}

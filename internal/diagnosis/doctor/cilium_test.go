@@ -1,4 +1,4 @@
-package diagnosis_test
+package doctor_test
 
 import (
 	"maps"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/doctor"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -37,7 +38,7 @@ func TestDoctorKnowsWhatEachCiliumSupports(t *testing.T) {
 		settings := map[string]string{"kube-proxy-replacement": "true"}
 		maps.Copy(settings, test.settings)
 		agent := corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "cilium-agent", Image: "quay.io/cilium/cilium:" + test.tag}}}}
-		checkup := diagnosis.New(c).Checkup(diagnosis.Surroundings{CiliumConfiguration: &corev1.ConfigMap{Data: settings}, Pods: []corev1.Pod{agent}})
+		checkup := doctor.Examine(diagnosis.New(c), doctor.Surroundings{CiliumConfiguration: &corev1.ConfigMap{Data: settings}, Pods: []corev1.Pod{agent}})
 
 		var got []string
 		for _, hint := range checkup.Hints {

@@ -1,4 +1,4 @@
-package diagnosis
+package doctor
 
 import (
 	"fmt"
@@ -7,12 +7,13 @@ import (
 	"slices"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
 // firewallHints returns a hint if this machine's packets to a Service pass a router, but the replies do not. A stateful firewall drops such
 // connections. Herald cannot tell a firewall from a plain router, so this is not a problem. The argument lists the addresses of this machine.
-func (d *Diagnosis) firewallHints(own []netip.Prefix) []Problem {
+func firewallHints(d *diagnosis.Diagnosis, own []netip.Prefix) []diagnosis.Problem {
 	isNode := slices.ContainsFunc(own, func(p netip.Prefix) bool { return d.NodeIPs[p.Addr()] != "" }) // its kube-proxy takes the packets
 	advertises := slices.ContainsFunc(d.Sessions, func(s v1beta1.BGPSessionState) bool { return s.Status.PrefixesAdvertised > 0 })
 	if isNode || !advertises {
@@ -23,8 +24,8 @@ func (d *Diagnosis) firewallHints(own []netip.Prefix) []Problem {
 		if !slices.ContainsFunc(nodes, network.Contains) {
 			continue
 		}
-		if service, address := d.routedService(network.Addr(), own); address.IsValid() {
-			return []Problem{{
+		if service, address := routedService(d, network.Addr(), own); address.IsValid() {
+			return []diagnosis.Problem{{
 				Message: fmt.Sprintf("this machine is in %s with the nodes: its packets to %s (%s) pass a router, but the replies do not", network.Masked(), address, service),
 				Remedy:  `If connections hang, the router is probably a stateful firewall: see "Stateful firewalls" in the documentation of routers.`,
 			}}
@@ -34,10 +35,10 @@ func (d *Diagnosis) firewallHints(own []netip.Prefix) []Problem {
 }
 
 // routedService returns a Service address of the client's IP family that a BGPAdvertisement covers, and that is in none of the client's networks.
-func (d *Diagnosis) routedService(client netip.Addr, networks []netip.Prefix) (lb.ServiceKey, netip.Addr) {
+func routedService(d *diagnosis.Diagnosis, client netip.Addr, networks []netip.Prefix) (lb.ServiceKey, netip.Addr) {
 	for _, s := range d.Services {
 		for _, a := range s.Addresses {
-			_, bgp := advertisementsOf(s.RecordedPool(a), d.view.Config)
+			_, bgp := diagnosis.AdvertisementsOf(s.RecordedPool(a), d.View.Config)
 			isOnLink := slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(a) })
 			if len(bgp) > 0 && a.Is4() == client.Is4() && !isOnLink {
 				return s.Key, a

@@ -1,4 +1,10 @@
-package diagnosis
+// Package proposal finds the pools that "kubectl herald init" proposes.
+//
+// [Propose] groups the networks that the speakers report into LANs (lans.go), and looks for an unused
+// range in each (freerange.go). Its notes tell the user why, and what Herald cannot know.
+//
+// The package is pure: it asks the network only through the functions in a [Wish].
+package proposal
 
 import (
 	"cmp"
@@ -11,6 +17,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -46,9 +53,9 @@ type ProposedPool struct {
 }
 
 // AwaitedSpeakers returns the Ready nodes whose speakers have not reported their networks yet.
-func (c Cluster) AwaitedSpeakers() (out []lb.NodeName) {
+func AwaitedSpeakers(c diagnosis.Cluster) (out []lb.NodeName) {
 	nodes := slices.Clone(c.Objects.Voters)
-	for _, pod := range c.podsOf(speaker) {
+	for _, pod := range c.PodsOf(diagnosis.Speaker) {
 		nodes = append(nodes, lb.NodeName(pod.Spec.NodeName))
 	}
 	for _, node := range lb.SortedSet(nodes) {
@@ -60,12 +67,12 @@ func (c Cluster) AwaitedSpeakers() (out []lb.NodeName) {
 }
 
 // CheckProposable returns an error if Herald is not installed, or if the user cannot read what a proposal must avoid.
-func (c Cluster) CheckProposable() error {
-	if slices.Contains(c.Unreadable, Unreadable{"IPAddressPool", MissingCRD}) {
+func CheckProposable(c diagnosis.Cluster) error {
+	if slices.Contains(c.Unreadable, diagnosis.Unreadable{Kind: "IPAddressPool", Reason: diagnosis.MissingCRD}) {
 		return errors.New("the cluster lacks the CRD of IPAddressPools: install Herald first")
 	}
 	needed := []string{"Node", "ConfigurationState", "IPAddressPool", "L2Advertisement"}
-	missing := slices.DeleteFunc(needed, func(kind string) bool { return !c.lacks(kind) })
+	missing := slices.DeleteFunc(needed, func(kind string) bool { return !c.Lacks(kind) })
 	if len(missing) > 0 {
 		return fmt.Errorf("a proposal needs objects that you cannot read: %s", lb.JoinAll(missing))
 	}
@@ -73,11 +80,11 @@ func (c Cluster) CheckProposable() error {
 }
 
 // Propose returns pools that fit the networks of the nodes.
-func (d *Diagnosis) Propose(wish Wish) (Proposal, error) {
+func Propose(d *diagnosis.Diagnosis, wish Wish) (Proposal, error) {
 	if len(d.Objects.NodeNetworks) == 0 {
 		return Proposal{}, fmt.Errorf(`no speaker in namespace %s has reported the networks of its node; "kubectl herald status" shows why`, d.Namespace)
 	}
-	p := proposer{d: d, wish: wish, taken: d.takenAddresses(wish.Own)}
+	p := proposer{d: d, wish: wish, taken: takenAddresses(d, wish.Own)}
 	var err error
 	switch {
 	case wish.NodeAddresses:
@@ -94,7 +101,7 @@ func (d *Diagnosis) Propose(wish Wish) (Proposal, error) {
 // proposer builds a Proposal.
 type proposer struct {
 	Proposal
-	d     *Diagnosis
+	d     *diagnosis.Diagnosis
 	wish  Wish
 	taken *netipx.IPSet
 }
@@ -104,7 +111,7 @@ func (p *proposer) note(format string, args ...any) {
 }
 
 func (p *proposer) addWishedNetworks() error {
-	all := p.d.nodeNetworks()
+	all := nodeNetworks(p.d)
 	var wanted []nodeNetwork
 	for _, prefix := range p.wish.Networks {
 		i := slices.IndexFunc(all, func(n nodeNetwork) bool { return n.prefix == prefix.Masked() })
@@ -128,7 +135,7 @@ func (p *proposer) addWishedNetworks() error {
 
 func (p *proposer) addMainNetworks() error {
 	var main, others []nodeNetwork
-	for _, n := range p.d.nodeNetworks() {
+	for _, n := range nodeNetworks(p.d) {
 		switch {
 		case n.isPublicIPv4() && len(p.poolsIn(lan{n})) == 0:
 			p.note("%s is public, so its other addresses may not be yours. If they are, add --network %[1]s.", n.prefix)
@@ -141,7 +148,7 @@ func (p *proposer) addMainNetworks() error {
 	lans, unused := groupLANs(main, others)
 	served := false
 	for _, l := range lans {
-		if !l.hasFamily(p.d.firstFamily()) { // most Services have only this family
+		if !l.hasFamily(firstFamily(p.d)) { // most Services have only this family
 			unused = append(unused, l...)
 			continue
 		}
@@ -154,13 +161,13 @@ func (p *proposer) addMainNetworks() error {
 	if served {
 		return nil
 	}
-	p.note("The nodes have no %s network with addresses to spare, as on rented servers with /32 addresses.", lb.FamilyOf(p.d.firstFamily()))
+	p.note("The nodes have no %s network with addresses to spare, as on rented servers with /32 addresses.", lb.FamilyOf(firstFamily(p.d)))
 	return p.addNodeAddresses()
 }
 
 // firstFamily returns an address of the cluster's primary IP family. The kubelet lists that family first.
-func (d *Diagnosis) firstFamily() netip.Addr {
-	for _, n := range d.view.Nodes {
+func firstFamily(d *diagnosis.Diagnosis) netip.Addr {
+	for _, n := range d.View.Nodes {
 		if len(n.Addresses) > 0 && d.Objects.HasFamily(n.Addresses[0]) {
 			return n.Addresses[0]
 		}
@@ -175,7 +182,7 @@ func (p *proposer) poolsIn(l lan) []lb.Pool {
 	inLAN := func(r lb.Range) bool {
 		return slices.ContainsFunc(l, func(n nodeNetwork) bool { return n.prefix.Contains(r.First) })
 	}
-	return slices.DeleteFunc(slices.Clone(p.d.view.Config.Pools), func(pool lb.Pool) bool { return !slices.ContainsFunc(pool.Ranges, inLAN) })
+	return slices.DeleteFunc(slices.Clone(p.d.View.Config.Pools), func(pool lb.Pool) bool { return !slices.ContainsFunc(pool.Ranges, inLAN) })
 }
 
 // keepPools notes the existing pools of a LAN, and adds the advertisements that they lack. It returns false if there is no pool.
@@ -184,7 +191,7 @@ func (p *proposer) keepPools(l lan) bool {
 	for _, pool := range pools {
 		p.note("IPAddressPool %s exists already, with %s. For another pool, add --network %s.", pool.Name, lb.JoinNames(pool.Describe()), l[0].prefix)
 		p.addPresent(pool.Name)
-		if layer2, bgp := advertisementsOf(pool.Name, p.d.view.Config); len(layer2)+len(bgp) == 0 && !p.d.hasInvalidAdvertisement(pool.Name) {
+		if layer2, bgp := diagnosis.AdvertisementsOf(pool.Name, p.d.View.Config); len(layer2)+len(bgp) == 0 && !p.d.HasInvalidAdvertisement(pool.Name) {
 			p.note("No advertisement selects it, so here is one.")
 			p.Pools = append(p.Pools, ProposedPool{Name: string(pool.Name), Advertisement: freeName(string(pool.Name), p.hasAdvertisement)})
 		}
@@ -200,7 +207,7 @@ func (p *proposer) addPresent(pool lb.PoolName) {
 		}
 	}
 	add("IPAddressPool", string(pool))
-	for _, ad := range p.d.view.Config.L2Advertisements {
+	for _, ad := range p.d.View.Config.L2Advertisements {
 		if slices.Contains(ad.Pools, pool) {
 			add("L2Advertisement", ad.Name)
 		}
@@ -223,7 +230,7 @@ func (p *proposer) addPool(l lan) bool {
 		}
 		text := lb.Range{First: found[len(found)-1], Last: found[0]}.String()
 		pool.Ranges = append(pool.Ranges, text)
-		p.note("Pool %s gets %s (%s) in %s, the network of %s.", name, text, Count(len(found), "address", "addresses"), n.prefix, lb.JoinNames(n.nodes()))
+		p.note("Pool %s gets %s (%s) in %s, the network of %s.", name, text, diagnosis.Count(len(found), "address", "addresses"), n.prefix, lb.JoinNames(n.nodes()))
 		if len(found) < p.wish.Size {
 			p.note("  No longer range is free.")
 		}
@@ -255,7 +262,7 @@ func (p *proposer) noteAnswers(a Answers) {
 }
 
 func (p *proposer) addNodeAddresses() error {
-	for _, pool := range p.d.view.Config.Pools {
+	for _, pool := range p.d.View.Config.Pools {
 		if pool.Nodes != nil {
 			p.note("IPAddressPool %s exists already, with the addresses of the nodes.", pool.Name)
 			p.addPresent(pool.Name)
@@ -290,29 +297,24 @@ func (p *proposer) addCaveats() {
 		p.note("Before Herald assigns an address, a node asks again whether a machine uses it.")
 		p.note("Most clouds drop packets for addresses that they have not assigned. There, add --node-addresses.")
 	}
-	if awaited := p.d.AwaitedSpeakers(); len(awaited) > 0 {
+	if awaited := AwaitedSpeakers(p.d.Cluster); len(awaited) > 0 {
 		p.note("The networks of %s are unknown, because their speakers have not reported.", lb.JoinNames(awaited))
 	}
-	for _, problem := range checkExcludedNodes(p.d.view).Problems {
-		p.warn(problem)
-	}
-	faults := p.d.danglingNotes(harmlessKinds...)
-	if p.d.complete {
-		faults = slices.Concat(p.d.invalidObjects(), p.d.refusedPeers(), faults)
-	}
+	problems, notes := p.d.Problems(), p.d.Notes()
+	faults := slices.Concat(problems.ExcludedNodes, problems.InvalidObjects, notes.Dangling)
 	addsAddresses := len(withRanges) > 0 || slices.ContainsFunc(p.Pools, func(pool ProposedPool) bool { return pool.NodeAddresses })
 	if !addsAddresses {
-		faults = slices.Concat(faults, p.d.fullPoolNotes(), p.d.pendingNotes())
+		faults = slices.Concat(faults, notes.FullPools, notes.Pending)
 	}
 	for _, problem := range faults {
 		p.warn(problem)
 	}
 	for _, w := range p.d.PoolWarnings() {
-		p.warn(Problem{Message: w.Message, Remedy: "Services can still get its addresses: correct or delete it."})
+		p.warn(diagnosis.Problem{Message: w.Message, Remedy: "Services can still get its addresses: correct or delete it."})
 	}
 }
 
-func (p *proposer) warn(problem Problem) {
+func (p *proposer) warn(problem diagnosis.Problem) {
 	p.note("Warning: %s. %s", problem.Message, problem.Remedy)
 	p.Warned = true
 }

@@ -1,4 +1,4 @@
-package diagnosis
+package doctor
 
 import (
 	"cmp"
@@ -8,11 +8,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
 // checkLAN checks that only the announcing node answers ARP and NDP requests for each address of a Service.
-func (d *Diagnosis) checkLAN(s Surroundings) Check {
+func checkLAN(d *diagnosis.Diagnosis, s Surroundings) Check {
 	out := Check{Name: "Only the announcing node answers for an address"}
 	if s.LAN == nil {
 		out.Skipped = "needs --from-lan INTERFACE, as root on a machine in the LAN"
@@ -21,9 +22,9 @@ func (d *Diagnosis) checkLAN(s Surroundings) Check {
 	nodes := nodesByMAC(d.Cluster, s.LAN)
 	known := slices.Collect(maps.Values(nodes))
 	out.Skipped = "nothing to check: no other machine announces a Service address in this network"
-	addresses := mergeShared(d.addressesByService())
-	slices.SortFunc(addresses, func(a, b Address) int { return a.Address.Compare(b.Address) })
-	kernelsAnswer := len(d.withoutStrictARP()) > 0
+	addresses := d.Addresses()
+	slices.SortFunc(addresses, func(a, b diagnosis.Address) int { return a.Address.Compare(b.Address) })
+	kernelsAnswer := d.LacksStrictARP()
 	isStranger := func(mac string) bool { return nodes[mac] == "" }
 	explained := false
 	for _, a := range addresses {
@@ -56,7 +57,7 @@ func (d *Diagnosis) checkLAN(s Surroundings) Check {
 }
 
 // nodesByMAC maps hardware addresses to nodes. It contains only the nodes that have answered for their InternalIP.
-func nodesByMAC(c Cluster, answers map[netip.Addr][]string) map[string]lb.NodeName {
+func nodesByMAC(c diagnosis.Cluster, answers map[netip.Addr][]string) map[string]lb.NodeName {
 	out := map[string]lb.NodeName{}
 	for ip, node := range c.NodeIPs {
 		for _, mac := range answers[ip] {
@@ -67,7 +68,7 @@ func nodesByMAC(c Cluster, answers map[netip.Addr][]string) map[string]lb.NodeNa
 }
 
 // compareAnswers returns what is wrong with the answers for an address. It returns nil if only the announcing node answers.
-func compareAnswers(a Address, machines []string, nodes map[string]lb.NodeName) *Problem {
+func compareAnswers(a diagnosis.Address, machines []string, nodes map[string]lb.NodeName) *diagnosis.Problem {
 	var answering []string
 	for _, mac := range machines {
 		answering = append(answering, cmp.Or(string(nodes[mac]), mac))
@@ -75,7 +76,7 @@ func compareAnswers(a Address, machines []string, nodes map[string]lb.NodeName) 
 	answering = lb.SortedSet(answering)
 	switch {
 	case len(answering) == 0:
-		return &Problem{
+		return &diagnosis.Problem{
 			Message: fmt.Sprintf("nobody answers for %s, although %s announces it", a.Address, a.Layer2),
 			Remedy:  "Look for a switch or a hypervisor that drops ARP packets: ARP inspection, client isolation, an IP filter.",
 		}
@@ -93,5 +94,5 @@ func compareAnswers(a Address, machines []string, nodes map[string]lb.NodeName) 
 	if slices.ContainsFunc(machines, func(mac string) bool { return nodes[mac] == "" }) {
 		remedy = "Remove the address from the other machine or from the pool. Look for DHCP ranges, and for load balancers of other clusters."
 	}
-	return &Problem{Message: fmt.Sprintf("%s %s for %s, but %s", strings.Join(answering, " and "), verb, a.Address, fact), Remedy: remedy}
+	return &diagnosis.Problem{Message: fmt.Sprintf("%s %s for %s, but %s", strings.Join(answering, " and "), verb, a.Address, fact), Remedy: remedy}
 }

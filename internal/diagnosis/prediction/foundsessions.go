@@ -1,10 +1,11 @@
-package diagnosis
+package prediction
 
 import (
 	"cmp"
 	"net/netip"
 	"slices"
 
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
 )
@@ -26,36 +27,22 @@ type SessionChange struct {
 	Ends bool `json:"ends"`
 }
 
-func dependsOnNode(p lb.Peer) bool { return p.Gateways != nil || p.MyASNFrom.IsSet() }
-
-// checkFound returns no check unless a peer depends on what the nodes find.
-func (d *Diagnosis) checkFound() []Check {
-	if !slices.ContainsFunc(d.view.Config.Peers, dependsOnNode) {
-		return nil
-	}
-	lacking := slices.DeleteFunc(d.BGPSessions().Sessions, func(s Session) bool {
-		return s.Problem == nil || s.Problem.Reason != string(lb.NoGateway) && s.Problem.Reason != string(lb.InvalidNodeASN)
-	})
-	check := Check{Name: "Nodes find their BGP routers and AS numbers", Problems: sessionProblems(lacking)}
-	return []Check{d.needs(check, "BGPSessionState", "Node")}
-}
-
 // foundSessions predicts the sessions that depend on what a node finds. The gateways are those that the speakers have reported.
-func (d *Diagnosis) foundSessions() (out []FoundSession) {
-	if !slices.ContainsFunc(d.view.Config.Peers, dependsOnNode) {
+func foundSessions(d *diagnosis.Diagnosis) (out []FoundSession) {
+	if !slices.ContainsFunc(d.View.Config.Peers, diagnosis.DependsOnNode) {
 		return nil
 	}
-	gateways := d.reportedGateways()
-	for _, node := range d.view.Nodes {
-		if d.view.HasSpeaker(node.Name) {
-			out = append(out, d.foundOn(node, gateways[node.Name])...)
+	gateways := reportedGateways(d)
+	for _, node := range d.View.Nodes {
+		if d.View.HasSpeaker(node.Name) {
+			out = append(out, foundOn(d, node, gateways[node.Name])...)
 		}
 	}
 	return out
 }
 
-func (d *Diagnosis) foundOn(node lb.Node, gateways []lb.Gateway) (out []FoundSession) {
-	peers := plannerOf(node.Name, d.view).Peers()
+func foundOn(d *diagnosis.Diagnosis, node lb.Node, gateways []lb.Gateway) (out []FoundSession) {
+	peers := diagnosis.PlannerOf(node.Name, d.View).Peers()
 	routers := plan.FindRouters(node.Name, peers, gateways)
 	states := routers.Unopened
 	for _, p := range routers.Peers {
@@ -63,10 +50,10 @@ func (d *Diagnosis) foundOn(node lb.Node, gateways []lb.Gateway) (out []FoundSes
 	}
 	for _, state := range states {
 		p := peers[slices.IndexFunc(peers, func(p lb.Peer) bool { return p.Name == state.Peer })]
-		if !dependsOnNode(p) {
+		if !diagnosis.DependsOnNode(p) {
 			continue
 		}
-		s := FoundSession{Peer: p.Name, Node: node.Name, Router: routerOf(state.Remote), Unopened: state.LastError}
+		s := FoundSession{Peer: p.Name, Node: node.Name, Router: diagnosis.RouterOf(state.Remote), Unopened: state.LastError}
 		if state.DownReason == lb.NoGateway && mayFindMore(p, gateways) {
 			s.Unopened = ""
 		}
@@ -90,7 +77,7 @@ func mayFindMore(p lb.Peer, known []lb.Gateway) bool {
 }
 
 // reportedGateways returns the gateways of each node: from its sessions, and from the report of its speaker.
-func (d *Diagnosis) reportedGateways() map[lb.NodeName][]lb.Gateway {
+func reportedGateways(d *diagnosis.Diagnosis) map[lb.NodeName][]lb.Gateway {
 	out := map[lb.NodeName][]lb.Gateway{}
 	add := func(node lb.NodeName, g lb.Gateway) {
 		if !slices.Contains(out[node], g) {
@@ -115,26 +102,22 @@ func (d *Diagnosis) reportedGateways() map[lb.NodeName][]lb.Gateway {
 	return out
 }
 
-// routerOf returns the address of a router, or else the interface that leads to it. The result is empty if the node has to find the router.
-func routerOf(r lb.Remote) string {
-	if r.Address.IsValid() {
-		return r.Address.String()
-	}
-	return r.Interface
-}
-
 // withoutUnopened returns the peers without the nodes that open none of their sessions.
 func withoutUnopened(peers []lb.Peer, sessions []FoundSession) []lb.Peer {
-	opens := map[nodePeer]bool{}
+	type session struct {
+		node lb.NodeName
+		peer lb.PeerName
+	}
+	opens := map[session]bool{}
 	for _, s := range sessions {
 		if s.Unopened == "" {
-			opens[nodePeer{node: s.Node, peer: s.Peer}] = true
+			opens[session{node: s.Node, peer: s.Peer}] = true
 		}
 	}
 	out := slices.Clone(peers)
 	for i, p := range out {
-		if dependsOnNode(p) {
-			out[i].Nodes = slices.DeleteFunc(slices.Clone(p.Nodes), func(n lb.NodeName) bool { return !opens[nodePeer{node: n, peer: p.Name}] })
+		if diagnosis.DependsOnNode(p) {
+			out[i].Nodes = slices.DeleteFunc(slices.Clone(p.Nodes), func(n lb.NodeName) bool { return !opens[session{node: n, peer: p.Name}] })
 		}
 	}
 	return out

@@ -1,4 +1,4 @@
-package diagnosis
+package proposal
 
 import (
 	"net/netip"
@@ -7,6 +7,7 @@ import (
 	"go4.org/netipx"
 
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -30,15 +31,15 @@ type Answers struct {
 type AskFunc func(network netip.Prefix, nodes, addresses []netip.Addr) Answers
 
 // takenAddresses returns the addresses that the cluster shows to be in use, or to be promised.
-func (d *Diagnosis) takenAddresses(own []netip.Prefix) *netipx.IPSet {
+func takenAddresses(d *diagnosis.Diagnosis, own []netip.Prefix) *netipx.IPSet {
 	var taken netipx.IPSetBuilder
-	for a := range d.Objects.ClusterAddresses(d.view.Config.Peers) {
+	for a := range d.Objects.ClusterAddresses(d.View.Config.Peers) {
 		taken.Add(a)
 	}
 	for _, p := range d.Objects.InternalRanges() {
 		taken.AddPrefix(p)
 	}
-	for _, r := range d.rangesOfPools() {
+	for _, r := range rangesOfPools(d) {
 		taken.AddRange(netipx.IPRangeFrom(r.First, r.Last))
 	}
 	for _, s := range d.Services {
@@ -64,8 +65,8 @@ func (d *Diagnosis) takenAddresses(own []netip.Prefix) *netipx.IPSet {
 }
 
 // rangesOfPools includes the ranges of invalid pools.
-func (d *Diagnosis) rangesOfPools() (out []lb.Range) {
-	for _, p := range d.view.Config.Pools {
+func rangesOfPools(d *diagnosis.Diagnosis) (out []lb.Range) {
+	for _, p := range d.View.Config.Pools {
 		out = append(out, p.Ranges...)
 	}
 	for i := range d.Objects.Pools {

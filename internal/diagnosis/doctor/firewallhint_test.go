@@ -1,4 +1,4 @@
-package diagnosis_test
+package doctor_test
 
 import (
 	"net/netip"
@@ -9,6 +9,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/doctor"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -49,11 +50,11 @@ func TestOnlyClientsBesideTheNodesGetTheFirewallHint(t *testing.T) {
 			}
 			test.change(&c)
 			d := diagnosis.New(c)
-			got := d.Checkup(diagnosis.Surroundings{Addresses: []netip.Prefix{netip.MustParsePrefix(test.own)}})
+			got := doctor.Examine(d, doctor.Surroundings{Addresses: []netip.Prefix{netip.MustParsePrefix(test.own)}})
 			if len(got.Hints) != test.hints {
 				t.Errorf("hints %+v, want %d", got.Hints, test.hints)
 			}
-			if want := d.Checkup(diagnosis.Surroundings{}).Verdict; got.Verdict != want {
+			if want := doctor.Examine(d, doctor.Surroundings{}).Verdict; got.Verdict != want {
 				t.Errorf("verdict %q, want %q", got.Verdict, want)
 			}
 		})

@@ -1,4 +1,4 @@
-package diagnosis
+package doctor
 
 import (
 	"fmt"
@@ -10,6 +10,8 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
 	"github.com/herald-lb/herald/api/v1beta1"
+	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/lb"
 )
 
 const (
@@ -17,19 +19,19 @@ const (
 	metalLBRuns    = "the speakers run MetalLB"
 )
 
-func checkCRDs(c Cluster, pools *apiextensionsv1.CustomResourceDefinition) Check {
+func checkCRDs(c diagnosis.Cluster, pools *apiextensionsv1.CustomResourceDefinition) Check {
 	out := Check{Name: "The cluster has the CRDs of the installed version"}
 	var missing []string
 	for _, u := range c.Unreadable {
-		if u.Reason == MissingCRD {
+		if u.Reason == diagnosis.MissingCRD {
 			missing = append(missing, u.Kind)
 		}
 	}
 	switch {
-	case runsMetalLB(c):
+	case c.RunsMetalLB():
 		out.Skipped = metalLBRuns
 	case len(missing) > 0:
-		out.Problems = []Problem{{
+		out.Problems = []diagnosis.Problem{{
 			Message: "the cluster lacks the CRDs of " + strings.Join(missing, ", "),
 			Remedy:  applyManifests,
 			Command: "kubectl get crds | grep metallb.io",
@@ -37,19 +39,13 @@ func checkCRDs(c Cluster, pools *apiextensionsv1.CustomResourceDefinition) Check
 	case pools == nil:
 		out.Skipped = "could not read the CRDs"
 	case lacksStatusField(pools):
-		out.Problems = []Problem{{
+		out.Problems = []diagnosis.Problem{{
 			Message: "the CRDs are older than Herald, so some fields have no effect",
 			Remedy:  applyManifests + " With Helm, upgrade with crds.enabled=true.",
 			Command: "kubectl get crd ipaddresspools.metallb.io -o yaml",
 		}}
 	}
 	return out
-}
-
-// runsMetalLB reports whether the speaker pods run MetalLB.
-func runsMetalLB(c Cluster) bool {
-	_, speakers := c.Components()
-	return slices.ContainsFunc(speakers.Versions, func(v string) bool { return strings.HasPrefix(v, metalLBVersion) })
 }
 
 // lacksStatusField reports whether the IPAddressPool CRD lacks a field of IPAddressPoolStatus.
@@ -68,33 +64,47 @@ func lacksStatusField(pools *apiextensionsv1.CustomResourceDefinition) bool {
 	})
 }
 
-func checkPermissions(c Cluster, denied []string) Check {
+func checkPermissions(c diagnosis.Cluster, denied []string) Check {
 	out := Check{Name: "RBAC gives Herald the permissions that it needs"}
 	switch {
-	case runsMetalLB(c):
+	case c.RunsMetalLB():
 		out.Skipped = metalLBRuns
 		return out
 	case denied == nil:
 		out.Skipped = "could not check the permissions of Herald's service accounts"
 	}
 	for _, permission := range denied {
-		out.Problems = append(out.Problems, Problem{Message: "RBAC does not allow the " + permission, Remedy: applyManifests, Command: "kubectl get clusterroles,roles -A | grep -e metallb -e herald"})
+		out.Problems = append(out.Problems, diagnosis.Problem{Message: "RBAC does not allow the " + permission, Remedy: applyManifests, Command: "kubectl get clusterroles,roles -A | grep -e metallb -e herald"})
 	}
 	return out
 }
 
-func checkWebhook(c Cluster, s Surroundings) Check {
+func checkPolicies(c diagnosis.Cluster, p diagnosis.Policies) Check {
+	out := Check{Name: "Admission policies confine Herald's service accounts", Problems: p.Problems(c)}
+	switch {
+	case len(out.Problems) > 0:
+	case c.RunsMetalLB():
+		out.Skipped = metalLBRuns
+	case p.WithoutRBAC && len(c.MissingGuards) == 0:
+		out.Skipped = "the cluster has no RBAC"
+	case p.Controller == diagnosis.Untested || p.Speaker == diagnosis.Untested:
+		out.Skipped = "could not send a dry run as the service accounts of Herald's pods"
+	}
+	return out
+}
+
+func checkWebhook(c diagnosis.Cluster, s Surroundings) Check {
 	out := Check{Name: "The webhook checks changes of the configuration"}
 	if s.Webhook == nil {
 		out.Skipped = "could not read the webhook configuration"
 		return out
 	}
 	if len(s.Webhook.Webhooks) == 0 {
-		if flagOf(c.podsOf(controller), "webhook-mode") == "disabled" {
+		if c.Flag(diagnosis.Controller, "webhook-mode") == "disabled" {
 			out.Skipped = "the controllers run with --webhook-mode=disabled"
 			return out
 		}
-		out.Problems = []Problem{{
+		out.Problems = []diagnosis.Problem{{
 			Message: "Herald's webhook configuration is missing, so invalid objects are not refused",
 			Remedy:  applyManifests + " A kustomization with namePrefix must include the folder build/install, not only its manifest.",
 			Command: "kubectl get validatingwebhookconfigurations",
@@ -102,7 +112,7 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 		return out
 	}
 	problem := func(message, remedy string) Check {
-		out.Problems = []Problem{{Message: message, Remedy: remedy, Command: "kubectl get validatingwebhookconfiguration " + s.Webhook.Name + " -o yaml"}}
+		out.Problems = []diagnosis.Problem{{Message: message, Remedy: remedy, Command: "kubectl get validatingwebhookconfiguration " + s.Webhook.Name + " -o yaml"}}
 		return out
 	}
 	for _, w := range s.Webhook.Webhooks {
@@ -125,15 +135,15 @@ func checkWebhook(c Cluster, s Surroundings) Check {
 }
 
 // mixedVersions returns a hint if Herald's pods run different versions. That is normal only during an update.
-func mixedVersions(c Cluster) []Problem {
+func mixedVersions(c diagnosis.Cluster) []diagnosis.Problem {
 	controllers, speakers := c.Components()
-	all := union(controllers.Versions, speakers.Versions)
+	all := lb.SortedSet(slices.Concat(controllers.Versions, speakers.Versions))
 	if len(all) < 2 {
 		return nil
 	}
-	return []Problem{{
+	return []diagnosis.Problem{{
 		Message: "the Herald pods run different versions: " + strings.Join(all, ", "),
 		Remedy:  "Finish the update.",
-		Command: getCommand(c.Namespace, "pods -o wide"),
+		Command: diagnosis.GetCommand(c.Namespace, "pods -o wide"),
 	}}
 }

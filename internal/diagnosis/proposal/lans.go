@@ -1,4 +1,4 @@
-package diagnosis
+package proposal
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -44,7 +45,7 @@ func (n nodeNetwork) isPublicIPv4() bool {
 }
 
 // nodeNetworks returns the networks that could have a pool. Those with more addresses of nodes come first, and private ones before public ones.
-func (d *Diagnosis) nodeNetworks() (out []nodeNetwork) {
+func nodeNetworks(d *diagnosis.Diagnosis) (out []nodeNetwork) {
 	links := map[netip.Prefix][]nodeLink{}
 	for node, networks := range d.Objects.NodeNetworks {
 		for _, n := range networks {
@@ -52,7 +53,7 @@ func (d *Diagnosis) nodeNetworks() (out []nodeNetwork) {
 		}
 	}
 	var addresses []netip.Addr
-	for _, n := range d.view.Nodes {
+	for _, n := range d.View.Nodes {
 		addresses = append(addresses, slices.Concat(n.Addresses, n.ExternalAddresses)...)
 	}
 	internal := d.Objects.InternalRanges()

@@ -1,4 +1,9 @@
-package diagnosis
+// Package prediction says what a change would do, for "kubectl herald plan" and "drain".
+//
+// [Predict] takes the cluster before and after the change. It runs the decision code of the
+// controller and the speakers on both (settle.go), and compares the results: addresses, owners,
+// routes and BGP sessions. The package is pure.
+package prediction
 
 import (
 	"cmp"
@@ -10,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
 )
@@ -32,7 +38,7 @@ type Prediction struct {
 	// Uncertain counts the addresses whose future owner cannot be predicted, because the current owner is not the node that the election would choose.
 	Uncertain int `json:"uncertain,omitempty"`
 
-	Unreadable []Unreadable `json:"unreadable,omitempty"`
+	Unreadable []diagnosis.Unreadable `json:"unreadable,omitempty"`
 }
 
 // ServiceChange is a Service that gets, loses or changes addresses, or that becomes less reachable for clients.
@@ -54,12 +60,12 @@ type OwnerChange struct {
 
 // RouteChange is a route that is new or withdrawn. A route whose attributes or nodes change appears twice: as withdrawn and as new.
 type RouteChange struct {
-	Route
+	diagnosis.Route
 	Withdrawn bool `json:"withdrawn"`
 }
 
 // CheckPredictable returns an error if the user cannot read some of the objects that a prediction needs.
-func (c Cluster) CheckPredictable() error {
+func CheckPredictable(c diagnosis.Cluster) error {
 	var missing []string
 	for _, u := range c.Unreadable {
 		if slices.Contains(append(config.Kinds(), "Node", "Namespace", "Service", "EndpointSlice"), u.Kind) {
@@ -74,9 +80,9 @@ func (c Cluster) CheckPredictable() error {
 
 // Predict returns what changes from one state of a cluster to another. It runs the code of the controller and the speakers on both states, so that
 // the results differ only by the effects of the change.
-func Predict(before, after Cluster) Prediction {
+func Predict(before, after diagnosis.Cluster) Prediction {
 	allocator := ipam.NewAllocator()
-	allocator.SetReuseDelay(before.durationFlag(controller, "address-reuse-delay", ipam.DefaultReuseDelay))
+	allocator.SetReuseDelay(before.DurationFlag(diagnosis.Controller, "address-reuse-delay", ipam.DefaultReuseDelay))
 	allocator.RestoreReservations(config.Reservations(before.Objects.Pools))
 	allocator.RestoreQuarantine(config.Quarantine(before.Objects.Pools))
 	now := settle(allocator, before)
@@ -101,13 +107,13 @@ func Predict(before, after Cluster) Prediction {
 // fullPools describes the pools with autoAssign that have no free address. The allocator has assigned the Services of that state.
 func fullPools(a *ipam.Allocator, s settled) (out []string) {
 	for i, u := range a.Usage() {
-		configured := s.view.Config.Pools[i]
-		pool := Pool{
+		configured := s.View.Config.Pools[i]
+		pool := diagnosis.Pool{
 			OnNodes:      configured.Nodes != nil,
 			AssignedIPv4: u.AssignedIPv4, AvailableIPv4: u.AvailableIPv4, AssignedIPv6: u.AssignedIPv6, AvailableIPv6: u.AvailableIPv6,
 		}
-		if full := pool.fullFamilies(); len(full) > 0 && configured.AutoAssign {
-			out = append(out, "after this change, "+describeFull(u.Pool, full))
+		if full := pool.FullFamilies(); len(full) > 0 && configured.AutoAssign {
+			out = append(out, "after this change, "+diagnosis.DescribeFull(u.Pool, full))
 		}
 	}
 	return out
@@ -128,7 +134,7 @@ func stillPending(now, then settled) (out []string) {
 }
 
 // shortfalls describes the Services that get only some of several addresses. The allocator has assigned these Services.
-func shortfalls(a *ipam.Allocator, services []Service) (out []string) {
+func shortfalls(a *ipam.Allocator, services []diagnosis.Service) (out []string) {
 	for _, s := range services {
 		if !s.Request.AsksForSeveral() || len(s.Addresses) == 0 {
 			continue
@@ -143,7 +149,7 @@ func shortfalls(a *ipam.Allocator, services []Service) (out []string) {
 
 // serviceChanges returns the Services that get other addresses or become less reachable. "now" is the state before the change, "then" the state after it.
 func serviceChanges(now, then settled) []ServiceChange {
-	before := map[lb.ServiceKey]Service{}
+	before := map[lb.ServiceKey]diagnosis.Service{}
 	for _, s := range now.Services {
 		before[s.Key] = s
 	}
@@ -170,7 +176,7 @@ func serviceChanges(now, then settled) []ServiceChange {
 }
 
 // staysOnNodes reports whether a Service on the addresses of nodes keeps some address in each of its families.
-func staysOnNodes(before, after Service) bool {
+func staysOnNodes(before, after diagnosis.Service) bool {
 	return before.OnNodes && after.OnNodes && !slices.ContainsFunc(before.NodeAddresses, func(a netip.Addr) bool {
 		return !slices.ContainsFunc(after.NodeAddresses, func(b netip.Addr) bool { return a.Is4() == b.Is4() })
 	})
@@ -178,11 +184,11 @@ func staysOnNodes(before, after Service) bool {
 
 // announcementLoss describes how a change makes a Service less reachable, or returns "". For a new Service, each unannounced
 // address counts as a loss.
-func announcementLoss(now, then settled, s Service, existed bool) string {
+func announcementLoss(now, then settled, s diagnosis.Service, existed bool) string {
 	var unannounced []netip.Addr
 	var losses []string
 	for _, a := range s.Addresses {
-		at := serviceAddress{s.Key, a}
+		at := diagnosis.ServiceAddress{Service: s.Key, Address: a}
 		before, after := now.owners[at], then.owners[at]
 		switch {
 		case !then.announces(s.Key, a):
@@ -206,16 +212,16 @@ func announcementLoss(now, then settled, s Service, existed bool) string {
 // ownerChanges compares the layer 2 owners. It also counts the addresses that it cannot compare, because the reported
 // owner differs from the elected owner.
 func ownerChanges(now, then settled) (out []OwnerChange, uncertain int) {
-	reported := map[serviceAddress]lb.NodeName{}
+	reported := map[diagnosis.ServiceAddress]lb.NodeName{}
 	for _, s := range now.Services {
-		for _, a := range now.addressesOf(s, now.down) {
-			reported[serviceAddress{s.Key, a.Address}] = a.Layer2
+		for _, a := range now.AddressesOf(s) {
+			reported[diagnosis.ServiceAddress{Service: s.Key, Address: a.Address}] = a.Layer2
 		}
 	}
 	out = []OwnerChange{}
 	for _, s := range then.Services {
 		for _, a := range s.Addresses {
-			at := serviceAddress{s.Key, a}
+			at := diagnosis.ServiceAddress{Service: s.Key, Address: a}
 			before, after := now.owners[at].node, then.owners[at].node
 			switch {
 			case reported[at] != "" && reported[at] != before:
@@ -231,9 +237,9 @@ func ownerChanges(now, then settled) (out []OwnerChange, uncertain int) {
 	return out, uncertain
 }
 
-func routeChanges(before, after []Route) []RouteChange {
+func routeChanges(before, after []diagnosis.Route) []RouteChange {
 	out := []RouteChange{}
-	add := func(routes, others []Route, withdrawn bool) {
+	add := func(routes, others []diagnosis.Route, withdrawn bool) {
 		type key struct {
 			peer               lb.PeerName
 			prefix, attributes string
@@ -271,7 +277,7 @@ func (p *Prediction) Summarize() {
 		p.Verdict = "The webhook would deny this change."
 		return
 	case lost > 0:
-		p.Verdict = fmt.Sprintf("This change disrupts %s.", Count(lost, "Service", "Services"))
+		p.Verdict = fmt.Sprintf("This change disrupts %s.", diagnosis.Count(lost, "Service", "Services"))
 	case !affectsServices && len(p.Restarts) > 0:
 		p.Verdict = describeRestarts(p.Restarts)
 		return

@@ -1,4 +1,4 @@
-package diagnosis
+package doctor
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/version"
 
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -27,7 +28,7 @@ type cilium struct {
 }
 
 // ciliumHints returns what the images and settings of a Cilium that replaces kube-proxy suggest.
-func (d *Diagnosis) ciliumHints(s Surroundings) []Problem {
+func ciliumHints(d *diagnosis.Diagnosis, s Surroundings) []diagnosis.Problem {
 	if s.CiliumConfiguration == nil {
 		return nil
 	}
@@ -35,7 +36,7 @@ func (d *Diagnosis) ciliumHints(s Surroundings) []Problem {
 	if mode := c.settings["kube-proxy-replacement"]; mode != "true" && mode != "strict" {
 		return nil
 	}
-	return slices.Concat(d.nodePortsAtRisk(c), d.sameNodeIgnored(c))
+	return slices.Concat(nodePortsAtRisk(d, c), sameNodeIgnored(d, c))
 }
 
 func ciliumVersions(pods []corev1.Pod) []*version.Version {
@@ -56,7 +57,7 @@ func ciliumVersions(pods []corev1.Pod) []*version.Version {
 }
 
 // nodePortsAtRisk returns a hint for each pool with nodeAddresses, if a Service in such a pool would close all other ports of the nodes.
-func (d *Diagnosis) nodePortsAtRisk(c cilium) []Problem {
+func nodePortsAtRisk(d *diagnosis.Diagnosis, c cilium) []diagnosis.Problem {
 	class, _ := d.LoadBalancerClass()
 	ipam := c.settings["default-lb-service-ipam"]
 	countsAsCiliums := class == "" && (ipam == "" || ipam == "lbipam")
@@ -66,12 +67,12 @@ func (d *Diagnosis) nodePortsAtRisk(c cilium) []Problem {
 	if !countsAsCiliums || affected < 0 {
 		return nil
 	}
-	var out []Problem
-	for _, pool := range d.view.Config.Pools {
+	var out []diagnosis.Problem
+	for _, pool := range d.View.Config.Pools {
 		if pool.Nodes == nil {
 			continue
 		}
-		out = append(out, Problem{
+		out = append(out, diagnosis.Problem{
 			Message: fmt.Sprintf("a Service in IPAddressPool %s cuts off the nodes: Cilium %s drops packets to all other ports of its addresses, also SSH", pool.Name, c.versions[affected]),
 			Remedy:  fmt.Sprintf("Upgrade Cilium to %s or newer, or set defaultLBServiceIPAM=none in its chart. Until then, use a pool with free addresses.", ciliumDropsPortsUntil),
 		})
@@ -80,7 +81,7 @@ func (d *Diagnosis) nodePortsAtRisk(c cilium) []Problem {
 }
 
 // sameNodeIgnored returns a hint if Services rely on PreferSameNode, which Cilium ignores by default.
-func (d *Diagnosis) sameNodeIgnored(c cilium) []Problem {
+func sameNodeIgnored(d *diagnosis.Diagnosis, c cilium) []diagnosis.Problem {
 	tooOld := slices.ContainsFunc(c.versions, func(v *version.Version) bool { return v.LessThan(ciliumPrefersSameNodeFrom) })
 	if !tooOld && c.settings["enable-service-topology"] == "true" {
 		return nil
@@ -94,8 +95,8 @@ func (d *Diagnosis) sameNodeIgnored(c cilium) []Problem {
 	if len(services) == 0 {
 		return nil
 	}
-	return []Problem{{
-		Message: "Cilium ignores trafficDistribution: PreferSameNode, so connections can reach the pods of a dead node: " + summary(services[0].String(), len(services)),
+	return []diagnosis.Problem{{
+		Message: "Cilium ignores trafficDistribution: PreferSameNode, so connections can reach the pods of a dead node: " + diagnosis.FirstOf(services[0].String(), len(services)),
 		Remedy:  "Use externalTrafficPolicy: Local, or Cilium 1.20 or newer with loadBalancer.serviceTopology=true in its chart.",
 	}}
 }

@@ -1,4 +1,12 @@
-package diagnosis
+// Package doctor holds the checks of "kubectl herald doctor": is Herald installed correctly, and
+// does something in the cluster get in its way?
+//
+// [Examine] lists the checks in the order in which users see them. Each is a function of a
+// [diagnosis.Diagnosis] and the [Surroundings], in the file of its topic. A check fails only with
+// evidence, and is skipped if its input is missing. Scripts match the names of the checks.
+//
+// The package is pure: cmd/kubectl-herald collects the surroundings.
+package doctor
 
 import (
 	"fmt"
@@ -12,6 +20,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
 	"github.com/herald-lb/herald/internal/config"
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -25,7 +34,7 @@ type Surroundings struct {
 	PoolCRD *apiextensionsv1.CustomResourceDefinition
 	// Denied lists the permissions that Herald's service accounts need but lack, such as "controller to patch services/status".
 	Denied   []string
-	Policies Policies
+	Policies diagnosis.Policies
 	// Webhook is Herald's webhook configuration; it is empty if the cluster has none. WebhookEndpoints lists the pods that serve the webhook.
 	Webhook          *admissionv1.ValidatingWebhookConfiguration
 	WebhookEndpoints *discoveryv1.EndpointSliceList
@@ -45,68 +54,67 @@ type Surroundings struct {
 type Checkup struct {
 	Verdict string  `json:"verdict"`
 	Checks  []Check `json:"checks"`
-	// APIAddresses is the same as in [Overview].
-	APIAddresses []APIAddress `json:"apiServerAddresses,omitempty"`
+	// APIAddresses is the same as in [diagnosis.Overview].
+	APIAddresses []diagnosis.APIAddress `json:"apiServerAddresses,omitempty"`
 	// Hints name possible causes of trouble that no check can confirm. They do not count as problems.
-	Hints      []Problem    `json:"hints,omitempty"`
-	Unreadable []Unreadable `json:"unreadable,omitempty"`
+	Hints      []diagnosis.Problem    `json:"hints,omitempty"`
+	Unreadable []diagnosis.Unreadable `json:"unreadable,omitempty"`
 }
 
 // Check is the result of one check. The check has passed if Problems and Skipped are both empty.
 // A problem needs evidence that something fails or is invalid. A guess belongs in [Checkup.Hints].
 type Check struct {
-	Name     string    `json:"name"`
-	Problems []Problem `json:"problems,omitempty"`
-	Skipped  string    `json:"skipped,omitempty"`
+	Name     string              `json:"name"`
+	Problems []diagnosis.Problem `json:"problems,omitempty"`
+	Skipped  string              `json:"skipped,omitempty"`
 }
 
-// Checkup runs the checks of "kubectl herald doctor". Most of them look for problems outside of Herald's configuration.
-func (d *Diagnosis) Checkup(s Surroundings) Checkup {
-	pods := Check{Name: "Herald's pods are Ready", Problems: slices.Concat(d.findings(lb.NodeDead), podProblems(d.Cluster))}
-	poolProblems, poolHints := splitWarnings(d.PoolWarnings())
-	objects := Check{Name: "Configuration objects are valid", Problems: slices.Concat(d.configProblems(), d.refusedPeers(), poolProblems)}
+// Examine runs the checks of "kubectl herald doctor". Most of them look for problems outside of Herald's configuration.
+func Examine(d *diagnosis.Diagnosis, s Surroundings) Checkup {
+	problems, notes := d.Problems(), d.Notes()
+	pods := Check{Name: "Herald's pods are Ready", Problems: problems.Pods}
+	objects := Check{Name: "Configuration objects are valid", Problems: problems.Configuration}
+	allowed := Check{Name: "Nodes are allowed to announce addresses", Problems: problems.ExcludedNodes}
 	rivals := otherProgramHints(d.Namespace, s.Pods, s.CiliumConfiguration)
 	configuration := append(config.Kinds(), "Node", "Namespace")
-	gossip := d.checkReports("Speakers reach each other on the gossip port", lb.SpeakersUnreachable, lb.StatusContested)
-	if len(gossip.Problems) == 0 && slices.ContainsFunc(d.podsOf(speaker), lacksGossip) {
+	gossip := checkReports(d, "Speakers reach each other on the gossip port", lb.SpeakersUnreachable, lb.StatusContested)
+	if len(gossip.Problems) == 0 && d.LacksGossip() {
 		gossip.Skipped = "gossip is off"
 	}
 	out := Checkup{Unreadable: d.Unreadable, Checks: []Check{
 		checkCRDs(d.Cluster, s.PoolCRD),
-		d.needs(checkPermissions(d.Cluster, s.Denied), "Pod"),
+		needs(d, checkPermissions(d.Cluster, s.Denied), "Pod"),
 		checkPolicies(d.Cluster, s.Policies),
-		d.needs(pods, "Pod"),
+		needs(d, pods, "Pod"),
 		gossip,
-		d.checkReports("Nodes are connected to their networks", lb.NoUsableLink, lb.NetworksLost, lb.TooManyNetworks),
-		d.checkReports("Kernel settings of the nodes allow the traffic", lb.NodeMisconfigured),
+		checkReports(d, "Nodes are connected to their networks", lb.NoUsableLink, lb.NetworksLost, lb.TooManyNetworks),
+		checkReports(d, "Kernel settings of the nodes allow the traffic", lb.NodeMisconfigured),
 	}}
-	signs, hints := d.checkSigns()
+	signs, hints := checkSigns(d, problems.Nodes, slices.Concat(notes.Nodes, notes.PodNetwork))
 	out.Checks = append(out.Checks, signs...)
 	out.Checks = append(out.Checks,
-		d.needs(objects, configuration...),
-		d.needs(d.checkOverlaps(), "IPAddressPool", "Node"),
+		needs(d, objects, configuration...),
+		needs(d, checkOverlaps(d), "IPAddressPool", "Node"),
 		checkWebhook(d.Cluster, s),
-		d.needs(checkExcludedNodes(d.view), configuration...),
-		d.checkRivals(rivals),
-		d.checkOtherSpeakers(),
+		needs(d, allowed, configuration...),
+		checkRivals(d, problems.Rivals, rivals),
+		checkOtherSpeakers(d),
 		checkClocks(s.Heartbeats),
-		d.needs(d.checkLAN(s), "Service", "Node", "ServiceL2Status"),
+		needs(d, checkLAN(d, s), "Service", "Node", "ServiceL2Status"),
 	)
-	out.Checks = append(out.Checks, d.checkFound()...)
-	out.Checks = append(out.Checks, d.checkAPIAddresses()...)
-	out.APIAddresses, _ = d.apiAddresses()
-	_, nodeNotes := d.nodeFindings()
-	risks := withNotes([]risk{
-		{"a Service has no address", d.pendingNotes()},
-		{"a Service lacks a speaker", d.speakerlessNotes()},
-		{"Cilium may not support a pool or a Service", d.ciliumHints(s)},
-		{"another load balancer may interfere", rivals},
-		{"a node needs attention", nodeNotes},
-	})
-	risks = append(risks, d.risks()...)
+	out.Checks = append(out.Checks, checkFound(d)...)
+	out.Checks = append(out.Checks, checkAPIAddresses(d.Cluster)...)
+	out.APIAddresses, _ = d.APIAddresses()
+	risks := d.Risks([]diagnosis.Risk{
+		{Summary: "a Service has no address", Notes: notes.Pending},
+		{Summary: "a Service lacks a speaker", Notes: notes.Speakerless},
+		{Summary: "Cilium may not support a pool or a Service", Notes: ciliumHints(d, s)},
+		{Summary: "another load balancer may interfere", Notes: rivals},
+		{Summary: "a node needs attention", Notes: notes.Nodes},
+	}...)
 	out.Hints = slices.Concat(
-		poolHints, notesOf(risks), hints, mixedVersions(d.Cluster), d.doubtNotes(), s.Policies.notes(),
-		d.firewallHints(s.Addresses), d.replyHints(), d.updateHints(),
+		notes.Pools, diagnosis.NotesOf(risks), hints, mixedVersions(d.Cluster), notes.Sessions, s.Policies.Notes(),
+		firewallHints(d, s.Addresses), notes.Replies, updateHints(d),
 	)
 	failed, skipped := 0, 0
 	for _, c := range out.Checks {
@@ -127,21 +135,21 @@ func (d *Diagnosis) Checkup(s Surroundings) Checkup {
 		out.Verdict = fmt.Sprintf("%d of %d checks found a problem", failed, len(out.Checks))
 	}
 	if skipped > 0 {
-		out.Verdict += ", " + Count(skipped, "was skipped", "were skipped")
+		out.Verdict += ", " + diagnosis.Count(skipped, "was skipped", "were skipped")
 	}
 	out.Verdict += "."
 	switch {
-	case len(poolHints) > 0:
+	case len(notes.Pools) > 0:
 		out.Verdict += " A pool may not work as intended: see the hints."
 	case len(risks) > 0 && failed == 0:
-		out.Verdict += " But " + risks[0].summary + ": see the hints."
+		out.Verdict += " But " + risks[0].Summary + ": see the hints."
 	}
 	return out
 }
 
 // needs marks a check as skipped if at least one of the given kinds is unreadable and the check found no problem.
-func (c Cluster) needs(check Check, kinds ...string) Check {
-	missing := slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return !c.lacks(kind) })
+func needs(d *diagnosis.Diagnosis, check Check, kinds ...string) Check {
+	missing := slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool { return !d.Lacks(kind) })
 	if len(missing) > 0 && len(check.Problems) == 0 && check.Skipped == "" {
 		check.Skipped = "could not read " + lb.JoinNames(missing)
 	}
@@ -149,10 +157,10 @@ func (c Cluster) needs(check Check, kinds ...string) Check {
 }
 
 // checkReports returns a Check with the node problems that speakers report for the given reasons.
-func (d *Diagnosis) checkReports(name string, reasons ...lb.Reason) Check {
-	out := Check{Name: name, Problems: d.nodeProblems(reasons...)}
-	if runsMetalLB(d.Cluster) {
+func checkReports(d *diagnosis.Diagnosis, name string, reasons ...lb.Reason) Check {
+	out := Check{Name: name, Problems: d.ReportedProblems(reasons...)}
+	if d.RunsMetalLB() {
 		out.Skipped = metalLBRuns
 	}
-	return d.needs(out, "ConfigurationState")
+	return needs(d, out, "ConfigurationState")
 }

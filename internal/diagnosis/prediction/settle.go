@@ -1,10 +1,11 @@
-package diagnosis
+package prediction
 
 import (
 	"cmp"
 	"net/netip"
 	"slices"
 
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/plan"
@@ -13,20 +14,14 @@ import (
 // settled is the predicted state of a cluster after the controller has assigned all addresses and the speakers have announced them. The prediction
 // assumes that Ready speakers work. If the networks of a node are unknown, it assumes that the node is connected to the network of every Service address.
 type settled struct {
-	*Diagnosis
+	*diagnosis.Diagnosis
 	// refusals holds, for each Service, why it lost an address or got none.
 	refusals map[lb.ServiceKey]string
 	// owners are the nodes that announce the addresses over layer 2. advertised marks the addresses that have a BGP route.
-	owners     map[serviceAddress]owner
-	advertised map[serviceAddress]bool
-	routes     []Route
+	owners     map[diagnosis.ServiceAddress]owner
+	advertised map[diagnosis.ServiceAddress]bool
+	routes     []diagnosis.Route
 	found      []FoundSession
-}
-
-// serviceAddress identifies one address of one Service. Several Services can share an address.
-type serviceAddress struct {
-	service lb.ServiceKey
-	address netip.Addr
 }
 
 // owner is a node that announces an address over layer 2. The fields "quality" and "problem" come from [plan.Planner.ExplainOwner].
@@ -37,31 +32,31 @@ type owner struct {
 }
 
 // settle runs the decision code of the controller and the speakers for all Services.
-func settle(a *ipam.Allocator, c Cluster) settled {
-	out := settled{Diagnosis: newDiagnosis(c, nil)} // a change may repair a peer that the speakers reject
-	out.Services, out.refusals = out.assign(a, c.Services)
+func settle(a *ipam.Allocator, c diagnosis.Cluster) settled {
+	out := settled{Diagnosis: diagnosis.NewPlanned(c)}
+	out.Services, out.refusals = assign(out.Diagnosis, a, c.Services)
 	out.findHomes()
-	services := out.withEndpoints()
-	out.found = out.foundSessions()
+	services := out.WithEndpoints()
+	out.found = foundSessions(out.Diagnosis)
 	if len(out.found) > 0 {
-		out.view.Config.Peers = withoutUnopened(out.view.Config.Peers, out.found)
-		out.planner = plan.New(out.view)
+		out.View.Config.Peers = withoutUnopened(out.View.Config.Peers, out.found)
+		out.Planner = plan.New(out.View)
 	}
-	out.owners = electOwners(out.view, services)
-	out.routes, out.advertised = computeRoutes(out.view, services)
+	out.owners = electOwners(out.View, services)
+	out.routes, out.advertised = diagnosis.ComputeRoutes(out.View, services)
 	return out
 }
 
 // findHomes gives the Services the homes that the controller would record.
 func (s settled) findHomes() {
-	services := s.withEndpoints()
+	services := s.WithEndpoints()
 	index := plan.NewAddressIndex()
 	position := map[lb.ServiceKey]int{}
 	for i, svc := range s.Services {
 		index.Set(svc.Key, svc.Addresses)
 		position[svc.Key] = i
 	}
-	isAway := func(node lb.NodeName) bool { return !s.Ready[node] || s.nodes.Dead[node] || !s.planner.HasNode(node) }
+	isAway := func(node lb.NodeName) bool { return !s.Ready[node] || s.Survey.Dead[node] || !s.Planner.HasNode(node) }
 	for i, svc := range s.Services {
 		if !plan.NeedsHomes(svc.Service) {
 			continue
@@ -71,21 +66,21 @@ func (s settled) findHomes() {
 		for j, key := range keys {
 			group[j] = services[position[key]]
 		}
-		services[i].Service.Homes = s.planner.Homes(group, slices.Index(keys, svc.Key), isAway)
+		services[i].Service.Homes = s.Planner.Homes(group, slices.Index(keys, svc.Key), isAway)
 		s.Services[i].Homes = services[i].Service.Homes
 	}
 }
 
 // announces reports whether a node announces an address of a Service.
 func (s settled) announces(key lb.ServiceKey, a netip.Addr) bool {
-	at := serviceAddress{key, a}
+	at := diagnosis.ServiceAddress{Service: key, Address: a}
 	return s.advertised[at] || s.owners[at].node != ""
 }
 
 // whyUnannounced returns why no node announces some addresses of a Service.
-func (s settled) whyUnannounced(service Service, addresses []netip.Addr) string {
+func (s settled) whyUnannounced(service diagnosis.Service, addresses []netip.Addr) string {
 	service.Addresses = addresses
-	why := s.planner.ExplainUnannounced(service.Service, s.Endpoints[service.Key])
+	why := s.Planner.ExplainUnannounced(service.Service, s.Endpoints[service.Key])
 	if why.Reason == lb.AnnounceFailed { // the prediction assumes that Ready speakers work, so the cause is a missing interface
 		return "no selected node has a usable interface"
 	}
@@ -94,8 +89,8 @@ func (s settled) whyUnannounced(service Service, addresses []netip.Addr) string 
 
 // assign chooses the addresses of all Services, as the controller does after a change of the pools. It also returns why Services
 // lose addresses or get none.
-func (d *Diagnosis) assign(a *ipam.Allocator, services []Service) ([]Service, map[lb.ServiceKey]string) {
-	c := d.view.Config
+func assign(d *diagnosis.Diagnosis, a *ipam.Allocator, services []diagnosis.Service) ([]diagnosis.Service, map[lb.ServiceKey]string) {
+	c := d.View.Config
 	out := slices.Clone(services)
 	index := map[lb.ServiceKey]int{}
 	recorded := make([]lb.Service, len(services))
@@ -124,14 +119,14 @@ func (d *Diagnosis) assign(a *ipam.Allocator, services []Service) ([]Service, ma
 			}
 		}
 	}
-	d.listNodes(a, out, why)
+	listNodes(d, a, out, why)
 	return out, why
 }
 
 // keepAddresses returns a copy of "after" in which each Service has the addresses that it had in "before". It releases the addresses of
 // deleted Services.
-func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
-	had := map[lb.ServiceKey]Service{}
+func keepAddresses(a *ipam.Allocator, before, after []diagnosis.Service) []diagnosis.Service {
+	had := map[lb.ServiceKey]diagnosis.Service{}
 	for _, s := range before {
 		had[s.Key] = s
 	}
@@ -153,7 +148,7 @@ func keepAddresses(a *ipam.Allocator, before, after []Service) []Service {
 }
 
 // electOwners returns the node that wins the election for each address. It omits an address if the winner has no usable interface for that address.
-func electOwners(view plan.View, services []plan.ServiceEndpoints) map[serviceAddress]owner {
+func electOwners(view plan.View, services []plan.ServiceEndpoints) map[diagnosis.ServiceAddress]owner {
 	index := plan.NewAddressIndex()
 	byKey := map[lb.ServiceKey]plan.ServiceEndpoints{}
 	for _, s := range services {
@@ -161,7 +156,7 @@ func electOwners(view plan.View, services []plan.ServiceEndpoints) map[serviceAd
 		byKey[s.Service.Key] = s
 	}
 	planners := make([]*plan.Planner, len(view.Nodes))
-	out := map[serviceAddress]owner{}
+	out := map[diagnosis.ServiceAddress]owner{}
 	decided := map[lb.ServiceKey]bool{}
 	for key, addresses := range index.All() {
 		if decided[key] {
@@ -173,19 +168,49 @@ func electOwners(view plan.View, services []plan.ServiceEndpoints) map[serviceAd
 			group = append(group, byKey[member])
 		}
 		// Ask the planner of each node in turn. If the group has only one Service, stop as soon as the first address of that Service has an owner.
-		for i := 0; i < len(planners) && (out[serviceAddress{key, addresses[0]}].node == "" || len(group) > 1); i++ {
+		for i := 0; i < len(planners) && (out[diagnosis.ServiceAddress{Service: key, Address: addresses[0]}].node == "" || len(group) > 1); i++ {
 			if planners[i] == nil {
-				planners[i] = plannerOf(view.Nodes[i].Name, view)
+				planners[i] = diagnosis.PlannerOf(view.Nodes[i].Name, view)
 			}
 			for member, verdict := range planners[i].Layer2(group) {
 				for _, o := range verdict.Owners {
 					service := group[member].Service
 					if quality, problem := planners[i].ExplainOwner(o.Node, service, o.Address); quality > 0 {
-						out[serviceAddress{service.Key, o.Address}] = owner{o.Node, quality, problem}
+						out[diagnosis.ServiceAddress{Service: service.Key, Address: o.Address}] = owner{o.Node, quality, problem}
 					}
 				}
 			}
 		}
 	}
 	return out
+}
+
+// listNodes sets the addresses of the Services that have their ports on nodes, as the controller does. It adds the
+// reason for a Service that loses some of them.
+func listNodes(d *diagnosis.Diagnosis, a *ipam.Allocator, services []diagnosis.Service, why map[lb.ServiceKey]string) {
+	troubles := map[lb.NodeName]ipam.Trouble{}
+	for _, n := range d.Objects.Nodes {
+		roster := d.Objects.Roster()
+		ready, exists := d.Ready[n.Name]
+		if !exists { // a planned node will be ready, and get a speaker
+			ready = true
+			roster.Speakers = nil
+		}
+		troubles[n.Name] = ipam.TroubleOf(n, roster, ipam.NodeState{
+			Ready: ready, SettingsUnknown: !d.Objects.KnowsSpeakerSettings(),
+			SpeakerMayReturn: true, // only the controller knows for how long it has been missing
+		})
+	}
+	for i, s := range services {
+		if !s.OnNodes {
+			services[i].NodeAddresses = nil
+			continue
+		}
+		list := a.ListNodes(s.Service, ipam.Circumstances{Troubles: troubles, Fitness: d.Survey.Graded, Endpoints: d.Endpoints[s.Key]})
+		services[i].NodeAddresses = list.Addresses
+		why[s.Key] = list.Message
+		if list.Reason == lb.OnNodes {
+			why[s.Key] = "it is then " + list.Message
+		}
+	}
 }

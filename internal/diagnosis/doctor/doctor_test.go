@@ -1,4 +1,4 @@
-package diagnosis_test
+package doctor_test
 
 import (
 	"maps"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/diagnosis"
+	"github.com/herald-lb/herald/internal/diagnosis/doctor"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/report"
 )
@@ -60,7 +61,7 @@ func TestCheckupComparesAnswersOnTheLAN(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			lan := maps.Clone(test.nodes)
 			lan[announced], lan[other] = test.answers, test.other
-			checks := diagnosis.New(c).Checkup(diagnosis.Surroundings{LAN: lan, ThisNode: test.this}).Checks
+			checks := doctor.Examine(diagnosis.New(c), doctor.Surroundings{LAN: lan, ThisNode: test.this}).Checks
 			compare(t, checks[len(checks)-1], test.want, test.skipped)
 		})
 	}
@@ -80,7 +81,7 @@ func TestCheckupDoesNotBlameGossipForStrictARP(t *testing.T) {
 		"mac9": {"mac9 and node1 answer for 192.0.2.200, but only node1 announces it"},
 	} {
 		lan := map[netip.Addr][]string{node1: {"mac1"}, node2: {"mac2"}, address: {"mac1", other}}
-		checks := d.Checkup(diagnosis.Surroundings{LAN: lan}).Checks
+		checks := doctor.Examine(d, doctor.Surroundings{LAN: lan}).Checks
 		compare(t, checks[len(checks)-1], want, want == nil)
 	}
 }
@@ -94,7 +95,7 @@ func TestCheckupAcceptsASharedAddress(t *testing.T) {
 		Services: []diagnosis.Service{{Service: lb.Service{Key: tcp, Addresses: shared}}, {Service: lb.Service{Key: udp, Addresses: shared}}},
 		Layer2:   map[lb.ServiceKey][]diagnosis.Layer2Report{udp: {{ServiceL2StatusStatus: v1beta1.ServiceL2StatusStatus{Node: "node1"}}}},
 	}
-	checks := diagnosis.New(c).Checkup(diagnosis.Surroundings{LAN: map[netip.Addr][]string{node1: {"mac1"}, shared[0]: {"mac1"}}}).Checks
+	checks := doctor.Examine(diagnosis.New(c), doctor.Surroundings{LAN: map[netip.Addr][]string{node1: {"mac1"}, shared[0]: {"mac1"}}}).Checks
 	compare(t, checks[len(checks)-1], nil, false)
 }
 
@@ -107,7 +108,7 @@ func TestCheckupAcceptsAnswersOfANodeThatIsNotReady(t *testing.T) {
 		Services: []diagnosis.Service{{Service: lb.Service{Key: web, Addresses: []netip.Addr{announced}}}},
 		Layer2:   map[lb.ServiceKey][]diagnosis.Layer2Report{web: {{ServiceL2StatusStatus: v1beta1.ServiceL2StatusStatus{Node: "node1"}}}},
 	}
-	checks := diagnosis.New(c).Checkup(diagnosis.Surroundings{LAN: map[netip.Addr][]string{node1: {"mac1"}, announced: {"mac1"}}}).Checks
+	checks := doctor.Examine(diagnosis.New(c), doctor.Surroundings{LAN: map[netip.Addr][]string{node1: {"mac1"}, announced: {"mac1"}}}).Checks
 	compare(t, checks[len(checks)-1], nil, true)
 }
 
@@ -129,13 +130,13 @@ func TestCheckupComparesTheClocksOfAllKubelets(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			lease := coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: "node1", ManagedFields: test.changes}, Spec: coordinationv1.LeaseSpec{RenewTime: &metav1.MicroTime{Time: test.kubelet}}}
-			checks := diagnosis.New(diagnosis.Cluster{}).Checkup(diagnosis.Surroundings{Heartbeats: []coordinationv1.Lease{lease}}).Checks
-			compare(t, checks[slices.IndexFunc(checks, func(c diagnosis.Check) bool { return c.Name == "The clocks of the nodes agree" })], test.want, test.skipped)
+			checks := doctor.Examine(diagnosis.New(diagnosis.Cluster{}), doctor.Surroundings{Heartbeats: []coordinationv1.Lease{lease}}).Checks
+			compare(t, checks[slices.IndexFunc(checks, func(c doctor.Check) bool { return c.Name == "The clocks of the nodes agree" })], test.want, test.skipped)
 		})
 	}
 }
 
-func compare(t *testing.T, check diagnosis.Check, problems []string, skipped bool) {
+func compare(t *testing.T, check doctor.Check, problems []string, skipped bool) {
 	t.Helper()
 	var got []string
 	for _, p := range check.Problems {

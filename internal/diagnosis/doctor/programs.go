@@ -1,4 +1,4 @@
-package diagnosis
+package doctor
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -22,14 +23,14 @@ var otherPrograms = []struct{ image, name, remedy string }{
 }
 
 // otherProgramHints names the load balancers that may handle the same Services.
-func otherProgramHints(herald string, pods []corev1.Pod, cilium *corev1.ConfigMap) (out []Problem) {
+func otherProgramHints(herald string, pods []corev1.Pod, cilium *corev1.ConfigMap) (out []diagnosis.Problem) {
 	if cilium != nil && cilium.Data["enable-l2-announcements"] == "true" {
-		out = append(out, Problem{
+		out = append(out, diagnosis.Problem{
 			Message: "Cilium may also announce Service addresses over layer 2",
 			Remedy:  "Delete the CiliumL2AnnouncementPolicies, and set l2announcements.enabled=false in Cilium's chart.",
 		})
 	}
-	unrelated := append(withOtherClass(herald, Installations(pods)), herald)
+	unrelated := append(withOtherClass(herald, diagnosis.Installations(pods)), herald)
 	for _, program := range otherPrograms {
 		i := slices.IndexFunc(pods, func(p corev1.Pod) bool {
 			return !slices.Contains(unrelated, p.Namespace) && p.Labels[lb.APIAddressLabel] == "" && slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
@@ -37,7 +38,7 @@ func otherProgramHints(herald string, pods []corev1.Pod, cilium *corev1.ConfigMa
 			})
 		})
 		if i >= 0 {
-			out = append(out, Problem{
+			out = append(out, diagnosis.Problem{
 				Message: fmt.Sprintf("%s is also running: pod %s/%s", program.name, pods[i].Namespace, pods[i].Name),
 				Remedy:  program.remedy,
 			})
@@ -48,8 +49,8 @@ func otherProgramHints(herald string, pods []corev1.Pod, cilium *corev1.ConfigMa
 
 // withOtherClass returns the namespaces of the installations that handle another loadBalancerClass than that in the namespace "herald". If that
 // namespace has no installation, none of them has a rival.
-func withOtherClass(herald string, all []Installation) (namespaces []string) {
-	own := slices.IndexFunc(all, func(i Installation) bool { return i.Namespace == herald })
+func withOtherClass(herald string, all []diagnosis.Installation) (namespaces []string) {
+	own := slices.IndexFunc(all, func(i diagnosis.Installation) bool { return i.Namespace == herald })
 	for _, other := range all {
 		if own < 0 || other.Class != all[own].Class {
 			namespaces = append(namespaces, other.Namespace)
@@ -68,26 +69,10 @@ func kubeVIPServesServices(c corev1.Container) bool {
 
 // checkRivals fails if another program has left its traces on a Service. With mere hints, it
 // neither fails nor passes.
-func (d *Diagnosis) checkRivals(hints []Problem) Check {
-	var faults []fault
-	for _, s := range d.Services {
-		if f := whyContested(s); f != nil {
-			faults = append(faults, *f)
-		}
-	}
-	out := Check{Name: "No other load balancer handles the same Services"}
-	out.Problems = append(serviceProblems(faults), d.stuckDeletions()...)
+func checkRivals(d *diagnosis.Diagnosis, traces, hints []diagnosis.Problem) Check {
+	out := Check{Name: "No other load balancer handles the same Services", Problems: traces}
 	if len(out.Problems) == 0 && len(hints) > 0 {
 		out.Skipped = "cannot tell: see the hints"
 	}
-	return d.needs(out, "Service")
-}
-
-// checkOtherSpeakers fails if a speaker has found another program's session with its router.
-func (d *Diagnosis) checkOtherSpeakers() Check {
-	keptOut := slices.DeleteFunc(d.BGPSessions().Sessions, func(s Session) bool {
-		return s.Problem == nil || s.Problem.Reason != string(lb.ConflictingSession)
-	})
-	out := Check{Name: "No network plugin has BGP sessions with the same routers", Problems: sessionProblems(keptOut)}
-	return d.needs(out, "BGPSessionState")
+	return needs(d, out, "Service")
 }
