@@ -42,7 +42,10 @@ func TestASecondRunReplacesPodsOnlyAfterAChange(t *testing.T) {
 	change("first change")
 	change("second change")
 	before := u.pods()
-	u.run(makeDeploy)
+	u.run("kubectl taint node node1 dedicated=ingress:NoSchedule")
+	output := u.run(makeDeploy)
+	u.run("kubectl taint node node1 dedicated-")
+	u.wantIn(output, "removes the speaker of node1 (dedicated=ingress:NoSchedule)")
 	if after := u.pods(); after != before {
 		t.Errorf("without a change, the pods\n%s\nbecame\n%s", before, after)
 	}
