@@ -185,12 +185,15 @@ func withOnly(selected diagnosis.Selection) readStep {
 
 func withEndpoints(ctx context.Context, r *clusterreader.Reader) error { return r.AddEndpoints(ctx) }
 
-// withNeededReports reads the reports of the speakers only if the conditions of the Services are missing or outdated.
+// withNeededReports reads the endpoints, and the speakers' reports unless the conditions suffice.
 func withNeededReports(ctx context.Context, r *clusterreader.Reader) error {
+	if err := r.AddEndpoints(ctx); err != nil {
+		return err
+	}
 	if !r.Cluster.NeedsReports() {
 		return nil
 	}
-	return r.AddDetails(ctx)
+	return r.AddAnnouncements(ctx)
 }
 
 func withMoveEvents(ctx context.Context, r *clusterreader.Reader) (err error) {

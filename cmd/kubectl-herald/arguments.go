@@ -66,7 +66,7 @@ func hasService(c diagnosis.Cluster, key lb.ServiceKey) bool {
 func serviceWith(c diagnosis.Cluster, addr netip.Addr) (lb.ServiceKey, error) {
 	i := slices.IndexFunc(c.Services, func(s diagnosis.Service) bool { return slices.Contains(s.Shown(), addr) })
 	if i < 0 {
-		return lb.ServiceKey{}, fmt.Errorf("%s See also: kubectl herald pools find %s", c.WhoHas(addr).Verdict, addr)
+		return lb.ServiceKey{}, fmt.Errorf("%s See also: kubectl herald pools find %s", diagnosis.New(c).WhoHas(addr).Verdict, addr)
 	}
 	return c.Services[i].Key, nil
 }

@@ -99,6 +99,7 @@ func newChange(r *clusterreader.Reader, server *dryRun) *change {
 		c.namespaces.Insert(n.Name)
 	}
 	c.after.Endpoints = maps.Clone(r.Cluster.Endpoints)
+	c.after.PortEndpoints = nil // they follow the ports of a changed Service
 	c.after.Ignored = map[lb.ServiceKey]string{}
 	for _, s := range r.Cluster.Services {
 		c.families.learn(s.ClusterIPs)

@@ -38,7 +38,7 @@ func TestHeraldInAnotherNamespace(t *testing.T) {
 	for command, want := range map[string]string{
 		"why web":                              "default/web is announced: 192.168.10.200 by node2",
 		"status":                               "Controllers:   2/2 Ready",
-		"status --herald-namespace networking": "Herald works.",
+		"status --herald-namespace networking": "No problem found.",
 		"doctor":                               "No other load balancer handles the same Services",
 	} {
 		got := session(t, c, prompt+" "+command)

@@ -50,7 +50,7 @@ func healthyApp(t *testing.T, out *os.File) *app {
 }
 
 func TestOnlyTerminalsShowColors(t *testing.T) {
-	const plain = "Herald works. All Services of type LoadBalancer are announced."
+	const plain = `No problem found. All Services are announced; "kubectl herald test --all" tries to connect.`
 	for noColor, want := range map[string]string{"": "\x1b[1;32m" + plain + "\x1b[0m", "1": plain} {
 		t.Setenv("NO_COLOR", noColor)
 		terminal, screen := openTerminal(t)

@@ -99,7 +99,7 @@ func (u *ui) request(method, host, path string) *httptest.ResponseRecorder {
 
 func TestPagesShowTheState(t *testing.T) {
 	for name, test := range map[string]struct{ file, path, want string }{
-		"a healthy cluster":        {"healthy", "", "Herald works."},
+		"a healthy cluster":        {"healthy", "", "No problem found."},
 		"a problem":                {"no-endpoints", "", "default/web is not announced: the Service has no ready endpoint"},
 		"a problem's remedy":       {"no-endpoints", "", "Check the Pods and the selector of the Service."},
 		"a pool":                   {"pools", "", `aria-label="IPv4 addresses of pool manual, from the first to the last"`},

@@ -50,16 +50,16 @@ func who(ctx context.Context, a *app, arg argument) error {
 	}
 	switch {
 	case arg == "":
-		return printAnswer(a, r.Cluster.Only(selected).Who(), printAnnouncements, false)
+		return printAnswer(a, diagnosis.New(r.Cluster.Only(selected)).Who(), printAnnouncements, false)
 	case isService:
-		answer := r.Cluster.Only(selected).Who()
+		answer := diagnosis.New(r.Cluster.Only(selected)).Who()
 		answer.Nodes = nil
 		return printAnswer(a, answer, printAnnouncements, answer.Failed())
 	case notAnAddress == nil:
-		answer := r.Cluster.WhoHas(addr.Unmap())
+		answer := diagnosis.New(r.Cluster).WhoHas(addr.Unmap())
 		return printAnswer(a, answer, printAnnouncements, answer.Failed())
 	}
-	answer, exists := r.Cluster.Only(selected).AnnouncedBy(lb.NodeName(node))
+	answer, exists := diagnosis.New(r.Cluster.Only(selected)).AnnouncedBy(lb.NodeName(node))
 	if !exists {
 		return fmt.Errorf("%q is not a node, an address, or a LoadBalancer Service in namespace %s", arg, r.User)
 	}

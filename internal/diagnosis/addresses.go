@@ -8,10 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/herald-lb/herald/api/v1beta1"
-	"github.com/herald-lb/herald/api/v1beta2"
 	"github.com/herald-lb/herald/internal/lb"
-	"github.com/herald-lb/herald/internal/plan"
 )
 
 // Address is an address of a Service, together with the nodes that announce the address according to their reports.
@@ -30,7 +27,6 @@ type Address struct {
 	OwnedBy lb.NodeName `json:"ownedBy,omitempty"`
 	// Unannounced explains why no node announces this address. It is set only if a node has a report for the Service.
 	Unannounced string `json:"unannounced,omitempty"`
-	reason      lb.Reason
 	// Unknown means that we cannot tell which nodes announce the address. Either the nodes' reports could not be read, or the last
 	// announcing node is NotReady and its speaker might still work.
 	Unknown bool `json:"unknown,omitempty"`
@@ -67,165 +63,34 @@ func (a Address) Announcers() string {
 	return text
 }
 
-// addressesOf returns the addresses of a Service with the nodes that announce them. It ignores peers whose session is down. It also ignores the
-// reports of NotReady nodes, because these reports are stale.
-func (c Cluster) addressesOf(s Service, down downSessions) []Address {
-	if s.OnNodes {
-		return c.nodeAddressesOf(s)
-	}
-	out := make([]Address, len(s.Addresses))
-	service := s.Key.String()
-	layer2 := c.Layer2[s.Key]
-	for i, addr := range s.Addresses {
-		a := Address{Address: addr, Service: service, Pool: s.RecordedPool(addr)}
-		for _, r := range layer2 {
-			if !r.isAbout(addr, i, layer2) {
-				continue
-			}
-			node := lb.NodeName(r.Node)
-			if reason, message, skipped := c.whySkipped(s, addr, node, r.Unannounced); skipped {
-				a.reason, a.Unannounced = reason, message
-				continue
-			}
-			a.Layer2 = node
-		}
-		for _, r := range c.BGP[s.Key] {
-			if reason, message, skipped := c.whySkipped(s, addr, lb.NodeName(r.Node), r.Unannounced); skipped {
-				a.reason, a.Unannounced = reason, message
-				continue
-			}
-			a.addBGP(r, down, c)
-		}
-		slices.Sort(a.BGP)
-		a.Peers = lb.SortedSet(a.Peers)
-		if a.Announced() {
-			a.reason, a.Unannounced = "", ""
-		}
-		a.Unknown = !a.Announced() && (a.reason == lb.NodeNotReady || c.Lacks("ServiceL2Status", "ServiceBGPStatus"))
-		out[i] = a
-	}
-	return out
-}
-
-// whySkipped returns why the report of a node does not count for an address: it lists the address as unannounced, the speaker does not
-// see the address, or the node is NotReady.
-func (c Cluster) whySkipped(s Service, addr netip.Addr, node lb.NodeName, unannounced []v1beta1.UnannouncedAddress) (_ lb.Reason, message string, skipped bool) {
-	for _, r := range unannounced {
-		if r.Address == addr.String() {
-			return lb.Reason(r.Reason), cmp.Or(r.Message, r.Reason), true
-		}
-	}
-	if state := c.States[node]; state.Links != nil && !state.Typed && !plan.ReleasedSpeakerSees(s.Service, addr) {
-		why := plan.TooOld(node, addr)
-		return why.Reason, why.Message, true
-	}
-	isReady, known := c.Ready[node]
-	if known && !isReady {
-		return lb.NodeNotReady, fmt.Sprintf("the last announcing node, %s, is NotReady", node), true
-	}
-	return "", "", false
-}
-
-// addBGP adds the node and the peers of the report r to the Address. A peer counts only if its session is established and carries the IP family of the address.
-func (a *Address) addBGP(r v1beta1.ServiceBGPStatusStatus, down downSessions, c Cluster) {
-	peers := slices.DeleteFunc(slices.Clone(r.Peers), func(name string) bool {
-		session := nodePeer{node: lb.NodeName(r.Node), peer: lb.PeerName(name)}
-		omitted := nodePeer{session.node, session.peer, lb.FamilyOf(a.Address)}
-		return down[session] != "" || down[omitted] != "" || !carries(c.Objects.Peers, name, a.Address)
-	})
-	if len(peers) == 0 {
-		a.reason, a.Unannounced = lb.SessionsDown, "no established BGP session carries the route for this address"
-		return
-	}
-	a.BGP = append(a.BGP, lb.NodeName(r.Node))
-	for _, peer := range peers {
-		a.Peers = append(a.Peers, lb.PeerName(peer))
-	}
-}
-
-// carries reports whether the session with a peer carries routes of the address's family. It returns true if the peer is unknown.
-func carries(peers []v1beta2.BGPPeer, peer string, a netip.Addr) bool {
-	i := slices.IndexFunc(peers, func(p v1beta2.BGPPeer) bool { return p.Name == peer })
-	if i < 0 {
-		return true
-	}
-	spec := peers[i].Spec
-	router, err := netip.ParseAddr(spec.PeerAddress)
-	return err != nil || lb.Peer{Remote: lb.Remote{Address: router, Interface: spec.Interface}, DualStack: spec.DualStackAddressFamily}.CarriesFamily(a)
-}
-
-// downSessions holds the BGP sessions that speakers report as not established, each with the reason.
-type downSessions map[nodePeer]string
-
-// nodePeer identifies a session. If family is set, the session is established, but the router gets no routes of that IP family.
-type nodePeer struct {
-	node   lb.NodeName
-	peer   lb.PeerName
-	family string
-}
-
-// downSessions treats the sessions of a node with the gateways of one peer as one session, which works if any of them does.
-// A dead node cannot report that its sessions have ended.
-func (c Cluster) downSessions(dead map[lb.NodeName]bool) downSessions {
-	out := downSessions{}
-	works := map[nodePeer]bool{}
-	for i := range c.Sessions {
-		s := &c.Sessions[i].Status
-		session := nodePeer{node: lb.NodeName(s.Node), peer: lb.PeerName(s.BGPPeer)}
-		if dead[session.node] {
-			out[session] = string(lb.NodeDead)
-			continue
-		}
-		if s.BGPStatus != string(lb.Established) {
-			out[session] = cmp.Or(s.Reason, string(lb.Connecting))
-			continue
-		}
-		works[session] = true
-		for _, family := range []string{"IPv4", "IPv6"} {
-			session.family = family
-			if s.OmittedFamily == family || cmp.Or(s.GatewayFamily, family) != family {
-				out[session] = "the router gets no " + family + " routes"
-			} else {
-				works[session] = true
-			}
-		}
-	}
-	for session := range works {
-		delete(out, session)
-	}
-	return out
-}
-
-// isAbout reports whether r says anything about the Service's address with index i. A report without an address applies to all addresses, unless
-// the second address has its own.
-func (r Layer2Report) isAbout(addr netip.Addr, i int, all []Layer2Report) bool {
-	switch {
-	case r.Address != "":
-		text := addr.String()
-		return r.Address == text || slices.ContainsFunc(r.Unannounced, func(u v1beta1.UnannouncedAddress) bool { return u.Address == text })
-	case r.Second:
-		return i == 1
-	}
-	return i != 1 || !slices.ContainsFunc(all, func(o Layer2Report) bool { return o.Second })
-}
-
 // Addresses returns each address of a Service once, with the nodes that announce it.
-func (c Cluster) Addresses() []Address { return mergeShared(c.addressesByService()) }
+func (d *Diagnosis) Addresses() []Address { return mergeShared(d.addressesByService()) }
 
 // AddressesOf returns the addresses of one Service, with the nodes that announce them.
-func (d *Diagnosis) AddressesOf(s Service) []Address { return d.addressesOf(s, d.down) }
-
-// IsSessionDown reports whether the BGP session between a node and a peer is known to be down.
-func (d *Diagnosis) IsSessionDown(node lb.NodeName, peer lb.PeerName) bool {
-	return d.down[nodePeer{node: node, peer: peer}] != ""
+func (d *Diagnosis) AddressesOf(s Service) (out []Address) {
+	if s.OnNodes {
+		return d.nodeAddressesOf(s)
+	}
+	for _, judged := range d.judge(s).Addresses {
+		a := Address{
+			Address: judged.Address, Service: s.Key.String(), Pool: s.RecordedPool(judged.Address),
+			BGP: judged.BGP, Peers: judged.Peers, Unannounced: judged.WhyNot.Message,
+		}
+		if len(judged.Layer2) > 0 {
+			a.Layer2 = judged.Layer2[0]
+		}
+		mayBeAnnounced := judged.WhyNot.Reason == lb.NodeNotReady || !d.hasReports()
+		a.Unknown = !a.Announced() && mayBeAnnounced
+		out = append(out, a)
+	}
+	return out
 }
 
 // addressesByService returns the addresses of all Services. An address appears once for each Service that has it.
-func (c Cluster) addressesByService() []Address {
-	out := make([]Address, 0, len(c.Services))
-	down := c.downSessions(c.survey().Dead)
-	for _, s := range c.Services {
-		out = append(out, c.addressesOf(s, down)...)
+func (d *Diagnosis) addressesByService() []Address {
+	out := make([]Address, 0, len(d.Services))
+	for _, s := range d.Services {
+		out = append(out, d.AddressesOf(s)...)
 	}
 	return out
 }
@@ -275,10 +140,10 @@ type NodeLoad struct {
 }
 
 // announcements returns the addresses for which the function "selects" returns true, sorted.
-func (c Cluster) announcements(selects func(Address) bool) Announcements {
-	all := slices.DeleteFunc(c.addressesByService(), func(a Address) bool { return !selects(a) })
+func (d *Diagnosis) announcements(selects func(Address) bool) Announcements {
+	all := slices.DeleteFunc(d.addressesByService(), func(a Address) bool { return !selects(a) })
 	slices.SortFunc(all, func(a, b Address) int { return cmp.Or(a.Address.Compare(b.Address), cmp.Compare(a.Service, b.Service)) })
-	return Announcements{Addresses: all, Unreadable: c.Unreadable}
+	return Announcements{Addresses: all, Unreadable: d.Unreadable}
 }
 
 // Failed reports whether Address.Failed is true for every address.
@@ -287,10 +152,10 @@ func (a Announcements) Failed() bool {
 }
 
 // Who returns all addresses with the nodes that announce them. It also counts the addresses that each node announces.
-func (c Cluster) Who() Announcements {
-	out := c.announcements(func(Address) bool { return true })
+func (d *Diagnosis) Who() Announcements {
+	out := d.announcements(func(Address) bool { return true })
 	addresses := mergeShared(out.Addresses)
-	out.Nodes = nodeLoads(c.Objects.Nodes, addresses)
+	out.Nodes = nodeLoads(d.Objects.Nodes, addresses)
 	announced, unknown := 0, 0
 	for _, a := range addresses {
 		if a.Announced() {
@@ -304,7 +169,7 @@ func (c Cluster) Who() Announcements {
 		out.Verdict += fmt.Sprintf(", %d unknown", unknown)
 	}
 	out.Verdict += "."
-	if c.Lacks("ServiceL2Status", "ServiceBGPStatus") {
+	if d.Lacks("ServiceL2Status", "ServiceBGPStatus") {
 		out.Verdict = "It is unknown which nodes announce the addresses."
 	}
 	return out
@@ -331,11 +196,11 @@ func nodeLoads(nodes []lb.Node, addresses []Address) []NodeLoad {
 }
 
 // WhoHas returns the Services that have the given address, and the nodes that announce that address.
-func (c Cluster) WhoHas(addr netip.Addr) Announcements {
-	out := c.announcements(func(a Address) bool { return a.Address == addr })
+func (d *Diagnosis) WhoHas(addr netip.Addr) Announcements {
+	out := d.announcements(func(a Address) bool { return a.Address == addr })
 	found := mergeShared(out.Addresses)
 	switch {
-	case len(found) == 0 && c.Lacks("Service"):
+	case len(found) == 0 && d.Lacks("Service"):
 		out.Verdict = fmt.Sprintf("It is unknown whether a Service has the address %s.", addr)
 	case len(found) == 0:
 		out.Verdict = fmt.Sprintf("No Service has the address %s.", addr)
@@ -350,12 +215,12 @@ func (c Cluster) WhoHas(addr netip.Addr) Announcements {
 }
 
 // AnnouncedBy returns the addresses that a node announces. It returns false if there is no such node.
-func (c Cluster) AnnouncedBy(node lb.NodeName) (_ Announcements, exists bool) {
-	out := c.announcements(func(a Address) bool { return a.Layer2 == node || slices.Contains(a.BGP, node) })
-	_, exists = c.Ready[node]
+func (d *Diagnosis) AnnouncedBy(node lb.NodeName) (_ Announcements, exists bool) {
+	out := d.announcements(func(a Address) bool { return a.Layer2 == node || slices.Contains(a.BGP, node) })
+	_, exists = d.Ready[node]
 	out.Verdict = fmt.Sprintf("%s announces %s.", node, Count(len(mergeShared(out.Addresses)), "address", "addresses"))
-	if c.Lacks("Service", "ServiceL2Status", "ServiceBGPStatus") {
+	if d.Lacks("Service", "ServiceL2Status", "ServiceBGPStatus") {
 		out.Verdict = fmt.Sprintf("It is unknown which addresses %s announces.", node)
 	}
-	return out, exists || c.Lacks("Node")
+	return out, exists || d.Lacks("Node")
 }

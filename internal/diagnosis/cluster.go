@@ -10,6 +10,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/report"
 )
@@ -39,10 +40,11 @@ type Cluster struct {
 	// Unserved holds the Services of type LoadBalancer that have no address and are not Herald's, each with the reason why Herald ignores it.
 	Unserved map[lb.ServiceKey]string
 	// If the user asks about one Service, the next four fields may lack the data of the other Services.
-	Layer2    map[lb.ServiceKey][]Layer2Report
-	BGP       map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus
-	Endpoints map[lb.ServiceKey][]lb.Endpoint
-	Events    []corev1.Event
+	Announcers map[lb.ServiceKey][]outlook.Announcer
+	Endpoints  map[lb.ServiceKey][]lb.Endpoint
+	// PortEndpoints holds the endpoints by the ports that their EndpointSlices list.
+	PortEndpoints map[PortName][]lb.Endpoint
+	Events        []corev1.Event
 	// Failures are the events with the reason lb.AllocationFailed, as far as the user may read them.
 	Failures []corev1.Event
 	// APIMembers are the pods that provide the address of the API server. Package clusterreader does not set this field.
@@ -67,13 +69,10 @@ type Service struct {
 	AwaitsCleanup bool
 	// WithoutSelector means that Kubernetes writes no EndpointSlices for the Service.
 	WithoutSelector bool
-}
-
-// Layer2Report is a ServiceL2Status.
-type Layer2Report struct {
-	v1beta1.ServiceL2StatusStatus
-	// Second means that the node announces only the second address of the Service, because another node owns the first address.
-	Second bool
+	// SpecPorts is spec.ports.
+	SpecPorts []corev1.ServicePort
+	// PublishesNotReady means that all pods count as ready.
+	PublishesNotReady bool
 }
 
 // Unreadable names a resource kind that the user cannot read.

@@ -7,7 +7,8 @@
 //
 //   - Does Herald work? overview.go, with the notes in risks.go.
 //   - Why can clients not reach a Service? why.go. faults.go finds the fault, and causes.go the remedy for a failed allocation.
-//   - What do the checks of the nodes show, and do clients fail? fitness.go.
+//   - What do the checks of the nodes show? fitness.go.
+//   - Do clients fail? Package outlook decides. verdict.go and ports.go prepare its input.
 //   - Why may a pool not work? poolwarnings.go.
 //   - Which node announces an address? addresses.go.
 //   - What has failed over? moves.go, losses.go and podremovals.go. They read the facts of events, never their wording.
@@ -42,7 +43,8 @@ type Diagnosis struct {
 	Planner *plan.Planner
 	// allocator makes the same decisions as the controller.
 	allocator *ipam.Allocator
-	down      downSessions
+	// known is what the verdicts about Services rest on.
+	known outlook.Cluster
 	// Survey says which nodes are dead, and how fit the others are.
 	Survey outlook.Survey
 	// failures is the result of recordedFailures.
@@ -89,11 +91,13 @@ func newDiagnosis(c Cluster, sessions []v1beta1.BGPSessionStateStatus) *Diagnosi
 	view.DrainTime = c.DurationFlag(Speaker, "l2-drain-time", view.DrainTime)
 	nodes := c.survey()
 	view = nodes.AddTo(view)
-	return &Diagnosis{
+	d := &Diagnosis{
 		Cluster: c, complete: !c.Lacks(append(config.Kinds(), "Node", "Namespace")...), problems: problems,
-		View: view, Planner: plan.New(view), allocator: allocator, down: c.downSessions(nodes.Dead), oldConditions: c.hasOldConditions(),
+		View: view, Planner: plan.New(view), allocator: allocator, oldConditions: c.hasOldConditions(),
 		Survey: nodes, failures: recordedFailures(c.Failures, c.Events),
 	}
+	d.known = d.forVerdicts()
+	return d
 }
 
 // readySpeakers returns the Ready nodes with a Ready speaker, sorted. It returns nil if the user cannot read Pods.

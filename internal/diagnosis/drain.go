@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 )
 
 // DrainTime returns how long a node can still serve open connections after other nodes have taken over its addresses. If the node is already excluded,
@@ -17,13 +18,14 @@ func (d *Diagnosis) DrainTime(node lb.NodeName, now time.Time) time.Duration {
 			lost[m.Service] = m.Time.Time
 		}
 	}
+	isThisNode := func(a outlook.Announcer) bool { return a.Node == node && a.OverLayer2() }
 	var longest time.Duration
 	for _, s := range d.WithEndpoints() {
 		var left time.Duration
 		for _, a := range s.Service.Addresses {
 			left = max(left, d.Planner.DrainTime(a, s))
 		}
-		if !uncertain && !slices.ContainsFunc(d.Layer2[s.Service.Key], func(r Layer2Report) bool { return r.Node == string(node) }) {
+		if !uncertain && !slices.ContainsFunc(d.Announcers[s.Service.Key], isThisNode) {
 			left -= now.Sub(lost[s.Service.Key.String()])
 		}
 		longest = max(longest, left)

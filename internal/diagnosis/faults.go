@@ -11,7 +11,6 @@ import (
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/outlook"
-	"github.com/herald-lb/herald/internal/plan"
 )
 
 // fault describes a problem of a Service.
@@ -92,9 +91,9 @@ func (d *Diagnosis) faultOf(s Service) *fault {
 	case len(s.Shown()) == 0:
 		f = d.whyNoAddress(s)
 	case s.OnNodes:
-		f = cmp.Or(whyNotServed(s), d.whyFailing(s), d.whyOtherAddress(s))
+		f = cmp.Or(d.recordedFault(s), d.whyFailingOnNodes(s), d.whyOtherAddress(s))
 	default:
-		f = cmp.Or(d.whyUnannounced(s), d.whyFailing(s), d.whyLosing(s), d.whyOtherAddress(s), whyConflict(s))
+		f = cmp.Or(d.recordedFault(s), d.judgedFault(s), d.whyLosing(s), d.whyOtherAddress(s), whyConflict(s))
 	}
 	if f == nil {
 		return nil
@@ -103,7 +102,7 @@ func (d *Diagnosis) faultOf(s Service) *fault {
 	if f.reason == string(lb.NodeNotReady) { // the node's speaker may still work
 		f.effect = perhapsUnannounced
 	}
-	f.remedy = cmp.Or(d.remedyFor(s, lb.Explain(f.reason).Reason), f.remedy)
+	f.remedy = cmp.Or(f.remedy, d.remedyFor(s, lb.Explain(f.reason).Reason))
 	if outlook.IsFailure(lb.Explain(f.reason).Reason) && f.effect == unannounced {
 		f.effect = failing
 	}
@@ -151,7 +150,7 @@ func (d *Diagnosis) whyNoAddress(s Service) *fault {
 	waiting := &fault{effect: withoutAddress, message: "the controller has not assigned an address yet", remedy: "Wait a few seconds; then check the controller pods."}
 	if d.oldConditions {
 		waiting.message = "no controller pod is Ready"
-		waiting.remedy = "Check the Deployment and the pods of the controller."
+		waiting.remedy = checkController
 	}
 	if !d.complete {
 		return waiting
@@ -161,59 +160,6 @@ func (d *Diagnosis) whyNoAddress(s Service) *fault {
 		return waiting
 	}
 	return &fault{effect: withoutAddress, reason: string(decision.Reason), message: ipam.WithoutPrefix(s.Key, decision.Message), remedy: ipam.Remedy(decision.Cause)}
-}
-
-// NeedsReports returns true if the conditions do not show which Services are announced. The caller must then read the speakers' reports.
-// Conditions are missing with MetalLB, and stale if no controller is Ready. They lag behind the fault of a node.
-func (c Cluster) NeedsReports() bool {
-	if !c.survey().IsCalm() {
-		return true
-	}
-	old := c.hasOldConditions()
-	return slices.ContainsFunc(c.Services, func(s Service) bool { return len(s.Addresses) > 0 && (old || s.Announced == nil) })
-}
-
-// hasOldConditions reports whether the conditions of the Services may be stale, because no controller pod is Ready.
-func (c Cluster) hasOldConditions() bool {
-	controllers, _ := c.Components()
-	return controllers.Ready == 0 && !c.Lacks("Pod")
-}
-
-// whyUnannounced returns why some or all addresses of a Service are not announced.
-func (d *Diagnosis) whyUnannounced(s Service) *fault {
-	reported := d.Layer2 != nil && !d.Lacks("ServiceL2Status", "ServiceBGPStatus")
-	if c := s.Announced; c != nil && (!reported || !d.oldConditions) {
-		switch {
-		case c.Status != metav1.ConditionTrue:
-			f := &fault{effect: unannounced, reason: c.Reason, message: c.Message}
-			if d.complete && lb.Explain(c.Reason).Reason == lb.AnnounceFailed { // unlike the controller, the planner knows the nodes' interfaces
-				if why := d.Planner.ExplainUnannounceable(s.Service); why.Reason == lb.AnnounceFailed {
-					f.message = cmp.Or(why.Message, c.Message)
-				}
-			}
-			return f
-		case lb.Explain(c.Reason).Reason == lb.PartlyAnnounced:
-			return &fault{effect: partlyAnnounced, reason: c.Reason, message: c.Message}
-		}
-	}
-	if !reported {
-		return nil
-	}
-	addresses := d.addressesOf(s, d.down)
-	if slices.ContainsFunc(addresses, Address.Announced) {
-		return nil
-	}
-	if a := addresses[0]; a.reason != "" {
-		return &fault{effect: unannounced, reason: string(a.reason), message: a.Unannounced}
-	}
-	var why plan.Unannounced
-	if d.complete {
-		why = d.Planner.ExplainUnannounceable(s.Service)
-		if why.Reason == "" && !d.Lacks("EndpointSlice") {
-			why = d.Planner.ExplainUnannounced(s.Service, d.Endpoints[s.Key])
-		}
-	}
-	return &fault{effect: unannounced, reason: string(why.Reason), message: cmp.Or(why.Message, "no node reports that it announces the Service")}
 }
 
 // whyOtherAddress returns why the address of a Service differs from the requested address, or nil.

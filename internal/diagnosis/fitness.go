@@ -9,7 +9,6 @@ import (
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/outlook"
-	"github.com/herald-lb/herald/internal/plan"
 )
 
 // survey returns what the reports show now. It has no history, so it knows of no change of a Service. The controller's conditions add that.
@@ -124,28 +123,6 @@ func (d *Diagnosis) silentPodNetworkNotes() []Problem {
 		Reason:  string(lb.PodNetworkFailed),
 		Remedy:  RemedyForTunnel,
 	}}
-}
-
-// whyFailing returns why clients of an announced Service fail, or nil. It does not wait for the controller, which may be on the dead node.
-func (d *Diagnosis) whyFailing(s Service) *fault {
-	if d.Survey.IsCalm() {
-		return nil
-	}
-	service := plan.ServiceEndpoints{Service: s.Service, Endpoints: d.Endpoints[s.Key]}
-	var entrances []outlook.Entrance
-	for _, a := range d.addressesOf(s, d.down) {
-		nodes := append([]lb.NodeName{a.Layer2, a.OwnedBy}, a.BGP...)
-		nodes = slices.DeleteFunc(nodes, func(node lb.NodeName) bool { return node == "" || d.Survey.Dead[node] })
-		e := outlook.Entrance{Address: a.Address, Nodes: nodes}
-		unfit := d.Survey.Unfit(service, e)
-		e.Nodes = slices.DeleteFunc(nodes, func(node lb.NodeName) bool { return unfit[node] != "" })
-		entrances = append(entrances, e)
-	}
-	f := d.Survey.Failure(service, entrances)
-	if f.Reason == "" {
-		return nil
-	}
-	return &fault{effect: failing, reason: string(f.Reason), message: f.Message}
 }
 
 // notesFor returns the findings of the nodes that announce a Service.

@@ -33,7 +33,7 @@ func (d *Diagnosis) sessionLosses() []SessionLoss {
 			loss := SessionLoss{Time: lastSeen(e), Node: facts.SessionLoss.Node, Peer: peer, Reason: e.Reason}
 			session := nodePeer{node: loss.Node, peer: peer}
 			reportsItself := d.Ready[loss.Node] && !d.Survey.Dead[loss.Node]
-			if d.down[session] != "" && reportsItself && loss.Time.After(down[session].Time.Time) {
+			if d.IsSessionDown(loss.Node, peer) && reportsItself && loss.Time.After(down[session].Time.Time) {
 				down[session] = loss
 			}
 		case facts.SessionRecovery != nil:

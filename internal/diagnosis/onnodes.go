@@ -3,13 +3,15 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
+	"github.com/herald-lb/herald/internal/plan"
 )
 
 // PortUse is a port that a Service has on the addresses of nodes.
@@ -38,7 +40,10 @@ func (d *Diagnosis) found(pool lb.Pool) config.Found {
 		return d.Objects.Find(pool)
 	}
 	for i := range d.Objects.Pools {
-		if c := meta.FindStatusCondition(d.Objects.Pools[i].Status.Conditions, "AddressesFound"); c != nil && d.Objects.Pools[i].Name == string(pool.Name) {
+		p := &d.Objects.Pools[i]
+		c := meta.FindStatusCondition(p.Status.Conditions, "AddressesFound")
+		isCurrent := c != nil && c.ObservedGeneration == p.Generation
+		if isCurrent && p.Name == string(pool.Name) {
 			return config.Found{Reason: lb.Explain(c.Reason).Reason, Message: c.Message}
 		}
 	}
@@ -49,18 +54,34 @@ func (d *Diagnosis) found(pool lb.Pool) config.Found {
 func (c Cluster) nodeAddressesOf(s Service) (out []Address) {
 	for _, addr := range s.NodeAddresses {
 		a := Address{Address: addr, Service: s.Key.String(), Pool: s.Pool, OwnedBy: "a node"}
-		var owners []lb.NodeName
-		for _, n := range c.Objects.Nodes {
-			if slices.Contains(n.Addresses, addr) || slices.Contains(n.ExternalAddresses, addr) {
-				owners = append(owners, n.Name)
-			}
-		}
-		if len(owners) > 0 {
+		if owners := c.ownersOf(addr); len(owners) > 0 {
 			a.OwnedBy = lb.NodeName(lb.JoinNames(owners))
 		}
 		out = append(out, a)
 	}
 	return out
+}
+
+func (c Cluster) ownersOf(addr netip.Addr) (owners []lb.NodeName) {
+	for _, n := range c.Objects.Nodes {
+		if slices.Contains(n.Addresses, addr) || slices.Contains(n.ExternalAddresses, addr) {
+			owners = append(owners, n.Name)
+		}
+	}
+	return owners
+}
+
+// whyFailingOnNodes returns why clients fail on the addresses of nodes that a Service lists, or nil.
+func (d *Diagnosis) whyFailingOnNodes(s Service) *fault {
+	var entrances []outlook.Entrance
+	for _, addr := range s.NodeAddresses {
+		// If several nodes are behind one router, it is unknown which of them gets the clients.
+		if owners := d.ownersOf(addr); len(owners) == 1 {
+			entrances = append(entrances, outlook.Entrance{Address: addr, Nodes: owners})
+		}
+	}
+	service := plan.ServiceEndpoints{Service: s.Service, Endpoints: d.Endpoints[s.Key]}
+	return faultFrom(s, d.Survey.Failure(service, d.portsOf(s), entrances))
 }
 
 // Listing returns the Services that list an address which only this node has.
@@ -71,14 +92,6 @@ func (c Cluster) Listing(node lb.NodeName) (out []lb.ServiceKey) {
 		}
 	}
 	return out
-}
-
-// whyNotServed returns why clients get no answer on the addresses of nodes that a Service lists, or nil.
-func whyNotServed(s Service) *fault {
-	if c := s.Announced; c != nil && c.Status != metav1.ConditionTrue {
-		return &fault{effect: unannounced, reason: c.Reason, message: c.Message}
-	}
-	return nil
 }
 
 func describeOnNodes(s Service) string {

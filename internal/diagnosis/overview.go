@@ -89,9 +89,9 @@ func (o Overview) verdict(doubtsPool bool, risks []Risk) string {
 	case len(o.Notes) > 0:
 		return "No client is known to fail, but a node needs attention."
 	case o.Services.Total == 0:
-		return "Herald works. There is no Service of type LoadBalancer yet."
+		return "No problem found. There is no Service of type LoadBalancer yet."
 	}
-	return "Herald works. All Services of type LoadBalancer are announced."
+	return `No problem found. All Services are announced; "kubectl herald test --all" tries to connect.`
 }
 
 // configProblems reports invalid objects, a cluster without pools, and pools that no advertisement selects.

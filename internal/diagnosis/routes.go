@@ -3,12 +3,12 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
@@ -36,13 +36,13 @@ func (d *Diagnosis) Routes() Routes {
 	out.Routes, _ = ComputeRoutes(d.View, d.WithEndpoints())
 	sent, all := len(out.Routes), Count(len(out.Routes), "route", "routes")
 	if !d.Lacks("BGPSessionState") {
-		down := maps.Clone(d.down)
+		unknown := map[nodePeer]bool{}
 		for _, s := range d.BGPSessions().Sessions {
 			if s.State == "Unknown" && !d.RunsMetalLB() { // MetalLB's speakers do not report their sessions
-				down[nodePeer{node: s.Node, peer: s.Peer}] = s.State
+				unknown[nodePeer{node: s.Node, peer: s.Peer}] = true
 			}
 		}
-		sent = removeUnsent(out.Routes, down)
+		sent = removeUnsent(out.Routes, d.known.Sessions, unknown)
 	}
 	switch {
 	case !d.complete || d.Lacks("Service", "EndpointSlice"):
@@ -58,7 +58,7 @@ func (d *Diagnosis) Routes() Routes {
 }
 
 // removeUnsent moves nodes whose session is down from Nodes to NotSentBy. It returns the number of routes that at least one node sends.
-func removeUnsent(routes []Route, down downSessions) (sent int) {
+func removeUnsent(routes []Route, sessions outlook.Sessions, unknown map[nodePeer]bool) (sent int) {
 	for i, r := range routes {
 		family := "IPv4"
 		if strings.Contains(r.Prefix, ":") {
@@ -66,7 +66,7 @@ func removeUnsent(routes []Route, down downSessions) (sent int) {
 		}
 		routes[i].Nodes = []lb.NodeName{}
 		for _, node := range r.Nodes {
-			if down[nodePeer{node: node, peer: r.Peer}] == "" && down[nodePeer{node, r.Peer, family}] == "" {
+			if !unknown[nodePeer{node: node, peer: r.Peer}] && sessions.WhyDown(node, r.Peer, family) == "" {
 				routes[i].Nodes = append(routes[i].Nodes, node)
 			} else {
 				routes[i].NotSentBy = append(routes[i].NotSentBy, node)

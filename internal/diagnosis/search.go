@@ -20,7 +20,7 @@ type ServiceState struct {
 func (d *Diagnosis) Search(text string) []ServiceState {
 	var failed, fine []ServiceState
 	for _, s := range d.Services {
-		state := ServiceState{Service: s.Key.String(), Addresses: d.addressesOf(s, d.down)}
+		state := ServiceState{Service: s.Key.String(), Addresses: d.AddressesOf(s)}
 		if !state.matches(text) {
 			continue
 		}

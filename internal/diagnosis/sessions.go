@@ -11,6 +11,7 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
@@ -53,6 +54,18 @@ type Session struct {
 }
 
 func (s Session) established() bool { return s.State == string(lb.Established) }
+
+// nodePeer identifies the sessions of a node with a peer.
+type nodePeer struct {
+	node lb.NodeName
+	peer lb.PeerName
+}
+
+// IsSessionDown reports whether the BGP session between a node and a peer is known to be down.
+// A speaker that has died cannot report that.
+func (d *Diagnosis) IsSessionDown(node lb.NodeName, peer lb.PeerName) bool {
+	return d.Survey.Dead[node] || d.known.Stopped[node] || d.known.Sessions.WhyDown(node, peer, outlook.AnyFamily) != ""
+}
 
 // BGPSessions returns the sessions that speakers report, and the expected sessions that have no report.
 func (d *Diagnosis) BGPSessions() Sessions {
@@ -109,6 +122,9 @@ func (d *Diagnosis) reportedSession(s v1beta1.BGPSessionStateStatus) Session {
 	case d.Survey.Dead[out.Node]:
 		out.State = "Unknown"
 		out.Problem = sessionDown(out, string(lb.NodeDead), "the node does not answer the other nodes")
+	case d.known.Stopped[out.Node]:
+		out.State = "Unknown"
+		out.Problem = sessionDown(out, string(lb.NoSpeaker), "the speaker does not run")
 	case !out.established():
 		out.Problem = sessionDown(out, cmp.Or(s.Reason, string(lb.Connecting)), cmp.Or(s.Message, "it is not established yet"))
 	case s.OmittedFamily != "":

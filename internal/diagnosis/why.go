@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
@@ -68,7 +69,7 @@ func Ignored(key lb.ServiceKey, why string) Explanation {
 
 // Why explains the state of a Service.
 func (d *Diagnosis) Why(s Service) Explanation {
-	e := Explanation{Service: s.Key.String(), Addresses: d.addressesOf(s, d.down), Events: newestEvents(d.Events, s.UID), Unreadable: d.Unreadable}
+	e := Explanation{Service: s.Key.String(), Addresses: d.AddressesOf(s), Events: newestEvents(d.Events, s.UID), Unreadable: d.Unreadable}
 	e.Warnings = s.Request.Warnings
 	e.Quarantined = d.quarantineFor(s)
 	if !d.Lacks("EndpointSlice") {
@@ -76,8 +77,8 @@ func (d *Diagnosis) Why(s Service) Explanation {
 	}
 	f := d.faultOf(s)
 	if f == nil {
-		e.Verdict, e.Unknown = describeAnnounced(s, e.Addresses)
-		e.Notes = slices.Concat(assignmentNotes(s), d.notesFor(e.Addresses), d.rivalNotes(e.Addresses))
+		e.Verdict, e.Unknown = d.describeAnnounced(s, e.Addresses)
+		e.Notes = slices.Concat(assignmentNotes(s), d.oldConditionNotes(), settingNotes(s), d.notesFor(e.Addresses), d.rivalNotes(e.Addresses))
 		if !s.LocalTraffic {
 			e.Notes = append(e.Notes, d.silentPodNetworkNotes()...)
 		}
@@ -111,15 +112,15 @@ func (d *Diagnosis) Why(s Service) Explanation {
 // lostSessionsOf returns why BGP sessions that should carry the routes of a Service are down.
 func (d *Diagnosis) lostSessionsOf(s Service) []Problem {
 	needed := map[nodePeer]bool{}
-	for _, r := range d.BGP[s.Key] {
+	for _, r := range d.Announcers[s.Key] {
 		for _, peer := range r.Peers {
-			needed[nodePeer{node: lb.NodeName(r.Node), peer: lb.PeerName(peer)}] = true
+			needed[nodePeer{node: r.Node, peer: peer}] = true
 		}
 	}
 	var lost []Session
 	for _, session := range d.BGPSessions().Sessions {
 		key := nodePeer{node: session.Node, peer: session.Peer}
-		if needed[key] && d.down[key] != "" {
+		if needed[key] && d.IsSessionDown(key.node, key.peer) {
 			lost = append(lost, session)
 		}
 	}
@@ -127,7 +128,7 @@ func (d *Diagnosis) lostSessionsOf(s Service) []Problem {
 }
 
 // describeAnnounced describes a Service without a fault. The result "unknown" is true if nothing shows whether a node announces the Service.
-func describeAnnounced(s Service, addresses []Address) (text string, unknown bool) {
+func (d *Diagnosis) describeAnnounced(s Service, addresses []Address) (text string, unknown bool) {
 	if s.OnNodes {
 		return describeOnNodes(s), false
 	}
@@ -140,7 +141,7 @@ func describeAnnounced(s Service, addresses []Address) (text string, unknown boo
 	switch {
 	case len(by) > 0:
 		return fmt.Sprintf("%s is announced: %s", s.Key, strings.Join(by, "; ")), false
-	case s.Announced != nil:
+	case s.Announced != nil && !d.oldConditions:
 		return fmt.Sprintf("%s is announced: %s (%s)", s.Key, lb.JoinAddresses(s.Addresses), s.Announced.Message), false
 	}
 	return fmt.Sprintf("%s has the address %s; it is unknown whether a node announces it", s.Key, lb.JoinAddresses(s.Addresses)), true
@@ -168,7 +169,7 @@ func (d *Diagnosis) nodeVerdicts(s Service, addresses []Address) []NodeVerdict {
 			out[i].Layer2 = describeLayer2(n.Name, addresses, d.Planner.ExplainNode(n.Name, service))
 		}
 		if len(bgp) > 0 {
-			out[i].BGP = describeBGP(n.Name, d.down, PlannerOf(n.Name, d.View).ExplainNodeOverBGP(service))
+			out[i].BGP = describeBGP(n.Name, d.known.Sessions, PlannerOf(n.Name, d.View).ExplainNodeOverBGP(service))
 			out[i].BGP += d.describeFindings(n.Name)
 		}
 	}
@@ -209,14 +210,14 @@ func describeLayer2(node lb.NodeName, addresses []Address, why plan.Unannounced)
 }
 
 // describeBGP says to which peers a node advertises a Service, or why it does not.
-func describeBGP(node lb.NodeName, down downSessions, verdict lb.BGPVerdict) string {
+func describeBGP(node lb.NodeName, sessions outlook.Sessions, verdict lb.BGPVerdict) string {
 	if !verdict.Advertises() {
 		return verdict.Message
 	}
 	var peers, unserved []string
 	for _, peer := range verdict.Peers() {
-		whyDown := down[nodePeer{node: node, peer: peer}]
-		carried, omitted := splitFamilies(node, peer, down, verdict.Routes)
+		whyDown := sessions.WhyDown(node, peer, outlook.AnyFamily)
+		carried, omitted := splitFamilies(node, peer, sessions, verdict.Routes)
 		switch {
 		case whyDown != "":
 			peers = append(peers, fmt.Sprintf("%s (down: %s)", peer, whyDown))
@@ -236,13 +237,13 @@ func describeBGP(node lb.NodeName, down downSessions, verdict lb.BGPVerdict) str
 }
 
 // splitFamilies returns the IP families of the routes for a peer: those that the node's sessions with it carry, and the others.
-func splitFamilies(node lb.NodeName, peer lb.PeerName, down downSessions, routes []lb.AdvertisedRoute) (carried, omitted []string) {
+func splitFamilies(node lb.NodeName, peer lb.PeerName, sessions outlook.Sessions, routes []lb.AdvertisedRoute) (carried, omitted []string) {
 	for _, r := range routes {
 		if !slices.Contains(r.Peers, peer) {
 			continue
 		}
 		family := lb.FamilyOf(r.Prefix.Addr())
-		if down[nodePeer{node, peer, family}] == "" {
+		if sessions.WhyDown(node, peer, family) == "" {
 			carried = append(carried, family)
 		} else {
 			omitted = append(omitted, family)

@@ -23,7 +23,7 @@ type Failure struct {
 	Message string
 }
 
-// IsFailure reports whether a reason is one of a [Failure].
+// IsFailure reports whether a reason is that of a [Failure] which a node causes.
 func IsFailure(r lb.Reason) bool {
 	return slices.Contains([]lb.Reason{lb.NodeDead, lb.ProxyFailed, lb.APIServerLost, lb.PodNetworkFailed, lb.NodeMisconfigured}, r)
 }
@@ -42,7 +42,11 @@ func (s Survey) AllPodsDead(endpoints []lb.Endpoint) Failure {
 }
 
 // Failure returns why clients fail that reach a Service through some entrances. It names the first cause.
-func (s Survey) Failure(svc plan.ServiceEndpoints, entrances []Entrance) Failure {
+func (s Survey) Failure(svc plan.ServiceEndpoints, ports []Port, entrances []Entrance) Failure {
+	return cmp.Or(s.nodeFailure(svc, entrances), missingPort(svc, ports), closedPort(svc.Service, ports, entrances))
+}
+
+func (s Survey) nodeFailure(svc plan.ServiceEndpoints, entrances []Entrance) Failure {
 	if s.IsCalm() {
 		return Failure{}
 	}
@@ -54,7 +58,7 @@ func (s Survey) Failure(svc plan.ServiceEndpoints, entrances []Entrance) Failure
 	for _, e := range entrances {
 		d := demandOf(svc, e.Address)
 		for _, node := range e.Nodes {
-			harm := cmp.Or(s.notForwarded(node, e.Address), s.Known.Harm(node, d, s.Dead))
+			harm := cmp.Or(s.death(node), s.notForwarded(node, e.Address), s.Known.Harm(node, d, s.Dead))
 			first = cmp.Or(first, harm)
 			if !harm.Total {
 				extent = "some"
@@ -67,6 +71,13 @@ func (s Survey) Failure(svc plan.ServiceEndpoints, entrances []Entrance) Failure
 	return Failure{first.Reason, fmt.Sprintf("%s connections fail: %s: %s", extent, first.Node, first.Text)}
 }
 
+func (s Survey) death(node lb.NodeName) fitness.Harm {
+	if !s.Dead[node] {
+		return fitness.Harm{}
+	}
+	return fitness.Harm{Finding: fitness.Finding{Reason: lb.NodeDead, Text: fitness.DeadText}, Node: node, Total: true}
+}
+
 // notForwarded does not call the harm total, because some settings spare some clients or pods.
 func (s Survey) notForwarded(node lb.NodeName, a netip.Addr) fitness.Harm {
 	for _, u := range s.unforwarded[node] {
@@ -77,8 +88,8 @@ func (s Survey) notForwarded(node lb.NodeName, a netip.Addr) fitness.Harm {
 	return fitness.Harm{}
 }
 
-// Unfit returns the nodes among those of an entrance that lose their clients to the others, each with the cause.
-func (s Survey) Unfit(svc plan.ServiceEndpoints, e Entrance) map[lb.NodeName]string {
+// unfit returns the nodes among those of an entrance that lose their clients to the others, each with the cause.
+func (s Survey) unfit(svc plan.ServiceEndpoints, e Entrance) map[lb.NodeName]string {
 	if !s.troubled {
 		return nil
 	}

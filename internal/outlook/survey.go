@@ -1,7 +1,9 @@
 // Package outlook says what clients would see, from the reports of the speakers. The controller and the plugin both use it. It is pure.
 //
 //   - survey.go: which reports are current, and what do they show about the nodes?
-//   - failure.go: do the clients of a Service fail?
+//   - verdict.go: who announces a Service, and do its clients fail? Start with [Cluster.Judge].
+//   - announcer.go and sessions.go: what do the speakers report about Services and routers?
+//   - failure.go: do clients fail because of a node? ports.go: or because a port leads nowhere?
 package outlook
 
 import (
@@ -191,11 +193,11 @@ func hasFinding(nodes fitness.Nodes) bool {
 // IsTroubled reports whether a node is dead or has a finding. Only then do the endpoints of a Service matter for [Survey.Failure].
 func (s Survey) IsTroubled() bool { return s.troubled }
 
-// IsCalm reports whether [Survey.Failure] finds nothing for any Service.
+// IsCalm reports whether [Survey.Failure] blames no node for any Service.
 func (s Survey) IsCalm() bool { return !s.troubled && len(s.unforwarded) == 0 }
 
-// Unseen returns the addresses of a Service that the speaker of a node does not announce, although its status does not list them as unannounced.
-func (s Survey) Unseen(node lb.NodeName, svc lb.Service) (out []lb.SkippedAddress) {
+// unseen returns the addresses of a Service that the speaker of a node does not announce, although its status does not list them as unannounced.
+func (s Survey) unseen(node lb.NodeName, svc lb.Service) (out []lb.SkippedAddress) {
 	for _, a := range svc.Addresses {
 		if slices.Contains(s.released, node) && !plan.ReleasedSpeakerSees(svc, a) {
 			out = append(out, plan.TooOld(node, a))

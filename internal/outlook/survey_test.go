@@ -66,7 +66,7 @@ func TestADeadNodeFailsOnlyTheClientsOfItsPods(t *testing.T) {
 		"local traffic":     {service: lb.Service{LocalTraffic: true}, onDead: lb.Endpoint{Node: "c", Serving: true}},
 	} {
 		svc := plan.ServiceEndpoints{Service: tc.service, Endpoints: []lb.Endpoint{{Node: "a", Serving: true}, tc.onDead}}
-		if got := observe(in).Failure(svc, entrances).Message; got != tc.want {
+		if got := observe(in).Failure(svc, nil, entrances).Message; got != tc.want {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
 	}

@@ -53,7 +53,7 @@ var rules = map[string]rule{
 	"internal/deadpods": {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
 	"internal/fitness":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb"}},
 	"internal/ipam":     {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness"}},
-	"internal/outlook":  {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/plan", "internal/report"}},
+	"internal/outlook":  {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb", "internal/fitness", "internal/plan", "internal/report"}},
 	"internal/plan":     {reason: pureDecision, pure: true, mayImport: []string{"internal/lb", "internal/fitness", "internal/report"}},
 	"internal/report":   {reason: pureDecision, pure: true, mayImport: []string{"api/v1beta1", "internal/lb", "internal/fitness"}},
 
@@ -88,7 +88,7 @@ var rules = map[string]rule{
 	"internal/diagnosis/proposal":      {reason: pureDecision, pure: true, mayImport: slices.Concat(apis, core, []string{"internal/diagnosis"})},
 	"internal/diagnosis/diagnosistest": {reason: "it only builds input for tests", mayImport: []string{"api/v1beta1", "internal/lb", "internal/diagnosis"}},
 
-	"internal/diagnosis/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/report", "internal/diagnosis", "internal/kube", "internal/kube/access"}},
+	"internal/diagnosis/clusterreader": {reason: "it only reads objects; the logic belongs in internal/diagnosis", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/report", "internal/outlook", "internal/diagnosis", "internal/kube", "internal/kube/access"}},
 	"internal/diagnosis/adoption":      {reason: "it only computes a proposal, with the code of the controller", mayImport: []string{"api/v1beta1", "internal/lb", "internal/config", "internal/ipam", "internal/kube", "internal/diagnosis", "internal/diagnosis/clusterreader"}},
 	"internal/diagnosis/statuspage":    {reason: "it only shows the results of internal/diagnosis", mayImport: []string{"internal/lb", "internal/diagnosis", "internal/diagnosis/clusterreader"}},
 

@@ -99,6 +99,7 @@ apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata: {namespace: default, name: web-1, labels: {kubernetes.io/service-name: web}}
 addressType: IPv4
+ports: [{port: 80}]
 endpoints:
 - {addresses: [10.244.1.5], nodeName: node1}
 - {addresses: [10.244.3.7], nodeName: node3}
@@ -140,4 +141,5 @@ apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata: {namespace: metallb-system, name: webhook-1, labels: {kubernetes.io/service-name: metallb-webhook-service}}
 addressType: IPv4
+ports: [{port: 80}]
 endpoints: [{addresses: [10.244.1.9], nodeName: node1}]

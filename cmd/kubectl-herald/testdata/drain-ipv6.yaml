@@ -14,6 +14,7 @@ apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata: {namespace: default, name: web-2, labels: {kubernetes.io/service-name: web}}
 addressType: IPv6
+ports: [{port: 80}]
 endpoints: [{addresses: ["fd00:244:1::5"], nodeName: node1}]
 ---
 apiVersion: metallb.io/v1beta1

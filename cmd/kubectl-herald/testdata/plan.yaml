@@ -13,6 +13,7 @@ apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata: {namespace: default, name: db-1, labels: {kubernetes.io/service-name: db}}
 addressType: IPv4
+ports: [{port: 80}]
 endpoints: [{addresses: [10.244.1.6], nodeName: node1}]
 ---
 apiVersion: metallb.io/v1beta2

@@ -72,3 +72,10 @@ apiVersion: v1
 kind: Service
 metadata: {namespace: default, name: wrong-namespace, annotations: {metallb.io/address-pool: shop}, creationTimestamp: "2026-07-20T09:00:00Z"}
 spec: {type: LoadBalancer, clusterIPs: [10.96.1.10], ports: [{port: 80}]}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {namespace: default, name: db-2, labels: {kubernetes.io/service-name: db}}
+addressType: IPv4
+ports: [{port: 80}]
+endpoints: [{addresses: [10.244.1.6], nodeName: node1}]

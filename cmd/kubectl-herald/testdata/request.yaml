@@ -20,3 +20,10 @@ apiVersion: v1
 kind: Service
 metadata: {namespace: default, name: api, annotations: {metallb.io/loadBalancerIPs: 192.168.10.999}}
 spec: {type: LoadBalancer, clusterIPs: [10.96.0.12], ports: [{port: 80}]}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {namespace: default, name: db-2, labels: {kubernetes.io/service-name: db}}
+addressType: IPv4
+ports: [{port: 80}]
+endpoints: [{addresses: [10.244.1.6], nodeName: node1}]

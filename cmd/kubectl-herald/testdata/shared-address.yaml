@@ -27,6 +27,7 @@ apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata: {namespace: default, name: dns-udp-1, labels: {kubernetes.io/service-name: dns-udp}}
 addressType: IPv4
+ports: [{port: 80}]
 endpoints: [{addresses: [10.244.1.6], nodeName: node1}]
 ---
 apiVersion: metallb.io/v1beta1
@@ -48,6 +49,7 @@ apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata: {namespace: default, name: dns-tls-1, labels: {kubernetes.io/service-name: dns-tls}}
 addressType: IPv4
+ports: [{port: 80}]
 endpoints: [{addresses: [10.244.1.6], nodeName: node1}]
 ---
 apiVersion: metallb.io/v1beta1

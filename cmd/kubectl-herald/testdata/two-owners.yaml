@@ -14,3 +14,10 @@ apiVersion: metallb.io/v1beta1
 kind: ServiceL2Status
 metadata: {namespace: metallb-system, name: l2-194976c3aefc2c69, labels: {metallb.io/service-name: web, metallb.io/service-namespace: default}}
 status: {node: node3, serviceName: web, serviceNamespace: default}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {namespace: default, name: web-2, labels: {kubernetes.io/service-name: web}}
+addressType: IPv6
+ports: [{port: 80}]
+endpoints: [{addresses: ["fd00:244:1::5"], nodeName: node1}]

@@ -79,5 +79,5 @@ func (c cluster) checkThatACopiedRangeIsNamed() {
 	c.run("kubectl herald status", "a pool may not work", warning)
 	c.await("kubectl herald doctor", "Hint: "+warning)
 	c.run("kubectl annotate -n metallb-system ipaddresspool copied metallb.io/routed=true")
-	c.run("kubectl herald status", "Herald works")
+	c.run("kubectl herald status", "No problem found.")
 }

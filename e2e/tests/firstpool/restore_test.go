@@ -31,7 +31,7 @@ func (c cluster) serveAndSave() (backup []saved) {
 		stored := must.Get(c.Client().CoreV1().Services("default").Get(c.ctx, name, metav1.GetOptions{}))(c.t)
 		backup = append(backup, saved{asInABackup(stored), addresses})
 	}
-	c.await("kubectl herald status", "Herald works. All Services")
+	c.await("kubectl herald status", "No problem found. All Services")
 	return backup
 }
 

@@ -68,7 +68,7 @@ func TestANodeLosesItsDefaultRoute(t *testing.T) {
 	time.Sleep(longestCheck)
 	s.deletePod(pod)
 	c.awaitServed()
-	s.awaitTold("status", "Herald works")
+	s.awaitTold("status", "No problem found.")
 	s.awaitOwner(herald.Only(s.victim))
 	c.checkNoneBroken()
 }

@@ -30,7 +30,7 @@ func TestThePodNetworkOfANodeFails(t *testing.T) {
 
 	s.must(s.StartPodNetwork(s.ctx, s.victim))
 	s.awaitServedBy(s.NodeNames()...)
-	s.awaitTold("status", "Herald works")
+	s.awaitTold("status", "No problem found.")
 }
 
 func TestAFirewallDropsVXLAN(t *testing.T) {
@@ -81,7 +81,7 @@ func (s *site) checkLatePodNetwork() {
 
 	booted := time.Now()
 	s.must(s.PowerOn(s.ctx, s.victim))
-	s.awaitTold("status", "!Herald works", string(s.victim)+": it has no route to the pods of other nodes")
+	s.awaitTold("status", "!No problem found.", string(s.victim)+": it has no route to the pods of other nodes")
 	s.awaitServedBy(s.NodeNames()...)
 	c.awaitServed()
 	c.checkNoFailure()

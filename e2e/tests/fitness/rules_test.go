@@ -93,7 +93,7 @@ func TestTheAPIServerStops(t *testing.T) {
 	s.must(s.StartComponent(s.ctx, lab.APIServer))
 	s.await("the API server", func(ctx context.Context) error { return s.Kubectl(ctx, "get", "--raw", "/readyz").Run() })
 	s.awaitHealthy()
-	s.awaitTold("status", "Herald works")
+	s.awaitTold("status", "No problem found.")
 	s.awaitServedBy(s.NodeNames()...)
 	c.checkUndisturbed()
 }

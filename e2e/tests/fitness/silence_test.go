@@ -50,12 +50,12 @@ func TestTheNodeOfTheOnlyPodDies(t *testing.T) {
 	s.addPods(s.victim)
 	s.exposeOnAll()
 	s.awaitAnnounced()
-	s.awaitTold("status", "Herald works")
+	s.awaitTold("status", "No problem found.")
 
 	s.later(func(ctx context.Context) error { return s.PowerOn(ctx, s.victim) })
 	died := time.Now()
 	s.must(s.Kill(s.ctx, s.victim))
-	s.awaitTold("status", "!Herald works", "default/"+s.app+layer2, "does not answer", problem)
+	s.awaitTold("status", "!No problem found.", "default/"+s.app+layer2, "does not answer", problem)
 	s.checkTime("the plugin told it", died)
 	for _, service := range []string{layer2, bgp, pool} {
 		s.awaitCondition(service, "False NodeDead: all connections fail", string(s.victim))

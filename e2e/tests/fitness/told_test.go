@@ -94,7 +94,7 @@ func (s *site) checkNoWarning() {
 			s.t.Errorf("warning %s about %s: %s", e.Reason, e.InvolvedObject.Name, e.Message)
 		}
 	}
-	if status := s.plugin(s.ctx, "status"); !strings.HasPrefix(status, "Herald works") || strings.Contains(status, "Note:") {
+	if status := s.plugin(s.ctx, "status"); !strings.HasPrefix(status, "No problem found.") || strings.Contains(status, "Note:") {
 		s.t.Errorf("kubectl herald status: %s", status)
 	}
 	if doctor := s.plugin(s.ctx, "doctor"); !strings.HasSuffix(doctor, noProblem) {

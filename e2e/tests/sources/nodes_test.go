@@ -55,7 +55,7 @@ func TestServicesOnTheNodes(t *testing.T) {
 	apply(ctx, t, pool("nodes", "nodeAddresses: {allowedPorts: [22]}"))
 	awaitAddresses(ctx, t, "second", 80, of(everyNode...)...)
 	awaitAddresses(ctx, t, "git", 22, of(everyNode...)...)
-	await(ctx, t, plugin("status", ""), "Herald works")
+	await(ctx, t, plugin("status", ""), "No problem found.")
 }
 
 func TestTheListFollowsPodsAndLabels(t *testing.T) {

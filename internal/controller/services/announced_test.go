@@ -9,10 +9,10 @@ import (
 
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/controller/clustertest"
-	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/outlook"
+	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/report"
 )
 
@@ -61,14 +61,12 @@ type session struct {
 	peer lb.PeerName
 }
 
-// snapshotWith returns a snapshot with the given sessions and three nodes. node-c is NotReady.
-func snapshotWith(sessions map[session]v1beta1.BGPSessionStateStatus) *snapshot.Snapshot {
-	s := &snapshot.Snapshot{
-		Speakers: map[lb.NodeName]bool{"": true, "node-b": true, "node-a": true, "node-c": true},
+// clusterWith returns a cluster with the given sessions and three nodes. node-c is NotReady.
+func clusterWith(sessions map[session]v1beta1.BGPSessionStateStatus) outlook.Cluster {
+	s := outlook.Cluster{
 		Ready:    map[lb.NodeName]bool{"node-a": true, "node-b": true, "node-c": false},
-		Sessions: map[lb.PeerName]map[lb.NodeName][]v1beta1.BGPSessionStateStatus{},
+		Sessions: outlook.Sessions{},
 	}
-	s.Objects.Nodes = []lb.Node{{Name: "node-c"}, {Name: "node-a"}, {Name: "node-b"}}
 	for key, state := range sessions {
 		if s.Sessions[key.peer] == nil {
 			s.Sessions[key.peer] = map[lb.NodeName][]v1beta1.BGPSessionStateStatus{}
@@ -78,53 +76,57 @@ func snapshotWith(sessions map[session]v1beta1.BGPSessionStateStatus) *snapshot.
 	return s
 }
 
+func announcedBy(c outlook.Cluster, by []outlook.Announcer, addresses []netip.Addr) kube.Condition {
+	return announcedCondition(c.Judge(plan.ServiceEndpoints{Service: lb.Service{Addresses: addresses}}, nil, by))
+}
+
 func TestTheConditionAnnounced(t *testing.T) {
 	up := v1beta1.BGPSessionStateStatus{BGPStatus: "Established"}
 	refused := v1beta1.BGPSessionStateStatus{BGPStatus: "Active", Reason: "connectionRefused"}
 	idle := v1beta1.BGPSessionStateStatus{BGPStatus: "Idle"}
-	toTor := func(node lb.NodeName) Announcer {
-		return Announcer{Node: node, Peers: []lb.PeerName{"tor"}}
+	toTor := func(node lb.NodeName) outlook.Announcer {
+		return outlook.Announcer{Node: node, Peers: []lb.PeerName{"tor"}}
 	}
 	missing := []lb.SkippedAddress{{Address: netip.MustParseAddr("2001:db8::1"), Message: "no node has IPv6"}}
 	for name, tc := range map[string]struct {
 		sessions map[session]v1beta1.BGPSessionStateStatus
-		by       []Announcer
+		by       []outlook.Announcer
 		want     kube.Condition
 	}{
 		"over layer 2": {
-			nil, []Announcer{{Node: "node-a"}}, kube.Condition{Status: "True", Reason: lb.Announced, Message: "layer 2: node-a"},
+			nil, []outlook.Announcer{{Node: "node-a"}}, kube.Condition{Status: "True", Reason: lb.Announced, Message: "layer 2: node-a"},
 		},
 		"one of two routers has no session": {
 			map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: up, {"node-a", "spine"}: refused, {"node-b", "tor"}: refused},
-			[]Announcer{{Node: "node-a", Peers: []lb.PeerName{"spine", "tor"}}, toTor("node-b")},
+			[]outlook.Announcer{{Node: "node-a", Peers: []lb.PeerName{"spine", "tor"}}, toTor("node-b")},
 			kube.Condition{Status: "True", Reason: lb.Announced, Message: "BGP: node-a to tor; no session with spine is established"},
 		},
 		"over BGP, from several nodes to several routers": {
 			map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: up, {"node-b", "tor"}: refused},
-			[]Announcer{toTor("node-a"), {Node: "node-b", Peers: []lb.PeerName{"spine", "tor"}}},
+			[]outlook.Announcer{toTor("node-a"), {Node: "node-b", Peers: []lb.PeerName{"spine", "tor"}}},
 			kube.Condition{Status: "True", Reason: lb.Announced, Message: "BGP: node-a, node-b to spine, tor"},
 		},
 		"only one of two addresses is announced over layer 2": {
 			nil,
-			[]Announcer{{Node: "node-a", Unannounced: missing}},
+			[]outlook.Announcer{{Node: "node-a", Unannounced: missing}},
 			kube.Condition{Status: "True", Reason: lb.PartlyAnnounced, Message: "layer 2: node-a; 2001:db8::1 is not announced: no node has IPv6"},
 		},
 		"one node skips an address that another node announces": {
 			nil,
-			[]Announcer{{Node: "node-a", Unannounced: missing}, {Node: "node-b"}},
+			[]outlook.Announcer{{Node: "node-a", Unannounced: missing}, {Node: "node-b"}},
 			kube.Condition{Status: "True", Reason: lb.Announced, Message: "layer 2: node-a, node-b"},
 		},
 		"over a session that is not reported": {
-			nil, []Announcer{toTor("node-a")}, kube.Condition{Status: "True", Reason: lb.Announced, Message: "BGP: node-a to tor"},
+			nil, []outlook.Announcer{toTor("node-a")}, kube.Condition{Status: "True", Reason: lb.Announced, Message: "BGP: node-a to tor"},
 		},
 		"over layer 2, while no session is established": {
 			map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: idle},
-			[]Announcer{{Node: "node-b"}, toTor("node-a")},
+			[]outlook.Announcer{{Node: "node-b"}, toTor("node-a")},
 			kube.Condition{Status: "True", Reason: lb.Announced, Message: "layer 2: node-b; no session with tor is established"},
 		},
 		"over sessions that are down": {
 			map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: refused, {"node-b", "tor"}: idle},
-			[]Announcer{toTor("node-a"), toTor("node-b")},
+			[]outlook.Announcer{toTor("node-a"), toTor("node-b")},
 			kube.Condition{
 				Status: "False", Reason: lb.SessionsDown,
 				Message: "BGP: node-a, node-b to tor; no session is established: node-a with tor (connectionRefused), node-b with tor (connecting)",
@@ -132,7 +134,7 @@ func TestTheConditionAnnounced(t *testing.T) {
 		},
 		"a node that is NotReady does not count": {
 			map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: refused, {"node-c", "tor"}: up},
-			[]Announcer{toTor("node-a"), toTor("node-c")},
+			[]outlook.Announcer{toTor("node-a"), toTor("node-c")},
 			kube.Condition{
 				Status: "False", Reason: lb.SessionsDown,
 				Message: "BGP: node-a to tor; no session is established: node-a with tor (connectionRefused)",
@@ -140,7 +142,7 @@ func TestTheConditionAnnounced(t *testing.T) {
 		},
 		"by nodes that are NotReady or gone": {
 			nil,
-			[]Announcer{{Node: "node-c"}, toTor("node-d")},
+			[]outlook.Announcer{{Node: "node-c"}, toTor("node-d")},
 			kube.Condition{
 				Status: "Unknown", Reason: lb.NodeNotReady,
 				Message: "last reported announcers are NotReady: layer 2: node-c; BGP: node-d to tor",
@@ -153,7 +155,7 @@ func TestTheConditionAnnounced(t *testing.T) {
 			if tc.want.Reason == lb.PartlyAnnounced {
 				addresses = []netip.Addr{netip.MustParseAddr("192.0.2.1"), missing[0].Address}
 			}
-			if diff := cmp.Diff(tc.want, announcedBy(snapshotWith(tc.sessions), tc.by, addresses)); diff != "" {
+			if diff := cmp.Diff(tc.want, announcedBy(clusterWith(tc.sessions), tc.by, addresses)); diff != "" {
 				t.Errorf("condition (-want +got):\n%s", diff)
 			}
 		})
@@ -162,13 +164,13 @@ func TestTheConditionAnnounced(t *testing.T) {
 
 func TestEachIPFamilyNeedsASession(t *testing.T) {
 	up, down := v1beta1.BGPSessionStateStatus{BGPStatus: "Established"}, v1beta1.BGPSessionStateStatus{BGPStatus: "Active", Reason: "noRoute"}
-	s := snapshotWith(map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor4"}: up, {"node-a", "tor6"}: down})
+	s := clusterWith(map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor4"}: up, {"node-a", "tor6"}: down})
 	s.Config.Peers = []lb.Peer{
 		{Name: "tor4", Remote: lb.Remote{Address: netip.MustParseAddr("192.0.2.1")}},
 		{Name: "tor6", Remote: lb.Remote{Address: netip.MustParseAddr("2001:db8::1")}},
 	}
 	addresses := []netip.Addr{netip.MustParseAddr("198.51.100.1"), netip.MustParseAddr("2001:db8:1::1")}
-	got := announcedBy(s, []Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor4", "tor6"}}}, addresses)
+	got := announcedBy(s, []outlook.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor4", "tor6"}}}, addresses)
 	want := kube.Condition{
 		Type: kube.Announced, Status: "True", Reason: lb.PartlyAnnounced,
 		Message: "BGP: node-a to tor4; no session with tor6 is established; 2001:db8:1::1 is not announced: no session carries its route: node-a with tor6 (noRoute)",
@@ -178,22 +180,27 @@ func TestEachIPFamilyNeedsASession(t *testing.T) {
 	}
 
 	// The two addresses are in different pools, and each pool has its own advertisement.
-	overLayer2 := Announcer{Node: "node-b", Unannounced: []lb.SkippedAddress{{Address: addresses[1], Message: "no L2Advertisement selects it"}}}
-	overBGP := Announcer{Node: "node-a", Peers: []lb.PeerName{"tor6"}, Unannounced: []lb.SkippedAddress{{Address: addresses[0], Message: "no BGPAdvertisement selects it"}}}
-	got = announcedBy(s, []Announcer{overLayer2, overBGP}, addresses)
+	overLayer2 := outlook.Announcer{Node: "node-b", Unannounced: []lb.SkippedAddress{{Address: addresses[1], Message: "no L2Advertisement selects it"}}}
+	overBGP := outlook.Announcer{Node: "node-a", Peers: []lb.PeerName{"tor6"}, Unannounced: []lb.SkippedAddress{{Address: addresses[0], Message: "no BGPAdvertisement selects it"}}}
+	got = announcedBy(s, []outlook.Announcer{overLayer2, overBGP}, addresses)
 	if got.Reason != lb.PartlyAnnounced || !strings.Contains(got.Message, "; 2001:db8:1::1 is not announced: ") || strings.Contains(got.Message, "198.51.100.1") {
 		t.Errorf("condition if only the layer 2 address is announced: %+v", got)
 	}
 
+	got = announcedBy(s, []outlook.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor4", "tor6"}, Unannounced: overBGP.Unannounced}}, addresses)
+	if got.Status != "False" {
+		t.Errorf("condition if one address is skipped, and the other has no session: %+v", got)
+	}
+
 	up.OmittedFamily = "IPv6"
-	s = snapshotWith(map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: up})
-	got = announcedBy(s, []Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses)
+	s = clusterWith(map[session]v1beta1.BGPSessionStateStatus{{"node-a", "tor"}: up})
+	got = announcedBy(s, []outlook.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses)
 	want.Message = "BGP: node-a to tor; 2001:db8:1::1 is not announced: no session carries its route: node-a with tor (no IPv6 routes)"
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("condition if the router accepts only IPv4 (-want +got):\n%s", diff)
 	}
 
-	got = announcedBy(s, []Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses[1:])
+	got = announcedBy(s, []outlook.Announcer{{Node: "node-a", Peers: []lb.PeerName{"tor"}}}, addresses[1:])
 	if got.Status != "False" || got.Reason != lb.SessionsDown {
 		t.Errorf("condition of a Service with only an IPv6 address: %+v", got)
 	}
@@ -204,16 +211,19 @@ func TestAnnouncedIsTrueForEachAddress(t *testing.T) {
 	old := outlook.Input{
 		Nodes: []lb.Node{{Name: "node-b"}}, Ready: map[lb.NodeName]bool{"node-b": true}, Reports: map[lb.NodeName]report.Node{"node-b": {Links: &report.Links{}}},
 	}
-	for want, by := range map[string][]Announcer{
+	for want, by := range map[string][]outlook.Announcer{
 		"layer 2: node-a for 192.0.2.1, node-a for 192.0.2.2": {{Node: "node-a", Address: a}, {Node: "node-a", Address: b}, {Node: "node-a", Address: c}},
-		"layer 2: node-a for 192.0.2.1; 192.0.2.2 is not announced: no working node reports that it announces this address": {
+		"layer 2: node-a for 192.0.2.1; 192.0.2.2 is not announced: the last announcing node, node-c, is NotReady": {
 			{Node: "node-a", Address: a}, {Node: "node-c", Address: b},
+		},
+		"layer 2: node-a; 192.0.2.1 is not announced: no working node reports that it announces this address": {
+			{Node: "node-a", Second: true},
 		},
 		"layer 2: node-b; 192.0.2.2 is not announced: the speaker on node-b is too old for several addresses of one family": {{Node: "node-b"}},
 	} {
-		svc := lb.Service{Addresses: []netip.Addr{a, b}}
-		by = ofPresentAddresses(by, svc, new(outlook.Observer).Observe(old, 1))
-		got := announcedBy(snapshotWith(nil), by, svc.Addresses)
+		cluster := clusterWith(nil)
+		cluster.Survey = new(outlook.Observer).Observe(old, 1)
+		got := announcedBy(cluster, by, []netip.Addr{a, b})
 		if partly := strings.Contains(want, "not announced"); got.Message != want || partly != (got.Reason == lb.PartlyAnnounced) {
 			t.Errorf("condition %+v, want the message %q", got, want)
 		}

@@ -1,11 +1,8 @@
 package services
 
 import (
-	"cmp"
 	"context"
-	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -18,26 +15,8 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 )
-
-// Announcer is a node that reports that it announces a Service.
-type Announcer struct {
-	Node lb.NodeName
-	// Address is valid if the report is about only one address of the Service.
-	Address netip.Addr
-	// Peers lists the BGP peers to which the node advertises the Service, sorted. It is empty for layer 2.
-	Peers []lb.PeerName
-	// Unannounced lists the addresses that the node reports as not announced.
-	Unannounced []lb.SkippedAddress
-}
-
-// Skips reports whether the report leaves out an address, or lists it as not announced.
-func (a Announcer) Skips(address netip.Addr) bool {
-	if a.Address.IsValid() && address.IsValid() {
-		return address != a.Address
-	}
-	return slices.ContainsFunc(a.Unannounced, func(s lb.SkippedAddress) bool { return s.Address == address })
-}
 
 // AnnouncerIndex reads ServiceL2Statuses and ServiceBGPStatuses to learn which nodes announce which Services. There can be one object per node
 // and Service, so the index keeps only a few fields of each object.
@@ -56,21 +35,19 @@ func NewAnnouncerIndex(l log.Logger, c client.WithWatch, namespace string) *Anno
 
 // Of returns the nodes that announce the Service: layer 2 nodes first, then BGP nodes, each group sorted by address and name. It returns false until
 // Start has read all status objects.
-func (a *AnnouncerIndex) Of(key lb.ServiceKey) ([]Announcer, bool) {
+func (a *AnnouncerIndex) Of(key lb.ServiceKey) ([]outlook.Announcer, bool) {
 	claims := a.claims.Load()
 	if claims == nil {
 		return nil, false
 	}
-	var out []Announcer
+	var out []outlook.Announcer
 	for _, kind := range *claims {
 		found, _ := kind.ByIndex(byService, key.String()) // the index exists
 		for _, c := range found {
 			out = append(out, c.(*claim).by)
 		}
 	}
-	slices.SortFunc(out, func(x, y Announcer) int {
-		return cmp.Or(cmp.Compare(min(1, len(x.Peers)), min(1, len(y.Peers))), x.Address.Compare(y.Address), cmp.Compare(x.Node, y.Node))
-	})
+	slices.SortFunc(out, outlook.Announcer.Compare)
 	return out, true
 }
 
@@ -136,7 +113,7 @@ func (a *AnnouncerIndex) informer(kind client.ObjectList, changed func(lb.Servic
 type claim struct {
 	object  string // the name of the status object
 	service lb.ServiceKey
-	by      Announcer
+	by      outlook.Announcer
 }
 
 // GetObjectMeta lets an informer store claims instead of objects.
@@ -145,55 +122,21 @@ func (c *claim) GetObjectMeta() metav1.Object { return &metav1.ObjectMeta{Name: 
 func newClaim(o any) (any, error) {
 	switch o := o.(type) {
 	case *v1beta1.ServiceL2Status:
-		by := Announcer{Node: kube.Intern(lb.NodeName(o.Status.Node)), Unannounced: skippedOf(o.Status.Unannounced)}
-		by.Address, _ = lb.ParseAddress(o.Status.Address)
-		return &claim{o.Name, serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName), by}, nil
+		by := outlook.Layer2Announcer(o.Status, kube.AnnouncesSecond(o))
+		return &claim{o.Name, serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName), interned(by)}, nil
 	case *v1beta1.ServiceBGPStatus:
-		c := &claim{object: o.Name, service: serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName)}
-		c.by.Unannounced = skippedOf(o.Status.Unannounced)
-		for _, p := range o.Status.Peers {
-			c.by.Node = kube.Intern(lb.NodeName(o.Status.Node))
-			c.by.Peers = append(c.by.Peers, kube.Intern(lb.PeerName(p)))
-		}
-		return c, nil
+		by := outlook.BGPAnnouncer(o.Status)
+		return &claim{o.Name, serviceKey(o.Status.ServiceNamespace, o.Status.ServiceName), interned(by)}, nil
 	}
 	return o, nil
 }
 
-func skippedOf(addresses []v1beta1.UnannouncedAddress) []lb.SkippedAddress {
-	var out []lb.SkippedAddress
-	for _, a := range addresses {
-		if addr, err := netip.ParseAddr(a.Address); err == nil {
-			out = append(out, lb.SkippedAddress{Address: addr, Reason: lb.Reason(a.Reason), Message: a.Message})
-		}
+func interned(a outlook.Announcer) outlook.Announcer {
+	a.Node = kube.Intern(a.Node)
+	for i, peer := range a.Peers {
+		a.Peers[i] = kube.Intern(peer)
 	}
-	return out
-}
-
-// describeAnnouncers returns a text such as "layer 2: node-a; BGP: node-a, node-b to tor".
-func describeAnnouncers(by []Announcer) string {
-	var layer2 []string
-	var bgp []lb.NodeName
-	var peers []lb.PeerName
-	for _, a := range by {
-		switch {
-		case a.Address.IsValid():
-			layer2 = append(layer2, string(a.Node)+" for "+a.Address.String())
-		case len(a.Peers) == 0:
-			layer2 = append(layer2, string(a.Node))
-		default:
-			bgp = append(bgp, a.Node)
-			peers = append(peers, a.Peers...)
-		}
-	}
-	var protocols []string
-	if len(layer2) > 0 {
-		protocols = append(protocols, "layer 2: "+lb.JoinNames(layer2))
-	}
-	if len(bgp) > 0 {
-		protocols = append(protocols, "BGP: "+lb.JoinNames(bgp)+" to "+lb.JoinNames(lb.SortedSet(peers)))
-	}
-	return strings.Join(protocols, "; ")
+	return a
 }
 
 func serviceKey(namespace, name string) lb.ServiceKey {

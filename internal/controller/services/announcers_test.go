@@ -21,6 +21,7 @@ import (
 	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 )
 
 // withoutWatchList forces an informer to use a List request, because the fake client cannot send the initial objects as watch events.
@@ -60,7 +61,7 @@ func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 			changed[key.Name] = true
 		}, func() { synced++ })
 
-		type byService map[string][]Announcer
+		type byService map[string][]outlook.Announcer
 		check := func(when string, wantChanged map[string]bool, want byService) {
 			t.Helper()
 			synctest.Wait()
@@ -89,7 +90,7 @@ func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 			}
 		}
 
-		overBGP := []Announcer{{Node: "node-a", Peers: []lb.PeerName{"spine", "tor"}}, {Node: "node-b", Peers: []lb.PeerName{"tor"}}}
+		overBGP := []outlook.Announcer{{Node: "node-a", Peers: []lb.PeerName{"spine", "tor"}}, {Node: "node-b", Peers: []lb.PeerName{"tor"}}}
 		time.Sleep(time.Second) // client-go checks every 100 ms whether all objects have been read
 		check("at first", map[string]bool{"web": true}, byService{"web": overBGP})
 
@@ -98,7 +99,7 @@ func TestAnnouncersOfAServiceFollowTheStatusObjects(t *testing.T) {
 		check("an object without a status", map[string]bool{}, byService{"web": overBGP})
 		status.Status = l2Status("web", "node-c").Status
 		must(api.Update(ctx, status))
-		check("announced over layer 2 too", map[string]bool{"web": true}, byService{"web": append([]Announcer{{Node: "node-c"}}, overBGP...)})
+		check("announced over layer 2 too", map[string]bool{"web": true}, byService{"web": append([]outlook.Announcer{{Node: "node-c"}}, overBGP...)})
 		status.Status = l2Status("api", "node-c").Status
 		must(api.Update(ctx, status))
 		check("the object is about another Service", map[string]bool{"web": true, "api": true}, byService{"web": overBGP, "api": {{Node: "node-c"}}})

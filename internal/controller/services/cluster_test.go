@@ -26,6 +26,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/process/metrics"
 )
 
@@ -47,7 +48,7 @@ type cluster struct {
 	// lagging holds old versions of Services that the cache still shows.
 	lagging map[types.NamespacedName]*corev1.Service
 	// announced holds the announcers of each Service, by Service name.
-	announced map[string][]Announcer
+	announced map[string][]outlook.Announcer
 	// dead replaces the verdict on dead nodes, if it is set.
 	dead atomic.Pointer[map[lb.NodeName]bool]
 	// conflicts holds what the speakers report about other machines.
@@ -62,7 +63,7 @@ func newCluster(t *testing.T, objects ...client.Object) *cluster {
 	t.Helper()
 	c := &cluster{
 		Cluster: clustertest.New(t, objects...),
-		lagging: map[types.NamespacedName]*corev1.Service{}, announced: map[string][]Announcer{},
+		lagging: map[types.NamespacedName]*corev1.Service{}, announced: map[string][]outlook.Announcer{},
 	}
 	c.restart()
 	return c
@@ -132,7 +133,9 @@ func (c *cluster) writeStatuses() {
 func (c *cluster) Start(_ context.Context, _ func(lb.ServiceKey), synced func()) { synced() }
 
 // Of returns the announcers that the test has set for a Service.
-func (c *cluster) Of(key lb.ServiceKey) ([]Announcer, bool) { return c.announced[key.Name], true }
+func (c *cluster) Of(key lb.ServiceKey) ([]outlook.Announcer, bool) {
+	return c.announced[key.Name], true
+}
 
 // get reads from the cache, which may be stale.
 func (c *cluster) get(ctx context.Context, api client.WithWatch, key client.ObjectKey, obj client.Object, opts ...client.GetOption) error {

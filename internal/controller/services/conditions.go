@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,10 +14,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/controller/allocator"
-	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/plan"
 )
 
@@ -39,7 +38,7 @@ const (
 // Announcers tracks which nodes announce which Services. The method Of returns false until the reports of all speakers have been read.
 type Announcers interface {
 	Start(ctx context.Context, changed func(lb.ServiceKey), synced func())
-	Of(key lb.ServiceKey) ([]Announcer, bool)
+	Of(key lb.ServiceKey) ([]outlook.Announcer, bool)
 }
 
 // conditions is the worker that updates the conditions of Services while this replica leads. It has a separate queue with a limited rate, so it
@@ -132,7 +131,6 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 	if latest.Planner == nil || planner == nil || !known {
 		return now, 0, nil
 	}
-	by = ofPresentAddresses(by, read, survey)
 	service := plan.ServiceEndpoints{Service: read}
 	if survey.IsTroubled() {
 		service, known = s.endpoints.of(read)
@@ -140,21 +138,10 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 	if !known && shownFailure(svc).Type != "" { // a new leader cannot tell yet whether it is over
 		return now, 0, nil
 	}
-	if f := survey.AllPodsDead(service.Endpoints); f.Reason != "" {
-		delete(s.unannounced, read.Key)
-		return notAnnounced(plan.Unannounced(f)), 0, nil
-	}
-	living := slices.DeleteFunc(slices.Clone(by), func(a Announcer) bool { return survey.Dead[a.Node] })
-	switch {
-	case len(living) > 0:
-		now = delivered(latest, survey, service, living)
-	case len(by) > 0 && latest.Ready[by[0].Node] && planner.ExplainUnannounceable(read).Reason != "":
-		message := fmt.Sprintf("all connections fail: %s: %s, and no other node can announce the Service", by[0].Node, fitness.DeadText)
-		now = notAnnounced(plan.Unannounced{Reason: lb.NodeDead, Message: message})
-	default: // the node that takes over reports that in a moment
-		now = announcedBy(latest, by, read.Addresses)
-	}
-	if getsWorse(svc, read, now) {
+	cluster := outlook.Cluster{Survey: survey, Config: latest.Config, Sessions: latest.Sessions, Ready: latest.Ready, Planner: planner}
+	now = announcedCondition(cluster.Judge(service, nil, by))
+	moveMayHelp := survey.AllPodsDead(service.Endpoints).Reason == ""
+	if moveMayHelp && getsWorse(svc, read, now) {
 		// While an address moves to another node, there may be no announcer for a moment.
 		if s.unannounced[read.Key].IsZero() {
 			s.unannounced[read.Key] = time.Now()
@@ -164,7 +151,7 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 		}
 	}
 	delete(s.unannounced, read.Key)
-	if len(by) > 0 {
+	if now.Reason != "" {
 		return now, 0, nil
 	}
 	why := planner.ExplainUnannounceable(read)
@@ -179,13 +166,13 @@ func (s *conditions) announced(ctx context.Context, svc *corev1.Service, read lb
 	return notAnnounced(why), again, nil
 }
 
-// getsWorse reports whether the condition Announced stops being True, or begins to miss one of several addresses.
+// getsWorse reports whether the condition Announced stops being True, or begins to miss an address.
 func getsWorse(svc *corev1.Service, read lb.Service, now kube.Condition) bool {
 	shown := meta.FindStatusCondition(svc.Status.Conditions, kube.Announced)
 	if shown == nil || shown.Status != metav1.ConditionTrue {
 		return false
 	}
-	losesOne := read.HasSeveral() && now.Reason == lb.PartlyAnnounced && shown.Reason != now.Reason.InCamelCase()
+	losesOne := now.Reason == lb.PartlyAnnounced && shown.Reason != now.Reason.InCamelCase()
 	return now.Status != metav1.ConditionTrue || losesOne
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/clustertest"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 )
 
 // whileLeading runs a test in a synctest bubble, with a controller that leads. node-a and node-b can announce the pool "blue"
@@ -37,7 +38,7 @@ func whileLeading(t *testing.T, test func(t *testing.T, c *cluster)) {
 }
 
 // announce makes nodes report that they announce the Service "web".
-func (c *cluster) announce(by ...Announcer) {
+func (c *cluster) announce(by ...outlook.Announcer) {
 	synctest.Wait() // after this call, the controller is idle and does not read c.announced
 	c.announced["web"] = by
 	c.controller.enqueueConditions(lb.ServiceKey{Namespace: "default", Name: "web"})
@@ -82,8 +83,8 @@ const (
 )
 
 var (
-	nodeA = Announcer{Node: "node-a"}
-	nodeB = Announcer{Node: "node-b"}
+	nodeA = outlook.Announcer{Node: "node-a"}
+	nodeB = outlook.Announcer{Node: "node-b"}
 )
 
 func TestANewServiceIsWrittenOnceWithItsAddressAndOnceWhenItIsAnnounced(t *testing.T) {
@@ -281,7 +282,7 @@ func TestTheRateOfConditionsIsLimited(t *testing.T) {
 		for i := range many {
 			name := fmt.Sprintf("web-%d", i)
 			c.Create(clustertest.Service(name, 0, clustertest.Holding(fmt.Sprintf("10.0.0.%d", i), "blue")))
-			c.announced[name] = []Announcer{nodeA}
+			c.announced[name] = []outlook.Announcer{nodeA}
 		}
 		c.lookAtPools()
 		time.Sleep(conditionsPause + time.Second/2)

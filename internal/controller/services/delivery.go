@@ -1,18 +1,13 @@
 package services
 
 import (
-	"fmt"
 	"maps"
-	"net/netip"
 	"reflect"
-	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/herald-lb/herald/internal/controller/snapshot"
 	"github.com/herald-lb/herald/internal/fitness"
 	"github.com/herald-lb/herald/internal/ipam"
 	"github.com/herald-lb/herald/internal/kube"
@@ -59,61 +54,18 @@ func (s *Writer) enqueueAffected() {
 	}
 }
 
-// delivered returns the condition Announced of a Service that has announcers, some of which live.
-func delivered(s *snapshot.Snapshot, survey outlook.Survey, svc plan.ServiceEndpoints, by []Announcer) kube.Condition {
-	addresses := svc.Service.Addresses
-	if survey.IsCalm() {
-		return announcedBy(s, by, addresses)
+// announcedCondition returns the condition Announced for a verdict.
+func announcedCondition(v outlook.Verdict) kube.Condition {
+	c := notAnnounced(plan.Unannounced{Reason: v.Reason, Message: v.Message})
+	switch {
+	case v.Reason == "":
+		return notAnnounced(plan.Unannounced(v.Failure))
+	case v.IsAnnounced():
+		c.Status = metav1.ConditionTrue
+	case v.Reason == lb.NodeNotReady:
+		c.Status = metav1.ConditionUnknown
 	}
-	var entrances []outlook.Entrance
-	used := map[lb.NodeName]bool{}
-	unfit := map[lb.NodeName]string{}
-	for _, a := range addresses {
-		e := entranceOf(s, by, a)
-		avoided := survey.Unfit(svc, e)
-		maps.Copy(unfit, avoided)
-		e.Nodes = slices.DeleteFunc(e.Nodes, func(node lb.NodeName) bool { return avoided[node] != "" })
-		for _, node := range e.Nodes {
-			used[node] = true
-		}
-		entrances = append(entrances, e)
-	}
-	maps.DeleteFunc(unfit, func(node lb.NodeName, _ string) bool { return used[node] })
-	serving := slices.DeleteFunc(slices.Clone(by), func(a Announcer) bool { return unfit[a.Node] != "" })
-	c := announcedBy(s, serving, addresses)
-	if c.Status == metav1.ConditionFalse {
-		return c
-	}
-	c.Message += describeLastChoice(unfit)
-	return withFailure(c, survey.Failure(svc, entrances))
-}
-
-// entranceOf returns the nodes that clients of an address can reach.
-func entranceOf(s *snapshot.Snapshot, by []Announcer, address netip.Addr) outlook.Entrance {
-	e := outlook.Entrance{Address: address}
-	for i, a := range by {
-		carries := func(peer lb.PeerName) bool { return s.Config.Carries(peer, address) }
-		hasWay := len(a.Peers) == 0 || slices.ContainsFunc(a.Peers, carries) && allDown(s, by[i:i+1], address) == ""
-		if hasWay && !a.Skips(address) && s.Ready[a.Node] {
-			e.Nodes = append(e.Nodes, a.Node)
-		}
-	}
-	return e
-}
-
-func describeLastChoice(unfit map[lb.NodeName]string) string {
-	if len(unfit) == 0 {
-		return ""
-	}
-	byCause := map[string][]lb.NodeName{}
-	for node, cause := range unfit {
-		byCause[cause] = append(byCause[cause], node)
-	}
-	var texts []string
-	for _, cause := range slices.Sorted(maps.Keys(byCause)) {
-		texts = append(texts, fmt.Sprintf("%s (%s)", lb.JoinNames(lb.SortedSet(byCause[cause])), cause))
-	}
-	return "; only the last choice: " + strings.Join(texts, ", ")
+	return withFailure(c, v.Failure)
 }
 
 // withFailure turns the condition Announced to False if clients fail.

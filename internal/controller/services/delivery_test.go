@@ -193,16 +193,14 @@ func TestAnnouncedSaysWhetherClientsFail(t *testing.T) {
 		},
 		"an unfit node over BGP": func(c *cluster) {
 			tor := []lb.PeerName{"tor"}
-			by := []Announcer{{Node: "a", Peers: tor}, {Node: "b", Peers: tor}}
+			by := []outlook.Announcer{{Node: "a", Peers: tor}, {Node: "b", Peers: tor}}
 			c.reports("b", proxyIs(fitness.Failed))
 			c.pause()
 			c.replacePod()
 			c.pause()
-			s := *c.snapshots.Latest()
-			up := v1beta1.BGPSessionStateStatus{BGPStatus: "Established"}
-			s.Sessions = map[lb.PeerName]map[lb.NodeName][]v1beta1.BGPSessionStateStatus{"tor": {"a": {up}, "b": {up}}}
+			known := outlook.Cluster{Survey: c.controller.nodes.Survey()}
 			service, _ := c.controller.endpoints.of(kube.Service(c.Service("web")))
-			got := delivered(&s, c.controller.nodes.Survey(), service, by)
+			got := announcedCondition(known.Judge(service, nil, by))
 			if got.Status != "True" || got.Message != "BGP: a to tor; only the last choice: b (kube-proxy has failed)" {
 				c.T.Errorf("condition %+v", got)
 			}
@@ -228,7 +226,7 @@ func TestAnnouncedSaysWhetherClientsFail(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				web := clustertest.Service("web", 0, clustertest.Holding(address, "blue"))
 				c, _ := newNodeCluster(t, clustertest.Pool("blue", "198.51.100.0/24"), web, podOn("a"))
-				c.announced["web"] = []Announcer{{Node: "b"}}
+				c.announced["web"] = []outlook.Announcer{{Node: "b"}}
 				c.allWork()
 				defer c.lead()()
 				time.Sleep(time.Minute)

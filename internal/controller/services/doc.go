@@ -10,11 +10,11 @@
 //   - services.go: how does a Service get its address?
 //   - poolcheck.go: what if a new Service arrives before an older change of a pool?
 //   - nodelists.go: what does a Service show whose pool has nodeAddresses?
-//   - conditions.go: when are conditions written? announced.go and conflicts.go: what do Announced and AddressConflict say?
+//   - conditions.go: when are conditions written? conflicts.go: what does AddressConflict say?
 //   - announcers.go: which nodes report that they announce a Service?
 //   - homes.go: which node does the condition HomeNodes record for each of several addresses?
 //   - backfill.go: when does a Service that has its address already get the annotation for backups?
-//   - delivery.go: what does Announced say if clients fail? endpoints.go: when are endpoints watched, and which changes break old rules?
+//   - delivery.go: how does a verdict of package outlook become Announced? endpoints.go: when are endpoints watched, and which changes break old rules?
 //   - reports.go: which events are recorded?
 //   - preview.go: which Services would lose an address by a change that the webhook reviews?
 //   - retirement.go: what happens to the conditions when MetalLB takes over?

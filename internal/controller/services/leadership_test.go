@@ -17,6 +17,7 @@ import (
 	"github.com/herald-lb/herald/internal/controller/clustertest"
 	"github.com/herald-lb/herald/internal/controller/leader"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 )
 
 // The result does not depend on the order in which the controller reads the Services.
@@ -102,7 +103,7 @@ func (r slowReader) List(ctx context.Context, list client.ObjectList, opts ...cl
 func TestANewLeaderWithManyServicesUpdatesTheirConditions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, append(clustertest.SpeakerOn("node-a"), clustertest.Pool("blue", "192.0.2.1/32"), clustertest.Service("web", 0, clustertest.Holding("192.0.2.1", "blue")))...)
-		c.controller.stored, c.announced["web"] = slowReader{c.controller.stored}, []Announcer{nodeA}
+		c.controller.stored, c.announced["web"] = slowReader{c.controller.stored}, []outlook.Announcer{nodeA}
 		defer c.lead()()
 		c.pause()
 		c.wantConditions("web", fromBlue, onNodeA)

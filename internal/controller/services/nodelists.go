@@ -37,7 +37,7 @@ func (s *Writer) withNodeList(want *corev1.Service, read lb.Service, d lb.Decisi
 	for i, n := range list.Serving {
 		entrances[i] = outlook.Entrance{Address: n.Address, Nodes: []lb.NodeName{n.Node}}
 	}
-	reachable = withFailure(reachable, survey.Failure(service, entrances))
+	reachable = withFailure(reachable, survey.Failure(service, nil, entrances))
 	if len(list.Addresses) == 0 {
 		assigned.Status = metav1.ConditionFalse
 		assigned.Reason = list.Reason

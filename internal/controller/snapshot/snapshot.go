@@ -4,7 +4,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/herald-lb/herald/internal/config"
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/plan"
 	"github.com/herald-lb/herald/internal/report"
 )
@@ -36,8 +36,7 @@ type Snapshot struct {
 	// Ready is true for each Node that is ready. Speakers is true for each Node that runs a speaker.
 	Ready, Speakers map[lb.NodeName]bool
 	States          map[lb.NodeName]report.Node
-	// Sessions has one state for each router of a node, sorted by router.
-	Sessions map[lb.PeerName]map[lb.NodeName][]v1beta1.BGPSessionStateStatus
+	Sessions        outlook.Sessions
 	// Planner explains why no node announces a Service, if all nodes are fit. Its input is View.
 	Planner *plan.Planner
 	View    plan.View
@@ -64,17 +63,7 @@ func (s *Snapshot) addNodes(nodes []corev1.Node, states []v1beta1.ConfigurationS
 		s.Ready[name] = kube.Ready(&n)
 		_, s.Speakers[name] = s.States[name]
 	}
-	s.Sessions = map[lb.PeerName]map[lb.NodeName][]v1beta1.BGPSessionStateStatus{}
-	for _, session := range sessions {
-		peer := lb.PeerName(session.Status.BGPPeer)
-		if s.Sessions[peer] == nil {
-			s.Sessions[peer] = map[lb.NodeName][]v1beta1.BGPSessionStateStatus{}
-		}
-		node := lb.NodeName(session.Status.Node)
-		states := append(s.Sessions[peer][node], session.Status)
-		slices.SortFunc(states, func(a, b v1beta1.BGPSessionStateStatus) int { return strings.Compare(a.Peer, b.Peer) })
-		s.Sessions[peer][node] = states
-	}
+	s.Sessions = outlook.SessionsOf(sessions)
 }
 
 // addPlanner sets the planner. It reuses the previous planner unless an input of the condition Announced has changed.

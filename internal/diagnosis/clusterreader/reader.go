@@ -16,6 +16,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/api/v1beta1"
@@ -24,6 +25,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/access"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/report"
 )
 
@@ -193,8 +195,10 @@ func Service(svc *corev1.Service) diagnosis.Service {
 		Conflict:  meta.FindStatusCondition(svc.Status.Conditions, kube.AddressConflict),
 		Note:      kube.AssignmentNote(svc),
 
-		AwaitsCleanup:   svc.DeletionTimestamp != nil && slices.Contains(svc.Finalizers, diagnosis.CleanupFinalizer),
-		WithoutSelector: len(svc.Spec.Selector) == 0,
+		AwaitsCleanup:     svc.DeletionTimestamp != nil && slices.Contains(svc.Finalizers, diagnosis.CleanupFinalizer),
+		WithoutSelector:   len(svc.Spec.Selector) == 0,
+		SpecPorts:         svc.Spec.Ports,
+		PublishesNotReady: svc.Spec.PublishNotReadyAddresses,
 	}
 }
 
@@ -244,18 +248,24 @@ func (r *Reader) AddAnnouncements(ctx context.Context, only ...lb.ServiceKey) er
 	if err := reads.Wait(); err != nil {
 		return err
 	}
-	r.Cluster.Layer2 = map[lb.ServiceKey][]diagnosis.Layer2Report{}
-	r.Cluster.BGP = map[lb.ServiceKey][]v1beta1.ServiceBGPStatusStatus{}
+	all := map[lb.ServiceKey][]outlook.Announcer{}
+	add := func(namespace, name string, a outlook.Announcer) {
+		if key := (lb.ServiceKey{Namespace: namespace, Name: name}); a.Node != "" {
+			all[key] = append(all[key], a)
+		}
+	}
 	for i := range layer2.Items {
-		status := diagnosis.Layer2Report{ServiceL2StatusStatus: layer2.Items[i].Status, Second: kube.AnnouncesSecond(&layer2.Items[i])}
-		key := lb.ServiceKey{Namespace: status.ServiceNamespace, Name: status.ServiceName}
-		r.Cluster.Layer2[key] = append(r.Cluster.Layer2[key], status)
+		o := &layer2.Items[i]
+		add(o.Status.ServiceNamespace, o.Status.ServiceName, outlook.Layer2Announcer(o.Status, kube.AnnouncesSecond(o)))
 	}
 	for i := range bgp.Items {
 		status := bgp.Items[i].Status
-		key := lb.ServiceKey{Namespace: status.ServiceNamespace, Name: status.ServiceName}
-		r.Cluster.BGP[key] = append(r.Cluster.BGP[key], status)
+		add(status.ServiceNamespace, status.ServiceName, outlook.BGPAnnouncer(status))
 	}
+	for _, by := range all {
+		slices.SortFunc(by, outlook.Announcer.Compare)
+	}
+	r.Cluster.Announcers = all
 	return nil
 }
 
@@ -270,9 +280,18 @@ func (r *Reader) AddEndpoints(ctx context.Context, only ...lb.ServiceKey) error 
 		return err
 	}
 	r.Cluster.Endpoints = map[lb.ServiceKey][]lb.Endpoint{}
+	r.Cluster.PortEndpoints = map[diagnosis.PortName][]lb.Endpoint{}
 	for i := range list.Items {
 		key := lb.ServiceKey{Namespace: list.Items[i].Namespace, Name: list.Items[i].Labels[discoveryv1.LabelServiceName]}
-		r.Cluster.Endpoints[key] = append(r.Cluster.Endpoints[key], kube.Endpoints(list.Items[i:i+1])...)
+		endpoints := kube.Endpoints(list.Items[i : i+1])
+		r.Cluster.Endpoints[key] = append(r.Cluster.Endpoints[key], endpoints...)
+		for _, p := range list.Items[i].Ports {
+			if p.Port == nil { // kube-proxy ignores it
+				continue
+			}
+			name := diagnosis.PortName{Service: key, Name: ptr.Deref(p.Name, ""), Protocol: ptr.Deref(p.Protocol, corev1.ProtocolTCP)}
+			r.Cluster.PortEndpoints[name] = append(r.Cluster.PortEndpoints[name], endpoints...)
+		}
 	}
 	return nil
 }

@@ -11,10 +11,10 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/herald-lb/herald/api/v1beta1"
 	"github.com/herald-lb/herald/internal/diagnosis"
 	"github.com/herald-lb/herald/internal/diagnosis/doctor"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 	"github.com/herald-lb/herald/internal/report"
 )
 
@@ -27,7 +27,7 @@ func TestCheckupComparesAnswersOnTheLAN(t *testing.T) {
 		Services: []diagnosis.Service{
 			{Service: lb.Service{Key: web, Addresses: []netip.Addr{announced}}}, {Service: lb.Service{Key: dark, Addresses: []netip.Addr{other}}},
 		},
-		Layer2: map[lb.ServiceKey][]diagnosis.Layer2Report{web: {{ServiceL2StatusStatus: v1beta1.ServiceL2StatusStatus{Node: "node1"}}}},
+		Announcers: map[lb.ServiceKey][]outlook.Announcer{web: {{Node: "node1"}}},
 	}
 	nodes := map[netip.Addr][]string{node1: {"mac1"}, node2: {"mac2"}}
 	// The nodes have their InternalIPs in another network.
@@ -71,10 +71,10 @@ func TestCheckupDoesNotBlameGossipForStrictARP(t *testing.T) {
 	address, node1, node2 := netip.MustParseAddr("192.0.2.200"), netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
 	web := lb.ServiceKey{Namespace: "default", Name: "web"}
 	d := diagnosis.New(diagnosis.Cluster{
-		NodeIPs:  map[netip.Addr]lb.NodeName{node1: "node1", node2: "node2"},
-		Services: []diagnosis.Service{{Service: lb.Service{Key: web, Addresses: []netip.Addr{address}}}},
-		Layer2:   map[lb.ServiceKey][]diagnosis.Layer2Report{web: {{ServiceL2StatusStatus: v1beta1.ServiceL2StatusStatus{Node: "node1"}}}},
-		States:   map[lb.NodeName]report.Node{"node2": {Problems: map[lb.Reason][]string{lb.NodeMisconfigured: {"Set ipvs.strictARP to true"}}}},
+		NodeIPs:    map[netip.Addr]lb.NodeName{node1: "node1", node2: "node2"},
+		Services:   []diagnosis.Service{{Service: lb.Service{Key: web, Addresses: []netip.Addr{address}}}},
+		Announcers: map[lb.ServiceKey][]outlook.Announcer{web: {{Node: "node1"}}},
+		States:     map[lb.NodeName]report.Node{"node2": {Problems: map[lb.Reason][]string{lb.NodeMisconfigured: {"Set ipvs.strictARP to true"}}}},
 	})
 	for other, want := range map[string][]string{
 		"mac2": nil,
@@ -91,9 +91,9 @@ func TestCheckupAcceptsASharedAddress(t *testing.T) {
 	shared, node1 := []netip.Addr{netip.MustParseAddr("192.0.2.200")}, netip.MustParseAddr("192.0.2.1")
 	tcp, udp := lb.ServiceKey{Namespace: "default", Name: "dns-tcp"}, lb.ServiceKey{Namespace: "default", Name: "dns-udp"}
 	c := diagnosis.Cluster{
-		NodeIPs:  map[netip.Addr]lb.NodeName{node1: "node1"},
-		Services: []diagnosis.Service{{Service: lb.Service{Key: tcp, Addresses: shared}}, {Service: lb.Service{Key: udp, Addresses: shared}}},
-		Layer2:   map[lb.ServiceKey][]diagnosis.Layer2Report{udp: {{ServiceL2StatusStatus: v1beta1.ServiceL2StatusStatus{Node: "node1"}}}},
+		NodeIPs:    map[netip.Addr]lb.NodeName{node1: "node1"},
+		Services:   []diagnosis.Service{{Service: lb.Service{Key: tcp, Addresses: shared}}, {Service: lb.Service{Key: udp, Addresses: shared}}},
+		Announcers: map[lb.ServiceKey][]outlook.Announcer{udp: {{Node: "node1"}}},
 	}
 	checks := doctor.Examine(diagnosis.New(c), doctor.Surroundings{LAN: map[netip.Addr][]string{node1: {"mac1"}, shared[0]: {"mac1"}}}).Checks
 	compare(t, checks[len(checks)-1], nil, false)
@@ -103,10 +103,10 @@ func TestCheckupAcceptsASharedAddress(t *testing.T) {
 func TestCheckupAcceptsAnswersOfANodeThatIsNotReady(t *testing.T) {
 	announced, node1, web := netip.MustParseAddr("192.0.2.200"), netip.MustParseAddr("192.0.2.1"), lb.ServiceKey{Namespace: "default", Name: "web"}
 	c := diagnosis.Cluster{
-		Ready:    map[lb.NodeName]bool{"node1": false},
-		NodeIPs:  map[netip.Addr]lb.NodeName{node1: "node1"},
-		Services: []diagnosis.Service{{Service: lb.Service{Key: web, Addresses: []netip.Addr{announced}}}},
-		Layer2:   map[lb.ServiceKey][]diagnosis.Layer2Report{web: {{ServiceL2StatusStatus: v1beta1.ServiceL2StatusStatus{Node: "node1"}}}},
+		Ready:      map[lb.NodeName]bool{"node1": false},
+		NodeIPs:    map[netip.Addr]lb.NodeName{node1: "node1"},
+		Services:   []diagnosis.Service{{Service: lb.Service{Key: web, Addresses: []netip.Addr{announced}}}},
+		Announcers: map[lb.ServiceKey][]outlook.Announcer{web: {{Node: "node1"}}},
 	}
 	checks := doctor.Examine(diagnosis.New(c), doctor.Surroundings{LAN: map[netip.Addr][]string{node1: {"mac1"}, announced: {"mac1"}}}).Checks
 	compare(t, checks[len(checks)-1], nil, true)

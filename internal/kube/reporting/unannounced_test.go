@@ -14,6 +14,7 @@ import (
 	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/kube/status"
 	"github.com/herald-lb/herald/internal/lb"
+	"github.com/herald-lb/herald/internal/outlook"
 )
 
 // If one of the two addresses of a dual-stack Service is not announced by any node, the controller learns this from the statuses.
@@ -23,25 +24,26 @@ func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		report func(manager) (start func(context.Context) error)
 		peers  []lb.PeerName
+		second bool
 	}{
 		"layer 2": {func(m manager) func(context.Context) error {
 			s := reporting.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
 			s.Announced(web, nil, skipped)
 			s.Decided()
 			return s.Start
-		}, nil},
+		}, nil, false},
 		"only the second address over layer 2": {func(m manager) func(context.Context) error {
 			s := reporting.NewServiceL2Statuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a", splitRing)
 			s.AnnouncedSecond(web, nil, skipped)
 			s.Decided()
 			return s.Start
-		}, nil},
+		}, nil, true},
 		"BGP": {func(m manager) func(context.Context) error {
 			s := reporting.NewServiceBGPStatuses(log.NewNopLogger(), m, status.NewGuard(m.reader, nil), "metallb-system", "speaker-x", "node-a")
 			s.Advertised(web, []lb.PeerName{"tor"}, skipped)
 			s.Decided()
 			return s.Start
-		}, []lb.PeerName{"tor"}},
+		}, []lb.PeerName{"tor"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			running(t, func(t *testing.T, c *statusCluster, start func(func(context.Context) error)) {
@@ -54,7 +56,7 @@ func TestAnnouncersReportUnannouncedAddresses(t *testing.T) {
 				})
 				time.Sleep(time.Second)
 				got, _ := a.Of(web)
-				want := []services.Announcer{{Node: "node-a", Peers: tc.peers, Unannounced: []lb.SkippedAddress{skipped}}}
+				want := []outlook.Announcer{{Node: "node-a", Second: tc.second, Peers: tc.peers, Unannounced: []lb.SkippedAddress{skipped}}}
 				if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
 					t.Errorf("announcers (-want +got):\n%s", diff)
 				}
