@@ -27,7 +27,7 @@ type ProbeRequest struct {
 //
 // +structType=atomic
 type NodeReport struct {
-	// Version is the version of this format, currently 3. A later version adds fields, and keeps the meaning of the others.
+	// Version is the version of this format, currently 4. A later version adds fields, and keeps the meaning of the others.
 	//
 	// +kubebuilder:validation:Minimum=1
 	Version int32 `json:"version"`
@@ -52,6 +52,17 @@ type NodeReport struct {
 	//
 	// +optional
 	ProxyDown bool `json:"proxyDown,omitempty"`
+
+	// NonStrictARP is true while kube-proxy in IPVS mode lets the kernel answer ARP for an address
+	// that is announced over layer 2.
+	//
+	// +optional
+	NonStrictARP bool `json:"nonStrictARP,omitempty"`
+
+	// GossipAddressLost is true while no interface of the node has the address that gossip uses.
+	//
+	// +optional
+	GossipAddressLost bool `json:"gossipAddressLost,omitempty"`
 
 	// Signs are the results of the speaker's checks of its node.
 	//

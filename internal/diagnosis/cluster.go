@@ -65,6 +65,8 @@ type Service struct {
 	Assigned, Announced, Conflict *metav1.Condition
 	// Note is what Assigned says besides the addresses, for example why the Service lacks one.
 	Note string
+	// Rival is the program that the controller has found to overwrite the status, or "".
+	Rival string
 	// AwaitsCleanup means that the Service is being deleted, and has the [CleanupFinalizer].
 	AwaitsCleanup bool
 	// WithoutSelector means that Kubernetes writes no EndpointSlices for the Service.

@@ -86,7 +86,7 @@ func (d *Diagnosis) faultOf(s Service) *fault {
 	switch {
 	case s.AwaitsCleanup:
 		f = whyNotDeleted(s)
-	case rivalOf(s) != "":
+	case s.Rival != "":
 		f = whyContested(s)
 	case len(s.Shown()) == 0:
 		f = d.whyNoAddress(s)

@@ -129,12 +129,13 @@ func (n NodeSummary) DescribeNetworks() string {
 // ReportedProblems returns one Problem for each given reason that at least one speaker reports. A lost
 // address for gossip replaces its effects: speakers that miss each other, and claim the same Services.
 func (d *Diagnosis) ReportedProblems(reasons ...lb.Reason) (out []Problem) {
-	lost := d.withoutGossipAddress()
+	lost := d.summarizeReports(lb.SpeakersUnreachable, d.withoutGossipAddress())
 	for _, reason := range reasons {
-		problems := d.summarizeReports(reason, d.reported(reason, ""))
+		nodes := d.nodesReporting(func(r report.Node) bool { return len(r.Problems[reason]) > 0 })
+		problems := d.summarizeReports(reason, nodes)
 		switch {
 		case len(lost) > 0 && reason == lb.SpeakersUnreachable:
-			problems = d.summarizeReports(reason, lost)
+			problems = lost
 			problems[0].Remedy = "Bring back the link with the node's InternalIP, such as a VPN."
 		case len(lost) > 0 && reason == lb.StatusContested:
 			continue
@@ -146,29 +147,31 @@ func (d *Diagnosis) ReportedProblems(reasons ...lb.Reason) (out []Problem) {
 	return out
 }
 
-func (d *Diagnosis) withoutGossipAddress() []string {
-	return d.reported(lb.SpeakersUnreachable, report.GossipAddressLost)
+func (d *Diagnosis) withoutGossipAddress() []lb.NodeName {
+	return d.nodesReporting(func(r report.Node) bool { return r.GossipAddressLost })
 }
 
-// reported returns the speakers' messages for a reason that contain a text, each after its node.
-// It ignores nodes that are NotReady or dead, because their reports are stale.
-func (d *Diagnosis) reported(reason lb.Reason, text string) (out []string) {
-	for _, node := range slices.Sorted(maps.Keys(d.States)) {
+// nodesReporting returns the nodes whose reports match, sorted. It ignores nodes that are NotReady
+// or dead, because their reports are stale.
+func (d *Diagnosis) nodesReporting(matches func(report.Node) bool) (out []lb.NodeName) {
+	for node, r := range d.States {
 		ready, known := d.Ready[node]
-		if known && !ready || d.Survey.Dead[node] {
-			continue
-		}
-		for _, message := range d.States[node].Problems[reason] {
-			if strings.Contains(message, text) {
-				out = append(out, fmt.Sprintf("%s: %s", node, message))
-			}
+		isStale := known && !ready || d.Survey.Dead[node]
+		if !isStale && matches(r) {
+			out = append(out, node)
 		}
 	}
-	return out
+	return lb.SortedSet(out)
 }
 
-// summarizeReports returns one Problem for all messages, or none.
-func (d *Diagnosis) summarizeReports(reason lb.Reason, messages []string) []Problem {
+// summarizeReports returns one Problem for all messages of some nodes with a reason, or none.
+func (d *Diagnosis) summarizeReports(reason lb.Reason, nodes []lb.NodeName) []Problem {
+	var messages []string
+	for _, node := range nodes {
+		for _, message := range d.States[node].Problems[reason] {
+			messages = append(messages, fmt.Sprintf("%s: %s", node, message))
+		}
+	}
 	if len(messages) == 0 {
 		return nil
 	}

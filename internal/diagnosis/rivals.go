@@ -2,36 +2,21 @@ package diagnosis
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/report"
 )
 
-// rivalOf returns the program that the controller has found to overwrite a Service's status, or "".
-func rivalOf(s Service) string {
-	if s.Assigned == nil {
-		return ""
-	}
-	for part := range strings.SplitSeq(s.Assigned.Message, "; ") {
-		if rival, found := strings.CutSuffix(part, report.KeepsChangingStatus); found {
-			return rival
-		}
-	}
-	return ""
-}
-
 // whyContested returns a fault if another program overwrites the status of a Service.
 func whyContested(s Service) *fault {
-	rival := rivalOf(s)
-	if rival == "" {
+	if s.Rival == "" {
 		return nil
 	}
 	return &fault{
 		service: s.Key,
 		effect:  contested,
 		reason:  string(lb.StatusContested),
-		message: rival + report.KeepsChangingStatus,
+		message: s.Rival + " keeps changing the status",
 		remedy: "Stop that program, or give the Service a loadBalancerClass that only one load balancer handles. " +
 			"This report ends five minutes later.",
 	}
@@ -44,14 +29,9 @@ func (d *Diagnosis) rivalNotes(addresses []Address) []Problem {
 	}
 	notes := d.ReportedProblems(lb.SpeakersUnreachable, lb.StatusContested)
 	if slices.ContainsFunc(addresses, func(a Address) bool { return a.Address.Is4() }) {
-		notes = append(notes, d.summarizeReports(lb.NodeMisconfigured, d.withoutStrictARP())...)
+		notes = append(notes, d.StrictARPProblems()...)
 	}
 	return notes
-}
-
-// withoutStrictARP returns the reports of kernels that answer for all IPv4 addresses of Services.
-func (d *Diagnosis) withoutStrictARP() []string {
-	return d.reported(lb.NodeMisconfigured, "ipvs.strictARP")
 }
 
 // rivalProblems returns the traces that other load balancers have left on Services.
@@ -65,5 +45,16 @@ func (d *Diagnosis) rivalProblems() []Problem {
 	return append(serviceProblems(faults), d.stuckDeletions()...)
 }
 
-// LacksStrictARP reports whether the kernel of some node answers for all IPv4 addresses of Services.
-func (d *Diagnosis) LacksStrictARP() bool { return len(d.withoutStrictARP()) > 0 }
+// StrictARPProblems names the nodes whose kernels answer for all IPv4 addresses of Services.
+func (d *Diagnosis) StrictARPProblems() []Problem {
+	nodes := d.nodesReporting(func(r report.Node) bool { return r.NonStrictARP })
+	if len(nodes) == 0 {
+		return nil
+	}
+	return []Problem{{
+		Message: "kube-proxy runs in IPVS mode without strictARP on " + lb.JoinNames(nodes) +
+			", so the kernel answers ARP for every address",
+		Reason: string(lb.NodeMisconfigured),
+		Remedy: "Set ipvs.strictARP to true in the configuration of kube-proxy, and restart it on all nodes.",
+	}}
+}

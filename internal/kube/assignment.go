@@ -66,6 +66,22 @@ func AssignmentNote(svc *corev1.Service) string {
 	return splitRecord(c.Message).note
 }
 
+// keepsChanging is part of the record, which other releases also write. Do not reword it.
+const keepsChanging = " keeps changing the status"
+
+// RivalNote returns the part of a condition that names another writer of the status.
+func RivalNote(rival string) string { return rival + keepsChanging }
+
+// RivalOf returns the program that a [RivalNote] in the condition AddressAssigned names, or "".
+func RivalOf(svc *corev1.Service) string {
+	for part := range strings.SplitSeq(AssignmentNote(svc), separator) {
+		if rival, found := strings.CutSuffix(part, keepsChanging); found {
+			return rival
+		}
+	}
+	return ""
+}
+
 // recordParts are the parts of the message of a condition AddressAssigned that is True. Only the note may contain a semicolon.
 type recordParts struct{ first, all, note string }
 

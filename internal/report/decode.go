@@ -49,6 +49,8 @@ func decodeFields(in *v1beta1.NodeReport) Node {
 	if in.StartTime != nil {
 		n.Started = in.StartTime.UTC()
 	}
+	n.NonStrictARP = in.NonStrictARP
+	n.GossipAddressLost = in.GossipAddressLost
 	n.WithoutAPI = decodeList(d, "nodesWithoutAPIServer", in.NodesWithoutAPIServer, decodeNodeName)
 	n.Signs = fitness.ReleasedSigns(in.ProxyDown)
 	if s := in.Signs; s != nil {

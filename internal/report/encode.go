@@ -34,6 +34,8 @@ func Encode(n Node, pod string) *v1beta1.NodeReport {
 		Silences:    encodeList(n.Silences, maxSilences, encodeSilence),
 		Conflicts:   encodeList(n.Conflicts, lb.MaxConflicts, encodeConflict),
 	}
+	out.NonStrictARP = n.NonStrictARP
+	out.GossipAddressLost = n.GossipAddressLost
 	out.NodesWithoutAPIServer = encodeList(n.WithoutAPI, maxItems, encodeName)
 	if !n.Started.IsZero() {
 		out.StartTime = &metav1.Time{Time: n.Started.Truncate(time.Second)} // the API server stores whole seconds

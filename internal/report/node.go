@@ -9,7 +9,7 @@ import (
 )
 
 // Version is the version of status.node that this package writes.
-const Version = 3
+const Version = 4
 
 // Node is what a speaker reports about its node. It is the zero value for a speaker of MetalLB.
 type Node struct {
@@ -19,6 +19,10 @@ type Node struct {
 	Links *Links
 	// ProxyDown means that the health check of kube-proxy fails.
 	ProxyDown bool
+	// NonStrictARP means that kube-proxy in IPVS mode lets the kernel answer ARP for Services.
+	NonStrictARP bool
+	// GossipAddressLost means that no link has the address that gossip uses.
+	GossipAddressLost bool
 	// Signs are the results of the speaker's checks. A speaker of 3a6cdd68 only says whether kube-proxy has failed.
 	Signs fitness.Signs
 	// WithoutAPI lists the other nodes whose speakers have lost the API server.

@@ -101,6 +101,8 @@ func TestReportsSurvive(t *testing.T) {
 	for _, n := range []report.Node{
 		everything(),
 		{Typed: true},
+		{Typed: true, NonStrictARP: true},
+		{Typed: true, GossipAddressLost: true},
 		{Typed: true, Signs: fitness.Signs{ProxyStalled: fitness.ByFamily[bool]{IPv6: true}, PodNetwork: fitness.ByFamily[fitness.Evidence]{IPv4: fitness.Works, IPv6: fitness.Failed}}},
 		{Typed: true, Signs: fitness.Signs{Proxy: fitness.Silent, API: fitness.Works, PodNetwork: fitness.Both(fitness.Failed)}, WithoutAPI: []lb.NodeName{"b", "c"}},
 		{Typed: true, Probe: &lb.ProbeResult{}},
@@ -126,7 +128,7 @@ func TestANewerReportIsUsedAndNamed(t *testing.T) {
 	want := everything()
 	state := stored(t, want)
 	state.Status.Node.Version++
-	want.Unread = "status.node.version: 4 is newer than 3, so only the fields of version 3 are used"
+	want.Unread = "status.node.version: 5 is newer than 4, so only the fields of version 4 are used"
 	wantReport(t, report.Decode(state), want)
 }
 

@@ -23,3 +23,4 @@ status:
   conditions:
   - {type: connected, status: "True", reason: Connected, message: 'eth0 192.168.10.0/24', lastTransitionTime: "2026-07-20T09:00:00Z"}
   - {type: speakersUnreachable, status: "True", reason: SpeakersUnreachable, message: 'the node has lost the address 100.64.0.3, which gossip uses: check its interface or its VPN', lastTransitionTime: "2026-07-20T09:00:00Z"}
+  node: {version: 4, gossipAddressLost: true, links: {networks: [{interface: eth0, prefix: 192.168.10.0/24}]}}

@@ -220,6 +220,10 @@ spec:
                     maxItems: 128
                     type: array
                     x-kubernetes-list-type: atomic
+                  gossipAddressLost:
+                    description: GossipAddressLost is true while no interface of the
+                      node has the address that gossip uses.
+                    type: boolean
                   host:
                     description: Host is what pools with nodeAddresses or followNetwork
                       need to know about the node.
@@ -365,6 +369,11 @@ spec:
                     maxItems: 128
                     type: array
                     x-kubernetes-list-type: atomic
+                  nonStrictARP:
+                    description: |-
+                      NonStrictARP is true while kube-proxy in IPVS mode lets the kernel answer ARP for an address
+                      that is announced over layer 2.
+                    type: boolean
                   pauseTolerance:
                     description: PauseTolerance says how long the other nodes wait
                       for this node while it is silent.
@@ -542,7 +551,7 @@ spec:
                     x-kubernetes-list-type: atomic
                   version:
                     description: Version is the version of this format, currently
-                      3. A later version adds fields, and keeps the meaning of the
+                      4. A later version adds fields, and keeps the meaning of the
                       others.
                     format: int32
                     minimum: 1

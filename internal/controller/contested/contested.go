@@ -13,7 +13,6 @@ import (
 
 	"github.com/herald-lb/herald/internal/kube"
 	"github.com/herald-lb/herald/internal/kube/status"
-	"github.com/herald-lb/herald/internal/report"
 )
 
 // Writer writes statuses that other programs may write, too. While another program keeps changing an object, the writer names that
@@ -41,7 +40,7 @@ func (w *Writer) Write(ctx context.Context, before, want client.Object) (stored 
 	}
 	change := changeOf(before, want) // the name of the rival is no new content
 	if rival != "" {
-		addMessage(want, rival+report.KeepsChangingStatus)
+		addMessage(want, kube.RivalNote(rival))
 		if kube.SameStatus(before, want) {
 			return before, untilContestEnds, nil
 		}

@@ -194,6 +194,7 @@ func Service(svc *corev1.Service) diagnosis.Service {
 		Announced: meta.FindStatusCondition(svc.Status.Conditions, kube.Announced),
 		Conflict:  meta.FindStatusCondition(svc.Status.Conditions, kube.AddressConflict),
 		Note:      kube.AssignmentNote(svc),
+		Rival:     kube.RivalOf(svc),
 
 		AwaitsCleanup:     svc.DeletionTimestamp != nil && slices.Contains(svc.Finalizers, diagnosis.CleanupFinalizer),
 		WithoutSelector:   len(svc.Spec.Selector) == 0,

@@ -27,16 +27,22 @@ type cilium struct {
 	versions []*version.Version
 }
 
-// ciliumHints returns what the images and settings of a Cilium that replaces kube-proxy suggest.
-func ciliumHints(d *diagnosis.Diagnosis, s Surroundings) []diagnosis.Problem {
+// checkCilium returns one check if Cilium replaces kube-proxy. It never fails: images and settings
+// only give hints.
+func checkCilium(d *diagnosis.Diagnosis, s Surroundings) (_ []Check, hints []diagnosis.Problem) {
 	if s.CiliumConfiguration == nil {
-		return nil
+		return nil, nil
 	}
 	c := cilium{settings: s.CiliumConfiguration.Data, versions: ciliumVersions(s.Pods)}
 	if mode := c.settings["kube-proxy-replacement"]; mode != "true" && mode != "strict" {
-		return nil
+		return nil, nil
 	}
-	return slices.Concat(nodePortsAtRisk(d, c), sameNodeIgnored(d, c))
+	hints = slices.Concat(nodePortsAtRisk(d, c), sameNodeIgnored(d, c))
+	out := Check{Name: "Cilium supports the settings of pools and Services"}
+	if len(c.versions) == 0 {
+		out.Skipped = "could not find the version of Cilium's agents"
+	}
+	return []Check{needs(d, out.inDoubt(hints), "IPAddressPool", "Service")}, hints
 }
 
 func ciliumVersions(pods []corev1.Pod) []*version.Version {

@@ -72,9 +72,14 @@ type Check struct {
 // Examine runs the checks of "kubectl herald doctor". Most of them look for problems outside of Herald's configuration.
 func Examine(d *diagnosis.Diagnosis, s Surroundings) Checkup {
 	problems, notes := d.Problems(), d.Notes()
-	pods := Check{Name: "Herald's pods are Ready", Problems: problems.Pods}
+	pods := Check{Name: "Herald's pods are Ready and run the same version", Problems: problems.Pods}
 	objects := Check{Name: "Configuration objects are valid", Problems: problems.Configuration}
 	allowed := Check{Name: "Nodes are allowed to announce addresses", Problems: problems.ExcludedNodes}
+	versions := mixedVersions(d.Cluster)
+	if len(pods.Problems) == 0 && len(versions) > 0 {
+		pods.Skipped = "an update may be under way: see the hints"
+	}
+	ciliumChecks, ciliumHints := checkCilium(d, s)
 	rivals := otherProgramHints(d.Namespace, s.Pods, s.CiliumConfiguration)
 	configuration := append(config.Kinds(), "Node", "Namespace")
 	gossip := checkReports(d, "Speakers reach each other on the gossip port", lb.SpeakersUnreachable, lb.StatusContested)
@@ -93,6 +98,7 @@ func Examine(d *diagnosis.Diagnosis, s Surroundings) Checkup {
 	signs, hints := checkSigns(d, problems.Nodes, slices.Concat(notes.Nodes, notes.PodNetwork))
 	out.Checks = append(out.Checks, signs...)
 	out.Checks = append(out.Checks,
+		checkStrictARP(d),
 		needs(d, objects, configuration...),
 		needs(d, checkOverlaps(d), "IPAddressPool", "Node"),
 		checkWebhook(d.Cluster, s),
@@ -102,18 +108,19 @@ func Examine(d *diagnosis.Diagnosis, s Surroundings) Checkup {
 		checkClocks(s.Heartbeats),
 		needs(d, checkLAN(d, s), "Service", "Node", "ServiceL2Status"),
 	)
+	out.Checks = append(out.Checks, ciliumChecks...)
 	out.Checks = append(out.Checks, checkFound(d)...)
 	out.Checks = append(out.Checks, checkAPIAddresses(d.Cluster)...)
 	out.APIAddresses, _ = d.APIAddresses()
 	risks := d.Risks([]diagnosis.Risk{
 		{Summary: "a Service has no address", Notes: notes.Pending},
 		{Summary: "a Service lacks a speaker", Notes: notes.Speakerless},
-		{Summary: "Cilium may not support a pool or a Service", Notes: ciliumHints(d, s)},
+		{Summary: "Cilium may not support a pool or a Service", Notes: ciliumHints},
 		{Summary: "another load balancer may interfere", Notes: rivals},
 		{Summary: "a node needs attention", Notes: notes.Nodes},
 	}...)
 	out.Hints = slices.Concat(
-		notes.Pools, diagnosis.NotesOf(risks), hints, mixedVersions(d.Cluster), notes.Sessions, s.Policies.Notes(),
+		notes.Pools, diagnosis.NotesOf(risks), hints, versions, notes.Sessions, s.Policies.Notes(),
 		firewallHints(d, s.Addresses), notes.Replies, updateHints(d),
 	)
 	failed, skipped := 0, 0
@@ -145,6 +152,14 @@ func Examine(d *diagnosis.Diagnosis, s Surroundings) Checkup {
 		out.Verdict += " But " + risks[0].Summary + ": see the hints."
 	}
 	return out
+}
+
+// inDoubt marks a check without problems as skipped if there are hints against it.
+func (c Check) inDoubt(hints []diagnosis.Problem) Check {
+	if len(c.Problems) == 0 && len(hints) > 0 {
+		c.Skipped = "cannot tell: see the hints"
+	}
+	return c
 }
 
 // needs marks a check as skipped if at least one of the given kinds is unreadable and the check found no problem.

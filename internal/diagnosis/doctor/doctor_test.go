@@ -74,7 +74,7 @@ func TestCheckupDoesNotBlameGossipForStrictARP(t *testing.T) {
 		NodeIPs:    map[netip.Addr]lb.NodeName{node1: "node1", node2: "node2"},
 		Services:   []diagnosis.Service{{Service: lb.Service{Key: web, Addresses: []netip.Addr{address}}}},
 		Announcers: map[lb.ServiceKey][]outlook.Announcer{web: {{Node: "node1"}}},
-		States:     map[lb.NodeName]report.Node{"node2": {Problems: map[lb.Reason][]string{lb.NodeMisconfigured: {"Set ipvs.strictARP to true"}}}},
+		States:     map[lb.NodeName]report.Node{"node2": {NonStrictARP: true}},
 	})
 	for other, want := range map[string][]string{
 		"mac2": nil,

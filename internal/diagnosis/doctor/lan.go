@@ -24,7 +24,7 @@ func checkLAN(d *diagnosis.Diagnosis, s Surroundings) Check {
 	out.Skipped = "nothing to check: no other machine announces a Service address in this network"
 	addresses := d.Addresses()
 	slices.SortFunc(addresses, func(a, b diagnosis.Address) int { return a.Address.Compare(b.Address) })
-	kernelsAnswer := d.LacksStrictARP()
+	kernelsAnswer := len(d.StrictARPProblems()) > 0
 	isStranger := func(mac string) bool { return nodes[mac] == "" }
 	explained := false
 	for _, a := range addresses {
@@ -54,6 +54,23 @@ func checkLAN(d *diagnosis.Diagnosis, s Surroundings) Check {
 		out.Skipped = "other nodes answer until strictARP is set"
 	}
 	return out
+}
+
+// checkStrictARP rests on the kernel settings that the speakers have found.
+func checkStrictARP(d *diagnosis.Diagnosis) Check {
+	out := Check{Name: "kube-proxy leaves ARP to Herald", Problems: d.StrictARPProblems()}
+	if len(out.Problems) > 0 {
+		return out
+	}
+	for _, r := range d.States { // an older speaker names the setting only in a message
+		if r.Host != nil && r.Host.IPVS && len(r.Problems[lb.NodeMisconfigured]) > 0 {
+			out.Skipped = "cannot tell: correct the kernel settings first"
+		}
+	}
+	if d.RunsMetalLB() {
+		out.Skipped = metalLBRuns
+	}
+	return needs(d, out, "ConfigurationState")
 }
 
 // nodesByMAC maps hardware addresses to nodes. It contains only the nodes that have answered for their InternalIP.

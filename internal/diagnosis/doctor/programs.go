@@ -71,8 +71,5 @@ func kubeVIPServesServices(c corev1.Container) bool {
 // neither fails nor passes.
 func checkRivals(d *diagnosis.Diagnosis, traces, hints []diagnosis.Problem) Check {
 	out := Check{Name: "No other load balancer handles the same Services", Problems: traces}
-	if len(out.Problems) == 0 && len(hints) > 0 {
-		out.Skipped = "cannot tell: see the hints"
-	}
-	return needs(d, out, "Service")
+	return needs(d, out.inDoubt(hints), "Service")
 }

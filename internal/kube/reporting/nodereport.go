@@ -32,7 +32,9 @@ func (s *ConfigurationState) UpdateNode(change func(*report.Node)) {
 func (s *ConfigurationState) SetNodeProblems(reason lb.Reason, problems []NodeProblem) {
 	var messages []string
 	var unforwarded []report.Unforwarded
+	ids := map[string]bool{}
 	for _, p := range problems {
+		ids[p.ID] = true
 		messages = append(messages, p.Message)
 		if p.Unforwarded.IsValid() {
 			unforwarded = append(unforwarded, report.Unforwarded{Address: p.Unforwarded, Message: p.Message})
@@ -45,6 +47,10 @@ func (s *ConfigurationState) SetNodeProblems(reason lb.Reason, problems []NodePr
 		n.Problems = all
 		if reason == lb.NodeMisconfigured {
 			n.Unforwarded = unforwarded
+			n.NonStrictARP = ids[NonStrictARP]
+		}
+		if reason == lb.SpeakersUnreachable {
+			n.GossipAddressLost = ids[GossipAddressLost]
 		}
 	})
 }

@@ -59,6 +59,14 @@ type NodeProblem struct {
 	Unforwarded netip.Addr
 }
 
+// The problems with these IDs also set a field of the report.
+const (
+	// NonStrictARP has the reason NodeMisconfigured.
+	NonStrictARP = "strictARP"
+	// GossipAddressLost has the reason SpeakersUnreachable.
+	GossipAddressLost = "gossip address"
+)
+
 // ReportNode takes the full list of this node's current problems for one reason.
 func (r *ProblemReporter) ReportNode(reason lb.Reason, problems []NodeProblem) {
 	node := r.state.Node

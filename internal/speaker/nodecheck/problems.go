@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/lb"
 )
 
@@ -87,7 +88,7 @@ func (s nodeSettings) answeredByKernel(h serviceAddress, links []lb.Link, owners
 		return nil
 	}
 	return []nodeProblem{{
-		setting: "strictARP",
+		setting: reporting.NonStrictARP,
 		message: fmt.Sprintf("the kernel of this node answers ARP for %s, even if another node announces it: kube-proxy in IPVS mode added it to %s, and %s. "+
 			"Set ipvs.strictARP to true in the kube-proxy configuration of all nodes", h.addr, lb.IPVSLink, cause),
 	}}

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/herald-lb/herald/internal/kube"
+	"github.com/herald-lb/herald/internal/kube/reporting"
 	"github.com/herald-lb/herald/internal/l2/gossip"
 	"github.com/herald-lb/herald/internal/lb"
 	"github.com/herald-lb/herald/internal/process/metrics"
@@ -73,12 +74,14 @@ func (m *Monitor) report(ctx context.Context, unreachable []gossip.Unreachable) 
 	}
 	found := unreachableNodes(unreachable, nodes.Items)
 	m.unreachable.Store(&found)
-	problems := reachProblems(found, m.settings.BindPort)
 	if m.lostAddress() {
-		problems = []string{fmt.Sprintf("the node has lost the address %s, which gossip uses: "+
-			"check its interface or its VPN", m.members.Addr().Addr())}
+		lost := reporting.NodeProblem{ID: reporting.GossipAddressLost}
+		lost.Message = fmt.Sprintf("the node has lost the address %s, which gossip uses: "+
+			"check its interface or its VPN", m.members.Addr().Addr())
+		m.reporter.ReportNode(lb.SpeakersUnreachable, []reporting.NodeProblem{lost})
+		return
 	}
-	m.reporter.ReportNodeProblems(lb.SpeakersUnreachable, problems)
+	m.reporter.ReportNodeProblems(lb.SpeakersUnreachable, reachProblems(found, m.settings.BindPort))
 }
 
 // unreachableNodes returns the sorted names of the nodes with unreachable speakers, grouped by reason. It leaves out nodes that are not Ready:
